@@ -47,7 +47,7 @@ async function run(settings: Settings): Promise<void> {
     log('error', 'an internal error was not handled: the agent goes on', { reason: String(reason) }),
   );
   const host = await createHost(settings, log);
-  const api = await startApi(settings.socket, host, log);
+  const api = await startApi(settings, host, log);
   const http = settings.http ? startHttp(settings.http, host, log) : null;
   const mesh = host.member?.identity.mesh ?? null;
   const next =

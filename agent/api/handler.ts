@@ -49,7 +49,7 @@ export type Handler<R extends Route> = (request: Request) => Promise<Answer<Rout
 export type Handlers = { [R in Route]: Handler<R> };
 
 /** Returns the member behind a request, or throws one line that says how to become a member. */
-export function memberOf(request: Request): Member {
+export function memberOf(request: Pick<Request, 'host'>): Member {
   const { member, notice } = request.host;
   if (member) return member;
   if (notice !== null) throw new ApiError('NOT_A_MEMBER', notice);
@@ -59,11 +59,11 @@ export function memberOf(request: Request): Member {
   );
 }
 
-export const read = <T>(request: Request, query: (state: State) => T): T =>
+export const read = <T>(request: Pick<Request, 'host'>, query: (state: State) => T): T =>
   memberOf(request).loop.read(query);
 
 /** Runs a command in the core and waits until it is acknowledged. The contract fixes the type of the answer. */
-export function command<T>(request: Request, wanted: Command): Promise<Answer<T>> {
+export function command<T>(request: Pick<Request, 'host'>, wanted: Command): Promise<Answer<T>> {
   const { loop } = memberOf(request);
   return new Promise((resolve, reject) => {
     loop.command(wanted, (result) => {

@@ -1,28 +1,36 @@
 /**
- * Writes an answer as lines of JSON, as fast as the client reads: a slow client slows its writers down, and nothing
+ * Writes an answer as fast as the client reads: a slow client slows its writers down, and nothing
  * piles up here.
  */
 import type { ServerResponse } from 'node:http';
 import { roomIn } from '../engine/writing.ts';
 
-export interface Lines {
-  write(line: object): Promise<void>;
+export interface Paced<Piece> {
+  write(piece: Piece): Promise<void>;
   /** aborts when the client is gone */
   readonly gone: AbortSignal;
   end(): void;
 }
 
+export type Lines = Paced<object>;
+
+/** Writes lines of JSON. */
 export function openLines(response: ServerResponse): Lines {
-  response.writeHead(200, { 'content-type': 'application/x-ndjson' });
+  const paced = openPaced(response, 'application/x-ndjson');
+  return { ...paced, write: (line) => paced.write(`${JSON.stringify(line)}\n`) };
+}
+
+export function openPaced(response: ServerResponse, contentType: string): Paced<string | Uint8Array> {
+  response.writeHead(200, { 'content-type': contentType });
   response.flushHeaders();
   const gone = new AbortController();
   response.on('close', () => gone.abort());
   let full: Promise<void> | null = null;
   return {
     gone: gone.signal,
-    async write(line) {
+    async write(piece) {
       if (gone.signal.aborted) return;
-      if (!response.write(`${JSON.stringify(line)}\n`)) {
+      if (!response.write(piece)) {
         full ??= roomIn(response).finally(() => {
           full = null;
         });

@@ -8,16 +8,19 @@ import { API_PREFIX, type Envelope } from '../../protocol/contract/api.ts';
 import { type Failure, failure, httpStatus } from '../../protocol/contract/errors.ts';
 import { EXEC_PROTOCOL } from '../../protocol/contract/exec-frames.ts';
 import { freshness } from '../../protocol/queries/hosts.ts';
+import { type DockerDesk, serveDocker, upgradeDocker } from '../docker-api/serve.ts';
+import { dialOf } from '../engine/engine.ts';
 import type { Host } from '../host.ts';
 import type { Log } from '../log.ts';
 import { keepRoom, type Room } from '../room.ts';
+import type { Settings } from '../settings.ts';
 import { HANDLERS, STREAMED, UPGRADED } from './endpoints/index.ts';
 import { ApiError, isUpgrade, type Request, type Route, STREAMS, UPGRADES } from './handler.ts';
+import { MAX_BODY_BYTES, parseJson, readBody } from './read-body.ts';
 import { matchRoute } from './router.ts';
 import { joinSession } from './session.ts';
 import { readUpgradeBody, refuseUpgrade } from './upgrade.ts';
 
-const MAX_BODY_BYTES = 4 * 1024 * 1024;
 /** All clients of the socket share these connections. Streams may take only half, which leaves room for commands. */
 const CONNECTIONS_MAX = 512;
 const STREAMS_MAX = 256;
@@ -26,22 +29,24 @@ const BACKLOG = 4_096;
 const ROUTES = [...(Object.keys(HANDLERS) as Route[]), ...STREAMS, ...UPGRADES] as const;
 
 /** All that requests are served from. */
-interface Desk {
-  host: Host;
-  log: Log;
+interface Desk extends DockerDesk {
   room: Room;
-  /** streams that are open now */
-  streams: number;
 }
 
+/** All other paths are Docker's. */
+const isOwn = ({ url = '' }: IncomingMessage): boolean => url.startsWith('/shoal/');
+
 /** Opens the socket. Rejects with one line when that fails. */
-export async function startApi(socket: string, host: Host, log: Log): Promise<Server> {
+export async function startApi({ socket, engine }: Settings, host: Host, log: Log): Promise<Server> {
   await clearSocket(socket);
   const server = createServer((request, response) => void serve(desk, request, response));
   const room = keepRoom(server, { most: CONNECTIONS_MAX, mostOfOne: CONNECTIONS_MAX });
-  const desk: Desk = { host, log, room, streams: 0 };
+  const desk: Desk = { host, log, room, engine: dialOf(engine), countStream: streamCounter() };
   server.on('upgrade', (request, socket, head) => void upgrade(desk, request, socket, head));
-  server.requestTimeout = 30_000;
+  // An image on its way to the engine may take any time. Bodies that the agent reads have their own deadline.
+  server.requestTimeout = 0;
+  // Docker's clients expect idle connections to stay open.
+  server.keepAliveTimeout = 0;
   server.headersTimeout = 10_000;
   await new Promise<void>((resolve, reject) => {
     server.once('error', (error) =>
@@ -72,6 +77,10 @@ async function clearSocket(socket: string): Promise<void> {
 
 async function serve(desk: Desk, message: IncomingMessage, response: ServerResponse): Promise<void> {
   const { host, log } = desk;
+  if (!isOwn(message)) {
+    response.once('close', desk.room.occupy(message.socket));
+    return serveDocker(desk, message, response);
+  }
   try {
     const url = URL.parse(message.url ?? '/', 'http://agent');
     if (!url) throw new ApiError('BAD_REQUEST', `${message.url} is not a path`);
@@ -79,7 +88,7 @@ async function serve(desk: Desk, message: IncomingMessage, response: ServerRespo
     const request: Request = {
       params: found.params,
       query: url.searchParams,
-      body: await readJson(message),
+      body: parseJson(await readBody(message)),
       host,
     };
     // The request is complete: protect its connection until it is answered.
@@ -98,18 +107,28 @@ async function serve(desk: Desk, message: IncomingMessage, response: ServerRespo
   }
 }
 
+function streamCounter(): Desk['countStream'] {
+  let open = 0;
+  return () => {
+    if (open >= STREAMS_MAX)
+      throw new ApiError(
+        'BUSY',
+        `this host already serves ${STREAMS_MAX} logs, events and commands: end some of them first`,
+      );
+    open += 1;
+    return () => {
+      open -= 1;
+    };
+  };
+}
+
 /** Runs an answer that may last for ever. Throws when too many are open. */
 async function streaming(desk: Desk, run: () => Promise<void>): Promise<void> {
-  if (desk.streams >= STREAMS_MAX)
-    throw new ApiError(
-      'BUSY',
-      `this host already serves ${STREAMS_MAX} logs, events and commands: end some of them first`,
-    );
-  desk.streams += 1;
+  const done = desk.countStream();
   try {
     await run();
   } finally {
-    desk.streams -= 1;
+    done();
   }
 }
 
@@ -118,6 +137,10 @@ async function upgrade(desk: Desk, message: IncomingMessage, socket: Duplex, hea
   // A client that is gone has ended its connection. The error must not end the agent.
   socket.on('error', () => undefined);
   try {
+    if (!isOwn(message)) {
+      socket.once('close', room.occupy(message.socket));
+      return await upgradeDocker(desk, message, head);
+    }
     const { pathname } = new URL(message.url ?? '/', 'http://agent');
     const { route, params } = findRoute(message.method ?? 'GET', pathname);
     if (!isUpgrade(route)) throw new ApiError('BAD_REQUEST', `${pathname} takes no upgrade`);
@@ -154,27 +177,6 @@ function freshnessOf({ name, member }: Host): Envelope<unknown>['freshness'] {
   if (!member) return { host: name, hosts: [], silent: [], warnings: [] };
   const { warnings, ...fresh } = member.loop.read(freshness);
   return { ...fresh, warnings: [...warnings, ...member.firewall.known()] };
-}
-
-async function readJson(message: IncomingMessage): Promise<unknown> {
-  const chunks: Buffer[] = [];
-  let size = 0;
-  for await (const chunk of message) {
-    size += chunk.length;
-    if (size > MAX_BODY_BYTES)
-      throw new ApiError('BAD_REQUEST', `request body is over ${MAX_BODY_BYTES} bytes`);
-    chunks.push(chunk);
-  }
-  return parseJson(Buffer.concat(chunks));
-}
-
-function parseJson(body: Buffer): unknown {
-  if (body.length === 0) return undefined;
-  try {
-    return JSON.parse(body.toString('utf8'));
-  } catch {
-    throw new ApiError('BAD_REQUEST', 'request body is not JSON');
-  }
 }
 
 function reply(response: ServerResponse, status: number, body: unknown): void {

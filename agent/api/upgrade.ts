@@ -2,9 +2,7 @@
 import { type IncomingMessage, STATUS_CODES } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { type Failure, httpStatus } from '../../protocol/contract/errors.ts';
-
-/** Node's own deadline for a request ends with the upgrade, so this replaces it. */
-const BODY_MS = 30_000;
+import { BODY_MS } from './read-body.ts';
 
 /** Returns the body and the bytes after it. Throws one line if the body is too long or does not come. */
 export async function readUpgradeBody(

@@ -1,5 +1,6 @@
 import type { Engine, EngineOptions, EngineSetup } from './contract.ts';
 import type { DockerTarget } from './docker/connection.ts';
+import { type Dial, dialDocker, dialNothing } from './docker/dial.ts';
 import { openDocker } from './docker.ts';
 import { openNone } from './none.ts';
 import type { Owner } from './owner.ts';
@@ -41,6 +42,12 @@ export function openEngine(url: string, owner: Owner, options: EngineOptions = {
   throw new Error(
     '--engine process: needs a folder for its containers, for example process:/var/lib/shoal/containers',
   );
+}
+
+/** Connects to the Docker API of the engine with this URL. */
+export function dialOf(url: string): Dial {
+  const address = readEngineUrl(url);
+  return address.kind === 'docker' ? dialDocker(address.target) : dialNothing;
 }
 
 /** Address of a Docker engine on this machine, whose networks belong to this kernel. Null for other engines. */

@@ -84,7 +84,7 @@ export function connectDocker(target: DockerTarget): Connection {
 const timeOut = (what: string, ms: number): CallFailed =>
   new CallFailed(`the engine did not ${what} in ${Math.round(ms / 100) / 10} s`);
 
-function toCallFailed(err: unknown, target: DockerTarget): CallFailed {
+export function toCallFailed(err: unknown, target: DockerTarget): CallFailed {
   if (err instanceof CallFailed) return err;
   if (err instanceof Refused) return new CallFailed(oneLine(err.message), err.status);
   return new CallFailed(reasonOf(err, target));

@@ -1,0 +1,32 @@
+/** Reads the body of a request, within a limit of size and of time. */
+import type { IncomingMessage } from 'node:http';
+import { ApiError } from './handler.ts';
+
+export const MAX_BODY_BYTES = 4 * 1024 * 1024;
+export const BODY_MS = 30_000;
+
+export async function readBody(message: IncomingMessage): Promise<Buffer> {
+  const late = setTimeout(() => message.destroy(), BODY_MS);
+  const chunks: Buffer[] = [];
+  let size = 0;
+  try {
+    for await (const chunk of message) {
+      size += chunk.length;
+      if (size > MAX_BODY_BYTES)
+        throw new ApiError('BAD_REQUEST', `request body is over ${MAX_BODY_BYTES} bytes`);
+      chunks.push(chunk);
+    }
+  } finally {
+    clearTimeout(late);
+  }
+  return Buffer.concat(chunks);
+}
+
+export function parseJson(body: Buffer): unknown {
+  if (body.length === 0) return undefined;
+  try {
+    return JSON.parse(body.toString('utf8'));
+  } catch {
+    throw new ApiError('BAD_REQUEST', 'request body is not JSON');
+  }
+}

@@ -1,0 +1,97 @@
+/** Passes requests to an engine, and asks it questions. The version is the client's or the engine's, whichever is lower. */
+import { once } from 'node:events';
+import {
+  type ClientRequest,
+  type IncomingMessage,
+  type OutgoingHttpHeaders,
+  request as send,
+} from 'node:http';
+import type { Duplex } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
+import { field } from '../engine/docker/connection.ts';
+import { oneLine, textOf } from '../error-text.ts';
+import { DockerError, type DockerRequest } from './handler.ts';
+
+/** The parts of a request that say which engine is asked, and for how long. */
+export type Asker = Pick<DockerRequest, 'engine' | 'version' | 'gone'>;
+
+async function begin(
+  asker: Asker,
+  method: string,
+  path: string,
+  headers: OutgoingHttpHeaders,
+): Promise<ClientRequest> {
+  const { socket, version } = await asker.engine(asker.gone);
+  const versioned = `/v1.${Math.min(version, asker.version)}${path}`;
+  return send({ method, path: versioned, headers, createConnection: () => socket });
+}
+
+/** Resolves with the head of the answer. After status 101 its socket carries the rest. */
+const answerTo = (outgoing: ClientRequest): Promise<IncomingMessage> =>
+  new Promise((resolve, reject) => {
+    outgoing.on('response', resolve);
+    outgoing.on('upgrade', (answer, socket, rest) => {
+      socket.unshift(rest);
+      resolve(answer);
+    });
+    outgoing.on('error', (error) =>
+      reject(new DockerError(502, `the engine did not answer: ${textOf(error)}`)),
+    );
+  });
+
+/** Opens the answer to `GET path`. Throws the engine's own status and words if it refuses. */
+export async function openAnswer(asker: Asker, path: string): Promise<IncomingMessage> {
+  const answer = await answerTo((await begin(asker, 'GET', path, {})).end());
+  const { statusCode = 502, headers } = answer;
+  if (statusCode < 300) return answer;
+  const words = await text(answer);
+  const isJson = headers['content-type'] === 'application/json';
+  throw new DockerError(statusCode, oneLine(isJson ? String(field(JSON.parse(words), 'message')) : words));
+}
+
+/** The parsed answer to `GET path`. It is trusted to have the form that the API describes. */
+export const askEngine = async <T>(asker: Asker, path: string): Promise<T> =>
+  JSON.parse(await text(await openAnswer(asker, path)));
+
+/** These headers describe one connection or this socket, so the engine's are not passed on. */
+const OWN_HEADERS = /^(connection|keep-alive|transfer-encoding|api-version)$/i;
+
+/** Lets the engine answer. Both bodies are streamed, and so is the connection after an upgrade. */
+export async function passToEngine(request: DockerRequest): Promise<undefined> {
+  const { message, response, bytes, path, query, isUpgrade } = request;
+  request.countAsStream();
+  const { expect, ...headers } = message.headers;
+  const outgoing = await begin(
+    request,
+    message.method ?? 'GET',
+    query.size > 0 ? `${path}?${query}` : path,
+    headers,
+  );
+  if (bytes) outgoing.end(bytes);
+  else message.pipe(outgoing);
+  const answer = await answerTo(outgoing);
+  const lines = headerLines(answer);
+  if (isUpgrade && answer.statusCode === 101) {
+    const head = [`HTTP/1.1 101 ${answer.statusMessage}`, ...lines.map((line) => line.join(': '))];
+    message.socket.write(`${head.join('\r\n')}\r\n\r\n`);
+    await splice(message.socket, answer.socket);
+    return;
+  }
+  for (const [name, value] of lines) if (!OWN_HEADERS.test(name)) response.appendHeader(name, value);
+  response.writeHead(answer.statusCode ?? 502).flushHeaders();
+  // A broken answer breaks the client's connection too, so that it does not look complete.
+  await pipeline(answer, response).catch(() => undefined);
+  // The engine may refuse before it has read the body. Some clients read the answer only after sending all of it.
+  message.unpipe().resume();
+}
+
+const headerLines = ({ rawHeaders }: IncomingMessage): [string, string][] =>
+  rawHeaders.flatMap((name, at) => (at % 2 === 0 ? [[name, rawHeaders[at + 1] ?? '']] : []));
+
+/** Joins a client with an engine. The end of the client's input reaches the engine, and output goes on after it. */
+export async function splice(client: Duplex, engine: Duplex): Promise<void> {
+  client.pipe(engine).pipe(client);
+  engine.once('close', () => client.end().resume());
+  if (!client.closed) await once(client, 'close').catch(() => undefined);
+}

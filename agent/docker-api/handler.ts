@@ -1,0 +1,46 @@
+/** What a handler of Docker's API gets, returns and throws. */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Request } from '../api/handler.ts';
+import type { Dial } from '../engine/docker/dial.ts';
+
+export interface DockerRequest extends Omit<Request, 'body'> {
+  /** without version and query, and still escaped */
+  path: string;
+  /** minor version of the API that the client speaks: 41 for /v1.41 */
+  version: number;
+  message: IncomingMessage;
+  response: ServerResponse;
+  /** the body, once it has been read */
+  bytes: Buffer | null;
+  /** true: the client asks to leave HTTP after the answer */
+  isUpgrade: boolean;
+  /** aborts when the answer is complete or the client is gone */
+  gone: AbortSignal;
+  /** the engine of this host */
+  engine: Dial;
+  /** Counts the answer among those that may last for ever. Throws when too many are open. */
+  countAsStream(): void;
+}
+
+export interface Reply {
+  /** 200 by default */
+  status?: number;
+  /** sent as JSON; a Buffer is JSON already */
+  body?: unknown;
+}
+
+/** Returns nothing if it has written the answer itself. */
+export type DockerHandler = (request: DockerRequest) => Reply | Promise<Reply | undefined> | Promise<void>;
+
+/** Keys are like `GET /nodes/:id`. A parameter `*name` may contain slashes, and the method `*` is any method. */
+export type DockerRoutes = Record<string, DockerHandler>;
+
+/** An error that a handler throws. The answer is `{ message }` with this status. */
+export class DockerError extends Error {
+  readonly status: number;
+
+  constructor(status: number, message: string) {
+    super(message);
+    this.status = status;
+  }
+}

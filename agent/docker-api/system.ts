@@ -1,0 +1,44 @@
+/** The routes with which clients find out what they talk to. */
+import { release } from 'node:os';
+import { VERSION } from '../version.ts';
+import { askEngine, openAnswer } from './engine.ts';
+import type { DockerRequest, DockerRoutes, Reply } from './handler.ts';
+import { NEWEST, OLDEST } from './version.ts';
+
+/** Each docker command begins with these routes, so they must answer while the engine hangs. */
+const ENGINE_MS = 2_000;
+
+const briefly = (request: DockerRequest): DockerRequest => ({
+  ...request,
+  gone: AbortSignal.timeout(ENGINE_MS),
+});
+
+async function ping(request: DockerRequest): Promise<void> {
+  const answer = await openAnswer(briefly(request), '/_ping').catch(() => null);
+  const engine = answer?.resume().headers ?? {};
+  request.response.writeHead(200, {
+    ...(engine['builder-version'] && { 'Builder-Version': engine['builder-version'] }),
+    'Docker-Experimental': engine['docker-experimental'] ?? 'false',
+    Ostype: 'linux',
+    Swarm: request.host.member ? 'active/manager' : 'inactive',
+    'Cache-Control': 'no-cache, no-store, must-revalidate',
+    'Content-Type': 'text/plain; charset=utf-8',
+    'Content-Length': 2,
+  });
+  request.response.end('OK');
+}
+
+interface Versions {
+  Components?: { Name: string; Details?: object }[];
+}
+
+async function version(request: DockerRequest): Promise<Reply> {
+  const engine = await askEngine<Versions>(briefly(request), '/version').catch((): Versions => ({}));
+  const spoken = { ApiVersion: `1.${NEWEST}`, MinAPIVersion: `1.${OLDEST}` };
+  const Arch = process.arch === 'x64' ? 'amd64' : process.arch;
+  const Components = [...(engine.Components ?? []), { Name: 'shoal', Version: VERSION, Details: spoken }];
+  const withoutEngine = { Version: VERSION, Os: 'linux', Arch, KernelVersion: release() };
+  return { body: { ...withoutEngine, ...engine, ...spoken, Platform: { Name: 'shoal' }, Components } };
+}
+
+export const SYSTEM: DockerRoutes = { 'HEAD /_ping': ping, 'GET /_ping': ping, 'GET /version': version };
