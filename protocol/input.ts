@@ -1,5 +1,6 @@
 /** Everything that can happen to the core. `now` is monotonic, `wall` is Unix time, both in milliseconds. */
 
+import type { Edit } from './commands/edit-service.ts';
 import type { TagFindings } from './commands/pin.ts';
 import type { FileKind } from './contract/files.ts';
 import type { ServiceChange, ServiceSpec } from './contract/spec.ts';
@@ -9,8 +10,12 @@ import type { HeartbeatReport } from './heartbeat/types.ts';
 import type { HostId } from './identity.ts';
 import type { DiskSpace } from './load.ts';
 import type { Message } from './message.ts';
+import type { Network } from './network/declared.ts';
 import type { HostNetwork } from './network/state.ts';
+import type { Availability } from './records/node.ts';
 import type { Slot } from './slot.ts';
+import type { SwarmFileKind } from './swarm/files.ts';
+import type { NodeSpec } from './swarm/nodes.ts';
 import type { Millis } from './time.ts';
 import type { VolumeFindings } from './volumes/search.ts';
 
@@ -30,6 +35,8 @@ export type Command =
       services: ServiceSpec[];
       prune?: boolean;
       exact?: boolean;
+      /** set by Docker's clients, which give one service at a time */
+      edit?: Edit;
       /** content of configs and secrets that the services use */
       files?: Content[];
       tags?: TagFindings;
@@ -38,6 +45,18 @@ export type Command =
   /** `stack`: that of the compose file which has it, when a backup is restored */
   | { command: 'setFile'; file: Content; stack: string | null }
   | { command: 'removeFile'; kind: FileKind; name: string }
+  /** `bytes` null: the content stays. `version`: the one that the client has read; null: the file must be new */
+  | {
+      command: 'editFile';
+      kind: SwarmFileKind;
+      name: string;
+      bytes: Uint8Array | null;
+      labels: Record<string, string>;
+      version: number | null;
+    }
+  | { command: 'createNetwork'; network: Network }
+  | { command: 'removeNetwork'; name: string }
+  | { command: 'editHost'; host: HostId; spec: NodeSpec; version: number }
   | { command: 'scale'; service: string; replicas: number; volumes?: VolumeFindings }
   | {
       command: 'update';
@@ -52,7 +71,7 @@ export type Command =
   | { command: 'restartTask'; slot: Slot }
   | { command: 'removeServices'; services: string[] }
   | { command: 'removeStack'; stack: string }
-  | { command: 'setAvailability'; host: string; availability: 'active' | 'drain' }
+  | { command: 'setAvailability'; host: string; availability: Availability }
   | { command: 'setHostLabels'; host: string; set: Record<string, string>; remove: string[] }
   | { command: 'removeHost'; host: string }
   /** `isThere`: the host has just answered that it has the volume */

@@ -30,3 +30,11 @@ export function hash32(text: string): number {
   h = Math.imul(h, 0x846ca68b);
   return (h ^ (h >>> 16)) >>> 0;
 }
+
+/** Hashes text to digits and small letters, for ids. */
+export function hashText(text: string, length: number): string {
+  let letters = '';
+  while (letters.length < length)
+    letters += hash32(`${letters.length} ${text}`).toString(36).padStart(5, '0').slice(-5);
+  return letters.slice(0, length);
+}

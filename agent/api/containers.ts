@@ -1,4 +1,5 @@
 /** Finds the containers behind tasks, for reading logs and running commands. */
+
 import type { TaskState } from '../../protocol/contract/api.ts';
 import { type Failure, failure } from '../../protocol/contract/errors.ts';
 import type { HostId } from '../../protocol/identity.ts';
@@ -8,9 +9,11 @@ import { findService, isFailure } from '../../protocol/services/find.ts';
 import type { Service } from '../../protocol/services/read.ts';
 import { slotOf } from '../../protocol/slot.ts';
 import type { State } from '../../protocol/state.ts';
+import { taskIdOf } from '../../protocol/task-id.ts';
 
 export interface TaskContainer {
   task: string;
+  taskId: string;
   state: TaskState;
   host: string;
   hostId: HostId;
@@ -28,7 +31,8 @@ export function containersOf(state: State, service: Service): TaskContainer[] {
     const container = claims.find(({ body }) => body.containerId === containerId)?.body.container;
     if (!host || !hostId || !containerId || !container) return [];
     const sinceMs = since === null ? 0 : Date.parse(since);
-    return [{ task: name, state: task.state, host, hostId, container, containerId, sinceMs }];
+    const taskId = taskIdOf(slotOf(service.id, slot), container);
+    return [{ task: name, taskId, state: task.state, host, hostId, container, containerId, sinceMs }];
   });
 }
 

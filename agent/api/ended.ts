@@ -7,6 +7,7 @@ import { awayWithTasks, type EndedContainer, endedContainers } from '../../proto
 import { claimsOfOrigin } from '../../protocol/records/table.ts';
 import { slotService } from '../../protocol/slot.ts';
 import type { State } from '../../protocol/state.ts';
+import { taskIdOf } from '../../protocol/task-id.ts';
 import { remoteEnded } from '../calls/ended.ts';
 import { CallRefused } from '../calls/opening.ts';
 import type { Member } from '../member.ts';
@@ -103,6 +104,7 @@ const sourceOf = (
   { slot, container, containerId, endedMs }: EndedContainer,
 ): TaskContainer => ({
   task: taskName(state, slot),
+  taskId: taskIdOf(slot, container),
   state: 'finished',
   host: hostName(state, hostId),
   hostId,

@@ -98,6 +98,7 @@ function sourcesOf({ member, serviceId, wish, ended }: Following): TaskContainer
     return [...known.values()]
       .filter(({ task }) => wish.slot === null || task === `${service.name}.${wish.slot}`)
       .filter(({ hostId }) => wish.hostId === null || hostId === wish.hostId)
+      .filter(({ taskId }) => wish.taskId === undefined || taskId === wish.taskId)
       .filter((source) => !wish.previous || hasEnded(source));
   });
 }

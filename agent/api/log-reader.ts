@@ -16,6 +16,10 @@ export interface LogWish {
   slot: string | null;
   /** host whose tasks to read; null: all hosts */
   hostId: HostId | null;
+  /** id of the only task to read */
+  taskId?: string | undefined;
+  /** lines get the ids of their host and task */
+  withIds?: boolean;
   follow: boolean;
   /** following ends once all tasks have ended for good and all their output was read */
   untilEnd: boolean;
@@ -27,6 +31,8 @@ export interface LogWish {
   silent: Set<HostId>;
 }
 
+type Origin = Pick<TaskContainer, 'task' | 'host' | 'hostId'> & { taskId?: string };
+
 export interface LogReader {
   /** Reads on from where the last reading stopped. `tail` replaces the one of the wish. Never throws. */
   read(source: TaskContainer, tail?: number): AsyncGenerator<LogLine>;
@@ -34,7 +40,7 @@ export interface LogReader {
   isDue(source: TaskContainer): boolean;
   isReading(): boolean;
   /** at most one line for each host, however many of its logs cannot be read */
-  trouble(source: Pick<TaskContainer, 'task' | 'host' | 'hostId'>, error: unknown): Generator<LogLine>;
+  trouble(source: Origin, error: unknown): Generator<LogLine>;
 }
 
 /** Remembers how far a container's log was read: up to the stamp `at`, with `ofStamp` lines of that stamp. */
@@ -68,6 +74,17 @@ export function logReader(member: Member, wish: LogWish, signal: AbortSignal): L
   /** by container id */
   const read = new Map<string, Progress>();
   const { silent } = wish;
+  const originOf = ({ task, host, hostId, taskId }: Origin): Pick<LogLine, 'task' | 'host' | 'ids'> => ({
+    task,
+    host,
+    ...(wish.withIds && { ids: { host: hostId, task: taskId } }),
+  });
+  const say = (source: Origin, line: string): LogLine => ({
+    ...originOf(source),
+    stream: 'shoal',
+    line,
+    at: null,
+  });
 
   async function* readOn(source: TaskContainer, tail = wish.tail): AsyncGenerator<LogLine> {
     const progress = read.get(source.containerId) ?? newProgress();
@@ -92,7 +109,6 @@ export function logReader(member: Member, wish: LogWish, signal: AbortSignal): L
     progress: Progress,
     tail: number | undefined,
   ): AsyncGenerator<LogLine> {
-    const { task, host } = source;
     const { at: resumedAt, ofStamp } = progress;
     let skip = ofStamp;
     for await (const { stream, line, at } of linesOf(source, rangeOf(source, progress, tail))) {
@@ -102,7 +118,7 @@ export function logReader(member: Member, wish: LogWish, signal: AbortSignal): L
         continue;
       }
       note(progress, at);
-      yield { task, host, stream, line, at: at === '' ? null : at };
+      yield { ...originOf(source), stream, line, at: at === '' ? null : at };
     }
   }
 
@@ -143,10 +159,7 @@ export function logReader(member: Member, wish: LogWish, signal: AbortSignal): L
     progress.failed = true;
   }
 
-  function* trouble(
-    source: Pick<TaskContainer, 'task' | 'host' | 'hostId'>,
-    error: unknown,
-  ): Generator<LogLine> {
+  function* trouble(source: Origin, error: unknown): Generator<LogLine> {
     if (silent.has(source.hostId)) return;
     silent.add(source.hostId);
     const then = wish.follow ? 'continue when it answers' : 'are not complete';
@@ -194,11 +207,3 @@ function note(progress: Progress, at: string): void {
   progress.at = at;
   progress.ofStamp = 1;
 }
-
-const say = ({ task, host }: Pick<LogLine, 'task' | 'host'>, line: string): LogLine => ({
-  task,
-  host,
-  stream: 'shoal',
-  line,
-  at: null,
-});

@@ -1,7 +1,10 @@
 /** The routes that the agent answers itself. All others pass to the engine. */
+
 import type { DockerRoutes } from './handler.ts';
+import { SWARM } from './swarm/routes.ts';
 import { SYSTEM } from './system.ts';
 
 export const ROUTES: DockerRoutes = {
   ...SYSTEM,
+  ...SWARM,
 };

@@ -8,7 +8,7 @@ import { NEWEST, OLDEST } from './version.ts';
 /** Each docker command begins with these routes, so they must answer while the engine hangs. */
 const ENGINE_MS = 2_000;
 
-const briefly = (request: DockerRequest): DockerRequest => ({
+export const briefly = (request: DockerRequest): DockerRequest => ({
   ...request,
   gone: AbortSignal.timeout(ENGINE_MS),
 });

@@ -22,6 +22,7 @@ const stateOf = ({ state, availability, engine, load }: HostInfo): string => {
   const parts = [
     state,
     availability === 'drain' ? 'drained' : '',
+    availability === 'pause' ? 'paused' : '',
     engine === 'gone' ? 'no engine' : '',
     load?.disk?.isFull ? 'disk full' : '',
   ];

@@ -10,7 +10,7 @@ export interface Range {
   bits: number;
 }
 
-const BLOCK_BITS = 24;
+export const BLOCK_BITS = 24;
 /** Smallest and largest prefix: a /23 has blocks for two hosts, and no private range is wider than a /8. */
 export const RANGE_BITS = { min: 8, max: 23 } as const;
 

@@ -1,4 +1,5 @@
 /** Executes a command by writing rows. The answer waits for the disk, and briefly for neighbours (rule R9). */
+
 import { type Failure, failure } from '../contract/errors.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { secretsOf } from '../files/readers.ts';
@@ -8,12 +9,9 @@ import { clockOffsets } from '../membership/clocks.ts';
 import { publishHost } from '../membership/self.ts';
 import { hostName, hostState } from '../membership/view.ts';
 import { takeOverFinished } from '../placement/finished.ts';
-import { hostInfo } from '../queries/hosts.ts';
 import { serviceInfo } from '../queries/services.ts';
 import { volumesLeftBy } from '../queries/volumes.ts';
-import { labelGroup } from '../records/label.ts';
-import { MAX_LABEL_LENGTH } from '../records/node.ts';
-import { rowMisfit, writeAt } from '../records/write.ts';
+import { writeAt } from '../records/write.ts';
 import { checkStored } from '../services/check.ts';
 import { findHost, findService, findStack, isFailure } from '../services/find.ts';
 import { readService, type Service, scaledTo } from '../services/read.ts';
@@ -25,11 +23,15 @@ import { refuseSeveral, silenceNotes } from '../volumes/search.ts';
 import { awaitStored } from './ack.ts';
 import { refuseApart } from './data-apart.ts';
 import { deploy } from './deploy.ts';
+import { editFile } from './edit-file.ts';
+import { editService } from './edit-service.ts';
 import { removeFile, setFile } from './files.ts';
 import { restartAfterDeploy, restartAfterUpdate } from './followers.ts';
 import { chooseHomes } from './homes.ts';
+import { editHost, labelHost, onHost } from './host-settings.ts';
 import { leave } from './leave.ts';
 import { moveVolumes } from './move.ts';
+import { createNetwork, removeNetwork } from './networks.ts';
 import { refuseOtherFolder } from './other-folder.ts';
 import { restartTask } from './restart.ts';
 import { rollbackService, scalingRefusal, updateService } from './update.ts';
@@ -100,7 +102,10 @@ function execute(state: State, command: Command): unknown | Failure {
   if (!changesOwnRowsOnly(command.command)) beginCommand(state);
   switch (command.command) {
     case 'deploy':
-      return restartAfterDeploy(state, deploy(state, command));
+      return restartAfterDeploy(
+        state,
+        command.edit ? editService(state, command, command.edit) : deploy(state, command),
+      );
     case 'scale':
       return scale(state, command);
     case 'update':
@@ -117,6 +122,14 @@ function execute(state: State, command: Command): unknown | Failure {
       return setFile(state, command);
     case 'removeFile':
       return removeFile(state, command);
+    case 'editFile':
+      return editFile(state, command);
+    case 'createNetwork':
+      return createNetwork(state, command.network);
+    case 'removeNetwork':
+      return removeNetwork(state, command.name);
+    case 'editHost':
+      return editHost(state, command);
     case 'setAvailability':
       return onHost(state, command.host, (id) =>
         writeAt(state, 'node', id, 'availability', { value: command.availability }),
@@ -185,34 +198,6 @@ function remove(state: State, services: Service[]): { removed: string[]; volumes
   const volumes = volumesLeftBy(state, services);
   for (const service of services) removeService(state, service.id);
   return { removed: services.map((service) => service.name), volumes };
-}
-
-function onHost(state: State, name: string, write: (host: string) => void): unknown | Failure {
-  const host = findHost(state, name);
-  if (isFailure(host)) return host;
-  write(host);
-  return hostInfo(state, host);
-}
-
-function labelHost(
-  state: State,
-  host: string,
-  set: Record<string, string>,
-  remove: string[],
-): unknown | Failure {
-  const changes = [...Object.entries(set), ...remove.map((key): [string, undefined] => [key, undefined])].map(
-    ([key, value]) => ({ key, group: labelGroup(key), body: { value } }),
-  );
-  for (const { key, group, body } of changes) {
-    const misfit = rowMisfit(state.config.tunables, group, body);
-    if (misfit) return failure('BAD_REQUEST', misfit);
-    if ((body.value?.length ?? 0) > MAX_LABEL_LENGTH) {
-      return failure('BAD_REQUEST', `label ${key}: its value is over ${MAX_LABEL_LENGTH} characters`);
-    }
-  }
-  return onHost(state, host, (id) => {
-    for (const { group, body } of changes) writeAt(state, 'node', id, group, body);
-  });
 }
 
 /** Removes a dead host, whose rows become void everywhere (rule T2). A live host must leave by itself. */

@@ -5,6 +5,7 @@ import { type Failure, failure } from '../contract/errors.ts';
 import type { FileKind } from '../contract/files.ts';
 import { hint } from '../contract/nearest.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
+import { happened } from '../events.ts';
 import { type Use, usesOf, withVersions } from '../files/uses.ts';
 import { newestOf, readVersion, versions, versionsOf } from '../files/versions.ts';
 import type { Command } from '../input.ts';
@@ -60,8 +61,10 @@ type Wish<C extends Command['command']> = Extract<Command, { command: C }>;
 export function setFile(state: State, { file, stack }: Wish<'setFile'>): unknown | Failure {
   const prepared = prepareFiles(state, [file], stack);
   if ('code' in prepared) return prepared;
+  const before = newestOf(state.table, file.kind, file.name);
   prepared.write();
   const id = prepared.ids.get(keyOf(file)) ?? '';
+  if (id !== before?.id) tellFile(state, file, before ? 'updated' : 'created');
   const updated: DeployResult[] = [];
   for (const service of state.services.values()) {
     if (isOneOff(service) || keepsFiles(state, service)) continue;
@@ -94,7 +97,17 @@ export function removeFile(state: State, { kind, name }: Wish<'removeFile'>): { 
       `${services.join(', ')} uses ${kind} ${name}: remove the service first, or deploy it without`,
     );
   for (const { id } of all) removeService(state, id);
+  tellFile(state, newest, 'removed');
   return { removed: name };
+}
+
+export function tellFile(
+  state: State,
+  { kind, name }: Pick<Use, 'kind' | 'name'>,
+  what: 'created' | 'updated' | 'removed',
+): void {
+  if (kind === 'config' || kind === 'secret')
+    happened(state, { kind: `${kind}.${what}`, detail: name, host: null, by: state.self });
 }
 
 const namesOf = ({ table }: State, kind: FileKind): Set<string> =>

@@ -65,7 +65,7 @@ function voidHomes(state: State, service: Service, slot: Slot): void {
     const home = homeOf(state, name);
     if (home === null || isCreated(state, name)) continue;
     const candidate = bareCandidate(state, home);
-    if (candidate.drained || expression.refuse(candidate, itemOf(service, slot)) !== null)
+    if (candidate.drained || candidate.paused || expression.refuse(candidate, itemOf(service, slot)) !== null)
       writeHome(state, name, null, false);
   }
 }

@@ -40,6 +40,7 @@ export function planMove(state: State, volume: string, to: HostId): Move | Failu
     return failure('BAD_REQUEST', `the data of ${stray} is not on ${hostName(state, self)}`);
   const candidate = bareCandidate(state, to);
   if (candidate.drained) return failure('BAD_REQUEST', `${target} is drained`);
+  if (candidate.paused) return failure('BAD_REQUEST', `${target} is paused`);
   for (const { service, slot } of users) {
     const why = expression.refuse(candidate, itemOf(service, slot));
     if (why !== null) return failure('BAD_REQUEST', `${service.name} cannot run on ${target}: ${why}`);

@@ -209,7 +209,7 @@ export interface HostInfo {
   address: string;
   port: number;
   state: HostState;
-  availability: 'active' | 'drain';
+  availability: 'active' | 'pause' | 'drain';
   self: boolean;
   heardMsAgo: number | null;
   labels: Record<string, string>;

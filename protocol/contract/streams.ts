@@ -44,4 +44,6 @@ export interface LogLine {
   line: string;
   /** time of writing by the host's clock, ISO in UTC with up to nine decimals */
   at: string | null;
+  /** only for readers in the agent that ask for it; remarks about a whole host have no task */
+  ids?: { host: HostId; task: string | undefined };
 }

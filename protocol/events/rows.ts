@@ -143,7 +143,7 @@ function tellNode(state: State, { id, hlc, origin, group }: Row): void {
   if (group === 'removed') return happened(state, { kind: 'host.removed', host: id, by: origin, shared });
   if (group !== 'availability') return;
   const value = entryOf(state.table, 'node', id, group, origin)?.body.value;
-  const kind = value === 'drain' ? 'host.drained' : 'host.activated';
+  const kind = value === 'drain' ? 'host.drained' : value === 'pause' ? 'host.paused' : 'host.activated';
   happened(state, { kind, host: id, by: origin, shared });
 }
 

@@ -1,4 +1,5 @@
 /** Writes the content of a version in pieces, and joins them again. Those of secrets are encrypted. */
+
 import type { FileKind } from '../contract/files.ts';
 import type { HostId } from '../identity.ts';
 import { FILE_GROUPS } from '../records/file.ts';
@@ -6,8 +7,9 @@ import { latest } from '../records/table.ts';
 import { writeAt } from '../records/write.ts';
 import type { State } from '../state.ts';
 import { encode } from '../wire/codec.ts';
+import { passDetailsOn } from './details.ts';
 import { openKey, writeKeys } from './keys.ts';
-import { PIECE_BYTES, readVersion, type Version } from './versions.ts';
+import { newestOf, PIECE_BYTES, readVersion, type Version } from './versions.ts';
 
 export interface Content {
   kind: FileKind;
@@ -30,6 +32,8 @@ export function writeVersion(
   const write = (group: string, value: unknown): void =>
     writeAt(state, 'service', id, group, { writes: 1, value });
   const key = isSecret({ kind }) ? state.crypto.textKey(encode([id, state.crypto.hash(bytes)])) : null;
+  const before = newestOf(state.table, kind, name);
+  if (before) passDetailsOn(state, before.id, id);
   write(FILE_GROUPS.about, { kind, name, stack, bytes: bytes.length, pieces, isFolder });
   if (key) writeKeys(state, id, key, readers);
   for (let at = 0; at < pieces; at++) {

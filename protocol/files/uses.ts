@@ -73,7 +73,7 @@ export function withVersions(spec: ServiceSpec, choose: (use: Use) => string): S
 
 /** Folders in which Docker mounts files whose name is no whole path. */
 const FOLDERS: Record<FileKind, string> = { config: '/', secret: '/run/secrets/', login: '/' };
-const READABLE = 0o444;
+export const READABLE = 0o444;
 
 export const filePlans = (spec: ServiceSpec): FilePlan[] =>
   usesOf(spec).map(({ kind, id, place }) => ({

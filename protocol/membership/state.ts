@@ -8,6 +8,7 @@ import type { HeartbeatFeed, HeartbeatPeer } from '../heartbeat/types.ts';
 import type { HostId } from '../identity.ts';
 import type { Load } from '../load.ts';
 import type { HostBody } from '../records/host.ts';
+import type { Availability } from '../records/node.ts';
 import type { Millis } from '../time.ts';
 import type { ProbedThing } from './probe.ts';
 import { createTwin, type TwinState } from './twin.ts';
@@ -88,7 +89,7 @@ export interface View {
   /** the same with additional observers, where at most one of the usual ones has a vote */
   readonly extendedObservers: Map<HostId, readonly HostId[]>;
   readonly labels: Map<HostId, Record<string, string>>;
-  readonly drained: Map<HostId, boolean>;
+  readonly availabilities: Map<HostId, Availability>;
 }
 
 interface Published {
@@ -108,7 +109,7 @@ const NO_VIEW: View = {
   observers: new Map(),
   extendedObservers: new Map(),
   labels: new Map(),
-  drained: new Map(),
+  availabilities: new Map(),
 };
 
 /** Memory of the search for hosts that have moved (see discovery.ts). */

@@ -1,10 +1,12 @@
 /** The membership as the rest of the core reads it: which hosts exist, their verdicts, labels and addresses. */
+
 import type { HostState } from '../contract/api.ts';
 import type { HostId } from '../identity.ts';
 import type { Load } from '../load.ts';
 import type { HostBody } from '../records/host.ts';
 import { isLabelGroup, labelKey } from '../records/label.ts';
 import { isRemovedHost } from '../records/merge.ts';
+import type { Availability } from '../records/node.ts';
 import { idsOf, latest } from '../records/table.ts';
 import type { State } from '../state.ts';
 import { createPeer, type PeerState, type View } from './state.ts';
@@ -61,7 +63,7 @@ export function viewOf(state: State): View {
   // Rings take long to compute, and most changes leave them as they are.
   const observers = isSame(members, before.members) ? before.observers : new Map<HostId, HostId[]>();
   const withoutVote = new Set(members.filter((host) => ['stalled', 'agent-down'].includes(standing(host))));
-  const perView = { extendedObservers: new Map(), labels: new Map(), drained: new Map() };
+  const perView = { extendedObservers: new Map(), labels: new Map(), availabilities: new Map() };
   membership.view = { known, members, live, withoutVote, observers, ...perView };
   membership.isViewOld = false;
   return membership.view;
@@ -80,14 +82,17 @@ export const isEverybodyHeard = (state: State): boolean =>
 /** Returns the hosts that are alive or suspect, which can bid. */
 export const liveHosts = (state: State): readonly HostId[] => viewOf(state).live;
 
-export function isDrained(state: State, host: HostId): boolean {
-  const { drained } = viewOf(state);
-  const known = drained.get(host);
+export function availabilityOf(state: State, host: HostId): Availability {
+  const { availabilities } = viewOf(state);
+  const known = availabilities.get(host);
   if (known !== undefined) return known;
-  const found = latest(state.table, 'node', host, 'availability')?.body.value === 'drain';
-  drained.set(host, found);
+  const value = latest(state.table, 'node', host, 'availability')?.body.value;
+  const found = value === 'drain' || value === 'pause' ? value : 'active';
+  availabilities.set(host, found);
   return found;
 }
+
+export const isDrained = (state: State, host: HostId): boolean => availabilityOf(state, host) === 'drain';
 
 /** Returns the labels from the host's settings, overridden by those that operators set. */
 export function labelsOf(state: State, host: HostId): Record<string, string> {

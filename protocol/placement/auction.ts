@@ -12,13 +12,13 @@ import { floodWaitMs, holdMs, standbyMs } from '../gossip/spread.ts';
 import type { HostId } from '../identity.ts';
 import { claimsOfHost } from '../membership/endpoints.ts';
 import { hostBody, hostName, isEverybodyHeard, liveHosts } from '../membership/view.ts';
-import { hash32 } from '../random.ts';
 import type { Failed, Reason } from '../reasons/reason.ts';
 import { type ClaimReasons, NO_CONTAINER, RUN } from '../records/claim.ts';
 import { entriesOf, entriesOfService, ownerBody } from '../records/table.ts';
 import { type Service, shortName } from '../services/read.ts';
 import { claimId, type Slot, slotIndex, slotService } from '../slot.ts';
 import { lookAgainAt, type State } from '../state.ts';
+import { taskId } from '../task-id.ts';
 import { declineHomes } from '../volumes/home.ts';
 import { keepFinished } from './finished.ts';
 import { fetchImage } from './images.ts';
@@ -295,13 +295,13 @@ const reasonsOf = (nomination: Nomination, term: number): ClaimReasons => ({
 });
 
 /**
- * Returns a new name for a container, such as `shop_web.3.1k2j9x1-57`. No name is tried twice, since a foreign container may
- * have it. The end is a hash of this start of the agent, and a counter that begins anew with each start.
+ * Returns a new name for a container, `shop_web.3.TASK` as with Swarm. No name is tried twice, since a foreign container may
+ * have it. The id of the task comes from this start of the agent, and a counter that begins anew with each start.
  */
 export function containerName(state: State, service: Service, slot: Slot): string {
   const index = slotIndex(slot);
   const place = hostBody(state, index) ? hostName(state, index) : index;
-  const tail = `${hash32(state.facts.nonce).toString(36)}-${state.nextToken++}`;
+  const tail = taskId(slot, `${state.self} ${state.facts.nonce} ${state.nextToken++}`);
   const [stack, name] = [service.stack ?? '', shortName(service)].map((part) => part.slice(0, MAX_NAME_PART));
   const full = `${stack ? `${stack}_` : ''}${name}.${place.slice(0, MAX_NAME_PART)}.${tail}`;
   // The second service of one name is shown as `web~2` (rule R3), and engines refuse a `~`.

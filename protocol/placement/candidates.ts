@@ -7,7 +7,7 @@ import type { Placement } from '../contract/spec.ts';
 import { whyUnreadable } from '../files/readers.ts';
 import type { HostId } from '../identity.ts';
 import { claimsOfHost } from '../membership/endpoints.ts';
-import { hostBody, hostName, isDrained, liveHosts, loadOf } from '../membership/view.ts';
+import { availabilityOf, hostBody, hostName, isDrained, liveHosts, loadOf } from '../membership/view.ts';
 import { RUN, takenPort } from '../records/claim.ts';
 import { describeHost } from '../services/constraints/describe.ts';
 import { hostPortsOf, isGlobal, reservationsOf, type Service } from '../services/read.ts';
@@ -72,6 +72,7 @@ export function bareCandidate(state: State, host: HostId): Candidate {
     ...describeHost(state, host),
     lacks: body?.lacks ?? [],
     drained: isDrained(state, host),
+    paused: availabilityOf(state, host) === 'pause',
     engineUp: body !== undefined && body.engineKind !== 'none',
     memoryBytes: body?.memoryBytes ?? 0,
     nanoCpus: body?.nanoCpus ?? 0,

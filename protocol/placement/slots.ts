@@ -4,7 +4,7 @@ import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import { claimStatus, isAwaited } from '../claims/status.ts';
 import type { HostId } from '../identity.ts';
 import { isUnattended } from '../membership/endpoints.ts';
-import { isDrained, liveHosts } from '../membership/view.ts';
+import { availabilityOf, isDrained, liveHosts } from '../membership/view.ts';
 import { MAX_TERM, RUN, ranTerm } from '../records/claim.ts';
 import type { Generation } from '../records/generation.ts';
 import { entriesOf } from '../records/table.ts';
@@ -54,7 +54,13 @@ export function isDesired(state: State, service: Service, slot: Slot): boolean {
 
 function isGlobalHost(state: State, service: Service, host: HostId): boolean {
   if (isDrained(state, host)) return false;
-  const item = itemOf(service, slotOf(service.id, host));
+  const slot = slotOf(service.id, host);
+  if (
+    availabilityOf(state, host) === 'pause' &&
+    !entriesOf(state.table, 'claim', slot).some(({ body }) => body.run >= RUN.started)
+  )
+    return false;
+  const item = itemOf(service, slot);
   return item.constraints.length === 0 || expression.refuse(bareCandidate(state, host), item) === null;
 }
 

@@ -10,10 +10,10 @@ import { observersIn } from '../membership/observers.ts';
 import { twinText } from '../membership/twin.ts';
 import { alertsAbout } from '../membership/verdict.ts';
 import {
+  availabilityOf,
   hostBody,
   hostName,
   hostState,
-  isDrained,
   knownHosts,
   labelsOf,
   listedAddress,
@@ -33,7 +33,7 @@ export function hostInfo(state: State, host: HostId): HostInfo {
     address: at?.address ?? '',
     port: at?.port ?? 0,
     state: hostState(state, host),
-    availability: isDrained(state, host) ? 'drain' : 'active',
+    availability: availabilityOf(state, host),
     self,
     heardMsAgo: self ? 0 : heardMsAgo(state, host),
     labels: labelsOf(state, host),

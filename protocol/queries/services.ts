@@ -1,4 +1,5 @@
 /** Services as the API shows them. */
+
 import { reasonText } from '../claims/texts.ts';
 import type { ServiceDetail, ServiceInfo } from '../contract/api.ts';
 import { digestOf, withoutDigest } from '../contract/image-name.ts';
@@ -7,7 +8,8 @@ import { formerInSlot } from '../placement/rollout-rows.ts';
 import { desiredSlots, type SlotView, viewSlot } from '../placement/slots.ts';
 import { updatedBefore } from '../placement/standings.ts';
 import { type ClaimBody, RUN } from '../records/claim.ts';
-import { isGlobal, isJob, portsOf, type Service } from '../services/read.ts';
+import { modeOf } from '../services/parts.ts';
+import { portsOf, type Service } from '../services/read.ts';
 import type { State } from '../state.ts';
 import type { Millis } from '../time.ts';
 import { tasksOf, tasksOfSlot } from './tasks.ts';
@@ -22,7 +24,7 @@ export function serviceInfo(state: State, service: Service): ServiceInfo {
     id: service.id,
     name: service.name,
     stack: service.stack,
-    mode: `${isGlobal(service.spec) ? 'global' : 'replicated'}${isJob(service.spec) ? '-job' : ''}`,
+    mode: modeOf(service.spec),
     image: withoutDigest(service.spec.TaskTemplate.ContainerSpec.Image),
     digest: digestOf(service.spec.TaskTemplate.ContainerSpec.Image),
     running: running.length,

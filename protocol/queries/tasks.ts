@@ -23,12 +23,8 @@ import { updateInfo } from './update.ts';
 /** Lists the tasks of a service. `all` adds released and masked claims, with the reason why they ended. */
 export function tasksOf(state: State, service: Service, all = false): TaskInfo[] {
   const desired = desiredSlots(state, service);
-  const claimed = entriesOfService(state.table, service.id)
-    .filter((e) => e.row.kind === 'claim')
-    .map((e) => e.row.id);
-  const slots = [...new Set([...desired, ...claimed])].sort(bySlot);
   const images = differingImages(state, service);
-  const tasks = slots
+  const tasks = slotsWithTasks(state, service)
     .flatMap((slot) => tasksOfSlot(state, service, slot, desired.includes(slot), all))
     .map((task) => ({ ...task, message: task.message ?? (task.hostId && images.get(task.hostId)) ?? null }));
   const { progress } = updateInfo(
@@ -43,17 +39,36 @@ export function tasksOf(state: State, service: Service, all = false): TaskInfo[]
     : tasks.map((task) => (task === first ? { ...task, message: progress } : task));
 }
 
-export function tasksOfSlot(
+/** The wanted slots, and all others that have a claim. */
+export function slotsWithTasks(state: State, service: Service): Slot[] {
+  const claimed = entriesOfService(state.table, service.id)
+    .filter((e) => e.row.kind === 'claim')
+    .map((e) => e.row.id);
+  return [...new Set([...desiredSlots(state, service), ...claimed])].sort(bySlot);
+}
+
+export const tasksOfSlot = (...wanted: Parameters<typeof claimedTasks>): TaskInfo[] =>
+  claimedTasks(...wanted).map(({ info }) => info);
+
+/** A task, and its claim if a host has started it. */
+interface ClaimedTask {
+  info: TaskInfo;
+  claim?: ClaimEntry;
+}
+
+export function claimedTasks(
   state: State,
   service: Service,
   slot: Slot,
   desired: boolean,
   all = false,
-): TaskInfo[] {
+): ClaimedTask[] {
   const entries = entriesOf(state.table, 'claim', slot).toSorted(compareClaims);
   const running = entries.filter((e) => e.body.run >= RUN.started && !isLost(state, e));
   const shown = all ? entries.filter(wasTask) : running;
-  const tasks = shown.map((entry) => taskInfo(state, service, entry)).sort(servingFirst);
+  const tasks = shown
+    .map((claim): ClaimedTask => ({ info: taskInfo(state, service, claim), claim }))
+    .sort(servingFirst);
   const view = desired ? viewSlot(state, service, slot) : undefined;
   // A new task stands below the one that serves until it is ready, which is of an older version or on a drained host.
   // A finished job is not tried again.
@@ -61,11 +76,11 @@ export function tasksOfSlot(
     ({ row, body }) => body.finished && isWantedIn(state, service, slot, row.group),
   );
   if (view && (running.length === 0 || (view.open && !isOver)))
-    tasks.push(openTask(state, service, view, entries));
+    tasks.push({ info: openTask(state, service, view, entries) });
   return tasks;
 }
 
-const servingFirst = (a: TaskInfo, b: TaskInfo): number =>
+const servingFirst = ({ info: a }: ClaimedTask, { info: b }: ClaimedTask): number =>
   Number(b.state === 'running') - Number(a.state === 'running');
 
 /** True for claims that were more than a bid, or than a start that came after another host's. */

@@ -1,4 +1,5 @@
 /** Turns the specification of a service and a slot into the container to create. */
+
 import type { Work } from '../claims/work.ts';
 import {
   type ContainerOptions,
@@ -16,6 +17,7 @@ import { isRemote, type Mount } from '../services/options/mounts.ts';
 import { hostPortsOf, isGlobal, type Service, shortName } from '../services/read.ts';
 import { claimId, slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
+import { taskIdOf } from '../task-id.ts';
 import { fromNanos, type Millis } from '../time.ts';
 import { hasData } from '../volumes/home.ts';
 import { freeVolumesOf, type SlotVolume, volumesOf } from '../volumes/of-slot.ts';
@@ -101,6 +103,13 @@ function ownLabels(state: State, service: Service, work: Work): Record<string, s
     'shoal.service.id': service.id,
     'shoal.task': `${shortName(service)}.${index}`,
     'shoal.node': hostName(state, state.self),
+    // Log collectors, dashboards and scripts that were written for Swarm look for these.
+    'com.docker.swarm.node.id': state.self,
+    'com.docker.swarm.service.id': service.id,
+    'com.docker.swarm.service.name': service.name,
+    'com.docker.swarm.task': '',
+    'com.docker.swarm.task.id': taskIdOf(work.slot, work.container),
+    'com.docker.swarm.task.name': work.container,
     ...(service.stack ? { 'com.docker.stack.namespace': service.stack } : {}),
   };
 }

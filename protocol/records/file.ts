@@ -4,7 +4,7 @@
  */
 
 /** Pieces of the content are numbered from `Piece.0`. */
-export const FILE_GROUPS = { about: 'File', keys: 'Keys', piece: 'Piece.' } as const;
+export const FILE_GROUPS = { about: 'File', keys: 'Keys', details: 'Details', piece: 'Piece.' } as const;
 
 export const isPieceGroup = (group: string): boolean => group.startsWith(FILE_GROUPS.piece);
 

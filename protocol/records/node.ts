@@ -8,6 +8,13 @@ import { entriesOf, entriesOfOrigin, type Table } from './table.ts';
 
 export const MAX_LABEL_LENGTH = 1_024;
 
+/** `pause`: the host keeps its tasks and takes no others. */
+export type Availability = 'active' | 'pause' | 'drain';
+
+/** Labels that hold the role and the name which Docker's clients have given to a node. */
+export const ROLE_LABEL = 'shoal.role';
+export const NAME_LABEL = 'shoal.name';
+
 /** `value` is absent if the label was removed. */
 const parse = object({ value: optional(text(MAX_LABEL_LENGTH)) });
 export type NodeBody = ReturnType<typeof parse>;

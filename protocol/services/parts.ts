@@ -31,6 +31,9 @@ export const isGlobal = ({ Mode }: Moded): boolean => (Mode?.Global ?? Mode?.Glo
 /** Tasks of a job run to their end, and start again only after a failure. */
 export const isJob = ({ Mode }: Moded): boolean => (Mode?.ReplicatedJob ?? Mode?.GlobalJob ?? null) !== null;
 
+export const modeOf = (spec: Moded) =>
+  `${isGlobal(spec) ? 'global' : 'replicated'}${isJob(spec) ? '-job' : ''}` as const;
+
 export function replicasOf({ Mode }: Moded): number {
   const job = Mode?.ReplicatedJob;
   return job ? (job.TotalCompletions ?? job.MaxConcurrent ?? 1) : (Mode?.Replicated?.Replicas ?? 1);

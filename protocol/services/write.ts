@@ -120,7 +120,7 @@ export function removeService(state: State, id: string): void {
   writeGroup(state, id, REMOVED, true);
 }
 
-function writeGroup(state: State, id: string, group: string, value: unknown): void {
+export function writeGroup(state: State, id: string, group: string, value: unknown): void {
   const own = entriesOf(state.table, 'service', id).filter((entry) => entry.row.origin === state.self);
   const writes = Math.max(0, ...own.map((entry) => entry.body.writes)) + 1;
   writeAt(state, 'service', id, group, { writes, value });

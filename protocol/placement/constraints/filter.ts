@@ -10,6 +10,7 @@ export interface Candidate extends Described {
   /** what its host record says that it lacks, of all that services need */
   lacks: readonly Thing[];
   drained: boolean;
+  paused: boolean;
   engineUp: boolean;
   memoryBytes: number;
   nanoCpus: number;

@@ -1,6 +1,8 @@
 /** The facts about a host that constraints can name. */
+
 import type { HostId } from '../../identity.ts';
 import { hostBody, hostName, knownHosts, labelsOf } from '../../membership/view.ts';
+import { ROLE_LABEL } from '../../records/node.ts';
 import type { State } from '../../state.ts';
 import type { Described } from './parse.ts';
 
@@ -21,8 +23,13 @@ export function describeHost(state: State, host: HostId): Described {
 /** Swarm's roles of hosts, which services written for it name in their constraints. */
 const ROLES = ['manager', 'worker'];
 
-/** Each host has both roles. But if any host has a role as its label `role`, only such hosts have that role. */
+/**
+ * Each host has both roles. But if any host has a role as its label `role`, only such hosts have that role. A host that
+ * `docker node demote` has made a worker counts as labelled so, and is no manager.
+ */
 function hasRole(state: State, host: HostId, role: string): boolean {
-  const isLabelled = (one: HostId): boolean => labelsOf(state, one)['role']?.toLowerCase() === role;
+  if (labelsOf(state, host)[ROLE_LABEL] === 'worker') return role === 'worker';
+  const isLabelled = (one: HostId): boolean =>
+    (labelsOf(state, one)[ROLE_LABEL] ?? labelsOf(state, one)['role'])?.toLowerCase() === role;
   return ROLES.includes(role) && (isLabelled(host) || !knownHosts(state).some(isLabelled));
 }

@@ -3,16 +3,18 @@ import { oneOf } from '../../wire/shape.ts';
 import { joinsOf } from './joins.ts';
 import type { Option } from './option.ts';
 
+export const NETWORK_LABEL = 'shoal.network';
+
 /** Another network than the one that connects the containers of all hosts: that of the host, Docker's default one, or none. */
 export const networkMode: Option<'host' | 'bridge' | 'none'> = {
-  key: 'TaskTemplate.ContainerSpec.Labels.shoal.network',
+  key: `TaskTemplate.ContainerSpec.Labels.${NETWORK_LABEL}`,
   check: oneOf('host', 'bridge', 'none'),
   toDocker: (NetworkMode) => ({ HostConfig: { NetworkMode } }),
   needs: 'network_mode',
 };
 
 const modeOf = ({ TaskTemplate }: ServiceSpec): string | undefined =>
-  TaskTemplate.ContainerSpec.Labels?.['shoal.network'];
+  TaskTemplate.ContainerSpec.Labels?.[NETWORK_LABEL];
 
 /** Returns true if containers of the service get an address of their own on the network of the mesh. */
 export const isOnMeshNetwork = (spec: ServiceSpec): boolean =>

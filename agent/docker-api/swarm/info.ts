@@ -1,0 +1,54 @@
+/** The route of `docker info`: what the engine says, with the mesh in place of its swarm. */
+
+import { freshness } from '../../../protocol/queries/hosts.ts';
+import { swarmCluster } from '../../../protocol/swarm/cluster.ts';
+import { askEngine } from '../engine.ts';
+import type { DockerRequest, DockerRoutes } from '../handler.ts';
+import { briefly } from '../system.ts';
+import { look, swarmMember } from './core.ts';
+import { allNodes } from './nodes.ts';
+
+const INACTIVE = {
+  NodeID: '',
+  NodeAddr: '',
+  LocalNodeState: 'inactive',
+  ControlAvailable: false,
+  RemoteManagers: null,
+};
+
+function swarmInfo(request: DockerRequest): object {
+  const nodes = allNodes(request);
+  const NodeID = swarmMember(request).identity.host;
+  const RemoteManagers = nodes.flatMap(({ ID, ManagerStatus }) =>
+    ManagerStatus ? { NodeID: ID, Addr: ManagerStatus.Addr } : [],
+  );
+  return {
+    NodeID,
+    NodeAddr: nodes.find(({ ID }) => ID === NodeID)?.Status.Addr ?? '',
+    LocalNodeState: 'active',
+    ControlAvailable: look(request, ({ identity }) => identity.role === 'operator'),
+    RemoteManagers,
+    Nodes: nodes.length,
+    Managers: RemoteManagers.length,
+    Cluster: look(request, swarmCluster),
+  };
+}
+
+function warningsOf(request: DockerRequest): string[] {
+  const { silent, warnings } = look(request, freshness);
+  return [...silent.map((host) => `host ${host} does not answer`), ...warnings].map(
+    (line) => `WARNING: ${line}`,
+  );
+}
+
+export const INFO: DockerRoutes = {
+  'GET /info': async (request) => {
+    const engine = await askEngine<{ Warnings?: string[] | null }>(briefly(request), '/info').catch(
+      () => null,
+    );
+    const { member, name, notice } = request.host;
+    const Swarm = { ...(member ? swarmInfo(request) : INACTIVE), Error: notice ?? '' };
+    const Warnings = [...(engine?.Warnings ?? []), ...(member ? warningsOf(request) : [])];
+    return { body: { OSType: 'linux', ...engine, Name: name, Swarm, Warnings } };
+  },
+};

@@ -1,0 +1,119 @@
+/** The routes of `docker network`. Overlay networks are those of the mesh, and all others are the engine's. */
+
+import { labelsCheck } from '../../../protocol/files/details.ts';
+import { isFailure } from '../../../protocol/services/find.ts';
+import {
+  BUILT_IN,
+  findNetwork,
+  meshNetworksOf,
+  type SwarmNetwork,
+  swarmNetworks,
+} from '../../../protocol/swarm/networks.ts';
+import { idFromName } from '../../../protocol/swarm/objects.ts';
+import { flag, object, oneOf, optional, text } from '../../../protocol/wire/shape.ts';
+import { askEngine, passToEngine } from '../engine.ts';
+import { DockerError, type DockerRequest, type DockerRoutes, type Reply } from '../handler.ts';
+import { filtersOf, hasLabels } from '../input.ts';
+import { briefly } from '../system.ts';
+import { look, order, orRefuse } from './core.ts';
+import { beginsWith, bodyOf, COMMON_FILTERS, checkedBody, idIn, isAmong } from './input.ts';
+import { allServices } from './services.ts';
+
+async function list(request: DockerRequest): Promise<Reply | undefined> {
+  if (!request.host.member) return passToEngine(request);
+  const filters = filtersOf(request, [...COMMON_FILTERS, 'driver', 'scope', 'type', 'dangling']);
+  const used = new Set(allServices(request).flatMap(meshNetworksOf));
+  const own = look(request, swarmNetworks).filter(
+    ({ Id, Name, Driver, Scope, Labels }) =>
+      beginsWith(Id, filters.id) &&
+      // Names match in any part. Scripts ask for a whole name by `^NAME$`.
+      (filters.name?.some((part) => `^${Name}$`.includes(part)) ?? true) &&
+      hasLabels(Labels, filters.label) &&
+      isAmong(Driver, filters.driver) &&
+      isAmong(Scope, filters.scope) &&
+      isAmong('custom', filters.type) &&
+      (filters.dangling?.some((word) => ['1', 'true'].includes(word) !== used.has(Name)) ?? true),
+  );
+  return {
+    body: [...(isAmong('local', filters.scope) ? await localNetworks(request, request.query) : []), ...own],
+  };
+}
+
+/** None while the engine is away, since stacks can be deployed without it. */
+const localNetworks = (request: DockerRequest, query = new URLSearchParams()): Promise<SwarmNetwork[]> =>
+  askEngine<SwarmNetwork[]>(briefly(request), `/networks?${query}`).catch((error) => {
+    if (error instanceof DockerError && error.status === 400) throw error;
+    return [];
+  });
+
+/** The network of the mesh that the path means. A name on the engine counts before the beginning of an id. */
+async function meshNetwork(request: DockerRequest): Promise<SwarmNetwork | undefined> {
+  const wanted = idIn(request);
+  const scope = request.query.get('scope');
+  const found = request.host.member?.loop.read((state) => findNetwork(state, wanted));
+  if (!found || scope === 'local') return undefined;
+  if (scope === 'swarm') return orRefuse(found);
+  if (isFailure(found) || BUILT_IN.includes(wanted)) return undefined;
+  return found.Name === wanted || found.Id === wanted || !(await isLocal(request, wanted))
+    ? found
+    : undefined;
+}
+
+const isLocal = async (request: DockerRequest, name: string): Promise<boolean> =>
+  (await localNetworks(request)).some(({ Name }) => Name === name);
+
+const networkSpec = object({
+  Name: text(),
+  Driver: optional(oneOf('overlay')),
+  Scope: optional(oneOf('swarm')),
+  Labels: optional(labelsCheck),
+  Internal: optional(flag),
+  Attachable: optional(flag),
+  IPAM: optional(object({ Driver: optional(oneOf('default')) })),
+  EnableIPv4: optional(flag),
+  CheckDuplicate: optional(flag),
+});
+
+const ONE_KIND =
+  'all networks of the mesh share one IPv4 range (`shoal agent --network-range`) and are not encrypted';
+const SERVICES_ONLY =
+  'only services can be on a network of the mesh: `shoal run SERVICE -- COMMAND` runs a single command there';
+
+async function create(request: DockerRequest): Promise<Reply | undefined> {
+  const { Driver, Scope, Options, EnableIPv4 } = await bodyOf(request);
+  if (Driver !== 'overlay' && Scope !== 'swarm') return passToEngine(request);
+  // These ask for something although their values are empty, as `--opt encrypted` does.
+  const [unapplied] =
+    EnableIPv4 === false ? ['EnableIPv4=false'] : Object.keys(Object(Options)).map((key) => `Options.${key}`);
+  if (unapplied) throw new DockerError(400, `${unapplied} is not supported: ${ONE_KIND}`);
+  const {
+    Name: name,
+    Labels = {},
+    Internal = false,
+    Attachable = false,
+  } = await checkedBody(request, networkSpec, ONE_KIND);
+  if (await isLocal(request, name)) throw new DockerError(409, `network with name ${name} already exists`);
+  const network = { name, labels: Labels, isInternal: Internal, isAttachable: Attachable };
+  await order(request, { command: 'createNetwork', network });
+  const Id = look(request, (state) => idFromName(state, 'network', name));
+  return { status: 201, body: { Id, Warning: Attachable ? SERVICES_ONLY : '' } };
+}
+
+export const NETWORKS: DockerRoutes = {
+  'GET /networks': list,
+  'POST /networks/create': create,
+  'GET /networks/:id': async (request) => {
+    const body = await meshNetwork(request);
+    return body ? { body } : passToEngine(request);
+  },
+  'DELETE /networks/:id': async (request) => {
+    const network = await meshNetwork(request);
+    if (!network) return passToEngine(request);
+    await order(request, { command: 'removeNetwork', name: network.Name });
+    return { status: 204 };
+  },
+  'POST /networks/:id/connect': async (request) => {
+    if (await meshNetwork(request)) throw new DockerError(403, SERVICES_ONLY);
+    return passToEngine(request);
+  },
+};

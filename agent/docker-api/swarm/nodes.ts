@@ -1,0 +1,65 @@
+/** The routes of `docker node`. */
+import { labelsCheck } from '../../../protocol/files/details.ts';
+import { type SwarmNode, swarmNodes } from '../../../protocol/swarm/nodes.ts';
+import { findObject } from '../../../protocol/swarm/objects.ts';
+import { object, oneOf, optional, text } from '../../../protocol/wire/shape.ts';
+import { DockerError, type DockerRequest, type DockerRoutes } from '../handler.ts';
+import { filtersOf, hasLabels } from '../input.ts';
+import { cached, listOf } from './cache.ts';
+import { look, order, orRefuse } from './core.ts';
+import { COMMON_FILTERS, checkedBody, idIn, isAmong, matches, versionIn } from './input.ts';
+
+const listed = cached(swarmNodes);
+
+export const allNodes = (request: DockerRequest): SwarmNode[] =>
+  look(request, (state) => listed(state, state));
+
+export const namedNode = (request: DockerRequest, name = idIn(request)): SwarmNode =>
+  orRefuse(findObject('node', name, allNodes(request), ({ ID, Description }) => [ID, Description.Hostname]));
+
+export const availabilityCheck = oneOf('active', 'pause', 'drain');
+
+const nodeSpec = object({
+  Name: optional(text(253)),
+  Labels: optional(labelsCheck),
+  Role: oneOf('manager', 'worker'),
+  Availability: availabilityCheck,
+});
+
+export const NODES: DockerRoutes = {
+  'GET /nodes': (request) => {
+    const filters = filtersOf(request, [...COMMON_FILTERS, 'node.label', 'role', 'membership']);
+    const isWanted = ({ ID, Spec, Description }: SwarmNode): boolean =>
+      matches(filters, ID, Description.Hostname, Description.Engine.Labels) &&
+      hasLabels(Spec.Labels, filters['node.label']) &&
+      isAmong(Spec.Role, filters.role) &&
+      isAmong('accepted', filters.membership);
+    return listOf(allNodes(request).filter(isWanted));
+  },
+  'GET /nodes/:id': (request) => ({ body: namedNode(request) }),
+  'POST /nodes/:id/update': async (request) => {
+    const { Labels = {}, ...rest } = await checkedBody(
+      request,
+      nodeSpec,
+      'a node has Name, Labels, Role and Availability',
+    );
+    const version = versionIn(request, 'node');
+    await order(request, {
+      command: 'editHost',
+      host: namedNode(request).ID,
+      spec: { ...rest, Labels },
+      version,
+    });
+    return {};
+  },
+  'DELETE /nodes/:id': async (request) => {
+    const { ID, Status } = namedNode(request);
+    if (Status.State === 'ready')
+      throw new DockerError(
+        400,
+        `node ${ID} is not down and can't be removed: run \`docker swarm leave\` on it, or stop its agent first`,
+      );
+    await order(request, { command: 'removeHost', host: ID });
+    return {};
+  },
+};

@@ -1,0 +1,88 @@
+/** The routes that create, change and roll back services. */
+import { randomBytes } from 'node:crypto';
+import type { Edit } from '../../../protocol/commands/edit-service.ts';
+import { refuseLostFiles } from '../../../protocol/commands/files.ts';
+import type { DeployResult } from '../../../protocol/contract/api.ts';
+import { digestOf, familiarImage, withoutDigest } from '../../../protocol/contract/image-name.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import type { Command } from '../../../protocol/input.ts';
+import { isOverwritten, lastEdit } from '../../../protocol/services/last-edit.ts';
+import type { Service } from '../../../protocol/services/read.ts';
+import { editedSpec, givenSpec } from '../../../protocol/swarm/given-spec.ts';
+import { STALE } from '../../../protocol/swarm/objects.ts';
+import { findVolumes } from '../../api/find-volumes.ts';
+import { findTags } from '../../api/tags.ts';
+import { DockerError, type DockerRequest, type DockerRoutes, type Reply } from '../handler.ts';
+import { look, order, refusal, swarmMember } from './core.ts';
+import { bodyOf, versionIn } from './input.ts';
+import { loginsIn } from './registry.ts';
+import { namedService } from './services.ts';
+
+async function create(request: DockerRequest): Promise<Reply> {
+  const body = { Name: `service-${randomBytes(4).toString('hex')}`, ...(await bodyOf(request)) };
+  const { id, notes } = await store(
+    request,
+    look(request, (state) => givenSpec(state, body)),
+    'new',
+  );
+  return { status: 201, body: { ID: id, ...(notes?.length && { Warnings: notes }) } };
+}
+
+async function update(request: DockerRequest): Promise<Reply> {
+  const body = await bodyOf(request);
+  const version = versionIn(request, 'service');
+  const held = namedService(request);
+  if (held.conflict !== null)
+    throw new DockerError(409, `${held.name} has the name of an older service: remove one of the two first`);
+  const rollback = request.query.get('rollback') || 'none';
+  const isRollback = rollback === 'previous';
+  if (!isRollback && rollback !== 'none')
+    throw new DockerError(400, `unrecognized rollback option ${rollback}: write previous`);
+  const spec = isRollback ? previousSpec(request, held) : changedSpec(request, held, body);
+  const edit = { id: held.id, version, isRollback };
+  const { changed, notes } = await store(request, spec, edit, !isRollback && dropsDigest(held.spec, spec));
+  // The neighbours have confirmed the change. One of them may have taken a later one meanwhile, and the client must hear that.
+  if (look(request, (state) => isOverwritten(state, held.id, changed))) throw refusal(STALE);
+  return { body: { Warnings: notes?.length ? notes : null } };
+}
+
+function previousSpec(request: DockerRequest, held: Service): ServiceSpec {
+  const { before } = look(request, ({ table }) => lastEdit(table, held));
+  if (!before) throw new DockerError(400, `service ${held.name} does not have a previous spec`);
+  return look(request, (state) => refuseLostFiles(state, before) ?? { ...before, Name: held.name });
+}
+
+function changedSpec(request: DockerRequest, held: Service, body: Record<string, unknown>): ServiceSpec {
+  const given = look(request, (state) => givenSpec(state, { Name: held.name, ...body }));
+  if (given.Name !== held.name) throw new DockerError(501, 'renaming services is not supported');
+  return look(request, (state) => editedSpec(state, held.spec, given, request.version));
+}
+
+const imageOf = (spec: ServiceSpec): string => spec.TaskTemplate.ContainerSpec.Image;
+
+/** Docker's clients look up digests themselves. One that takes the digest off an image asks for the newest release of its tag. */
+const dropsDigest = (held: ServiceSpec, spec: ServiceSpec): boolean =>
+  digestOf(imageOf(held)) !== null &&
+  familiarImage(withoutDigest(imageOf(held))) === familiarImage(imageOf(spec));
+
+async function store(
+  request: DockerRequest,
+  spec: ServiceSpec,
+  edit: Edit,
+  asksRegistry = false,
+): Promise<DeployResult> {
+  const member = swarmMember(request);
+  const files = loginsIn(request, imageOf(spec));
+  const wanted = { command: 'deploy', stack: null, services: [spec], files, edit } satisfies Command;
+  const [volumes, tags] = await Promise.all([
+    findVolumes(member, wanted),
+    asksRegistry ? findTags(member, wanted) : {},
+  ]);
+  const [result] = await order<[DeployResult]>(request, { ...wanted, volumes, tags });
+  return result;
+}
+
+export const SERVICE_EDITS: DockerRoutes = {
+  'POST /services/create': create,
+  'POST /services/:id/update': update,
+};

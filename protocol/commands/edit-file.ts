@@ -1,0 +1,37 @@
+/** Creates or changes a config or secret for a Docker client. New content goes to all services that use the file. */
+import { type Failure, failure } from '../contract/errors.ts';
+import { changedAt, detailsOf, writeDetails } from '../files/details.ts';
+import { newestOf } from '../files/versions.ts';
+import type { Command } from '../input.ts';
+import { rowMisfit } from '../records/write.ts';
+import { isFailure } from '../services/find.ts';
+import type { State } from '../state.ts';
+import { nameTaken, STALE } from '../swarm/objects.ts';
+import { sameValue } from '../wire/same.ts';
+import { setFile, tellFile } from './files.ts';
+
+export function editFile(
+  state: State,
+  { kind, name, bytes, labels, version }: Extract<Command, { command: 'editFile' }>,
+): Failure | null {
+  const { table } = state;
+  const held = newestOf(table, kind, name);
+  if (version === null && held) return nameTaken(kind, name);
+  if (version !== null && (!held || changedAt(table, held.id) !== version)) return STALE;
+  const misfit = rowMisfit(state.config.tunables, 'Labels', {
+    writes: 1,
+    value: { labels, createdAt: state.wall },
+  });
+  if (misfit) return failure('BAD_REQUEST', `${kind} ${name}: ${misfit}`);
+  const result =
+    bytes &&
+    setFile(state, { command: 'setFile', file: { kind, name, bytes, isFolder: false }, stack: null });
+  if (isFailure(result)) return result;
+  const id = newestOf(table, kind, name)?.id;
+  if (id === undefined)
+    return failure('BAD_REQUEST', `${kind} ${name} is empty: give it Data of 1 byte or more`);
+  const details = detailsOf(table, id);
+  writeDetails(state, id, { ...details, labels });
+  if (id === held?.id && !sameValue(labels, details.labels)) tellFile(state, held, 'updated');
+  return null;
+}

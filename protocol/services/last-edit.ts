@@ -1,0 +1,62 @@
+/**
+ * Keeps the whole specification from before a Docker client changed it. Docker's rollback takes back replicas and labels too, while
+ * the history has only what containers are made of.
+ */
+
+import type { ServiceSpec } from '../contract/spec.ts';
+import { entriesOf, entryOf, latest, type Table } from '../records/table.ts';
+import { rowMisfit } from '../records/write.ts';
+import type { State } from '../state.ts';
+import { type Hlc, hlcWall } from '../time.ts';
+import { sameValue } from '../wire/same.ts';
+import { isReadable } from './check.ts';
+import { previousVersion, withMade } from './history.ts';
+import { GROUPS, type Service } from './read.ts';
+import { writeGroup } from './write.ts';
+
+/** Hosts report no events for groups that begin with `Former.`. */
+const GROUP = 'Former.spec';
+
+interface LastEdit {
+  stamp: Hlc;
+  /** the specification that a rollback returns to */
+  before: ServiceSpec | undefined;
+  isRollback: boolean;
+  /** the service has gone back by itself since this edit */
+  hasFailed: boolean;
+}
+
+/** Describes the last change by an operator, with whatever client. */
+export function lastEdit(table: Table, { id, spec, back, alike }: Service): LastEdit {
+  const rows = entriesOf(table, 'service', id).filter(({ row }) => row.group !== GROUPS.pin);
+  const stamp = Math.max(...rows.map(({ row }) => row.hlc));
+  if (back && back.at >= hlcWall(stamp))
+    return { stamp, before: undefined, isRollback: true, hasFailed: true };
+  const entry = latest(table, 'service', id, GROUP);
+  const { before, isRollback = alike.length > 0 } = Object(entry?.row.hlc === stamp && entry.body.value);
+  const made = previousVersion(table, id);
+  const known = isReadable(before) ? before : made ? withMade(spec, made) : undefined;
+  return { stamp, before: known, isRollback: isRollback === true, hasFailed: false };
+}
+
+/** A specification that is too large for one row is left out. A rollback then takes back the containers alone. */
+export function writeEdit(
+  state: State,
+  id: string,
+  before: ServiceSpec | undefined,
+  isRollback: boolean,
+): void {
+  const value = { before: before ?? null, isRollback };
+  const misfit = rowMisfit(state.config.tunables, GROUP, { writes: Number.MAX_SAFE_INTEGER, value });
+  writeGroup(state, id, GROUP, misfit ? { isRollback } : value);
+}
+
+/** True if another host has put something else in place of what this host wrote in one of these groups. */
+export const isOverwritten = ({ table, self }: State, id: string, groups: string[]): boolean =>
+  groups.some(
+    (group) =>
+      !sameValue(
+        entryOf(table, 'service', id, group, self)?.body.value,
+        latest(table, 'service', id, group)?.body.value,
+      ),
+  );

@@ -1,0 +1,104 @@
+/** Turns a specification of a Docker client into the stored form. `shown-spec.ts` goes the other way. */
+import { type Failure, failure } from '../contract/errors.ts';
+import { INTERNAL_OPTION, type ServiceSpec } from '../contract/spec.ts';
+import { usesOf, withVersions } from '../files/uses.ts';
+import { attachmentsOf } from '../services/attachments.ts';
+import { checkSpec } from '../services/check.ts';
+import { isFailure } from '../services/find.ts';
+import { NETWORK_LABEL } from '../services/options/network-mode.ts';
+import { isObject } from '../services/parts.ts';
+import type { State } from '../state.ts';
+import { list, object, optional, readStored, text } from '../wire/shape.ts';
+import { meaningOf } from './go-json.ts';
+import { BUILT_IN, findNetwork } from './networks.ts';
+import { withNewerKeys } from './newer-keys.ts';
+import {
+  shownAttachments,
+  shownEndpoint,
+  shownMode,
+  shownPolicy,
+  shownTemplate,
+  templateWithDefaults,
+} from './shown-spec.ts';
+
+/** `body`: untrusted, after `fromGoJson`. */
+export function givenSpec(state: State, body: Record<string, unknown>): ServiceSpec | Failure {
+  const task = Object(body['TaskTemplate']);
+  if (!task.ContainerSpec?.Image)
+    return failure('BAD_SPEC', 'ContainerSpec: image reference must be provided');
+  const { Mounts } = task.ContainerSpec;
+  const ContainerSpec = {
+    ...task.ContainerSpec,
+    ...(Array.isArray(Mounts) && { Mounts: Mounts.map(withType) }),
+  };
+  const checked = checkSpec({ ...body, TaskTemplate: { ...task, ContainerSpec } });
+  if ('why' in checked) return failure('BAD_SPEC', checked.why);
+  const { spec } = checked;
+  const modes = Object.keys(spec.Mode ?? {});
+  const Mode = shownMode(spec);
+  if (modes.some((mode) => !(mode in Mode)))
+    return failure(
+      'BAD_SPEC',
+      `service ${spec.Name}: Mode needs one of Replicated, Global, ReplicatedJob, GlobalJob`,
+    );
+  return withNetworkNames(state, { ...spec, Mode });
+}
+
+const withType = (mount: unknown): unknown => (isObject(mount) ? { Type: 'bind', ...mount } : mount);
+
+const attachments = list(object({ Target: text(), Aliases: optional(list(text(253))) }), 100);
+
+/** Networks are stored by name, and beside the task template: another network is no reason to replace containers. */
+function withNetworkNames(state: State, { Networks: beside, ...spec }: ServiceSpec): ServiceSpec | Failure {
+  const { Networks: listed = beside ?? [], ...TaskTemplate } = spec.TaskTemplate;
+  if (!readStored(attachments, listed, ''))
+    return failure('BAD_SPEC', `service ${spec.Name}: Networks: expected at most 100, each with a Target`);
+  const wanted = attachmentsOf({ TaskTemplate, Networks: listed as unknown[] });
+  const Networks: object[] = [];
+  for (const { network, aliases, isInternal } of wanted) {
+    const found = findNetwork(state, network);
+    if (isFailure(found)) return found;
+    if (BUILT_IN.includes(found.Name)) {
+      if (wanted.length > 1)
+        return failure('BAD_SPEC', `service ${spec.Name}: network ${found.Name} must be its only network`);
+      const Labels = { ...TaskTemplate.ContainerSpec.Labels, [NETWORK_LABEL]: found.Name };
+      return {
+        ...spec,
+        TaskTemplate: { ...TaskTemplate, ContainerSpec: { ...TaskTemplate.ContainerSpec, Labels } },
+      };
+    }
+    Networks.push({
+      Target: found.Name,
+      ...(aliases.length > 0 && { Aliases: aliases }),
+      ...((isInternal || found.Internal) && { DriverOpts: { [INTERNAL_OPTION]: 'true' } }),
+    });
+  }
+  return { ...spec, TaskTemplate, ...(Networks.length > 0 && { Networks }) };
+}
+
+/** For each part of a specification, the form in which two of them are compared. */
+const PARTS: Record<string, (state: State, spec: ServiceSpec) => unknown> = {
+  TaskTemplate: (state, spec) => templateWithDefaults(state, shownTemplate(state, spec.TaskTemplate)),
+  Networks: shownAttachments,
+  EndpointSpec: (_, spec) => shownEndpoint(spec),
+  UpdateConfig: (_, { UpdateConfig }) => UpdateConfig && shownPolicy(UpdateConfig),
+  RollbackConfig: (_, { RollbackConfig }) => RollbackConfig && shownPolicy(RollbackConfig),
+};
+
+/**
+ * Keeps each stored part that the client has sent back with the same meaning. Otherwise scaling would replace all containers, and
+ * overwrite what another host has changed meanwhile. `api`: minor version that the client speaks.
+ */
+export function editedSpec(state: State, held: ServiceSpec, given: ServiceSpec, api: number): ServiceSpec {
+  const ContainerSpec = withNewerKeys(given.TaskTemplate.ContainerSpec, held.TaskTemplate.ContainerSpec, api);
+  const { ForceUpdate } = held.TaskTemplate;
+  const TaskTemplate = { ...(ForceUpdate && { ForceUpdate }), ...given.TaskTemplate, ContainerSpec };
+  const spec = withVersions(
+    { ...given, TaskTemplate },
+    ({ kind, name }) => usesOf(held).find((use) => use.kind === kind && use.name === name)?.id ?? '',
+  );
+  const same = Object.entries(PARTS).filter(
+    ([key, form]) => meaningOf(form(state, spec), key) === meaningOf(form(state, held), key),
+  );
+  return { ...spec, ...Object.fromEntries(same.map(([key]) => [key, held[key]])) };
+}

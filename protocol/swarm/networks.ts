@@ -1,0 +1,80 @@
+/** The networks of the mesh as overlay networks: those that operators made, and those that services name. */
+import { rangeText } from '../addresses/range.ts';
+import type { Failure } from '../contract/errors.ts';
+import { networksOf } from '../network/circles.ts';
+import { declaredNetworks, type Network } from '../network/declared.ts';
+import { leasesOf } from '../network/lease.ts';
+import { attachmentsOf } from '../services/attachments.ts';
+import { isOnMeshNetwork } from '../services/options/network-mode.ts';
+import type { Service } from '../services/read.ts';
+import type { State } from '../state.ts';
+import { hlcWall, type Millis, stampedAt } from '../time.ts';
+import { dateText, findObject, idFromName, type Labels } from './objects.ts';
+
+export interface SwarmNetwork {
+  Name: string;
+  Id: string;
+  Created: string;
+  Scope: string;
+  Driver: string;
+  IPAM: { Driver: string; Options: null; Config: { Subnet: string }[] };
+  Internal: boolean;
+  Attachable: boolean;
+  Labels: Labels;
+}
+
+const COMMON = {
+  Scope: 'swarm',
+  EnableIPv4: true,
+  EnableIPv6: false,
+  Ingress: false,
+  ConfigFrom: { Network: '' },
+  ConfigOnly: false,
+  Containers: {},
+  Options: {},
+};
+
+/** Networks of each engine that services may name. */
+export const BUILT_IN = ['host', 'bridge'];
+
+export const meshNetworksOf = (service: Service): string[] =>
+  isOnMeshNetwork(service.spec) ? networksOf(service) : [];
+
+export function swarmNetworks(state: State): SwarmNetwork[] {
+  const found = new Map<string, SwarmNetwork>();
+  const add = (network: Named, createdAt: Millis): void => {
+    if (!found.has(network.name)) found.set(network.name, networkOf(state, network, createdAt));
+  };
+  for (const network of declaredNetworks(state.table)) add(network, hlcWall(stampedAt(network.id)));
+  for (const service of [...state.services.values()].sort((a, b) => a.createdAt - b.createdAt))
+    for (const name of meshNetworksOf(service)) {
+      const isInternal = attachmentsOf(service.spec).some((one) => one.network === name && one.isInternal);
+      add({ name, isInternal }, service.createdAt);
+    }
+  return [...found.values()];
+}
+
+type Named = Partial<Network> & { name: string };
+
+function networkOf(state: State, network: Named, createdAt: Millis): SwarmNetwork {
+  const { name, labels = {}, isInternal = false, isAttachable = false } = network;
+  const isBuiltIn = BUILT_IN.includes(name);
+  const range = !isBuiltIn && leasesOf(state).range;
+  return {
+    Name: name,
+    Id: idFromName(state, 'network', name),
+    Created: dateText(createdAt),
+    Driver: isBuiltIn ? name : 'overlay',
+    IPAM: { Driver: 'default', Options: null, Config: range ? [{ Subnet: rangeText(range) }] : [] },
+    Internal: isInternal,
+    Attachable: isAttachable,
+    Labels: labels,
+    ...COMMON,
+  };
+}
+
+/** Finds a network that services can be on. */
+export function findNetwork(state: State, wanted: string): SwarmNetwork | Failure {
+  const all = [...swarmNetworks(state), ...BUILT_IN.map((name) => networkOf(state, { name }, 0))];
+  return findObject('network', wanted, all, ({ Id, Name }) => [Id, Name]);
+}

@@ -1,0 +1,117 @@
+/** Hosts as nodes of a swarm. */
+import type { HostState } from '../contract/api.ts';
+import type { HostId } from '../identity.ts';
+import { isEngineGone } from '../membership/endpoints.ts';
+import {
+  availabilityOf,
+  hostBody,
+  hostName,
+  hostState,
+  knownHosts,
+  labelsOf,
+  listedAddress,
+  liveHosts,
+} from '../membership/view.ts';
+import { chainOf } from '../records/member.ts';
+import { type Availability, NAME_LABEL, ROLE_LABEL } from '../records/node.ts';
+import { entriesOf } from '../records/table.ts';
+import type { State } from '../state.ts';
+import { hlcWall, type Millis } from '../time.ts';
+import { decodeChain } from '../trust/certificate.ts';
+import { type Labels, type SwarmObject, swarmObject } from './objects.ts';
+
+export interface NodeSpec {
+  Name?: string | undefined;
+  Labels: Labels;
+  Role: 'manager' | 'worker';
+  Availability: Availability;
+}
+
+export interface SwarmNode extends SwarmObject {
+  Spec: NodeSpec;
+  Description: {
+    Hostname: string;
+    Platform: { Architecture: string; OS: string };
+    Resources: { NanoCPUs: number; MemoryBytes: number };
+    Engine: { EngineVersion: string; Labels: Labels; Plugins: { Type: string; Name: string }[] };
+  };
+  Status: { State: string; Message?: string; Addr: string };
+  ManagerStatus?: { Leader: boolean; Reachability: string; Addr: string };
+}
+
+/** Clients count no task of a node that is `down`. A host without its agent still serves, so it is only `disconnected`. */
+const STATES: Record<HostState, string> = {
+  alive: 'ready',
+  suspect: 'ready',
+  unknown: 'unknown',
+  stalled: 'disconnected',
+  'agent-down': 'disconnected',
+  failed: 'down',
+  left: 'down',
+};
+
+export const hasJoinedAsWorker = ({ gossip }: State, host: HostId): boolean =>
+  gossip.members.get(host)?.role === 'worker';
+
+export const roleOf = (state: State, host: HostId): NodeSpec['Role'] =>
+  hasJoinedAsWorker(state, host) || labelsOf(state, host)[ROLE_LABEL] === 'worker' ? 'worker' : 'manager';
+
+const writtenAt = ({ table }: State, host: HostId): Millis[] =>
+  entriesOf(table, 'node', host).map(({ row }) => hlcWall(row.hlc));
+
+/** The sum of the times of all settings. Unlike the latest time it also grows when an older row arrives after a partition. */
+export const nodeVersion = (state: State, host: HostId): number =>
+  Math.min(
+    Number.MAX_SAFE_INTEGER,
+    writtenAt(state, host).reduce((sum, at) => sum + at, 1),
+  );
+
+/** The mesh has no leader. Scripts that are to run on one host look for one, so the first live manager is shown as such. */
+export function swarmNodes(state: State): SwarmNode[] {
+  const leader = liveHosts(state).find((host) => roleOf(state, host) === 'manager');
+  return knownHosts(state).map((host) => nodeOf(state, host, host === leader));
+}
+
+function nodeOf(state: State, host: HostId, Leader: boolean): SwarmNode {
+  const { [ROLE_LABEL]: _role, [NAME_LABEL]: Name, ...Labels } = labelsOf(state, host);
+  const { address = '', port = 0 } = listedAddress(state, host) ?? {};
+  const chain = chainOf(state.table, host);
+  const joinedAt = (chain && decodeChain(chain)[0]?.notBefore) ?? 0;
+  const verdict = hostState(state, host);
+  const Role = roleOf(state, host);
+  const Message = verdict === 'alive' ? isEngineGone(state, host) && 'its engine does not answer' : verdict;
+  const Reachability = STATES[verdict] === 'ready' ? 'reachable' : 'unreachable';
+  const Addr = `${address.includes(':') ? `[${address}]` : address}:${port}`;
+  return {
+    ...swarmObject(host, nodeVersion(state, host), joinedAt, Math.max(joinedAt, ...writtenAt(state, host))),
+    Spec: { Name, Labels, Role, Availability: availabilityOf(state, host) },
+    Description: descriptionOf(state, host),
+    Status: { State: STATES[verdict], ...(Message && { Message }), Addr: address },
+    ...(Role === 'manager' && verdict !== 'left' && { ManagerStatus: { Leader, Reachability, Addr } }),
+  };
+}
+
+function descriptionOf(state: State, host: HostId): SwarmNode['Description'] {
+  const {
+    arch = '',
+    os = '',
+    nanoCpus = 0,
+    memoryBytes = 0,
+    engineVersion = '',
+    engineLabels = {},
+  } = hostBody(state, host) ?? {};
+  return {
+    Hostname: hostName(state, host),
+    Platform: { Architecture: arch, OS: os },
+    Resources: { NanoCPUs: nanoCpus, MemoryBytes: memoryBytes },
+    // Hosts do not tell each other their plugins. The mesh has these two on all.
+    Engine: {
+      EngineVersion: engineVersion,
+      Labels: engineLabels,
+      Plugins: [
+        { Type: 'Network', Name: 'overlay' },
+        { Type: 'Volume', Name: 'local' },
+      ],
+    },
+  };
+}

@@ -1,0 +1,55 @@
+/** Services as objects of a swarm. */
+import type { PortConfig, ServiceSpec } from '../contract/spec.ts';
+import { desiredSlots, type SlotView, viewSlot } from '../placement/slots.ts';
+import { RUN } from '../records/claim.ts';
+import { lastEdit } from '../services/last-edit.ts';
+import { concurrencyOf, isJob, type Service } from '../services/read.ts';
+import type { State } from '../state.ts';
+import { hlcWall, stampedAt } from '../time.ts';
+import { dateText, type SwarmObject, swarmObject } from './objects.ts';
+import { shownSpec } from './shown-spec.ts';
+import { type UpdateStatus, updateStatus } from './update-status.ts';
+
+interface SwarmService extends SwarmObject {
+  Spec: ServiceSpec;
+  PreviousSpec: ServiceSpec | undefined;
+  Endpoint: { Spec: ServiceSpec['EndpointSpec']; Ports: PortConfig[] | undefined };
+  UpdateStatus: UpdateStatus | undefined;
+  JobStatus?: { JobIteration: { Index: number }; LastExecution: string };
+  ServiceStatus?: { RunningTasks: number; DesiredTasks: number; CompletedTasks: number };
+}
+
+/** Each generation of a job is one run of it. */
+export const iterationOf = (generation: string): { Index: number } => ({ Index: stampedAt(generation) });
+
+export function swarmService(state: State, service: Service, isCounted = false): SwarmService {
+  const { id, name, spec, version, createdAt, updatedAt, generation } = service;
+  const views = desiredSlots(state, service).map((slot) => viewSlot(state, service, slot));
+  const Spec = shownSpec(state, { ...spec, Name: name });
+  const { before } = lastEdit(state.table, service);
+  const LastExecution = dateText(hlcWall(stampedAt(generation)));
+  return {
+    ...swarmObject(id, version, createdAt, updatedAt),
+    Spec,
+    PreviousSpec: before && shownSpec(state, before),
+    Endpoint: { Spec: Spec.EndpointSpec, Ports: Spec.EndpointSpec?.Ports },
+    UpdateStatus: updateStatus(state, service, views),
+    ...(isJob(spec) && { JobStatus: { JobIteration: iterationOf(generation), LastExecution } }),
+    ...(isCounted && { ServiceStatus: countTasks(spec, views) }),
+  };
+}
+
+function countTasks(
+  spec: ServiceSpec,
+  views: readonly SlotView[],
+): NonNullable<SwarmService['ServiceStatus']> {
+  const RunningTasks = views.filter(({ holder, older, leaving }) =>
+    [holder, ...older, ...leaving].some((claim) => claim?.body.run === RUN.healthy && !claim.body.finished),
+  ).length;
+  if (!isJob(spec)) return { RunningTasks, DesiredTasks: views.length, CompletedTasks: 0 };
+  const CompletedTasks = views.filter(
+    ({ holder }) => holder?.body.finished && holder.body.exitCode === 0,
+  ).length;
+  const DesiredTasks = spec.Mode?.ReplicatedJob ? concurrencyOf(spec) : views.length - CompletedTasks;
+  return { RunningTasks, DesiredTasks, CompletedTasks };
+}

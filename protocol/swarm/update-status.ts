@@ -1,0 +1,81 @@
+/** The update of a service in Swarm's words. The docker command ends its wait by them. */
+
+import { lastFailureText } from '../claims/texts.ts';
+import { versionBefore } from '../placement/return.ts';
+import { wantedClaims } from '../placement/rollout-rows.ts';
+import type { SlotView } from '../placement/slots.ts';
+import { updateInfo } from '../queries/update.ts';
+import { RUN } from '../records/claim.ts';
+import { isComplete } from '../records/rollout.ts';
+import { lastEdit } from '../services/last-edit.ts';
+import { isJob, type Service } from '../services/read.ts';
+import { updatePolicyOf } from '../services/update-policy.ts';
+import type { State } from '../state.ts';
+import { hlcWall, type Millis, stampedAt } from '../time.ts';
+import { dateText } from './objects.ts';
+
+export interface UpdateStatus {
+  State: string;
+  StartedAt: string;
+  CompletedAt?: string;
+  Message: string;
+}
+
+/** An update counts as complete this long after its last task. The docker command must see all tasks run before that. */
+const SETTLE_MS = 2_000;
+
+/** Undefined if the last change has replaced no container. With `completed`, the docker command would not wait for new replicas. */
+export function updateStatus(
+  state: State,
+  service: Service,
+  views: readonly SlotView[],
+): UpdateStatus | undefined {
+  if (isJob(service.spec)) return undefined;
+  const { stamp, isRollback, hasFailed } = lastEdit(state.table, service);
+  const { update, progress } = updateInfo(state, service, views);
+  const begun = stampedAt(service.generation);
+  const isOfLastEdit = isRollback || (begun >= stamp && begun > stampedAt(service.id));
+  if (update === null && !isOfLastEdit) return undefined;
+  const startedAt = hasFailed && service.back ? service.back.at : hlcWall(isRollback ? stamp : begun);
+  const [word, prefix] = isRollback ? ['rollback', 'rollback_'] : ['update', ''];
+  const status = (State: string, Message: string): UpdateStatus => ({
+    State,
+    StartedAt: dateText(startedAt),
+    Message,
+  });
+  const isDone =
+    update === null &&
+    (isComplete(state.table, service.id, service.generation) ||
+      views.every(({ holder }) => holder?.body.run === RUN.healthy));
+  const why = isDone ? null : whyPaused(state, service, views, update === 'paused');
+  if (why !== null) return status(`${prefix}paused`, progress ?? why);
+  const completedAt = Math.max(startedAt, ...firstHealthyAt(views)) + SETTLE_MS;
+  if (!isDone || state.wall < completedAt)
+    return status(isRollback ? 'rollback_started' : 'updating', progress ?? `${word} in progress`);
+  return {
+    ...status(`${prefix}completed`, progress ?? `${word} completed`),
+    CompletedAt: dateText(completedAt),
+  };
+}
+
+/** By default an update waits for a failing task. That counts as paused, or the docker command would wait for ever. */
+function whyPaused(
+  state: State,
+  service: Service,
+  views: readonly SlotView[],
+  isStopped: boolean,
+): string | null {
+  const { onFailure } = updatePolicyOf(service);
+  // The service is about to go back by itself, and clients are to wait for that.
+  if (onFailure === 'rollback' && versionBefore(state, service) !== null) return null;
+  if (!isStopped && onFailure !== 'wait') return null;
+  const [failed] = views
+    .filter(({ holder }) => holder?.body.run !== RUN.healthy)
+    .flatMap(({ slot }) => wantedClaims(state, service, slot).flatMap(({ body }) => body.lastFailure ?? []));
+  if (failed) return `a new task has failed: ${lastFailureText(state, failed)}`;
+  return isStopped ? 'a new task has failed' : null;
+}
+
+/** Leaves out tasks that were restarted or taken over, since that may be long after the update. */
+const firstHealthyAt = (views: readonly SlotView[]): Millis[] =>
+  views.flatMap(({ holder }) => (holder?.body.term === 0 && !holder.body.attempts ? holder.body.since : []));
