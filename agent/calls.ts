@@ -6,6 +6,7 @@ import { decode } from '../protocol/wire/codec.ts';
 import { object, text } from '../protocol/wire/shape.ts';
 import { serveCheckup } from './calls/checkup.ts';
 import { serveCopy } from './calls/copy.ts';
+import { serveDockerLine } from './calls/docker.ts';
 import { serveEnded } from './calls/ended.ts';
 import { serveEvents } from './calls/events.ts';
 import { serveExec } from './calls/exec.ts';
@@ -53,6 +54,7 @@ const CALLS: Record<string, Serve> = {
   logs: ({ engine }, _from, request, stream) => serveLogs(engine, request, stream),
   exec: (desk, from, request, stream) => serveExec(desk.engine, desk.isOperator(from), request, stream),
   copy: (desk, from, request, stream) => serveCopy(desk.engine, desk.isOperator(from), request, stream),
+  docker: (desk, from, _request, stream) => serveDockerLine(desk.engine, desk.isOperator(from), stream),
   checkup: (desk, from, _request, stream) => serveCheckup(desk, desk.isOperator(from), stream),
   restart: (desk, from, request, stream) =>
     serveRestart(desk.restart, desk.isOperator(from), request, stream),

@@ -8,6 +8,7 @@ import type { State } from '../protocol/state.ts';
 import { ownAddresses } from './address.ts';
 import { ApiError } from './api/handler.ts';
 import { LINK_LOCAL, removeLinkLocal } from './dns/link-local.ts';
+import { socketPaths } from './engine/docker/mesh-socket/paths.ts';
 import { forgetEvents } from './events.ts';
 import { checkListen } from './listen.ts';
 import type { Log } from './log.ts';
@@ -154,6 +155,8 @@ export async function createHost(settings: Settings, log: Log): Promise<Host> {
 
   async function end(leaving: Member, keep: boolean): Promise<void> {
     if (!keep) await stopOwnContainers(leaving, log);
+    // This ends the keeper of the socket that containers mount.
+    if (!keep) rmSync(socketPaths(settings.socket).mounted, { force: true });
     await new Promise((resolve) => setTimeout(resolve, FAREWELL_MS));
     member = null;
     await takeNetworkAway(leaving, log);

@@ -55,10 +55,7 @@ async function run(settings: Settings): Promise<void> {
   log('info', `agent is up${next}`, { socket: settings.socket, mesh });
   const stop = async (cause: string): Promise<void> => {
     log('info', 'the agent stops; containers run on', { cause });
-    api.close();
-    api.closeAllConnections();
-    http?.close();
-    http?.closeAllConnections();
+    for (const server of [...api, http]) server?.close().closeAllConnections();
     await host.close();
     process.exit();
   };

@@ -255,6 +255,7 @@ function openOwnEngine({ settings, identity, inbox, log }: Parts): Engine {
   return openEngine(settings.engine, owner, {
     processDir: `${settings.dataDir}/containers`,
     pausedFile: `${settings.dataDir}/paused.json`,
+    agentSocket: settings.socket,
     logins: loginsFrom(inbox),
     log: (line) => log('info', line),
   });

@@ -29,7 +29,7 @@ export function openPaced(response: ServerResponse, contentType: string): Paced<
   return {
     gone: gone.signal,
     async write(piece) {
-      if (gone.signal.aborted) return;
+      if (gone.signal.aborted || response.writableEnded) return;
       if (!response.write(piece)) {
         full ??= roomIn(response).finally(() => {
           full = null;

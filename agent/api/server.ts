@@ -8,11 +8,12 @@ import { API_PREFIX, type Envelope } from '../../protocol/contract/api.ts';
 import { type Failure, failure, httpStatus } from '../../protocol/contract/errors.ts';
 import { EXEC_PROTOCOL } from '../../protocol/contract/exec-frames.ts';
 import { freshness } from '../../protocol/queries/hosts.ts';
-import { type DockerDesk, serveDocker, upgradeDocker } from '../docker-api/serve.ts';
-import { dialOf } from '../engine/engine.ts';
+import { type Desk, serveDocker, upgradeDocker } from '../docker-api/serve.ts';
+import { socketPaths } from '../engine/docker/mesh-socket/paths.ts';
+import { dialOf, localDocker } from '../engine/engine.ts';
 import type { Host } from '../host.ts';
 import type { Log } from '../log.ts';
-import { keepRoom, type Room } from '../room.ts';
+import { keepRoom } from '../room.ts';
 import type { Settings } from '../settings.ts';
 import { HANDLERS, STREAMED, UPGRADED } from './endpoints/index.ts';
 import { ApiError, isUpgrade, type Request, type Route, STREAMS, UPGRADES } from './handler.ts';
@@ -26,22 +27,39 @@ const CONNECTIONS_MAX = 512;
 const STREAMS_MAX = 256;
 /** Connections that may wait to be accepted, so that a command is not refused in a rush. */
 const BACKLOG = 4_096;
+const LONGEST_SOCKET_PATH = 107;
+/** `docker build` sends its arguments in the path, and the logins of all registries in a header. */
+const MAX_HEAD_BYTES = 128 * 1024;
 const ROUTES = [...(Object.keys(HANDLERS) as Route[]), ...STREAMS, ...UPGRADES] as const;
 
-/** All that requests are served from. */
-interface Desk extends DockerDesk {
-  room: Room;
+/** All other paths are Docker's. Containers get only those. */
+const isOwn = ({ isMounted }: Desk, { url = '' }: IncomingMessage): boolean =>
+  !isMounted && url.startsWith('/shoal/');
+
+/** Opens the socket, and with a Docker on this machine also the one for containers. Rejects with one line when that fails. */
+export async function startApi({ socket, engine }: Settings, host: Host, log: Log): Promise<Server[]> {
+  const parts = { host, log, engine: dialOf(engine) };
+  const servers = [await listen(socket, { ...parts, isMounted: false })];
+  if (!localDocker(engine)) return servers;
+  const { folder, agent, mounted } = socketPaths(socket);
+  if (Buffer.byteLength(mounted) > LONGEST_SOCKET_PATH) {
+    log('warn', `--socket ${socket} is too long: containers that mount docker.sock need a shorter one`);
+    return servers;
+  }
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  return [...servers, await listen(agent, { ...parts, isMounted: true })];
 }
 
-/** All other paths are Docker's. */
-const isOwn = ({ url = '' }: IncomingMessage): boolean => url.startsWith('/shoal/');
-
-/** Opens the socket. Rejects with one line when that fails. */
-export async function startApi({ socket, engine }: Settings, host: Host, log: Log): Promise<Server> {
+/** Each socket has its own limits, so that containers cannot lock operators out. */
+async function listen(socket: string, parts: Omit<Desk, 'room' | 'countStream'>): Promise<Server> {
+  const { log } = parts;
   await clearSocket(socket);
-  const server = createServer((request, response) => void serve(desk, request, response));
+  const server = createServer(
+    { maxHeaderSize: MAX_HEAD_BYTES },
+    (request, response) => void serve(desk, request, response),
+  );
   const room = keepRoom(server, { most: CONNECTIONS_MAX, mostOfOne: CONNECTIONS_MAX });
-  const desk: Desk = { host, log, room, engine: dialOf(engine), countStream: streamCounter() };
+  const desk: Desk = { ...parts, room, countStream: streamCounter() };
   server.on('upgrade', (request, socket, head) => void upgrade(desk, request, socket, head));
   // An image on its way to the engine may take any time. Bodies that the agent reads have their own deadline.
   server.requestTimeout = 0;
@@ -77,10 +95,7 @@ async function clearSocket(socket: string): Promise<void> {
 
 async function serve(desk: Desk, message: IncomingMessage, response: ServerResponse): Promise<void> {
   const { host, log } = desk;
-  if (!isOwn(message)) {
-    response.once('close', desk.room.occupy(message.socket));
-    return serveDocker(desk, message, response);
-  }
+  if (!isOwn(desk, message)) return serveDocker(desk, message, response);
   try {
     const url = URL.parse(message.url ?? '/', 'http://agent');
     if (!url) throw new ApiError('BAD_REQUEST', `${message.url} is not a path`);
@@ -137,10 +152,7 @@ async function upgrade(desk: Desk, message: IncomingMessage, socket: Duplex, hea
   // A client that is gone has ended its connection. The error must not end the agent.
   socket.on('error', () => undefined);
   try {
-    if (!isOwn(message)) {
-      socket.once('close', room.occupy(message.socket));
-      return await upgradeDocker(desk, message, head);
-    }
+    if (!isOwn(desk, message)) return await upgradeDocker(desk, message, head);
     const { pathname } = new URL(message.url ?? '/', 'http://agent');
     const { route, params } = findRoute(message.method ?? 'GET', pathname);
     if (!isUpgrade(route)) throw new ApiError('BAD_REQUEST', `${pathname} takes no upgrade`);

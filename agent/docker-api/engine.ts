@@ -1,15 +1,13 @@
 /** Passes requests to an engine, and asks it questions. The version is the client's or the engine's, whichever is lower. */
-import { once } from 'node:events';
 import {
   type ClientRequest,
   type IncomingMessage,
   type OutgoingHttpHeaders,
   request as send,
 } from 'node:http';
-import type { Duplex } from 'node:stream';
-import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { field } from '../engine/docker/connection.ts';
+import { splice } from '../engine/docker/dial.ts';
 import { oneLine, textOf } from '../error-text.ts';
 import { DockerError, type DockerRequest } from './handler.ts';
 
@@ -40,19 +38,32 @@ const answerTo = (outgoing: ClientRequest): Promise<IncomingMessage> =>
     );
   });
 
+/** Another host could send an answer without end. */
+const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
+
+async function bodyOf(answer: IncomingMessage): Promise<string> {
+  let body = '';
+  for await (const piece of answer.setEncoding('utf8')) {
+    body += piece;
+    if (body.length > MAX_ANSWER_BYTES)
+      throw new DockerError(502, `the engine's answer is over ${MAX_ANSWER_BYTES} bytes`);
+  }
+  return body;
+}
+
 /** Opens the answer to `GET path`. Throws the engine's own status and words if it refuses. */
 export async function openAnswer(asker: Asker, path: string): Promise<IncomingMessage> {
   const answer = await answerTo((await begin(asker, 'GET', path, {})).end());
   const { statusCode = 502, headers } = answer;
   if (statusCode < 300) return answer;
-  const words = await text(answer);
+  const words = await bodyOf(answer);
   const isJson = headers['content-type'] === 'application/json';
   throw new DockerError(statusCode, oneLine(isJson ? String(field(JSON.parse(words), 'message')) : words));
 }
 
 /** The parsed answer to `GET path`. It is trusted to have the form that the API describes. */
 export const askEngine = async <T>(asker: Asker, path: string): Promise<T> =>
-  JSON.parse(await text(await openAnswer(asker, path)));
+  JSON.parse(await bodyOf(await openAnswer(asker, path)));
 
 /** These headers describe one connection or this socket, so the engine's are not passed on. */
 const OWN_HEADERS = /^(connection|keep-alive|transfer-encoding|api-version)$/i;
@@ -61,7 +72,8 @@ const OWN_HEADERS = /^(connection|keep-alive|transfer-encoding|api-version)$/i;
 export async function passToEngine(request: DockerRequest): Promise<undefined> {
   const { message, response, bytes, path, query, isUpgrade } = request;
   request.countAsStream();
-  const { expect, ...headers } = message.headers;
+  // Repeated headers must stay apart: BuildKit lists the methods of its session in them.
+  const { expect, host, ...headers } = message.headersDistinct;
   const outgoing = await begin(
     request,
     message.method ?? 'GET',
@@ -75,7 +87,7 @@ export async function passToEngine(request: DockerRequest): Promise<undefined> {
   if (isUpgrade && answer.statusCode === 101) {
     const head = [`HTTP/1.1 101 ${answer.statusMessage}`, ...lines.map((line) => line.join(': '))];
     message.socket.write(`${head.join('\r\n')}\r\n\r\n`);
-    await splice(message.socket, answer.socket);
+    splice(message.socket, answer.socket);
     return;
   }
   for (const [name, value] of lines) if (!OWN_HEADERS.test(name)) response.appendHeader(name, value);
@@ -88,10 +100,3 @@ export async function passToEngine(request: DockerRequest): Promise<undefined> {
 
 const headerLines = ({ rawHeaders }: IncomingMessage): [string, string][] =>
   rawHeaders.flatMap((name, at) => (at % 2 === 0 ? [[name, rawHeaders[at + 1] ?? '']] : []));
-
-/** Joins a client with an engine. The end of the client's input reaches the engine, and output goes on after it. */
-export async function splice(client: Duplex, engine: Duplex): Promise<void> {
-  client.pipe(engine).pipe(client);
-  engine.once('close', () => client.end().resume());
-  if (!client.closed) await once(client, 'close').catch(() => undefined);
-}

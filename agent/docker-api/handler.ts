@@ -16,8 +16,10 @@ export interface DockerRequest extends Omit<Request, 'body'> {
   isUpgrade: boolean;
   /** aborts when the answer is complete or the client is gone */
   gone: AbortSignal;
-  /** the engine of this host */
+  /** the engine of this host, or of the host that the client has chosen */
   engine: Dial;
+  /** name of that host if the request sees its containers alone; null: it sees those of all hosts */
+  onlyHost: string | null;
   /** Counts the answer among those that may last for ever. Throws when too many are open. */
   countAsStream(): void;
 }

@@ -1,10 +1,12 @@
 /** The routes that the agent answers itself. All others pass to the engine. */
 
+import { FLEET } from './fleet/routes.ts';
 import type { DockerRoutes } from './handler.ts';
 import { SWARM } from './swarm/routes.ts';
 import { SYSTEM } from './system.ts';
 
 export const ROUTES: DockerRoutes = {
+  ...FLEET,
   ...SYSTEM,
   ...SWARM,
 };

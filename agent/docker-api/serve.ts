@@ -9,17 +9,22 @@ import { type Dial, NoDocker } from '../engine/docker/dial.ts';
 import { firstLineOf } from '../error-text.ts';
 import type { Host } from '../host.ts';
 import type { Log } from '../log.ts';
+import type { Room } from '../room.ts';
 import { passToEngine } from './engine.ts';
+import { atHost } from './fleet/engines.ts';
 import { DockerError, type DockerRequest, type Reply } from './handler.ts';
 import { routerOf } from './router.ts';
 import { ROUTES } from './routes.ts';
 import { NEWEST, splitVersion } from './version.ts';
 
 /** All that requests are served from. */
-export interface DockerDesk {
+export interface Desk {
   host: Host;
   log: Log;
+  room: Room;
   engine: Dial;
+  /** true: the socket that containers mount, which shows the containers of this host alone (rule A1) */
+  isMounted: boolean;
   /** Counts a stream until the returned function is called. Throws when too many are open. */
   countStream(): () => void;
 }
@@ -28,7 +33,7 @@ const findRoute = routerOf(ROUTES);
 
 /** `bytes`: the body of a request that asks for an upgrade. */
 export async function serveDocker(
-  desk: DockerDesk,
+  desk: Desk,
   message: IncomingMessage,
   response: ServerResponse,
   bytes: Buffer | null = null,
@@ -49,7 +54,7 @@ export async function serveDocker(
 }
 
 /** Node gives such a request no response and does not read its body. With both, the usual handlers can serve it. */
-export async function upgradeDocker(desk: DockerDesk, message: IncomingMessage, head: Buffer): Promise<void> {
+export async function upgradeDocker(desk: Desk, message: IncomingMessage, head: Buffer): Promise<void> {
   const { socket } = message;
   const { body, rest } = await readUpgradeBody(message, socket, head, MAX_BODY_BYTES);
   socket.unshift(rest);
@@ -62,7 +67,7 @@ export async function upgradeDocker(desk: DockerDesk, message: IncomingMessage, 
 }
 
 function requestOf(
-  { host, engine, countStream }: DockerDesk,
+  { host, room, engine, isMounted, countStream }: Desk,
   message: IncomingMessage,
   response: ServerResponse,
   bytes: Buffer | null,
@@ -71,9 +76,17 @@ function requestOf(
   if (!url) throw new DockerError(400, `${message.url} is not a path`);
   const gone = new AbortController();
   response.once('close', () => gone.abort('the client is gone'));
-  return {
+  const occupy = (): void =>
+    void (gone.signal.aborted || response.once('close', room.occupy(message.socket)));
+  // Only complete requests and streams protect their connection. Otherwise bodies that never end could take all room.
+  if (Number(message.headers['content-length']) > 0 || message.headers['transfer-encoding'])
+    message.once('end', occupy);
+  else occupy();
+  const [, inPath, path = url.pathname] = /^\/node\/([^/]+)(\/.*)$/.exec(url.pathname) ?? [];
+  const request: DockerRequest = {
     ...{ host, engine, message, response, bytes },
-    ...splitVersion(url.pathname),
+    ...splitVersion(path),
+    onlyHost: isMounted ? host.name : null,
     params: {},
     query: url.searchParams,
     isUpgrade: bytes !== null,
@@ -81,8 +94,17 @@ function requestOf(
     countAsStream() {
       gone.signal.throwIfAborted();
       response.once('close', countStream());
+      occupy();
     },
   };
+  const chosen = inPath ?? message.headers['x-shoal-node'];
+  if (!chosen) return request;
+  if (isMounted)
+    throw new DockerError(
+      403,
+      'a container cannot choose a host: its socket reaches the engine of its own host only',
+    );
+  return atHost(request, String(chosen));
 }
 
 /** Null: the error is a bug. */

@@ -2,6 +2,7 @@ import type { Readable } from 'node:stream';
 import type { TagFinding } from '../../protocol/commands/pin.ts';
 import type { EngineEvent, EngineOp } from '../../protocol/engine.ts';
 import type { CopyWish } from './copy.ts';
+import type { Dial } from './docker/dial.ts';
 import type { ExecSession, ExecWish } from './exec.ts';
 import type { Usage } from './host-usage.ts';
 import type { Owner } from './owner.ts';
@@ -104,6 +105,8 @@ export interface Engine {
   volumeFolder(name: string): Promise<string>;
   /** Pauses the containers that write the volume. Rejects with one line if that is impossible. */
   holdVolume(name: string): Promise<VolumeHold>;
+  /** Connects to the engine's Docker API. Absent: the engine has none. */
+  dial?: Dial;
   /** Closes connections and watchers, and leaves all containers alone. */
   close(): Promise<void>;
 }
@@ -113,6 +116,8 @@ export interface EngineOptions {
   processDir?: string;
   /** file that lists the containers which are paused now, so that the next agent lets them go on */
   pausedFile?: string;
+  /** the agent's socket, beside which lies the one that containers get in place of Docker's */
+  agentSocket?: string;
   /** finds logins of registries that hold for all hosts */
   logins?: (registry: string) => string | null;
   /** writes one line to the agent's log that operators may want to know and that is no event */
@@ -126,5 +131,6 @@ export interface EngineSetup {
   log: (line: string) => void;
   timing: Timing;
   pausedFile: string | undefined;
+  agentSocket: string | undefined;
   logins: EngineOptions['logins'];
 }

@@ -3,6 +3,7 @@ import type { Engine, EngineSetup } from './contract.ts';
 import { checkLogin } from './docker/check-login.ts';
 import { connectDocker, type DockerTarget } from './docker/connection.ts';
 import { dockerCopy } from './docker/copy.ts';
+import { dialDocker } from './docker/dial.ts';
 import type { DockerEvent } from './docker/events.ts';
 import { dockerExec } from './docker/exec.ts';
 import { volumeHolds } from './docker/holds.ts';
@@ -12,6 +13,7 @@ import { hasImage, loadImage, saveImage } from './docker/image-data.ts';
 import { readTraits } from './docker/info.ts';
 import { expectStaying } from './docker/leaving.ts';
 import { dockerLogs } from './docker/logs.ts';
+import { meshSocket } from './docker/mesh-socket/mount.ts';
 import { dockerObserver } from './docker/observe.ts';
 import { puller } from './docker/pull.ts';
 import { tagReader } from './docker/registry.ts';
@@ -26,10 +28,8 @@ import { settledWithin } from './pace.ts';
 import { reporter } from './reporter.ts';
 
 /** Opens a Docker engine that listens on a socket. */
-export function openDocker(
-  target: DockerTarget,
-  { owner, log, timing, pausedFile, logins }: EngineSetup,
-): Engine {
+export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
+  const { owner, log, timing, pausedFile, logins } = setup;
   const connection = connectDocker(target);
   const observer = dockerObserver(connection, owner, timing.callMs);
   const closing = new AbortController();
@@ -54,11 +54,12 @@ export function openDocker(
 
   const pull = puller(connection, timing, logins);
   const starter = { connection, observer, owner, timing, holds, leaveToMesh: hostNames(connection) };
+  const withSocket = meshSocket(connection, target.socketPath, setup, closing.signal);
   const driver: Driver = {
     outage: () => down,
     pull: (image, policy, platform) =>
       makePresent(connection, image, timing.callMs, pull, { policy, platform }),
-    start: (plan, unwanted) => startContainer(starter, plan, unwanted),
+    start: async (plan, unwanted) => startContainer(starter, await withSocket(plan), unwanted),
     stop: (op) => stopContainer(connection, observer, op, timing),
     list,
     async look(name) {
@@ -112,6 +113,7 @@ export function openDocker(
     removeVolume: (name) => removeVolume(connection, name, timing.removeMs),
     volumeFolder: (name) => volumeFolder(connection, name, owner, timing.createMs),
     holdVolume: holds.hold,
+    dial: dialDocker(target),
     async close() {
       await settledWithin(holds.close(), timing.callMs);
       closing.abort();

@@ -32,6 +32,7 @@ export function openEngine(url: string, owner: Owner, options: EngineOptions = {
     log: options.log ?? (() => undefined),
     timing: { ...TIMING, ...options.timing },
     pausedFile: options.pausedFile,
+    agentSocket: options.agentSocket,
     logins: options.logins,
   };
   const address = readEngineUrl(url);

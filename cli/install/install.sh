@@ -18,6 +18,9 @@ LINK=/usr/local/bin/shoal
 UNIT=/etc/systemd/system/shoal.service
 SETTINGS=/etc/default/shoal
 LOG=/var/log/shoal.log
+# bash reads this file before each command that comes by ssh.
+BASHRC=~root/.bashrc
+SSH_MARK='# added by shoal'
 
 say() { echo "shoal: $*"; }
 fail() {
@@ -145,6 +148,25 @@ write_unit() {
   systemctl --quiet enable shoal.service
 }
 
+# A docker command on another machine runs `docker system dial-stdio` here by ssh. This line leads only that command to the agent.
+# It comes first, since most such files return early without a terminal. A line that was made a comment stays one.
+write_ssh_line() {
+  socket=$(printf %s "${SHOAL_SOCKET:-/run/shoal/shoal.sock}" | sed "s/'/'\\\\''/g")
+  line="[ \"\${BASH_EXECUTION_STRING-}\" != 'docker system dial-stdio' ] || export DOCKER_HOST='unix://$socket' $SSH_MARK"
+  if grep -qsxF "$line" "$BASHRC" || grep -qs "^#.*$SSH_MARK\$" "$BASHRC"; then return; fi
+  # sed can insert only before a line, and it replaces the file in one step.
+  if remove_ssh_line && { [ -s "$BASHRC" ] || echo >>"$BASHRC"; } &&
+    sed -i --follow-symlinks "1i $(printf %s "$line" | sed 's/\\/&&/g')" "$BASHRC"; then
+    say "docker -H ssh://root@$(uname -n) now reaches the whole mesh, by the first line of $BASHRC"
+  else
+    say "$BASHRC cannot be changed: from other machines use docker -H ssh://root@$(uname -n)$socket"
+  fi
+}
+
+remove_ssh_line() {
+  if grep -qs "$SSH_MARK\$" "$BASHRC"; then sed -i --follow-symlinks "/$SSH_MARK\$/d" "$BASHRC"; fi
+}
+
 roll_back() {
   [ -n "$before" ] && [ "$before" != "$version" ] || fail "the agent of $version does not answer: $log_hint"
   point_to "$before"
@@ -178,6 +200,7 @@ install() {
   write_unit
   [ "$before" = "$version" ] && [ -z "$isNew" ] && say "$version is installed already" || say "installed $version"
   run_agent
+  write_ssh_line
   enter_mesh
   # Delete old versions last, since a failed upgrade returns to them. Keep those that an agent still runs from.
   for old in "$OPT"/*; do
@@ -264,6 +287,7 @@ uninstall() {
   leave_mesh
   stop_agent
   remove_network
+  remove_ssh_line || true
   if has_systemd && [ -f "$UNIT" ]; then
     systemctl --quiet disable shoal.service
     rm -f "$UNIT"

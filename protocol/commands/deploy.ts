@@ -10,6 +10,7 @@ import { volumesLeftBy } from '../queries/volumes.ts';
 import { changesOf } from '../services/changes.ts';
 import { checkImage, checkSpec, checkStored } from '../services/check.ts';
 import { isFailure } from '../services/find.ts';
+import { withMeshSocket } from '../services/options/mesh-socket.ts';
 import { isJob, otherKeysOf, type Service } from '../services/read.ts';
 import {
   createService,
@@ -72,7 +73,7 @@ interface Checked extends Settled {
 function asStored(state: State, given: ServiceSpec, { exact, tags = {} }: Deploy): Checked {
   const held = serviceNamed(state, given.Name);
   const wanted = exact || !held ? given : withUnsaid(held, given);
-  return { held, ...settleTag(state, held, wanted, tags) };
+  return { held, ...settleTag(state, held, exact ? wanted : withMeshSocket(wanted), tags) };
 }
 
 function deployOne(

@@ -126,6 +126,8 @@ export const PULL_POLICY_LABEL = 'shoal.pull-policy';
 export const CREATE_LABEL = 'shoal.create';
 /** label of a container whose image an operator built; its value is the id of the image */
 export const BUILT_ID_LABEL = 'shoal.built';
+/** label of a container: `true` if its mount of `docker.sock` means the bare engine, not the mesh */
+export const ENGINE_SOCKET_LABEL = 'shoal.engine-socket';
 /** label of a one-off service that `shoal run` made, and of its container; its value is the name of the original service */
 export const ONE_OFF_LABEL = 'shoal.run';
 

@@ -2,14 +2,11 @@
  * The installer's messages and actions about the flat network, where programs are only played: nothing of this machine changes.
  */
 import { spawnSync } from 'node:child_process';
-import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-
-const INSTALLER = join(import.meta.dirname, '..', '..', 'cli', 'install', 'install.sh');
-/** the installer without its last line, which starts it */
-const WORDS = readFileSync(INSTALLER, 'utf8').replace(/\nmain "\$@"\n$/, '\n');
+import { INSTALLER_FUNCTIONS } from './installer.ts';
 
 const PROGRAMS = ['docker', 'nft', 'iptables-nft', 'iptables-legacy', 'ip', 'rm'];
 /** Fake programs: they show a flat network, whose containers may run on, and print each command that would change it. */
@@ -23,8 +20,8 @@ case $call in
   *) echo "done: $call" >&2 ;;
 esac
 `;
-const STEPS = ['load_settings', 'remove_names', 'leave_mesh', 'stop_agent', 'readlink'];
-const SCRIPT = `${WORDS}
+const STEPS = ['load_settings', 'remove_names', 'remove_ssh_line', 'leave_mesh', 'stop_agent', 'readlink'];
+const SCRIPT = `${INSTALLER_FUNCTIONS}
 ${STEPS.map((step) => `${step}() { :; }`).join('\n')}
 has_systemd() { false; }
 SHOAL_FLAGS=

@@ -7,6 +7,7 @@ import type { Ping } from '../../protocol/contract/api.ts';
 import { REPO } from './agent.ts';
 import { type Bed, type Host, ok, prepareImages, type Result, raiseBed, until } from './bed.ts';
 import { containersOf, happenings, running } from './containers.ts';
+import { dockerIn, PLATFORM } from './docker-cli.ts';
 import { initPidOf } from './power.ts';
 import { fetchFrom, placed, traces } from './reach.ts';
 import { must, run } from './run.ts';
@@ -32,7 +33,11 @@ const LINE = `tar -xzOf "$1" package/cli/install/install.sh | sh -s -- "$@"`;
 
 const WEB = `
 services:
-  web: { image: shoal/web:test, ports: [{ target: 80, mode: host }], deploy: { mode: global } }
+  web:
+    image: shoal/web:test
+    ports: [{ target: 80, mode: host }]
+    volumes: [/var/run/docker.sock:/docker.sock]
+    deploy: { mode: global }
 `;
 
 describe.skipIf(!ready.ok)('a package', () => {
@@ -115,6 +120,7 @@ describe.skipIf(!ready.ok)('a package', () => {
     expect(done).toContain(`shoal: the agent of ${VERSION} runs`);
     const agent = await agentAt(first);
     expect(agent.version).toBe(VERSION);
+    expect(ok(await inside(first, 'cat ~/.bashrc'))).toContain('unix:///run/shoal/shoal.sock');
     expect(ok(await install(pack, '--init', '--start')).split('\n')).toEqual([
       `shoal: ${VERSION} is installed already`,
       'shoal: this host is a member of a mesh already',
@@ -143,6 +149,7 @@ describe.skipIf(!ready.ok)('a package', () => {
     expect(await containersOf(bed)).toEqual(before);
     const since = await happenings(second, sinceMs);
     expect(since.map(({ what, task }) => what + task)).toEqual(['die', 'start']);
+    await expectMeshSocket(second);
     expect(ok(await inside(first, 'shoal ps'))).not.toMatch(/\bshoal\b.*\bshoal:/);
   }
 
@@ -173,6 +180,12 @@ describe.skipIf(!ready.ok)('a package', () => {
     expect(ok(await inside(first, 'ls /opt/shoal')).split('\n')).toEqual([NEWER, 'current']);
     expect(ok(await inside(first, 'shoal host inspect "$(hostname)"'))).toContain('disk: ssd');
     expect(await happenings(first, since), 'no container is touched').toEqual([]);
+    await expectMeshSocket(first);
+  }
+
+  async function expectMeshSocket({ index }: Host): Promise<void> {
+    const web = (await running(bed, 'shop_web')).find(({ host }) => host === index);
+    await expect.poll(() => dockerIn(bed, web!, '/docker.sock', ...PLATFORM)).toBe('shoal');
   }
 
   /** Uninstalls shoal with its tasks until nothing is left, and once more after that. */
@@ -189,6 +202,7 @@ describe.skipIf(!ready.ok)('a package', () => {
       '',
     );
     expect(ok(await inside(first, 'cat /etc/resolv.conf'))).toBe(resolver);
+    expect(ok(await inside(first, 'cat ~/.bashrc'))).toBe('');
     expect(await traces(bed, first.index)).toEqual([]);
     expect((await running(bed, 'shop_web')).map(({ host }) => host)).toEqual([second.index]);
     const again = ok(await inside(first, LINE.replace('"$@"', '--uninstall'), [pack]));
@@ -281,7 +295,9 @@ function furnish(host: Host): string {
   // Give it its own resolv.conf, since the machine's would be changed otherwise.
   const resolver = `cp /etc/resolv.conf ${host.dir}/fs; mount --bind ${host.dir}/fs/resolv.conf /etc/resolv.conf`;
   const hidden = HIDDEN.map((path) => `[ ! -e ${path} ] || mount --bind /bin/false ${path}`);
-  return ['set -e', ...own, resolver, ...hidden, `mount -t tmpfs tmpfs ${REPO}`].join('\n');
+  // The installer writes a line into root's home.
+  const emptied = [REPO, '~root'].map((path) => `mount -t tmpfs tmpfs ${path}`);
+  return ['set -e', ...own, resolver, ...hidden, ...emptied].join('\n');
 }
 
 /**

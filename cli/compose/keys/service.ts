@@ -37,6 +37,7 @@ import { readLogging } from './logging.ts';
 import { SERVICE_TMPFS, SERVICE_VOLUMES } from './mounts.ts';
 import { readContainerName, readHostname } from './names.ts';
 import { SERVICE_NETWORKS } from './networks.ts';
+import { SERVICE_OWN } from './own.ts';
 import {
   readCores,
   readMacAddress,
@@ -188,4 +189,5 @@ export const SERVICE_KEYS: Keys<ServiceDraft> = {
   volumes: SERVICE_VOLUMES,
   volumes_from: SERVICE_VOLUMES_FROM,
   working_dir: option('ContainerSpec.Dir', readText),
+  'x-shoal': SERVICE_OWN,
 };

@@ -101,7 +101,8 @@ it('whatever is asked for is either refused in one line or in what Docker is ask
       return;
     }
     const asked = Object.entries(values).filter(
-      ([key, value]) => !isAbsent(value, key) && !/(Configs|Secrets|\.joins|\.built)$/.test(key),
+      ([key, value]) =>
+        !isAbsent(value, key) && !/(Configs|Secrets|\.joins|\.built|\.mesh-socket)$/.test(key),
     );
     expect(Object.keys({ ...made, ...made.HostConfig }).length).toBeGreaterThanOrEqual(asked.length);
   };

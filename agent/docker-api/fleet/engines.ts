@@ -1,0 +1,97 @@
+/** The engines of all hosts, as a request reaches them. */
+import type { HostState } from '../../../protocol/contract/api.ts';
+import type { HostId } from '../../../protocol/identity.ts';
+import { hostState } from '../../../protocol/membership/view.ts';
+import { findHost, isFailure } from '../../../protocol/services/find.ts';
+import { presentHosts } from '../../api/ask-hosts.ts';
+import { ApiError, memberOf } from '../../api/handler.ts';
+import { peerOf, reach } from '../../api/reach.ts';
+import { remoteDockerLine } from '../../calls/docker.ts';
+import { CallRefused } from '../../calls/opening.ts';
+import { type Dial, NoDocker } from '../../engine/docker/dial.ts';
+import { oneLineOf } from '../../error-text.ts';
+import type { Member } from '../../member.ts';
+import type { CallStream } from '../../mesh/mesh.ts';
+import { DockerError, type DockerRequest } from '../handler.ts';
+
+export interface HostEngine {
+  id: HostId;
+  name: string;
+  dial: Dial;
+}
+
+/** Hosts in these states are not asked. */
+const AWAY: Partial<Record<HostState, string>> = {
+  stalled: 'its agent is stalled',
+  'agent-down': 'its agent is down',
+  failed: 'it has failed',
+  left: 'it has left the mesh',
+};
+
+/** A host and its engine must accept a connection in this time. The answer itself may take longer. */
+const OPEN_MS = 1_800;
+const LATE = `no answer within ${OPEN_MS / 1000} s`;
+/** One docker command makes several requests. A host that was late is left out for this long, so that only the first one waits. */
+const LEFT_OUT_MS = 2_000;
+const lateHosts = new Set<HostId>();
+const WATCH_MS = 1_000;
+
+/** The engines whose containers this request sees. The request's own engine is the first. */
+export function enginesOf({
+  host: { member, name },
+  engine,
+  onlyHost,
+}: DockerRequest): [HostEngine, ...HostEngine[]] {
+  if (!member || onlyHost !== null) return [{ id: '', name: onlyHost ?? name, dial: engine }];
+  const self = member.identity.host;
+  const others = presentHosts(member).filter((id) => id !== self);
+  return [{ id: self, name, dial: engine }, ...others.map((id) => remoteEngine(member, id))];
+}
+
+/** The request as the host with this name or id would answer it alone. */
+export function atHost(request: DockerRequest, wanted: string): DockerRequest {
+  const member = memberOf(request);
+  const id = member.loop.read((state) => findHost(state, wanted));
+  if (isFailure(id)) throw new ApiError(id.code, id.message);
+  const { name, dial } = remoteEngine(member, id);
+  return { ...request, onlyHost: name, engine: id === member.identity.host ? request.engine : dial };
+}
+
+const whyAway = ({ loop }: Member, id: HostId): string | undefined =>
+  AWAY[loop.read((state) => hostState(state, id))];
+
+/** The link to a stalled agent stays open, so a client would wait for ever. */
+function endWhenAway(member: Member, id: HostId, stream: CallStream): void {
+  const timer = setInterval(() => {
+    const away = whyAway(member, id);
+    if (away || stream.closed.aborted) clearInterval(timer);
+    if (away) stream.abort(away);
+  }, WATCH_MS).unref();
+}
+
+function remoteEngine(member: Member, id: HostId): HostEngine {
+  const peer = peerOf(member, id);
+  const unreachable = (why: string): Error =>
+    new DockerError(502, `host ${peer.name} cannot be asked: ${why}`);
+  const dial: Dial = async (signal) => {
+    const away = whyAway(member, id);
+    if (away || lateHosts.has(id)) throw unreachable(away ?? LATE);
+    const late = new AbortController();
+    const timer = setTimeout(() => late.abort(), OPEN_MS);
+    try {
+      const stream = await reach(member, id, AbortSignal.any([signal, late.signal]));
+      endWhenAway(member, id, stream);
+      return await remoteDockerLine(stream, peer);
+    } catch (error) {
+      if (error instanceof CallRefused && error.code === 'NOT_FOUND')
+        throw new NoDocker(`host ${peer.name} has no Docker`);
+      if (!late.signal.aborted) throw unreachable(oneLineOf(error));
+      lateHosts.add(id);
+      setTimeout(() => lateHosts.delete(id), LEFT_OUT_MS).unref();
+      throw unreachable(LATE);
+    } finally {
+      clearTimeout(timer);
+    }
+  };
+  return { id, name: peer.name, dial };
+}

@@ -1,0 +1,120 @@
+/** `docker ps`: the containers of all hosts in one list, the newest first. */
+import { z } from 'zod';
+import { passToEngine } from '../engine.ts';
+import type { DockerRequest, Reply } from '../handler.ts';
+import { type Filters, filtersOf, flagOf } from '../input.ts';
+import { askHost, warningsOf } from './ask.ts';
+import { enginesOf, type HostEngine } from './engines.ts';
+import { locate, remember } from './locate.ts';
+
+const names = z.array(z.string()).catch([]);
+const listed = z.array(z.looseObject({ Id: z.string(), Names: names, Created: z.number() }));
+type Container = z.infer<typeof listed>[number];
+
+interface HostList {
+  host: HostEngine;
+  shown: Container[];
+  /** also those that the request leaves out, since their names can clash too */
+  all: Container[];
+}
+
+export async function listContainers(request: DockerRequest): Promise<Reply | undefined> {
+  if (request.onlyHost !== null || !request.host.member) return passToEngine(request);
+  const hosts = enginesOf(request);
+  const { node, before, since, ...filters } = filtersOf(request);
+  const bounds = await boundsOf(request, { before, since });
+  const answers = await Promise.allSettled(hosts.map((host) => listOf(request, host, filters, bounds)));
+  const lists = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
+  const errors = answers.map((answer) => (answer.status === 'rejected' ? answer.reason : null));
+  if (lists.length === 0) throw errors[0];
+  warn(
+    request,
+    hosts.flatMap((host, at) => (errors[at] ? warningsOf(host, errors[at]) : [])),
+  );
+  const clashing = clashesIn(lists);
+  // Agents may share one engine, so a container can be in several lists.
+  const merged = new Map<string, Container>();
+  for (const { host, shown } of lists) {
+    if (node && !node.includes(host.name) && !node.includes(host.id)) continue;
+    for (const container of shown) {
+      remember(container.Id, host);
+      const Names = container.Names.map((name) => (clashing.has(name) ? `/${host.name}${name}` : name));
+      merged.set(container.Id, { ...container, Names });
+    }
+  }
+  const sorted = [...merged.values()].sort((a, b) => b.Created - a.Created);
+  return { body: sorted.slice(0, limitOf(request)) };
+}
+
+const limitOf = ({ query }: DockerRequest): number | undefined =>
+  Math.max(0, Number(query.get('limit'))) || undefined;
+
+/** A container that the filter `before` or `since` names. Only its own engine knows it, so other hosts compare times. */
+interface Bound {
+  filter: string;
+  host: HostEngine;
+  name: string;
+  seconds: number;
+}
+
+function boundsOf(request: DockerRequest, filters: Filters): Promise<Bound[]> {
+  const boundOf = async (filter: string, wanted: string): Promise<Bound> => {
+    const { host, name } = await locate(request, 'containers', wanted);
+    const path = `/containers/${encodeURIComponent(name)}/json`;
+    const { Created } = await askHost(request, host, path, z.object({ Created: z.string() }));
+    return { filter, host, name, seconds: Math.floor(Date.parse(Created) / 1000) };
+  };
+  return Promise.all(
+    Object.entries(filters).flatMap(([filter, values = []]) => values.map((value) => boundOf(filter, value))),
+  );
+}
+
+async function listOf(
+  request: DockerRequest,
+  host: HostEngine,
+  filters: Filters,
+  bounds: Bound[],
+): Promise<HostList> {
+  const own = bounds.filter((bound) => bound.host.id === host.id);
+  const wanted = { ...filters, ...Object.fromEntries(own.map(({ filter, name }) => [filter, [name]])) };
+  const query = new URLSearchParams(request.query);
+  query.set('filters', JSON.stringify(wanted));
+  if (own.length < bounds.length && limitOf(request)) {
+    // The limit applies after the times were compared. In Docker it includes ended containers.
+    query.delete('limit');
+    query.set('all', '1');
+  }
+  const isWhole = flagOf(request, 'all') && !limitOf(request) && Object.keys(wanted).length === 0;
+  const [found, all = found] = await Promise.all([
+    askHost(request, host, `/containers/json?${query}`, listed),
+    isWhole ? undefined : askHost(request, host, '/containers/json?all=1', listed),
+  ]);
+  const isWithin = ({ Created }: Container, bound: Bound): boolean =>
+    own.includes(bound) || (bound.filter === 'before' ? Created < bound.seconds : Created > bound.seconds);
+  return {
+    host,
+    all,
+    shown: found.filter((container) => bounds.every((bound) => isWithin(container, bound))),
+  };
+}
+
+/** The names that more than one container has. */
+function clashesIn(lists: HostList[]): Set<string> {
+  const ids = new Map<string, string>();
+  const clashing = new Set<string>();
+  for (const { Id, Names } of lists.flatMap(({ all }) => all))
+    for (const name of Names) {
+      if ((ids.get(name) ?? Id) !== Id) clashing.add(name);
+      ids.set(name, Id);
+    }
+  return clashing;
+}
+
+/** Clients refuse answers with too many headers. */
+const MOST_WARNINGS = 20;
+
+/** The list has no place for warnings, so they go into headers. */
+function warn({ response }: DockerRequest, warnings: string[]): void {
+  for (const warning of warnings.slice(0, MOST_WARNINGS))
+    response.appendHeader('Warning', `199 shoal ${JSON.stringify(warning.replace(/[^ -~]/g, '?'))}`);
+}

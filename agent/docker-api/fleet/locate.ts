@@ -1,0 +1,85 @@
+/** Finds the host of a container, or of a command in one. */
+import { z } from 'zod';
+import type { HostId } from '../../../protocol/identity.ts';
+import { DockerError, type DockerRequest } from '../handler.ts';
+import { askHost, warningsOf } from './ask.ts';
+import { enginesOf, type HostEngine } from './engines.ts';
+
+const NOUNS = { containers: 'container', exec: 'exec instance' };
+export type Kind = keyof typeof NOUNS;
+
+export interface Place {
+  host: HostEngine;
+  /** name or id by which that host's engine knows it */
+  name: string;
+}
+
+/** Ids of this length, which `docker ps` prints, are unique in the mesh. */
+const SHORT_ID = 12;
+/** While hosts are missing, a shorter word is not taken for an id: `db` may be the name of a container there. */
+const SHORTEST_SAFE_ID = 4;
+const REMEMBERED = 20_000;
+/** The hosts of short ids that were seen. Containers never move, so no other host needs to be asked for them. */
+const seen = new Map<string, HostId>();
+
+export function remember(id: string, host: HostEngine): void {
+  const short = id.slice(0, SHORT_ID);
+  if (!seen.has(short)) seen.set(short, host.id);
+  if (seen.size > REMEMBERED) seen.delete(seen.keys().next().value ?? '');
+}
+
+/** `wanted` is `HOST/NAME`, a name, an id or the beginning of one. A name means this host's container if it has one. */
+export async function locate(request: DockerRequest, kind: Kind, wanted: string): Promise<Place> {
+  const hosts = enginesOf(request);
+  const [, prefix, rest] = /^\/?([^/]+)\/(.+)$/.exec(wanted) ?? [];
+  const named = hosts.filter((host) => host.name === prefix);
+  const name = (named.length > 0 && rest) || wanted.replace(/^\//, '');
+  const known = hosts.filter(({ id }) => id === seen.get(/^([0-9a-f]{12})[0-9a-f]*$/.exec(name)?.[1] ?? ''));
+  const possible = [named, known].find((some) => some.length > 0) ?? hosts;
+  const [first = hosts[0]] = possible;
+  return { host: possible.length === 1 ? first : await search(request, kind, name, possible), name };
+}
+
+const inspected = z.union([
+  z.object({ Id: z.string(), Name: z.string() }),
+  z.object({ ID: z.string() }).transform(({ ID }) => ({ Id: ID, Name: '' })),
+]);
+type Match = z.infer<typeof inspected> & { host: HostEngine };
+
+async function search(
+  request: DockerRequest,
+  kind: Kind,
+  name: string,
+  hosts: HostEngine[],
+): Promise<HostEngine> {
+  const matches = new Map<string, Match>();
+  const warnings: string[] = [];
+  const isOwn = ({ id }: HostEngine): boolean => id === request.host.member?.identity.host;
+  const certain = Promise.withResolvers<HostEngine>();
+  async function look(host: HostEngine): Promise<void> {
+    try {
+      const found = await askHost(request, host, `/${kind}/${encodeURIComponent(name)}/json`, inspected);
+      remember(found.Id, host);
+      matches.set(found.Id, { ...found, host });
+      if (found.Name === `/${name}` ? isOwn(host) : name.length >= SHORT_ID) certain.resolve(host);
+    } catch (error) {
+      if (!(error instanceof DockerError && error.status === 404)) warnings.push(...warningsOf(host, error));
+    }
+  }
+  for (const round of [hosts.filter(isOwn), hosts.filter((host) => !isOwn(host))]) {
+    const host = await Promise.race([certain.promise, Promise.all(round.map(look)).then(() => null)]);
+    if (host) return host;
+  }
+  return choose(kind, name, [...matches.values()], warnings);
+}
+
+/** As in Docker, a name counts before the beginning of an id. */
+function choose(kind: Kind, name: string, matches: Match[], warnings: string[]): HostEngine {
+  const byName = matches.filter(({ Name }) => Name === `/${name}`);
+  const mayBeId = byName.length === 0 && (warnings.length === 0 || name.length >= SHORTEST_SAFE_ID);
+  const best = mayBeId ? matches : byName;
+  if (!best[0]) throw new DockerError(404, [`No such ${NOUNS[kind]}: ${name}`, ...warnings].join('; '));
+  if (best.length === 1) return best[0].host;
+  const names = best.map(({ host, Name }) => host.name + Name).sort();
+  throw new DockerError(409, `several hosts have a container ${name}: write ${names.join(' or ')}`);
+}

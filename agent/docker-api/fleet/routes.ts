@@ -1,0 +1,38 @@
+/** The containers of all hosts as those of one engine. A request for a container passes to the engine that has it. */
+import { passToEngine } from '../engine.ts';
+import type { DockerHandler, DockerRoutes } from '../handler.ts';
+import { streamEvents } from './events.ts';
+import { listContainers } from './list.ts';
+import { type Kind, locate } from './locate.ts';
+
+/** `end`: the fixed part of the path after the name */
+const toItsHost =
+  (kind: Kind, end = ''): DockerHandler =>
+  async (request) => {
+    const { wanted = '', action } = request.params;
+    const { host, name } = await locate(request, kind, wanted);
+    const rest = action === undefined ? end : `${end}/${encodeURIComponent(action)}`;
+    return passToEngine({
+      ...request,
+      engine: host.dial,
+      path: `/${kind}/${encodeURIComponent(name)}${rest}`,
+    });
+  };
+
+/** The image is made on the container's host. */
+const commit: DockerHandler = async (request) => {
+  const { host, name } = await locate(request, 'containers', request.query.get('container') ?? '');
+  request.query.set('container', name);
+  return passToEngine({ ...request, engine: host.dial });
+};
+
+export const FLEET: DockerRoutes = {
+  'GET /events': streamEvents,
+  'GET /containers/json': listContainers,
+  'GET /containers/*wanted/attach/ws': toItsHost('containers', '/attach/ws'),
+  'DELETE /containers/*wanted/checkpoints/:action': toItsHost('containers', '/checkpoints'),
+  'DELETE /containers/*wanted': toItsHost('containers'),
+  '* /containers/*wanted/:action': toItsHost('containers'),
+  '* /exec/:wanted/:action': toItsHost('exec'),
+  'POST /commit': commit,
+};

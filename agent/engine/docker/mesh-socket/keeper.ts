@@ -1,0 +1,45 @@
+/**
+ * A program of its own, `keeper.ts SOCKET AGENT`: holds the socket that containers mount, and passes its connections on to the agent. A
+ * mount shows one file for good, so a socket that each new agent made anew would be dead in running containers (rule A1).
+ *
+ * The keeper runs on through upgrades. So it knows nothing of what it passes on, and imports no other file.
+ */
+import { statSync } from 'node:fs';
+import { connect, createServer, type Socket } from 'node:net';
+
+/** Connections wait this long for an agent that restarts. */
+const WAIT_MS = 30_000;
+const RETRY_MS = 100;
+const LOOK_MS = 1_000;
+const CONNECTIONS_MAX = 1_024;
+
+const [socketPath = '', agentPath = ''] = process.argv.slice(2);
+
+function relay(client: Socket, deadline: number): void {
+  const agent = connect({ path: agentPath, allowHalfOpen: true });
+  const retry = (): void => {
+    if (performance.now() < deadline) setTimeout(relay, RETRY_MS, client, deadline);
+    else client.destroy();
+  };
+  agent.on('error', retry).once('connect', () => {
+    agent.off('error', retry).on('error', () => client.destroySoon());
+    client.once('close', () => agent.destroySoon());
+    client.pipe(agent).pipe(client);
+  });
+}
+
+const server = createServer({ allowHalfOpen: true, pauseOnConnect: true }, (client) => {
+  client.on('error', () => undefined);
+  relay(client, performance.now() + WAIT_MS);
+});
+server.maxConnections = CONNECTIONS_MAX;
+server.listen(socketPath, () => {
+  server.on('error', () => undefined);
+  const inode = (): number | undefined => statSync(socketPath, { throwIfNoEntry: false })?.ino;
+  const own = inode();
+  // Deleting the socket ends the keeper.
+  setInterval(() => inode() === own || process.exit(), LOOK_MS);
+});
+process.title = 'shoal-socket';
+// As the first process of a container it would ignore the signal.
+process.once('SIGTERM', () => process.exit());

@@ -1,0 +1,92 @@
+/** Gives containers the mesh's socket in place of the engine's, and keeps that socket alive (rule A1). */
+import { once } from 'node:events';
+import { chmodSync, chownSync, rmSync, statSync } from 'node:fs';
+import { connect } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ContainerPlan } from '../../../../protocol/engine.ts';
+import { isDockerSocket, MESH_SOCKET_LABEL } from '../../../../protocol/services/options/mesh-socket.ts';
+import type { EngineSetup } from '../../contract.ts';
+import { HOST_LABEL } from '../../owner.ts';
+import { CallFailed, type Connection, text } from '../connection.ts';
+import { launchKeeper } from './launch.ts';
+import { socketPaths } from './paths.ts';
+
+const WATCH_MS = 5_000;
+const LOOK_MS = 50;
+
+/** Returns a function that prepares a plan. The keeper starts with the first container that needs it. */
+export function meshSocket(
+  connection: Connection,
+  engineSocket: string | undefined,
+  { agentSocket, owner, log, timing }: EngineSetup,
+  closing: AbortSignal,
+): (plan: ContainerPlan) => Promise<ContainerPlan> {
+  // An engine on another machine cannot mount a socket of this one.
+  if (engineSocket === undefined || agentSocket === undefined) return async (plan) => plan;
+  const paths = socketPaths(agentSocket);
+  let last: Promise<unknown> = Promise.resolve();
+  const inTurn = (step: () => Promise<void>): Promise<void> => {
+    const done = last.then(step);
+    last = done.catch(() => undefined);
+    return done;
+  };
+
+  /** No new socket can enter a running container. So if the keeper has died, its containers end, and their tasks start anew. */
+  async function clearDead(): Promise<void> {
+    if ((await faultOf(paths.mounted)) !== 'ECONNREFUSED') return;
+    const query = { filters: JSON.stringify({ label: [MESH_SOCKET_LABEL, `${HOST_LABEL}=${owner.host}`] }) };
+    const users = await connection.call<{ Id: string }[]>('list containers', timing.callMs, {
+      path: '/containers/json',
+      query,
+    });
+    if (users.length > 0)
+      log('the process shoal-socket has ended: containers that mount docker.sock are replaced');
+    for (const { Id } of users)
+      await connection.call('kill a container', timing.callMs, {
+        method: 'POST',
+        path: `/containers/${Id}/kill`,
+      });
+    rmSync(paths.mounted, { force: true });
+  }
+
+  const provide = async (): Promise<void> => {
+    await clearDead();
+    if ((await faultOf(paths.mounted)) === 'ENOENT') await launchKeeper(connection, paths, timing.createMs);
+    for (const end = performance.now() + timing.createMs; await faultOf(paths.mounted); await sleep(LOOK_MS))
+      if (performance.now() > end)
+        throw new CallFailed(`the mesh's socket for containers did not open at ${paths.mounted}`);
+    // The same users get in as at the engine's socket, such as those with `group_add`.
+    const { gid, mode } = statSync(engineSocket);
+    chownSync(paths.mounted, -1, gid);
+    chmodSync(paths.mounted, mode);
+  };
+
+  async function watch(): Promise<void> {
+    for (; !closing.aborted; await sleep(WATCH_MS, undefined, { ref: false }))
+      await inTurn(clearDead).catch(() => undefined);
+  }
+  void watch();
+
+  return async (plan) => {
+    const given = plan.options.HostConfig?.['Mounts'];
+    if (plan.labels[MESH_SOCKET_LABEL] === undefined || !Array.isArray(given)) return plan;
+    await inTurn(provide);
+    const Mounts = given.map((mount) =>
+      isDockerSocket(mount) ? { ...mount, Source: paths.mounted } : mount,
+    );
+    return { ...plan, options: { ...plan.options, HostConfig: { ...plan.options.HostConfig, Mounts } } };
+  };
+}
+
+/** The error code of connecting to a socket; undefined if something listens there. */
+async function faultOf(path: string): Promise<string | undefined> {
+  const probe = connect(path);
+  try {
+    await once(probe, 'connect');
+    return undefined;
+  } catch (error) {
+    return text(error, 'code');
+  } finally {
+    probe.destroy();
+  }
+}
