@@ -13,7 +13,8 @@ const UNKNOWN = `no effect here: the only setting of a service is ${SETTING}`;
 /** `x-shoal: engine-socket` is short for `x-shoal: {engine-socket: true}`. */
 export const SERVICE_OWN: Key<ServiceDraft> = honoured((value, draft, scope) => {
   if (value.kind === 'scalar' && value.text === SETTING) return addOption(draft, PLACE, 'true');
-  if (value.kind !== 'map') return note(scope.report, value.at, scope.key, UNKNOWN);
+  if (value.kind !== 'map' || value.entries.size === 0)
+    return note(scope.report, value.at, scope.key, UNKNOWN);
   for (const [name, entry] of value.entries) {
     const inner = within(scope, name);
     if (name === SETTING) addOption(draft, PLACE, String(readFlag(entry.value, inner) ?? false));

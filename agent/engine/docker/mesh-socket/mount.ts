@@ -34,7 +34,9 @@ export function meshSocket(
   /** No new socket can enter a running container. So if the keeper has died, its containers end, and their tasks start anew. */
   async function clearDead(): Promise<void> {
     if ((await faultOf(paths.mounted)) !== 'ECONNREFUSED') return;
-    const query = { filters: JSON.stringify({ label: [MESH_SOCKET_LABEL, `${HOST_LABEL}=${owner.host}`] }) };
+    const query = {
+      filters: JSON.stringify({ volume: [paths.mounted], label: [`${HOST_LABEL}=${owner.host}`] }),
+    };
     const users = await connection.call<{ Id: string }[]>('list containers', timing.callMs, {
       path: '/containers/json',
       query,

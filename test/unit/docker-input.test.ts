@@ -1,0 +1,62 @@
+/** The parsers of Docker's API, with any input. */
+import { Readable } from 'node:stream';
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { DockerError } from '../../agent/docker-api/handler.ts';
+import { filtersOf, hasLabels, timeOf } from '../../agent/docker-api/input.ts';
+import { routerOf } from '../../agent/docker-api/router.ts';
+import { frameOf } from '../../agent/docker-api/streams.ts';
+import { splitVersion } from '../../agent/docker-api/version.ts';
+import { framesOf } from '../../agent/engine/docker/frames.ts';
+
+const SEEDED = { seed: 1, numRuns: 300 };
+const word = fc.string({ unit: 'grapheme', minLength: 1 }).filter((text) => text !== '__proto__');
+const asked = (filters: string) => ({ query: new URLSearchParams({ filters }) });
+
+it('both forms of filters mean the same', () => {
+  const holds = (values: string[]): void => {
+    for (const name of [values, Object.fromEntries(values.map((value) => [value, true]))])
+      expect(filtersOf(asked(JSON.stringify({ name })), ['name']).name?.sort()).toEqual(values.toSorted());
+  };
+  fc.assert(fc.property(fc.uniqueArray(word, { minLength: 1 }), holds), SEEDED);
+  expect(() => filtersOf(asked('{"colour":["red"]}'), ['name'])).toThrow("Invalid filter 'colour'");
+});
+
+it('any filter, time or version is read or refused as a bad request', () => {
+  const holds = (text: string): void => {
+    for (const read of [
+      () => filtersOf(asked(text)),
+      () => timeOf(asked(text), 'filters'),
+      () => splitVersion(`/v${text}/x`).version,
+    ]) {
+      let result: unknown;
+      try {
+        result = read();
+      } catch (error) {
+        expect(error instanceof DockerError && error.status).toBe(400);
+      }
+      expect(result).not.toBeNaN();
+    }
+  };
+  fc.assert(fc.property(fc.oneof(word, fc.json(), fc.stringMatching(/^[\d.]+$/)), holds), SEEDED);
+});
+
+it('a label filter needs each key, and the whole value if it has one', () => {
+  const wishes = [['a'], ['a=b=c', 'e='], ['a=b'], ['a', 'constructor']];
+  expect(wishes.map((wanted) => hasLabels({ a: 'b=c', e: '' }, wanted))).toEqual([true, true, false, false]);
+});
+
+it('a name in a path reaches its handler unchanged, also with slashes', () => {
+  const find = routerOf({ '* /containers/*name/:action': () => ({}) });
+  const holds = (parts: string[]): void => {
+    const path = `/containers/${parts.map(encodeURIComponent).join('/')}/json`;
+    expect(find('GET', path)?.params).toEqual({ name: parts.join('/'), action: 'json' });
+  };
+  fc.assert(fc.property(fc.array(word, { minLength: 1 }), holds), SEEDED);
+});
+
+it('frames are read back as they were written', async () => {
+  const bytes = Buffer.concat([frameOf('stdout', 'grüße\n'), frameOf('stderr', '✗')]);
+  const frames = await Readable.from(framesOf(Readable.from([bytes]))).toArray();
+  expect(frames.map((frame) => `${frame.stream} ${frame.bytes}`)).toEqual(['stdout grüße\n', 'stderr ✗']);
+});
