@@ -45,6 +45,17 @@ describe.skipIf(!available().ok)('a container that mounts docker.sock', () => {
     expect(await inside(mesh, ...PLATFORM)).toBe('shoal');
     expect(await inside(bare, ...PLATFORM)).not.toBe('shoal');
     expect(await inside(mesh, 'ps', '--quiet', '--no-trunc')).toBe(mesh.id);
+    expect(await inside(mesh, 'service', 'ps', '--format={{.Node}}', 'tools_bare')).toContain('h2');
+    const events = [
+      'events',
+      '--since=1h',
+      '--until=0s',
+      '--filter=service=tools_bare',
+      '--filter=event=create',
+    ];
+    await expect
+      .poll(() => inside(mesh, ...events))
+      .toMatch(/^\S+ service create \w+ \(.*name=tools_bare.*\)$/);
     await expect(inside(mesh, 'logs', bare.id)).rejects.toThrow('No such container');
     const rights = ['stat', '-c', '%a %g', SOCKET];
     expect(await inside(mesh, 'exec', mesh.id, ...rights)).toBe(ok(await bed.exec(1, rights)));

@@ -1,24 +1,17 @@
 /** `docker events`: the events of all engines and of the mesh in one stream. */
+import type { SwarmEvent } from '../../../protocol/swarm/events.ts';
 import type { Paced } from '../../api/lines.ts';
 import { settledWithin } from '../../engine/pace.ts';
 import { DockerError, type DockerRequest } from '../handler.ts';
 import { type Filters, filtersOf, hasLabels, timeOf } from '../input.ts';
 import { openStream } from '../streams.ts';
+import { swarmEvents } from '../swarm/events.ts';
 import { followEngines, LAST_MS } from './engine-events.ts';
 import type { HostEngine } from './engines.ts';
 
 /** Past events are held this long, and at most this many, to sort those of all hosts by time. */
 const SORT_MS = 500;
 const SORT_MOST = 10_000;
-
-interface SwarmEvent {
-  Type: string;
-  Action: string;
-  Actor: { ID: string; Attributes: Record<string, string> };
-  scope: 'swarm';
-  time: number;
-  timeNano: number;
-}
 
 export async function streamEvents(request: DockerRequest): Promise<void> {
   const filters = filtersOf(request);
@@ -33,10 +26,19 @@ export async function streamEvents(request: DockerRequest): Promise<void> {
   const ofMesh = async (one: SwarmEvent): Promise<void> => {
     if (matches(one, filters)) await event(JSON.stringify(one), one.timeNano);
   };
-  const all = Promise.all([
-    followEngines(request, endMs, { event, missing: (host, warning) => ofMesh(warningEvent(host, warning)) }),
-  ]);
-  if (hasPast) await settledWithin(all, endMs <= Date.now() ? LAST_MS : SORT_MS);
+  const isPast = endMs <= Date.now();
+  const engines = followEngines(request, endMs, {
+    event,
+    missing: (host, warning) => ofMesh(warningEvent(host, warning)),
+  });
+  const mesh = swarmEvents(
+    request,
+    { sinceMs: hasPast ? (sinceMs ?? 0) : undefined, untilMs, signal: request.gone },
+    ofMesh,
+  );
+  // Live events of the mesh have no end of their own: they end with the answer.
+  const all = isPast ? Promise.all([engines, mesh]) : Promise.race([engines, mesh.then(() => engines)]);
+  if (hasPast) await settledWithin(all, isPast ? LAST_MS : SORT_MS);
   await release();
   await all;
   out.end();
