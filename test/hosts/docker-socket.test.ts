@@ -1,11 +1,16 @@
 // Containers that mount /var/run/docker.sock get the mesh's socket (rule A1).
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { type Bed, BUSYBOX_IMAGE, ok, until } from './bed.ts';
+import { parse } from 'yaml';
+import { REPO } from './agent.ts';
+import { type Bed, BUSYBOX_IMAGE, ok, until, WEB_IMAGE } from './bed.ts';
 import { type Container, running } from './containers.ts';
 import { dockerIn, PLATFORM } from './docker-cli.ts';
 import { restore } from './restore.ts';
 import * as scene from './scenario.ts';
 import { available } from './setup.ts';
+import { fetchTraefik, TRAEFIK } from './traefik.ts';
 
 const SOCKET = '/var/run/docker.sock';
 
@@ -22,6 +27,28 @@ services:
     x-shoal: engine-socket
     deploy: { placement: { constraints: [node.hostname == h2] } }
 `;
+
+/** The stack of the manual, with images that a bed has. Traefik runs on h1, and a task of `web` on each host. */
+function traefikStack(version: number): string {
+  const manual = readFileSync(join(REPO, 'agent/docker-api/README.md'), 'utf8');
+  const { traefik, web } = parse(/```yaml\n(.*?)```/s.exec(manual)?.[1] ?? '').services;
+  const services = {
+    traefik: {
+      ...traefik,
+      image: BUSYBOX_IMAGE,
+      entrypoint: ['/traefik', '--api.insecure', '--global.checkNewVersion=false'],
+      ports: [...traefik.ports, '8080:8080'],
+      volumes: [...traefik.volumes, `${TRAEFIK}:/traefik:ro`],
+      deploy: { placement: { constraints: ['node.hostname == h1'] } },
+    },
+    web: {
+      image: WEB_IMAGE,
+      hostname: `v${version}-{{.Node.Hostname}}`,
+      deploy: { mode: 'global', labels: web.deploy.labels },
+    },
+  };
+  return JSON.stringify({ services });
+}
 
 describe.skipIf(!available().ok)('a container that mounts docker.sock', () => {
   let bed: Bed;
@@ -87,5 +114,51 @@ describe.skipIf(!available().ok)('a container that mounts docker.sock', () => {
     expect(await inside(before, ...PLATFORM)).not.toBe('shoal');
     await scene.api(bed.host(1)).call('POST /deploy', { body });
     expect(await inside(await containerOf('old_tool', before), ...PLATFORM)).toBe('shoal');
+  });
+
+  it('can be Traefik, which loses no request to an update, a restart of the agent or dead hosts', async ({
+    skip,
+  }) => {
+    const traefik = await fetchTraefik();
+    if (!traefik.ok) skip(traefik.why);
+    const get = (rest: string): Promise<string> =>
+      fetch(`http://${bed.host(1).address}${rest}`, { signal: AbortSignal.timeout(60_000) })
+        .then((answer) => answer.text())
+        .catch(String);
+    const answers: string[] = [];
+    /** Sends requests until the change is over and Traefik knows exactly these tasks. */
+    async function untilServing(tasks: string[], change?: Promise<unknown>): Promise<void> {
+      let isOver = false;
+      const over = Promise.resolve(change).finally(() => {
+        isOver = true;
+      });
+      const serving = until(`Traefik sends requests to ${tasks}`, scene.HEAL_MS, async () => {
+        const wasOver = isOver;
+        for (const _ of tasks) answers.push((await get('/cgi-bin/host')).trim());
+        const known = (await get(':8080/api/http/services/web@swarm')).match(/"url"/g);
+        return (
+          wasOver &&
+          known?.length === tasks.length &&
+          tasks.every((task) => answers.slice(-tasks.length).includes(task))
+        );
+      });
+      await Promise.all([over, serving]);
+    }
+    await untilServing(['v1-h1', 'v1-h2', 'v1-h3'], scene.deploy(bed, 1, 'site', traefikStack(1)));
+    answers.length = 0;
+    const updated = ['v2-h1', 'v2-h2', 'v2-h3'];
+    await untilServing(updated, scene.deploy(bed, 2, 'site', traefikStack(2)));
+    await untilServing(
+      updated,
+      bed
+        .stopAgent(1)
+        .then(() => bed.startAgent(1))
+        .then(() => scene.untilAllAlive(bed)),
+    );
+    await bed.kill(3);
+    await untilServing(['v2-h1', 'v2-h2']);
+    await bed.kill(2);
+    await untilServing(['v2-h1']);
+    expect(answers.filter((answer) => !/^v\d-h\d$/.test(answer))).toEqual([]);
   });
 });
