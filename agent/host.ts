@@ -46,6 +46,8 @@ export interface Host {
   readonly member: Member | null;
   /** one line for operators: why this host is no longer a member; null: it did not lose its membership */
   readonly notice: string | null;
+  /** resolves when the agent has heard the other hosts after its start, or has waited long enough for them */
+  readonly settled: Promise<void>;
   ping(): Ping;
   init(): Promise<Membership>;
   join(invite: string): Promise<Membership>;
@@ -166,6 +168,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host> {
 
   return {
     name: settings.name,
+    settled: member ? firstLook(member, member.loop.read(knownHosts).length > 1) : Promise.resolve(),
     get member() {
       return member;
     },

@@ -29,6 +29,7 @@ export interface Desk {
   countStream(): () => void;
 }
 
+const PROBE_MS = 1_000;
 const findRoute = routerOf(ROUTES);
 
 /** `bytes`: the body of a request that asks for an upgrade. */
@@ -42,6 +43,8 @@ export async function serveDocker(
   try {
     const request = requestOf(desk, message, response, bytes);
     const { handler = passToEngine, params = {} } = findRoute(message.method ?? 'GET', request.path) ?? {};
+    // Until other hosts are heard their tasks look lost, and a proxy would drop its routes to them.
+    await desk.host.settled;
     const answer = await handler({ ...request, params });
     if (answer) reply(response, answer);
   } catch (error) {
@@ -63,6 +66,11 @@ export async function upgradeDocker(desk: Desk, message: IncomingMessage, head: 
   response.assignSocket(socket);
   response.once('finish', () => socket.destroySoon());
   socket.on('drain', () => response.emit('drain'));
+  // A client that is gone looks like one that has only ended its input. An empty write fails for the first kind.
+  const probe = setInterval(() => {
+    if (socket.destroyed) clearInterval(probe);
+    else if (socket.readableEnded && socket.writable && socket.writableLength === 0) socket.write('');
+  }, PROBE_MS);
   await serveDocker(desk, message, response, body);
 }
 
@@ -76,8 +84,9 @@ function requestOf(
   if (!url) throw new DockerError(400, `${message.url} is not a path`);
   const gone = new AbortController();
   response.once('close', () => gone.abort('the client is gone'));
-  const occupy = (): void =>
-    void (gone.signal.aborted || response.once('close', room.occupy(message.socket)));
+  const whenGone = (free: () => void): void =>
+    gone.signal.aborted ? free() : gone.signal.addEventListener('abort', free);
+  const occupy = (): void => whenGone(room.occupy(message.socket));
   // Only complete requests and streams protect their connection. Otherwise bodies that never end could take all room.
   if (Number(message.headers['content-length']) > 0 || message.headers['transfer-encoding'])
     message.once('end', occupy);
@@ -93,7 +102,7 @@ function requestOf(
     gone: gone.signal,
     countAsStream() {
       gone.signal.throwIfAborted();
-      response.once('close', countStream());
+      whenGone(countStream());
       occupy();
     },
   };

@@ -8,7 +8,7 @@ import {
   type Server,
   type ServerResponse,
 } from 'node:http';
-import { connect } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { json, text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -44,6 +44,7 @@ beforeAll(async () => {
     if (url?.endsWith('/refused'))
       return void socket.end('HTTP/1.1 409 Conflict\r\nContent-Length: 6\r\n\r\npaused');
     socket.write(`HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\nfirst ${head}`);
+    if (url?.endsWith('/quiet')) return;
     socket.on('end', () => socket.end(' last')).pipe(socket, { end: false });
   });
   for (const host of [operator, worker])
@@ -125,6 +126,20 @@ describe.each([
       .toMatch(/^HTTP\/1.1 101 UPGRADED\r\n.*\r\n\r\nfirst \{\}early last$/s);
     await expect.poll(() => upgrade('/refused')).toMatch(/^HTTP\/1.1 409 .*paused$/s);
   });
+});
+
+it('refuses streams above the limit, and frees those of clients that left a quiet container', async () => {
+  const headers = { connection: 'Upgrade', upgrade: 'tcp' };
+  const clients: Socket[] = [];
+  while (clients.length < 256) {
+    const asked = request({ socketPath: worker.socket, path: '/quiet', headers, agent: false }).end();
+    clients.push((await once(asked, 'upgrade'))[1]);
+  }
+  const statusOf = async (path: string) =>
+    (await send(path, { socketPath: worker.socket })).resume().statusCode;
+  expect([await statusOf('/echo'), await statusOf('/version')]).toEqual([503, 200]);
+  for (const client of clients) client.destroy();
+  await expect.poll(() => statusOf('/echo')).toBe(200);
 });
 
 it('lists a container once if two agents share its engine', async () => {

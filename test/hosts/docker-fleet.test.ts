@@ -178,6 +178,14 @@ describe.skipIf(!available().ok)('the docker command on one of three hosts', () 
     expect(ok(await docker(['exec', name, 'hostname']))).toBe('h2');
   });
 
+  it('reaches other hosts while its own engine is down, but does not guess what a name means', async () => {
+    await start(2, 'far');
+    await bed.stopEngine(1);
+    await expect.poll(() => namesAt(1)).toBe('far');
+    await expect.poll(() => errorOf('kill', 'far')).toContain('may have a container far too: write h2/far');
+    expect(ok(await docker(['exec', 'h2/far', 'hostname']))).toBe('h2');
+  });
+
   it('sees one host alone by a header or a path', async () => {
     await start(1, 'near');
     const env = { DOCKER_CONFIG: join(bed.host(1).dir, 'only-h2') };

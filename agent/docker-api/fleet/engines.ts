@@ -18,6 +18,8 @@ export interface HostEngine {
   id: HostId;
   name: string;
   dial: Dial;
+  /** absent for the request's own engine */
+  isAway?(): boolean;
 }
 
 /** Hosts in these states are not asked. */
@@ -34,7 +36,8 @@ const LATE = `no answer within ${OPEN_MS / 1000} s`;
 /** One docker command makes several requests. A host that was late is left out for this long, so that only the first one waits. */
 const LEFT_OUT_MS = 2_000;
 const lateHosts = new Set<HostId>();
-const WATCH_MS = 1_000;
+/** Streams end when their host was away at two looks in a row. A short stall must not end a shell. */
+const WATCH_MS = 3_000;
 
 /** The engines whose containers this request sees. The request's own engine is the first. */
 export function enginesOf({
@@ -62,10 +65,12 @@ const whyAway = ({ loop }: Member, id: HostId): string | undefined =>
 
 /** The link to a stalled agent stays open, so a client would wait for ever. */
 function endWhenAway(member: Member, id: HostId, stream: CallStream): void {
+  let wasAway = false;
   const timer = setInterval(() => {
     const away = whyAway(member, id);
-    if (away || stream.closed.aborted) clearInterval(timer);
-    if (away) stream.abort(away);
+    if (stream.closed.aborted) clearInterval(timer);
+    else if (away && wasAway) stream.abort(away);
+    wasAway = away !== undefined;
   }, WATCH_MS).unref();
 }
 
@@ -93,5 +98,5 @@ function remoteEngine(member: Member, id: HostId): HostEngine {
       clearTimeout(timer);
     }
   };
-  return { id, name: peer.name, dial };
+  return { id, name: peer.name, dial, isAway: () => whyAway(member, id) !== undefined };
 }

@@ -1,6 +1,5 @@
 /** Finds the host of a container, or of a command in one. */
 import { z } from 'zod';
-import type { HostId } from '../../../protocol/identity.ts';
 import { DockerError, type DockerRequest } from '../handler.ts';
 import { askHost, warningsOf } from './ask.ts';
 import { enginesOf, type HostEngine } from './engines.ts';
@@ -20,11 +19,12 @@ const SHORT_ID = 12;
 const SHORTEST_SAFE_ID = 4;
 const REMEMBERED = 20_000;
 /** The hosts of short ids that were seen. Containers never move, so no other host needs to be asked for them. */
-const seen = new Map<string, HostId>();
+const seen = new Map<string, HostEngine>();
 
 export function remember(id: string, host: HostEngine): void {
   const short = id.slice(0, SHORT_ID);
-  if (!seen.has(short)) seen.set(short, host.id);
+  // A host that has lost its identity returns as a new one, with the same containers.
+  if (!seen.has(short) || seen.get(short)?.isAway?.()) seen.set(short, host);
   if (seen.size > REMEMBERED) seen.delete(seen.keys().next().value ?? '');
 }
 
@@ -34,7 +34,9 @@ export async function locate(request: DockerRequest, kind: Kind, wanted: string)
   const [, prefix, rest] = /^\/?([^/]+)\/(.+)$/.exec(wanted) ?? [];
   const named = hosts.filter((host) => host.name === prefix);
   const name = (named.length > 0 && rest) || wanted.replace(/^\//, '');
-  const known = hosts.filter(({ id }) => id === seen.get(/^([0-9a-f]{12})[0-9a-f]*$/.exec(name)?.[1] ?? ''));
+  const known = hosts.filter(
+    ({ id }) => id === seen.get(/^([0-9a-f]{12})[0-9a-f]*$/.exec(name)?.[1] ?? '')?.id,
+  );
   const possible = [named, known].find((some) => some.length > 0) ?? hosts;
   const [first = hosts[0]] = possible;
   return { host: possible.length === 1 ? first : await search(request, kind, name, possible), name };
@@ -66,11 +68,18 @@ async function search(
       if (!(error instanceof DockerError && error.status === 404)) warnings.push(...warningsOf(host, error));
     }
   }
-  for (const round of [hosts.filter(isOwn), hosts.filter((host) => !isOwn(host))]) {
-    const host = await Promise.race([certain.promise, Promise.all(round.map(look)).then(() => null)]);
-    if (host) return host;
-  }
-  return choose(kind, name, [...matches.values()], warnings);
+  const lookAt = (some: HostEngine[]): Promise<HostEngine | null> =>
+    Promise.race([certain.promise, Promise.all(some.map(look)).then(() => null)]);
+  const here = await lookAt(hosts.filter(isOwn));
+  const isOwnSilent = warnings.length > 0;
+  const sure = here ?? (await lookAt(hosts.filter((host) => !isOwn(host))));
+  if (sure) return sure;
+  const host = choose(kind, name, [...matches.values()], warnings);
+  if (!isOwnSilent) return host;
+  throw new DockerError(
+    409,
+    `the engine of this host does not answer, and may have a container ${name} too: write ${host.name}/${name}`,
+  );
 }
 
 /** As in Docker, a name counts before the beginning of an id. */

@@ -209,7 +209,18 @@ describe('a key that begins with x- is ignored on every level', () => {
     expect(JSON.stringify(services)).not.toContain('mine');
   });
 
-  it('x-shoal gives a note that it has no effect', () => {
+  it('x-shoal without a known setting gives a note that it has no effect', () => {
     expect(load(LEVELS.service!.file('x-shoal')).notes[0]?.message).toContain('no effect here');
+  });
+
+  it.each([
+    ['engine-socket', 'true'],
+    ['{engine-socket: true}', 'true'],
+    ['{engine-socket: false}', 'false'],
+    ['{engine-sock: true}', undefined],
+  ])('except x-shoal: %s, which makes the label %s', (setting, label) => {
+    const { services, notes } = load(`services: {web: {image: b, x-shoal: ${setting}}}`);
+    expect(services[0]?.TaskTemplate.ContainerSpec.Labels?.['shoal.engine-socket']).toBe(label);
+    expect(notes).toHaveLength(label ? 0 : 1);
   });
 });

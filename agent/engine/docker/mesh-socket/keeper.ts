@@ -24,8 +24,14 @@ function relay(client: Socket, deadline: number): void {
   agent.on('error', retry).once('connect', () => {
     agent.off('error', retry).on('error', () => client.destroySoon());
     client.once('close', () => agent.destroySoon());
+    client.once('end', () => probe(client));
     client.pipe(agent).pipe(client);
   });
+}
+
+/** Notices when a client that has ended its input is gone altogether: an empty write fails then. */
+function probe(client: Socket): void {
+  if (client.writable) client.write('', () => setTimeout(probe, LOOK_MS, client));
 }
 
 const server = createServer({ allowHalfOpen: true, pauseOnConnect: true }, (client) => {
