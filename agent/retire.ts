@@ -2,8 +2,10 @@
  * Wraps the engine so that it can stop starting containers. While a host leaves, its core still runs, takes ended
  * tasks for failures and would start them again.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stopGraceOf } from '../protocol/reconcile/plan.ts';
+import type { State } from '../protocol/state.ts';
 import type { Engine } from './engine/engine.ts';
 import type { Log } from './log.ts';
 import type { Loop } from './loop.ts';
@@ -43,22 +45,35 @@ interface Leaving {
   loop: Pick<Loop, 'read'>;
 }
 
+const beingStarted = ({ local }: State): string[] =>
+  [...local.work.values()].flatMap(({ phase, container }) =>
+    phase === 'starting' && !local.containers.has(container) ? container : [],
+  );
+
 /** Stops all containers of this host and waits until they are gone or the time is over. */
 export async function stopOwnContainers({ engine, loop }: Leaving, log: Log): Promise<void> {
   engine.retire();
-  const stops = loop.read((state) =>
-    [...state.local.containers.values()].map((container) => ({
-      name: container.name,
-      claim: container.claim,
-      graceMs: Math.min(LONGEST_GRACE_MS, stopGraceOf(state, container)),
-    })),
-  );
-  for (const stop of stops) engine.perform({ op: 'stop', ...stop });
+  // Starts that the engine has begun still bring their containers.
+  let awaited = loop.read(beingStarted);
+  const stopped = new Set<string>();
+  const stopNew = (state: State): void => {
+    awaited = beingStarted(state).filter((name) => awaited.includes(name));
+    for (const container of [...state.local.containers.values()]) {
+      const { name, claim } = container;
+      const graceMs = Math.min(LONGEST_GRACE_MS, stopGraceOf(state, container));
+      if (!stopped.has(name)) engine.perform({ op: 'stop', name, claim, graceMs });
+      stopped.add(name);
+    }
+  };
+  loop.read(stopNew);
   const started = Date.now();
-  const left = (): number => loop.read(({ local }) => local.containers.size);
+  const left = (): number => loop.read(({ local }) => local.containers.size) + awaited.length;
   const patienceMs = (): number =>
     loop.read(({ local }) => (local.engineDown === '' ? STOP_ALL_MS : AWAY_MS));
-  while (left() > 0 && Date.now() - started < patienceMs()) await sleep(100);
+  while (left() > 0 && Date.now() - started < patienceMs()) {
+    await sleep(100);
+    loop.read(stopNew);
+  }
   if (left() > 0)
     log('warn', `${left()} containers did not stop in time and still run: stop them with docker`);
 }

@@ -3,7 +3,7 @@ import { openEngine } from '../../agent/engine/engine.ts';
 import { retirable, stopOwnContainers } from '../../agent/retire.ts';
 import type { ServiceSpec } from '../../protocol/contract/spec.ts';
 import type { EngineOp } from '../../protocol/engine.ts';
-import { deploy, serviceSpec, stateOf } from '../../sim/mesh.ts';
+import { deploy, runUntilTrue, serviceSpec, stateOf } from '../../sim/mesh.ts';
 import { atRest, hostOf, readyMesh } from './mesh/scenario.ts';
 
 it('a host that leaves gives each container its own stop grace, but at most 100 s', async () => {
@@ -43,4 +43,20 @@ it('a host that leaves keeps no ended containers and starts nothing, whatever it
   engine.perform(stop);
   engine.perform({ op: 'pull', image: 'web:1' });
   expect(asked).toEqual([stop, { ...stop, keep: false }]);
+});
+
+it('a host that leaves also stops a container that was still being started', async () => {
+  const mesh = readyMesh(1);
+  deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 1));
+  const state = stateOf(hostOf(mesh, 1));
+  runUntilTrue(mesh, 10_000, () => [...state.local.work.values()].some(({ phase }) => phase === 'starting'));
+  expect(state.local.containers.size).toBe(0);
+  const engine = {
+    retire: () => undefined,
+    perform: (op: EngineOp) => void (op.op === 'stop' && state.local.containers.delete(op.name)),
+  };
+  const stopped = stopOwnContainers({ engine, loop: { read: (look) => look(state) } }, () => undefined);
+  atRest(mesh, 10_000);
+  await stopped;
+  expect(state.local.containers.size).toBe(0);
 });
