@@ -1,4 +1,5 @@
 /** Deploys the services of a stack: creates new ones, changes those that differ, and removes others if `prune` is set. */
+
 import type { DeployResult } from '../contract/api.ts';
 import { type Failure, failure } from '../contract/errors.ts';
 import { type ServiceSpec, STACK_LABEL } from '../contract/spec.ts';
@@ -23,6 +24,7 @@ import {
 import type { State } from '../state.ts';
 import { volumeNotes } from '../volumes/notes.ts';
 import { silenceNotes, type VolumeFindings } from '../volumes/search.ts';
+import { sameValue } from '../wire/same.ts';
 import { chooseVersions } from './files.ts';
 import { prepareFiles } from './new-files.ts';
 import { type Settled, serviceNamed, settleTag } from './pin.ts';
@@ -70,10 +72,12 @@ interface Checked extends Settled {
 }
 
 /** Completes a specification to what will be stored, since its rows must have room for that. */
-function asStored(state: State, given: ServiceSpec, { exact, tags = {} }: Deploy): Checked {
+function asStored(state: State, given: ServiceSpec, { exact, edit, tags = {} }: Deploy): Checked {
   const held = serviceNamed(state, given.Name);
   const wanted = exact || !held ? given : withUnsaid(held, given);
-  return { held, ...settleTag(state, held, exact ? wanted : withMeshSocket(wanted), tags) };
+  // Docker's clients send the whole specification to scale a service, which must replace no container.
+  const isKept = exact || (edit && sameValue(wanted.TaskTemplate, held?.spec.TaskTemplate));
+  return { held, ...settleTag(state, held, isKept ? wanted : withMeshSocket(wanted), tags) };
 }
 
 function deployOne(

@@ -7,7 +7,7 @@ import type { ServiceSpec } from '../contract/spec.ts';
 import { entriesOf, entryOf, latest, type Table } from '../records/table.ts';
 import { rowMisfit } from '../records/write.ts';
 import type { State } from '../state.ts';
-import { type Hlc, hlcWall } from '../time.ts';
+import { type Hlc, hlcWall, stampedAt } from '../time.ts';
 import { sameValue } from '../wire/same.ts';
 import { isReadable } from './check.ts';
 import { previousVersion, withMade } from './history.ts';
@@ -27,13 +27,14 @@ interface LastEdit {
 }
 
 /** Describes the last change by an operator, with whatever client. */
-export function lastEdit(table: Table, { id, spec, back, alike }: Service): LastEdit {
+export function lastEdit(table: Table, { id, spec, back, alike, generation }: Service): LastEdit {
   const rows = entriesOf(table, 'service', id).filter(({ row }) => row.group !== GROUPS.pin);
   const stamp = Math.max(...rows.map(({ row }) => row.hlc));
   if (back && back.at >= hlcWall(stamp))
     return { stamp, before: undefined, isRollback: true, hasFailed: true };
   const entry = latest(table, 'service', id, GROUP);
-  const { before, isRollback = alike.length > 0 } = Object(entry?.row.hlc === stamp && entry.body.value);
+  const isFormerAgain = alike.length > 0 && stampedAt(generation) === stamp;
+  const { before, isRollback = isFormerAgain } = Object(entry?.row.hlc === stamp && entry.body.value);
   const made = previousVersion(table, id);
   const known = isReadable(before) ? before : made ? withMade(spec, made) : undefined;
   return { stamp, before: known, isRollback: isRollback === true, hasFailed: false };

@@ -13,7 +13,7 @@ interface SwarmCluster extends SwarmObject {
   SubnetSize: number;
 }
 
-/** The docker command needs a history limit. Each host keeps one ended container of a slot (rule C19). */
+/** The history limit is 1, since each host keeps one ended container of a slot (rule C19). */
 export const CLUSTER_SPEC = {
   Name: 'default',
   Labels: {},

@@ -8,7 +8,7 @@ import { isFailure } from '../services/find.ts';
 import { NETWORK_LABEL } from '../services/options/network-mode.ts';
 import { isObject } from '../services/parts.ts';
 import type { State } from '../state.ts';
-import { list, object, optional, readStored, text } from '../wire/shape.ts';
+import { integer, list, object, optional, readStored, text } from '../wire/shape.ts';
 import { meaningOf } from './go-json.ts';
 import { BUILT_IN, findNetwork } from './networks.ts';
 import { withNewerKeys } from './newer-keys.ts';
@@ -27,13 +27,24 @@ export function givenSpec(state: State, body: Record<string, unknown>): ServiceS
   if (!task.ContainerSpec?.Image)
     return failure('BAD_SPEC', 'ContainerSpec: image reference must be provided');
   const { Mounts } = task.ContainerSpec;
+  if (Array.isArray(Mounts) && Mounts.some((mount) => mount?.Type === 'volume' && !mount.Source))
+    return failure(
+      'BAD_SPEC',
+      'ContainerSpec.Mounts: give each volume a name as its Source, or its data could not be found again',
+    );
   const ContainerSpec = {
     ...task.ContainerSpec,
-    ...(Array.isArray(Mounts) && { Mounts: Mounts.map(withType) }),
+    ...(Array.isArray(Mounts) && { Mounts: Mounts.map(plainMount) }),
   };
   const checked = checkSpec({ ...body, TaskTemplate: { ...task, ContainerSpec } });
   if ('why' in checked) return failure('BAD_SPEC', checked.why);
   const { spec } = checked;
+  // The core takes any value here, and Docker's clients could not read a list of services with a wrong one.
+  if (!readStored(unread, spec, ''))
+    return failure(
+      'BAD_SPEC',
+      `service ${spec.Name}: ForceUpdate, Platforms or the Name of a port has a wrong type`,
+    );
   const modes = Object.keys(spec.Mode ?? {});
   const Mode = shownMode(spec);
   if (modes.some((mode) => !(mode in Mode)))
@@ -44,7 +55,21 @@ export function givenSpec(state: State, body: Record<string, unknown>): ServiceS
   return withNetworkNames(state, { ...spec, Mode });
 }
 
-const withType = (mount: unknown): unknown => (isObject(mount) ? { Type: 'bind', ...mount } : mount);
+/** A mount without a type is a folder of the host. `Consistency` means nothing on Linux. */
+function plainMount(mount: unknown): unknown {
+  if (!isObject(mount)) return mount;
+  const { Consistency: _consistency, ...rest } = mount;
+  return { Type: 'bind', ...rest };
+}
+
+const platform = object({ Architecture: optional(text()), OS: optional(text()) });
+const unread = object({
+  TaskTemplate: object({
+    ForceUpdate: optional(integer()),
+    Placement: optional(object({ Platforms: optional(list(platform)) })),
+  }),
+  EndpointSpec: optional(object({ Ports: optional(list(object({ Name: optional(text()) }))) })),
+});
 
 const attachments = list(object({ Target: text(), Aliases: optional(list(text(253))) }), 100);
 

@@ -2,6 +2,7 @@
  * A stored specification as Docker's clients read it. They send it back whole, and those written in Go send zero for what is absent.
  * So each value whose default is not zero is written out.
  */
+
 import {
   INTERNAL_OPTION,
   type ServiceMode,
@@ -13,6 +14,7 @@ import {
 import { READABLE, usesOf } from '../files/uses.ts';
 import { networksOf } from '../network/circles.ts';
 import { attachmentsOf } from '../services/attachments.ts';
+import { MESH_SOCKET_LABEL } from '../services/options/mesh-socket.ts';
 import { isOnMeshNetwork, NETWORK_LABEL } from '../services/options/network-mode.ts';
 import { concurrencyOf, isGlobal, isJob, portsOf, replicasOf } from '../services/read.ts';
 import type { State } from '../state.ts';
@@ -48,7 +50,14 @@ export function shownTemplate(state: State, task: TaskTemplate): TaskTemplate {
     }));
     return shown.length > 0 ? [[`${Kind}s`, shown]] : [];
   });
-  const ContainerSpec = { Isolation: 'default', ...task.ContainerSpec, ...Object.fromEntries(files) };
+  // Each deploy writes this label anew, and Terraform would try to remove it again and again.
+  const { [MESH_SOCKET_LABEL]: socket, ...Labels } = task.ContainerSpec.Labels ?? {};
+  const ContainerSpec = {
+    Isolation: 'default',
+    ...task.ContainerSpec,
+    ...(socket && { Labels }),
+    ...Object.fromEntries(files),
+  };
   return { Resources: {}, Placement: {}, ForceUpdate: 0, Runtime: 'container', ...task, ContainerSpec };
 }
 

@@ -17,17 +17,28 @@ import { availabilityCheck } from './nodes.ts';
 
 const NO_SETTINGS = 'a mesh has no such setting; `shoal agent --help` lists those of a host';
 
-/** Reads only the value that the mesh has anyway, so that any other is refused by its name. */
+/** Reads only these values, so that any other is refused by its name. */
 const only =
-  (fixed: unknown): Check<unknown> =>
+  (...values: unknown[]): Check<unknown> =>
   (value) =>
-    value === fixed ? value : undefined;
+    values.find((one) => one === value);
 
+/** The values of the mesh, and Swarm's defaults, which libraries send without being asked. */
 const clusterSpec = object({
   Name: only(CLUSTER_SPEC.Name),
   Orchestration: optional(
-    object({ TaskHistoryRetentionLimit: only(CLUSTER_SPEC.Orchestration.TaskHistoryRetentionLimit) }),
+    object({ TaskHistoryRetentionLimit: only(CLUSTER_SPEC.Orchestration.TaskHistoryRetentionLimit, 5) }),
   ),
+  Raft: optional(
+    object({
+      SnapshotInterval: only(10_000),
+      LogEntriesForSlowFollowers: only(500),
+      ElectionTick: only(10),
+      HeartbeatTick: only(1),
+    }),
+  ),
+  Dispatcher: optional(object({ HeartbeatPeriod: only(5e9) })),
+  CAConfig: optional(object({ NodeCertExpiry: only(90 * 24 * 3_600e9) })),
 });
 
 /** Scripts for Swarm name an address of their host, which the agent has found by itself. One behind a router needs its flag. */

@@ -4,7 +4,7 @@ import { type SwarmNode, swarmNodes } from '../../../protocol/swarm/nodes.ts';
 import { findObject } from '../../../protocol/swarm/objects.ts';
 import { object, oneOf, optional, text } from '../../../protocol/wire/shape.ts';
 import { DockerError, type DockerRequest, type DockerRoutes } from '../handler.ts';
-import { filtersOf, hasLabels } from '../input.ts';
+import { filtersOf, flagOf, hasLabels } from '../input.ts';
 import { cached, listOf } from './cache.ts';
 import { look, order, orRefuse } from './core.ts';
 import { COMMON_FILTERS, checkedBody, idIn, isAmong, matches, versionIn } from './input.ts';
@@ -54,10 +54,10 @@ export const NODES: DockerRoutes = {
   },
   'DELETE /nodes/:id': async (request) => {
     const { ID, Status } = namedNode(request);
-    if (Status.State === 'ready')
+    if (Status.State === 'ready' || (Status.State !== 'down' && !flagOf(request, 'force')))
       throw new DockerError(
         400,
-        `node ${ID} is not down and can't be removed: run \`docker swarm leave\` on it, or stop its agent first`,
+        `node ${ID} is not down and can't be removed: run \`docker swarm leave\` on it, or stop its agent and add --force`,
       );
     await order(request, { command: 'removeHost', host: ID });
     return {};

@@ -1,0 +1,173 @@
+/** Docker's clients read an object, change it, and send all of it back with the version that they have read. */
+import { expect, it } from 'vitest';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import type { Command } from '../../../protocol/input.ts';
+import { isFailure } from '../../../protocol/services/find.ts';
+import { isOverwritten } from '../../../protocol/services/last-edit.ts';
+import { swarmFiles } from '../../../protocol/swarm/files.ts';
+import { editedSpec, givenSpec } from '../../../protocol/swarm/given-spec.ts';
+import { fromGoJson } from '../../../protocol/swarm/go-json.ts';
+import { swarmNetworks } from '../../../protocol/swarm/networks.ts';
+import { type NodeSpec, swarmNodes } from '../../../protocol/swarm/nodes.ts';
+import { swarmService } from '../../../protocol/swarm/services.ts';
+import { withDefaults } from '../../../protocol/swarm/shown-spec.ts';
+import { formerTask, swarmTasks } from '../../../protocol/swarm/tasks.ts';
+import type { Host } from '../../../sim/host.ts';
+import { command, commandOk, deploy, heal, runFor, serviceSpec, split, stateOf } from '../../../sim/mesh.ts';
+import { atRest, hostOf, idsOf, readyMesh, runningOn } from '../mesh/scenario.ts';
+
+const STALE = /update out of sequence/;
+const serviceOn = (host: Host) => [...stateOf(host).services.values()][0]!;
+
+function twoHosts(options: Parameters<typeof readyMesh>[1] = {}) {
+  const mesh = readyMesh(2, options);
+  return { mesh, one: hostOf(mesh, 1), two: hostOf(mesh, 2) };
+}
+
+function serviceEdit(host: Host, change: (spec: ServiceSpec) => unknown, api = 50): Command {
+  const [state, held] = [stateOf(host), serviceOn(host)];
+  const body = JSON.parse(JSON.stringify(withDefaults(state, swarmService(state, held).Spec)));
+  change(body);
+  const given = givenSpec(state, Object(fromGoJson(body)));
+  if (isFailure(given)) throw new Error(given.message);
+  const edit = { id: held.id, version: held.version, isRollback: false };
+  return { command: 'deploy', stack: null, services: [editedSpec(state, held.spec, given, api)], edit };
+}
+
+const withEnv = (entry: string) => (spec: ServiceSpec) =>
+  Object.assign(spec.TaskTemplate.ContainerSpec, { Env: [entry] });
+
+function nodeEdit(asked: Host, { id }: Host, change: Partial<NodeSpec>): Command & { version: number } {
+  const { Spec, Version } = swarmNodes(stateOf(asked)).find(({ ID }) => ID === id)!;
+  return { command: 'editHost', host: id, spec: { ...Spec, ...change }, version: Version.Index };
+}
+
+it('an old client that scales a service of `shoal deploy` replaces no container and drops no setting', () => {
+  const { mesh, one } = twoHosts();
+  const spec = serviceSpec('shop_web', 2);
+  const Secrets = [{ SecretName: 'token', File: { Name: 'token' } }];
+  Object.assign(spec.TaskTemplate.ContainerSpec, { Secrets, Privileges: { NoNewPrivileges: true } });
+  const files = [{ kind: 'secret', name: 'token', bytes: Uint8Array.of(1), isFolder: false } as const];
+  commandOk(mesh, one, { command: 'deploy', stack: 'shop', services: [spec], files });
+  atRest(mesh, 20_000);
+  const before = idsOf(mesh);
+  const scale = (read: ServiceSpec): void => {
+    read.Mode = { Replicated: { Replicas: 3 } };
+    Object.assign(read.TaskTemplate.ContainerSpec, { DNSConfig: {}, Privileges: { CredentialSpec: null } });
+  };
+  commandOk(mesh, one, serviceEdit(one, scale, 41));
+  atRest(mesh, 20_000);
+  expect(idsOf(mesh)).toHaveLength(3);
+  expect(idsOf(mesh)).toEqual(expect.arrayContaining(before));
+  expect(swarmService(stateOf(one), serviceOn(one))).toMatchObject({
+    UpdateStatus: undefined,
+    PreviousSpec: { Mode: { Replicated: { Replicas: 2 } } },
+  });
+});
+
+it('a write from before a partition healed is refused, for services and nodes', () => {
+  const { mesh, one, two } = twoHosts();
+  deploy(mesh, one, serviceSpec('web', 1));
+  split(mesh, [one], [two]);
+  commandOk(mesh, one, serviceEdit(one, withEnv('A=1')));
+  commandOk(mesh, one, nodeEdit(one, one, { Labels: { early: '1' } }));
+  commandOk(mesh, two, nodeEdit(two, one, { Labels: { late: '1' } }));
+  const [ofService, ofNode] = [serviceEdit(two, withEnv('B=1')), nodeEdit(two, one, {})];
+  heal(mesh);
+  atRest(mesh, 60_000);
+  for (const stale of [ofService, ofNode]) expect(() => commandOk(mesh, two, stale)).toThrow(STALE);
+  expect(nodeEdit(two, one, {})).toMatchObject({ spec: { Labels: { early: '1', late: '1' } } });
+  expect(nodeEdit(two, one, {}).version).toBeGreaterThan(ofNode.version);
+});
+
+it.each([1, 2, 3, 4, 5])(
+  'of two edits at once, the host of the lost one knows that when it answers (seed %i)',
+  (seed) => {
+    const { mesh, one } = twoHosts({ seed });
+    deploy(mesh, one, serviceSpec('web', 1));
+    atRest(mesh, 20_000);
+    const kept: string[] = [];
+    for (const host of mesh.hosts)
+      command(mesh, host, serviceEdit(host, withEnv(host.name)), ({ ok }) => {
+        if (ok && !isOverwritten(stateOf(host), serviceOn(host).id, ['TaskTemplate'])) kept.push(host.name);
+      });
+    atRest(mesh, 20_000);
+    expect(kept).toEqual(serviceOn(one).spec.TaskTemplate.ContainerSpec.Env);
+  },
+);
+
+it('a paused host keeps its tasks and takes no others', () => {
+  const { mesh, one, two } = twoHosts();
+  deploy(mesh, one, serviceSpec('web', 2), serviceSpec('each', 1, { Mode: { Global: {} } }));
+  atRest(mesh, 20_000);
+  const before = runningOn(two);
+  commandOk(mesh, one, nodeEdit(one, two, { Availability: 'pause' }));
+  deploy(mesh, one, serviceSpec('web', 6), serviceSpec('late', 1, { Mode: { Global: {} } }));
+  runFor(mesh, 20_000);
+  expect(runningOn(two)).toEqual(before);
+  expect(idsOf(mesh)).toHaveLength(9);
+  commandOk(mesh, one, { command: 'update', service: 'each', change: { force: true } });
+  runFor(mesh, 30_000);
+  expect(runningOn(two)).toHaveLength(before.length);
+  expect(runningOn(two)).not.toEqual(before);
+});
+
+it('a secret keeps its id and labels through new content, and a network outlasts the collection of tombstones', () => {
+  const { mesh, one, two } = twoHosts({ tunables: { collectEveryMs: 4_000, maxClockSkewMs: 5_000 } });
+  const file = { kind: 'secret', name: 'token', bytes: Uint8Array.of(1) } as const;
+  commandOk(mesh, one, { command: 'editFile', ...file, labels: { team: 'a' }, version: null });
+  commandOk(mesh, one, {
+    command: 'createNetwork',
+    network: { name: 'front', labels: {}, isInternal: true, isAttachable: false },
+  });
+  const { ID, CreatedAt, Spec, Version } = swarmFiles(stateOf(one), 'secret')[0]!;
+  commandOk(mesh, two, {
+    command: 'setFile',
+    file: { ...file, bytes: Uint8Array.of(2), isFolder: false },
+    stack: null,
+  });
+  runFor(mesh, 180_000);
+  expect(stateOf(one).table.kinds.get('watermark')?.size).toBe(1);
+  expect(swarmFiles(stateOf(one), 'secret')).toMatchObject([{ ID, CreatedAt, Spec }]);
+  expect(swarmNetworks(stateOf(two))).toMatchObject([{ Name: 'front', Internal: true }]);
+  expect(() =>
+    commandOk(mesh, one, { command: 'editFile', ...file, labels: {}, version: Version.Index }),
+  ).toThrow(STALE);
+});
+
+it('a task is found by the id that it had while it waited, and after it was replaced', () => {
+  const { mesh, one } = twoHosts();
+  const spec = serviceSpec('web', 1);
+  spec.TaskTemplate.Placement = { Constraints: ['node.labels.zone==a'] };
+  deploy(mesh, one, spec);
+  const listed = () => swarmTasks(stateOf(one), serviceOn(one))[0]!.task;
+  const found = (id: string) => formerTask(stateOf(one), serviceOn(one), id)?.task;
+  const waiting = listed();
+  commandOk(mesh, one, nodeEdit(one, one, { Labels: { zone: 'a' } }));
+  atRest(mesh, 20_000);
+  const { ID } = listed();
+  expect(found(waiting.ID)).toMatchObject({ ID, Status: { State: 'running' } });
+  commandOk(mesh, one, serviceEdit(one, withEnv('A=1')));
+  atRest(mesh, 30_000);
+  expect(found(ID)).toMatchObject({ ID, Slot: 1, Status: { State: 'shutdown' } });
+  expect(found('a'.repeat(25))).toBeUndefined();
+});
+
+it("scaling leaves the engine's socket to a service that has it, and new containers get that of the mesh", () => {
+  const { mesh, one } = twoHosts();
+  const spec = serviceSpec('proxy', 1);
+  spec.TaskTemplate.ContainerSpec['Mounts'] = [
+    { Type: 'bind', Source: '/run/docker.sock', Target: '/run/docker.sock' },
+  ];
+  commandOk(mesh, one, { command: 'deploy', stack: null, services: [spec], exact: true });
+  const { generation } = serviceOn(one);
+  commandOk(
+    mesh,
+    one,
+    serviceEdit(one, (read) => Object.assign(read, { Mode: { Replicated: { Replicas: 2 } } })),
+  );
+  expect(serviceOn(one).generation).toBe(generation);
+  commandOk(mesh, one, serviceEdit(one, withEnv('A=1')));
+  expect(serviceOn(one).spec.TaskTemplate.ContainerSpec.Labels).toEqual({ 'shoal.mesh-socket': 'true' });
+  expect(swarmService(stateOf(one), serviceOn(one)).Spec.TaskTemplate.ContainerSpec.Labels).toEqual({});
+});

@@ -1,0 +1,55 @@
+/** Bodies are read as Docker reads them, and compared by their meaning. */
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { givenSpec } from '../../../protocol/swarm/given-spec.ts';
+import { fromGoJson, meaningOf } from '../../../protocol/swarm/go-json.ts';
+import { stateOf } from '../../../sim/mesh.ts';
+import { hostOf, readyMesh } from '../mesh/scenario.ts';
+
+const RUNS = { seed: 1, numRuns: 1_000 };
+
+it('keys may have any case, but labels and arguments stay as they are', () => {
+  const given = { mode: { replicatedjob: {} }, labels: { tty: '' }, args: [''], user: '', Env: null };
+  expect(fromGoJson(given)).toEqual({ Mode: { ReplicatedJob: {} }, Labels: { tty: '' }, Args: [''] });
+});
+
+it('reading a body twice changes nothing more', () => {
+  fc.assert(
+    fc.property(
+      fc.jsonValue(),
+      (value) => void expect(fromGoJson(fromGoJson(value))).toEqual(fromGoJson(value)),
+    ),
+    RUNS,
+  );
+});
+
+it.each([
+  [{ StopGracePeriod: 0 }, {}],
+  [{ Labels: { a: '' } }, { Labels: {} }],
+  [{ Args: [''] }, { Args: [] }],
+  [{ Args: ['a', 'b'] }, { Args: ['b', 'a'] }],
+])('%j differs from %j', (one, other) => {
+  expect(meaningOf(one)).not.toBe(meaningOf(other));
+});
+
+it('any value at any place of a specification is taken, or refused in one line', () => {
+  const state = stateOf(hostOf(readyMesh(1), 1));
+  const some = (...keys: string[]) => fc.dictionary(fc.constantFrom(...keys), fc.jsonValue(), { maxKeys: 1 });
+  const parts = [
+    some('Mode', 'Networks', 'EndpointSpec', 'TaskTemplate'),
+    some('Networks', 'ForceUpdate', 'ContainerSpec'),
+    some('Mounts', 'Secrets', 'Labels'),
+  ] as const;
+  const law = fc.property(...parts, (service, task, container) => {
+    const body = {
+      Name: 'web',
+      TaskTemplate: { ContainerSpec: { Image: 'web', ...container }, ...task },
+      ...service,
+    };
+    const result = givenSpec(state, Object(fromGoJson(body)));
+    if ('TaskTemplate' in result)
+      expect(result.TaskTemplate.ForceUpdate ?? 0).toSatisfy(Number.isSafeInteger);
+    else expect(result.message).toMatch(/^.+$/);
+  });
+  fc.assert(law, RUNS);
+});
