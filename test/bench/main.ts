@@ -1,4 +1,5 @@
 /** `npm run bench -- NAME...`: measures shoal on real hosts, and other programs beside it in the same run. */
+
 import { parseArgs } from 'node:util';
 import type { Bed } from '../hosts/bed.ts';
 import { prepareImages, raiseBed } from '../hosts/bed.ts';
@@ -6,6 +7,7 @@ import { setUp } from '../hosts/setup.ts';
 import { deploy } from './deploy.ts';
 import { DNS_TOOLS } from './dns/servers.ts';
 import { dns, dnsAlone } from './dns.ts';
+import { dockerApi } from './docker-api.ts';
 import { createFigures, type Figures } from './figures.ts';
 import { idle } from './idle.ts';
 import { loss } from './loss.ts';
@@ -25,6 +27,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   loss: { run: loss, hosts: 5 },
   idle: { run: idle, hosts: 5 },
   network: { run: network, hosts: 5, tools: { iperf3: 'iperf3', wrk: 'wrk' } },
+  'docker-api': { run: dockerApi, hosts: 3 },
   dns: { run: dns, hosts: 1, tools: DNS_TOOLS },
   'dns-alone': { run: dnsAlone, hosts: 1, isPart: true, tools: DNS_TOOLS },
 };

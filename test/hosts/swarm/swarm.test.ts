@@ -1,0 +1,52 @@
+// The docker command drives a mesh of real hosts. The transcripts beside this file have the commands and their output.
+
+import { join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, describe, it } from 'vitest';
+import type { Bed } from '../bed.ts';
+import { NEWER_USR, newerAvailable } from '../newer-docker.ts';
+import { registryAvailable, registryOf } from '../registry.ts';
+import { restore } from '../restore.ts';
+import { mesh } from '../scenario.ts';
+import { available } from '../setup.ts';
+import { replay } from './replay.ts';
+import { play } from './transcript.ts';
+
+const newer = await newerAvailable();
+const registry = await registryAvailable();
+const DEBIAN = '/usr/bin';
+const NEWEST = newer.ok ? join(NEWER_USR, 'bin') : DEBIAN;
+
+describe.skipIf(!available().ok)('the docker command on three hosts', () => {
+  let bed: Bed;
+
+  beforeAll(async () => {
+    bed = await mesh('e2e-swarm', 3);
+  });
+  beforeEach(async () => {
+    await restore(bed);
+    await play(bed, 'clear', DEBIAN);
+  });
+  afterAll(() => bed?.down());
+
+  for (const name of ['nodes', 'services', 'stacks']) {
+    it(`manages ${name} with Debian's version`, () => play(bed, name, DEBIAN));
+    it(`manages ${name} with the newest version`, ({ skip }) =>
+      newer.ok ? play(bed, name, NEWEST) : skip(newer.why));
+  }
+
+  it('says why tasks and updates fail', () => play(bed, 'failures', NEWEST));
+
+  it('hands its login for a registry to all hosts', async ({ skip }) => {
+    if (!registry.ok) skip(registry.why);
+    const { start, push } = registryOf(bed, 5000, { asksLogin: true });
+    await start();
+    await push(1, 'app:1', 'private');
+    await play(bed, 'registry', NEWEST);
+  });
+
+  it('answers captured requests with the statuses and fields of Swarm', () => replay(bed));
+
+  it('lets a host leave, make a swarm of its own, and join again', () => play(bed, 'membership', NEWEST));
+
+  it('works on both sides of a partition, and on the last host', () => play(bed, 'faults', NEWEST));
+});
