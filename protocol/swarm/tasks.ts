@@ -7,7 +7,7 @@ import { knownHosts } from '../membership/view.ts';
 import { isFlat, leasesOf } from '../network/lease.ts';
 import { isWantedIn } from '../placement/rollout-rows.ts';
 import { desiredSlots } from '../placement/slots.ts';
-import { claimedTasks, slotsWithTasks } from '../queries/tasks.ts';
+import { slotsWithTasks } from '../queries/tasks.ts';
 import { RUN, takenPort } from '../records/claim.ts';
 import { entriesOf } from '../records/table.ts';
 import { specOf } from '../services/history.ts';
@@ -19,6 +19,7 @@ import { meshNetworksOf } from './networks.ts';
 import { dateText, idFromName, type Labels, type SwarmObject, swarmObject } from './objects.ts';
 import { iterationOf } from './services.ts';
 import { shownSpec } from './shown-spec.ts';
+import { slotReader } from './slot-reader.ts';
 
 interface TaskStatus {
   Timestamp: string;
@@ -72,8 +73,9 @@ export function swarmTasks(state: State, service: Service): ListedTask[] {
     ID: idFromName(state, 'network', Name),
     Spec: { Name, Labels: {}, DriverConfiguration: { Name: 'overlay' }, Scope: 'swarm' },
   }));
+  const read = slotReader(state, service);
   return slotsWithTasks(state, service).flatMap((slot) =>
-    claimedTasks(state, service, slot, desired.has(slot), true).flatMap(({ info, claim }) => {
+    read(slot, desired.has(slot)).flatMap(({ info, claim }) => {
       const isOver = info.state === 'lost' || claim?.body.run === RUN.released;
       if (isOver && !desired.has(slot) && !isGlobal(service.spec)) return [];
       const generation = claim?.row.group ?? service.generation;

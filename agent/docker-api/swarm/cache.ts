@@ -3,19 +3,20 @@ import { viewOf } from '../../../protocol/membership/view.ts';
 import type { State } from '../../../protocol/state.ts';
 import type { Reply } from '../handler.ts';
 
-/** Some answers change by time alone, as when a grace ends. */
+/** Some answers change by time alone, as when an update has settled. */
 const KEEP_MS = 500;
 
 /** Keeps the result for each subject until a row or a verdict changes. */
 export function cached<Subject extends object, T>(
   compute: (state: State, subject: Subject) => T,
+  keepMs = KEEP_MS,
 ): (state: State, subject: Subject) => T {
   const known = new WeakMap<Subject, { changes: number; view: object; at: number; value: T }>();
   return (state, subject) => {
     const { changes } = state.table;
     const view = viewOf(state);
     const held = known.get(subject);
-    if (held?.changes === changes && held.view === view && state.now - held.at < KEEP_MS) return held.value;
+    if (held?.changes === changes && held.view === view && state.now - held.at < keepMs) return held.value;
     const value = compute(state, subject);
     known.set(subject, { changes, view, at: state.now, value });
     return value;

@@ -10,7 +10,9 @@ import { beginsWith, COMMON_FILTERS, idIn, isAmong } from './input.ts';
 import { namedNode } from './nodes.ts';
 import { allServices, namedService } from './services.ts';
 
-const listed = cached(swarmTasks);
+/** Tasks take longest to list, and hardly any changes without a row or a verdict. */
+const KEEP_MS = 3_000;
+const listed = cached(swarmTasks, KEEP_MS);
 
 const STATE =
   /^(new|pending|assigned|accepted|preparing|ready|starting|running|complete|shutdown|failed|rejected|remove|orphaned)$/;

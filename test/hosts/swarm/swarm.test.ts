@@ -34,6 +34,9 @@ describe.skipIf(!available().ok)('the docker command on three hosts', () => {
       newer.ok ? play(bed, name, NEWEST) : skip(newer.why));
   }
 
+  it('waits until a stack is deployed, and until it is removed', ({ skip }) =>
+    newer.ok ? play(bed, 'waiting', NEWEST) : skip(newer.why));
+
   it('says why tasks and updates fail', () => play(bed, 'failures', NEWEST));
 
   it('hands its login for a registry to all hosts', async ({ skip }) => {

@@ -1,0 +1,23 @@
+/** Reads the tasks of many slots of one service. Each slot that waits needs an auction to say why, so alike ones share one. */
+import { claimedTasks } from '../queries/tasks.ts';
+import { entriesOf } from '../records/table.ts';
+import { isGlobal, type Service } from '../services/read.ts';
+import type { Slot } from '../slot.ts';
+import type { State } from '../state.ts';
+import { sourcesOf } from '../volumes/of-slot.ts';
+
+type Tasks = ReturnType<typeof claimedTasks>;
+
+/** Shared tasks have the name and number of the first such slot. */
+export function slotReader(state: State, service: Service): (slot: Slot, isDesired: boolean) => Tasks {
+  const areAlike = !isGlobal(service.spec) && sourcesOf(service.spec).length === 0;
+  let shared: Tasks | undefined;
+  return (slot, isDesired) => {
+    const read = (): Tasks => claimedTasks(state, service, slot, isDesired, true);
+    const isRefused =
+      state.openSlots.get(slot)?.expected === null && entriesOf(state.table, 'claim', slot).length === 0;
+    if (!areAlike || !isRefused || state.groups.has(slot)) return read();
+    shared ??= read();
+    return shared;
+  };
+}
