@@ -14,10 +14,12 @@ import { serveImage } from './calls/image.ts';
 import { serveLogs } from './calls/logs.ts';
 import { serveMoveVolume } from './calls/move-volume.ts';
 import { refuse } from './calls/opening.ts';
+import { serveEntry, serveProxy } from './calls/proxy.ts';
 import { serveRestart } from './calls/restart.ts';
 import { serveUsage } from './calls/usage.ts';
 import { serveVolumeData } from './calls/volume-data.ts';
 import { serveRemoveVolume, serveVolumes } from './calls/volumes.ts';
+import type { Domains } from './domains/open.ts';
 import type { Engine, ExecSession } from './engine/engine.ts';
 import type { EventRing } from './events.ts';
 import type { Log } from './log.ts';
@@ -33,6 +35,7 @@ export interface CallDesk {
   events: EventRing;
   network: Network | null;
   firewall: FirewallCheck;
+  domains(): Domains;
   /** ended containers of a service that this host still has */
   endedOf(service: string): EndedContainer[];
   /** true: this member may do what operators do */
@@ -58,6 +61,8 @@ const CALLS: Record<string, Serve> = {
   checkup: (desk, from, _request, stream) => serveCheckup(desk, desk.isOperator(from), stream),
   restart: (desk, from, request, stream) =>
     serveRestart(desk.restart, desk.isOperator(from), request, stream),
+  proxy: ({ domains }, _from, _request, stream) => serveProxy(domains().status(), stream),
+  entry: (desk, from, _request, stream) => serveEntry(desk.domains().check, desk.isOperator(from), stream),
   usage: ({ engine }, _from, _request, stream) => serveUsage(engine, stream),
   volumes: (desk, from, request, stream) => serveVolumes(desk.engine, desk.isOperator(from), request, stream),
   removeVolume: (desk, from, request, stream) =>

@@ -286,10 +286,12 @@ async function firstLook({ loop }: Member, hasJoined: boolean): Promise<void> {
 /**
  * Removes the flat network from this machine. A failure is only logged, as the host has left the mesh in any case.
  */
-const takeNetworkAway = (member: Member, log: Log): Promise<void> | undefined =>
-  member.network?.remove().catch((error: Error) => {
+async function takeNetworkAway(member: Member, log: Log): Promise<void> {
+  await member.domains.remove();
+  await member.network?.remove().catch((error: Error) => {
     log('error', `the flat network could not be removed from this host: ${error.message}`);
   });
+}
 
 /** Removes the resolver's link-local address if this agent has added it. */
 const takeNamesAway = async ({ dns }: Settings): Promise<void> => {

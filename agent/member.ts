@@ -1,25 +1,25 @@
 /** Starts the agent as a member of a mesh: the loop with all its drivers. The core decides. */
-import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { addressIn } from '../protocol/addresses/range.ts';
-import type { Restored } from '../protocol/agent.ts';
-import { type Config, defaultConfig } from '../protocol/config.ts';
+import { defaultConfig } from '../protocol/config.ts';
 import { decodeMessage } from '../protocol/gossip/validate.ts';
 import type { Event } from '../protocol/input.ts';
-import { nonceAt } from '../protocol/membership/twin.ts';
 import { knownHosts } from '../protocol/membership/view.ts';
 import { endedContainers } from '../protocol/queries/ended.ts';
-import { encodeChain, verifyChain } from '../protocol/trust/certificate.ts';
 import type { HostCrypto } from '../protocol/trust/sealing.ts';
 import { currentAddress } from './address.ts';
-import { countStart, readBootId } from './boot.ts';
+import { countStart } from './boot.ts';
 import { restartHere } from './calls/restart.ts';
 import { removeVolumeHere } from './calls/volumes.ts';
 import { type CallDesk, serveCall } from './calls.ts';
+import { configOf, restoredOf } from './core-start.ts';
 import { keepNamesOpen, openDns, resolverOfContainers, subnetFollower } from './dns/local.ts';
 import type { Dns } from './dns/server.ts';
+import { withDrain } from './domains/drain.ts';
+import { type Domains, openDomains } from './domains/open.ts';
 import { createDrivers } from './drivers.ts';
-import { type Engine, openEngine } from './engine/engine.ts';
+import { type Connection, connectDocker } from './engine/docker/connection.ts';
+import { type Engine, localDocker, openEngine } from './engine/engine.ts';
 import { type EventRing, openEventRing } from './events.ts';
 import { loginsFrom, placesOf } from './files/from-core.ts';
 import { withFiles } from './files/with-files.ts';
@@ -45,7 +45,6 @@ import { type Held, openStore } from './store.ts';
 import type { Identity } from './trust/keys.ts';
 import { createNodeCrypto } from './trust/node-crypto.ts';
 import { createSealing } from './trust/sealing.ts';
-import { VERSION } from './version.ts';
 import { moveVolume } from './volume-data/move.ts';
 
 const SUBNETS_EVERY_MS = 10_000;
@@ -66,6 +65,7 @@ export interface Member {
   /** null: other hosts reach containers by published ports only */
   network: Network | null;
   firewall: FirewallCheck;
+  domains: Domains;
   identity: Identity;
   /**
    * Dials each address until a member has sent its member list. One connection is not enough: that peer may die
@@ -129,7 +129,8 @@ async function assemble(parts: Parts): Promise<Member> {
   const held = await store.held();
   const dns = await openDns(settings, identity, log);
   closers.push(() => dns.close());
-  const withImages = withMesh(openOwnEngine(parts), async (image) => {
+  const docker = connectOwnDocker(parts);
+  const withImages = withMesh(withDrain(openOwnEngine(parts), docker, parts.inbox), async (image) => {
     if (!parts.inbox.fetchImage) throw new Error('the agent is still starting');
     await parts.inbox.fetchImage(image);
   });
@@ -138,7 +139,7 @@ async function assemble(parts: Parts): Promise<Member> {
   const { network, firewall, config } = await openNetworks(parts, dns, held);
   const events = openEventRing(settings.dataDir, log);
   closers.push(() => events.close());
-  const mesh = openMesh(parts, { engine, events, network, firewall });
+  const mesh = openMesh(parts, { engine, events, network, firewall, domains: () => domains });
   const multicast = openOwnMulticast(parts);
   closers.push(() => multicast.close());
   const seeds = createSeeds(
@@ -165,7 +166,7 @@ async function assemble(parts: Parts): Promise<Member> {
   });
   const loop = createLoop(
     { ...configOf(settings, dns), network: config },
-    restoredOf(parts, held),
+    restoredOf(settings, identity, crypto, held),
     crypto,
     drivers,
   );
@@ -174,20 +175,13 @@ async function assemble(parts: Parts): Promise<Member> {
   parts.inbox.command = loop.command;
   parts.inbox.fetchImage = (image) => fetchImage({ mesh, loop }, engine, image);
   closers.push(() => mesh.close());
+  const domains: Domains = openDomains({ loop, mesh, identity }, docker, settings.dataDir, log);
+  closers.push(async () => domains.close());
   await mesh.start();
   loop.post({ kind: 'start' });
   const stopRunning = runEngine(engine, loop, dns, network);
   const stopMeasuring = measureLoad(engine, loop, settings);
-  const made = {
-    loop,
-    mesh,
-    engine,
-    dns,
-    events,
-    network,
-    firewall,
-    identity,
-  };
+  const made = { loop, mesh, engine, dns, events, network, firewall, domains, identity };
   return memberOf(parts, made, () => {
     stopMeasuring();
     stopRunning();
@@ -250,6 +244,14 @@ function memberOf(
   };
 }
 
+/** Null if the engine is no Docker on this machine. */
+function connectOwnDocker({ settings, closers }: Parts): Connection | null {
+  const target = localDocker(settings.engine);
+  const docker = target && connectDocker(target);
+  closers.push(async () => docker?.close());
+  return docker;
+}
+
 function openOwnEngine({ settings, identity, inbox, log }: Parts): Engine {
   const owner = { mesh: () => identity.mesh, host: identity.host };
   return openEngine(settings.engine, owner, {
@@ -263,7 +265,7 @@ function openOwnEngine({ settings, identity, inbox, log }: Parts): Engine {
 
 function openMesh(
   { settings, identity, crypto, log, inbox }: Parts,
-  sources: Pick<CallDesk, 'engine' | 'events' | 'network' | 'firewall'>,
+  sources: Pick<CallDesk, 'engine' | 'events' | 'network' | 'firewall' | 'domains'>,
 ): Mesh {
   const isOperator = (host: string): boolean =>
     inbox.read?.((state) => state.gossip.members.get(host)?.role === 'operator') ?? false;
@@ -327,28 +329,6 @@ function openHeartbeat({ settings, identity, log, inbox }: Parts): Promise<Heart
   });
 }
 
-function restoredOf({ settings, identity, crypto }: Parts, held: Held): Restored {
-  return {
-    identity: {
-      self: identity.host,
-      mesh: identity.mesh,
-      role: roleOf(identity, crypto),
-      chain: encodeChain(identity.chain),
-    },
-    facts: {
-      name: settings.name,
-      address: settings.advertise,
-      port: settings.listen.port,
-      labels: settings.labels,
-      boot: readBootId(settings.runDir),
-      version: VERSION,
-      nonce: nonceAt(Date.now(), randomInt(2 ** 32 - 1)),
-    },
-    ...held,
-    seed: randomInt(2 ** 32 - 1),
-  };
-}
-
 /** Passes the engine's events to the loop, until the returned function is called. */
 function runEngine(engine: Engine, loop: Loop, dns: Dns, network: Network | null): () => void {
   const followSubnets = subnetFollower(dns);
@@ -364,21 +344,6 @@ function runEngine(engine: Engine, loop: Loop, dns: Dns, network: Network | null
 }
 
 const peersUp = (loop: Loop): boolean => loop.read((state) => state.gossip.peers.size > 0);
-
-function roleOf(identity: Identity, crypto: Parameters<typeof verifyChain>[2]): 'operator' | 'worker' {
-  // Use the certificate's start if the clock is behind it: a host without a clock battery was admitted all the same
-  // (rule R13).
-  const begun = Math.max(Date.now(), ...identity.chain.map(({ notBefore }) => notBefore));
-  const verdict = verifyChain(identity.chain, identity.mesh, crypto, begun);
-  if (!verdict.ok) throw new Error(`the certificate of this host is not valid: ${verdict.why}`);
-  return verdict.role;
-}
-
-function configOf(settings: Settings, dns: Dns): Config {
-  const resolver = resolverOfContainers(dns);
-  const containerDns = resolver !== undefined && settings.engine.startsWith('unix:') ? [resolver] : [];
-  return { ...defaultConfig(), domain: settings.domain, containerDns, hasSeeds: settings.seeds.length > 0 };
-}
 
 async function dialUntil(
   { mesh, loop }: Pick<Member, 'mesh' | 'loop'>,

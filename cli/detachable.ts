@@ -3,14 +3,16 @@ import type { Context } from './context.ts';
 import { endOnInterrupt } from './interrupt.ts';
 import { createProgress, type Progress } from './progress.ts';
 
+/** `viewer`: the command that shows the progress afterwards. */
 export const detachable = async <T>(
   context: Context,
   wait: (progress: Progress) => Promise<T>,
+  viewer = 'shoal ps',
 ): Promise<T> => {
   const progress = createProgress(context.io);
   const stopListening = endOnInterrupt(() => {
     progress.clear();
-    context.tell('stopped waiting; the change goes on: `shoal ps` shows its progress');
+    context.tell(`stopped waiting; the change goes on: \`${viewer}\` shows its progress`);
   });
   try {
     return await wait(progress);

@@ -130,3 +130,5 @@ export const pinnedText = (image: string): string => {
   const digest = withoutDigest(image) === image ? undefined : digestOf(image)?.split(':')[1];
   return imageText(image) + (digest === undefined ? '' : ` (${digest.slice(0, 12)})`);
 };
+
+export const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`;

@@ -3,6 +3,7 @@
 import type { Edit } from './commands/edit-service.ts';
 import type { TagFindings } from './commands/pin.ts';
 import type { FileKind } from './contract/files.ts';
+import type { Route } from './contract/route.ts';
 import type { ServiceChange, ServiceSpec } from './contract/spec.ts';
 import type { EngineEvent } from './engine.ts';
 import type { Content } from './files/content.ts';
@@ -71,6 +72,8 @@ export type Command =
   | { command: 'restartTask'; slot: Slot }
   | { command: 'removeServices'; services: string[] }
   | { command: 'removeStack'; stack: string }
+  | { command: 'expose'; service: string; routes: Route[] }
+  | { command: 'unexpose'; routes: Route[] }
   | { command: 'setAvailability'; host: string; availability: Availability }
   | { command: 'setHostLabels'; host: string; set: Record<string, string>; remove: string[] }
   | { command: 'removeHost'; host: string }

@@ -10,6 +10,7 @@ import type { NetworkPlan } from '../protocol/network/plan.ts';
 import type { Row, RowKey } from '../protocol/records/row.ts';
 import { type EngineModel, running } from '../protocol/rehearse/engine.ts';
 import type { Millis } from '../protocol/time.ts';
+import type { Process } from './process.ts';
 
 const MAKE_MS = 150;
 const LOOK_EVERY_MS = 3_000;
@@ -29,14 +30,15 @@ interface Machine {
   readonly net: HostNet;
   readonly engine: EngineModel;
   readonly disk: { rows: ReadonlyMap<RowKey, Row> };
-  readonly agent: { loop: { post(event: Event): void } } | null;
+  readonly agent: { loop: { post(event: Event): void }; process: Process } | null;
 }
 
 /** Runs a function later in the agent that asked. */
 type Later = (ms: Millis, run: () => void) => void;
 
-export function programNet(machine: Machine, later: Later, { block }: NetworkPlan): void {
-  const { net, disk, id } = machine;
+export function programNet(machine: Machine, later: Later, { block, entries, backends }: NetworkPlan): void {
+  const { net, disk, id, agent } = machine;
+  if (agent) agent.process.ports = { entries, backends };
   if (!disk.rows.has(`lease/${id}/block/${id}`)) net.unleased.push(block);
   const isNew = net.block !== block;
   net.block = block;

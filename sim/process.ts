@@ -3,6 +3,7 @@
 import type { Block } from '../protocol/addresses/range.ts';
 import type { MeshEvent } from '../protocol/events.ts';
 import type { ZoneHost, ZoneService } from '../protocol/naming/zone-view.ts';
+import type { NetworkPlan } from '../protocol/network/plan.ts';
 import type { Millis } from '../protocol/time.ts';
 
 export interface Process {
@@ -17,6 +18,8 @@ export interface Process {
   /** see HeartbeatFeed */
   startsGiven: number | undefined;
   zone: { services: Map<string, ZoneService>; hosts: ZoneHost[]; flat: readonly Block[] };
+  /** where this agent has told the kernel to lead ports and public names */
+  ports: Pick<NetworkPlan, 'entries' | 'backends'>;
   events: MeshEvent[];
   logs: { at: Millis; level: string; text: string; data: Record<string, unknown> }[];
 }
@@ -29,6 +32,7 @@ export const createProcess = (): Process => ({
   frozen: null,
   startsGiven: undefined,
   zone: { services: new Map(), hosts: [], flat: [] },
+  ports: {},
   logs: [],
   events: [],
 });

@@ -9,6 +9,8 @@ import { peerOf, reach } from './reach.ts';
 /** The answer of a host, or the reason why there is none. */
 export type Asked<T> = { host: HostId; answer: T } | { host: HostId; reason: string };
 
+export type Asker = Pick<Member, 'loop' | 'mesh' | 'identity'>;
+
 export interface Question<T> {
   here(): Promise<T>;
   there(stream: CallStream, peer: Peer): Promise<T>;
@@ -20,14 +22,14 @@ export const presentHosts = (member: Member): HostId[] =>
 
 /** Resolves after `ms` at the latest. Hosts that have failed are not asked. */
 export const askHosts = <T>(
-  member: Member,
+  member: Asker,
   hosts: HostId[],
   ms: number,
   question: Question<T>,
 ): Promise<Asked<T>[]> => Promise.all(hosts.map((host) => ask(member, host, ms, question)));
 
 async function ask<T>(
-  member: Member,
+  member: Asker,
   host: HostId,
   ms: number,
   { here, there }: Question<T>,

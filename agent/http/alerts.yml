@@ -22,3 +22,9 @@ groups:
         annotations:
           summary: 'the update of {{ $labels.service }} has replaced no task for {{ $value | humanizeDuration }}'
           description: 'shoal ps {{ $labels.service }} shows what the new tasks wait for; shoal rollback {{ $labels.service }} undoes the update.'
+      - alert: ShoalCertificateExpires
+        expr: max by (name) (shoal_certificate_valid_seconds) < 345600
+        labels: { severity: critical }
+        annotations:
+          summary: 'the certificate of {{ $labels.name }} expires in {{ $value | humanizeDuration }}'
+          description: 'shoal domains says why it was not renewed.'

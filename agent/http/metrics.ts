@@ -4,6 +4,7 @@
  */
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import type { HostInfo } from '../../protocol/contract/api.ts';
+import { listDomains } from '../../protocol/queries/domains.ts';
 import { listHosts } from '../../protocol/queries/hosts.ts';
 import { serviceInfo, updateWaitMs } from '../../protocol/queries/services.ts';
 import type { State } from '../../protocol/state.ts';
@@ -66,6 +67,11 @@ const updateWait = gauge(
   'seconds since the present update last brought a task to the new version; 0 without an update',
   'service',
 );
+const certificateLeft = gauge(
+  'certificate_valid_seconds',
+  'seconds until the certificate of a public name expires',
+  'name',
+);
 const questions = gauge('dns_questions', 'packets that DNS received since the start, by outcome', 'outcome');
 const stale = gauge(
   'dns_stale_seconds',
@@ -94,6 +100,8 @@ function readState(state: State, restarted: ReadonlyMap<string, number>): void {
     rows.set({ kind }, count);
   }
   for (const one of listHosts(state)) setHost(one);
+  for (const { name, certificate } of listDomains(state))
+    if (certificate) certificateLeft.set({ name }, (Date.parse(certificate.until) - state.wall) / 1000);
   // Two services of one name are a conflict until an operator removes one. Show one of them.
   const services = new Map([...state.services.values()].map((service) => [service.name, service]));
   for (const service of services.values()) {

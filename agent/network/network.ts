@@ -118,7 +118,7 @@ export function openNetwork({ docker, underlay, changes, log, report }: NetworkO
     const elsewhere = routedElsewhere(whole, underlay.taken);
     const isElsewhere = ({ block }: NetworkPeer): boolean => elsewhere.includes(block);
     const routed = whole.peers.filter(isElsewhere);
-    const { entries: _entries, living: _living, ...flat } = whole;
+    const { entries: _entries, backends: _backends, living: _living, ...flat } = whole;
     const now = {
       ...flat,
       leased: whole.leased.filter((block) => !elsewhere.includes(block)),

@@ -10,7 +10,14 @@ import { openHeldPorts, portName } from './held-ports.ts';
 import { PORT_MARK, PORTS_TABLE } from './names.ts';
 import { NO_PORT_RULES, portRulesOf } from './ports.ts';
 import { run } from './tools.ts';
-import { admitClients, numberOf, programWaysBack, reflectOwn, removeWaysBack } from './ways-back.ts';
+import {
+  admitClients,
+  numberOf,
+  programWaysBack,
+  reflectOwn,
+  removeWaysBack,
+  routeBackends,
+} from './ways-back.ts';
 
 export interface OpenPorts {
   /** brings this host to the plan; `isTouched`: others may have changed its rules or the tunnel */
@@ -34,10 +41,13 @@ export function openPorts(docker: Connection, log: Log): OpenPorts {
   let before: NetworkPlan | undefined;
 
   const lead = async (plan: NetworkPlan, isTouched: boolean): Promise<void> => {
-    const [peers, entries] = [plan.peers, plan.entries].map((part) => JSON.stringify(part));
+    const [peers, entries] = [[plan.peers, plan.backends && plan.block], plan.entries].map((part) =>
+      JSON.stringify(part),
+    );
     if (peers !== ways || isTouched) {
       ways = '';
       await programWaysBack(plan);
+      if (plan.backends) await routeBackends(plan);
       await admitClients();
       ways = peers ?? '';
     }
@@ -47,7 +57,7 @@ export function openPorts(docker: Connection, log: Log): OpenPorts {
   const bring = async (plan: NetworkPlan, entries: Entry[], isTouched: boolean): Promise<void> => {
     const names = await held.hold(entries);
     // Once there were ports, keep the rules: connections of a removed service may still end in order.
-    const isUsed = entries.length > 0 || before !== undefined;
+    const isUsed = entries.length > 0 || plan.backends !== undefined || before !== undefined;
     const open = entries.filter((entry) => names.has(portName(entry)));
     const rules = isUsed ? portRulesOf({ living: before?.living ?? [], ...plan }, open) : NO_PORT_RULES;
     const isLost = isUsed && isTouched && !(await isThere());

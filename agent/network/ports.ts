@@ -6,6 +6,7 @@
  * which replies find their way back (`ways-back.ts`, rule E2).
  */
 import { addressIn, blockText, blockWith } from '../../protocol/addresses/range.ts';
+import { BACKEND_PORTS, BACKEND_RANGE, type LocalBackend } from '../../protocol/network/backends.ts';
 import type { Entry } from '../../protocol/network/entries.ts';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
 import { PORT_MARK, PORTS_TABLE, TUNNEL } from './names.ts';
@@ -35,7 +36,14 @@ table ip ${PORTS_TABLE} {
     ct direction reply ct mark ${PORT_MARK + 1}-${PORT_MARK + 0xffff} meta mark set ct mark
   }
   chain arriving { type nat hook prerouting priority -110; policy accept; ${LEAD} }
-  chain departing { type nat hook output priority -110; policy accept; ${LEAD} }
+  chain backends {
+    ${(plan.backends ?? []).flatMap(backendRule).join('\n    ')}
+  }
+  chain departing {
+    type nat hook output priority -110; policy accept;
+    ip daddr ${BACKEND_RANGE} tcp dport { ${BACKEND_PORTS.join(', ')} } goto backends
+    ${LEAD}
+  }
   chain tunnelled { type filter hook prerouting priority -90; policy accept; ${tunnelled(plan)} }
   chain forward { type filter hook forward priority -20; policy accept; ct mark ${PORT_MARK} jump refuse_ended; }
   chain output { type filter hook output priority -20; policy accept; ct mark ${PORT_MARK} jump refuse_ended; }
@@ -65,8 +73,20 @@ const leadOf = (entry: Entry): string => `${entry.protocol} . ${entry.port} : ju
 function chainOf(entry: Entry): string {
   const { protocol, target, to } = entry;
   if (to.length === 0) return `chain ${nameOf(entry)} { }`;
+  return `chain ${nameOf(entry)} { ${handOver(protocol, { target, to }, 'random')}; }`;
+}
+
+/** Connections of the proxy go to all tasks in turn, since DNS may lead all visitors to one host. */
+const backendRule = ({ prefix, ...tasks }: LocalBackend): string[] =>
+  tasks.to.length === 0 ? [] : [`ip daddr ${prefix}0-${prefix}9 ${handOver('tcp', tasks, 'inc')}`];
+
+function handOver(
+  protocol: string,
+  { target, to }: Pick<Entry, 'target' | 'to'>,
+  order: 'random' | 'inc',
+): string {
   const tasks = to.map((address, at) => `${at} : ${address} . ${target}`).join(', ');
-  return `chain ${nameOf(entry)} { ct mark set ${PORT_MARK} meta l4proto ${protocol} dnat ip addr . port to numgen random mod ${to.length} map { ${tasks} }; }`;
+  return `ct mark set ${PORT_MARK} meta l4proto ${protocol} dnat ip addr . port to numgen ${order} mod ${to.length} map { ${tasks} }`;
 }
 
 /** Sets something for connections of outsiders that another host has taken, by that host's hardware address. */

@@ -5,6 +5,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { z } from 'zod';
 import { addressIn, type Block, parseRange } from '../../protocol/addresses/range.ts';
+import { BACKEND_RANGE } from '../../protocol/network/backends.ts';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
 import { BRIDGES, PORT_MARK, PORT_MARKS, ROUTE_PROTOCOL, TUNNEL, TUNNEL_BYTES } from './names.ts';
 import { run } from './tools.ts';
@@ -48,7 +49,16 @@ async function heldRules(): Promise<number[]> {
     .map(({ fwmark }) => Number(fwmark));
 }
 
+const BACKEND_ROUTE = ['local', BACKEND_RANGE, 'dev', 'lo'];
+
+/** Lets the proxy's connections to backends begin at this host's address in the flat network, to which all tasks can reply. */
+export async function routeBackends({ block }: NetworkPlan): Promise<void> {
+  await run('ip', ['route', 'replace', ...BACKEND_ROUTE, 'src', addressIn(block, 1)]);
+}
+
 export async function removeWaysBack(): Promise<void> {
+  // Only hosts with public names have this route.
+  await run('ip', ['route', 'delete', ...BACKEND_ROUTE]).catch(() => undefined);
   const held = await heldRules();
   const lines = held.map((mark) => `rule delete ${mark === PORT_MARK ? OWN_PACKETS : ruleOf(mark)}`);
   if (lines.length > 0) await run('ip', ['-batch', '-'], `${lines.join('\n')}\n`);

@@ -1,8 +1,9 @@
 /** `shoal backup [FILE] [--keys]`: writes everything that the answering host holds to one file. */
 import { resolve } from 'node:path';
 import type { Backup } from '../../protocol/contract/api.ts';
+import { titleOf } from '../../protocol/contract/files.ts';
 import { type Context, sayJson, tellFreshness } from '../context.ts';
-import { bytes } from '../output.ts';
+import { bytes, count } from '../output.ts';
 import type { CommandModule } from './command.ts';
 
 /** longer than usual: the agent reads and sends thousands of rows */
@@ -11,8 +12,6 @@ const DEADLINE_MS = 30_000;
 /** `shoal-backup-h1-20261120-190501.json`, in UTC. */
 const defaultName = ({ host, at }: Backup): string =>
   `shoal-backup-${host}-${at.slice(0, 19).replaceAll(/[-:]/g, '').replace('T', '-')}.json`;
-
-const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`;
 
 const backup = async (context: Context, file: string | undefined, keys: boolean): Promise<void> => {
   const { backupText, writeBackup } = await import('../backup/file.ts');
@@ -36,7 +35,7 @@ const backup = async (context: Context, file: string | undefined, keys: boolean)
       `the file holds the private keys of ${data.host}${root}: whoever reads it can act as this host`,
     );
   }
-  const missing = (data.files ?? []).filter(({ content }) => content === null).map(({ name }) => name);
+  const missing = (data.files ?? []).filter(({ content }) => content === null).map(titleOf);
   if (missing.length > 0 && !data.keys)
     context.tell(`note: ${missing.join(', ')} can be read only from a backup with --keys`);
   tellFreshness(context, freshness);

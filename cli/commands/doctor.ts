@@ -1,8 +1,9 @@
-/** `shoal doctor [--network]`: checks that hosts and containers reach each other, and fails if some do not. */
+/** `shoal doctor [--network]`: checks that hosts and containers reach each other and that ports and public names answer. */
 import type { Envelope, Freshness, NetworkInfo } from '../../protocol/contract/api.ts';
+import type { EntryInfo } from '../../protocol/contract/domains.ts';
 import { type Context, show } from '../context.ts';
-import { EXIT } from '../failure.ts';
-import { oneLine } from '../output.ts';
+import { CommandError, EXIT } from '../failure.ts';
+import { count, oneLine } from '../output.ts';
 import { type Cell, table } from '../table.ts';
 import type { CommandModule } from './command.ts';
 
@@ -72,7 +73,35 @@ const withoutRepeats = (envelope: Envelope<NetworkInfo>): Envelope<NetworkInfo> 
 const isOk = ({ hosts, pairs }: NetworkInfo): boolean =>
   hosts.every(({ faults }) => faults.length === 0) && pairs.every(({ fault }) => fault === null);
 
+/** Null: the agent is of a version that cannot try ports and names. */
+const tryEntry = async (context: Context): Promise<EntryInfo | null> => {
+  try {
+    return (await context.call('GET /entry', { deadlineMs: DEADLINE_MS })).data;
+  } catch (error) {
+    if (error instanceof CommandError && error.code === 'NOT_FOUND') return null;
+    throw error;
+  }
+};
+
+const entryLines = ({ names, ports, hosts, faults }: EntryInfo, { style }: Context): string[] => {
+  if (names + ports === 0) return [];
+  const tried = `${count(names, 'public name')} and ${count(ports, 'port')}, tried from ${count(hosts, 'host')}`;
+  const result = faults.length === 0 ? 'ok' : count(faults.length, 'fault');
+  return [`${tried}: ${result}`, ...faults.map((fault) => style.bad(oneLine(fault)))];
+};
+
+const doctor = async (context: Context, isNetworkOnly: boolean): Promise<number> => {
+  const network = await context.call('GET /network', { deadlineMs: DEADLINE_MS });
+  const entry = isNetworkOnly ? null : await tryEntry(context);
+  const envelope = { ...network, data: { ...network.data, ...(entry && { entry }) } };
+  show(context, context.json ? envelope : withoutRepeats(envelope), (data) =>
+    [describe(data, envelope.freshness, context), ...(entry ? entryLines(entry, context) : [])].join('\n'),
+  );
+  return isOk(envelope.data) && !entry?.faults.length ? EXIT.done : EXIT.failed;
+};
+
 export const examples: CommandModule['examples'] = [
+  ['shoal doctor', 'check the network, then try each port and public name from each host'],
   [
     'shoal doctor --network',
     'try every pair of hosts, over their own network and over that of the containers',
@@ -80,13 +109,7 @@ export const examples: CommandModule['examples'] = [
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
-  command.option('--network', 'check the network (the default, and the only check so far)').action(() =>
-    act(async (context) => {
-      const envelope = await context.call('GET /network', { deadlineMs: DEADLINE_MS });
-      show(context, context.json ? envelope : withoutRepeats(envelope), (data) =>
-        describe(data, envelope.freshness, context),
-      );
-      return isOk(envelope.data) ? EXIT.done : EXIT.failed;
-    }),
-  );
+  command
+    .option('--network', 'check only the network between hosts and containers')
+    .action(({ network = false }: { network?: boolean }) => act((context) => doctor(context, network)));
 };

@@ -70,13 +70,8 @@ const restoreVolume = async (context: Context, { volumes = [] }: StoredBackup, c
   }
 };
 
-const RESTORES = {
-  service: restoreService,
-  host: restoreHost,
-  config: restoreFile,
-  secret: restoreFile,
-  login: restoreFile,
-};
+const restorerOf = ({ type }: Change) =>
+  type === 'service' ? restoreService : type === 'host' ? restoreHost : restoreFile;
 
 /** Restores one item after the other and records its error, so that a refused service does not stop the others. */
 const carryOut = async (context: Context, stored: StoredBackup, changes: readonly Change[]) => {
@@ -95,7 +90,7 @@ const carryOut = async (context: Context, stored: StoredBackup, changes: readonl
     const missing =
       change.type === 'service' ? volumeOf(stored.services[change.at]!.spec, failed.keys()) : undefined;
     if (missing !== undefined) return { ...change, error: `its data: ${failed.get(missing)}` };
-    kept = (await RESTORES[change.type](context, stored, change, changes)).kept ?? kept;
+    kept = (await restorerOf(change)(context, stored, change, changes)).kept ?? kept;
     return { ...change, error: null };
   };
   for (const change of changes) {

@@ -25,6 +25,7 @@ import type { State } from '../state.ts';
 import { volumeNotes } from '../volumes/notes.ts';
 import { silenceNotes, type VolumeFindings } from '../volumes/search.ts';
 import { sameValue } from '../wire/same.ts';
+import { refuseNames, withExposed } from './expose.ts';
 import { chooseVersions } from './files.ts';
 import { prepareFiles } from './new-files.ts';
 import { type Settled, serviceNamed, settleTag } from './pin.ts';
@@ -56,7 +57,11 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
     checked.push(wanted);
   }
   const specs = checked.map(({ spec }) => spec);
-  const fault = exact ? null : (refuseOrder(state, specs) ?? refusePorts(state, specs, stack, prune));
+  const fault = exact
+    ? null
+    : (refuseOrder(state, specs) ??
+      refusePorts(state, specs, stack, prune) ??
+      refuseNames(state, specs, prune ? stack : null));
   if (fault) return fault;
   prepared.write();
   const ended = prune ? removeOthers(state, stack, checked) : [];
@@ -122,7 +127,7 @@ function withUnsaid({ spec: held }: Service, given: ServiceSpec): ServiceSpec {
     isJob(held) === isJob(given) ? TaskTemplate.ForceUpdate : (TaskTemplate.ForceUpdate ?? 0) + 1;
   return {
     ...otherKeysOf(held),
-    ...given,
+    ...withExposed(held, given),
     TaskTemplate: { ...(ForceUpdate !== undefined && { ForceUpdate }), ...given.TaskTemplate },
   };
 }

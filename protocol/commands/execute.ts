@@ -25,6 +25,7 @@ import { refuseApart } from './data-apart.ts';
 import { deploy } from './deploy.ts';
 import { editFile } from './edit-file.ts';
 import { editService } from './edit-service.ts';
+import { expose, unexpose } from './expose.ts';
 import { removeFile, setFile } from './files.ts';
 import { restartAfterDeploy, restartAfterUpdate } from './followers.ts';
 import { chooseHomes } from './homes.ts';
@@ -130,6 +131,10 @@ function execute(state: State, command: Command): unknown | Failure {
       return removeNetwork(state, command.name);
     case 'editHost':
       return editHost(state, command);
+    case 'expose':
+      return expose(state, command.service, command.routes);
+    case 'unexpose':
+      return unexpose(state, command.routes);
     case 'setAvailability':
       return onHost(state, command.host, (id) =>
         writeAt(state, 'node', id, 'availability', { value: command.availability }),

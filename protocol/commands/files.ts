@@ -2,7 +2,7 @@
 
 import type { DeployResult } from '../contract/api.ts';
 import { type Failure, failure } from '../contract/errors.ts';
-import type { FileKind } from '../contract/files.ts';
+import { type FileKind, isDomainKind } from '../contract/files.ts';
 import { hint } from '../contract/nearest.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { happened } from '../events.ts';
@@ -63,6 +63,7 @@ export function setFile(state: State, { file, stack }: Wish<'setFile'>): unknown
   if ('code' in prepared) return prepared;
   const before = newestOf(state.table, file.kind, file.name);
   prepared.write();
+  if (isDomainKind(file.kind)) endOutdated(state, file);
   const id = prepared.ids.get(keyOf(file)) ?? '';
   if (id !== before?.id) tellFile(state, file, before ? 'updated' : 'created');
   const updated: DeployResult[] = [];
@@ -79,6 +80,12 @@ export function setFile(state: State, { file, stack }: Wish<'setFile'>): unknown
   return version
     ? { ...fileInfo(state, version), updated: restartAfterDeploy(state, updated) }
     : failure('INTERNAL', 'not stored');
+}
+
+/** No rollback returns to a document of public names, so only the version before the new one stays. A certificate ends its order. */
+function endOutdated(state: State, { kind, name }: Wish<'setFile'>['file']): void {
+  const orders = kind === 'certificate' ? versionsOf(state.table, 'order', name) : [];
+  for (const { id } of [...versionsOf(state.table, kind, name).slice(2), ...orders]) removeService(state, id);
 }
 
 /** A job that has its files runs only once, and must not begin again because a password has changed. */

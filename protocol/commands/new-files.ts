@@ -1,6 +1,7 @@
 /** Checks the files of a command, and chooses the versions that they become. Nothing is written before the whole command is checked. */
 import { type Failure, failure } from '../contract/errors.ts';
-import { FILE_NAME, MOST_BYTES, MOST_STACK_BYTES, REGISTRY_NAME } from '../contract/files.ts';
+import { FILE_NAME, isDomainKind, MOST_BYTES, MOST_STACK_BYTES, REGISTRY_NAME } from '../contract/files.ts';
+import { DOMAIN_NAME } from '../contract/route.ts';
 import { type Content, readContent, writeVersion } from '../files/content.ts';
 import { unneededVersions } from '../files/needed.ts';
 import { readersOf } from '../files/readers.ts';
@@ -62,7 +63,7 @@ const sizeOf = (all: readonly { length: number }[]): number =>
   all.reduce((sum, { length }) => sum + length, 0);
 
 function faultOf({ kind, name, bytes }: Content): string | null {
-  const pattern = kind === 'login' ? REGISTRY_NAME : FILE_NAME;
+  const pattern = kind === 'login' ? REGISTRY_NAME : isDomainKind(kind) ? DOMAIN_NAME : FILE_NAME;
   if (!pattern.test(name))
     return `'${name}' is no name of a ${kind}: use letters, digits, '_', '.' and '-', at most 100`;
   if (bytes.length <= MOST_BYTES[kind]) return null;

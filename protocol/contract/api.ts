@@ -7,8 +7,10 @@ import type { Kept } from '../effect.ts';
 import type { HostId, MeshId } from '../identity.ts';
 import type { Load } from '../load.ts';
 import type { Backup } from './backup.ts';
+import type { DomainRoutes } from './domains.ts';
 import type { Failure } from './errors.ts';
 import type { FileInput, StoredFile } from './files.ts';
+import type { HostInfo, HostState, NetworkInfo } from './hosts.ts';
 import type { DnsAnswer, DnsPlaces } from './names.ts';
 import type { DeployPlan, DeployResult, VersionInfo } from './results.ts';
 import type {
@@ -22,6 +24,7 @@ import type { ServiceChange, ServiceSpec } from './spec.ts';
 import type { EventGap, EventInfo, LogLine } from './streams.ts';
 
 export type { Backup, BackupFile, BackupHost, BackupService, BackupVolume } from './backup.ts';
+export type { HostInfo, HostState, NetworkInfo } from './hosts.ts';
 export type { DnsAnswer, DnsPlaces } from './names.ts';
 export type { DeployPlan, DeployResult, Difference, PlannedTask, VersionInfo } from './results.ts';
 export type {
@@ -37,7 +40,7 @@ export type { EventGap, EventInfo, LogLine } from './streams.ts';
 export const API_PREFIX = '/shoal/v1';
 
 /** All routes: `METHOD path` with its query or body, and with `out`, the type of `data` in the answer. */
-export interface Routes {
+export interface Routes extends DomainRoutes {
   'GET /ping': { out: Ping };
   'POST /init': { out: Membership };
   'POST /join': { body: { invite: string }; out: Membership };
@@ -201,30 +204,6 @@ export interface Membership {
   id: HostId;
 }
 
-export type HostState = 'alive' | 'unknown' | 'suspect' | 'stalled' | 'agent-down' | 'failed' | 'left';
-
-export interface HostInfo {
-  id: HostId;
-  name: string;
-  address: string;
-  port: number;
-  state: HostState;
-  availability: 'active' | 'pause' | 'drain';
-  self: boolean;
-  heardMsAgo: number | null;
-  labels: Record<string, string>;
-  engine: string;
-  version: string;
-  nanoCpus: number;
-  memoryBytes: number;
-  load: (Load & { ageMs: number }) | null;
-  tasks: number;
-  clockOffsetMs: number | null;
-  rttMs: number | null;
-  /** observers of the host and how they judge it, in words */
-  observers: { host: string; says: string }[];
-}
-
 export interface ServiceInfo {
   id: string;
   name: string;
@@ -359,32 +338,6 @@ export interface VolumeInfo {
     /** null: not measured */
     bytes: number | null;
   }[];
-}
-
-export interface NetworkInfo {
-  /** addresses of all containers, `10.208.0.0/12`; null if no host is on the flat network */
-  range: string | null;
-  hosts: {
-    host: string;
-    hostId: HostId;
-    state: HostState;
-    /** way on which other hosts reach its containers; null: by published ports only */
-    path: 'vxlan' | 'host-gw' | null;
-    /** addresses of its containers */
-    addresses: string | null;
-    /** faults and how to mend them, one line each */
-    faults: string[];
-  }[];
-  pairs: {
-    from: string;
-    to: string;
-    underlayMs: number | null;
-    /** null also if one of the two hosts is not on the flat network */
-    overlayMs: number | null;
-    fault: string | null;
-  }[];
-  /** possible future faults, one line each */
-  advice: string[];
 }
 
 export interface WhyInfo {

@@ -1,13 +1,20 @@
 /** Configs, secrets and logins of registries, as the command line and the agent share them. */
 
-export const FILE_KINDS = ['config', 'secret', 'login'] as const;
+/** Kinds of the documents behind public names (`domains/documents.ts`). */
+const DOMAIN_KINDS = ['settings', 'account', 'challenge', 'order', 'certificate'] as const;
+export type DomainKind = (typeof DOMAIN_KINDS)[number];
+export const isDomainKind = (kind: string): kind is DomainKind => DOMAIN_KINDS.some((one) => one === kind);
+
+export const FILE_KINDS = ['config', 'secret', 'login', ...DOMAIN_KINDS] as const;
 export type FileKind = (typeof FILE_KINDS)[number];
 
+const SMALL = 64 * 1024;
 /** Most bytes of one version, as with Docker. */
 export const MOST_BYTES: Record<FileKind, number> = {
   config: 1000 * 1024,
   secret: 500 * 1024,
-  login: 64 * 1024,
+  login: SMALL,
+  ...{ settings: SMALL, account: SMALL, challenge: SMALL, order: SMALL, certificate: SMALL },
 };
 /** Most bytes of the present files of one stack: a request must have room for them. */
 export const MOST_STACK_BYTES = 2000 * 1024;
@@ -50,4 +57,10 @@ export interface StoredFile {
   bytes: number;
   /** services that use it; a rollback may have returned some to an older version */
   services: string[];
+}
+
+/** Names a file in a list of files of all kinds. */
+export function titleOf({ kind, name }: Pick<StoredFile, 'kind' | 'name'>): string {
+  if (kind === 'account') return 'the ACME account';
+  return isDomainKind(kind) ? `the ${kind} of ${name}` : name;
 }

@@ -18,7 +18,8 @@ export interface Content {
   isFolder: boolean;
 }
 
-export const isSecret = ({ kind }: Pick<Version, 'kind'>): boolean => kind !== 'config';
+export const isSecret = ({ kind }: Pick<Version, 'kind'>): boolean =>
+  !['config', 'settings', 'challenge'].includes(kind);
 
 /** `readers`: hosts that may read a secret. */
 export function writeVersion(

@@ -1,5 +1,8 @@
 /** Decides which hosts may read a secret, and passes its key on to newcomers (rule S1). */
+
+import { isDomainKind, titleOf } from '../contract/files.ts';
 import type { HostId } from '../identity.ts';
+import { hasProxy, knowsDomains } from '../membership/proxies.ts';
 import { hostBody, hostState, knownHosts } from '../membership/view.ts';
 import { hash32 } from '../random.ts';
 import { describeHost } from '../services/constraints/describe.ts';
@@ -12,21 +15,24 @@ import { hasKey, openKey, writeKeys } from './keys.ts';
 import { usesOf } from './uses.ts';
 import { readVersion, type Version, versions } from './versions.ts';
 
-/** Operator hosts read all secrets, and all hosts the logins of registries. A worker reads what its tasks may need. */
+/** Operator hosts read all secrets, and all hosts the logins of registries. A worker reads what its tasks or its proxy may need. */
 export const readersOf = (state: State, version: Pick<Version, 'id' | 'kind'>): HostId[] =>
   knownHosts(state).filter(
     (host) =>
       hostState(state, host) !== 'left' &&
-      (version.kind === 'login' || isOperator(state, host) || mayNeed(state, host, version.id)),
+      (version.kind === 'login' || isOperator(state, host) || mayNeed(state, host, version)),
   );
 
-const isOperator = (state: State, host: HostId): boolean =>
+export const isOperator = (state: State, host: HostId): boolean =>
   state.gossip.members.get(host)?.role === 'operator';
 
-const mayNeed = (state: State, host: HostId, id: string): boolean =>
-  [...state.services.values()].some(
-    (service) => usesOf(service.spec).some((use) => use.id === id) && meetsConstraints(state, host, service),
-  );
+const mayNeed = (state: State, host: HostId, { id, kind }: Pick<Version, 'id' | 'kind'>): boolean =>
+  kind === 'certificate' || kind === 'order'
+    ? hasProxy(state, host)
+    : [...state.services.values()].some(
+        (service) =>
+          usesOf(service.spec).some((use) => use.id === id) && meetsConstraints(state, host, service),
+      );
 
 function meetsConstraints(state: State, host: HostId, { constraints }: Service): boolean {
   const described = describeHost(state, host);
@@ -40,7 +46,7 @@ function meetsConstraints(state: State, host: HostId, { constraints }: Service):
 export const secretsOf = (state: State, host: HostId): string[] =>
   [
     ...new Set(
-      versions(state.table).flatMap((version) => (hasKey(state, version.id, host) ? version.name : [])),
+      versions(state.table).flatMap((version) => (hasKey(state, version.id, host) ? titleOf(version) : [])),
     ),
   ].sort();
 
@@ -61,8 +67,9 @@ export function whyUnreadable(state: State, { spec }: Service, host: HostId): st
 export function shareKeys(state: State): void {
   if (state.commands.readOnly !== null) return;
   for (const version of versions(state.table)) {
-    if (!isSecret(version) || keeperOf(state, (host) => hasKey(state, version.id, host)) !== state.self)
-      continue;
+    const isAble = (host: HostId): boolean =>
+      hasKey(state, version.id, host) && (!isDomainKind(version.kind) || knowsDomains(state, host));
+    if (!isSecret(version) || keeperOf(state, isAble) !== state.self) continue;
     const missing = readersOf(state, version).filter((host) => !hasKey(state, version.id, host));
     const key = missing.length > 0 ? openKey(state, version.id) : null;
     if (!key) continue;

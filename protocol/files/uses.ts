@@ -72,14 +72,14 @@ export function withVersions(spec: ServiceSpec, choose: (use: Use) => string): S
 }
 
 /** Folders in which Docker mounts files whose name is no whole path. */
-const FOLDERS: Record<FileKind, string> = { config: '/', secret: '/run/secrets/', login: '/' };
+const folderOf = (kind: FileKind): string => (kind === 'secret' ? '/run/secrets/' : '/');
 export const READABLE = 0o444;
 
 export const filePlans = (spec: ServiceSpec): FilePlan[] =>
   usesOf(spec).map(({ kind, id, place }) => ({
     version: id,
     isSecret: kind !== 'config',
-    target: place.Name.startsWith('/') ? place.Name : FOLDERS[kind] + place.Name,
+    target: place.Name.startsWith('/') ? place.Name : folderOf(kind) + place.Name,
     uid: Number(place.UID ?? 0),
     gid: Number(place.GID ?? 0),
     mode: place.Mode ?? READABLE,

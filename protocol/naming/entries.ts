@@ -1,18 +1,47 @@
-/** Derives where connections to the ports go that are open on every host: to the same tasks that names lead to. */
+/** Derives where the ports on every host and the public names lead: to the same tasks that DNS answers with. */
 import { ipv4Bytes, parseIpv4 } from '../addresses/subnet.ts';
+import { routedPorts } from '../domains/routes.ts';
+import type { Backend } from '../network/backends.ts';
 import type { Entry } from '../network/entries.ts';
+import { isOnHostNetwork, isOnMeshNetwork } from '../services/options/network-mode.ts';
 import { type Service, sharedPortsOf } from '../services/read.ts';
-import type { ZoneService } from './zone-view.ts';
+import type { State } from '../state.ts';
+import type { ZoneService, ZoneTask } from './zone-view.ts';
 
 /** Suspect tasks, and those that this host cannot reach, are left out while others remain (rule V4). */
-export function entriesIn({ spec }: Service, { tasks }: ZoneService): Entry[] {
+function servingTasks({ tasks }: ZoneService): ZoneTask[] {
   const sure = tasks.filter(({ suspect, lost }) => !suspect && !lost);
-  const serving = (sure.length > 0 ? sure : tasks).filter(({ flat }) => flat);
-  // The text becomes part of commands, and another host may have written it in a form that programs read differently.
-  const to = serving
-    .map(({ containerAddress = '' }) => ipv4Bytes(parseIpv4(containerAddress) ?? 0).join('.'))
+  return sure.length > 0 ? sure : tasks;
+}
+
+/** The text becomes part of commands, and another host may have written it in a form that programs read differently. */
+const plainAddress = (address = ''): string => ipv4Bytes(parseIpv4(address) ?? 0).join('.');
+
+export function entriesIn({ spec }: Service, zone: ZoneService): Entry[] {
+  const to = servingTasks(zone)
+    .filter(({ flat }) => flat)
+    .map(({ containerAddress }) => plainAddress(containerAddress))
     .sort();
   return sharedPortsOf(spec).flatMap(({ Protocol = 'tcp', TargetPort: target, PublishedPort: port = 0 }) =>
     port > 0 ? [{ protocol: Protocol, port, target, to }] : [],
   );
 }
+
+export function backendsIn(state: State, { spec }: Service, zone: ZoneService): Backend[] {
+  const isHostFlat = Boolean(state.config.network) && state.network.failure === null;
+  return routedPorts(spec).map((port) => {
+    const tasks = servingTasks(zone);
+    const endpointOf = (task: ZoneTask): string[] => {
+      if (isOnHostNetwork(spec)) return endpoint(task.hostAddress, port);
+      const isReached = (isHostFlat && task.flat) || task.host === state.self;
+      if (isReached && task.containerAddress) return endpoint(task.containerAddress, port);
+      const open = task.ports.find(({ protocol, target }) => protocol === 'tcp' && target === port);
+      return open?.published ? endpoint(task.hostAddress, open.published) : [];
+    };
+    const isFlat = isHostFlat && isOnMeshNetwork(spec) && tasks.every(({ flat }) => flat);
+    return { port, isFlat, to: tasks.flatMap(endpointOf).sort() };
+  });
+}
+
+const endpoint = (address: string, port: number): string[] =>
+  parseIpv4(address) === undefined ? [] : [`${plainAddress(address)}:${port}`];

@@ -11,6 +11,7 @@ import {
   listedAddress,
   viewOf,
 } from '../membership/view.ts';
+import { noteBackends } from '../network/backends.ts';
 import { aliasesOf, networksOf } from '../network/circles.ts';
 import { beginEntries, noteEntries } from '../network/entries.ts';
 import { isFlat, isNetworkAwaited, leasedBlocks, leasesOf } from '../network/lease.ts';
@@ -22,7 +23,7 @@ import { hasNoNetwork } from '../services/options/network-mode.ts';
 import { isGlobal, portsOf, type Service, shortName } from '../services/read.ts';
 import { type Slot, slotIndex } from '../slot.ts';
 import { emit, type State } from '../state.ts';
-import { entriesIn } from './entries.ts';
+import { backendsIn, entriesIn } from './entries.ts';
 import type { ZoneDelta, ZoneHost, ZonePort, ZoneService, ZoneTask } from './zone-view.ts';
 
 /** Sends the given services, and the host list if it has changed. Nothing is sent before the first view is loaded (rule N7). */
@@ -35,6 +36,7 @@ export function publishZone(state: State, services: Iterable<string>): void {
     const service = state.services.get(id);
     const next = service ? zoneService(state, service) : null;
     noteEntries(state, id, service && next ? entriesIn(service, next) : null);
+    noteBackends(state, id, service && next ? backendsIn(state, service, next) : []);
     const key = JSON.stringify(next);
     if ((state.zone.services.get(id) ?? 'null') === key) continue;
     state.zone.services.set(id, key);

@@ -7,6 +7,7 @@ import { addressOf, hostState, knownHosts, viewOf } from '../membership/view.ts'
 import { hash32 } from '../random.ts';
 import type { LeaseBody } from '../records/lease.ts';
 import { emit, type State } from '../state.ts';
+import { type LocalBackend, localBackends } from './backends.ts';
 import { type Circle, drawCircles, type Placed, placeService, type Resident } from './circles.ts';
 import { type Entry, entriesHere } from './entries.ts';
 import { blockOf, isFlat, leasedBlocks, leasesOf } from './lease.ts';
@@ -25,7 +26,9 @@ export interface NetworkPlan {
   residents: Resident[];
   /** ports that are open on every host; absent until names are known: the kernel then keeps what it has */
   entries?: Entry[];
-  /** containers that may still answer connections to these ports, those included that finish their work */
+  /** ports of services that the proxy of this host sends requests to */
+  backends?: LocalBackend[];
+  /** containers that may still answer connections to all these ports, those included that finish their work */
   living?: string[];
 }
 
@@ -108,16 +111,26 @@ function networkPlan(state: State): NetworkPlan | null {
   return { range: rangeText(range), leased, block, mac: macOf(state.self), peers, ...drawn, ...ports };
 }
 
-/** Returns the ports of every host, and the containers behind them on hosts that have not failed. */
-function portsPlan(state: State, present: readonly Block[]): Pick<NetworkPlan, 'entries' | 'living'> {
+/** Returns the ports of every host and of the proxy, and the containers behind them on hosts that have not failed. */
+function portsPlan(
+  state: State,
+  present: readonly Block[],
+): Pick<NetworkPlan, 'entries' | 'backends' | 'living'> {
   const { placed, leaving } = state.network;
   const entries = entriesHere(state);
-  if (!entries?.length) return entries ? { entries } : {};
-  const serving = [...(state.network.entries ?? new Map()).keys()].flatMap(
+  if (!entries) return {};
+  const backends = [...localBackends(state).values()];
+  const ports = [...entries, ...backends];
+  if (ports.length === 0) return { entries };
+  const serving = [...(state.network.entries?.keys() ?? []), ...state.network.backends.keys()].flatMap(
     (id) => placed.get(id)?.addresses ?? [],
   );
-  const living = [...new Set([...serving, ...leaving.keys(), ...entries.flatMap(({ to }) => to)])];
-  return { entries, living: living.filter((address) => present.includes(blockWith(address) ?? -1)).sort() };
+  const living = [...new Set([...serving, ...leaving.keys(), ...ports.flatMap(({ to }) => to)])];
+  return {
+    entries,
+    ...(backends.length > 0 && { backends }),
+    living: living.filter((address) => present.includes(blockWith(address) ?? -1)).sort(),
+  };
 }
 
 /**

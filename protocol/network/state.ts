@@ -6,6 +6,7 @@ import type { HostId } from '../identity.ts';
 import type { View } from '../membership/state.ts';
 import type { LeaseBody } from '../records/lease.ts';
 import type { Millis } from '../time.ts';
+import type { Backend } from './backends.ts';
 import type { Leaving, Placed } from './circles.ts';
 import type { ServiceEntries } from './entries.ts';
 
@@ -63,6 +64,8 @@ export interface NetworkState {
   leaving: Map<string, Leaving>;
   /** ports that are open on every host, by service; null until names are known */
   entries: Map<string, ServiceEntries> | null;
+  /** ports that public names lead to, by service */
+  backends: Map<string, Backend[]>;
   /** what the last plan was derived from, and its text */
   planned: { view: View; changes: number } | null;
   told: string;
@@ -82,6 +85,7 @@ export const createNetwork = (): NetworkState => ({
   placed: new Map(),
   leaving: new Map(),
   entries: null,
+  backends: new Map(),
   planned: null,
   told: '',
 });

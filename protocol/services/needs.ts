@@ -5,6 +5,7 @@
  * The constraints look like ones for a label of hosts, since older hosts refuse to change a service with any other kind.
  */
 import { ONE_OFF_LABEL, type ServiceSpec, type TaskTemplate } from '../contract/spec.ts';
+import { DOMAINS } from '../membership/proxies.ts';
 import { sameValue } from '../wire/same.ts';
 import { isEnclosed } from './attachments.ts';
 import { plainConstraint, storedConstraint } from './constraints/parse.ts';
@@ -31,7 +32,7 @@ const INTERNAL = 'internal';
 export const EVERY_HOST = 'ports_on_every_host';
 
 /** All that services may need and hosts of 0.1.0 cannot do. */
-const NEEDS = [...OPTION_NEEDS, ONE_OFF, JOBS, INTERNAL, PLACEMENT, TEMPLATES, EVERY_HOST, UPDATES];
+const NEEDS = [...OPTION_NEEDS, ONE_OFF, JOBS, INTERNAL, PLACEMENT, TEMPLATES, EVERY_HOST, UPDATES, DOMAINS];
 
 /** Returns the needs that this host meets. Without the flat network others could not reach its containers for their ports. */
 export const metNeeds = (isFlat: boolean): string[] =>

@@ -92,6 +92,11 @@ export function writeMode(state: State, id: string, mode: ServiceMode): void {
   writeGroup(state, id, GROUPS.mode, mode);
 }
 
+/** Null removes the label. */
+export function writeLabel(state: State, id: string, key: string, value: string | null): void {
+  writeGroup(state, id, labelGroup(key), value);
+}
+
 /** Stores which digest the containers already run, without replacing them. */
 export function writePin(state: State, id: string, image: string): void {
   const task = latest(state.table, 'service', id, GROUPS.task);

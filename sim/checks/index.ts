@@ -43,6 +43,7 @@ import { oneWriter } from './anytime-one-writer.ts';
 import { onlyRemovedCollected } from './anytime-only-removed-collected.ts';
 import { persistedBeforeSent } from './anytime-persisted-before-sent.ts';
 import { placementAdmitted } from './anytime-placement-admitted.ts';
+import { portsLeadToTasks } from './anytime-ports-lead-to-tasks.ts';
 import { queuesBounded } from './anytime-queues-bounded.ts';
 import { removedLeaves } from './anytime-removed-leaves.ts';
 import { removedStaysRemoved } from './anytime-removed-stays-removed.ts';
@@ -97,6 +98,7 @@ export const CHECKS: Check[] = [
   confirmedIsStored,
   containersHaveClaims,
   deadEndpointLeaves,
+  portsLeadToTasks,
   deathIsNoticed,
   digestTrue,
   failedHostUnnamed,

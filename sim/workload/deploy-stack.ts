@@ -1,16 +1,23 @@
-/** Deploys two services in one command. Both are accepted or neither. */
+/** Deploys two services in one command, so both are accepted or neither. On the flat network one has a port on every host and a public name. */
+import { HOST_LABEL } from '../../protocol/contract/route.ts';
 import { nextBelow } from '../../protocol/random.ts';
 import { pick } from '../event.ts';
 import { serviceSpec } from '../mesh.ts';
 import { commanding } from './command.ts';
 import { IMAGES } from './images.ts';
 
-export const deployStack = commanding('deploy-stack', (_mesh, random) => ({
+const PUBLIC = {
+  Labels: { [HOST_LABEL]: 'shop.test' },
+  EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 8_080 }] },
+};
+
+export const deployStack = commanding('deploy-stack', ({ options }, random) => ({
   command: 'deploy',
   stack: 'shop',
   services: ['front', 'back'].map((name) =>
     serviceSpec(`shop_${name}`, 1 + nextBelow(random, 4), {
       TaskTemplate: { ContainerSpec: { Image: pick(random, IMAGES) } },
+      ...(options.range && name === 'front' && PUBLIC),
     }),
   ),
 }));

@@ -8,6 +8,7 @@ import { deploy } from './deploy.ts';
 import { DNS_TOOLS } from './dns/servers.ts';
 import { dns, dnsAlone } from './dns.ts';
 import { dockerApi } from './docker-api.ts';
+import { entry } from './entry.ts';
 import { createFigures, type Figures } from './figures.ts';
 import { idle } from './idle.ts';
 import { loss } from './loss.ts';
@@ -28,6 +29,11 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   idle: { run: idle, hosts: 5 },
   network: { run: network, hosts: 5, tools: { iperf3: 'iperf3', wrk: 'wrk' } },
   'docker-api': { run: dockerApi, hosts: 3 },
+  entry: {
+    run: entry,
+    hosts: 3,
+    tools: { caddy: 'caddy', haproxy: 'haproxy', openssl: 'openssl', wrk: 'wrk' },
+  },
   dns: { run: dns, hosts: 1, tools: DNS_TOOLS },
   'dns-alone': { run: dnsAlone, hosts: 1, isPart: true, tools: DNS_TOOLS },
 };

@@ -16,6 +16,8 @@ const NEEDED: Readonly<Record<string, string>> = {
   dig: 'bind9-dnsutils',
   'musl-gcc': 'musl-tools',
 };
+/** Test files run side by side, and apt-get fails while another one works. */
+const APT = ['flock', '/run/shoal-test-apt.lock', 'apt-get'];
 const PATHS = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin'];
 
 export type Availability = { ok: true } | { ok: false; why: string };
@@ -44,8 +46,8 @@ export async function setUp(
   say(`installing ${packages.join(' ')} with apt-get for test hosts`);
   // Update first, since yesterday's package list may name files that are gone.
   const env = { DEBIAN_FRONTEND: 'noninteractive' };
-  const updated = await run(['apt-get', 'update'], { env, timeoutMs: 300_000 });
-  const install = ['apt-get', 'install', '--yes', '--no-install-recommends', ...packages];
+  const updated = await run([...APT, 'update'], { env, timeoutMs: 300_000 });
+  const install = [...APT, 'install', '--yes', '--no-install-recommends', ...packages];
   const installed = updated.code === 0 ? await run(install, { env, timeoutMs: 600_000 }) : updated;
   if (installed.code === 0) return available();
   const why = installed.stderr.trim().split('\n').at(-1) ?? '';

@@ -51,6 +51,6 @@ async function keepLogs(folder: string): Promise<void> {
   const to = process.env.SHOAL_TEST_LOGS;
   if (to === undefined || !existsSync(folder)) return;
   const filter = (path: string): boolean =>
-    !['docker', 'node_modules', 'docker.sock', 'shoal.sock'].includes(basename(path));
+    !path.endsWith('.sock') && !['docker', 'node_modules'].includes(basename(path));
   await cp(folder, join(to, basename(folder)), { recursive: true, filter });
 }

@@ -33,6 +33,7 @@ const never: Engine['exec'] = async () => {
 
 const desk = (exec: Engine['exec'] = never, isOperator = true): CallDesk => ({
   endedOf: () => [],
+  domains: () => expect.unreachable('no proxy may be asked'),
   network: null,
   firewall: { known: () => [], look: async () => [], close: async () => undefined },
   engine: {

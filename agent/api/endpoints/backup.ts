@@ -1,7 +1,7 @@
 /** Returns the whole state as one document: what operators asked for, and every row that this host holds. */
 import type { Backup, BackupFile } from '../../../protocol/contract/api.ts';
 import { FILE_KINDS } from '../../../protocol/contract/files.ts';
-import { readContent } from '../../../protocol/files/content.ts';
+import { isSecret, readContent } from '../../../protocol/files/content.ts';
 import { encodeRow } from '../../../protocol/gossip/validate.ts';
 import { backupHosts, backupServices, backupVolumes } from '../../../protocol/queries/backup.ts';
 import { listFiles } from '../../../protocol/queries/files.ts';
@@ -37,11 +37,11 @@ const contentOf = (state: State): Pick<Backup, 'services' | 'hosts' | 'volumes' 
   ),
 });
 
-/** The newest version of each file. Without keys the backup has no secret in the open. */
+/** The newest version of each file. Without keys the backup has no secret in the open. Orders of certificates are made anew. */
 const filesOf = (state: State, isWithKeys: boolean): BackupFile[] =>
-  FILE_KINDS.flatMap((kind) =>
+  FILE_KINDS.filter((kind) => kind !== 'order' && kind !== 'challenge').flatMap((kind) =>
     listFiles(state, kind).map(({ name, stack, version }) => ({
       ...{ kind, name, stack, stamp: Math.min(Number.MAX_SAFE_INTEGER, stampedAt(version)) },
-      content: kind === 'config' || isWithKeys ? inputOf(readContent(state, version)) : null,
+      content: !isSecret({ kind }) || isWithKeys ? inputOf(readContent(state, version)) : null,
     })),
   );

@@ -6,6 +6,8 @@ import type { ExecSession } from '../../engine/engine.ts';
 import type { Handlers, Request, STREAMS, UPGRADES } from '../handler.ts';
 import { backup } from './backup.ts';
 import { beginCopy } from './copy.ts';
+import { domains } from './domains.ts';
+import { entry } from './entry.ts';
 import { streamEvents } from './events.ts';
 import { beginExec } from './exec.ts';
 import { files } from './files.ts';
@@ -33,6 +35,8 @@ export const HANDLERS = {
   ...volumes,
   ...images,
   ...files,
+  ...domains,
+  ...entry,
 } satisfies Handlers;
 
 /** Endpoints that write their answer line by line. */

@@ -2,19 +2,12 @@
 import type { ResourceAmount } from '../../../protocol/contract/spec.ts';
 import type { DeployDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
-import {
-  readBytes,
-  readChoice,
-  readCount,
-  readLabels,
-  readList,
-  readNanoCpus,
-  type Scope,
-} from '../read/values.ts';
+import { readBytes, readChoice, readCount, readList, readNanoCpus, type Scope } from '../read/values.ts';
 import { note } from '../report.ts';
 import { readConstraint, readPreference } from './constraint.ts';
 import { readReservedDevices } from './devices.ts';
 import { field, honoured, type Keys, readKeys, refused } from './key.ts';
+import { readServiceLabels } from './labels.ts';
 import { RESTART_POLICY } from './restart.ts';
 import { ROLLBACK_KEYS, readUpdates, UPDATE_KEYS } from './updates.ts';
 
@@ -69,7 +62,7 @@ const readEndpointMode = (value: Value, scope: Scope): DeployDraft['endpointMode
 
 export const DEPLOY_KEYS: Keys<DeployDraft> = {
   endpoint_mode: field('endpointMode', readEndpointMode),
-  labels: field('labels', readLabels),
+  labels: field('labels', readServiceLabels),
   mode: field('mode', (value, scope) =>
     readChoice(value, scope, ['replicated', 'global', 'replicated-job', 'global-job']),
   ),

@@ -7,7 +7,6 @@ import {
   readCount,
   readFlag,
   readInteger,
-  readLabels,
   readList,
   readNanoCpus,
   readNanos,
@@ -32,6 +31,7 @@ import { serviceFiles } from './files.ts';
 import { HEALTHCHECK_KEYS } from './healthcheck.ts';
 import { readImage, readPullPolicy } from './image.ts';
 import { created, field, honoured, type Keys, needless, option, readKeys, refused } from './key.ts';
+import { readServiceLabels } from './labels.ts';
 import { SERVICE_LINKS } from './links.ts';
 import { readLogging } from './logging.ts';
 import { SERVICE_TMPFS, SERVICE_VOLUMES } from './mounts.ts';
@@ -132,7 +132,7 @@ export const SERVICE_KEYS: Keys<ServiceDraft> = {
     (value, scope) => readChoice(value, scope, ['default']) && undefined,
   ),
   label_file: SERVICE_LABEL_FILE,
-  labels: field('labels', readLabels),
+  labels: field('labels', readServiceLabels),
   links: SERVICE_LINKS,
   logging: option('LogDriver', readLogging),
   mac_address: created('MacAddress', readMacAddress),

@@ -21,3 +21,5 @@ export const isOnMeshNetwork = (spec: ServiceSpec): boolean =>
   modeOf(spec) === undefined && !joinsOf(spec).some(({ part }) => part === 'network');
 
 export const hasNoNetwork = (spec: ServiceSpec): boolean => modeOf(spec) === 'none';
+
+export const isOnHostNetwork = (spec: ServiceSpec): boolean => modeOf(spec) === 'host';

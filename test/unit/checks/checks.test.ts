@@ -160,6 +160,13 @@ const ANYTIME: Record<string, Proof> = {
       containerOf(mesh, 2).claim = 'other.1|generation';
     },
   },
+  'no port leads to a task that was reported gone': {
+    doctor: (mesh) => {
+      hostOf(mesh, 1).agent!.process.ports.entries = [
+        { protocol: 'tcp', port: 80, target: 80, to: ['10.9.9.9'] },
+      ];
+    },
+  },
   'no name leads to a failed host': {
     doctor: (mesh) => {
       peerOf(mesh, 1, 2).state = 'failed';

@@ -1,0 +1,93 @@
+/** Endpoints for public names, their certificates and settings. No answer holds a key. */
+import { z } from 'zod';
+import { imageFault } from '../../../protocol/contract/image-name.ts';
+import { cleanName, nameFault, type Route, readRoutes } from '../../../protocol/contract/route.ts';
+import { ONLY, readDocument, settingsOf, storing } from '../../../protocol/domains/documents.ts';
+import { orderOf } from '../../../protocol/domains/orders.ts';
+import { certificateInfo, minuteText } from '../../../protocol/queries/domains.ts';
+import { certificatesIn, readCertificate } from '../../domains/certificate.ts';
+import { reportDomains } from '../../domains/report.ts';
+import { textOf } from '../../error-text.ts';
+import { readBody } from '../body.ts';
+import { ApiError, command, type Handlers, memberOf, type Request, read } from '../handler.ts';
+
+const pem = z
+  .string()
+  .max(50_000, 'the file has over 50,000 letters: leave out the certificates that are not needed');
+const routesBody = z.strictObject({ routes: z.string().max(4_096) });
+const certificateBody = z.strictObject({ chain: pem, key: pem });
+const settingsBody = z.strictObject({
+  authority: z
+    .url({ protocol: /^https$/, error: 'write the https:// address of an ACME directory' })
+    .max(2_000)
+    .optional(),
+  root: pem.nullable().optional(),
+  email: z.email('write an address such as ops@example.com').max(254).nullable().optional(),
+  image: z.string().max(500).optional(),
+});
+
+function routesIn({ body }: Request): Route[] {
+  const routes = readRoutes(readBody(routesBody, body).routes);
+  if ('why' in routes) throw new ApiError('BAD_REQUEST', routes.why);
+  if (routes.length === 0) throw new ApiError('BAD_REQUEST', 'write a name such as shop.example.com');
+  return routes;
+}
+
+function nameIn({ params }: Request): string {
+  const name = cleanName(params['name'] ?? '');
+  const fault = nameFault(name);
+  if (fault !== null) throw new ApiError('BAD_REQUEST', `'${name}': ${fault}`);
+  return name;
+}
+
+/** Answers with the line that a check throws. */
+function checked<T>(check: () => T): T {
+  try {
+    return check();
+  } catch (error) {
+    throw new ApiError('BAD_REQUEST', textOf(error));
+  }
+}
+
+export const domains = {
+  'GET /domains': async (request) => ({ data: await reportDomains(memberOf(request)) }),
+  'POST /services/:service/expose': (request) =>
+    command(request, {
+      command: 'expose',
+      service: request.params['service'] ?? '',
+      routes: routesIn(request),
+    }),
+  'POST /unexpose': (request) => command(request, { command: 'unexpose', routes: routesIn(request) }),
+  'POST /domains/:name/certificate': async (request) => {
+    const [name, pair] = [nameIn(request), readBody(certificateBody, request.body)];
+    const certificate = checked(() => readCertificate(name, pair, null));
+    const answer = await command(request, storing('certificate', name, certificate));
+    return { ...answer, data: certificateInfo(certificate) };
+  },
+  'POST /domains/:name/retry': async (request) => {
+    const name = nameIn(request);
+    const order = read(request, (state) => orderOf(state, name));
+    if (!order?.fault)
+      throw new ApiError('BAD_REQUEST', `no order for ${name} has failed: \`shoal domains\` shows all names`);
+    if (order.limitedUntil > Date.now())
+      throw new ApiError(
+        'BUSY',
+        `${order.fault.text}; the order goes on by itself on ${minuteText(order.limitedUntil)}`,
+      );
+    const answer = await command(request, storing('order', name, { ...order, fault: null, at: 0 }));
+    return { ...answer, data: { name } };
+  },
+  'GET /domain-settings': async (request) => ({ data: read(request, settingsOf) }),
+  'POST /domain-settings': async (request) => {
+    const given = readBody(settingsBody, request.body);
+    const fault = given.image === undefined ? null : imageFault(given.image);
+    if (fault) throw new ApiError('BAD_REQUEST', fault);
+    const held = read(request, (state) => readDocument(state, 'settings'));
+    const { authority = held?.authority, email = held?.email ?? null, image = held?.image } = given;
+    // The root of one authority would make every other one untrusted.
+    const { root: text = authority === held?.authority ? (held?.root ?? null) : null } = given;
+    const root = text === null ? null : checked(() => certificatesIn(text, 'the root').join(''));
+    const answer = await command(request, storing('settings', ONLY, { authority, root, email, image }));
+    return { ...answer, data: read(request, settingsOf) };
+  },
+} satisfies Partial<Handlers>;

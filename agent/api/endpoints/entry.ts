@@ -1,0 +1,32 @@
+/** Lets all hosts try the ports and public names of services. A fault that several hosts find is said once. */
+
+import { faultLines } from '../../../protocol/contract/domains.ts';
+import { knowsDomains } from '../../../protocol/membership/proxies.ts';
+import { hostName, liveHosts } from '../../../protocol/membership/view.ts';
+import { entryTargets } from '../../../protocol/queries/entry.ts';
+import { remoteEntry } from '../../calls/proxy.ts';
+import { reportDomains } from '../../domains/report.ts';
+import { askHosts } from '../ask-hosts.ts';
+import { type Handlers, memberOf } from '../handler.ts';
+
+const CHECK_MS = 10_000;
+
+export const entry = {
+  'GET /entry': async (request) => {
+    const member = memberOf(request);
+    const { loop, domains } = member;
+    const { names, ports } = loop.read(entryTargets);
+    const able = loop.read((state) => liveHosts(state).filter((host) => knowsDomains(state, host)));
+    const hosts = names.length + ports.length > 0 ? able : [];
+    const [reported, asked] = await Promise.all([
+      reportDomains(member),
+      askHosts(member, hosts, CHECK_MS, { here: domains.check, there: remoteEntry }),
+    ]);
+    const tried = asked.map((one) => ({
+      name: loop.read((state) => hostName(state, one.host)),
+      faults: 'answer' in one ? one.answer : [`nothing was tried: ${one.reason}`],
+    }));
+    const faults = [...faultLines(reported), ...faultLines(tried).map((line) => `from ${line}`)];
+    return { data: { names: names.length, ports: ports.length, hosts: hosts.length, faults } };
+  },
+} satisfies Partial<Handlers>;

@@ -1,0 +1,51 @@
+/** Collects what the core starts with: its configuration, the facts about this host, and the stored rows. */
+import { randomInt } from 'node:crypto';
+import type { Restored } from '../protocol/agent.ts';
+import { type Config, defaultConfig } from '../protocol/config.ts';
+import { nonceAt } from '../protocol/membership/twin.ts';
+import { encodeChain, verifyChain } from '../protocol/trust/certificate.ts';
+import type { HostCrypto } from '../protocol/trust/sealing.ts';
+import { readBootId } from './boot.ts';
+import { resolverOfContainers } from './dns/local.ts';
+import type { Dns } from './dns/server.ts';
+import type { Settings } from './settings.ts';
+import type { Held } from './store.ts';
+import type { Identity } from './trust/keys.ts';
+import { VERSION } from './version.ts';
+
+export function restoredOf(settings: Settings, identity: Identity, crypto: HostCrypto, held: Held): Restored {
+  return {
+    identity: {
+      self: identity.host,
+      mesh: identity.mesh,
+      role: roleOf(identity, crypto),
+      chain: encodeChain(identity.chain),
+    },
+    facts: {
+      name: settings.name,
+      address: settings.advertise,
+      port: settings.listen.port,
+      labels: settings.labels,
+      boot: readBootId(settings.runDir),
+      version: VERSION,
+      nonce: nonceAt(Date.now(), randomInt(2 ** 32 - 1)),
+    },
+    ...held,
+    seed: randomInt(2 ** 32 - 1),
+  };
+}
+
+function roleOf(identity: Identity, crypto: Parameters<typeof verifyChain>[2]): 'operator' | 'worker' {
+  // Use the certificate's start if the clock is behind it: a host without a clock battery was admitted all the same
+  // (rule R13).
+  const begun = Math.max(Date.now(), ...identity.chain.map(({ notBefore }) => notBefore));
+  const verdict = verifyChain(identity.chain, identity.mesh, crypto, begun);
+  if (!verdict.ok) throw new Error(`the certificate of this host is not valid: ${verdict.why}`);
+  return verdict.role;
+}
+
+export function configOf(settings: Settings, dns: Dns): Config {
+  const resolver = resolverOfContainers(dns);
+  const containerDns = resolver !== undefined && settings.engine.startsWith('unix:') ? [resolver] : [];
+  return { ...defaultConfig(), domain: settings.domain, containerDns, hasSeeds: settings.seeds.length > 0 };
+}

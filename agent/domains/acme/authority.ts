@@ -1,0 +1,100 @@
+/** Takes one order through its steps at the certificate authority (RFC 8555). Only a host that orders loads this file and its library. */
+import { Agent } from 'node:https';
+import { setTimeout as sleep } from 'node:timers/promises';
+import acme from 'acme-client';
+import type { DomainSettings } from '../../../protocol/contract/domains.ts';
+import type { Order } from '../../../protocol/domains/documents.ts';
+import { problemIn, Refusal } from './problem.ts';
+
+const ANSWER_MS = 30_000;
+const POLL_MS = 1_000;
+/** A later try continues an order that takes longer. */
+const MOST_POLLS = 90;
+
+// The library would wait and repeat by itself, where no other host knows of it. Pauses belong into the order's row.
+Object.assign(Reflect.get(acme.axios.defaults, 'acmeSettings'), { retryMaxAttempts: 0 });
+acme.axios.interceptors.response.use((answer) => {
+  const problem = problemIn(answer);
+  if (problem) throw problem;
+  return answer;
+});
+
+export interface Wish {
+  name: string;
+  settings: DomainSettings;
+  accountKey: string;
+  order: Pick<Order, 'key' | 'url'>;
+  /** stores the address of a new order */
+  onOrdered(url: string): Promise<void>;
+  /** throws if this host is no longer to go on */
+  check(): void;
+  signal: AbortSignal;
+}
+
+/** Returns the chain of the new certificate. Throws a Refusal, a RateLimit, or why the try broke off. */
+export async function obtain(wish: Wish): Promise<string> {
+  const client = await logIn(wish);
+  const url = wish.order.url ?? (await placeOrder(client, wish));
+  for (let polls = 0; polls < MOST_POLLS; polls++) {
+    const order = await client.getOrder({ url } as acme.Order);
+    wish.check();
+    if (order.status === 'valid') return client.getCertificate(order);
+    if (order.status === 'invalid') throw new Refusal(await reasonOf(client, order));
+    if (order.status === 'pending') await answerChallenges(client, order);
+    if (order.status === 'ready') {
+      const [, request] = await acme.crypto.createCsr({ altNames: [wish.name] }, wish.order.key);
+      await client.finalizeOrder(order, request);
+    }
+    await sleep(POLL_MS, undefined, { signal: wish.signal });
+  }
+  throw new Error('the authority is still working on it');
+}
+
+/** Finds the account of the key, or makes it. */
+async function logIn({
+  settings: { authority, root, email },
+  accountKey,
+  signal,
+}: Wish): Promise<acme.Client> {
+  const httpsAgent = new Agent(root === null ? {} : { ca: root });
+  Object.assign(acme.axios.defaults, {
+    httpsAgent,
+    signal,
+    timeout: ANSWER_MS,
+    maxContentLength: 1024 * 1024,
+  });
+  const client = new acme.Client({ directoryUrl: authority, accountKey });
+  await client.createAccount({
+    termsOfServiceAgreed: true,
+    contact: email === null ? [] : [`mailto:${email}`],
+  });
+  return client;
+}
+
+async function placeOrder(client: acme.Client, { name, check, onOrdered }: Wish): Promise<string> {
+  check();
+  const { url } = await client.createOrder({ identifiers: [{ type: 'dns', value: name }] });
+  await onOrdered(url);
+  return url;
+}
+
+async function answerChallenges(client: acme.Client, order: acme.Order): Promise<void> {
+  for (const { status, challenges } of await client.getAuthorizations(order)) {
+    if (status !== 'pending') continue;
+    const challenge = challenges.find(({ type }) => type === 'http-01');
+    if (!challenge) throw new Refusal('it offers no challenge over HTTP');
+    if (challenge.status !== 'pending') continue;
+    // The authority may have finished the challenge since. The order's next status tells the outcome.
+    await client.completeChallenge(challenge).catch((error) => {
+      if (!(error instanceof Refusal)) throw error;
+    });
+  }
+}
+
+async function reasonOf(client: acme.Client, order: acme.Order): Promise<string> {
+  const challenges = (await client.getAuthorizations(order)).flatMap((one) => one.challenges);
+  const failed = challenges.find(({ error }) => error);
+  return failed
+    ? `the challenge failed (${Object(failed.error).detail}): let DNS lead to your hosts, and open their port 80`
+    : (Object(order.error).detail ?? 'the order has expired');
+}

@@ -1,0 +1,149 @@
+/** Orders the certificates that the core finds due on this host, one at a time. Each step is stored first, so any host can go on (rule E6). */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ONLY, type Order, readDocument, settingsOf, storing } from '../../../protocol/domains/documents.ts';
+import { dueNames, ordererOf, orderOf, spentDocuments } from '../../../protocol/domains/orders.ts';
+import type { CommandResult, Kept } from '../../../protocol/effect.ts';
+import type { Command } from '../../../protocol/input.ts';
+import { oneLineOf } from '../../error-text.ts';
+import type { Log } from '../../log.ts';
+import type { Loop } from '../../loop.ts';
+import { readCertificate } from '../certificate.ts';
+import type { ProxyStatus } from '../proxy/proxy.ts';
+import { newKey, thumbprintOf } from './keys.ts';
+import { RateLimit, Refusal } from './problem.ts';
+
+const LOOK_MS = 1_000;
+/** Pause after this host could not store a step, as with a wrong clock. */
+const TROUBLE_MS = 10_000;
+/** Longest wait for proxies that are still starting. */
+const PROXIES_MS = 60_000;
+const MOST_WRITES = 10;
+
+export interface Orderer {
+  loop: Pick<Loop, 'read' | 'command'>;
+  /** asks the proxies of all live hosts; null for a host that does not answer */
+  proxies(): Promise<(ProxyStatus | null)[]>;
+  log: Log;
+  signal: AbortSignal;
+}
+
+/** The order is no longer this host's: another one has taken over, or an operator has changed something. */
+class Superseded extends Error {}
+
+/** Runs until the signal aborts. */
+export async function keepOrdering(orderer: Orderer): Promise<void> {
+  const { loop, log, signal } = orderer;
+  while (!signal.aborted) {
+    let pauseMs = LOOK_MS;
+    try {
+      const [spent] = loop.read(spentDocuments);
+      if (spent) await carryOut(orderer, { command: 'removeFile', kind: spent.kind, name: spent.name });
+      const [name] = loop.read(dueNames);
+      if (name !== undefined) await orderFor(orderer, name);
+    } catch (error) {
+      if (!signal.aborted) log('warn', `certificates cannot be ordered: ${oneLineOf(error)}`);
+      pauseMs = TROUBLE_MS;
+    }
+    await sleep(pauseMs, undefined, { signal }).catch(() => undefined);
+  }
+}
+
+async function carryOut({ loop }: Orderer, command: Command): Promise<Kept> {
+  const result = await new Promise<CommandResult>((resolve) => loop.command(command, resolve));
+  if (!result.ok) throw new Error(result.failure.message);
+  return result.kept;
+}
+
+/** Writes a document until a neighbour confirms it, if this host has any. */
+async function storeSafely(orderer: Orderer, write: (at: number) => Command): Promise<void> {
+  for (let writes = 0; writes < MOST_WRITES; writes++) {
+    const { others, of } = await carryOut(orderer, write(Date.now()));
+    if (others > 0 || of === 0) return;
+  }
+  throw new Error('no other host has confirmed that it stores the order');
+}
+
+/** Returns the key of the mesh's account, which is made with the first order. */
+async function accountKeyOf(orderer: Orderer): Promise<string> {
+  const { read } = orderer.loop;
+  const held = read((state) => readDocument(state, 'account'));
+  const key = held?.key ?? newKey();
+  if (!held) await storeSafely(orderer, (at) => storing('account', ONLY, { key, at }));
+  const thumbprint = thumbprintOf(key);
+  if (read((state) => readDocument(state, 'challenge'))?.thumbprint !== thumbprint)
+    await carryOut(orderer, storing('challenge', ONLY, { thumbprint }));
+  return key;
+}
+
+/** Waits until the proxies answer challenges for the name, since the authority may ask any of them. False: none does. */
+async function areProxiesReady(
+  { proxies, loop, signal }: Orderer,
+  name: string,
+  account: string,
+): Promise<boolean> {
+  const isReady = (proxy: ProxyStatus | null): boolean =>
+    proxy?.thumbprint === account && proxy.sites.some((site) => site.name === name);
+  for (const end = performance.now() + PROXIES_MS; ; await sleep(LOOK_MS / 2, undefined, { signal })) {
+    const all = await proxies();
+    if (!loop.read(dueNames).includes(name)) return false;
+    if (performance.now() > end || all.every((one) => isReady(one) || one?.fault)) return all.some(isReady);
+  }
+}
+
+/** The order with one more try. Only the account that made an order can continue it. */
+function begun(held: Order | null, authority: string, account: string): Order {
+  const first = { key: newKey(), url: null, tries: 0, refusals: 0, breaks: 0, at: 0, limitedUntil: 0 };
+  const order = held ?? first;
+  const url = held?.account === account ? held.url : null;
+  return { ...order, authority, account, url, tries: order.tries + 1, fault: null };
+}
+
+function failed(order: Order, error: unknown): Order {
+  const words = oneLineOf(error);
+  if (error instanceof Refusal) {
+    const fault = { text: `the authority refused: ${words}`, isRefusal: true };
+    return { ...order, url: null, refusals: order.refusals + 1, fault };
+  }
+  if (error instanceof RateLimit) {
+    const fault = { text: `the authority asks for a pause: ${words}`, isRefusal: false };
+    return { ...order, limitedUntil: error.until, fault };
+  }
+  const fault = {
+    text: `the order at ${new URL(order.authority).host} broke off: ${words}`,
+    isRefusal: false,
+  };
+  return { ...order, breaks: order.breaks + 1, fault };
+}
+
+async function orderFor(orderer: Orderer, name: string): Promise<void> {
+  const { loop, log, signal } = orderer;
+  const accountKey = await accountKeyOf(orderer);
+  const account = thumbprintOf(accountKey);
+  if (!(await areProxiesReady(orderer, name, account))) return;
+  const settings = loop.read(settingsOf);
+  const held = (): Order | null => loop.read((state) => orderOf(state, name));
+  let order = begun(held(), settings.authority, account);
+  const store = (next: Order): Promise<void> => {
+    order = next;
+    return storeSafely(orderer, (at) => storing('order', name, { ...next, at }));
+  };
+  const isCurrent = (): boolean => held()?.tries === order.tries && held()?.key === order.key;
+  const check = (): void => {
+    if (!isCurrent() || loop.read((state) => ordererOf(state, name) !== state.self)) throw new Superseded();
+  };
+  await store(order);
+  try {
+    const { obtain } = await import('./authority.ts');
+    const onOrdered = async (url: string): Promise<void> =>
+      isCurrent() ? store({ ...order, url }) : check();
+    const chain = await obtain({ name, settings, accountKey, order, onOrdered, check, signal });
+    check();
+    const certificate = readCertificate(name, { chain, key: order.key }, settings.authority);
+    await carryOut(orderer, storing('certificate', name, certificate));
+    log('info', `${name} has a new certificate from ${certificate.issuer}`);
+  } catch (error) {
+    if (signal.aborted || error instanceof Superseded || !isCurrent()) return;
+    await store(failed(order, error));
+    log('warn', `no new certificate for ${name}: ${order.fault?.text}`);
+  }
+}

@@ -1,0 +1,41 @@
+/** Sorts the errors of a certificate authority by what follows from them. */
+
+/** The authority has refused. The next try needs a new order. */
+export class Refusal extends Error {}
+
+/** The authority wants no request before `until` (Unix ms). */
+export class RateLimit extends Error {
+  readonly until: number;
+
+  constructor(message: string, until: number) {
+    super(message);
+    this.until = until;
+  }
+}
+
+const HOUR_MS = 3_600_000;
+/** The longest limit of Let's Encrypt lasts a week. */
+const LONGEST_MS = 8 * 24 * HOUR_MS;
+
+interface Answer {
+  status: number;
+  headers: Record<string, unknown>;
+  data: unknown;
+}
+
+/** Null for a success, and for a refused nonce, which the library answers with a new one. */
+export function problemIn({ status, headers, data }: Answer, now = Date.now()): Error | null {
+  const { type, detail = `status ${status}` } = Object(data);
+  const is = (kind: string): boolean => type === `urn:ietf:params:acme:error:${kind}`;
+  if (status < 400 || is('badNonce')) return null;
+  const after = headers['retry-after'];
+  if (status === 429 || is('rateLimited') || (status === 503 && after !== undefined))
+    return new RateLimit(detail, now + pauseIn(String(after), now));
+  return status >= 500 || is('orderNotReady') ? new Error(detail) : new Refusal(detail);
+}
+
+/** `Retry-After` holds seconds or a date. */
+function pauseIn(header: string, now: number): number {
+  const ms = /^\d+$/.test(header) ? Number(header) * 1000 : Date.parse(header) - now;
+  return Number.isNaN(ms) ? HOUR_MS : Math.min(LONGEST_MS, Math.max(0, ms));
+}

@@ -1,0 +1,50 @@
+/** Starts this host's part in public names: its proxy, and the orders of certificates. */
+import { resolve } from 'node:path';
+import type { HostId } from '../../protocol/identity.ts';
+import { hasProxy } from '../../protocol/membership/proxies.ts';
+import { liveHosts } from '../../protocol/membership/view.ts';
+import { entryTargets } from '../../protocol/queries/entry.ts';
+import { type Asked, type Asker, askHosts } from '../api/ask-hosts.ts';
+import { remoteProxy } from '../calls/proxy.ts';
+import type { Connection } from '../engine/docker/connection.ts';
+import { loginsFrom } from '../files/from-core.ts';
+import type { Log } from '../log.ts';
+import { keepOrdering } from './acme/orderer.ts';
+import { tryEntry } from './checkup.ts';
+import { type HostProxy, openProxy, type ProxyStatus } from './proxy/proxy.ts';
+
+const ASK_MS = 1_500;
+
+export interface Domains extends HostProxy {
+  /** asks all live hosts that are to run a proxy */
+  proxies(): Promise<Asked<ProxyStatus>[]>;
+  /** tries ports and names from this host, and returns one line for each fault */
+  check(): Promise<string[]>;
+}
+
+/** `docker`: null if this host has no Docker engine of its own. */
+export function openDomains(member: Asker, docker: Connection | null, dataDir: string, log: Log): Domains {
+  const { loop, identity } = member;
+  // Several agents may share one engine.
+  const name = `shoal-proxy-${identity.host.slice(0, 8)}`;
+  const place = docker && { docker, name, logins: loginsFrom(loop), folder: resolve(dataDir, 'proxy') };
+  const proxy = openProxy(loop.read, place, identity.mesh, log);
+  const hosts = (): HostId[] =>
+    loop.read((state) => liveHosts(state).filter((host) => hasProxy(state, host)));
+  const proxies = () =>
+    askHosts(member, hosts(), ASK_MS, { here: async () => proxy.status(), there: remoteProxy });
+  const closing = new AbortController();
+  void keepOrdering({
+    ...{ loop, log, signal: closing.signal },
+    proxies: async () => (await proxies()).map((asked) => ('answer' in asked ? asked.answer : null)),
+  });
+  return {
+    ...proxy,
+    proxies,
+    check: () => tryEntry(loop.read(entryTargets)),
+    close() {
+      closing.abort();
+      proxy.close();
+    },
+  };
+}

@@ -1,0 +1,50 @@
+/** Caddy's admin API. It listens on a socket in a folder that only root can enter, since it shows the keys of certificates (rule E8). */
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { askHttp } from '../request.ts';
+
+/** place of the folder in the container */
+export const FOLDER_INSIDE = '/shoal';
+export const FIRST_CONFIG = 'start.json';
+const SOCKET = 'admin.sock';
+const ANSWER_MS = 30_000;
+
+/** `id` names the configuration, so that a later agent recognises it. */
+const configOf = (id: string, apps: object): string =>
+  JSON.stringify({
+    admin: {
+      listen: `unix/${FOLDER_INSIDE}/${SOCKET}`,
+      origins: ['proxy'],
+      config: { '@id': id, persist: false },
+    },
+    logging: { logs: { default: { level: 'WARN', exclude: ['admin'] } } },
+    apps,
+  });
+
+/** Prepares the folder for a new Caddy, which starts with nothing but its admin API. */
+export function prepareFolder(folder: string): void {
+  rmSync(folder, { recursive: true, force: true });
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  writeFileSync(join(folder, FIRST_CONFIG), configOf('first', {}));
+}
+
+const ask = (folder: string, path: string, body?: string) => {
+  const headers = { host: 'proxy', 'content-type': 'application/json' };
+  const method = body === undefined ? 'GET' : 'POST';
+  return askHttp({ socketPath: join(folder, SOCKET), method, path, headers }, ANSWER_MS, body);
+};
+
+/** The id of the configuration that Caddy has. Null: Caddy does not answer. */
+export async function loadedId(folder: string): Promise<string | null> {
+  try {
+    return String(JSON.parse((await ask(folder, '/config/admin/config')).text)['@id']);
+  } catch {
+    return null;
+  }
+}
+
+/** Throws Caddy's words if it refuses the configuration. It then keeps the one before. */
+export async function load(folder: string, id: string, apps: object): Promise<void> {
+  const { status, text } = await ask(folder, '/load', configOf(id, apps));
+  if (status !== 200) throw new Error(`Caddy refuses its configuration: ${text}`);
+}

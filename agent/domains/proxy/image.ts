@@ -1,0 +1,66 @@
+/** Gets the image of the proxy, and checks that it has Caddy. Otherwise one mistyped name would end the proxies of all hosts at once. */
+import { makePresent } from '../../engine/docker/image.ts';
+import { hasImage } from '../../engine/docker/image-data.ts';
+import { puller } from '../../engine/docker/pull.ts';
+import { removeContainer } from '../../engine/docker/stop.ts';
+import { TIMING } from '../../engine/timing.ts';
+import { textOf } from '../../error-text.ts';
+import type { Place } from './container.ts';
+
+/** Pause before an image that failed is tried again, since registries limit pulls. */
+const PAUSE_MS = 30_000;
+
+interface Try {
+  image: string;
+  isDone: boolean;
+  /** stays while the next try goes on */
+  fault: string | null;
+  nextAt: number;
+}
+
+/** Returns a function that tells whether an image is ready, and fetches it in the background. It throws why the last try failed. */
+export function imageFetcher(place: Place): (image: string) => Promise<boolean> {
+  let last: Try | undefined;
+  return async (image) => {
+    // This throws while the engine is away, so that no pause begins for that reason.
+    const isHere = await hasImage(place.docker, image, TIMING.callMs);
+    if (last?.image !== image || (last.isDone && !isHere))
+      last = { image, isDone: false, fault: null, nextAt: 0 };
+    if (performance.now() >= last.nextAt) void attempt(place, last);
+    if (last.fault !== null) throw new Error(last.fault);
+    return last.isDone;
+  };
+}
+
+async function attempt(place: Place, one: Try): Promise<void> {
+  const { docker, logins } = place;
+  one.nextAt = Number.POSITIVE_INFINITY;
+  let verdict = 'cannot be pulled';
+  try {
+    await makePresent(docker, one.image, TIMING.callMs, puller(docker, TIMING, logins));
+    verdict = 'does not run caddy';
+    await runOnce(place, one.image);
+    one.fault = null;
+    one.isDone = true;
+  } catch (error) {
+    one.fault = `image ${one.image} ${verdict}: ${textOf(error)}; \`shoal domains set --image\` names another`;
+    one.nextAt = performance.now() + PAUSE_MS;
+  }
+}
+
+async function runOnce({ docker, name: proxy }: Place, Image: string): Promise<void> {
+  const name = `${proxy}-trial`;
+  const remove = () => removeContainer(docker, { id: name, name }, TIMING.removeMs);
+  const post = (path: string, more = {}) =>
+    docker.call<{ StatusCode?: number }>(`run ${name}`, TIMING.createMs, { method: 'POST', path, ...more });
+  const body = { Image, Entrypoint: ['caddy'], Cmd: ['version'], HostConfig: { NetworkMode: 'none' } };
+  await remove();
+  try {
+    await post('/containers/create', { query: { name }, body });
+    await post(`/containers/${name}/start`);
+    const { StatusCode } = await post(`/containers/${name}/wait`);
+    if (StatusCode !== 0) throw new Error(`\`caddy version\` ends with code ${StatusCode}`);
+  } finally {
+    await remove();
+  }
+}

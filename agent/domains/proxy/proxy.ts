@@ -1,0 +1,136 @@
+/** Keeps the proxy of this host at the core's plan. The proxy runs while the mesh has public names, also when the agent is away. */
+import { hash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { type ProxyPlan, proxyPlan } from '../../../protocol/domains/proxy.ts';
+import { oneLineOf, textOf } from '../../error-text.ts';
+import type { Log } from '../../log.ts';
+import type { Loop } from '../../loop.ts';
+import { isUsable } from '../certificate.ts';
+import { load, loadedId } from './admin.ts';
+import { appsOf } from './config.ts';
+import { type Place, removeCaddy, runningImage, startCaddy } from './container.ts';
+import { imageFetcher } from './image.ts';
+
+/** A change of the rows arrives at the proxy within this time. */
+const LOOK_MS = 250;
+/** Caddy is asked this often whether it still runs. */
+const CHECK_MS = 2_000;
+
+export interface ProxyStatus {
+  /** why the proxy does not run as planned, in one line */
+  fault: string | null;
+  /** account whose challenges the proxy answers */
+  thumbprint: string | null;
+  /** names that Caddy has; `isServed`: false while a name lacks its certificate */
+  sites: { name: string; isServed: boolean }[];
+}
+
+export interface HostProxy {
+  status(): ProxyStatus;
+  /** ends the container, as the host leaves its mesh */
+  remove(): Promise<void>;
+  /** lets the container run on */
+  close(): void;
+}
+
+interface Keeper {
+  place: Place;
+  mesh: string;
+  /** the plan that Caddy has; null: it does not run */
+  loaded: ProxyPlan | null;
+  /** image of the container that runs; undefined: not asked yet */
+  image: string | null | undefined;
+  /** true once an image is on this host; throws why it does not come */
+  isReady(image: string): Promise<boolean>;
+}
+
+/** `place`: null if this host has no Docker engine of its own. */
+export function openProxy(read: Loop['read'], place: Place | null, mesh: string, log: Log): HostProxy {
+  const keeper: Keeper | null = place && {
+    place,
+    mesh,
+    loaded: null,
+    image: undefined,
+    isReady: imageFetcher(place),
+  };
+  let fault: string | null = null;
+  let work: Promise<void> | null = null;
+  let seen = '';
+
+  const bringNow = async (plan: ProxyPlan): Promise<void> => {
+    try {
+      if (keeper) await bring(keeper, plan);
+      else if (plan.sites.length > 0)
+        throw new Error('a proxy needs a Docker engine on the machine of its agent');
+      fault = null;
+    } catch (error) {
+      if (oneLineOf(error) !== fault) log('warn', `proxy for public names: ${oneLineOf(error)}`);
+      fault = oneLineOf(error);
+    }
+  };
+  const timer = setInterval(() => {
+    const changes = read(({ table, zone }) => [table.servicesChangedAt, zone.serial]);
+    const news = [...changes, Math.floor(performance.now() / CHECK_MS)].join();
+    const plan = work || news === seen ? null : read(proxyPlan);
+    if (!plan) return;
+    seen = news;
+    work = bringNow(withUsableCertificates(plan)).finally(() => {
+      work = null;
+    });
+  }, LOOK_MS);
+  return {
+    status: () => ({
+      fault,
+      thumbprint: keeper?.loaded?.thumbprint ?? null,
+      sites: (keeper?.loaded?.sites ?? []).map(({ name, isPlain, certificate }) => ({
+        name,
+        isServed: isPlain || certificate !== null,
+      })),
+    }),
+    remove: async () => {
+      clearInterval(timer);
+      await work;
+      await bringNow({ image: '', thumbprint: null, sites: [] });
+    },
+    close: () => clearInterval(timer),
+  };
+}
+
+/** Caddy would refuse the configuration of all names for one damaged certificate. */
+const withUsableCertificates = (plan: ProxyPlan): ProxyPlan => ({
+  ...plan,
+  sites: plan.sites.map((site) =>
+    site.certificate && !isUsable(site.certificate) ? { ...site, certificate: null } : site,
+  ),
+});
+
+async function bring(keeper: Keeper, plan: ProxyPlan): Promise<void> {
+  const { place } = keeper;
+  if (plan.sites.length === 0) {
+    keeper.loaded = null;
+    if (existsSync(place.folder)) await removeCaddy(place);
+    return;
+  }
+  const id = await loadedId(place.folder);
+  if (id === null) keeper.loaded = null;
+  // A Caddy that runs gets the plan first: a new image may take long, or never come.
+  else await configure(keeper, plan, id);
+  keeper.image = id === null ? null : (keeper.image ?? (await runningImage(place)));
+  if (keeper.image === plan.image || !(await keeper.isReady(plan.image))) return;
+  await startCaddy(place, plan.image);
+  keeper.image = plan.image;
+  await configure(keeper, plan, null);
+}
+
+/** `present`: id of the configuration that Caddy has. */
+async function configure(keeper: Keeper, plan: ProxyPlan, present: string | null): Promise<void> {
+  const { place, mesh } = keeper;
+  const apps = appsOf(plan, { mesh, keepsStreams: true });
+  const id = hash('sha256', JSON.stringify(apps));
+  if (id !== present)
+    await load(place.folder, id, apps).catch((error) => {
+      if (!textOf(error).includes('stream_close_delay')) throw error;
+      return load(place.folder, id, appsOf(plan, { mesh, keepsStreams: false }));
+    });
+  keeper.loaded = plan;
+}

@@ -1,0 +1,69 @@
+/** Describes the public names: joins what the rows, the proxies of all hosts and DNS say. */
+import type { DomainInfo } from '../../protocol/contract/domains.ts';
+import type { HostId } from '../../protocol/identity.ts';
+import { hasProxy, knowsDomains } from '../../protocol/membership/proxies.ts';
+import { hostName, hostState, knownHosts, listedAddress } from '../../protocol/membership/view.ts';
+import { listDomains } from '../../protocol/queries/domains.ts';
+import { entryTargets } from '../../protocol/queries/entry.ts';
+import type { State } from '../../protocol/state.ts';
+import type { Member } from '../member.ts';
+import { refusedPorts } from './checkup.ts';
+import { lookUpName, type Surroundings } from './public-dns.ts';
+
+export async function reportDomains({ loop, domains }: Member): Promise<DomainInfo[]> {
+  const known = loop.read(listDomains);
+  if (known.length === 0) return [];
+  const around = loop.read(surroundingsOf);
+  const [asked, refused, ...found] = await Promise.all([
+    domains.proxies(),
+    refusedPorts(loop.read(entryTargets)),
+    ...known.map(({ name }) => lookUpName(name, around)),
+  ]);
+  const proxies = asked
+    .map((one) => ({
+      host: loop.read((state) => hostName(state, one.host)),
+      ...('answer' in one ? one.answer : { fault: null, sites: [] }),
+      silence: 'reason' in one ? one.reason : null,
+    }))
+    .sort((a, b) => a.host.localeCompare(b.host));
+  const ofProxies = proxies.flatMap(({ host, fault, silence }) =>
+    fault || silence ? `proxy of ${host}: ${fault ?? `not checked (${silence})`}` : [],
+  );
+  if (proxies.length === 0)
+    ofProxies.push('no live host runs a proxy: remove the label shoal.ingress=false from one');
+  return known.map(({ isStuck, ...domain }, at) => {
+    const serving = proxies.filter(({ sites }) =>
+      sites.some(({ name, isServed }) => name === domain.name && isServed),
+    );
+    const isAwaited = proxies.some((proxy) => proxy.fault === null && !serving.includes(proxy));
+    const state = isStuck ? 'failed' : isAwaited ? 'waiting' : serving.length > 0 ? 'ready' : 'failed';
+    const { addresses = [], faults = [] } = found[at] ?? {};
+    const ofTasks = refused.filter(({ name }) => name === domain.name).map(({ fault }) => fault);
+    const hosts = serving.map(({ host }) => host);
+    return {
+      ...domain,
+      state,
+      hosts,
+      addresses,
+      faults: [...faults, ...domain.faults, ...ofTasks, ...ofProxies],
+    };
+  });
+}
+
+function surroundingsOf(state: State): Surroundings {
+  const hosts = new Map<string, string | null>();
+  for (const host of knownHosts(state)) {
+    const address = listedAddress(state, host)?.address ?? '';
+    // A new host may have the address of one that is gone.
+    if (hosts.get(address) !== null) hosts.set(address, whyNotServing(state, host));
+  }
+  return { mesh: state.identity.mesh, hosts };
+}
+
+function whyNotServing(state: State, host: HostId): string | null {
+  const [name, verdict] = [hostName(state, host), hostState(state, host)];
+  if (verdict === 'failed' || verdict === 'left')
+    return `${name} has ${verdict}: remove that record if it stays away`;
+  if (!knowsDomains(state, host)) return `the agent of ${name} is too old for public names: update it`;
+  return hasProxy(state, host) ? null : `${name} has the label shoal.ingress=false: remove that record`;
+}

@@ -1,0 +1,120 @@
+/** `shoal domains [ls|set|cert|retry]`: shows the public names, and says where their certificates come from. */
+import { resolve } from 'node:path';
+import { AUTHORITIES, type DomainSettings } from '../../protocol/contract/domains.ts';
+import { cleanName } from '../../protocol/contract/route.ts';
+import { type Context, show } from '../context.ts';
+import { certificateText, domainTable } from '../domains/table.ts';
+import { untilServed } from '../domains/wait.ts';
+import { CommandError, UsageError } from '../failure.ts';
+import { tree } from '../output.ts';
+import { type Patience, withPatience } from '../settle.ts';
+import { readTextFile, TextFileError } from '../text-file.ts';
+import type { CommandModule } from './command.ts';
+
+type Flags = Partial<Record<keyof DomainSettings, string>>;
+
+const list = async (context: Context): Promise<void> =>
+  show(context, await context.call('GET /domains', {}), (domains) =>
+    domains.length > 0
+      ? domainTable(domains, context.style)
+      : 'no public names: `shoal expose SERVICE NAME` gives a service one',
+  );
+
+const readPem = ({ io }: Context, file: string): string => {
+  try {
+    return readTextFile(resolve(io.cwd, file));
+  } catch (error) {
+    if (!(error instanceof TextFileError)) throw error;
+    const why = error.line === 0 ? error.message : 'this is no text in PEM: convert it with openssl';
+    throw new CommandError({ code: 'BAD_REQUEST', message: `${file}: ${why}` });
+  }
+};
+
+const directoryOf = (written: string): string => {
+  const url = Object.entries(AUTHORITIES).find(([name]) => name === written)?.[1] ?? written;
+  if (URL.parse(url)?.protocol === 'https:') return url;
+  throw new UsageError(
+    `--authority ${written}: write letsencrypt, staging, or the https:// address of an ACME directory`,
+  );
+};
+
+const set = async (context: Context, { authority, root, email, image }: Flags): Promise<void> => {
+  const body = {
+    ...(authority !== undefined && { authority: directoryOf(authority) }),
+    ...(root !== undefined && { root: root === '' ? null : readPem(context, root) }),
+    ...(email !== undefined && { email: email || null }),
+    ...(image !== undefined && { image }),
+  };
+  const answer = await (Object.keys(body).length > 0
+    ? context.call('POST /domain-settings', { body })
+    : context.call('GET /domain-settings', {}));
+  show(context, answer, (now) =>
+    tree({ ...now, root: now.root ? 'your own' : 'the usual ones', email: now.email ?? 'none' }),
+  );
+};
+
+const cert = async (
+  context: Context,
+  name: string,
+  [chain, key = chain]: (string | undefined)[],
+  isRemoval: boolean,
+) => {
+  if (isRemoval && chain === undefined) {
+    const answer = await context.call('DELETE /files/:kind/:name', { params: { kind: 'certificate', name } });
+    return show(context, answer, () => `removed the certificate of ${name}`);
+  }
+  if (isRemoval || chain === undefined || key === undefined)
+    throw new UsageError('name the files of the certificate and its key, or write --rm alone');
+  const body = { chain: readPem(context, chain), key: readPem(context, key) };
+  const answer = await context.call('POST /domains/:name/certificate', { params: { name }, body });
+  show(context, answer, (stored) => `certificate of ${name}: ${certificateText(stored)}`);
+};
+
+const retry = async (context: Context, name: string, patience: Patience): Promise<number> => {
+  const answer = await context.call('POST /domains/:name/retry', { params: { name } });
+  return untilServed(
+    context,
+    { answer, text: `the certificate of ${name} is ordered again` },
+    [name],
+    patience,
+  );
+};
+
+export const examples: CommandModule['examples'] = [
+  ['shoal domains', 'show each name: where it leads, its certificate, what is wrong'],
+  ['shoal domains set --authority staging', "practise with Let's Encrypt's test server"],
+  ['shoal domains cert example.com chain.pem key.pem', 'use a certificate of your own'],
+  ['shoal domains retry example.com', 'order again now that DNS is right'],
+];
+
+export const define: CommandModule['define'] = (command, act) => {
+  command.helpCommand('help [command]', 'show the help of a command');
+  command
+    .command('ls', { isDefault: true })
+    .description('list the public names')
+    .action(() => act(list));
+  command
+    .command('set')
+    .description('change the settings for all names; without flags, show them')
+    .option('--authority <url>', 'letsencrypt, staging, or the directory of another ACME server')
+    .option('--root <file>', 'certificate by which that server is trusted')
+    .option('--email <address>', 'address that the authority may write to')
+    .option('--image <image>', 'image of the proxy, with Caddy 2.6 or newer')
+    .action((flags: Flags) => act((context) => set(context, flags)));
+  command
+    .command('cert')
+    .description('store a certificate of your own, or remove the certificate of a name')
+    .argument('<domain>', "a public name, or '*.example.com' for all names of that level")
+    .argument('[chain]', 'file with the certificate and those of its issuers, in PEM')
+    .argument('[key]', 'file with its private key (default: the same file)')
+    .option('--rm', 'remove the certificate; shoal then orders a new one')
+    .action(
+      (name: string, chain: string | undefined, key: string | undefined, { rm = false }: { rm?: boolean }) =>
+        act((context) => cert(context, cleanName(name), [chain, key], rm)),
+    );
+  withPatience(command.command('retry').description('end the pause after a failed order'))
+    .argument('<domain>', 'a public name')
+    .action((name: string, patience: Patience) =>
+      act((context) => retry(context, cleanName(name), patience)),
+    );
+};

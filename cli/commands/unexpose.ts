@@ -1,0 +1,17 @@
+/** `shoal unexpose NAME...`: takes away public names that `shoal expose` has given. */
+import { show } from '../context.ts';
+import type { CommandModule } from './command.ts';
+
+export const examples: CommandModule['examples'] = [
+  ['shoal unexpose example.com', 'take away the name, its paths and the redirects to it'],
+  ['shoal unexpose example.com/api', 'take away one path'],
+];
+
+export const define: CommandModule['define'] = (command, act) => {
+  command.argument('<domains...>', 'NAME or NAME/PATH').action((names: string[]) =>
+    act(async (context) => {
+      const answer = await context.call('POST /unexpose', { body: { routes: names.join() } });
+      show(context, answer, ({ removed }) => `removed ${removed.join(', ')}`);
+    }),
+  );
+};

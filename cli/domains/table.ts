@@ -1,0 +1,35 @@
+/** Shows public names: one row for each route, and their faults below. */
+import { type CertificateInfo, type DomainInfo, faultLines } from '../../protocol/contract/domains.ts';
+import { count, oneLine, type Style } from '../output.ts';
+import { type Cell, table } from '../table.ts';
+
+const HEAD = ['name', 'leads to', 'state', 'hosts', 'certificate'];
+
+export const certificateText = ({ issuer, until, isOwn }: CertificateInfo): string =>
+  `${isOwn ? 'your own, ' : ''}from ${oneLine(issuer)}, until ${until.slice(0, 10)}`;
+
+const certificateCell = ({ certificate, orderedBy }: DomainInfo): string =>
+  certificate ? certificateText(certificate) : orderedBy ? `none yet, ${orderedBy} orders it` : 'none';
+
+const rowsOf = (domain: DomainInfo, style: Style): Cell[][] =>
+  domain.routes
+    .toReversed()
+    .map(({ path, service, port, redirect, tasks }) => [
+      `${domain.isPlain ? 'http' : 'https'}://${domain.name}${path}`,
+      redirect === null ? `${service}:${port} (${count(tasks, 'task')})` : `redirect to ${redirect}`,
+      domain.state === 'waiting'
+        ? domain.state
+        : { text: domain.state, paint: domain.state === 'ready' ? style.good : style.bad },
+      String(domain.hosts.length),
+      certificateCell(domain),
+    ]);
+
+export const domainTable = (domains: readonly DomainInfo[], style: Style): string =>
+  [
+    table(
+      HEAD,
+      domains.flatMap((domain) => rowsOf(domain, style)),
+      style,
+    ),
+    ...faultLines(domains).map((line) => style.bad(oneLine(line))),
+  ].join('\n');

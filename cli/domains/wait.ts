@@ -1,0 +1,51 @@
+/** Waits until public names are served, and shows the progress. Ctrl-C ends only the wait. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Envelope } from '../../protocol/contract/api.ts';
+import { type DomainInfo, faultLines } from '../../protocol/contract/domains.ts';
+import { type Context, sayJson, show } from '../context.ts';
+import { detachable } from '../detachable.ts';
+import { EXIT } from '../failure.ts';
+import { oneLine } from '../output.ts';
+import type { Patience } from '../settle.ts';
+import { domainTable } from './table.ts';
+
+const LOOK_MS = 500;
+
+const waitLine = ({ name, isPlain, certificate }: DomainInfo): string =>
+  `${name}: waiting for the proxies${isPlain || certificate ? '' : ' and the certificate'}`;
+
+const watch = (context: Context, names: readonly string[], timeoutMs: number): Promise<DomainInfo[]> =>
+  detachable(
+    context,
+    async (progress) => {
+      for (const end = performance.now() + timeoutMs; ; await sleep(LOOK_MS)) {
+        const domains = (await context.call('GET /domains', {})).data.filter(({ name }) =>
+          names.includes(name),
+        );
+        const waiting = domains.filter(({ state }) => state === 'waiting');
+        if (waiting.length === 0 || performance.now() > end) return domains;
+        progress.show([...waiting.map(waitLine), ...faultLines(waiting).map(oneLine)]);
+      }
+    },
+    'shoal domains',
+  );
+
+/** Prints the answer to a command, waits as long as `patience` says, and returns the exit code. */
+export async function untilServed(
+  context: Context,
+  { answer, text }: { answer: Envelope<unknown>; text: string },
+  names: readonly string[],
+  { detach, timeout }: Patience,
+): Promise<number> {
+  if (detach || !context.json) show(context, answer, () => text);
+  if (detach) return EXIT.done;
+  const domains = await watch(context, names, timeout);
+  const late = domains.filter(({ state }) => state !== 'ready').map(({ name }) => name);
+  if (context.json) sayJson(context, { ...answer, converged: late.length === 0, domains });
+  else context.say(domainTable(domains, context.style));
+  if (late.length === 0) return EXIT.done;
+  context.tell(
+    `shoal: not served yet: ${late.join(', ')}; shoal keeps trying, and \`shoal domains\` shows how far it is`,
+  );
+  return EXIT.failed;
+}

@@ -1,0 +1,53 @@
+/** Answers about hosts, and about the network between them. */
+import type { HostId } from '../identity.ts';
+import type { Load } from '../load.ts';
+
+export type HostState = 'alive' | 'unknown' | 'suspect' | 'stalled' | 'agent-down' | 'failed' | 'left';
+
+export interface HostInfo {
+  id: HostId;
+  name: string;
+  address: string;
+  port: number;
+  state: HostState;
+  availability: 'active' | 'pause' | 'drain';
+  self: boolean;
+  heardMsAgo: number | null;
+  labels: Record<string, string>;
+  engine: string;
+  version: string;
+  nanoCpus: number;
+  memoryBytes: number;
+  load: (Load & { ageMs: number }) | null;
+  tasks: number;
+  clockOffsetMs: number | null;
+  rttMs: number | null;
+  /** observers of the host and how they judge it, in words */
+  observers: { host: string; says: string }[];
+}
+
+export interface NetworkInfo {
+  /** addresses of all containers, `10.208.0.0/12`; null if no host is on the flat network */
+  range: string | null;
+  hosts: {
+    host: string;
+    hostId: HostId;
+    state: HostState;
+    /** way on which other hosts reach its containers; null: by published ports only */
+    path: 'vxlan' | 'host-gw' | null;
+    /** addresses of its containers */
+    addresses: string | null;
+    /** faults and how to mend them, one line each */
+    faults: string[];
+  }[];
+  pairs: {
+    from: string;
+    to: string;
+    underlayMs: number | null;
+    /** null also if one of the two hosts is not on the flat network */
+    overlayMs: number | null;
+    fault: string | null;
+  }[];
+  /** possible future faults, one line each */
+  advice: string[];
+}

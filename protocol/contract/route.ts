@@ -1,0 +1,77 @@
+/** Reads and writes routes: the public names of a service, as its labels hold them. */
+
+/** label of a service or its containers with routes, separated by commas */
+export const HOST_LABEL = 'shoal.host';
+/** label of a service with the routes that `shoal expose` gave it; a deploy keeps it */
+export const EXPOSED_LABEL = 'shoal.exposed';
+
+/** Written as `[http://]NAME[:PORT][/PATH]`, or as `[http://]NAME -> OTHER` for a redirect. */
+export interface Route {
+  /** in lower case; `*.example.com` stands for all names one level below */
+  name: string;
+  /** such as `/api`; '': all paths */
+  path: string;
+  /** port of the containers; null: the first one that the service publishes, else 80 */
+  port: number | null;
+  /** the name has no HTTPS */
+  isPlain: boolean;
+  /** name that visitors are sent to */
+  redirect: string | null;
+}
+
+const PART = '[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?';
+export const DOMAIN_NAME = new RegExp(`^(?=.{1,253}$)(?![\\d.]+$)(?:\\*\\.)?${PART}(?:\\.${PART})*$`);
+/** Caddy gives `{`, `*` and `%` a meaning in paths, so they are left out. */
+const PATH = /^(?=.{0,200}$)(?:\/(?!\.\.?(?:\/|$))[\w.~@+=-]+)*$/;
+const FORM = /^(?:(https?):\/\/)?([^:/]*)(?::([^/]*))?(.*)$/is;
+
+export const isWildcard = (name: string): boolean => name.startsWith('*.');
+
+/** The form in which names are compared. */
+export const cleanName = (written: string): string => written.trim().toLowerCase().replace(/\.$/, '');
+
+/** Returns why this is no public name, or null. */
+export function nameFault(name: string): string | null {
+  if (DOMAIN_NAME.test(name)) return null;
+  if (/[^\0-~]/.test(name)) return 'write the name as DNS has it, with xn-- for letters beyond a to z';
+  if (/^[\d.]+$/.test(name)) return 'write a name, not an address: `ports` opens a service at addresses';
+  return 'write a name such as shop.example.com';
+}
+
+function readRoute(written: string): Route | { why: string } {
+  const refused = (why: string) => ({ why: `'${written.slice(0, 100)}': ${why}` });
+  const [from = '', to, ...more] = written.split('->');
+  const [, scheme = '', host = '', port, rest = ''] = FORM.exec(from) ?? [];
+  const name = cleanName(host);
+  const path = rest.replace(/\/\*?$/, '');
+  const redirect = to === undefined ? null : cleanName(to.replace(/^https?:\/\/|\/$/gi, ''));
+  const fault = nameFault(name) ?? (redirect === null ? null : nameFault(redirect));
+  if (fault !== null) return refused(fault);
+  if (port !== undefined && !(/^[1-9]\d{0,4}$/.test(port) && Number(port) <= 65_535))
+    return refused('after the colon write the port of the container, 1 to 65535');
+  if (!PATH.test(path)) return refused('write a path such as /api/v1, with at most 200 letters and digits');
+  if (redirect !== null && (more.length > 0 || port || path || redirect === name || isWildcard(redirect)))
+    return refused('write a redirect with two names, such as www.example.com -> example.com');
+  return { name, path, port: port ? Number(port) : null, isPlain: scheme.toLowerCase() === 'http', redirect };
+}
+
+/** Reads routes that commas, blanks or new lines separate. */
+export function readRoutes(text: string): Route[] | { why: string } {
+  const words = text
+    .replace(/\s+/g, ' ')
+    .replace(/ ?-> ?/g, '->')
+    .split(/[ ,]/);
+  const routes: Route[] = [];
+  for (const word of words.filter((one) => one !== '')) {
+    const route = readRoute(word);
+    if ('why' in route) return route;
+    routes.push(route);
+  }
+  return routes;
+}
+
+export const routeText = ({ name, path, port, isPlain, redirect }: Route): string =>
+  `${isPlain ? 'http://' : ''}${name}${port ? `:${port}` : ''}${path}${redirect ? ` -> ${redirect}` : ''}`;
+
+/** Two routes with one key would take the same requests. Caddy ignores the letter case of paths. */
+export const routeKey = ({ name, path }: Pick<Route, 'name' | 'path'>): string => name + path.toLowerCase();

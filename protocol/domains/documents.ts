@@ -1,0 +1,109 @@
+/** Settings, the ACME account, orders and certificates. Each is a file of its own kind, so `files/` seals it and backups hold it. */
+import { AUTHORITIES, type DomainSettings } from '../contract/domains.ts';
+import type { DomainKind } from '../contract/files.ts';
+import { readContent } from '../files/content.ts';
+import { versionsOf } from '../files/versions.ts';
+import type { Command } from '../input.ts';
+import type { State } from '../state.ts';
+import { LAST_DATE_MS } from '../time.ts';
+import { decode, encode } from '../wire/codec.ts';
+import { type Check, flag, integer, nullable, object, optional, text } from '../wire/shape.ts';
+
+/** Unix ms */
+const moment = integer(0, LAST_DATE_MS);
+const pem = text(60_000);
+const url = text(2_000);
+
+const SHAPES = {
+  /** values that operators have set; the others follow the version of shoal */
+  settings: object({
+    authority: optional(url),
+    root: nullable(pem),
+    email: nullable(text()),
+    image: optional(text()),
+  }),
+  account: object({ key: pem, at: moment }),
+  /** the public part of the account, with which every proxy can answer challenges */
+  challenge: object({ thumbprint: text(100) }),
+  order: object({
+    authority: url,
+    /** thumbprint of the account that can continue the order */
+    account: text(100),
+    /** key of the certificate to come */
+    key: pem,
+    /** address of the order; null: the next try makes a new one */
+    url: nullable(url),
+    /** tries that were begun, tries that the authority refused, and tries that broke off */
+    tries: integer(),
+    refusals: integer(),
+    breaks: integer(),
+    at: moment,
+    /** why the last try failed; null: it is still going on */
+    fault: nullable(object({ text: text(), isRefusal: flag })),
+    /** the authority has asked for a pause until then */
+    limitedUntil: moment,
+  }),
+  /** `authority`: null for an operator's own certificate; `at`: when it was stored */
+  certificate: object({
+    ...{ chain: pem, key: pem, issuer: text(), serial: text(), authority: nullable(url) },
+    ...{ notBefore: moment, notAfter: moment, at: moment },
+  }),
+} satisfies Record<DomainKind, Check<unknown>>;
+
+type Document<K extends DomainKind> = ReturnType<(typeof SHAPES)[K]>;
+export type Order = Document<'order'>;
+export type Certificate = Document<'certificate'>;
+
+/** Name of the documents that a mesh has once. */
+export const ONLY = 'domains';
+
+/** The last document that was read of each kind and name, since opening a sealed one takes time. */
+const opened = new WeakMap<State, Map<string, { id: string; document: unknown }>>();
+
+/** The newest version that this host can read. So a certificate serves on while the rows of its successor arrive. */
+export function readDocument<K extends DomainKind>(state: State, kind: K, name = ONLY): Document<K> | null {
+  const known = opened.get(state) ?? new Map();
+  opened.set(state, known);
+  const last = known.get(`${kind} ${name}`);
+  for (const { id } of versionsOf(state.table, kind, name)) {
+    const document = last?.id === id ? last.document : open(state, kind, id);
+    if (document === null) continue;
+    known.set(`${kind} ${name}`, { id, document });
+    return document;
+  }
+  return null;
+}
+
+/** Members may write anything, so an unreadable document counts as missing. */
+function open(state: State, kind: DomainKind, id: string): unknown {
+  const content = readContent(state, id);
+  try {
+    return content && SHAPES[kind](decode(content.bytes), kind);
+  } catch {
+    return null;
+  }
+}
+
+/** Makes the command that stores a document. */
+export const storing = <K extends DomainKind>(kind: K, name: string, document: Document<K>): Command => ({
+  command: 'setFile',
+  file: { kind, name, bytes: encode(document), isFolder: false },
+  stack: null,
+});
+
+export function settingsOf(state: State): DomainSettings {
+  const set = readDocument(state, 'settings');
+  return {
+    authority: set?.authority ?? AUTHORITIES.letsencrypt,
+    root: set?.root ?? null,
+    email: set?.email ?? null,
+    image: set?.image ?? 'caddy:2.11',
+  };
+}
+
+/** The certificate of a name. An operator's own comes first, also one for all names of its level. */
+export function certificateOf(state: State, name: string): Certificate | null {
+  const exact = readDocument(state, 'certificate', name);
+  if (exact?.authority === null) return exact;
+  return readDocument(state, 'certificate', name.replace(/^[^.]+/, '*')) ?? exact;
+}

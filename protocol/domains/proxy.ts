@@ -1,0 +1,56 @@
+/** Derives what the proxy of this host has to serve. */
+import { hasProxy } from '../membership/proxies.ts';
+import { backendKey, backendOf, localBackends } from '../network/backends.ts';
+import type { State } from '../state.ts';
+import { type Certificate, certificateOf, readDocument, settingsOf } from './documents.ts';
+import { isOrdered } from './orders.ts';
+import { domainsOf, type ServiceRoute } from './routes.ts';
+
+/** The destination of requests: another name, a backend of the kernel, or the `address:port` of tasks. */
+export type Destination = { redirect: string } | { prefix: string } | { endpoints: string[] };
+
+export interface Site {
+  name: string;
+  isPlain: boolean;
+  /** the proxy answers the challenges of the authority for this name */
+  isOrdered: boolean;
+  certificate: Certificate | null;
+  /** the longest path first */
+  routes: { path: string; to: Destination }[];
+}
+
+export interface ProxyPlan {
+  image: string;
+  /** public part of the ACME account; null: the mesh has none yet */
+  thumbprint: string | null;
+  /** none: this host runs no proxy */
+  sites: Site[];
+}
+
+/** Null until this host knows the tasks: a proxy that runs keeps what it has. */
+export function proxyPlan(state: State): ProxyPlan | null {
+  if (state.zone.serial === 0) return null;
+  const domains = hasProxy(state, state.self) ? domainsOf(state) : [];
+  const local = localBackends(state);
+  const destinationOf = ({ redirect, isPlain, service, port }: ServiceRoute): Destination => {
+    if (redirect !== null) {
+      const isToPlain = domains.find(({ name }) => name === redirect)?.isPlain ?? isPlain;
+      return { redirect: `${isToPlain ? 'http' : 'https'}://${redirect}` };
+    }
+    const prefix = local.get(backendKey(service.id, port))?.prefix;
+    return prefix ? { prefix } : { endpoints: backendOf(state, service.id, port)?.to ?? [] };
+  };
+  const thumbprint = readDocument(state, 'challenge')?.thumbprint ?? '';
+  return {
+    image: settingsOf(state).image,
+    // Caddy would fill in placeholders in any other text.
+    thumbprint: /^[\w-]+$/.test(thumbprint) ? thumbprint : null,
+    sites: domains.map((domain) => ({
+      name: domain.name,
+      isPlain: domain.isPlain,
+      isOrdered: isOrdered(state, domain),
+      certificate: domain.isPlain ? null : certificateOf(state, domain.name),
+      routes: domain.routes.map((route) => ({ path: route.path, to: destinationOf(route) })),
+    })),
+  };
+}

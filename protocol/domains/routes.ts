@@ -1,0 +1,67 @@
+/** Collects the public names of all services. Of two services with one name and path the older one keeps it (rule E4). */
+import { EXPOSED_LABEL, HOST_LABEL, type Route, readRoutes, routeKey } from '../contract/route.ts';
+import { ONE_OFF_LABEL, type ServiceSpec } from '../contract/spec.ts';
+import { portsOf, type Service } from '../services/read.ts';
+import type { State } from '../state.ts';
+
+export interface ServiceRoute extends Route {
+  service: Service;
+  port: number;
+}
+
+/** A public name. */
+export interface Domain {
+  name: string;
+  isPlain: boolean;
+  /** the longest path first */
+  routes: ServiceRoute[];
+  /** routes that an older service has taken on the other side of a partition */
+  lost: ServiceRoute[];
+}
+
+/** The labels with routes that a compose file can write. */
+export const writtenLabels = ({ Labels, TaskTemplate }: ServiceSpec): string[] =>
+  [Labels?.[HOST_LABEL], TaskTemplate.ContainerSpec.Labels?.[HOST_LABEL]].flatMap((text) => text ?? []);
+
+/** Older versions have stored any text in these labels, so an unreadable one counts as empty. */
+function routesIn(label: string | undefined): Route[] {
+  const routes = label ? readRoutes(label) : [];
+  return 'why' in routes ? [] : routes;
+}
+
+export const writtenRoutes = (spec: ServiceSpec): Route[] => writtenLabels(spec).flatMap(routesIn);
+export const exposedRoutes = (spec: ServiceSpec): Route[] => routesIn(spec.Labels?.[EXPOSED_LABEL]);
+
+/** A route in the file wins over one of `shoal expose`. A command of `shoal run` has the labels of its service, but no routes. */
+export function routesOf(spec: ServiceSpec): (Route & { port: number })[] {
+  if (spec.TaskTemplate.ContainerSpec.Labels?.[ONE_OFF_LABEL] !== undefined) return [];
+  const all = new Map([...exposedRoutes(spec), ...writtenRoutes(spec)].map((one) => [routeKey(one), one]));
+  return [...all.values()].map((route) => ({ ...route, port: route.port ?? defaultPort(spec) }));
+}
+
+const defaultPort = (spec: ServiceSpec): number =>
+  portsOf(spec).find(({ Protocol }) => Protocol !== 'udp')?.TargetPort ?? 80;
+
+/** Ports of the containers that proxies send requests to. */
+export const routedPorts = (spec: ServiceSpec): number[] => [
+  ...new Set(routesOf(spec).flatMap(({ port, redirect }) => (redirect === null ? port : []))),
+];
+
+/** All public names, sorted. */
+export function domainsOf({ services }: State): Domain[] {
+  const domains = new Map<string, Domain>();
+  for (const service of [...services.values()].sort((a, b) => (a.id < b.id ? -1 : 1)))
+    for (const route of routesOf(service.spec)) {
+      const { name, isPlain } = route;
+      const domain = domains.get(name) ?? { name, isPlain, routes: [], lost: [] };
+      domains.set(name, domain);
+      const isLost = domain.routes.some((older) => clash(older, route));
+      (isLost ? domain.lost : domain.routes).push({ ...route, service });
+    }
+  for (const { routes } of domains.values()) routes.sort((a, b) => b.path.length - a.path.length);
+  return [...domains.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** True if two routes cannot both be served. A name has HTTPS for all of its paths or for none. */
+export const clash = (one: Route, other: Route): boolean =>
+  one.name === other.name && (routeKey(one) === routeKey(other) || one.isPlain !== other.isPlain);

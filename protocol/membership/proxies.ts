@@ -1,0 +1,14 @@
+/** Tells which hosts serve public names. */
+import type { HostId } from '../identity.ts';
+import type { State } from '../state.ts';
+import { hostBody, labelsOf } from './view.ts';
+
+/** Hosts name this among the needs that they meet if their version knows public names. */
+export const DOMAINS = 'domains';
+
+export const knowsDomains = (state: State, host: HostId): boolean =>
+  hostBody(state, host)?.meets?.includes(DOMAINS) ?? false;
+
+/** A drained host keeps its proxy, since DNS still leads visitors to it. */
+export const hasProxy = (state: State, host: HostId): boolean =>
+  knowsDomains(state, host) && labelsOf(state, host)['shoal.ingress']?.toLowerCase() !== 'false';

@@ -1,0 +1,91 @@
+/** Describes the public names as far as the rows tell. The agent adds what proxies and DNS answer. */
+import type { CertificateInfo, DomainInfo } from '../contract/domains.ts';
+import { isWildcard } from '../contract/route.ts';
+import { type Certificate, certificateOf } from '../domains/documents.ts';
+import { dueAt, isOrdered, ordererOf, orderOf } from '../domains/orders.ts';
+import { type Domain, domainsOf, type ServiceRoute } from '../domains/routes.ts';
+import { hostName } from '../membership/view.ts';
+import { backendOf } from '../network/backends.ts';
+import type { State } from '../state.ts';
+import { LAST_DATE_MS, type Millis } from '../time.ts';
+import { serviceInfo } from './services.ts';
+
+/** An operator's own certificate counts as a fault this long before its end. */
+const WARN_MS = 14 * 24 * 3_600_000;
+
+interface KnownDomain extends Omit<DomainInfo, 'state' | 'hosts' | 'addresses'> {
+  /** the name has no valid certificate, and none is to be expected soon */
+  isStuck: boolean;
+}
+
+const isoOf = (at: Millis): string => new Date(Math.min(at, LAST_DATE_MS)).toISOString();
+export const minuteText = (at: Millis): string => `${isoOf(at).slice(0, 16).replace('T', ' ')} UTC`;
+
+export const certificateInfo = ({ issuer, serial, notAfter, authority }: Certificate): CertificateInfo => ({
+  issuer,
+  serial,
+  until: isoOf(notAfter),
+  isOwn: authority === null,
+});
+
+export const listDomains = (state: State): KnownDomain[] =>
+  domainsOf(state).map((one) => describe(state, one));
+
+function describe(state: State, domain: Domain): KnownDomain {
+  const { name, isPlain, routes, lost } = domain;
+  const certificate = isPlain ? null : certificateOf(state, name);
+  const orderer = isOrdered(state, domain) ? ordererOf(state, name) : undefined;
+  const order = orderOf(state, name);
+  const isExpected =
+    orderer !== undefined && !order?.fault?.isRefusal && (order?.limitedUntil ?? 0) <= state.wall;
+  return {
+    name,
+    isPlain,
+    routes: routes.map((route) => {
+      const { path, service, port, redirect } = route;
+      return { path, service: service.name, port, redirect, tasks: tasksOf(state, route) };
+    }),
+    certificate: certificate && certificateInfo(certificate),
+    orderedBy: orderer === undefined ? null : hostName(state, orderer),
+    isStuck: !isPlain && (certificate ? certificate.notAfter < state.wall : !isExpected),
+    faults: [
+      ...(isPlain ? [] : certificateFaults(state, name, certificate)),
+      ...(isOrdered(state, domain) ? orderFaults(state, name) : []),
+      ...routes.flatMap((route) => routeFaults(state, route)),
+      ...lost.map(
+        ({ service, path }) =>
+          `${service.name} gets no requests for ${name}${path}, since an older service has it: take it away from one of them`,
+      ),
+    ],
+  };
+}
+
+const tasksOf = (state: State, { service, port, redirect }: ServiceRoute): number =>
+  redirect === null ? (backendOf(state, service.id, port)?.to.length ?? 0) : 0;
+
+function routeFaults(state: State, route: ServiceRoute): string[] {
+  const { service, port, redirect } = route;
+  if (redirect !== null || tasksOf(state, route) > 0) return [];
+  return serviceInfo(state, service).running > 0 && !backendOf(state, service.id, port)?.isFlat
+    ? [`the tasks of ${service.name} are not on the flat network: publish their port ${port}`]
+    : [`no task of ${service.name} takes requests: \`shoal ps ${service.name}\` says why`];
+}
+
+function certificateFaults({ wall }: State, name: string, certificate: Certificate | null): string[] {
+  const command = `\`shoal domains cert '${name}' CHAIN KEY\``;
+  if (!certificate)
+    return isWildcard(name) ? [`a wildcard needs a certificate of your own: run ${command}`] : [];
+  const { notAfter, authority } = certificate;
+  const end = `the certificate ${notAfter < wall ? 'has expired' : 'expires'} on ${minuteText(notAfter)}`;
+  if (authority === null) return notAfter < wall + WARN_MS ? [`${end}: store a new one with ${command}`] : [];
+  return notAfter < wall ? [end] : [];
+}
+
+function orderFaults(state: State, name: string): string[] {
+  if (ordererOf(state, name) === undefined)
+    return ['certificates are ordered by hosts that joined as operators, and none is alive'];
+  const order = orderOf(state, name);
+  if (!order?.fault) return [];
+  const sooner = order.limitedUntil > state.wall ? '' : `, or now by \`shoal domains retry ${name}\``;
+  return [`${order.fault.text}; next try on ${minuteText(dueAt(state, name))}${sooner}`];
+}

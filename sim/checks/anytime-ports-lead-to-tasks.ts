@@ -1,0 +1,40 @@
+import { hostState } from '../../protocol/membership/view.ts';
+import { RUN } from '../../protocol/records/claim.ts';
+import { entriesOf, idsOf } from '../../protocol/records/table.ts';
+import type { State } from '../../protocol/state.ts';
+import type { Millis } from '../../protocol/time.ts';
+import { type Check, remembering } from './check.ts';
+import { overdue } from './steady.ts';
+import { begun } from './truth.ts';
+
+const recall = remembering(() => new Map<string, Millis>());
+
+/** Within a second of the news that a task or its host is gone, the kernel leads no port and no public name there. */
+export const portsLeadToTasks: Check = {
+  name: 'no port leads to a task that was reported gone',
+  when: 'anytime',
+  source: 'rules E3, E5',
+  look: (mesh, memory) => {
+    const wrong = begun(mesh).flatMap(({ host, state }) => {
+      const { entries = [], backends = [] } = host.agent?.process.ports ?? {};
+      const led = [...entries, ...backends].flatMap(({ to }) => to);
+      if (led.length === 0) return [];
+      const reported = reportedIn(state);
+      const gone = led.filter((address) => !reported.has(address));
+      return gone.map((address) => `${host.name} leads a port to ${address}, which is gone`);
+    });
+    return overdue(mesh, memory, recall(memory), wrong, 1_000);
+  },
+};
+
+/** Addresses of the tasks that run, as far as this host has heard. */
+const reportedIn = (state: State): Set<string | null> =>
+  new Set(
+    idsOf(state.table, 'claim')
+      .flatMap((slot) => entriesOf(state.table, 'claim', slot))
+      .filter(
+        ({ row, body }) =>
+          body.run >= RUN.started && !body.finished && hostState(state, row.origin) !== 'failed',
+      )
+      .map(({ body }) => body.address),
+  );

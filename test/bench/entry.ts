@@ -1,0 +1,93 @@
+/**
+ * Measures the ways into a service from h1 to a task on h2: its port beside its own address, and its public name beside Caddy and HAProxy
+ * set up by hand. All take turns, since a machine's speed drifts. Then counts the requests that changes lose.
+ */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Bed, ok, until } from '../hosts/bed.ts';
+import { tell } from '../hosts/mesh.ts';
+import { startPublicDns } from '../hosts/public/dns.ts';
+import { APP_IMAGE, CADDY, CADDY_IMAGE, preparePublicImages } from '../hosts/public/images.ts';
+import { visit } from '../hosts/public/visitor.ts';
+import { deploy, HEAL_MS, tasksAt } from '../hosts/scenario.ts';
+import { selfSigned } from '../self-signed.ts';
+import { lostByShoal, lostBySwarm } from './entry-lost.ts';
+import type { Figures } from './figures.ts';
+import { shoalWith } from './peers/shoal.ts';
+
+const NAME = 'one.bench.test';
+const TURNS = 3;
+const ONE = `
+services:
+  web:
+    image: ${APP_IMAGE}
+    ports: ["8080:80"]
+    labels: { shoal.host: ${NAME} }
+    deploy: { placement: { constraints: [node.hostname == h2] } }
+`;
+
+export async function entry(bed: Bed, runs: number, figures: Figures): Promise<void> {
+  const [first, peer] = [bed.host(1), shoalWith('--network', 'vxlan')];
+  const dns = await startPublicDns(bed);
+  try {
+    dns.records.set(NAME, first.address);
+    await preparePublicImages(bed);
+    await peer.up(bed);
+    const own = selfSigned(first.dir, 'DNS:*.bench.test');
+    await tell(first, 'domains', 'set', '--image', CADDY_IMAGE);
+    await tell(first, 'domains', 'cert', '*.bench.test', own.certFile, own.keyFile);
+    await deploy(bed, 1, 'one', ONE);
+    const task = (await tasksAt(first))[0]?.address ?? '';
+    await startByHand(bed, task, own);
+    for (let turn = 0; turn < runs * TURNS; turn++) await takeTurn(bed, task, figures);
+    await lostByShoal(bed, own.cert, figures);
+    await peer.down(bed);
+    await lostBySwarm(bed, figures);
+  } finally {
+    dns.close();
+  }
+}
+
+/** Starts Caddy on port 8443 of h1 and HAProxy on 9443, each with the shortest configuration that does the job. */
+async function startByHand(bed: Bed, task: string, own: ReturnType<typeof selfSigned>): Promise<void> {
+  const { dir, address } = bed.host(1);
+  const files = {
+    Caddyfile: `{\nadmin off\nauto_https off\n}\n${NAME}:8443 {\ntls ${own.certFile} ${own.keyFile}\nreverse_proxy ${task}:80\n}\n`,
+    'haproxy.cfg': `listen web\n mode http\n bind :9443 ssl crt both.pem\n server one ${task}:80\n`,
+    'both.pem': own.cert + own.key,
+  };
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, name), text);
+  const script = 'cd "$0"; exec >/dev/null 2>&1; HOME=$0 "$1" run & haproxy -f haproxy.cfg &';
+  ok(await bed.exec(1, ['sh', '-c', script, dir, CADDY]));
+  for (const port of [443, 8443, 9443])
+    await until(`port ${port} answers`, HEAL_MS, () =>
+      visit(address, `https://${NAME}:${port}`, { ca: own.cert }).catch(() => null),
+    );
+}
+
+async function takeTurn(bed: Bed, task: string, figures: Figures): Promise<void> {
+  const measure = async (way: string, url: string, ...flags: string[]): Promise<number> => {
+    const told = ok(await bed.exec(1, ['wrk', '-t1', '-c16', '-d2', '--latency', ...flags, url]));
+    if (told.includes('Non-2xx')) throw new Error(`${url} answers with errors`);
+    const rate = Number(/Requests\/sec: +([\d.]+)/.exec(told)?.[1]);
+    const [, p99, unit] = /99% +([\d.]+)(\w+)/.exec(told) ?? [];
+    figures.add(way, '1/s', rate);
+    figures.add(`${way}_p99`, 'ms', Number(p99) * (unit === 'us' ? 0.001 : unit === 's' ? 1000 : 1));
+    return rate;
+  };
+  for (const [kind, ...flags] of [['requests'], ['connections', '-H', 'Connection: close']]) {
+    const port = await measure(`${kind}_port`, `http://${NAME}:8080/`, ...flags);
+    figures.add(
+      `${kind}_port_vs_direct`,
+      'ratio',
+      port / (await measure(`${kind}_direct`, `http://${task}/`, ...flags)),
+    );
+  }
+  const name = await measure('requests_name', `https://${NAME}/`);
+  for (const [peer, port] of Object.entries({ caddy: 8443, haproxy: 9443 }))
+    figures.add(
+      `requests_name_vs_${peer}`,
+      'ratio',
+      name / (await measure(`requests_${peer}`, `https://${NAME}:${port}/`)),
+    );
+}

@@ -1,0 +1,103 @@
+/** The commands for public names with real agents. These have no Docker, so no proxy runs and nothing is ordered. */
+import { X509Certificate } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { selfSigned } from '../self-signed.ts';
+import { createHost, deploy, endAll, type Host, on, startAgent } from './hosts.ts';
+
+let host: Host;
+let own: ReturnType<typeof selfSigned>;
+
+async function newMesh(name: string): Promise<Host> {
+  const made = await createHost(name);
+  await startAgent(made);
+  await on(made, 'init');
+  return made;
+}
+const saved = (content: string | Buffer, name = 'given.pem'): string => {
+  writeFileSync(join(host.dir, name), content);
+  return join(host.dir, name);
+};
+const dataOf = async (at: Host, ...args: string[]) => JSON.parse((await on(at, '--json', ...args)).out).data;
+
+beforeAll(async () => {
+  host = await newMesh('domains');
+  await on(host, 'domains', 'set', '--authority', 'https://127.0.0.1:9/dir');
+  await deploy(host, 'web', 'replicated', 'exec sleep 1000');
+  own = selfSigned(host.dir, 'DNS:own.test');
+});
+afterAll(endAll);
+
+describe('a certificate of your own', () => {
+  it.each<[string, (text: string) => string | Buffer]>([
+    ['line ends of Windows and a byte order mark', (text) => `\ufeff${text.replaceAll('\n', '\r\n')}`],
+    ['UTF-16', (text) => Buffer.from(`\ufeff${text}`, 'utf16le')],
+    ['a heading and blanks before each line', (text) => `Bag Attributes\n${text.replace(/^/gm, '  ')}`],
+    ['no line ends', (text) => text.replaceAll('\n', '')],
+    ['its issuer first', (text) => selfSigned(host.dir, 'DNS:issuer.test').cert + text],
+  ])('is read from a file with %s', async (_, change) => {
+    const stored = await dataOf(host, 'domains', 'cert', 'own.test', saved(change(own.key + own.cert)));
+    expect(stored).toMatchObject({ isOwn: true, serial: new X509Certificate(own.cert).serialNumber });
+  });
+
+  it.each<[string, () => string[]]>([
+    ['the certificate is for own.test', () => ['other.test', own.certFile, own.keyFile]],
+    ['the chain has no certificate', () => ['own.test', own.keyFile, own.certFile]],
+    ['the key cannot be read', () => ['own.test', own.certFile]],
+    ['does not belong', () => ['own.test', own.certFile, selfSigned(host.dir, 'DNS:own.test').keyFile]],
+    ['damaged certificate', () => ['own.test', saved(own.cert + own.cert.slice(0, 200)), own.keyFile]],
+    ['no text in PEM', () => ['own.test', saved(new X509Certificate(own.cert).raw), own.keyFile]],
+    ['none.pem: there is no such file', () => ['own.test', 'none.pem']],
+    [
+      'does not know this kind of key',
+      () => {
+        const { certFile, keyFile } = selfSigned(host.dir, 'DNS:own.test', 'secp256k1');
+        return ['own.test', certFile, keyFile];
+      },
+    ],
+  ])('is refused in one line: %s', async (words, args) => {
+    const { code, err } = await on(host, 'domains', 'cert', ...args());
+    expect([code, ...err.trim().split('\n')]).toEqual([1, expect.stringContaining(words)]);
+  });
+
+  it('comes back from a backup with keys, together with names and settings', async () => {
+    await on(host, 'domains', 'cert', 'own.test', own.certFile, own.keyFile);
+    await on(host, 'expose', '-d', 'test_web', 'own.test', '--port', '81', '--path', 'api', '--www');
+    const [plain, whole] = [join(host.dir, 'plain.json'), join(host.dir, 'whole.json')];
+    expect((await on(host, 'backup', plain)).err).toContain('the certificate of own.test');
+    await on(host, 'backup', '--keys', whole);
+    const next = await newMesh('restored');
+    expect((await on(next, 'restore', whole)).code).toBe(0);
+    expect(await dataOf(next, 'domains', 'set')).toEqual(await dataOf(host, 'domains', 'set'));
+    expect((await dataOf(next, 'inspect', 'test_web')).object.spec.Labels).toMatchObject({
+      'shoal.exposed': 'own.test:81/api, www.own.test -> own.test',
+    });
+    await on(next, 'backup', '--keys', join(next.dir, 'again.json'));
+    const contentIn = (file: string) =>
+      /"kind": ?"certificate".*?"content": ?(null|\{.*?\})/s.exec(readFileSync(file, 'utf8'))?.[1];
+    expect(contentIn(plain)).toBe('null');
+    expect(contentIn(join(next.dir, 'again.json'))).toBe(contentIn(whole));
+  });
+});
+
+it.each([
+  ['expose test_web a.test --port http', 2, '1 to 65535'],
+  ['expose test_wbe a.test', 1, 'test_web'],
+  ['expose test_web www.a.test --www', 2, 'FROM -> TO'],
+  ['domains set --authority zerossl', 2, 'write letsencrypt, staging, or'],
+  ['domains set --email nobody', 1, 'ops@example.com'],
+  ['domains retry a.test', 1, 'no order for a.test has failed'],
+])('`shoal %s` ends with %i', async (line, code, words) => {
+  expect(await on(host, ...line.split(' '))).toMatchObject({ code, err: expect.stringContaining(words) });
+});
+
+it('a wrong label is refused with its line in the compose file', async () => {
+  const file = saved(
+    'services:\n  a:\n    image: a\n    labels:\n      - b=c\n      - shoal.host=a_b\n',
+    'a.yml',
+  );
+  expect((await on(host, 'deploy', '-f', file, 'a')).err).toMatch(
+    /a\.yml:6:.*shoal\.host: 'a_b': write a name/,
+  );
+});

@@ -1,0 +1,40 @@
+// Makes images of programs of this machine, with their libraries, and with busybox for health checks.
+import { cpSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Bed, ok } from '../bed.ts';
+import { must, run } from '../run.ts';
+
+export const CADDY_IMAGE = 'shoal/caddy:test';
+/** Debian's Caddy, unless SHOAL_TEST_CADDY names another program. */
+export const CADDY = process.env.SHOAL_TEST_CADDY ?? '/usr/bin/caddy';
+/** Runs `app.mjs`. */
+export const APP_IMAGE = 'shoal/app:test';
+
+export async function preparePublicImages(bed: Bed): Promise<void> {
+  await importProgram(bed, CADDY_IMAGE, { '/usr/bin/caddy': CADDY });
+  await importProgram(bed, APP_IMAGE, {
+    '/node': process.execPath,
+    '/app.mjs': join(import.meta.dirname, 'app.mjs'),
+  });
+}
+
+/** `files`: sources by their place in the image. These places together are its command. */
+async function importProgram(bed: Bed, image: string, files: Record<string, string>): Promise<void> {
+  const dir = mkdtempSync(join(bed.host(1).dir, 'image-'));
+  const [program = ''] = Object.values(files);
+  // A program without libraries may still need the loader, which ldd then names only for the shell.
+  const libraries = (await run(['ldd', program, '/bin/sh'])).stdout.match(/\/\S+(?= \()/g) ?? [];
+  const all = {
+    ...files,
+    '/busybox': '/bin/busybox',
+    ...Object.fromEntries(libraries.map((path) => [path, path])),
+  };
+  for (const [place, source] of Object.entries(all)) cpSync(realpathSync(source), join(dir, 'files', place));
+  const archive = join(dir, 'files.tar');
+  await must(['tar', '-cf', archive, '-C', join(dir, 'files'), '.']);
+  const change = `CMD ${JSON.stringify(Object.keys(files))}`;
+  await Promise.all(
+    bed.hosts().map(async ({ index }) => ok(await bed.docker(index, 'import', '-c', change, archive, image))),
+  );
+  rmSync(dir, { recursive: true });
+}

@@ -1,0 +1,175 @@
+/** Which host orders a certificate and when, and which hosts can read its key. */
+import { describe, expect, it } from 'vitest';
+import { problemIn, RateLimit, Refusal } from '../../../agent/domains/acme/problem.ts';
+import { AUTHORITIES } from '../../../protocol/contract/domains.ts';
+import {
+  type Certificate,
+  ONLY,
+  type Order,
+  readDocument,
+  storing,
+} from '../../../protocol/domains/documents.ts';
+import { dueNames, spentDocuments } from '../../../protocol/domains/orders.ts';
+import { versionsOf } from '../../../protocol/files/versions.ts';
+import type { Command } from '../../../protocol/input.ts';
+import {
+  addHost,
+  commandOk,
+  deploy,
+  type Mesh,
+  type MeshOptions,
+  runFor,
+  runUntilTrue,
+  serviceSpec,
+  split,
+  stateOf,
+} from '../../../sim/mesh.ts';
+import { hostOf, readyMesh } from '../mesh/scenario.ts';
+
+const [MINUTE, DAY] = [60_000, 86_400_000];
+const NAME = 'a.test';
+const authority = AUTHORITIES.letsencrypt;
+
+type Stored = (now: number) => Command;
+
+/** A certificate for 90 days. */
+const aged =
+  (days: number, more: Partial<Certificate> = {}, name = NAME): Stored =>
+  (now) => {
+    const at = now - days * DAY;
+    const texts = { chain: 'chain', key: 'key', issuer: 'Test', serial: '1' };
+    return storing('certificate', name, {
+      ...texts,
+      authority,
+      at,
+      notBefore: at,
+      notAfter: at + 90 * DAY,
+      ...more,
+    });
+  };
+const tried =
+  (minutesAgo: number, more: Partial<Order>): Stored =>
+  (now) => {
+    const counts = { tries: 1, refusals: 0, breaks: 0, limitedUntil: 0, at: now - minutesAgo * MINUTE };
+    return storing('order', NAME, {
+      authority,
+      account: 'a',
+      key: 'key',
+      url: null,
+      fault: null,
+      ...counts,
+      ...more,
+    });
+  };
+const refused = (times: number, minutesAgo: number): Stored =>
+  tried(minutesAgo, { tries: times, refusals: times, fault: { text: 'no', isRefusal: true } });
+const staging: Stored = () =>
+  storing('settings', ONLY, { authority: AUTHORITIES.staging, root: null, email: null, image: undefined });
+
+function meshWith(stored: Stored[], hosts = 2, options: Partial<MeshOptions> = {}): Mesh {
+  const mesh = readyMesh(hosts, options);
+  const first = hostOf(mesh, 1);
+  deploy(
+    mesh,
+    first,
+    serviceSpec('web', 0, { Labels: { 'shoal.host': `${NAME}, http://b.test, *.c.test` } }),
+  );
+  for (const make of stored) commandOk(mesh, first, make(Math.floor(stateOf(first).wall)));
+  runFor(mesh, 3_000);
+  return mesh;
+}
+
+const ordering = ({ hosts }: Mesh): string[] =>
+  hosts.flatMap((host) => dueNames(stateOf(host)).map(() => host.name));
+
+describe('the number of hosts that order, in a whole mesh and in one that is cut in two (rule E7)', () => {
+  it.each<[string, number, number, Stored[]]>([
+    ['a new name', 1, 2, []],
+    ['a certificate with 31 days left', 0, 0, [aged(59)]],
+    ['a certificate with 29 days left', 1, 0, [aged(61)]],
+    ['a certificate with 9 days left', 1, 2, [aged(81)]],
+    ['a renewal that has begun', 1, 2, [aged(61), tried(1, { url: 'order' })]],
+    ["an operator's own that has expired", 0, 0, [aged(99, { authority: null })]],
+    ['a certificate of the staging server', 1, 2, [aged(1, { authority: AUTHORITIES.staging })]],
+    ['a good certificate after a change to the staging server', 0, 0, [aged(1), staging]],
+    ['a refusal a minute ago', 0, 0, [refused(1, 1)]],
+    ['a refusal three minutes ago', 1, 0, [refused(1, 3)]],
+    ['a fourth refusal 59 minutes ago', 0, 0, [refused(4, 59)]],
+    ['a fourth refusal 61 minutes ago', 1, 2, [refused(4, 61)]],
+    ['a rate limit', 0, 0, [tried(999, { limitedUntil: 4e12 })]],
+  ])('%s: %i and %i', (_, whole, cut, stored) => {
+    const mesh = meshWith(stored);
+    expect(ordering(mesh)).toHaveLength(whole);
+    split(mesh, [hostOf(mesh, 1)], [hostOf(mesh, 2)]);
+    runFor(mesh, 15_000);
+    expect(ordering(mesh)).toHaveLength(cut);
+  });
+});
+
+describe('an order', () => {
+  it('goes to the next host after a try that broke off', () => {
+    const hosts = [0, 1].flatMap((breaks) => ordering(meshWith([tried(5, { breaks })])));
+    expect(hosts.sort()).toEqual(['h1', 'h2']);
+  });
+
+  it('is not made by a new host that still lacks the key of the certificate', () => {
+    const mesh = meshWith([aged(1)], 1);
+    for (let joined = 0; joined < 5; joined++) {
+      const joiner = addHost(mesh);
+      runUntilTrue(mesh, 15_000, () => {
+        expect(ordering(mesh)).toEqual([]);
+        return readDocument(stateOf(joiner), 'certificate', NAME) !== null;
+      });
+    }
+  });
+
+  it('ends with its certificate, and a certificate without a name ends when it expires', () => {
+    const mesh = meshWith([refused(1, 1), aged(99), aged(1, {}, 'young.test'), aged(91, {}, 'old.test')], 1);
+    const state = stateOf(hostOf(mesh, 1));
+    expect(versionsOf(state.table, 'order', NAME)).toEqual([]);
+    expect(spentDocuments(state).map(({ name }) => name)).toEqual(['old.test']);
+  });
+});
+
+it('workers read the key of a certificate only if they run a proxy, and never that of the account (rule E8)', () => {
+  const mesh = readyMesh(3, { workers: ['h2', 'h3'] });
+  const first = hostOf(mesh, 1);
+  commandOk(mesh, first, {
+    command: 'setHostLabels',
+    host: 'h3',
+    set: { 'shoal.ingress': 'false' },
+    remove: [],
+  });
+  commandOk(mesh, first, aged(0)(0));
+  commandOk(mesh, first, storing('account', ONLY, { key: 'key', at: 0 }));
+  runFor(mesh, 3_000);
+  const states = mesh.hosts.map(stateOf);
+  expect(states.map((state) => readDocument(state, 'certificate', NAME) !== null)).toEqual([
+    true,
+    true,
+    false,
+  ]);
+  expect(states.map((state) => readDocument(state, 'account') !== null)).toEqual([true, false, false]);
+});
+
+describe('an error of the authority', () => {
+  const problem = (status: number, kind: string, after?: string) =>
+    problemIn(
+      { status, headers: { 'retry-after': after }, data: { type: `urn:ietf:params:acme:error:${kind}` } },
+      0,
+    );
+
+  it.each([
+    ['120', 2 * MINUTE],
+    ['Fri, 02 Jan 1970 00:00:00 GMT', DAY],
+    [undefined, 60 * MINUTE],
+  ])('with Retry-After %s is a pause of %i ms', (after, until) => {
+    expect(problem(429, 'rateLimited', after)).toEqual(new RateLimit('status 429', until));
+  });
+
+  it('ends the order only if it is a refusal', () => {
+    expect(problem(400, 'rejectedIdentifier')).toBeInstanceOf(Refusal);
+    expect(problem(500, 'serverInternal')?.constructor).toBe(Error);
+    expect(problem(400, 'badNonce')).toBe(null);
+  });
+});
