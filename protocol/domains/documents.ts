@@ -101,9 +101,10 @@ export function settingsOf(state: State): DomainSettings {
   };
 }
 
-/** The certificate of a name. An operator's own comes first, also one for all names of its level. */
+/** The certificate of a name. An operator's own comes first, also a valid one for all names of its level. */
 export function certificateOf(state: State, name: string): Certificate | null {
   const exact = readDocument(state, 'certificate', name);
   if (exact?.authority === null) return exact;
-  return readDocument(state, 'certificate', name.replace(/^[^.]+/, '*')) ?? exact;
+  const wildcard = readDocument(state, 'certificate', name.replace(/^[^.]+/, '*'));
+  return wildcard && wildcard.notAfter > state.wall ? wildcard : exact;
 }

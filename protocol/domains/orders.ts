@@ -71,7 +71,7 @@ function renewalAt(state: State, certificate: Certificate, isPatient: boolean): 
   const { notBefore, notAfter, at } = certificate;
   const { authority } = settingsOf(state);
   // Browsers refuse certificates of the staging server, so these replace no others early.
-  if (certificate.authority !== authority && authority !== AUTHORITIES.staging) return 0;
+  if (certificate.authority !== authority) return authority === AUTHORITIES.staging ? notAfter : 0;
   const third = (notAfter - notBefore) / 3;
   // A clock that is far ahead would find each new certificate old at once.
   return Math.max(notAfter - (isPatient ? third / 3 : third), at + third);

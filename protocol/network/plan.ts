@@ -69,18 +69,20 @@ function placeServices(state: State, touched: Iterable<string>): boolean {
     const key = next ? JSON.stringify(next) : '';
     if ((placed.get(id)?.key ?? '') === key) continue;
     isMoved = true;
-    noteLeaving(state, placed.get(id), next);
+    noteLeaving(state, id, next);
     if (next) placed.set(id, { ...next, key });
     else placed.delete(id);
   }
   return isMoved;
 }
 
-function noteLeaving(state: State, before: Placed | undefined, next: Placed | undefined): void {
-  const { leaving } = state.network;
+function noteLeaving(state: State, id: string, next: Placed | undefined): void {
+  const { leaving, placed, backends } = state.network;
+  const before = placed.get(id);
   for (const address of next?.addresses ?? []) leaving.delete(address);
   if (!before) return;
-  const until = state.now + state.config.tunables.drainMs + before.graceMs;
+  // A task behind a public name has its grace twice: before its stop signal, and after it (rule E5).
+  const until = state.now + state.config.tunables.drainMs + before.graceMs * (backends.has(id) ? 2 : 1);
   // Containers of this host stay in the list for as long as they run.
   const gone = before.addresses.filter((address) => !isFlat(state, state.self, address));
   for (const address of gone)

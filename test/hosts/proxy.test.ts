@@ -17,6 +17,7 @@ services:
   web:
     image: ${APP_IMAGE}
     stop_grace_period: 1m
+    healthcheck: { test: [CMD, /busybox, wget, -qO-, "http://127.0.0.1/"], interval: 2s, start_period: 3m }
     labels:
       shoal.host: shop.test, www.shop.test -> shop.test
     deploy: { replicas: 3, update_config: { parallelism: 3, order: start-first } }
@@ -42,6 +43,14 @@ describe.skipIf(!ready.ok)('a public name', () => {
 
   beforeEach(async () => {
     for (const name of NAMES) await untilReady(world.bed, name);
+    // Caddy 2.6 ends WebSockets when it drops a name, so the names of earlier tests must be gone.
+    for (const name of ['plain.test', 'wrong.test'])
+      for (const index of [1, 2, 3])
+        await until(
+          `${name} is gone`,
+          HEAL_MS,
+          async () => (await visit(at(index), `http://${name}/`).catch(() => null))?.status === 404,
+        );
   });
 
   it('leads from every host to all tasks, by its paths, with the address of the visitor', async () => {
@@ -92,7 +101,10 @@ describe.skipIf(!ready.ok)('a public name', () => {
     onTestFinished(socket.close);
     const visitors = startVisitors([1, 2, 3].map(at), 'https://shop.test/', trust());
     // These answers last longer than the pause between a task's leaving and its stop signal.
-    const slow = startVisitors([1, 1, 2, 2, 3, 3].map(at), 'https://shop.test/slow', trust());
+    const slow = startVisitors([1, 1, 2, 2, 3, 3].map(at), 'https://shop.test/slow', {
+      ...trust(),
+      isPost: false,
+    });
     onTestFinished(async () => void (await Promise.all([visitors.stop(), slow.stop()])));
     await shoal('update', 'shop_web', '--env', 'COLOUR=blue', ...PATIENT);
     await shoal('host', 'drain', 'h3', ...PATIENT);

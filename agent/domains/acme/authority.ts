@@ -12,11 +12,12 @@ const POLL_MS = 1_000;
 const MOST_POLLS = 90;
 
 // The library would wait and repeat by itself, where no other host knows of it. Pauses belong into the order's row.
-Object.assign(Reflect.get(acme.axios.defaults, 'acmeSettings'), { retryMaxAttempts: 0 });
-acme.axios.interceptors.response.use((answer) => {
-  const problem = problemIn(answer);
+acme.axios.interceptors.response.clear();
+// The library lets every answer arrive as an error.
+acme.axios.interceptors.response.use(null, (error) => {
+  const problem = error.response ? problemIn(error.response) : new Error(error.message || error.code);
   if (problem) throw problem;
-  return answer;
+  return error.response;
 });
 
 export interface Wish {

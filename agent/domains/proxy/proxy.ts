@@ -15,6 +15,8 @@ import { imageFetcher } from './image.ts';
 const LOOK_MS = 250;
 /** Caddy is asked this often whether it still runs. */
 const CHECK_MS = 2_000;
+/** A Caddy that runs is replaced after so many questions without an answer. A single one may fail for reasons of the agent. */
+const MOST_SILENCES = 5;
 
 export interface ProxyStatus {
   /** why the proxy does not run as planned, in one line */
@@ -40,6 +42,8 @@ interface Keeper {
   loaded: ProxyPlan | null;
   /** image of the container that runs; undefined: not asked yet */
   image: string | null | undefined;
+  /** questions in a row that the admin API has not answered */
+  silences: number;
   /** true once an image is on this host; throws why it does not come */
   isReady(image: string): Promise<boolean>;
 }
@@ -51,6 +55,7 @@ export function openProxy(read: Loop['read'], place: Place | null, mesh: string,
     mesh,
     loaded: null,
     image: undefined,
+    silences: 0,
     isReady: imageFetcher(place),
   };
   let fault: string | null = null;
@@ -112,6 +117,8 @@ async function bring(keeper: Keeper, plan: ProxyPlan): Promise<void> {
     return;
   }
   const id = await loadedId(place.folder);
+  keeper.silences = id === null ? keeper.silences + 1 : 0;
+  if (id === null && keeper.silences < MOST_SILENCES && (await runningImage(place)) !== null) return;
   if (id === null) keeper.loaded = null;
   // A Caddy that runs gets the plan first: a new image may take long, or never come.
   else await configure(keeper, plan, id);
@@ -119,6 +126,7 @@ async function bring(keeper: Keeper, plan: ProxyPlan): Promise<void> {
   if (keeper.image === plan.image || !(await keeper.isReady(plan.image))) return;
   await startCaddy(place, plan.image);
   keeper.image = plan.image;
+  keeper.silences = 0;
   await configure(keeper, plan, null);
 }
 

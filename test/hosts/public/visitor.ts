@@ -52,14 +52,14 @@ export async function openWebSocket(address: string, url: string, options: Optio
 export function startVisitors(
   addresses: readonly string[],
   url: string,
-  { pauseMs = 10, keepAlive = true, ca = '' },
+  { pauseMs = 10, keepAlive = true, ca = '', isPost = true },
 ) {
   const agent = new (url.startsWith('https') ? https : http).Agent({ keepAlive });
   const seen = { asked: 0, failed: [] as string[] };
   let isOver = false;
   const keepAsking = async (address: string): Promise<void> => {
     for (; !isOver; await pause(pauseMs)) {
-      const outcome = await visit(address, url, { agent, ca, body: 'order' }).then(
+      const outcome = await visit(address, url, { agent, ca, body: isPost ? 'order' : undefined }).then(
         ({ status }) => status,
         messageOf,
       );

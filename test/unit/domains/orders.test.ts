@@ -1,5 +1,7 @@
 /** Which host orders a certificate and when, and which hosts can read its key. */
 import { describe, expect, it } from 'vitest';
+import { obtain } from '../../../agent/domains/acme/authority.ts';
+import { newKey } from '../../../agent/domains/acme/keys.ts';
 import { problemIn, RateLimit, Refusal } from '../../../agent/domains/acme/problem.ts';
 import { AUTHORITIES } from '../../../protocol/contract/domains.ts';
 import {
@@ -91,11 +93,13 @@ describe('the number of hosts that order, in a whole mesh and in one that is cut
     ['a renewal that has begun', 1, 2, [aged(61), tried(1, { url: 'order' })]],
     ["an operator's own that has expired", 0, 0, [aged(99, { authority: null })]],
     ['a certificate of the staging server', 1, 2, [aged(1, { authority: AUTHORITIES.staging })]],
-    ['a good certificate after a change to the staging server', 0, 0, [aged(1), staging]],
+    ['a good certificate after a change to the staging server', 0, 0, [aged(85), staging]],
     ['a refusal a minute ago', 0, 0, [refused(1, 1)]],
     ['a refusal three minutes ago', 1, 0, [refused(1, 3)]],
     ['a fourth refusal 59 minutes ago', 0, 0, [refused(4, 59)]],
     ['a fourth refusal 61 minutes ago', 1, 2, [refused(4, 61)]],
+    ['a wildcard of your own', 0, 0, [aged(1, { authority: null }, '*.test')]],
+    ['a wildcard of your own that has expired', 1, 2, [aged(99, { authority: null }, '*.test')]],
     ['a rate limit', 0, 0, [tried(999, { limitedUntil: 4e12 })]],
   ])('%s: %i and %i', (_, whole, cut, stored) => {
     const mesh = meshWith(stored);
@@ -172,4 +176,15 @@ describe('an error of the authority', () => {
     expect(problem(500, 'serverInternal')?.constructor).toBe(Error);
     expect(problem(400, 'badNonce')).toBe(null);
   });
+});
+
+it('an authority that cannot be reached fails with the words of the network', async () => {
+  const settings = { authority: 'https://127.0.0.1:9/dir', root: null, email: null, image: '' };
+  const wish = { name: NAME, settings, accountKey: newKey(), order: { key: newKey(), url: null } };
+  const hooks = {
+    onOrdered: async () => undefined,
+    check: () => undefined,
+    signal: new AbortController().signal,
+  };
+  await expect(obtain({ ...wish, ...hooks })).rejects.toThrow('ECONNREFUSED');
 });
