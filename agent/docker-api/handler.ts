@@ -20,6 +20,8 @@ export interface DockerRequest extends Omit<Request, 'body'> {
   engine: Dial;
   /** name of that host if the request sees its containers alone; null: it sees those of all hosts */
   onlyHost: string | null;
+  /** the request comes from a container that mounts the socket */
+  isMounted: boolean;
   /** Counts the answer among those that may last for ever. Throws when too many are open. */
   countAsStream(): void;
 }

@@ -95,6 +95,7 @@ function requestOf(
   const request: DockerRequest = {
     ...{ host, engine, message, response, bytes },
     ...splitVersion(path),
+    isMounted,
     onlyHost: isMounted ? host.name : null,
     params: {},
     query: url.searchParams,

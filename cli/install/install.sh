@@ -200,7 +200,8 @@ install() {
   write_unit
   [ "$before" = "$version" ] && [ -z "$isNew" ] && say "$version is installed already" || say "installed $version"
   run_agent
-  write_ssh_line
+  # An upgrade adds no such line: a script that removes all containers of this host by ssh would then reach all hosts.
+  if [ -z "$before" ] || grep -qs "$SSH_MARK\$" "$BASHRC"; then write_ssh_line; fi
   enter_mesh
   # Delete old versions last, since a failed upgrade returns to them. Keep those that an agent still runs from.
   for old in "$OPT"/*; do

@@ -81,7 +81,8 @@ function asStored(state: State, given: ServiceSpec, { exact, edit, tags = {} }: 
   const held = serviceNamed(state, given.Name);
   const wanted = exact || !held ? given : withUnsaid(held, given);
   // Docker's clients send the whole specification to scale a service, which must replace no container.
-  const isKept = exact || (edit && sameValue(wanted.TaskTemplate, held?.spec.TaskTemplate));
+  const isRollback = typeof edit === 'object' && edit.isRollback;
+  const isKept = exact || isRollback || (edit && sameValue(wanted.TaskTemplate, held?.spec.TaskTemplate));
   return { held, ...settleTag(state, held, isKept ? wanted : withMeshSocket(wanted), tags) };
 }
 

@@ -50,10 +50,13 @@ export function editHost(
   const fault = roleFault(state, host, spec.Role);
   if (fault) return failure('BAD_REQUEST', `${hostName(state, host)} ${fault}`);
   const held = labelsOf(state, host);
+  // Clients send the role back with every change, which is no demotion of a host that joined as a worker.
+  const isDemoted =
+    spec.Role === 'worker' && (!hasJoinedAsWorker(state, host) || held[ROLE_LABEL] === 'worker');
   const wanted = {
     ...spec.Labels,
     ...(spec.Name && { [NAME_LABEL]: spec.Name }),
-    ...(spec.Role === 'worker' && { [ROLE_LABEL]: spec.Role }),
+    ...(isDemoted && { [ROLE_LABEL]: spec.Role }),
   };
   const set = Object.entries(wanted).filter(([key, value]) => held[key] !== value);
   const remove = Object.keys(held).filter((key) => !Object.hasOwn(wanted, key));

@@ -136,6 +136,8 @@ const tokens = new WeakMap<Member, { at: number; both: object }>();
 function joinTokens(request: DockerRequest): object {
   const { host } = request;
   const member = swarmMember(request);
+  // A token cannot be taken back, and proxies of the socket let every GET pass.
+  if (request.isMounted) return { Worker: '', Manager: '' };
   const held = tokens.get(member);
   if (held && Math.abs(Date.now() - held.at) < TOKENS_MS) return held.both;
   const both = { Worker: host.invite({ role: 'worker' }), Manager: host.invite({ role: 'operator' }) };

@@ -14,7 +14,7 @@ import { play } from './transcript.ts';
 const newer = await newerAvailable();
 const registry = await registryAvailable();
 const DEBIAN = '/usr/bin';
-const NEWEST = newer.ok ? join(NEWER_USR, 'bin') : DEBIAN;
+const NEWEST = join(NEWER_USR, 'bin');
 
 describe.skipIf(!available().ok)('the docker command on three hosts', () => {
   let bed: Bed;
@@ -37,19 +37,19 @@ describe.skipIf(!available().ok)('the docker command on three hosts', () => {
   it('waits until a stack is deployed, and until it is removed', ({ skip }) =>
     newer.ok ? play(bed, 'waiting', NEWEST) : skip(newer.why));
 
-  it('says why tasks and updates fail', () => play(bed, 'failures', NEWEST));
+  it('says why tasks and updates fail', () => play(bed, 'failures', DEBIAN));
 
   it('hands its login for a registry to all hosts', async ({ skip }) => {
     if (!registry.ok) skip(registry.why);
     const { start, push } = registryOf(bed, 5000, { asksLogin: true });
     await start();
     await push(1, 'app:1', 'private');
-    await play(bed, 'registry', NEWEST);
+    await play(bed, 'registry', DEBIAN);
   });
 
   it('answers captured requests with the statuses and fields of Swarm', () => replay(bed));
 
-  it('lets a host leave, make a swarm of its own, and join again', () => play(bed, 'membership', NEWEST));
+  it('lets a host leave, make a swarm of its own, and join again', () => play(bed, 'membership', DEBIAN));
 
-  it('works on both sides of a partition, and on the last host', () => play(bed, 'faults', NEWEST));
+  it('works on both sides of a partition, and on the last host', () => play(bed, 'faults', DEBIAN));
 });

@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { Command } from '../../../protocol/input.ts';
+import { describeHost } from '../../../protocol/services/constraints/describe.ts';
 import { isFailure } from '../../../protocol/services/find.ts';
 import { isOverwritten } from '../../../protocol/services/last-edit.ts';
 import { swarmFiles } from '../../../protocol/swarm/files.ts';
@@ -170,4 +171,11 @@ it("scaling leaves the engine's socket to a service that has it, and new contain
   commandOk(mesh, one, serviceEdit(one, withEnv('A=1')));
   expect(serviceOn(one).spec.TaskTemplate.ContainerSpec.Labels).toEqual({ 'shoal.mesh-socket': 'true' });
   expect(swarmService(stateOf(one), serviceOn(one)).Spec.TaskTemplate.ContainerSpec.Labels).toEqual({});
+});
+
+it('a new label of a host that joined as a worker changes no roles', () => {
+  const mesh = readyMesh(2, { workers: ['h2'] });
+  const [one, worker] = [hostOf(mesh, 1), hostOf(mesh, 2)];
+  commandOk(mesh, one, nodeEdit(one, worker, { Labels: { disk: 'ssd' } }));
+  expect(describeHost(stateOf(one), one.id).hasRole('worker')).toBe(true);
 });
