@@ -103,7 +103,7 @@ describe.skipIf(!ready.ok)('a public name', () => {
     // These answers last longer than the pause between a task's leaving and its stop signal.
     const slow = startVisitors([1, 1, 2, 2, 3, 3].map(at), 'https://shop.test/slow', {
       ...trust(),
-      isPost: false,
+      page: 'first\nlast\n',
     });
     onTestFinished(async () => void (await Promise.all([visitors.stop(), slow.stop()])));
     await shoal('update', 'shop_web', '--env', 'COLOUR=blue', ...PATIENT);

@@ -48,19 +48,22 @@ export async function openWebSocket(address: string, url: string, options: Optio
   };
 }
 
-/** Keeps posting to each address. No proxy may repeat a POST, so each one that a task drops shows as failed. */
+/**
+ * Keeps posting to each address. No proxy may repeat a POST, so each one that a task drops shows as failed. With `page` the visitors
+ * fetch that text instead, and check it: Caddy 2.6 ends a stream that broke off like a whole one.
+ */
 export function startVisitors(
   addresses: readonly string[],
   url: string,
-  { pauseMs = 10, keepAlive = true, ca = '', isPost = true },
+  { pauseMs = 10, keepAlive = true, ca = '', page = '' },
 ) {
   const agent = new (url.startsWith('https') ? https : http).Agent({ keepAlive });
   const seen = { asked: 0, failed: [] as string[] };
   let isOver = false;
   const keepAsking = async (address: string): Promise<void> => {
     for (; !isOver; await pause(pauseMs)) {
-      const outcome = await visit(address, url, { agent, ca, body: isPost ? 'order' : undefined }).then(
-        ({ status }) => status,
+      const outcome = await visit(address, url, { agent, ca, body: page === '' ? 'order' : undefined }).then(
+        ({ status, text }) => (text.includes(page) ? status : `${status}, without the whole page`),
         messageOf,
       );
       seen.asked += 1;
