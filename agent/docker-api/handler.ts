@@ -1,4 +1,4 @@
-/** What a handler of Docker's API gets, returns and throws. */
+/** The request, the reply and the errors of a handler of Docker's API. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Request } from '../api/handler.ts';
 import type { Dial } from '../engine/docker/dial.ts';

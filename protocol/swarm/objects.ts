@@ -1,4 +1,4 @@
-/** What all objects of Docker's swarm API have in common: ids, versions, times, and how clients name them. */
+/** The common parts of all objects of Docker's swarm API: ids, versions, times, and how clients name them. */
 import { type Failure, failure } from '../contract/errors.ts';
 import { hashText } from '../random.ts';
 import type { State } from '../state.ts';
