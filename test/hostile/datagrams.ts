@@ -1,6 +1,7 @@
 /** Sends datagrams as fast as possible, a few at a time so that the replies are read. */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { happens, until } from '../mesh/nodes.ts';
 
 const BURST = 200;
@@ -35,6 +36,8 @@ export async function shoot(
       return new Promise((done) => socket.send(bytes, to.port, to.address, done));
     });
     await Promise.all(sent);
+    // Sending alone never yields to the event loop, so the test's honest clients would stand still meanwhile.
+    await nextTurn();
   }
   await until('the first replies', () => shot.heard >= least);
   await happens(() => shot.heard >= count, ANSWERS_MS);
