@@ -38,10 +38,15 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   'dns-alone': { run: dnsAlone, hosts: 1, isPart: true, tools: DNS_TOOLS },
 };
 
+/** Benchmarks in the simulator. They need no real hosts, read their own flags and run only when they are named. */
+const SIMULATED: Readonly<Record<string, () => Promise<{ main(args: string[]): Promise<number> }>>> = {};
+
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
 
 /** Prints progress on standard error, and only figures on standard output. */
 async function main(args: string[]): Promise<number> {
+  const [first = '', ...flags] = args;
+  if (Object.hasOwn(SIMULATED, first)) return (await SIMULATED[first]!()).main(flags);
   const { values, positionals } = parseArgs({
     args,
     options: { runs: { type: 'string', default: '3' } },
@@ -51,7 +56,8 @@ async function main(args: string[]): Promise<number> {
   const names = positionals.length === 0 ? whole : positionals;
   const unknown = names.find((name) => !(name in BENCHES));
   if (unknown !== undefined) {
-    say(`bench: there is no '${unknown}': choose one of ${Object.keys(BENCHES).join(', ')}`);
+    const [real, simulated] = [BENCHES, SIMULATED].map((table) => Object.keys(table).join(', '));
+    say(`bench: there is no '${unknown}' on real hosts: choose among ${real}, or one of ${simulated} alone`);
     return 2;
   }
   const runs = Number(values.runs);
