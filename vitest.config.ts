@@ -12,7 +12,7 @@ const CORES = availableParallelism();
 const PATIENCE = { testTimeout: 300_000, hookTimeout: 300_000, expect: { poll: { timeout: 60_000 } } };
 
 /** Files that start first. Vitest starts the largest ones first, but these take longer than their size suggests. */
-const LONG = ['survival', 'install', 'agents', 'model-conformance', 'demo'];
+const LONG = ['swarm', 'survival', 'install', 'agents', 'model-conformance', 'demo'];
 
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
@@ -28,6 +28,12 @@ const project = (name: string, include: string[], over: object) => ({
 
 /** Tests that compute: one file for each core. By default, vitest leaves one core free: half of a small machine. */
 const busy = { maxWorkers: CORES, sequence: { groupOrder: 0 } };
+/**
+ * Node loads the modules itself and keeps them from file to file, which takes half the time. Tests that replace a module
+ * need vitest's own loader.
+ */
+const native = { isolate: false, experimental: { viteModuleRunner: false, nodeLoader: false } };
+const MOCKING = ['test/laws/determinism.test.ts'];
 /** Tests that wait for processes, engines and hosts: one file more than cores keeps the cores busy. */
 const waiting = { maxWorkers: CORES + 1, sequence: { groupOrder: 1 } };
 /** The simulator starts a process for each core itself, so its files run one by one. */
@@ -37,8 +43,8 @@ export default defineConfig({
   test: {
     sequence: { sequencer: LongestFirst },
     projects: [
-      // Without isolation the core stays compiled from file to file, which takes a third less time.
-      project('unit', ['test/{unit,laws,style,script}/**/*.test.ts'], { ...busy, isolate: false }),
+      project('unit', ['test/{unit,laws,style,script}/**/*.test.ts'], { ...busy, ...native, exclude: MOCKING }),
+      project('mocking', MOCKING, busy),
       project('model', ['test/model/**/*.test.ts'], busy),
       project('dns', ['test/dns/**/*.test.ts'], waiting),
       project('cli', ['test/cli/**/*.test.ts'], waiting),

@@ -3,12 +3,13 @@
  * step of every core, without real clocks and random numbers. Then it gives each core the same inputs again
  * and expects the same effects.
  */
-import { afterAll, beforeEach, describe, expect, test, vi } from 'vitest';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type * as Agent from '../../protocol/agent.ts';
 import type { Effect } from '../../protocol/effect.ts';
 import type { Input } from '../../protocol/input.ts';
 import type { State } from '../../protocol/state.ts';
 import { withoutAmbient } from '../../sim/guard.ts';
+import { play } from '../../sim/run.ts';
 
 interface Recording {
   start: Parameters<typeof Agent.createAgent>;
@@ -57,13 +58,6 @@ function noted<T>(run: () => T): T {
     throw error;
   }
 }
-
-// Earlier test files may have loaded the simulator with the real core, and later ones need that again.
-vi.resetModules();
-const { play } = await import('../../sim/run.ts');
-afterAll(() => {
-  vi.resetModules();
-});
 
 const { createAgent, step } = await vi.importActual<typeof Agent>('../../protocol/agent.ts');
 

@@ -1,4 +1,4 @@
-import { expect, it, vi } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { thingFinder } from '../../../agent/engine/things.ts';
 import { thingsOf } from '../../../protocol/services/options/index.ts';
 import { load, withKeys } from '../compose/load-text.ts';
@@ -7,8 +7,16 @@ it('a file server that hangs keeps no other path waiting', async () => {
   const hung = Promise.withResolvers<boolean>();
   const look = vi.fn((path: string) => (path === '/mnt/nas' ? hung.promise : Promise.resolve(false)));
   const missingOf = thingFinder(look);
-  expect(await missingOf(['path:/mnt/nas', 'path:/etc/localtime'], null)).toEqual(['path:/mnt/nas']);
-  expect(await missingOf(['path:/dev/ttyUSB0', 'path:/mnt/nas'], null)).toEqual(['path:/mnt/nas']);
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  for (const things of [
+    ['path:/mnt/nas', 'path:/etc/localtime'],
+    ['path:/dev/ttyUSB0', 'path:/mnt/nas'],
+  ] as const) {
+    const missing = missingOf(things, null);
+    await vi.runAllTimersAsync();
+    expect(await missing).toEqual(['path:/mnt/nas']);
+  }
   expect(look).toHaveBeenCalledTimes(1);
   hung.resolve(true);
   await vi.waitFor(async () => expect(await missingOf(['path:/dev/ttyUSB0'], null)).toHaveLength(1));
