@@ -21,9 +21,24 @@ export const nextBelow = (random: Random, bound: number): number => Math.floor(n
  * Hashes text to 32 bits (FNV-1a with a final mix), for rings, buckets and ties. It proves
  * nothing about untrusted data.
  */
-export function hash32(text: string): number {
-  let h = 0x811c9dc5;
+export const hash32 = (text: string): number => mix(absorb(FNV_BASIS, text));
+
+/** Returns `hash32` for texts that all follow one prefix, which is then read only once. */
+export function hashAfter(prefix: string): (text: string) => number {
+  const begun = absorb(FNV_BASIS, prefix);
+  return (text) => mix(absorb(begun, text));
+}
+
+const FNV_BASIS = 0x811c9dc5 | 0;
+
+function absorb(begun: number, text: string): number {
+  let h = begun;
   for (let i = 0; i < text.length; i++) h = Math.imul(h ^ text.charCodeAt(i), 0x01000193);
+  return h;
+}
+
+function mix(absorbed: number): number {
+  let h = absorbed;
   h ^= h >>> 16;
   h = Math.imul(h, 0x7feb352d);
   h ^= h >>> 15;

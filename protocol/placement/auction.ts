@@ -156,7 +156,7 @@ function bidFor(state: State, service: Service, open: SlotView[]): void {
     return Math.min(MAX_WIDEN, 2 ** Math.floor(ageMs / WIDEN_EVERY_MS));
   };
   const views = new Map(open.map((view) => [view.slot, view]));
-  for (const nomination of nominate(state, service, [...views.keys()], bidderFactor)) {
+  for (const nomination of nominate(state, service, [...views.keys()], bidderFactor, true)) {
     const view = views.get(nomination.slot);
     const slot = state.openSlots.get(nomination.slot);
     if (slot) slot.expected = nomination.expected;

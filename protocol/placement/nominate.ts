@@ -4,7 +4,6 @@
  * somebody else to win, and nobody would bid. Of many able hosts only some bid (rule C7).
  */
 import type { HostId } from '../identity.ts';
-import { hash32 } from '../random.ts';
 import { slotsWith } from '../services/groups.ts';
 import { isGlobal, type Service } from '../services/read.ts';
 import { type Slot, slotIndex, slotService } from '../slot.ts';
@@ -13,6 +12,7 @@ import { candidatesOf, itemOf, reserve } from './candidates.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
 import { firstRefusal } from './constraints/index.ts';
 import { scoreOf } from './score.ts';
+import { byRank, hashOfSlot, shortlist } from './shortlist.ts';
 import { spreadFactors } from './spread.ts';
 import { hostOfOthers } from './together.ts';
 
@@ -33,20 +33,27 @@ export interface Nomination {
   loads: Record<string, [cpuMille: number, tasks: number]>;
 }
 
+/** `isBrief`: rankings, refusals and loads need to be complete only for slots that this host may bid for. */
 export function nominate(
   state: State,
   service: Service,
   slots: Slot[],
   factor: (slot: Slot) => number,
+  isBrief = false,
 ): Nomination[] {
   const candidates = candidatesOf(state);
-  reserveExpected(state, candidates, slots);
+  reserveExpected(state, candidates, new Set(slots));
+  const { allBidUpTo, rankBidders, hashBidders } = state.config.tunables;
   return slots.map((slot) => {
     // A slot of a global service belongs to one host.
     const possible = isGlobal(service.spec)
       ? candidates.filter(({ host }) => host === slotIndex(slot))
       : candidates;
-    return nominateSlot(state, possible, withFollowers(state, itemOf(service, slot)), factor(slot));
+    const item = withFollowers(state, itemOf(service, slot));
+    const bidders = Math.max(allBidUpTo, rankBidders * factor(slot), hashBidders * factor(slot));
+    const few = isBrief ? shortlist(possible, item, bidders) : null;
+    const isOfOthers = few?.every(({ host }) => host !== state.self);
+    return nominateSlot(state, few && isOfOthers ? few : possible, item, factor(slot));
   });
 }
 
@@ -64,14 +71,13 @@ function withFollowers(state: State, item: Item): Item {
 function nominateSlot(state: State, candidates: Candidate[], item: Item, factor: number): Nomination {
   const { takers, refused } = takersOf(candidates, item);
   const factors = spreadFactors(candidates, takers, item);
+  const hashOf = hashOfSlot(item);
   const eligible = takers.map((candidate) => ({
     candidate,
     score: Math.round(scoreOf(candidate, item) * (factors.get(candidate) ?? 1)),
-    hash: hash32(`${item.slot}@${candidate.host}`),
+    hash: hashOf(candidate.host),
   }));
-  eligible.sort(
-    (a, b) => b.score - a.score || b.hash - a.hash || (a.candidate.host > b.candidate.host ? -1 : 1),
-  );
+  eligible.sort(byRank);
   const own = eligible.find((entry) => entry.candidate.host === state.self);
   const bid = own !== undefined && isNominated(state, eligible, own, factor);
   const loads = Object.fromEntries(
@@ -128,10 +134,10 @@ function isNominated<E extends { hash: number }>(state: State, ranked: E[], own:
  * Counts all other open slots as load of the hosts that are expected to win them (rule C7). If each host counted only its
  * own, it would take the others for idle.
  */
-function reserveExpected(state: State, candidates: Candidate[], slots: Slot[]): void {
+function reserveExpected(state: State, candidates: Candidate[], slots: ReadonlySet<Slot>): void {
   const byHost = new Map(candidates.map((candidate) => [candidate.host, candidate]));
   for (const [slot, { expected }] of state.openSlots) {
-    const candidate = expected === null || slots.includes(slot) ? undefined : byHost.get(expected);
+    const candidate = expected === null || slots.has(slot) ? undefined : byHost.get(expected);
     const service = state.services.get(slotService(slot));
     if (candidate && service) reserve(candidate, itemOf(service, slot));
   }
