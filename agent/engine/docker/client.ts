@@ -1,10 +1,7 @@
-/** Requests to a Docker engine, sent by dockerode's modem. Each request takes an abort signal. */
-import { Agent, IncomingMessage } from 'node:http';
-import { registerHooks } from 'node:module';
-import { isIPv6 } from 'node:net';
+/** Requests to a Docker engine. Each request takes an abort signal. */
+import { Agent, type ClientRequest, type IncomingMessage, request } from 'node:http';
 import { addAbortSignal, type Duplex, type Readable } from 'node:stream';
-import { inspect } from 'node:util';
-import type Dockerode from 'dockerode';
+import { text } from 'node:stream/consumers';
 
 export interface EngineRequest {
   /** GET by default */
@@ -52,24 +49,14 @@ export interface Client {
 export function openClient({ socketPath, host, port }: Endpoint): Client {
   const kept = new Agent({ keepAlive: true, keepAliveMsecs: 15_000 });
   const single = new Agent();
-  // The modem prints each request for a debug log, even if nobody reads it. With all sockets that took a third of the time of a
-  // burst.
-  for (const agent of [kept, single]) Object.assign(agent, { [inspect.custom]: () => 'agent' });
-  // Set every field, or dockerode adds values from DOCKER_HOST.
-  const unused = { key: undefined, cert: undefined, ca: undefined, timeout: undefined };
-  // Include the scheme, or the modem reads the beginning of an IPv6 address as one.
-  const at = host && `http://${isIPv6(host) ? `[${host}]` : host}`;
-  const options = { protocol: 'http' as const, socketPath, host: at, port, ...unused };
-  let clients: Promise<{ kept: Dockerode; single: Dockerode }> | undefined;
-
   /** version of the API for our calls; read again after each failed call, since the engine may have been replaced */
   let version: string | undefined;
 
-  async function dial(wish: EngineRequest, signal: AbortSignal, how: object = {}): Promise<unknown> {
-    if (wish.path === PING) return send(wish, signal, how);
+  async function dial(wish: EngineRequest, signal: AbortSignal, headers = {}): Promise<Answer> {
+    if (wish.path === PING) return send(wish, signal, headers);
     try {
       version ??= await askVersion(signal);
-      return await send({ ...wish, path: version + wish.path }, signal, how);
+      return await send({ ...wish, path: version + wish.path }, signal, headers);
     } catch (error) {
       if (!(error instanceof Refused) || error.status === 400) version = undefined;
       throw error;
@@ -77,49 +64,39 @@ export function openClient({ socketPath, host, port }: Endpoint): Client {
   }
 
   async function askVersion(signal: AbortSignal): Promise<string> {
-    const answer = await send({ path: PING }, signal, { isStream: true }).catch(onlyIfRefused);
-    if (!(answer instanceof IncomingMessage)) return '';
-    answer.resume();
-    return spokenVersion(answer.headers['api-version']);
+    const answer = await send({ path: PING }, signal, {}).catch(onlyIfRefused);
+    return answer ? spokenVersion(answer.response.resume().headers['api-version']) : '';
   }
 
-  async function send(wish: EngineRequest, signal: AbortSignal, how: object): Promise<unknown> {
-    clients ??= load().then((Docker) => {
-      const withAgent = (agent: Agent) => new Docker(Object.assign({ agent }, options));
-      return { kept: withAgent(kept), single: withAgent(single) };
-    });
-    const { method = 'GET', path, query, body = {}, tar, isFresh = false, login } = wish;
-    const { modem } = (await clients)[isFresh ? 'single' : 'kept'];
-    const { promise, resolve, reject } = Promise.withResolvers<unknown>();
-    const parts = { _query: Object.fromEntries(given(query)), _body: body };
-    const request = {
-      method,
-      path: `${path}?`,
-      options: parts,
-      abortSignal: signal,
-      statusCodes: DONE,
-      authconfig: login ?? undefined,
-      file: tar,
-      ...how,
+  async function send(wish: EngineRequest, signal: AbortSignal, more: object): Promise<Answer> {
+    const { method = 'GET', body, tar, isFresh, login } = wish;
+    const json = body && JSON.stringify(body);
+    const headers = {
+      ...(json && { 'Content-Type': 'application/json' }),
+      ...(tar && { 'Content-Type': 'application/tar' }),
+      ...(login && { 'X-Registry-Auth': encodeLogin(login) }),
+      ...more,
     };
-    modem.dial(request, (error, answer) => (error ? reject(refusalIn(error)) : resolve(answer)));
-    return promise;
+    const agent = isFresh ? single : kept;
+    const sent = request({ socketPath, host, port, agent, method, path: pathOf(wish), headers, signal });
+    if (tar) tar.on('error', (error) => sent.destroy(error)).pipe(sent);
+    else sent.end(json);
+    const answer = await answerTo(sent);
+    if (answer.upgraded) return answer;
+    // After the answer has begun, the signal of the request has no effect any more.
+    const response = addAbortSignal(signal, answer.response);
+    const status = response.statusCode ?? 0;
+    if (status >= 300) throw new Refused(wordsIn(await text(response)), status);
+    return answer;
   }
 
   return {
-    async ask(wish, signal) {
-      const answer = await dial(wish, signal);
-      return Buffer.isBuffer(answer) ? answer.toString() || null : answer;
-    },
-    async stream(wish, signal) {
-      const answer = await dial(wish, signal, { isStream: true });
-      if (!(answer instanceof IncomingMessage)) throw new Error('the engine answered without a stream');
-      // After the answer has begun, the signal of the request has no effect any more.
-      return addAbortSignal(signal, answer);
-    },
+    ask: async (wish, signal) => parsed(await text((await dial(wish, signal)).response)),
+    stream: async (wish, signal) => (await dial(wish, signal)).response,
     async hijack(wish, signal) {
-      const answer = await dial(wish, signal, { hijack: true });
-      if (isDuplex(answer)) return answer;
+      const { response, upgraded } = await dial(wish, signal, { Connection: 'Upgrade', Upgrade: 'tcp' });
+      if (upgraded) return upgraded;
+      response.destroy();
       throw new Error('the engine did not open the connection');
     },
     close() {
@@ -128,6 +105,22 @@ export function openClient({ socketPath, host, port }: Endpoint): Client {
     },
   };
 }
+
+interface Answer {
+  response: IncomingMessage;
+  /** the connection, if it carries no HTTP from now on */
+  upgraded?: Duplex;
+}
+
+const answerTo = (sent: ClientRequest): Promise<Answer> =>
+  new Promise((resolve, reject) => {
+    sent.on('error', reject);
+    sent.on('response', (response) => resolve({ response }));
+    sent.on('upgrade', (response, upgraded, head) => {
+      if (head.length > 0) upgraded.unshift(head);
+      resolve({ response, upgraded });
+    });
+  });
 
 /** The only call without a version. Its answer contains the engine's version. */
 const PING = '/_ping';
@@ -155,32 +148,25 @@ function onlyIfRefused(error: unknown): null {
   throw error;
 }
 
-const DONE = { 200: true, 201: true, 202: true, 204: true };
+function pathOf({ path, query = {} }: EngineRequest): string {
+  const given = Object.entries(query).filter((pair): pair is [string, string] => pair[1] !== undefined);
+  return given.length === 0 ? path : `${path}?${new URLSearchParams(given)}`;
+}
 
-/** Modules that dockerode imports only for SSH and BuildKit. They take 30 MB, and the agent does not need them. */
-const UNUSED = /\/node_modules\/(ssh2|@grpc\/grpc-js|@grpc\/proto-loader)\//;
+/** Docker reads base64url with its padding, which Node's own `base64url` leaves out. */
+const encodeLogin = (login: object): string =>
+  Buffer.from(JSON.stringify(login)).toString('base64').replaceAll('+', '-').replaceAll('/', '_');
 
-async function load(): Promise<typeof Dockerode> {
-  const hooks = registerHooks({
-    load: (url, context, next) =>
-      UNUSED.test(url) ? { format: 'commonjs', source: '', shortCircuit: true } : next(url, context),
-  });
+function parsed(answer: string): unknown {
   try {
-    return (await import('dockerode')).default;
-  } finally {
-    hooks.deregister();
+    return JSON.parse(answer);
+  } catch {
+    return answer || null;
   }
 }
 
-const given = (query: EngineRequest['query'] = {}): [string, string][] =>
-  Object.entries(query).filter((pair): pair is [string, string] => pair[1] !== undefined);
-
-const isDuplex = (answer: unknown): answer is Duplex =>
-  typeof answer === 'object' && answer !== null && 'write' in answer && 'read' in answer;
-
-/** Returns the engine's own words. Those of dockerode are wrong for some calls: a missing image is "no such container" there. */
-function refusalIn(error: unknown): unknown {
-  if (!(error instanceof Error && 'statusCode' in error)) return error;
-  const words = error.message.replace(/^\(HTTP code \d+\) unexpected - /, '').trim();
-  return new Refused(words, Number(error.statusCode));
+/** The engine's own words in the body of a refusal. */
+function wordsIn(body: string): string {
+  const { message, error } = Object(parsed(body));
+  return String(message || error || body).trim();
 }
