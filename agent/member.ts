@@ -31,6 +31,7 @@ import { checkListen } from './listen.ts';
 import type { Log } from './log.ts';
 import { createLoop, type Drivers, type Loop } from './loop.ts';
 import { measureLoad } from './measure-load.ts';
+import { keepMemorySmall } from './memory.ts';
 import { createMesh, type Mesh } from './mesh/mesh.ts';
 import { type Multicast, openMulticast } from './mesh/multicast.ts';
 import { createSeeds } from './mesh/seeds.ts';
@@ -42,6 +43,7 @@ import { watchRuleChanges } from './network/rule-changes.ts';
 import { type RetirableEngine, retirable } from './retire.ts';
 import type { Settings } from './settings.ts';
 import { type Held, openStore } from './store.ts';
+import { traced } from './trace.ts';
 import type { Identity } from './trust/keys.ts';
 import { createNodeCrypto } from './trust/node-crypto.ts';
 import { createSealing } from './trust/sealing.ts';
@@ -168,7 +170,7 @@ async function assemble(parts: Parts): Promise<Member> {
     { ...configOf(settings, dns), network: config },
     restoredOf(settings, identity, crypto, held),
     crypto,
-    drivers,
+    settings.logLevel === 'debug' ? traced(drivers, log) : drivers,
   );
   parts.inbox.post = loop.post;
   parts.inbox.read = loop.read;
@@ -177,6 +179,8 @@ async function assemble(parts: Parts): Promise<Member> {
   closers.push(() => mesh.close());
   const domains: Domains = openDomains({ loop, mesh, identity }, docker, settings.dataDir, log);
   closers.push(async () => domains.close());
+  const stopTrimming = await keepMemorySmall();
+  closers.push(async () => stopTrimming());
   await mesh.start();
   loop.post({ kind: 'start' });
   const stopRunning = runEngine(engine, loop, dns, network);
@@ -334,12 +338,12 @@ function runEngine(engine: Engine, loop: Loop, dns: Dns, network: Network | null
   const followSubnets = subnetFollower(dns);
   engine.start((event) => {
     // The first container creates its bridge and may ask for names at once.
-    if (event.event === 'started') followSubnets();
+    if (event.event === 'started') followSubnets(event.container.address);
     // A starting engine rewrites the firewall.
     if (event.event === 'up') network?.look();
     loop.post({ kind: 'engine', event });
   });
-  const timer = setInterval(followSubnets, SUBNETS_EVERY_MS);
+  const timer = setInterval(() => followSubnets(), SUBNETS_EVERY_MS);
   return () => clearInterval(timer);
 }
 

@@ -5,7 +5,6 @@
 import { existsSync, readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
-import { Level } from 'level';
 import type { Meta } from '../protocol/effect.ts';
 import { decodeRow, encodeRow } from '../protocol/gossip/validate.ts';
 import { type Row, rowKey } from '../protocol/records/row.ts';
@@ -32,7 +31,7 @@ export interface Store {
   close(): Promise<void>;
 }
 
-type Database = Level<string, Uint8Array>;
+type Database = ClassicLevel<string, Uint8Array>;
 
 /**
  * Opens the store, and repairs it if it is damaged. One that cannot be repaired is set aside, and other hosts refill
@@ -79,7 +78,7 @@ async function openOrRepair(path: string, log: Log): Promise<Database> {
 async function openChecked(path: string): Promise<Database> {
   if (hasLostItsIndex(path))
     throw Object.assign(new Error('CURRENT is missing'), { code: 'LEVEL_CORRUPTION' });
-  const level: Database = new Level(path, { keyEncoding: 'utf8', valueEncoding: 'view' });
+  const level: Database = new ClassicLevel(path, { keyEncoding: 'utf8', valueEncoding: 'view' });
   await level.open();
   try {
     for await (const _ of level.iterator()) {

@@ -1,50 +1,24 @@
-/**
- * Starts the agent's process. Changed sources are first compiled by a process of their own, into Node's compile cache.
- * Otherwise each thread of the agent would keep the compiler, 45 MB, for as long as it runs.
- */
-import { spawnSync } from 'node:child_process';
-import { readdirSync, statSync, writeFileSync } from 'node:fs';
+/** The command line and the variables of the agent's process. They keep its memory small. */
 import { extname, join } from 'node:path';
 
-/** Clears young garbage early. Node's default of 16 MB for each thread costs 30 MB and saves no time. */
-const NODE_FLAGS = ['--max-semi-space-size=1'];
-const COMPILE_MS = 30_000;
+export const NODE_FLAGS = [
+  // Each heap gets a young generation of 1 MB in place of 16, and grows in small steps.
+  '--optimize-for-size',
+  '--max-semi-space-size=1',
+  // Otherwise each thread maps its own copy of V8's built-in functions, 2 MB.
+  '--no-short-builtin-calls',
+  // One helper for compiling and collecting is enough, and each further one keeps memory.
+  '--v8-pool-size=1',
+];
 
-/** TypeScript in a clone, JavaScript in a package, as this file is. */
-const sourceAt = (root: string, name: string): string => join(root, name + extname(import.meta.filename));
+/** TypeScript among the sources and JavaScript in a bundle, as this file is. */
+export const agentProgram = (root: string): string =>
+  join(root, `agent/main${extname(import.meta.filename)}`);
 
-/** Arguments for Node, which stand before the agent's own flags. */
-export function agentArguments(root: string, env: NodeJS.ProcessEnv): string[] {
-  const cache = env.NODE_COMPILE_CACHE;
-  if (cache) compileAhead(root, cache, env);
-  return [...NODE_FLAGS, sourceAt(root, 'agent/main')];
-}
-
-/**
- * Compiles the agent's sources into the cache if they have changed. Without a writable cache the agent compiles them
- * itself.
- */
-function compileAhead(root: string, cache: string, env: NodeJS.ProcessEnv): void {
-  const stamp = join(cache, `agent-${process.version}`);
-  const changedAt = Math.max(...['agent', 'protocol'].map((folder) => newestIn(join(root, folder))));
-  if (timeOf(stamp) > changedAt) return;
-  const args = [...NODE_FLAGS, sourceAt(root, 'agent/compile'), '--help'];
-  const { status } = spawnSync(process.execPath, args, { env, stdio: 'ignore', timeout: COMPILE_MS });
-  if (status !== 0) return;
-  try {
-    writeFileSync(stamp, '');
-  } catch {
-    // The next start compiles again.
-  }
-}
-
-function newestIn(folder: string): number {
-  try {
-    const files = readdirSync(folder, { recursive: true, encoding: 'utf8' });
-    return Math.max(...files.map((file) => timeOf(join(folder, file))));
-  } catch {
-    return 0;
-  }
-}
-
-const timeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+export const agentVariables = (env: NodeJS.ProcessEnv): NodeJS.ProcessEnv => ({
+  // glibc would keep freed memory apart for each thread.
+  MALLOC_ARENA_MAX: '1',
+  ...env,
+  // Node holds its cache of compiled code in memory. Only the sources need it: without it each thread loads a compiler.
+  ...(import.meta.filename.endsWith('.js') && { NODE_COMPILE_CACHE: '' }),
+});

@@ -138,5 +138,7 @@ if (import.meta.main) {
       return process.stdin;
     },
   };
-  process.exitCode = await run(process.argv.slice(2), io);
+  void run(process.argv.slice(2), io).then((code) => {
+    process.exitCode = code;
+  });
 }

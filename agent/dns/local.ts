@@ -1,5 +1,6 @@
 /** Opens the DNS of this host: where it listens, and which askers are local. */
 import { readdirSync } from 'node:fs';
+import { BlockList } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Log } from '../log.ts';
@@ -94,15 +95,24 @@ export function keepNamesOpen({ bound }: Dns, everyMs = OPEN_EVERY_MS): () => Pr
   };
 }
 
-/** Returns a function that tells DNS when the local subnets have changed. DNS rebuilds its answers after each call. */
-export function subnetFollower(dns: Dns): () => void {
+/**
+ * Returns a function that tells DNS when the local subnets have changed. DNS rebuilds its answers after each call.
+ * The function does nothing if it is given the address of a container in a known subnet: reading the devices is slow while the
+ * engine adds some.
+ */
+export function subnetFollower(dns: Dns): (started?: string) => void {
   let told = '';
-  return () => {
+  let known = new BlockList();
+  return (started) => {
+    if (started !== undefined && known.check(started)) return;
     // Add the link-local address again: a program that configures the loopback device may have removed it.
     if (dns.bound.some(({ address }) => address === LINK_LOCAL)) void ensureLinkLocal();
     const subnets = localSubnets();
     if (subnets.join() === told) return;
     told = subnets.join();
+    known = new BlockList();
+    for (const [address = '', bits = '32'] of subnets.map((subnet) => subnet.split('/')))
+      known.addSubnet(address, Number(bits));
     dns.setLocalSubnets(subnets);
   };
 }

@@ -1,15 +1,16 @@
 /** The main thread's side of DNS: keeps the zone, sends it to the DNS thread, and replaces that thread when it dies. */
+
 import type { HostId } from '../../protocol/identity.ts';
 import { applyDelta, createZone, setLocalSubnets, wholeZone, type Zone } from '../../protocol/naming/zone.ts';
 import type { ZoneDelta } from '../../protocol/naming/zone-view.ts';
-import { createDnsWords, type DnsNumbers, noteMainAlive, takeNumbers } from './counters.ts';
+import { everySecond } from '../every-second.ts';
+import { createDnsWords, createStaleness, type DnsNumbers, questionsIn } from './counters.ts';
 import type { DnsAddress, FailedAddress, FromWorker, WorkerSettings } from './messages.ts';
 import { startThread } from './thread.ts';
 
 /** A thread that dies younger than this twice in a row is replaced after growing pauses, others at once. */
 const YOUNG_MS = 1_000;
 const PAUSE_MAX_MS = 1_000;
-const ALIVE_EVERY_MS = 1_000;
 
 export interface DnsOptions {
   /** port 0: any free one */
@@ -105,8 +106,8 @@ export async function startDns(options: DnsOptions): Promise<Dns> {
   const serve = (): Promise<void> =>
     active.serve({ ...settings, zone: zone.loaded ? wholeZone(zone) : undefined });
 
-  noteMainAlive(words);
-  const alive = setInterval(() => noteMainAlive(words), ALIVE_EVERY_MS).unref();
+  const staleness = createStaleness();
+  const stopNoting = everySecond(staleness.note);
   const dns: Dns = {
     zone,
     bound: [],
@@ -120,14 +121,14 @@ export async function startDns(options: DnsOptions): Promise<Dns> {
       setLocalSubnets(zone, subnets);
       active.tell({ kind: 'localSubnets', subnets });
     },
-    numbers: () => takeNumbers(words),
+    numbers: () => ({ staleSeconds: staleness.take(), questions: questionsIn(words) }),
     listenAt(address) {
       if ([...dns.bound, ...dns.failed].some((at) => at.address === address)) return;
       active.tell({ kind: 'listen', at: { address, port: 53 } });
     },
     async close() {
       closing = true;
-      clearInterval(alive);
+      stopNoting();
       await Promise.all([active.end(), dismissDeputy()]);
     },
   };

@@ -2,14 +2,10 @@
 import { type MessagePort, parentPort } from 'node:worker_threads';
 import { applyDelta, createZone, setLocalSubnets } from '../../protocol/naming/zone.ts';
 import { createBatch } from './batch.ts';
-import { noteStaleness } from './counters.ts';
 import { listenAll } from './listen.ts';
 import type { DnsAddress, FromWorker, ToWorker, WorkerSettings } from './messages.ts';
 import { raisePriority, shortenSlice } from './priority.ts';
 import { answeringFrom } from './respond.ts';
-
-/** How often the age of the main thread's last sign of life is checked. */
-const LOOK_MS = 250;
 
 async function serve(main: MessagePort, settings: WorkerSettings): Promise<void> {
   const zone = createZone(settings.domain, settings.self, settings.localSubnets);
@@ -17,7 +13,6 @@ async function serve(main: MessagePort, settings: WorkerSettings): Promise<void>
   // Until listening has ended, count all requested addresses as our own.
   let bound = settings.listen;
   const respond = answeringFrom(zone, settings, () => bound);
-  setInterval(() => noteStaleness(settings.words), LOOK_MS);
   const batch = settings.batch ? await createBatch() : undefined;
   const listen = async (at: DnsAddress[]): Promise<DnsAddress[]> => {
     const ready: FromWorker = await listenAll(at, respond, batch);

@@ -34,7 +34,7 @@ export function openDomains(member: Asker, docker: Connection | null, dataDir: s
   const proxies = () =>
     askHosts(member, hosts(), ASK_MS, { here: async () => proxy.status(), there: remoteProxy });
   const closing = new AbortController();
-  void keepOrdering({
+  keepOrdering({
     ...{ loop, log, signal: closing.signal },
     proxies: async () => (await proxies()).map((asked) => ('answer' in asked ? asked.answer : null)),
   });

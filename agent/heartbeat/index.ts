@@ -1,11 +1,12 @@
 /** Runs the heartbeat thread: starts it, feeds it, and replaces it when it dies. */
+
 import { isIP } from 'node:net';
 import { Worker } from 'node:worker_threads';
 import { DEFAULTS } from '../../protocol/config.ts';
 import type { HeartbeatCounters, HeartbeatTunables } from '../../protocol/heartbeat/machine.ts';
-import { TICK_MS } from '../../protocol/heartbeat/timing.ts';
 import type { HeartbeatFeed, HeartbeatIdentity, HeartbeatReport } from '../../protocol/heartbeat/types.ts';
 import type { Address } from '../../protocol/identity.ts';
+import { everySecond } from '../every-second.ts';
 import { createFeedDiff } from './feed-diff.ts';
 import type { FromWorker, WorkerStart } from './messages.ts';
 import { createSharedWords, loadCounters, noteMainTurn } from './shared.ts';
@@ -76,10 +77,11 @@ export async function startHeartbeat(options: HeartbeatOptions): Promise<Heartbe
     options.warn?.(`the heartbeat thread died and starts again: ${reason}`);
     bound.reject(new Error(`the heartbeat thread died at its start: ${reason}`));
   });
-  const timer = setInterval(alive, TICK_MS).unref();
+  // The loop has no turns while it waits for a slow disk, and is alive all the same.
+  const stopNoting = everySecond(alive);
   const close = async (): Promise<void> => {
     isClosed = true;
-    clearInterval(timer);
+    stopNoting();
     await supervised.close();
   };
   try {

@@ -278,7 +278,10 @@ const OPTIONS: Parameters<typeof gossipsub>[0] = {
   Dhi: 1,
   Dscore: 0,
   Dout: 0,
-  heartbeatInterval: 700,
+  // gossipsub's heartbeat has no mesh to tend here. It only forgets messages, after two beats.
+  heartbeatInterval: 2_000,
+  mcacheLength: 2,
+  mcacheGossip: 2,
   pruneBackoff: 10_000,
   // Our own dialler keeps the links. gossipsub has no addresses to dial.
   directConnectTicks: Number.MAX_SAFE_INTEGER,

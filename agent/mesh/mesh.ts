@@ -2,10 +2,12 @@
  * The mesh as the agent sees it: hosts, messages, floods and calls; libp2p is used only behind this file. Connections
  * carry nothing else until both sides have checked each other's certificates.
  */
+
 import type { Connection, Libp2p, Stream } from '@libp2p/interface';
 import type { Address, HostId, MeshId } from '../../protocol/identity.ts';
 import type { Certificate } from '../../protocol/trust/certificate.ts';
 import type { Crypto } from '../../protocol/trust/crypto.ts';
+import { everySecond } from '../every-second.ts';
 import { remoteEnd, toMultiaddr } from './address.ts';
 import { type Admission, answerGreeting, welcome } from './admission.ts';
 import {
@@ -112,7 +114,6 @@ export interface MeshWish {
 
 export const CALL_PROTOCOL = '/shoal/call/1';
 
-const MEND_MS = 1_000;
 const IDLE_MS = 30_000;
 const SEED_MS = 5_000;
 const OPEN_STREAM_MS = 10_000;
@@ -133,7 +134,7 @@ interface Parts {
   /** hosts that sent far too much, each with the monotonic time until which it is refused */
   shunned: Map<HostId, number>;
   node?: Libp2p;
-  mender?: NodeJS.Timeout;
+  stopMending?: () => void;
   port: number;
   closed: boolean;
 }
@@ -235,7 +236,7 @@ async function start(parts: Parts): Promise<void> {
     const link = linkOfPeer(peerId);
     if (link) wish.events.flood(link.host, bytes);
   });
-  parts.mender = setInterval(() => mend(parts), MEND_MS);
+  parts.stopMending = everySecond(() => mend(parts));
 }
 
 function shun(parts: Parts, host: HostId): void {
@@ -246,7 +247,7 @@ function shun(parts: Parts, host: HostId): void {
 
 async function close(parts: Parts): Promise<void> {
   parts.closed = true;
-  clearInterval(parts.mender);
+  parts.stopMending?.();
   stopDialling(parts.dialler);
   await parts.node?.stop();
 }

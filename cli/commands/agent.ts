@@ -1,6 +1,6 @@
 /** `shoal agent`: replaces this process by the agent and passes all flags on. Imports nothing of the agent itself. */
 import { fileURLToPath } from 'node:url';
-import { agentArguments } from '../agent-process.ts';
+import { agentProgram, agentVariables, NODE_FLAGS } from '../agent-process.ts';
 import { DEFAULT_SOCKET } from '../client.ts';
 import { CommandError } from '../failure.ts';
 import type { CommandModule } from './command.ts';
@@ -22,7 +22,8 @@ export const define: CommandModule['define'] = (command, act) => {
         const { socket, io } = context;
         const env = socket === DEFAULT_SOCKET ? io.env : { ...io.env, SHOAL_SOCKET: socket };
         const root = fileURLToPath(new URL('../..', import.meta.url));
-        process.execve(process.execPath, [process.execPath, ...agentArguments(root, env), ...flags], env);
+        const argv = [process.execPath, ...NODE_FLAGS, agentProgram(root), ...flags];
+        process.execve(process.execPath, argv, agentVariables(env));
       }),
     );
 };

@@ -25,7 +25,7 @@ const isWanted = (context: Context, keep: boolean): Promise<boolean> => {
 
 const uninstall = async (context: Context, { keep = false, yes = false }: Options): Promise<number> => {
   if (!INSTALLER.startsWith(INSTALLED)) {
-    const folder = fileURLToPath(new URL('../..', import.meta.url));
+    const folder = fileURLToPath(new URL('../..', import.meta.url)).replace(/\.build\/[^/]+\/$/, '');
     const isByNpm = folder.includes('/node_modules/shoal/');
     const last = isByNpm ? 'run `npm uninstall shoal`, with -g if it is global' : `delete ${folder}`;
     const message = `this shoal was not installed by its own installer: run \`shoal leave\`, stop the agent, ${last}`;

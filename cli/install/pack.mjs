@@ -1,6 +1,6 @@
 /**
- * Makes `dist/`, the content of a package: the program as JavaScript, and in `dist/node_modules` everything that it needs,
- * Node included. Installing it then needs neither a registry nor scripts. `npm pack` runs this script without arguments,
+ * Makes `dist/`, the content of a package: the program as a bundle, and in `dist/node_modules` its libraries with
+ * machine code and Node. Installing it then needs neither a registry nor scripts. `npm pack` runs this script without arguments,
  * and afterwards with `--clean`.
  *
  * `npm install git+...` runs only `--prepare`, in a clone of npm's own. npm also runs it after `npm ci` in any other clone,
@@ -13,13 +13,11 @@ import {
   existsSync,
   lstatSync,
   mkdirSync,
-  readdirSync,
   readFileSync,
   realpathSync,
   rmSync,
   writeFileSync,
 } from 'node:fs';
-import nodeModule from 'node:module';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -32,20 +30,16 @@ const NODE = 'node_modules/.bin/node';
  */
 const PACKED_NODE = `${NODE}.v24`;
 
-/** parts of the project that a host needs */
-const PROGRAM = ['package.json', 'README.md', 'LICENSE', 'agent', 'cli', 'protocol'];
-const NOT_SHIPPED = /^cli\/(demo|setup\.mjs|install\/(pack\.mjs|image\.sh|runtime))(\/|$)|tsconfig\.json$/;
+/** parts of the project whose manuals and other files a host gets; their code is in the bundle */
+const SHIPPED = ['README.md', 'BENCHMARKS.md', 'LICENSE', 'agent', 'cli', 'protocol'];
+const NOT_SHIPPED = /^cli\/(demo|bundle|install\/(image\.sh|runtime))(\/|$)|\.(ts|mjs)$|tsconfig\.json$/;
 
 /** files that are never loaded at run time, mostly headers, maps and code for other platforms */
 const NOT_LOADED = [
   /\.(map|[mc]?ts|md|min\.js)$/,
   /\/\.(git|npm)ignore$/,
-  /^node_modules\/(@types|node-linux-[^/]+)(\/|$)/,
-  /^node_modules\/(bintrees\/test|koffi\/(doc|lib|src|vendor)|protobufjs\/dist)(\/|$)/,
+  /^node_modules\/(classic-level\/deps|koffi\/(doc|lib|src|vendor))(\/|$)/,
 ];
-
-/** a relative path to a source file in any string, such as an import or the file of a worker thread */
-const SOURCE_PATH = /(['"`])(\.{1,2}\/[^'"`\n]*)\.ts\1/g;
 
 /** npm keeps its own clones in its cache. */
 const isClonedByNpm = () => /[/\\]_cacache[/\\]tmp[/\\]/.test(ROOT);
@@ -75,15 +69,16 @@ function run(command, args) {
   if (status !== 0) throw new Error(`${args.join(' ')} failed: ${error?.message ?? stderr.trim()}`);
 }
 
-function pack() {
+async function pack() {
   const hasNode = existsSync(join(ROOT, NODE));
   if (!hasNode && process.platform === 'linux') throw new Error('node_modules brings no Node: run npm ci');
-  if (!nodeModule.stripTypeScriptTypes)
-    throw new Error(`Node 24 is needed, this is ${process.versions.node}`);
-  rmSync(DIST, { recursive: true, force: true });
-  for (const part of PROGRAM) copy(part, (path) => !NOT_SHIPPED.test(path));
-  compile();
-  for (const path of packages()) copy(path, isLoaded);
+  if (!process.features.typescript) throw new Error(`Node 24 is needed, this is ${process.versions.node}`);
+  const { bundle, NATIVE } = await import('../bundle/bundle.ts');
+  const { licencesOf } = await import('../bundle/licences.ts');
+  clean();
+  for (const part of SHIPPED) copy(part, (path) => !NOT_SHIPPED.test(path));
+  writeFileSync(join(DIST, 'LICENSES-OF-LIBRARIES'), licencesOf(await bundle(DIST)));
+  for (const path of new Set(NATIVE.flatMap(withDependencies))) copy(path, isLoaded);
   if (!hasNode) return;
   mkdirSync(dirname(join(DIST, PACKED_NODE)), { recursive: true });
   // Copy the program itself, since npm leaves out links.
@@ -95,27 +90,14 @@ function copy(part, isWanted) {
   cpSync(join(ROOT, part), join(DIST, part), { recursive: true, filter });
 }
 
-function compile() {
-  // Hide Node's warning that this function is experimental.
-  process.removeAllListeners('warning');
-  for (const entry of readdirSync(DIST, { recursive: true, withFileTypes: true })) {
-    const file = join(entry.parentPath, entry.name);
-    if (!entry.isFile() || !file.endsWith('.ts')) continue;
-    const text = nodeModule
-      .stripTypeScriptTypes(readFileSync(file, 'utf8'))
-      .replace(SOURCE_PATH, '$1$2.js$1');
-    writeFileSync(file.replace(/ts$/, 'js'), text);
-    rmSync(file);
-  }
-}
-
-/** Folders of the installed packages, except those for development. */
-function packages() {
-  const lock = JSON.parse(readFileSync(join(ROOT, 'node_modules', '.package-lock.json'), 'utf8'));
-  return Object.entries(lock.packages)
-    .filter(([path, { dev, link }]) => !dev && !link && path.startsWith('node_modules/'))
-    .map(([path]) => path)
-    .filter((path, _at, all) => !all.some((outer) => path.startsWith(`${outer}/`)));
+/** Folders of a package and of all that it needs. Optional packages that npm did not install are left out. */
+function withDependencies(name) {
+  const folder = join('node_modules', name);
+  if (!existsSync(join(ROOT, folder))) return [];
+  const { dependencies, optionalDependencies } = JSON.parse(
+    readFileSync(join(ROOT, folder, 'package.json'), 'utf8'),
+  );
+  return [folder, ...Object.keys({ ...dependencies, ...optionalDependencies }).flatMap(withDependencies)];
 }
 
 /** False for files that are never loaded, and for binaries of other platforms, which classic-level brings along. */
@@ -129,7 +111,7 @@ const clean = () => rmSync(DIST, { recursive: true, force: true });
 
 try {
   if (process.argv.includes('--clean')) clean();
-  else if (!process.argv.includes('--prepare')) pack();
+  else if (!process.argv.includes('--prepare')) await pack();
   else if (isClonedByNpm()) existsSync(DIST) ? unlinkClone() : prepareClone();
 } catch (error) {
   clean();

@@ -30,8 +30,8 @@ const OLD_MS = 1_200;
 
 export async function dns(bed: Bed, runs: number, figures: Figures): Promise<void> {
   await withServers(bed, async (folder, started) => {
-    const ours = await started(startSubject(folder));
-    const plain = await started(startSubject(folder, 'plain'));
+    const ours = await started(startSubject());
+    const plain = await started(startSubject('plain'));
     const peers = [startDnsmasq(folder), startUnbound(folder), startDocker(bed)].map(started);
     await compare([ours, plain], await Promise.all(peers), folder, runs, figures);
   });
@@ -41,7 +41,7 @@ export async function dns(bed: Bed, runs: number, figures: Figures): Promise<voi
 /** Measures what needs no other server. Those would only use the same core. */
 export const dnsAlone = (bed: Bed, runs: number, figures: Figures): Promise<void> =>
   withServers(bed, async (folder, started) => {
-    const ours = await started(startSubject(folder));
+    const ours = await started(startSubject());
     for (let i = 1; i <= CHANGES; i++) figures.add('change_visible', 'ms', await changeVisible(ours, i));
     for (let i = 0; i < DEATHS; i++) {
       figures.add('thread_back', 'ms', await threadBack(ours));

@@ -1,14 +1,28 @@
 /** The launcher `cli/shoal` in processes of its own: its choice of Node, `shoal agent`, and closed pipes. */
 import { execFile, spawn } from 'node:child_process';
-import { chmodSync, cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { service, startFakeAgent } from './fake-agent.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const exec = promisify(execFile);
+
+const AGENT = `const flags: string[] = process.argv.slice(2);
+console.log(JSON.stringify({ flags, pid: process.pid, socket: process.env.SHOAL_SOCKET }));
+process.exitCode = 7;
+`;
 
 /** a copy of the installation, whose agent only prints its flags */
 let root: string;
@@ -19,14 +33,16 @@ beforeEach(() => {
   cpSync(join(ROOT, 'cli'), join(root, 'cli'), { recursive: true });
   cpSync(join(ROOT, 'protocol'), join(root, 'protocol'), { recursive: true });
   cpSync(join(ROOT, 'package.json'), join(root, 'package.json'));
-  mkdirSync(join(root, 'agent'));
-  writeFileSync(
-    join(root, 'agent/main.ts'),
-    'const flags: string[] = process.argv.slice(2);\n' +
-      'console.log(JSON.stringify({ flags, pid: process.pid, socket: process.env.SHOAL_SOCKET }));\nprocess.exitCode = 7;\n',
-  );
+  for (const file of ['dns/worker.ts', 'heartbeat/worker.ts', 'engine/docker/mesh-socket/keeper.ts'])
+    plant(file, '');
+  plant('main.ts', AGENT);
 });
 afterEach(() => rmSync(root, { recursive: true }));
+
+function plant(file: string, text: string): void {
+  mkdirSync(dirname(join(root, 'agent', file)), { recursive: true });
+  writeFileSync(join(root, 'agent', file), text);
+}
 
 const linkModules = (): void => symlinkSync(join(ROOT, 'node_modules'), join(root, 'node_modules'));
 
@@ -64,6 +80,32 @@ describe('the launcher', () => {
   it("says what to do if the caller's Node is too old", async () => {
     const failed = exec(shoal, ['ps'], { env: { PATH: plantNode('v20.19.0') } });
     await expect(failed).rejects.toMatchObject({ code: 1, stderr: expect.stringContaining('npm install') });
+  });
+});
+
+describe('a clone', () => {
+  const printing = (word: string): string => `console.log('${word}', import.meta.filename);`;
+  const agent = async (): Promise<string[]> => (await exec(shoal, ['agent'])).stdout.trim().split(' ');
+
+  it('runs a bundle, and makes a new one only when a source has changed', async () => {
+    linkModules();
+    plant('main.ts', printing('größe→1'));
+    const [word, first = ''] = await agent();
+    expect([word, first]).toEqual([
+      'größe→1',
+      expect.stringMatching(/\/\.build\/bundle-\w+\/agent\/main\.js$/),
+    ]);
+    expect(await agent()).toEqual([word, first]);
+    plant('main.ts', printing('changed'));
+    expect(await agent()).toEqual(['changed', expect.not.stringContaining(first)]);
+    expect(existsSync(first), 'an agent may still run from the first bundle').toBe(true);
+  });
+
+  it('runs its sources if no bundle can be made', async () => {
+    linkModules();
+    writeFileSync(join(root, '.build'), 'no folder');
+    plant('main.ts', printing('source'));
+    expect(await agent()).toEqual(['source', join(root, 'agent/main.ts')]);
   });
 });
 

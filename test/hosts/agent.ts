@@ -1,7 +1,6 @@
 // Runs the shoal agent of one host.
 import { readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { agentArguments } from '../../cli/agent-process.ts';
 import { answers } from './engine.ts';
 import { DNS_ADDRESS, hasEnded, initPidOf, kill, runsInside, startInside } from './power.ts';
 import { HEAL_MS, until } from './run.ts';
@@ -19,9 +18,8 @@ export async function startAgent(state: BedState, index: number, launch: AgentLa
     throw new Error(`${host.name}'s agent runs already: stop it first`);
   rmSync(host.shoalSocket, { force: true });
   const cwd = launch.tree ?? REPO;
-  // Use the same cache as `shoal agent`.
-  const env = { NODE_COMPILE_CACHE: join(cwd, 'node_modules/.cache/shoal'), ...launch.env };
-  const argv = [NODE, ...agentArguments(cwd, env), ...flagsOf(host), ...launch.extraFlags];
+  const { env } = launch;
+  const argv = [join(cwd, 'cli/shoal'), 'agent', ...flagsOf(host), ...launch.extraFlags];
   const pid = await startInside(initPid, {
     argv,
     logFile: host.logFile,

@@ -310,7 +310,7 @@ async function variant(pack: string, version: string, spare: string, spoil = '')
     mkdir "$2.d"; tar -xzf "$1" -C "$2.d" --exclude=package/dist/node_modules; cd "$2.d/package"
     ln -s "$3/node_modules" dist/node_modules
     sed -i 's/"version": ".*"/"version": "${version}"/' package.json dist/package.json
-    sed -i 's/^async function run(.*/&\\n  ${spoil}/' dist/agent/main.js
+    sed -i '1i if (!process.argv.includes("--help")) { ${spoil} }' dist/agent/main.js
     tar -czf "$2" -C .. package; rm -r "$2.d"`;
   await must(['sh', '-c', script, 'sh', pack, made, spare]);
   return made;

@@ -14,7 +14,7 @@ export const NEW = '99.0.0';
 export function newerTree(host: Host): string {
   const tree = join(host.dir, '..', 'newer');
   mkdirSync(tree);
-  for (const folder of ['agent', 'protocol'])
+  for (const folder of ['agent', 'cli', 'protocol'])
     cpSync(join(REPO, folder), join(tree, folder), { recursive: true });
   symlinkSync(join(REPO, 'node_modules'), join(tree, 'node_modules'));
   const manifest = readFileSync(join(REPO, 'package.json'), 'utf8');

@@ -1,10 +1,12 @@
 /** Orders the certificates that the core finds due on this host, one at a time. Each step is stored first, so any host can go on (rule E6). */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ONLY, type Order, readDocument, settingsOf, storing } from '../../../protocol/domains/documents.ts';
 import { dueNames, ordererOf, orderOf, spentDocuments } from '../../../protocol/domains/orders.ts';
 import type { CommandResult, Kept } from '../../../protocol/effect.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { oneLineOf } from '../../error-text.ts';
+import { everySecond } from '../../every-second.ts';
 import type { Log } from '../../log.ts';
 import type { Loop } from '../../loop.ts';
 import { readCertificate } from '../certificate.ts';
@@ -12,7 +14,7 @@ import type { ProxyStatus } from '../proxy/proxy.ts';
 import { newKey, thumbprintOf } from './keys.ts';
 import { RateLimit, Refusal } from './problem.ts';
 
-const LOOK_MS = 1_000;
+const LOOK_MS = 500;
 /** Pause after this host could not store a step, as with a wrong clock. */
 const TROUBLE_MS = 10_000;
 /** Longest wait for proxies that are still starting. */
@@ -30,22 +32,29 @@ export interface Orderer {
 /** The order is no longer this host's: another one has taken over, or an operator has changed something. */
 class Superseded extends Error {}
 
-/** Runs until the signal aborts. */
-export async function keepOrdering(orderer: Orderer): Promise<void> {
-  const { loop, log, signal } = orderer;
-  while (!signal.aborted) {
-    let pauseMs = LOOK_MS;
+/** Looks for work each second, until the signal aborts. */
+export function keepOrdering(orderer: Orderer): void {
+  const { log, signal } = orderer;
+  let isBusy = false;
+  const stopLooking = everySecond(async () => {
+    if (isBusy) return;
+    isBusy = true;
     try {
-      const [spent] = loop.read(spentDocuments);
-      if (spent) await carryOut(orderer, { command: 'removeFile', kind: spent.kind, name: spent.name });
-      const [name] = loop.read(dueNames);
-      if (name !== undefined) await orderFor(orderer, name);
+      await doWhatIsDue(orderer);
     } catch (error) {
       if (!signal.aborted) log('warn', `certificates cannot be ordered: ${oneLineOf(error)}`);
-      pauseMs = TROUBLE_MS;
+      await sleep(TROUBLE_MS, undefined, { signal }).catch(() => undefined);
     }
-    await sleep(pauseMs, undefined, { signal }).catch(() => undefined);
-  }
+    isBusy = false;
+  });
+  signal.addEventListener('abort', stopLooking);
+}
+
+async function doWhatIsDue(orderer: Orderer): Promise<void> {
+  const [spent] = orderer.loop.read(spentDocuments);
+  if (spent) await carryOut(orderer, { command: 'removeFile', kind: spent.kind, name: spent.name });
+  const [name] = orderer.loop.read(dueNames);
+  if (name !== undefined) await orderFor(orderer, name);
 }
 
 async function carryOut({ loop }: Orderer, command: Command): Promise<Kept> {
@@ -83,7 +92,7 @@ async function areProxiesReady(
 ): Promise<boolean> {
   const isReady = (proxy: ProxyStatus | null): boolean =>
     proxy?.thumbprint === account && proxy.sites.some((site) => site.name === name);
-  for (const end = performance.now() + PROXIES_MS; ; await sleep(LOOK_MS / 2, undefined, { signal })) {
+  for (const end = performance.now() + PROXIES_MS; ; await sleep(LOOK_MS, undefined, { signal })) {
     const all = await proxies();
     if (!loop.read(dueNames).includes(name)) return false;
     if (performance.now() > end || all.every((one) => isReady(one) || one?.fault)) return all.some(isReady);

@@ -1,8 +1,10 @@
 /** Keeps the proxy of this host at the core's plan. The proxy runs while the mesh has public names, also when the agent is away. */
+
 import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { type ProxyPlan, proxyPlan } from '../../../protocol/domains/proxy.ts';
 import { oneLineOf, textOf } from '../../error-text.ts';
+import { everySecond } from '../../every-second.ts';
 import type { Log } from '../../log.ts';
 import type { Loop } from '../../loop.ts';
 import { isUsable } from '../certificate.ts';
@@ -11,7 +13,7 @@ import { appsOf } from './config.ts';
 import { type Place, removeCaddy, runningImage, startCaddy } from './container.ts';
 import { imageFetcher } from './image.ts';
 
-/** A change of the rows arrives at the proxy within this time. */
+/** A change of the rows arrives at the proxy within this time. The first name of a mesh may take a second. */
 const LOOK_MS = 250;
 /** Caddy is asked this often whether it still runs. */
 const CHECK_MS = 2_000;
@@ -73,16 +75,24 @@ export function openProxy(read: Loop['read'], place: Place | null, mesh: string,
       fault = oneLineOf(error);
     }
   };
-  const timer = setInterval(() => {
+  let often: NodeJS.Timeout | undefined;
+  const look = (): void => {
     const changes = read(({ table, zone }) => [table.servicesChangedAt, zone.serial]);
     const news = [...changes, Math.floor(performance.now() / CHECK_MS)].join();
     const plan = work || news === seen ? null : read(proxyPlan);
     if (!plan) return;
     seen = news;
+    clearInterval(often);
+    if (plan.sites.length > 0) often = setInterval(look, LOOK_MS);
     work = bringNow(withUsableCertificates(plan)).finally(() => {
       work = null;
     });
-  }, LOOK_MS);
+  };
+  const stopSeconds = everySecond(look);
+  const stopLooking = (): void => {
+    stopSeconds();
+    clearInterval(often);
+  };
   return {
     status: () => ({
       fault,
@@ -93,11 +103,11 @@ export function openProxy(read: Loop['read'], place: Place | null, mesh: string,
       })),
     }),
     remove: async () => {
-      clearInterval(timer);
+      stopLooking();
       await work;
       await bringNow({ image: '', thumbprint: null, sites: [] });
     },
-    close: () => clearInterval(timer),
+    close: stopLooking,
   };
 }
 

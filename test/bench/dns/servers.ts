@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { z } from 'zod';
-import { agentArguments } from '../../../cli/agent-process.ts';
+import { agentVariables, NODE_FLAGS } from '../../../cli/agent-process.ts';
 import { freePorts } from '../../../cli/demo/ports.ts';
 import { askUdp } from '../../dns/client.ts';
 import { query } from '../../hostile/dns-packets.ts';
@@ -53,12 +53,10 @@ async function ready(name: string, child: ChildProcess, port: number): Promise<S
   return { name, address: ADDRESS, port, pid: child.pid ?? 0, stop: () => void child.kill() };
 }
 
-/** Starts shoal's DNS with the agent's own Node flags, and compiled ahead like the agent. */
-export async function startSubject(folder: string, way: 'shoal' | 'plain' = 'shoal'): Promise<Subject> {
-  const env = { ...process.env, NODE_COMPILE_CACHE: folder };
-  const flags = agentArguments(fileURLToPath(new URL('../../..', import.meta.url)), env).slice(0, -1);
+/** Starts shoal's DNS with the agent's own Node flags and variables. */
+export async function startSubject(way: 'shoal' | 'plain' = 'shoal'): Promise<Subject> {
   const subject = fileURLToPath(new URL('subject.ts', import.meta.url));
-  const child = start([process.execPath, ...flags, subject, way], 'ipc', env);
+  const child = start([process.execPath, ...NODE_FLAGS, subject, way], 'ipc', agentVariables(process.env));
   const told = () => new Promise<Told>((resolve) => child.once('message', (said) => resolve(said as Told)));
   const first = await told();
   if (!('port' in first)) throw new Error('the DNS under test did not say its port');
