@@ -48,6 +48,12 @@ export function costSince(before: Look | undefined, after: Look, minutes: number
 /** CPU time of all threads of a process since its start; 0 if it has ended. */
 export const cpuSeconds = (pid: number): number => ticks(pid) / TICKS_PER_S;
 
+/** CPU time of the living threads of a process, exact to the millisecond. */
+export const cpuMs = (pid: number): number =>
+  readdirSync(`/proc/${pid}/task`)
+    .map((thread) => attempt(() => readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'), '0'))
+    .reduce((sum, text) => sum + Number.parseInt(text, 10) / 1e6, 0);
+
 /** All processes in the network namespace of `pid`. */
 function pidsBeside(pid: number): number[] {
   const namespace = namespaceOf(pid);
@@ -58,7 +64,8 @@ function pidsBeside(pid: number): number[] {
 /** Network namespace of a process; empty if it has just ended. */
 const namespaceOf = (pid: number): string => attempt(() => readlinkSync(`/proc/${pid}/ns/net`), '');
 
-const kilobytes = (pid: number, field: string): number =>
+/** A line of the kernel's summary of a process's memory, such as `Rss`. */
+export const kilobytes = (pid: number, field: string): number =>
   attempt(() => {
     const text = readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8');
     return Number(new RegExp(`^${field}: +(\\d+) kB$`, 'm').exec(text)?.[1] ?? 0);

@@ -99,3 +99,26 @@ export async function countRunning(hosts: readonly Host[]): Promise<number> {
   const lists = await Promise.all(hosts.map(runningOn));
   return lists.flat().length;
 }
+
+export interface EngineEvent {
+  action: string;
+  /** by `Date.now` */
+  at: number;
+}
+
+/** Events of the containers of one host, from a moment (by `Date.now`) until now. */
+export async function eventsSince(host: Host, since: number): Promise<EngineEvent[]> {
+  const filters = encodeURIComponent(JSON.stringify({ type: ['container'] }));
+  const [from, to] = [since, Date.now()].map((ms) => (ms / 1000).toFixed(3));
+  const answer = await open(
+    host,
+    'GET',
+    `/events?since=${from}&until=${to}&filters=${filters}`,
+    undefined,
+    ANSWER_MS,
+  );
+  const lines = (await textOf(answer)).split('\n').filter((line) => line !== '');
+  return lines
+    .map((line) => JSON.parse(line))
+    .map(({ Action, timeNano }) => ({ action: Action, at: timeNano / 1e6 }));
+}

@@ -3,6 +3,8 @@
 export interface Figures {
   /** `never`: the event did not happen within its limit. */
   add(name: string, unit: string, value: number | 'never'): void;
+  /** NaN if the figure has no samples, or if its median is `never` */
+  median(name: string): number;
   lines(): string[];
 }
 
@@ -19,6 +21,7 @@ export function createFigures(): Figures {
       figures.set(name, figure);
       figure.values.push(value);
     },
+    median: (name) => Number(median(figures.get(name)?.values ?? [])),
     lines: () => [...figures].map(([name, figure]) => line(name, figure)),
   };
 }

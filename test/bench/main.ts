@@ -13,20 +13,28 @@ import { createFigures, type Figures } from './figures.ts';
 import { idle } from './idle.ts';
 import { loss } from './loss.ts';
 import { network } from './network.ts';
+import { soak } from './soak.ts';
+import { stages } from './stages.ts';
+import { start } from './start.ts';
 
 interface Bench {
   run(bed: Bed, runs: number, figures: Figures): Promise<void>;
   hosts: number;
-  /** part of another benchmark, which runs it as well */
-  isPart?: true;
+  /** runs only when it is named, since it is long or part of another benchmark */
+  isExtra?: true;
+  /** default 3 */
+  runs?: number;
   /** commands that this benchmark needs, with their Debian packages */
   tools?: Readonly<Record<string, string>>;
 }
 
 const BENCHES: Readonly<Record<string, Bench>> = {
   deploy: { run: deploy, hosts: 5 },
+  stages: { run: stages, hosts: 5 },
+  start: { run: start, hosts: 1 },
   loss: { run: loss, hosts: 5 },
   idle: { run: idle, hosts: 5 },
+  soak: { run: soak, hosts: 3, isExtra: true, runs: 180 },
   network: { run: network, hosts: 5, tools: { iperf3: 'iperf3', wrk: 'wrk' } },
   'docker-api': { run: dockerApi, hosts: 3 },
   entry: {
@@ -35,7 +43,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
     tools: { caddy: 'caddy', haproxy: 'haproxy', openssl: 'openssl', wrk: 'wrk' },
   },
   dns: { run: dns, hosts: 1, tools: DNS_TOOLS },
-  'dns-alone': { run: dnsAlone, hosts: 1, isPart: true, tools: DNS_TOOLS },
+  'dns-alone': { run: dnsAlone, hosts: 1, isExtra: true, tools: DNS_TOOLS },
 };
 
 /** Benchmarks in the simulator. They need no real hosts, read their own flags and run only when they are named. */
@@ -49,10 +57,10 @@ async function main(args: string[]): Promise<number> {
   if (Object.hasOwn(SIMULATED, first)) return (await SIMULATED[first]!()).main(flags);
   const { values, positionals } = parseArgs({
     args,
-    options: { runs: { type: 'string', default: '3' } },
+    options: { runs: { type: 'string' } },
     allowPositionals: true,
   });
-  const whole = Object.keys(BENCHES).filter((name) => !BENCHES[name]?.isPart);
+  const whole = Object.keys(BENCHES).filter((name) => !BENCHES[name]?.isExtra);
   const names = positionals.length === 0 ? whole : positionals;
   const unknown = names.find((name) => !(name in BENCHES));
   if (unknown !== undefined) {
@@ -60,8 +68,8 @@ async function main(args: string[]): Promise<number> {
     say(`bench: there is no '${unknown}' on real hosts: choose among ${real}, or one of ${simulated} alone`);
     return 2;
   }
-  const runs = Number(values.runs);
-  if (!Number.isInteger(runs) || runs < 1) {
+  const runs = values.runs === undefined ? undefined : Number(values.runs);
+  if (runs !== undefined && !(Number.isInteger(runs) && runs >= 1)) {
     say(`bench: --runs ${values.runs}: give a whole number, 1 or more`);
     return 2;
   }
@@ -76,13 +84,13 @@ async function main(args: string[]): Promise<number> {
 }
 
 /** Runs a benchmark on its own bed, so that it does not inherit dead hosts of another one. */
-async function runBench(name: string, { run, hosts }: Bench, runs: number): Promise<void> {
+async function runBench(name: string, { run, hosts, runs = 3 }: Bench, wanted?: number): Promise<void> {
   const figures = createFigures();
   say(`${name}: raising ${hosts} host${hosts === 1 ? '' : 's'}`);
-  const bed = await raiseBed({ name: 'bench', hosts });
+  const bed = await raiseBed({ name: `bench-${name}`, hosts });
   try {
     await prepareImages(bed);
-    await run(bed, runs, figures);
+    await run(bed, wanted ?? runs, figures);
   } finally {
     await bed.down();
     for (const line of figures.lines()) process.stdout.write(`${line}\n`);
