@@ -39,8 +39,6 @@ describe('five neighbours', () => {
     const nodes = await startNodes(5);
     fullMesh(nodes);
     await floodStands(nodes);
-    // On a busy machine a first connection may miss the deadline of its greeting, and is dialled again.
-    for (const node of nodes) node.down.length = 0;
     const each = 20;
     for (let i = 0; i < each; i++) {
       nodes.forEach((node, at) => {
