@@ -5,6 +5,8 @@
 import { noise } from '@chainsafe/libp2p-noise';
 import { yamux } from '@chainsafe/libp2p-yamux';
 import type { ConnectionEncrypter, ConnectionProtector, StreamMuxerFactory } from '@libp2p/interface';
+import { before } from './before.ts';
+import { updateWindowRarely } from './window.ts';
 
 type Encryption = ReturnType<typeof noise>;
 type Multiplexing = ReturnType<typeof yamux>;
@@ -47,7 +49,9 @@ export const guardedYamux =
       createStreamMuxer: (connection) => {
         const muxer = inner.createStreamMuxer(connection);
         before(muxer, 'onRemoteStream', (stream) => {
-          if (isGuarded(stream)) guard(stream, () => stream.protocol !== '');
+          if (!isGuarded(stream)) return true;
+          guard(stream, () => stream.protocol !== '');
+          updateWindowRarely(stream);
           return true;
         });
         return muxer;
@@ -72,16 +76,6 @@ function guard(stream: Guarded, isLast: (line: string) => boolean): void {
     if (stream.protocol || isShort(bytes)) return true;
     stream.abort(new Error('it sent a line that does not end'));
     return false;
-  });
-}
-
-/** Calls `check` with the first argument before the method, and skips the method if it returns false. */
-function before(target: object, method: string, check: (argument: unknown) => boolean): void {
-  const inner: unknown = Reflect.get(target, method);
-  if (typeof inner !== 'function')
-    throw new Error(`libp2p has changed: it has no ${method}, so its lines cannot be checked`);
-  Reflect.set(target, method, (argument: unknown) => {
-    if (check(argument)) Reflect.apply(inner, target, [argument]);
   });
 }
 

@@ -159,10 +159,15 @@ export async function until(what: string, condition: () => boolean, ms = 180_000
 }
 
 /** A cable that can be cut: forwards TCP to `port` until it is frozen, and then carries nothing in either direction. */
-export async function cable(port: number): Promise<{ port: number; freeze(): void; cut(): void }> {
+export async function cable(
+  port: number,
+): Promise<{ port: number; bytesBack(): number; freeze(): void; cut(): void }> {
   const sockets = new Set<Socket>();
+  let bytesBack = 0;
   const server = createServer((near) => {
-    const far = connect(port, '127.0.0.1');
+    const far = connect(port, '127.0.0.1').on('data', (data) => {
+      bytesBack += data.length;
+    });
     for (const [from, to] of [
       [near, far],
       [far, near],
@@ -177,6 +182,7 @@ export async function cable(port: number): Promise<{ port: number; freeze(): voi
   const address = server.address();
   return {
     port: typeof address === 'object' && address ? address.port : 0,
+    bytesBack: () => bytesBack,
     freeze: () => {
       for (const socket of sockets) socket.unpipe().pause();
     },

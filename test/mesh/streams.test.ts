@@ -2,7 +2,17 @@
 import { createHash } from 'node:crypto';
 import { afterEach, expect, test } from 'vitest';
 import type { CallStream } from '../../agent/mesh/mesh.ts';
-import { bytesOf, cable, closeAll, dialled, fullMesh, newRoot, startNode, until } from './nodes.ts';
+import {
+  bytesOf,
+  cable,
+  closeAll,
+  dialled,
+  floodStands,
+  fullMesh,
+  newRoot,
+  startNode,
+  until,
+} from './nodes.ts';
 
 afterEach(closeAll);
 
@@ -102,5 +112,23 @@ test('a call continues when another connection is used, and ends when its own is
   wire.freeze();
   await until('the dead connection is given up', () => call.closed.aborted);
   expect(a.down).toEqual([]);
+  wire.cut();
+});
+
+test('small messages are not answered one by one with updates of their window', async () => {
+  const root = newRoot();
+  const [a, b] = await Promise.all([startNode(root), startNode(root)]);
+  const wire = await cable(b.mesh.address.port);
+  a.mesh.setLinks([{ ...b.target(), port: wire.port }]);
+  await floodStands([a, b]);
+  const arrives = async (count: number): Promise<void> => {
+    a.mesh.send(b.host, bytesOf('small'));
+    await until('the message', () => b.frames.length === count);
+  };
+  await arrives(1);
+  const before = wire.bytesBack();
+  for (let count = 2; count <= 50; count++) await arrives(count);
+  // An update takes 30 bytes.
+  expect(wire.bytesBack() - before).toBeLessThan(20 * 30);
   wire.cut();
 });
