@@ -9,11 +9,12 @@ import { build, type Plugin } from 'rolldown';
 const ROOT = join(import.meta.dirname, '../..');
 
 /** Each file that is started as a process or thread. Its bundle has the same path, with `.js`. */
-const PROGRAMS = [
+export const PROGRAMS = [
   'cli/main',
   'agent/main',
   'agent/dns/worker',
   'agent/heartbeat/worker',
+  'agent/domains/acme/worker',
   'agent/engine/docker/mesh-socket/keeper',
 ];
 

@@ -14,6 +14,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { PROGRAMS } from '../../cli/bundle/bundle.ts';
 import { service, startFakeAgent } from './fake-agent.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -33,15 +34,14 @@ beforeEach(() => {
   cpSync(join(ROOT, 'cli'), join(root, 'cli'), { recursive: true });
   cpSync(join(ROOT, 'protocol'), join(root, 'protocol'), { recursive: true });
   cpSync(join(ROOT, 'package.json'), join(root, 'package.json'));
-  for (const file of ['dns/worker.ts', 'heartbeat/worker.ts', 'engine/docker/mesh-socket/keeper.ts'])
-    plant(file, '');
-  plant('main.ts', AGENT);
+  for (const program of PROGRAMS.filter((path) => path.startsWith('agent/'))) plant(`${program}.ts`, '');
+  plant('agent/main.ts', AGENT);
 });
 afterEach(() => rmSync(root, { recursive: true }));
 
 function plant(file: string, text: string): void {
-  mkdirSync(dirname(join(root, 'agent', file)), { recursive: true });
-  writeFileSync(join(root, 'agent', file), text);
+  mkdirSync(dirname(join(root, file)), { recursive: true });
+  writeFileSync(join(root, file), text);
 }
 
 const linkModules = (): void => symlinkSync(join(ROOT, 'node_modules'), join(root, 'node_modules'));
@@ -89,14 +89,14 @@ describe('a clone', () => {
 
   it('runs a bundle, and makes a new one only when a source has changed', async () => {
     linkModules();
-    plant('main.ts', printing('größe→1'));
+    plant('agent/main.ts', printing('größe→1'));
     const [word, first = ''] = await agent();
     expect([word, first]).toEqual([
       'größe→1',
       expect.stringMatching(/\/\.build\/bundle-\w+\/agent\/main\.js$/),
     ]);
     expect(await agent()).toEqual([word, first]);
-    plant('main.ts', printing('changed'));
+    plant('agent/main.ts', printing('changed'));
     expect(await agent()).toEqual(['changed', expect.not.stringContaining(first)]);
     expect(existsSync(first), 'an agent may still run from the first bundle').toBe(true);
   });
@@ -104,7 +104,7 @@ describe('a clone', () => {
   it('runs its sources if no bundle can be made', async () => {
     linkModules();
     writeFileSync(join(root, '.build'), 'no folder');
-    plant('main.ts', printing('source'));
+    plant('agent/main.ts', printing('source'));
     expect(await agent()).toEqual(['source', join(root, 'agent/main.ts')]);
   });
 });

@@ -1,4 +1,4 @@
-/** Takes one order through its steps at the certificate authority (RFC 8555). Only a host that orders loads this file and its library. */
+/** Takes one order through its steps at the certificate authority (RFC 8555). Only the thread of an order loads this file. */
 import { Agent } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import acme from 'acme-client';
@@ -25,20 +25,22 @@ export interface Wish {
   settings: DomainSettings;
   accountKey: string;
   order: Pick<Order, 'key' | 'url'>;
+}
+
+export interface Steps {
   /** stores the address of a new order */
   onOrdered(url: string): Promise<void>;
   /** throws if this host is no longer to go on */
-  check(): void;
-  signal: AbortSignal;
+  check(): void | Promise<void>;
 }
 
 /** Returns the chain of the new certificate. Throws a Refusal, a RateLimit, or why the try broke off. */
-export async function obtain(wish: Wish): Promise<string> {
+export async function obtain(wish: Wish, steps: Steps): Promise<string> {
   const client = await logIn(wish);
-  const url = wish.order.url ?? (await placeOrder(client, wish));
+  const url = wish.order.url ?? (await placeOrder(client, wish.name, steps));
   for (let polls = 0; polls < MOST_POLLS; polls++) {
     const order = await client.getOrder({ url } as acme.Order);
-    wish.check();
+    await steps.check();
     if (order.status === 'valid') return client.getCertificate(order);
     if (order.status === 'invalid') throw new Refusal(await reasonOf(client, order));
     if (order.status === 'pending') await answerChallenges(client, order);
@@ -46,21 +48,16 @@ export async function obtain(wish: Wish): Promise<string> {
       const [, request] = await acme.crypto.createCsr({ altNames: [wish.name] }, wish.order.key);
       await client.finalizeOrder(order, request);
     }
-    await sleep(POLL_MS, undefined, { signal: wish.signal });
+    await sleep(POLL_MS);
   }
   throw new Error('the authority is still working on it');
 }
 
 /** Finds the account of the key, or makes it. */
-async function logIn({
-  settings: { authority, root, email },
-  accountKey,
-  signal,
-}: Wish): Promise<acme.Client> {
+async function logIn({ settings: { authority, root, email }, accountKey }: Wish): Promise<acme.Client> {
   const httpsAgent = new Agent(root === null ? {} : { ca: root });
   Object.assign(acme.axios.defaults, {
     httpsAgent,
-    signal,
     timeout: ANSWER_MS,
     maxContentLength: 1024 * 1024,
   });
@@ -72,8 +69,8 @@ async function logIn({
   return client;
 }
 
-async function placeOrder(client: acme.Client, { name, check, onOrdered }: Wish): Promise<string> {
-  check();
+async function placeOrder(client: acme.Client, name: string, { check, onOrdered }: Steps): Promise<string> {
+  await check();
   const { url } = await client.createOrder({ identifiers: [{ type: 'dns', value: name }] });
   await onOrdered(url);
   return url;

@@ -13,6 +13,7 @@ import { readCertificate } from '../certificate.ts';
 import type { ProxyStatus } from '../proxy/proxy.ts';
 import { newKey, thumbprintOf } from './keys.ts';
 import { RateLimit, Refusal } from './problem.ts';
+import { obtainInThread } from './thread.ts';
 
 const LOOK_MS = 500;
 /** Pause after this host could not store a step, as with a wrong clock. */
@@ -142,10 +143,9 @@ async function orderFor(orderer: Orderer, name: string): Promise<void> {
   };
   await store(order);
   try {
-    const { obtain } = await import('./authority.ts');
     const onOrdered = async (url: string): Promise<void> =>
       isCurrent() ? store({ ...order, url }) : check();
-    const chain = await obtain({ name, settings, accountKey, order, onOrdered, check, signal });
+    const chain = await obtainInThread({ name, settings, accountKey, order }, { onOrdered, check }, signal);
     check();
     const certificate = readCertificate(name, { chain, key: order.key }, settings.authority);
     await carryOut(orderer, storing('certificate', name, certificate));

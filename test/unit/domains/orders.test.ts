@@ -1,8 +1,8 @@
 /** Which host orders a certificate and when, and which hosts can read its key. */
 import { describe, expect, it } from 'vitest';
-import { obtain } from '../../../agent/domains/acme/authority.ts';
 import { newKey } from '../../../agent/domains/acme/keys.ts';
 import { problemIn, RateLimit, Refusal } from '../../../agent/domains/acme/problem.ts';
+import { obtainInThread } from '../../../agent/domains/acme/thread.ts';
 import { AUTHORITIES } from '../../../protocol/contract/domains.ts';
 import {
   type Certificate,
@@ -181,10 +181,6 @@ describe('an error of the authority', () => {
 it('an authority that cannot be reached fails with the words of the network', async () => {
   const settings = { authority: 'https://127.0.0.1:9/dir', root: null, email: null, image: '' };
   const wish = { name: NAME, settings, accountKey: newKey(), order: { key: newKey(), url: null } };
-  const hooks = {
-    onOrdered: async () => undefined,
-    check: () => undefined,
-    signal: new AbortController().signal,
-  };
-  await expect(obtain({ ...wish, ...hooks })).rejects.toThrow('ECONNREFUSED');
+  const steps = { onOrdered: async () => undefined, check: () => undefined };
+  await expect(obtainInThread(wish, steps, new AbortController().signal)).rejects.toThrow('ECONNREFUSED');
 });

@@ -1,0 +1,31 @@
+/** Runs one order in a thread of its own. The library for orders takes over 10 MB, which are free again when the thread ends. */
+import { on } from 'node:events';
+import { Worker } from 'node:worker_threads';
+import type { Steps, Wish } from './authority.ts';
+import { RateLimit, Refusal } from './problem.ts';
+
+/** The thread waits for an answer to `check` and `ordered`. The others are its last message. */
+export type FromWorker =
+  | { kind: 'check' }
+  | { kind: 'ordered'; url: string }
+  | { kind: 'issued'; chain: string }
+  | { kind: 'refused'; text: string }
+  | { kind: 'limited'; text: string; until: number };
+
+/** Returns the chain of the new certificate. Throws a Refusal, a RateLimit, an error of `steps`, or why the try broke off. */
+export async function obtainInThread(wish: Wish, steps: Steps, signal: AbortSignal): Promise<string> {
+  const worker = new Worker(new URL('./worker.ts', import.meta.url), { workerData: wish, name: 'acme' });
+  try {
+    for await (const [said] of on(worker, 'message', { signal, close: ['exit'] })) {
+      const message: FromWorker = said;
+      if (message.kind === 'issued') return message.chain;
+      if (message.kind === 'refused') throw new Refusal(message.text);
+      if (message.kind === 'limited') throw new RateLimit(message.text, message.until);
+      await (message.kind === 'check' ? steps.check() : steps.onOrdered(message.url));
+      worker.postMessage('go on');
+    }
+    throw new Error('its thread has ended');
+  } finally {
+    await worker.on('error', () => undefined).terminate();
+  }
+}
