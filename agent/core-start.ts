@@ -47,5 +47,6 @@ function roleOf(identity: Identity, crypto: Parameters<typeof verifyChain>[2]): 
 export function configOf(settings: Settings, dns: Dns): Config {
   const resolver = resolverOfContainers(dns);
   const containerDns = resolver !== undefined && settings.engine.startsWith('unix:') ? [resolver] : [];
-  return { ...defaultConfig(), domain: settings.domain, containerDns, hasSeeds: settings.seeds.length > 0 };
+  const { domain, seeds, rebalances } = settings;
+  return { ...defaultConfig(), domain, containerDns, hasSeeds: seeds.length > 0, rebalances };
 }

@@ -40,6 +40,7 @@ export interface Settings {
   network: 'auto' | 'vxlan' | 'host-gw' | 'none';
   /** null: choose one that overlaps no route of this host */
   networkRange: Range | null;
+  rebalances: boolean;
   logLevel: string;
 }
 
@@ -73,6 +74,11 @@ const FLAGS = {
     value: 'KIND',
   },
   'network-range': { type: 'string', help: 'range of container addresses, for a new mesh', value: 'CIDR' },
+  rebalance: {
+    type: 'string',
+    help: 'off: no task moves from or to this host to even out the hosts',
+    value: 'on|off',
+  },
   'log-level': { type: 'string', help: 'debug, info, warn or error', value: 'LEVEL' },
   help: { type: 'boolean', help: 'show this', value: '' },
 } as const;
@@ -87,6 +93,7 @@ const DEFAULTS = {
   dns: ['127.0.0.1:8653'],
   domain: 'shoal.internal',
   network: 'auto',
+  rebalance: 'on',
   'log-level': 'info',
 };
 
@@ -193,6 +200,7 @@ function check(raw: Raw): Settings {
     domain: checkDomain(one('domain')),
     network: oneOf('--network', one('network'), ['auto', 'vxlan', 'host-gw', 'none']),
     networkRange: one('network-range') === '' ? null : checkRange(one('network-range')),
+    rebalances: oneOf('--rebalance', one('rebalance'), ['on', 'off']) === 'on',
     logLevel: oneOf('--log-level', one('log-level'), ['debug', 'info', 'warn', 'error', 'silent']),
   };
 }

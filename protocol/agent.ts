@@ -59,7 +59,7 @@ export function createAgent(config: Config, restored: Restored, crypto: HostCryp
     config,
     crypto,
     identity: restored.identity,
-    facts: { meets: metNeeds(config.network !== null), ...restored.facts },
+    facts: { meets: metNeeds(config), ...restored.facts },
     self: restored.identity.self,
     meta: metaOf(restored),
     now: 0,

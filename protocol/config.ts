@@ -93,6 +93,12 @@ export const DEFAULTS = {
   returnWaitMs: 300_000,
   /** a host that reaches nobody waits this long before it resumes its own tasks (rule C3) */
   resumeAloneMs: 2_000,
+  /** a host that has joined or returned gets tasks of others after this time, and only if no host was lost or started in it (rule C42) */
+  rebalanceAfterMs: 20_000,
+  /** it gets them for this long, and as long again after each move: labels, images or the end of an update may come late */
+  rebalanceForMs: 600_000,
+  /** a task that moves is healthy on its new host for this long before the old container ends; Docker watches updates as long */
+  movedTaskMs: 5_000,
   /** a host looks this often whether it has the files and devices that services need, since people plug them in */
   lookAgainMs: 10_000,
   /** interval of the core's clock tick */
@@ -129,6 +135,8 @@ export interface Config {
   containerDns: string[];
   /** true if the agent was given names at which to find members */
   hasSeeds: boolean;
+  /** false: this host neither gives tasks to hosts that come, nor takes any when it comes itself */
+  rebalances: boolean;
   tunables: Tunables;
 }
 
@@ -137,5 +145,6 @@ export const defaultConfig = (over: Partial<Tunables> = {}): Config => ({
   domain: 'shoal.internal',
   containerDns: [],
   hasSeeds: false,
+  rebalances: true,
   tunables: { ...DEFAULTS, ...over },
 });

@@ -32,6 +32,7 @@ import { lookAgain } from './placement/things.ts';
 import { resumeWhenReady } from './reconcile/adopt.ts';
 import { isTight } from './reconcile/kept.ts';
 import { moveContainers } from './reconcile/move.ts';
+import { rebalance } from './reconcile/rebalance.ts';
 import { rejoin } from './reconcile/rejoin.ts';
 import { driveRollout } from './reconcile/rollout.ts';
 import { adoptUnclaimed, sweepContainers } from './reconcile/sweep.ts';
@@ -281,6 +282,8 @@ function review(state: State): void {
   for (const work of state.local.work.values()) {
     if (work.phase !== 'up') state.dirty.services.add(slotService(work.slot));
   }
+  // This comes first, since it reads which rivals were reached.
+  rebalance(state);
   retryRivals(state);
   lookAgain(state);
   keepCopies(state);

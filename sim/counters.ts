@@ -23,6 +23,7 @@ const BY_REASON: Partial<Record<Reason['kind'], string>> = {
   resumed: 'own slot resumed after a restart',
   'taken-over': 'own slot taken over while away',
   outdated: 'old version released',
+  moved: 'task moved to a host that came',
   refused: 'won, then refused at start',
   'bid-outlived': 'bid of an earlier start released',
 };

@@ -7,7 +7,8 @@ import type { Range } from '../protocol/addresses/range.ts';
 import { claimStatus } from '../protocol/claims/status.ts';
 import { ANNOUNCE_MS } from '../protocol/membership/discovery.ts';
 import { claimsOfHost } from '../protocol/membership/endpoints.ts';
-import { hostState, knownHosts } from '../protocol/membership/view.ts';
+import { hostState, isEverybodyHeard, knownHosts } from '../protocol/membership/view.ts';
+import { isInDoubt } from '../protocol/placement/newcomers.ts';
 import { crashLoop, quarantineIn } from '../protocol/placement/quarantine.ts';
 import { nextFraction, type Random } from '../protocol/random.ts';
 import { slotService } from '../protocol/slot.ts';
@@ -141,10 +142,7 @@ function conclude(session: Session): Outcome {
   activateAll(mesh);
   const settledMs = settle(mesh, mendedAt);
   runFor(mesh, mesh.outside.size > 0 ? OUTSIDE_MS : STAYS_MS);
-  for (let ms = 0; ms < LAST_MOVES_MS && (endsQuarantineSoon(mesh) || givesUpSoon(mesh)); ms += QUIET_MS)
-    runFor(mesh, QUIET_MS);
-  const before = new Map(mesh.net.sent);
-  runFor(mesh, QUIET_MS);
+  const before = runQuietly(mesh);
   const look = (): string[] => [...faults(mesh), ...lastFaults(mesh, watcher.memory)];
   let atEnd = look();
   if (atEnd.length > 0) {
@@ -152,6 +150,17 @@ function conclude(session: Session): Outcome {
     atEnd = look();
   }
   return outcomeOf(session, settledMs, restlessness(mesh, before), atEnd);
+}
+
+/** Waits for the last moves, and then runs for `QUIET_MS`. Returns the counts of messages before that. */
+function runQuietly(mesh: Mesh): Map<string, number> {
+  for (let ms = 0; ; ms += QUIET_MS) {
+    const isAnyDue = endsQuarantineSoon(mesh) || givesUpSoon(mesh);
+    const before = new Map(mesh.net.sent);
+    runFor(mesh, QUIET_MS);
+    // Rebalancing is looked at afterwards, since it may begin at any time, as when a crash loop has ended.
+    if (ms >= LAST_MOVES_MS || !(isAnyDue || isRebalancing(mesh))) return before;
+  }
 }
 
 function outcomeOf(
@@ -276,6 +285,18 @@ const givesUpSoon = (mesh: Mesh): boolean =>
       .flatMap((other) => claimsOfHost(state, other))
       .map((claim) => claimStatus(state, claim).opensAt - state.now)
       .some((inMs) => inMs > -QUIET_MS && inMs < 2 * QUIET_MS);
+  });
+
+/** True if tasks move to a host that has come, have just moved, or are about to (rule C42). */
+const isRebalancing = (mesh: Mesh): boolean =>
+  alive(mesh).some((host) => {
+    const state = stateOf(host);
+    const { now, local, config } = state;
+    const { offers, arrivals } = local.rebalancing;
+    const isNear = (from: Millis): boolean =>
+      from > now - QUIET_MS - config.tunables.drainMs && from < now + 2 * config.tunables.rebalanceAfterMs;
+    const isHeldUp = isEverybodyHeard(state) && isInDoubt({ ...state, now: now - QUIET_MS });
+    return offers.size > 0 || [...arrivals.newcomers.values()].some(({ from }) => isHeldUp || isNear(from));
   });
 
 /**

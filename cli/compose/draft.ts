@@ -189,6 +189,8 @@ export interface ServiceDraft {
   labels?: Map<string, string>;
   restart?: RestartPolicy;
   pullPolicy?: string;
+  /** whether tasks may move to hosts that come */
+  rebalance?: boolean;
   /** options that the engine applies: place in Docker's TaskTemplate, such as `ContainerSpec.User` -> value */
   options?: Map<string, unknown> | undefined;
   networks?: Map<string, AttachmentDraft> | undefined;

@@ -119,6 +119,8 @@ export const STACK_LABEL = 'com.docker.stack.namespace';
 export const IMAGE_LABEL = 'com.docker.stack.image';
 /** label with the `pull_policy` of the compose file: `always`, `missing` or `never` */
 export const PULL_POLICY_LABEL = 'shoal.pull-policy';
+/** Label of a service, `true` or `false`: whether its tasks may move to hosts that come (rule C43). */
+export const REBALANCE_LABEL = 'shoal.rebalance';
 /**
  * Label with what the ServiceSpec has no key for: parts of the body of Docker's create call, as JSON, such as
  * `{"HostConfig":{"CpuShares":512}}`

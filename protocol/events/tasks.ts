@@ -5,6 +5,7 @@ import { claimStatus, isLost } from '../claims/status.ts';
 import { claimText } from '../claims/texts.ts';
 import { type Happening, happened } from '../events.ts';
 import { hostName, hostState, isDrained } from '../membership/view.ts';
+import { offerIn } from '../placement/moves.ts';
 import { taskName } from '../placement/task-name.ts';
 import type { Reason } from '../reasons/reason.ts';
 import { type ClaimBody, RUN, ranTerm } from '../records/claim.ts';
@@ -128,6 +129,7 @@ function whyLost(state: State, held: ClaimEntry): string {
   const host = held.row.origin;
   const name = hostName(state, host);
   if (held.body.run === RUN.released) return `${name} gave it up: ${claimText(state, held.body)}`;
+  if (offerIn(held)?.to === state.self) return `${hostName(state, state.self)} has less than its share`;
   if (claimStatus(state, held).counts)
     return isDrained(state, host) ? `${name} is drained` : `its data is no longer on ${name}`;
   const lost = LOST[hostState(state, host)];

@@ -220,7 +220,7 @@ function isBeaten(state: State, view: SlotView, body: Claim, generation: string)
 
 const bootOf = (state: State): string => state.facts.boot;
 
-function bidBody(state: State, service: Service, view: SlotView, nomination: Nomination): Claim {
+export function bidBody(state: State, service: Service, view: SlotView, nomination: Nomination): Claim {
   const held = ownerBody(state.table, 'claim', view.slot, service.generation, state.self);
   return {
     run: RUN.bidding,
@@ -258,7 +258,7 @@ function attemptsIn(state: State, service: Service, slot: Slot): number | undefi
   return Math.max(0, ...counts) || undefined;
 }
 
-function createWork(state: State, service: Service, view: SlotView, nomination: Nomination): Work {
+export function createWork(state: State, service: Service, view: SlotView, nomination: Nomination): Work {
   const alone = nomination.alone || liveHosts(state).length === 1;
   const heldMs = alone ? 0 : floodWaitMs(state) + holdMs(state);
   return {
@@ -292,6 +292,7 @@ const reasonsOf = (nomination: Nomination, term: number): ClaimReasons => ({
         [Math.min(MAX_AMOUNT, cpuMille), Math.min(MAX_AMOUNT, tasks)],
       ]),
   ),
+  movedFrom: undefined,
 });
 
 /**

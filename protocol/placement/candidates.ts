@@ -22,8 +22,9 @@ import { isWantedIn } from './rollout-rows.ts';
 import { taskName } from './task-name.ts';
 import { leaderElsewhere } from './together.ts';
 
-export function candidatesOf(state: State): Candidate[] {
-  return liveHosts(state).map((host) => candidateOf(state, host));
+/** `isLeftOut`: claims whose tasks are about to leave their hosts. */
+export function candidatesOf(state: State, isLeftOut?: (entry: ClaimEntry) => boolean): Candidate[] {
+  return liveHosts(state).map((host) => candidateOf(state, host, isLeftOut));
 }
 
 /** Describes this host alone, for a last check of its room before it starts something (rule C16). */
@@ -45,11 +46,11 @@ export function ownCandidateNow(
   return candidate;
 }
 
-function candidateOf(state: State, host: HostId): Candidate {
+function candidateOf(state: State, host: HostId, isLeftOut?: (entry: ClaimEntry) => boolean): Candidate {
   const candidate = bareCandidate(state, host);
   for (const entry of claimsOfHost(state, host)) {
     if (entry.body.crashLoop) noteCrashLoop(state, candidate, entry);
-    if (takesRoom(state, entry)) occupy(state, candidate, entry);
+    if (takesRoom(state, entry) && !isLeftOut?.(entry)) occupy(state, candidate, entry);
   }
   return candidate;
 }

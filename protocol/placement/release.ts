@@ -14,6 +14,7 @@ import { claimId } from '../slot.ts';
 import type { State } from '../state.ts';
 import { candidatesOf, itemOf } from './candidates.ts';
 import { firstRefusal } from './constraints/index.ts';
+import { successorOf } from './moves.ts';
 import { isAtWork, isOneOff } from './one-off.ts';
 import { probeRival } from './rivals.ts';
 import { isWantedIn } from './rollout-rows.ts';
@@ -34,6 +35,8 @@ export function reasonToRelease(
   if (!desired) return reasonOfUnwanted(state, service);
   if (!isWantedIn(state, service, view.slot, own.row.group)) return replacedByNew(state, view, own);
   const rival = view.holder;
+  // The holder has offered the task to this host, and decides itself which of the two stays (rule C41).
+  if (rival && successorOf(state, rival) === own) return null;
   if (rival && rival !== own && rival.row.origin !== state.self) return yieldedTo(state, own, rival);
   if (isLeaving(state, own)) return drainedAway(state, service, view, own);
   return null;
@@ -105,7 +108,7 @@ function hasNoContainerYet(state: State, own: ClaimEntry): boolean {
  * Returns true if the published TCP port of the rival has answered this host. A rival without such a port only has to be
  * alive.
  */
-function isReached(state: State, rival: ClaimEntry): boolean {
+export function isReached(state: State, rival: ClaimEntry): boolean {
   if (hostState(state, rival.row.origin) !== 'alive') return false;
   const port = rival.body.ports.find((p) => p.protocol === 'tcp' && p.published > 0);
   if (!port) return true;

@@ -33,6 +33,13 @@ export function scoreOf(candidate: Candidate, item: Item): number {
   return Math.round(1_000_000 * value * fit);
 }
 
+/** Returns the larger one of the reserved shares of memory and processors, with one more task if that is given. */
+export const reservedShare = (host: Candidate, more?: Item): number =>
+  Math.max(
+    share(host.usedMemoryBytes + (more?.memoryBytes ?? 0), host.memoryBytes),
+    share(host.usedNanoCpus + (more?.nanoCpus ?? 0), host.nanoCpus),
+  );
+
 const share = (used: number, all: number): number => (all > 0 ? used / all : 0);
 
 const coarse = (fraction: number): number => Math.round(Math.max(0, Math.min(1, fraction)) * STEPS) / STEPS;

@@ -36,7 +36,7 @@ function whySlot(state: State, service: Service, slot: Slot): WhyInfo {
     task: taskName(state, slot),
     holder: task?.host ?? (winner ? hostName(state, winner.row.origin) : null),
     state: task?.state ?? 'pending',
-    message: (tried ? triedText(tried) : task?.message) ?? null,
+    message: (tried ? triedText(tried) : task?.message) ?? movedText(state, reasons),
     bids: bidsOf(state, winner, reasons, view.current),
     refused: refusalsOf(reasons, now).map((r) => ({
       ...r,
@@ -56,6 +56,11 @@ function refusalsOf(kept: ClaimReasons | undefined, now: Nomination | undefined)
     ...present.filter(({ host, filter }) => filter === things.name && !named.has(host)),
   ];
 }
+
+const movedText = (state: State, kept: ClaimReasons | undefined): string | null =>
+  kept?.movedFrom === undefined
+    ? null
+    : `moved from ${hostName(state, kept.movedFrom)} to even out the hosts`;
 
 const BEFORE_RUNNING = new Set<TaskState>(['pending', 'bidding', 'pulling', 'starting', 'failed']);
 

@@ -56,6 +56,8 @@ const RELEASES = {
   outbid: {},
   /** `to`: the host that serves the task now */
   drained: { to: optional(host) },
+  /** the task serves on a host that had less than its share */
+  moved: { to: host },
   'taken-over': {},
   'no-room': { text: line },
   /** the bid won, but a last check of the host refused the task */
@@ -83,6 +85,8 @@ const WAITS = {
   /** the service asks for the old task to end first */
   'awaits-end': {},
   adopted: {},
+  /** the task serves, and host `to` may start it too, in this term (rule C41) */
+  offered: { to: host, term: integer() },
 };
 
 const SHAPES = { ...FAILURES, ...RELEASES, ...WAITS };

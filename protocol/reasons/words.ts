@@ -50,6 +50,7 @@ const WORDS: { [K in Reason['kind']]: (reason: ReasonOf<K>, names: Names) => str
   'too-late': ({ to }, { host }) => `${host(to)} was first`,
   outbid: () => 'another host made a better bid',
   drained: ({ to }, { host }) => (to ? `its host is drained: ${host(to)} took over` : 'its host is drained'),
+  moved: ({ to }, { host }) => `moved to ${host(to)} to even out the hosts`,
   'taken-over': () => 'another host took over while its host was away',
   'no-room': ({ text }) => `other tasks run on its host now: ${text}`,
   refused: ({ text }) => `its host could not start it after all: ${text}`,
@@ -69,6 +70,7 @@ const WORDS: { [K in Reason['kind']]: (reason: ReasonOf<K>, names: Names) => str
   'awaits-end': () => 'waits until the old task has ended',
   'not-healthy-yet': () => 'started, not healthy yet',
   adopted: () => 'found running, though nothing was known of it',
+  offered: ({ to }, { host }) => `moves to ${host(to)} to even out the hosts`,
 };
 
 export const wordsFor = <K extends Reason['kind']>(reason: ReasonOf<K>, names: Names): string =>

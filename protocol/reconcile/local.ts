@@ -1,7 +1,9 @@
 /** This host's knowledge of its own engine, and of the claims that it works on. None of it is sent to other hosts. */
 import type { Work } from '../claims/work.ts';
 import type { ClaimId, EngineInfo, ObservedContainer, Thing } from '../engine.ts';
+import type { HostId } from '../identity.ts';
 import type { DiskSpace } from '../load.ts';
+import { type Arrivals, createArrivals } from '../placement/newcomers.ts';
 import type { Failure } from '../reasons/reason.ts';
 import type { Slot } from '../slot.ts';
 import type { Millis } from '../time.ts';
@@ -25,6 +27,23 @@ interface Ending {
   asked: boolean;
   /** the engine is to keep the ended container */
   keep?: boolean;
+}
+
+/** A task that this host has offered to another one (rule C41). */
+export interface Offer {
+  to: HostId;
+  at: Millis;
+  /** when the other host's container was first seen healthy, and its name */
+  healthy?: { at: Millis; container: string | null };
+}
+
+interface Rebalancing {
+  arrivals: Arrivals;
+  offers: Map<ClaimId, Offer>;
+  /** this host offers nothing before this time */
+  offerAt: Millis;
+  /** count of changes to the table at which no host had an offer; null: look again */
+  lookedAt: number | null;
 }
 
 export interface LocalState {
@@ -56,6 +75,7 @@ export interface LocalState {
   resumedAt: number | null;
   /** whether this host has reached a rival, which it must before it gives way (rule C10) */
   reached: Map<string, boolean>;
+  rebalancing: Rebalancing;
 }
 
 export const createLocal = (): LocalState => ({
@@ -75,4 +95,5 @@ export const createLocal = (): LocalState => ({
   isReady: false,
   resumedAt: null,
   reached: new Map(),
+  rebalancing: { arrivals: createArrivals(), offers: new Map(), offerAt: 0, lookedAt: null },
 });

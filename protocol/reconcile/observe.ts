@@ -8,6 +8,7 @@ import type { ObservedContainer, ObservedPort } from '../engine.ts';
 import { happened } from '../events.ts';
 import { listedAddress } from '../membership/view.ts';
 import { noteFetched } from '../placement/images.ts';
+import { offerIn } from '../placement/moves.ts';
 import { isWantedIn } from '../placement/rollout-rows.ts';
 import { type ClaimPort, NO_CONTAINER, RUN } from '../records/claim.ts';
 import { type Service, sharedPortsOf } from '../services/read.ts';
@@ -109,7 +110,7 @@ function onRunning(
     digests: digestOf(entry.body.image) === null ? seen.image?.digests : undefined,
     address: seen.address ?? sharedAddress(state, service, work),
     ports: [...seen.ports.map((port) => claimPort(state, port)), ...entryPorts(service)],
-    reason: healthy ? undefined : { kind: 'not-healthy-yet' },
+    reason: healthy ? offerIn(entry) : { kind: 'not-healthy-yet' },
     ...(healthy && { lastFailure: undefined }),
     why: work.reasons ?? entry.body.why,
   });

@@ -138,7 +138,7 @@ function goBack(state: State, service: Service, { why }: UpdateFailures): void {
 }
 
 /** Returns true if there are claims of an older generation: an update is under way, or its end is not recorded yet. */
-function hasOldRows(state: State, service: Service): boolean {
+export function hasOldRows(state: State, service: Service): boolean {
   return entriesOfService(state.table, service.id).some(
     ({ row }) => row.kind === 'claim' && row.group < service.generation,
   );

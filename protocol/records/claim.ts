@@ -54,6 +54,8 @@ const why = object({
   bids: list(object({ host: text(40), score: integer(), term: integer() }), 200),
   refused: list(object({ host: text(40), filter: text(40), reason: text(300) }), 200),
   loads: dictionary(pair(integer(0, 1000), integer(0, 1000)), 200),
+  /** the host that gave the task to this one, without an auction (rule C41) */
+  movedFrom: optional(text(40)),
 });
 
 /**

@@ -7,6 +7,7 @@ import {
   IMAGE_LABEL,
   type PortConfig,
   PULL_POLICY_LABEL,
+  REBALANCE_LABEL,
   type ServiceSpec,
   type TaskTemplate,
 } from '../contract/spec.ts';
@@ -124,6 +125,7 @@ function modeChanges(before: ServiceSpec, after: ServiceSpec): string[] {
 const LABELS: Record<string, string> = {
   [PULL_POLICY_LABEL]: 'pull policy',
   [DEPENDS_ON_LABEL]: 'start order',
+  [REBALANCE_LABEL]: 'rebalancing',
   [EXTERNAL_LABEL]: 'external volumes',
 };
 

@@ -1,7 +1,7 @@
 /** Checks whether shoal can run a specification. */
 
 import { imageFault } from '../contract/image-name.ts';
-import { INTERNAL_OPTION, type ServiceSpec } from '../contract/spec.ts';
+import { INTERNAL_OPTION, REBALANCE_LABEL, type ServiceSpec } from '../contract/spec.ts';
 import {
   type Check,
   dictionary,
@@ -121,6 +121,13 @@ function readUpdatePolicy(value: unknown, known: Record<string, unknown>): void 
   known['RollbackConfig'] = optional(rollbackConfig)(RollbackConfig, 'RollbackConfig');
 }
 
+function wrongRebalance({ Labels }: ServiceSpec): string | null {
+  const wish = Labels?.[REBALANCE_LABEL] ?? 'true';
+  return wish === 'true' || wish === 'false'
+    ? null
+    : `label ${REBALANCE_LABEL}: expected true or false, found '${wish}'`;
+}
+
 type Verdict = { spec: ServiceSpec } | { why: string };
 
 /** Checks a new specification from a client. Returns it, or one line that says what is wrong. */
@@ -130,6 +137,7 @@ export const checkSpec = (value: unknown): Verdict =>
     readOptions(whole, known);
     readUpdatePolicy(whole, known);
     return (
+      wrongRebalance(whole) ??
       wrongTemplate((value as ServiceSpec).TaskTemplate) ??
       unappliedKey(whole, known) ??
       conflictIn(containerOptions(whole))

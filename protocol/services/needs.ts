@@ -4,6 +4,7 @@
  *
  * The constraints look like ones for a label of hosts, since older hosts refuse to change a service with any other kind.
  */
+import type { Config } from '../config.ts';
 import { ONE_OFF_LABEL, type ServiceSpec, type TaskTemplate } from '../contract/spec.ts';
 import { DOMAINS } from '../membership/proxies.ts';
 import { sameValue } from '../wire/same.ts';
@@ -25,6 +26,9 @@ const PLACEMENT = 'placement';
 /** Stands for all that services can say about their updates. No service needs it, but hosts look whether others have it. */
 export const UPDATES = 'update_config';
 
+/** Stands for giving and taking tasks when hosts come (rule C41). No service needs it either. */
+export const REBALANCING = 'rebalancing';
+
 /** Need of services that must not reach out of the mesh. */
 const INTERNAL = 'internal';
 
@@ -35,8 +39,10 @@ export const EVERY_HOST = 'ports_on_every_host';
 const NEEDS = [...OPTION_NEEDS, ONE_OFF, JOBS, INTERNAL, PLACEMENT, TEMPLATES, EVERY_HOST, UPDATES, DOMAINS];
 
 /** Returns the needs that this host meets. Without the flat network others could not reach its containers for their ports. */
-export const metNeeds = (isFlat: boolean): string[] =>
-  isFlat ? NEEDS : NEEDS.filter((need) => need !== EVERY_HOST);
+export const metNeeds = ({ network, rebalances }: Config): string[] => [
+  ...NEEDS.filter((need) => network !== null || need !== EVERY_HOST),
+  ...(rebalances ? [REBALANCING] : []),
+];
 
 const constraintFor = (need: string): string => `node.labels.shoal.needs==${need}`;
 const OWN = new Set(NEEDS.map(constraintFor));

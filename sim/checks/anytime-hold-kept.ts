@@ -56,11 +56,11 @@ function noteBid(bids: Bids, key: string, bid: Bid): void {
   if (before === undefined || before === 'won' || before.term < bid.term) bids.set(key, bid);
 }
 
-/** True if a bid has just won the slot. Resumed, adopted and restarted tasks do not count. */
+/** True if a bid has just won the slot. Resumed, adopted, restarted and offered tasks do not count. */
 function isWon(host: Host, { row, body }: Entry<ClaimBody>): boolean {
   if (body.run !== RUN.started || body.container !== null || body.reason !== undefined) return false;
   const work = host.agent?.loop.read((state) => state.local.work.get(claimId(row.id, row.group)));
-  return work?.reasons !== null && work?.reasons !== undefined;
+  return work?.reasons !== null && work?.reasons !== undefined && work.reasons.movedFrom === undefined;
 }
 
 function faultOf(host: Host, state: State, { row }: Entry<ClaimBody>, bidAt?: Millis): string | null {

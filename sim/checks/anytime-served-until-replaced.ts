@@ -117,7 +117,7 @@ const hadSuccessor = ({ row: { id, group } }: Claim, rows: Row[]): boolean =>
  * came in this turn or later.
  */
 function hadRival({ disk }: Host, state: State, { row: own, body: { reason } }: Claim): boolean {
-  if (reason?.kind !== 'yielded' && reason?.kind !== 'drained') return false;
+  if (reason?.kind !== 'yielded' && reason?.kind !== 'drained' && reason?.kind !== 'moved') return false;
   return entriesOf(state.table, 'claim', own.id).some(
     ({ row, body }) =>
       row.group === own.group &&

@@ -51,7 +51,8 @@ export const spawnAgent = (
   const args = Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, value]);
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('SHOAL_')));
   const child = spawn(host.launcher ?? LAUNCHER, ['agent', ...args, ...where], {
-    env: { ...env, ...extra },
+    // How many tasks have moved to a host that came would depend on the speed of the machine.
+    env: { ...env, SHOAL_REBALANCE: 'off', ...extra },
     stdio: ['ignore', stdout, 'pipe'],
   });
   running.add(child);

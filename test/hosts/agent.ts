@@ -18,7 +18,8 @@ export async function startAgent(state: BedState, index: number, launch: AgentLa
     throw new Error(`${host.name}'s agent runs already: stop it first`);
   rmSync(host.shoalSocket, { force: true });
   const cwd = launch.tree ?? REPO;
-  const { env } = launch;
+  // Rebalancing is off unless a flag asks for it: what has moved by some step of a test would depend on the speed of the machine.
+  const env = { SHOAL_REBALANCE: 'off', ...launch.env };
   const argv = [join(cwd, 'cli/shoal'), 'agent', ...flagsOf(host), ...launch.extraFlags];
   const pid = await startInside(initPid, {
     argv,

@@ -49,7 +49,7 @@ program
     const ready = await setUp(console.log);
     if (!ready.ok) throw new Error(ready.why);
     const started = performance.now();
-    const flags = network === undefined ? [] : ['--network', network];
+    const flags = ['--rebalance', 'on', ...(network === undefined ? [] : ['--network', network])];
     const raised = await raiseBed({ name: bedName(), hosts: number(count), agents, flags });
     await prepareImages(raised);
     if (agents) await formMesh(raised);

@@ -1,8 +1,9 @@
 // Any host survives: five go down to one and return, all five lose power at once or are cut in two, and two hosts
 // lose each other.
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { type Bed, type Host, until } from './bed.ts';
 import { happeningsOf, running } from './containers.ts';
+import { tell } from './mesh.ts';
 import { cutInTwo } from './partition.ts';
 import { restore } from './restore.ts';
 import * as scene from './scenario.ts';
@@ -208,6 +209,36 @@ describe.skipIf(!ready.ok)('two hosts', () => {
       await scene.untilSettled(bed, both);
     });
   }
+
+  it('share their tasks again when one comes back empty, and every request is answered meanwhile', async () => {
+    const places = async (): Promise<string> =>
+      (await running(bed, 'duo_web'))
+        .map(({ host }) => host)
+        .toSorted()
+        .join();
+    const untilAt = (hosts: string) =>
+      until(`the tasks run on hosts ${hosts}`, 3 * scene.HEAL_MS, async () => (await places()) === hosts);
+    const restartAgents = (extraFlags: string[]) =>
+      Promise.all(
+        [1, 2].map((index) => bed.stopAgent(index).then(() => bed.startAgent(index, { extraFlags }))),
+      );
+    onTestFinished(async () => void (await restartAgents([])));
+    await restartAgents(['--rebalance', 'on']);
+    await scene.untilAllAlive(bed);
+    await tell(bed.host(1), 'host', 'drain', 'h2');
+    await untilAt('1,1');
+    await scene.untilSettled(bed, both);
+    const traffic = startTraffic(bed.host(1), 'web.duo');
+    await tell(bed.host(1), 'host', 'activate', 'h2');
+    scene.measured('an empty host has its share after', await scene.timed(() => untilAt('1,2')));
+    await scene.untilSettled(bed, both);
+    await traffic.stop();
+    expect(traffic.unanswered).toEqual([]);
+    expect(await tell(bed.host(1), 'events')).toMatch(
+      /duo_web\.\d moves from h1 to h2: h2 has less than its share/,
+    );
+    expect(await tell(bed.host(2), 'why', 'duo_web')).toContain('moved from h1 to even out the hosts');
+  });
 });
 
 /** Returns the host of each task. */

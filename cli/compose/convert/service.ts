@@ -14,6 +14,7 @@ import {
   namesIn,
   type Placement,
   PULL_POLICY_LABEL,
+  REBALANCE_LABEL,
   type ResourceAmount,
   type RestartPolicy,
   type ServiceMode,
@@ -250,6 +251,9 @@ export const convertService = (
     ...(draft.dependsOn?.size
       ? [[DEPENDS_ON_LABEL, startOrder(stack, draft.dependsOn)] as [string, string]]
       : []),
+    ...(draft.rebalance === undefined
+      ? []
+      : [[REBALANCE_LABEL, String(draft.rebalance)] as [string, string]]),
     ...(external.length > 0 ? [[EXTERNAL_LABEL, external.join(',')] as [string, string]] : []),
   ];
   return {

@@ -8,7 +8,7 @@ import { addOption, honoured, type Key } from './key.ts';
 const SETTING = 'engine-socket';
 const PLACE = `ContainerSpec.Labels.${ENGINE_SOCKET_LABEL}`;
 /** Extensions may hold anything, so an unknown setting is no mistake. */
-const UNKNOWN = `no effect here: the only setting of a service is ${SETTING}`;
+const UNKNOWN = `no effect here: the settings of a service are ${SETTING} and rebalance`;
 
 /** `x-shoal: engine-socket` is short for `x-shoal: {engine-socket: true}`. */
 export const SERVICE_OWN: Key<ServiceDraft> = honoured((value, draft, scope) => {
@@ -18,6 +18,7 @@ export const SERVICE_OWN: Key<ServiceDraft> = honoured((value, draft, scope) => 
   for (const [name, entry] of value.entries) {
     const inner = within(scope, name);
     if (name === SETTING) addOption(draft, PLACE, String(readFlag(entry.value, inner) ?? false));
+    else if (name === 'rebalance') draft.rebalance = readFlag(entry.value, inner) ?? false;
     else note(scope.report, entry.keyAt, inner.key, UNKNOWN);
   }
 });

@@ -118,7 +118,11 @@ export const DECISIONS: Record<string, Proof> = {
       const { work } = stateOf(hostOf(mesh, 1)).local;
       const [any] = work.values();
       const loads: Record<string, [number, number]> = { [hostOf(mesh, 3).id]: [0, 0] };
-      work.set(`${row.id}|${row.group}`, { ...any!, holdMs: 0, reasons: { bids: [], refused: [], loads } });
+      work.set(`${row.id}|${row.group}`, {
+        ...any!,
+        holdMs: 0,
+        reasons: { bids: [], refused: [], loads, movedFrom: undefined },
+      });
       return wroteClaim(hostOf(mesh, 1), { row, body: { ...body, run: RUN.started } });
     },
     says: /0 ms after its bid/,

@@ -1,0 +1,19 @@
+/**
+ * Reads from claims which tasks move to even out the hosts (rule C41). The holder offers its task to one host, which starts a second
+ * container. The holder stays the holder until it releases its claim, so it can take the offer back at any time.
+ */
+import type { ClaimEntry } from '../claims/order.ts';
+import type { ReasonOf } from '../reasons/reason.ts';
+import { RUN, ranTerm } from '../records/claim.ts';
+import { entryOf } from '../records/table.ts';
+import type { State } from '../state.ts';
+
+export const offerIn = ({ body }: ClaimEntry): ReasonOf<'offered'> | undefined =>
+  body.run === RUN.healthy && body.reason?.kind === 'offered' ? body.reason : undefined;
+
+/** Returns the claim with which the other host has accepted the holder's offer. That claim may have failed since. */
+export function successorOf({ table }: State, holder: ClaimEntry): ClaimEntry | undefined {
+  const offer = offerIn(holder);
+  const claim = offer && entryOf(table, 'claim', holder.row.id, holder.row.group, offer.to);
+  return offer && claim && ranTerm(claim.body) >= offer.term ? claim : undefined;
+}

@@ -1,0 +1,122 @@
+/**
+ * Notes which hosts have joined or returned, since only these get tasks of other hosts (rule C42). Each host keeps its own notes, in
+ * memory. So an agent that starts knows of no newcomer, and an upgrade moves nothing.
+ */
+import { isLost } from '../claims/status.ts';
+import type { HostId } from '../identity.ts';
+import { claimsOfHost, isUnattended } from '../membership/endpoints.ts';
+import type { View } from '../membership/state.ts';
+import { availabilityOf, hostBody, hostState, knownHosts, viewOf } from '../membership/view.ts';
+import { hash32 } from '../random.ts';
+import { RUN } from '../records/claim.ts';
+import { REBALANCING } from '../services/needs.ts';
+import type { State } from '../state.ts';
+import type { Millis } from '../time.ts';
+
+/** `lost`: the host has failed, or other hosts have taken its tasks. `closed`: an operator has drained or paused it. */
+type Presence = 'here' | 'lost' | 'closed';
+
+interface Newcomer {
+  /** the host gets tasks from this time on, for `rebalanceForMs` */
+  from: Millis;
+  /** true once a task was offered to it, by whatever host */
+  isServed: boolean;
+  /** services that this host could not move there */
+  failed: Set<string>;
+}
+
+export interface Arrivals {
+  /** the view in which the hosts were last looked at; null: never */
+  view: View | null;
+  presence: Map<HostId, Presence>;
+  newcomers: Map<HostId, Newcomer>;
+  /** when each host last got its share, the latest time first */
+  shares: Map<HostId, Millis[]>;
+}
+
+export const createArrivals = (): Arrivals => ({
+  view: null,
+  presence: new Map(),
+  newcomers: new Map(),
+  shares: new Map(),
+});
+
+/** A host that keeps failing gets its share this often in a day. Otherwise tasks would swing to it and back. */
+const SHARES_A_DAY = 2;
+const DAY_MS = 86_400_000;
+/** In a large mesh hosts begin at different times, so that they do not all offer tasks to one host at once. */
+const STAGGER_MS = { perHost: 50, most: 20_000 };
+
+export function noteArrivals(state: State, arrivals: Arrivals): void {
+  const { presence, newcomers, shares } = arrivals;
+  for (const [host, { from }] of newcomers)
+    if (state.now >= from + state.config.tunables.rebalanceForMs) newcomers.delete(host);
+  const view = viewOf(state);
+  // The tasks of a host without agent or engine get lost merely because time passes.
+  if (view === arrivals.view && view.withoutVote.size + state.membership.engineGone.size === 0) return;
+  // A host without tasks has nothing to share, and what it gets later is placed with the others in view.
+  const isOwing =
+    arrivals.view !== null && claimsOfHost(state, state.self).some(({ body }) => body.run >= RUN.started);
+  for (const host of view.known) {
+    const before = presence.get(host);
+    const now = presenceOf(state, host, before);
+    presence.set(host, now);
+    if (now !== 'here') newcomers.delete(host);
+    else if (before !== 'here' && isOwing && host !== state.self)
+      newcomers.set(host, { from: dueAt(state, arrivals, host, before), isServed: false, failed: new Set() });
+  }
+  if (presence.size > view.known.length) {
+    const known = new Set(view.known);
+    for (const host of presence.keys())
+      if (!known.has(host)) for (const notes of [presence, newcomers, shares]) notes.delete(host);
+  }
+  arrivals.view = view;
+}
+
+function presenceOf(state: State, host: HostId, before: Presence | undefined): Presence {
+  if (availabilityOf(state, host) !== 'active') return 'closed';
+  const standing = hostState(state, host);
+  if (standing === 'failed' || standing === 'left') return 'lost';
+  if (!isUnattended(state, host)) return 'here';
+  return before === 'lost' || claimsOfHost(state, host).some((claim) => isLost(state, claim))
+    ? 'lost'
+    : 'here';
+}
+
+function dueAt(state: State, { shares }: Arrivals, host: HostId, before: Presence | undefined): Millis {
+  const staggerMs =
+    hash32(state.self) % Math.min(STAGGER_MS.most, knownHosts(state).length * STAGGER_MS.perHost);
+  const soon = state.now + state.config.tunables.rebalanceAfterMs + staggerMs;
+  const earlier = before === 'lost' ? shares.get(host)?.[SHARES_A_DAY - 1] : undefined;
+  return earlier === undefined ? soon : Math.max(soon, earlier + DAY_MS);
+}
+
+/** Notes that a task was offered to this host. */
+export function noteShare(state: State, { newcomers, shares }: Arrivals, host: HostId): void {
+  const newcomer = newcomers.get(host);
+  if (!newcomer || newcomer.isServed) return;
+  newcomer.isServed = true;
+  shares.set(host, [state.now, ...(shares.get(host) ?? [])].slice(0, SHARES_A_DAY));
+}
+
+/** Returns true if the host gives and takes tasks now. Hosts of older versions do neither, nor do those that were told not to. */
+export const takesPart = (state: State, host: HostId): boolean =>
+  hostState(state, host) === 'alive' &&
+  !isUnattended(state, host) &&
+  availabilityOf(state, host) === 'active' &&
+  hostBody(state, host)?.meets?.includes(REBALANCING) === true;
+
+/** Returns true if the verdict on any host is open, or has changed lately. Tasks may then be about to be replaced or resumed. */
+export function isInDoubt(state: State): boolean {
+  const { membership, now, config } = state;
+  const since = now - config.tunables.rebalanceAfterMs;
+  return (
+    membership.accusedAt !== null ||
+    knownHosts(state).some((host) => {
+      if (host === state.self) return false;
+      const peer = membership.peers.get(host);
+      if (!peer || peer.state === 'unknown' || peer.state === 'suspect') return true;
+      return (peer.state !== 'alive' && peer.stateSince > since) || peer.lastStartAt > since;
+    })
+  );
+}

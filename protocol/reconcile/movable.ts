@@ -1,0 +1,35 @@
+/** Decides which services may have their tasks moved although no operator asked for it (rule C43). */
+import { REBALANCE_LABEL } from '../contract/spec.ts';
+import { isOneOff } from '../placement/one-off.ts';
+import { viewSlot } from '../placement/slots.ts';
+import { RUN } from '../records/claim.ts';
+import { isGlobal, isJob, type Service } from '../services/read.ts';
+import { updatePolicyOf } from '../services/update-policy.ts';
+import type { State } from '../state.ts';
+import { isExclusive } from '../volumes/exclusive.ts';
+import { hasVolumes } from '../volumes/of-slot.ts';
+import { hasOldRows } from './rollout.ts';
+
+export function isMovable(state: State, service: Service): boolean {
+  const { spec, slots } = service;
+  if (isGlobal(spec) || isJob(spec) || isOneOff(service)) return false;
+  if (hasVolumes(service) || isExclusive(service) || slots.some((slot) => state.groups.has(slot)))
+    return false;
+  if (spec.UpdateConfig?.Order === 'stop-first' || updatePolicyOf(service).isStopFirst) return false;
+  const wish = spec.Labels?.[REBALANCE_LABEL];
+  if (wish !== undefined) return wish === 'true';
+  // A single task may not bear a second one beside it. A task that may end for good is probably a job, whose work would begin anew.
+  return slots.length > 1 && (spec.TaskTemplate.RestartPolicy?.Condition ?? 'any') === 'any';
+}
+
+/** Returns true if no update of the service is under way, and all its tasks that have a host are healthy. */
+export function isSteady(state: State, service: Service): boolean {
+  // After a rollback the claims of older generations stay (rule C23).
+  if (service.alike.length === 0 && hasOldRows(state, service)) return false;
+  return service.slots.every((slot) => {
+    const { holder, older, leaving, blocked } = viewSlot(state, service, slot);
+    return (
+      older.length + leaving.length === 0 && !blocked && (holder?.body.run ?? RUN.healthy) === RUN.healthy
+    );
+  });
+}
