@@ -1,10 +1,12 @@
 /** This host's agent as the API sees it: a member of a mesh, or waiting to become one. */
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Range } from '../protocol/addresses/range.ts';
 import type { Membership, Ping } from '../protocol/contract/api.ts';
 import { failure } from '../protocol/contract/errors.ts';
 import { addressOf, hostState, knownHosts } from '../protocol/membership/view.ts';
 import type { State } from '../protocol/state.ts';
+import { rotationOf } from '../protocol/swarm/rotation.ts';
 import { ownAddresses } from './address.ts';
 import { ApiError } from './api/handler.ts';
 import { LINK_LOCAL, removeLinkLocal } from './dns/link-local.ts';
@@ -49,7 +51,8 @@ export interface Host {
   /** resolves when the agent has heard the other hosts after its start, or has waited long enough for them */
   readonly settled: Promise<void>;
   ping(): Ping;
-  init(): Promise<Membership>;
+  /** `networkRange`: in place of that of the settings */
+  init(networkRange?: Range): Promise<Membership>;
   join(invite: string): Promise<Membership>;
   invite(wish: {
     role?: 'operator' | 'worker' | undefined;
@@ -109,7 +112,10 @@ export async function createHost(settings: Settings, log: Log): Promise<Host> {
   changing = false;
 
   /** Makes this host a member. Refuses while another change of membership is under way. */
-  async function become(make: () => { identity: Identity; addresses: string[] }): Promise<Membership> {
+  async function become(
+    make: () => { identity: Identity; addresses: string[] },
+    range?: Range,
+  ): Promise<Membership> {
     if (changing) throw new ApiError('ALREADY_A_MEMBER', BUSY);
     if (member) {
       throw new ApiError(
@@ -121,7 +127,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host> {
     try {
       setStoreAside(settings.dataDir, log);
       const { identity, addresses } = make();
-      member = await enter(identity, addresses);
+      member = await enter(identity, addresses, range);
       await firstLook(member, addresses.length > 0);
       return { mesh: identity.mesh, host: settings.name, id: identity.host };
     } finally {
@@ -130,11 +136,15 @@ export async function createHost(settings: Settings, log: Log): Promise<Host> {
   }
 
   /** Starts the member and meets the others. A join that reaches nobody leaves no identity behind. */
-  async function enter(identity: Identity, addresses: string[]): Promise<Member> {
+  async function enter(
+    identity: Identity,
+    addresses: string[],
+    networkRange = settings.networkRange,
+  ): Promise<Member> {
     let started: Member | undefined;
     const faults = new Map<string, string>();
     try {
-      started = await startMember(settings, identity, log, quit);
+      started = await startMember({ ...settings, networkRange }, identity, log, quit);
       notice = null;
       if (addresses.length === 0) return started;
       await withDeadline(
@@ -182,14 +192,14 @@ export async function createHost(settings: Settings, log: Log): Promise<Host> {
       mesh: member?.identity.mesh ?? null,
       ready: member?.loop.read((state) => state.local.isReady) ?? false,
     }),
-    init: async () => {
+    init: async (networkRange) => {
       let rootKey: string | undefined;
       try {
         const made = await become(() => {
           const { identity, rootKeyPath } = refusing(() => initMesh(settings.dataDir, Date.now()));
           rootKey = rootKeyPath;
           return { identity, addresses: [] };
-        });
+        }, networkRange);
         log('info', 'move the root key to a safe place: hosts do not need it to run', { path: rootKey });
         return made;
       } catch (error) {
@@ -206,6 +216,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host> {
       const wish = {
         role,
         lifetimeMs: expiresMs,
+        rotation: member.loop.read((state) => rotationOf(state, role)),
         addresses,
         wall: Date.now(),
         ...(uses === undefined ? {} : { uses }),

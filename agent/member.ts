@@ -1,4 +1,5 @@
 /** Starts the agent as a member of a mesh: the loop with all its drivers. The core decides. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { addressIn } from '../protocol/addresses/range.ts';
 import { defaultConfig } from '../protocol/config.ts';
@@ -6,6 +7,7 @@ import { decodeMessage } from '../protocol/gossip/validate.ts';
 import type { Event } from '../protocol/input.ts';
 import { knownHosts } from '../protocol/membership/view.ts';
 import { endedContainers } from '../protocol/queries/ended.ts';
+import { restsOnEndedInvite } from '../protocol/swarm/rotation.ts';
 import type { HostCrypto } from '../protocol/trust/sealing.ts';
 import { currentAddress } from './address.ts';
 import { countStart } from './boot.ts';
@@ -301,6 +303,7 @@ function openMesh(
     chain: identity.chain,
     crypto,
     listen: settings.listen,
+    revoked: (chain) => inbox.read?.((state) => restsOnEndedInvite(state, chain)) ?? true,
     events: {
       peerUp: (host, { address, port, inbound }) => {
         inbox.post({ kind: 'peerUp', host, address, ...(!inbound && { port }) });

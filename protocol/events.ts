@@ -19,6 +19,9 @@ interface Subject {
   detail: string | null;
 }
 
+const overwritten = (what: string, { from, host }: Subject): string =>
+  `an edit of ${what} on ${from} was overwritten by a later one on ${host}`;
+
 const WORDS = {
   'host.joined': (it) => `${it.host} joined the mesh`,
   'host.suspect': (it) => `${it.host} may be down. DNS leaves it out while other tasks serve.`,
@@ -34,6 +37,8 @@ const WORDS = {
   'host.paused': (it) => `${it.host} is paused: it keeps its tasks and takes no others`,
   'host.labelled': (it) => `the labels of ${it.host} were changed`,
   'host.activated': (it) => `${it.host} takes tasks again`,
+  'host.overwritten': (it) => `an edit of host ${it.host} (${it.detail}) on ${it.from} was overwritten`,
+  'mesh.overwritten': (it) => overwritten(`the swarm's settings (${it.detail})`, it),
   'engine.gone': (it) => `the container engine of ${it.host} does not answer`,
   'engine.back': (it) => `the container engine of ${it.host} answers again`,
   'service.deployed': (it) => `service ${it.service} was deployed`,
@@ -42,8 +47,7 @@ const WORDS = {
   'service.removed': (it) => `service ${it.service} was removed`,
   'service.conflict': (it) =>
     `service ${it.service} has the name of an older service. Both run until one is removed.`,
-  'service.overwritten': (it) =>
-    `an edit of service ${it.service} (${it.detail}) on ${it.from} was overwritten by a later one on ${it.host}`,
+  'service.overwritten': (it) => overwritten(`service ${it.service} (${it.detail})`, it),
   'task.claimed': (it) => `${it.task} goes to ${it.host}`,
   'task.moved': (it) => `${it.task} moves from ${it.from} to ${it.host}`,
   'task.started': (it) => `${it.task} started on ${it.host}`,
@@ -59,11 +63,15 @@ const WORDS = {
   'config.created': (it) => `config ${it.detail} was created`,
   'config.updated': (it) => `config ${it.detail} was changed`,
   'config.removed': (it) => `config ${it.detail} was removed`,
+  'config.overwritten': (it) => overwritten(`config ${it.detail}`, it),
   'secret.created': (it) => `secret ${it.detail} was created`,
   'secret.updated': (it) => `secret ${it.detail} was changed`,
   'secret.removed': (it) => `secret ${it.detail} was removed`,
+  'secret.overwritten': (it) => overwritten(`secret ${it.detail}`, it),
   'network.created': (it) => `network ${it.detail} was created`,
   'network.removed': (it) => `network ${it.detail} was removed`,
+  'network.conflict': (it) =>
+    `network ${it.detail} keeps its settings from ${it.host}, and those from ${it.from} do not count`,
 } satisfies Record<string, (it: Subject) => string>;
 
 export type EventKind = keyof typeof WORDS;

@@ -18,6 +18,7 @@ import type { Slot } from './slot.ts';
 import type { SwarmFileKind } from './swarm/files.ts';
 import type { NodeSpec } from './swarm/nodes.ts';
 import type { Millis } from './time.ts';
+import type { Role } from './trust/certificate.ts';
 import type { VolumeFindings } from './volumes/search.ts';
 
 export type RequestId = number;
@@ -58,6 +59,8 @@ export type Command =
   | { command: 'createNetwork'; network: Network }
   | { command: 'removeNetwork'; name: string }
   | { command: 'editHost'; host: HostId; spec: NodeSpec; version: number }
+  /** `rotated`: the roles whose invites end */
+  | { command: 'editCluster'; labels: Record<string, string>; rotated: Role[]; version: number }
   | { command: 'scale'; service: string; replicas: number; volumes?: VolumeFindings }
   | {
       command: 'update';

@@ -103,8 +103,8 @@ export interface MeshWish {
   /** port 0: the system chooses */
   listen: Address;
   events: MeshEvents;
-  /** true if any of these certificates was revoked */
-  revoked?: (serials: string[]) => boolean;
+  /** true if this chain of a peer rests on a revoked invite */
+  revoked?: (chain: Certificate[]) => boolean;
   /** Unix ms */
   wall?: () => number;
   /** links on demand close after this time without use */

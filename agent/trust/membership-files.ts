@@ -1,6 +1,7 @@
 /** Makes a mesh, joins one by an invite without any network, and makes invites. */
 import { randomBytes } from 'node:crypto';
 import type { HostId, MeshId } from '../../protocol/identity.ts';
+import { inviteSerial } from '../../protocol/swarm/rotation.ts';
 import {
   type Certificate,
   MAX_CHAIN,
@@ -66,12 +67,14 @@ export interface InviteWish {
   lifetimeMs: number;
   /** how many hosts it may admit; absent: any number until it expires */
   uses?: number;
+  /** stamp of the last rotation of this role's invites; absent: there was none */
+  rotation?: number;
   /** HOST:PORT of members that a joiner dials first */
   addresses: string[];
   wall: number;
 }
 
-/** Makes an invite. `serial` is the number that a revocation names. Throws one line if this host may not make such an invite. */
+/** Makes an invite. Throws one line if this host may not make such an invite. */
 export function makeInvite(
   identity: Pick<Identity, 'mesh' | 'chain'>,
   crypto: Pick<Crypto, 'publicKey' | 'sign' | 'hash'>,
@@ -96,7 +99,7 @@ export function makeInvite(
       subject: keys.publicKey,
       role: wish.role,
       issuer: crypto.publicKey,
-      serial: newSerial(),
+      serial: inviteSerial(wish.rotation ?? 0, newSerial()),
       notBefore: Math.max(wish.wall, own.notBefore),
       notAfter: wish.wall + wish.lifetimeMs,
       ...(wish.uses !== undefined && { uses: wish.uses }),

@@ -3,11 +3,11 @@ import type { DeployResult } from '../contract/api.ts';
 import type { Failure } from '../contract/errors.ts';
 import type { PortConfig, ServiceSpec } from '../contract/spec.ts';
 import type { Command } from '../input.ts';
-import { leasesOf } from '../network/lease.ts';
 import { isFailure } from '../services/find.ts';
 import { lastEdit, writeEdit } from '../services/last-edit.ts';
 import { idOfName, portsOf, readService, sharedPortsOf } from '../services/read.ts';
 import type { State } from '../state.ts';
+import { meshRange } from '../swarm/cluster.ts';
 import { nameTaken, STALE } from '../swarm/objects.ts';
 import { deploy } from './deploy.ts';
 import { settlePorts } from './ports.ts';
@@ -40,7 +40,7 @@ const FIRST_PORT = 30_000;
 /** Gives a number to each port that is to open on every host and has none. A port keeps the number that it got before. */
 function withPortNumbers(state: State, spec: ServiceSpec, held: ServiceSpec | undefined): ServiceSpec {
   const open = sharedPortsOf(spec).filter((port) => !port.PublishedPort);
-  if (open.length === 0 || leasesOf(state).range === null) return spec;
+  if (open.length === 0 || meshRange(state) === null) return spec;
   const others = [...state.services.values()]
     .filter(({ name }) => name !== spec.Name)
     .map((other) => other.spec);

@@ -23,6 +23,7 @@ import { refuseSeveral, silenceNotes } from '../volumes/search.ts';
 import { awaitStored } from './ack.ts';
 import { refuseApart } from './data-apart.ts';
 import { deploy } from './deploy.ts';
+import { editCluster } from './edit-cluster.ts';
 import { editFile } from './edit-file.ts';
 import { editService } from './edit-service.ts';
 import { expose, unexpose } from './expose.ts';
@@ -131,6 +132,8 @@ function execute(state: State, command: Command): unknown | Failure {
       return removeNetwork(state, command.name);
     case 'editHost':
       return editHost(state, command);
+    case 'editCluster':
+      return editCluster(state, command);
     case 'expose':
       return expose(state, command.service, command.routes);
     case 'unexpose':

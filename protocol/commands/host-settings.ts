@@ -10,7 +10,7 @@ import { rowMisfit, writeAt } from '../records/write.ts';
 import { findHost, isFailure } from '../services/find.ts';
 import type { State } from '../state.ts';
 import { hasJoinedAsWorker, type NodeSpec, nodeVersion, roleOf } from '../swarm/nodes.ts';
-import { STALE } from '../swarm/objects.ts';
+import { type Labels, STALE } from '../swarm/objects.ts';
 import { hlcFromWall, hlcWall } from '../time.ts';
 
 export function onHost(state: State, name: string, write: (host: string) => void): unknown | Failure {
@@ -26,48 +26,64 @@ export function labelHost(
   set: Record<string, string>,
   remove: string[],
 ): unknown | Failure {
-  const changes = [...Object.entries(set), ...remove.map((key): [string, undefined] => [key, undefined])].map(
-    ([key, value]) => ({ key, group: labelGroup(key), body: { value } }),
-  );
-  for (const { key, group, body } of changes) {
-    const misfit = rowMisfit(state.config.tunables, group, body);
+  const changes = labelChanges(state, set, remove);
+  return isFailure(changes) ? changes : onHost(state, host, (id) => writeLabels(state, id, changes));
+}
+
+/** Values by group; undefined removes a label. */
+type LabelChanges = [group: string, value: string | undefined][];
+
+function labelChanges(state: State, set: Labels, remove: string[]): LabelChanges | Failure {
+  const changes = [...Object.entries(set), ...remove.map((key): [string, undefined] => [key, undefined])];
+  for (const [key, value] of changes) {
+    const misfit = rowMisfit(state.config.tunables, labelGroup(key), { value });
     if (misfit) return failure('BAD_REQUEST', misfit);
-    if ((body.value?.length ?? 0) > MAX_LABEL_LENGTH) {
+    if ((value?.length ?? 0) > MAX_LABEL_LENGTH) {
       return failure('BAD_REQUEST', `label ${key}: its value is over ${MAX_LABEL_LENGTH} characters`);
     }
   }
-  return onHost(state, host, (id) => {
-    for (const { group, body } of changes) writeAt(state, 'node', id, group, body);
-  });
+  return changes.map(([key, value]) => [labelGroup(key), value]);
 }
 
-/** Takes all settings from a Docker client. Only those that differ are written, so that changes on other hosts survive (rule R2). */
+function writeLabels(state: State, id: string, changes: LabelChanges): void {
+  for (const [group, value] of changes) writeAt(state, 'node', id, group, { value });
+}
+
+/** Writes only the labels that differ, so that changes on other hosts survive (rule R2). Returns their groups. */
+export function replaceLabels(state: State, id: string, wanted: Labels): string[] | Failure {
+  const held = labelsOf(state, id);
+  const set = Object.entries(wanted).filter(([key, value]) => held[key] !== value);
+  const remove = Object.keys(held).filter((key) => !Object.hasOwn(wanted, key));
+  const changes = labelChanges(state, Object.fromEntries(set), remove);
+  if (isFailure(changes)) return changes;
+  // The version of a node counts whole milliseconds, and must grow with this write.
+  state.meta.hlc = hlcFromWall(hlcWall(state.meta.hlc) + 1);
+  writeLabels(state, id, changes);
+  return changes.map(([group]) => group);
+}
+
+/** Takes all settings from a Docker client. Returns the groups that have changed. */
 export function editHost(
   state: State,
   { host, spec, version }: Extract<Command, { command: 'editHost' }>,
-): Failure | null {
+): string[] | Failure {
   if (version !== nodeVersion(state, host)) return STALE;
   const fault = roleFault(state, host, spec.Role);
   if (fault) return failure('BAD_REQUEST', `${hostName(state, host)} ${fault}`);
-  const held = labelsOf(state, host);
   // Clients send the role back with every change, which is no demotion of a host that joined as a worker.
   const isDemoted =
-    spec.Role === 'worker' && (!hasJoinedAsWorker(state, host) || held[ROLE_LABEL] === 'worker');
-  const wanted = {
+    spec.Role === 'worker' &&
+    (!hasJoinedAsWorker(state, host) || labelsOf(state, host)[ROLE_LABEL] === 'worker');
+  const changed = replaceLabels(state, host, {
     ...spec.Labels,
     ...(spec.Name && { [NAME_LABEL]: spec.Name }),
     ...(isDemoted && { [ROLE_LABEL]: spec.Role }),
-  };
-  const set = Object.entries(wanted).filter(([key, value]) => held[key] !== value);
-  const remove = Object.keys(held).filter((key) => !Object.hasOwn(wanted, key));
-  // The version of a node counts whole milliseconds, and must grow with this write.
-  state.meta.hlc = hlcFromWall(hlcWall(state.meta.hlc) + 1);
-  const result = labelHost(state, host, Object.fromEntries(set), remove);
-  if (isFailure(result)) return result;
-  if (set.length + remove.length > 0) happened(state, { kind: 'host.labelled', host, by: state.self });
-  if (spec.Availability !== availabilityOf(state, host))
-    writeAt(state, 'node', host, 'availability', { value: spec.Availability });
-  return null;
+  });
+  if (isFailure(changed)) return changed;
+  if (changed.length > 0) happened(state, { kind: 'host.labelled', host, by: state.self });
+  if (spec.Availability === availabilityOf(state, host)) return changed;
+  writeAt(state, 'node', host, 'availability', { value: spec.Availability });
+  return [...changed, 'availability'];
 }
 
 function roleFault(state: State, host: string, role: NodeSpec['Role']): string | null {

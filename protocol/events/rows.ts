@@ -5,19 +5,19 @@
 
 import { happened } from '../events.ts';
 import type { HostId } from '../identity.ts';
-import { hostName } from '../membership/view.ts';
-import { isLabelGroup, labelKey } from '../records/label.ts';
+import { isLabelGroup } from '../records/label.ts';
 import { chainOf } from '../records/member.ts';
 import type { Row } from '../records/row.ts';
 import { REMOVED } from '../records/service.ts';
-import { entryOf, latest } from '../records/table.ts';
+import { entryOf } from '../records/table.ts';
 import { changesOfMade, inWords } from '../services/changes.ts';
 import { isOfThePast, PREVIOUS_GROUP, readMade } from '../services/history.ts';
 import { GROUPS, readService } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { type Hlc, hlcFromWall, stampText } from '../time.ts';
 import { decodeChain } from '../trust/certificate.ts';
-import { sameValue } from '../wire/same.ts';
+import { groupName, serviceName } from './names.ts';
+import { tellOverwritten } from './overwritten.ts';
 
 const TOLD = new Set(['service', 'node', 'member']);
 /** True for rows that are kept for a rollback or that describe what runs: they are no changes. */
@@ -33,6 +33,7 @@ export function tellRows(state: State, rows: Row[]): void {
   for (const row of rows) {
     if (row.kind === 'node') tellNode(state, row);
     else if (row.kind === 'member') tellMember(state, row.id);
+    tellOverwritten(state, row);
   }
 }
 
@@ -53,13 +54,10 @@ function tellServices(state: State, rows: Row[]): void {
     change.groups.push(group);
   }
   for (const [key, change] of changes) tellChange(state, `service/${key}`, change);
-  for (const row of rows) {
-    if (row.origin !== state.self && !isUntold(row.group)) tellOverwritten(state, row);
-  }
 }
 
 function tellChange(state: State, id: string, { id: serviceId, hlc, by, groups }: Change): void {
-  const service = nameOf(state, serviceId);
+  const service = serviceName(state, serviceId);
   if (service === undefined) return;
   const about = { service, serviceId, host: null, by, shared: { id, stamp: hlc } };
   if (groups.includes(REMOVED)) return happened(state, { kind: 'service.removed', ...about });
@@ -94,16 +92,6 @@ const GROUP_WORDS: Partial<Record<string, string>> = {
   [GROUPS.hostPorts]: 'ports',
 };
 
-const groupName = (group: string): string => (isLabelGroup(group) ? `label ${labelKey(group)}` : group);
-
-/** Finds the service's name. A removed service that this host never had has none, so nothing is reported. */
-function nameOf(state: State, id: string): string | undefined {
-  const known = state.services.get(id)?.name;
-  if (known !== undefined) return known;
-  const value = latest(state.table, 'service', id, GROUPS.name)?.body.value;
-  return typeof value === 'string' ? value : undefined;
-}
-
 /** Reports two services of one name (rule R3). Whichever of the two arrives last here, the event names the younger one. */
 function tellConflict(state: State, id: string): void {
   const name = readService(state.table, id)?.ownName;
@@ -115,27 +103,6 @@ function tellConflict(state: State, id: string): void {
     const about = { service: service.name, serviceId: each, host: null, topic: `conflict/${each}` };
     happened(state, { kind: 'service.conflict', ...about });
   }
-}
-
-/**
- * Reports an older edit that arrives at the host with a newer one: neither operator had seen the other's edit. Only
- * this host can be certain of that, so only it reports the loss.
- */
-function tellOverwritten(state: State, row: Row): void {
-  const own = entryOf(state.table, 'service', row.id, row.group, state.self);
-  const lost = entryOf(state.table, 'service', row.id, row.group, row.origin);
-  if (!own || !lost || lost.row !== row || own.row.hlc < row.hlc) return;
-  if (sameValue(own.body.value, lost.body.value)) return;
-  const service = nameOf(state, row.id);
-  if (service === undefined) return;
-  happened(state, {
-    kind: 'service.overwritten',
-    service,
-    serviceId: row.id,
-    from: hostName(state, row.origin),
-    detail: groupName(row.group),
-    cause: 'both were made at the same time',
-  });
 }
 
 function tellNode(state: State, { id, hlc, origin, group }: Row): void {

@@ -1,4 +1,7 @@
-/** The settings of operators for a host: availability, labels and removal. Each is a field group. */
+/**
+ * The settings of operators for a host: availability, labels and removal. Each is a field group.
+ * The rows with the id of the mesh hold its own settings (`swarm/cluster.ts`).
+ */
 
 import type { HostId } from '../identity.ts';
 import { object, optional, text } from '../wire/shape.ts';

@@ -4,11 +4,10 @@
  */
 
 import type { ServiceSpec } from '../contract/spec.ts';
-import { entriesOf, entryOf, latest, type Table } from '../records/table.ts';
+import { entriesOf, latest, type Table } from '../records/table.ts';
 import { rowMisfit } from '../records/write.ts';
 import type { State } from '../state.ts';
 import { type Hlc, hlcWall, stampedAt } from '../time.ts';
-import { sameValue } from '../wire/same.ts';
 import { isReadable } from './check.ts';
 import { previousVersion, withMade } from './history.ts';
 import { GROUPS, type Service } from './read.ts';
@@ -51,13 +50,3 @@ export function writeEdit(
   const misfit = rowMisfit(state.config.tunables, GROUP, { writes: Number.MAX_SAFE_INTEGER, value });
   writeGroup(state, id, GROUP, misfit ? { isRollback } : value);
 }
-
-/** True if another host has put something else in place of what this host wrote in one of these groups. */
-export const isOverwritten = ({ table, self }: State, id: string, groups: string[]): boolean =>
-  groups.some(
-    (group) =>
-      !sameValue(
-        entryOf(table, 'service', id, group, self)?.body.value,
-        latest(table, 'service', id, group)?.body.value,
-      ),
-  );

@@ -1,39 +1,105 @@
-/** The mesh as a swarm. Its specification is empty, since it has no Raft, dispatcher or certificate authority to set. */
-import { BLOCK_BITS, rangeText } from '../addresses/range.ts';
+/** The mesh as a swarm. Its settings are labels in rows of kind `node` under the mesh's id, which hosts of every version keep and merge. */
+import { BLOCK_BITS, type Range, rangeText } from '../addresses/range.ts';
+import { labelsOf } from '../membership/view.ts';
 import { leasesOf } from '../network/lease.ts';
+import { NAME_LABEL } from '../records/node.ts';
 import type { State } from '../state.ts';
 import { decodeChain } from '../trust/certificate.ts';
-import { type SwarmObject, swarmObject } from './objects.ts';
+import { nodeObject } from './nodes.ts';
+import type { Labels, SwarmObject } from './objects.ts';
+
+/** Labels with this beginning hold the other settings. */
+export const OWN_LABELS = 'shoal.';
+
+/**
+ * Numbers that tune parts which the mesh does not have, with Swarm's defaults. They promise nothing to services, so they are stored and
+ * shown: tools compare what they read with what they wrote.
+ */
+const IDLE = {
+  Orchestration: { TaskHistoryRetentionLimit: 5 },
+  Raft: {
+    SnapshotInterval: 10_000,
+    KeepOldSnapshots: 0,
+    LogEntriesForSlowFollowers: 500,
+    ElectionTick: 10,
+    HeartbeatTick: 1,
+  },
+};
+type Part = keyof typeof IDLE;
+const PARTS = Object.keys(IDLE) as Part[];
+
+export interface ClusterSpec extends Partial<Record<Part, Record<string, number | undefined> | undefined>> {
+  Name?: string | undefined;
+  Labels?: Labels | undefined;
+}
 
 interface SwarmCluster extends SwarmObject {
-  Spec: object;
+  Spec: ClusterSpec;
   TLSInfo: object;
   RootRotationInProgress: boolean;
   DefaultAddrPool: string[] | null;
   SubnetSize: number;
 }
 
-/** The history limit is 1, since each host keeps one ended container of a slot (rule C19). */
-export const CLUSTER_SPEC = {
-  Name: 'default',
-  Labels: {},
-  Orchestration: { TaskHistoryRetentionLimit: 1 },
-  Raft: {},
+const DEFAULT_NAME = 'default';
+const ABSENT = {
   Dispatcher: {},
   CAConfig: {},
   TaskDefaults: {},
   EncryptionConfig: { AutoLockManagers: false },
 };
 
+/** The addresses of containers. A new mesh has its first lease only after some seconds. */
+export const meshRange = (state: State): Range | null =>
+  leasesOf(state).range ?? state.config.network?.range ?? null;
+
 export function swarmCluster(state: State): SwarmCluster {
   const { mesh, chain } = state.identity;
-  const { range } = leasesOf(state);
+  const range = meshRange(state);
   return {
-    ...swarmObject(mesh, 1, decodeChain(chain).at(-1)?.notBefore ?? 0),
-    Spec: CLUSTER_SPEC,
+    ...nodeObject(state, mesh, decodeChain(chain).at(-1)?.notBefore ?? 0),
+    Spec: { ...specOf(labelsOf(state, mesh)), ...ABSENT },
     TLSInfo: {},
     RootRotationInProgress: false,
     DefaultAddrPool: range && [rangeText(range)],
     SubnetSize: BLOCK_BITS,
   };
+}
+
+const numbersIn = (part: Part) =>
+  Object.entries(IDLE[part]).map(([key, usual]) => ({ key, usual, label: `${OWN_LABELS}${part}.${key}` }));
+
+function specOf(labels: Labels): ClusterSpec {
+  const numbers = (part: Part): Record<string, number> =>
+    Object.fromEntries(
+      numbersIn(part).map(({ key, usual, label }) => {
+        const stored = Number(labels[label]);
+        return [key, Number.isSafeInteger(stored) ? stored : usual];
+      }),
+    );
+  return {
+    Name: labels[NAME_LABEL] ?? DEFAULT_NAME,
+    Labels: Object.fromEntries(Object.entries(labels).filter(([key]) => !key.startsWith(OWN_LABELS))),
+    Orchestration: numbers('Orchestration'),
+    Raft: numbers('Raft'),
+  };
+}
+
+/** The labels that stand for a specification. Defaults need none. */
+export function clusterLabels(spec: ClusterSpec): Labels {
+  const { Name = DEFAULT_NAME, Labels } = spec;
+  const numbers = PARTS.flatMap((part) =>
+    numbersIn(part).flatMap(({ key, usual, label }) => {
+      // Clients in Go send zero for a number of Raft that they do not set.
+      const given = part === 'Raft' ? spec[part]?.[key] || usual : (spec[part]?.[key] ?? usual);
+      return given === usual ? [] : [[label, String(given)]];
+    }),
+  );
+  return { ...Labels, ...(Name !== DEFAULT_NAME && { [NAME_LABEL]: Name }), ...Object.fromEntries(numbers) };
+}
+
+/** Names the numbers that operators have set, and that have no effect. */
+export function idleSettings(state: State): string[] {
+  const labels = labelsOf(state, state.identity.mesh);
+  return PARTS.flatMap((part) => numbersIn(part).flatMap(({ key, label }) => (label in labels ? key : [])));
 }

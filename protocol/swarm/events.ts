@@ -17,6 +17,7 @@ const FORMS: Partial<Record<EventKind, [type: string, action: string, attributes
   'host.joined': ['node', 'create'],
   'host.removed': ['node', 'remove'],
   'host.labelled': ['node', 'update'],
+  'host.overwritten': ['node', 'update'],
   'host.back': ['node', 'update', { 'state.new': 'ready' }],
   'host.stalled': ['node', 'update', { 'state.new': 'disconnected' }],
   'host.agent-down': ['node', 'update', { 'state.new': 'disconnected' }],
@@ -36,11 +37,14 @@ const FORMS: Partial<Record<EventKind, [type: string, action: string, attributes
   'rollout.done': ['service', 'update', { 'updatestate.new': 'completed' }],
   'config.created': ['config', 'create'],
   'config.updated': ['config', 'update'],
+  'config.overwritten': ['config', 'update'],
   'config.removed': ['config', 'remove'],
   'secret.created': ['secret', 'create'],
   'secret.updated': ['secret', 'update'],
+  'secret.overwritten': ['secret', 'update'],
   'secret.removed': ['secret', 'remove'],
   'network.created': ['network', 'create'],
+  'network.conflict': ['network', 'update'],
   'network.removed': ['network', 'remove'],
 };
 
@@ -49,8 +53,8 @@ export function swarmEvent(state: State, event: EventInfo): SwarmEvent | undefin
   const form = Object.hasOwn(FORMS, event.kind) && FORMS[event.kind as EventKind];
   if (!form) return undefined;
   const [Type, Action, attributes] = form;
-  const name = event.service ?? event.host ?? event.detail ?? '';
-  const ID = event.serviceId ?? event.hostId ?? idFromName(state, Type, name);
+  const name = (Type === 'node' ? event.host : (event.service ?? event.detail)) ?? '';
+  const ID = (Type === 'node' ? event.hostId : event.serviceId) ?? idFromName(state, Type, name);
   const ms = new Date(event.at).getTime();
   const Actor = { ID, Attributes: { name, ...attributes, message: event.text } };
   return { Type, Action, Actor, scope: 'swarm', time: Math.floor(ms / 1000), timeNano: ms * 1e6 };

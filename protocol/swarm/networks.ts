@@ -3,12 +3,12 @@ import { rangeText } from '../addresses/range.ts';
 import type { Failure } from '../contract/errors.ts';
 import { networksOf } from '../network/circles.ts';
 import { declaredNetworks, type Network } from '../network/declared.ts';
-import { leasesOf } from '../network/lease.ts';
 import { attachmentsOf } from '../services/attachments.ts';
 import { isOnMeshNetwork } from '../services/options/network-mode.ts';
 import type { Service } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { hlcWall, type Millis, stampedAt } from '../time.ts';
+import { meshRange } from './cluster.ts';
 import { dateText, findObject, idFromName, type Labels } from './objects.ts';
 
 export interface SwarmNetwork {
@@ -59,7 +59,7 @@ type Named = Partial<Network> & { name: string };
 function networkOf(state: State, network: Named, createdAt: Millis): SwarmNetwork {
   const { name, labels = {}, isInternal = false, isAttachable = false } = network;
   const isBuiltIn = BUILT_IN.includes(name);
-  const range = !isBuiltIn && leasesOf(state).range;
+  const range = !isBuiltIn && meshRange(state);
   return {
     Name: name,
     Id: idFromName(state, 'network', name),

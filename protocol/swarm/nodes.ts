@@ -66,6 +66,9 @@ export const nodeVersion = (state: State, host: HostId): number =>
     writtenAt(state, host).reduce((sum, at) => sum + at, 1),
   );
 
+export const nodeObject = (state: State, id: string, createdAt: Millis): SwarmObject =>
+  swarmObject(id, nodeVersion(state, id), createdAt, Math.max(createdAt, ...writtenAt(state, id)));
+
 /** The mesh has no leader. Scripts that are to run on one host look for one, so the first live manager is shown as such. */
 export function swarmNodes(state: State): SwarmNode[] {
   const leader = liveHosts(state).find((host) => roleOf(state, host) === 'manager');
@@ -83,7 +86,7 @@ function nodeOf(state: State, host: HostId, Leader: boolean): SwarmNode {
   const Reachability = STATES[verdict] === 'ready' ? 'reachable' : 'unreachable';
   const Addr = `${address.includes(':') ? `[${address}]` : address}:${port}`;
   return {
-    ...swarmObject(host, nodeVersion(state, host), joinedAt, Math.max(joinedAt, ...writtenAt(state, host))),
+    ...nodeObject(state, host, joinedAt),
     Spec: { Name, Labels, Role, Availability: availabilityOf(state, host) },
     Description: descriptionOf(state, host),
     Status: { State: STATES[verdict], ...(Message && { Message }), Addr: address },

@@ -23,7 +23,7 @@ export interface Certificate {
   role: Role;
   /** Ed25519 public key of the signer, 32 bytes */
   issuer: Uint8Array;
-  /** identifies the certificate in a revocation */
+  /** random; that of an invite also names the last rotation (`swarm/rotation.ts`) */
   serial: string;
   notBefore: Millis;
   notAfter: Millis;
@@ -43,8 +43,6 @@ type ChainVerdict =
       subject: Uint8Array;
       /** absent only in the chain of an invite */
       dh?: Uint8Array;
-      /** from the leaf on; if one of them is revoked, the chain is void */
-      serials: string[];
     }
   | { ok: false; why: string };
 
@@ -141,7 +139,7 @@ const readCertificate: Check<Certificate> = (value, path) => {
 /**
  * Tells whether the chain proves that its leaf is a member of `mesh` at `wall` (Unix ms). Only the leaf must
  * be valid now. Each issuer must have been valid when it signed, so hosts stay members after their invite has
- * expired. The caller checks `serials` for revocations.
+ * expired. `swarm/rotation.ts` knows which invites were revoked.
  */
 export function verifyChain(
   chain: Certificate[],
@@ -164,7 +162,6 @@ export function verifyChain(
     role: leaf.role,
     subject: leaf.subject,
     ...(leaf.dh && { dh: leaf.dh }),
-    serials: chain.map((certificate) => certificate.serial),
   };
 }
 

@@ -49,7 +49,7 @@ export interface NodeWish {
   /** sent instead of the party's own chain */
   chain?: Certificate[];
   port?: number;
-  revoked?: (serials: string[]) => boolean;
+  revoked?: (chain: Certificate[]) => boolean;
   idleMs?: number;
 }
 

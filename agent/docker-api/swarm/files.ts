@@ -5,7 +5,8 @@ import { labelsCheck } from '../../../protocol/files/details.ts';
 import { newestOf } from '../../../protocol/files/versions.ts';
 import { listFiles } from '../../../protocol/queries/files.ts';
 import { type SwarmFile, type SwarmFileKind, swarmFiles } from '../../../protocol/swarm/files.ts';
-import { findObject, idFromName, inUse } from '../../../protocol/swarm/objects.ts';
+import { isFileOverwritten } from '../../../protocol/swarm/lost-edits.ts';
+import { findObject, idFromName, inUse, nameTaken, STALE } from '../../../protocol/swarm/objects.ts';
 import { type Check, object, optional, ShapeError, text } from '../../../protocol/wire/shape.ts';
 import { DockerError, type DockerRequest, type DockerRoutes } from '../handler.ts';
 import { filtersOf } from '../input.ts';
@@ -34,14 +35,11 @@ function routesOf(kind: SwarmFileKind): DockerRoutes {
     const { Name: name = held?.Spec.Name ?? '', Labels: labels = {}, Data: bytes = null } = given;
     if (held && name !== held.Spec.Name)
       throw new DockerError(400, `a ${kind} cannot be renamed: create another one`);
-    await order(request, {
-      command: 'editFile',
-      kind,
-      name,
-      labels,
-      bytes,
-      version: held ? versionIn(request, kind) : null,
-    });
+    const version = held ? versionIn(request, kind) : null;
+    const edit = { command: 'editFile', kind, name, labels, bytes, version } as const;
+    await order(request, edit);
+    if (look(request, (state) => isFileOverwritten(state, edit)))
+      throw refusal(held ? STALE : nameTaken(kind, name));
     return name;
   }
 

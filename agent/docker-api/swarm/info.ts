@@ -1,12 +1,13 @@
 /** The route of `docker info`: what the engine says, with the mesh in place of its swarm. */
 
 import { freshness } from '../../../protocol/queries/hosts.ts';
-import { swarmCluster } from '../../../protocol/swarm/cluster.ts';
+import { idleSettings } from '../../../protocol/swarm/cluster.ts';
 import { askEngine } from '../engine.ts';
 import type { DockerRequest, DockerRoutes } from '../handler.ts';
 import { briefly } from '../system.ts';
 import { look, swarmMember } from './core.ts';
 import { allNodes } from './nodes.ts';
+import { clusterOf } from './settings.ts';
 
 const INACTIVE = {
   NodeID: '',
@@ -30,13 +31,14 @@ function swarmInfo(request: DockerRequest): object {
     RemoteManagers,
     Nodes: nodes.length,
     Managers: RemoteManagers.length,
-    Cluster: look(request, swarmCluster),
+    Cluster: clusterOf(request),
   };
 }
 
 function warningsOf(request: DockerRequest): string[] {
   const { silent, warnings } = look(request, freshness);
-  return [...silent.map((host) => `host ${host} does not answer`), ...warnings].map(
+  const idle = look(request, idleSettings).map((key) => `the swarm's setting ${key} has no effect in a mesh`);
+  return [...silent.map((host) => `host ${host} does not answer`), ...warnings, ...idle].map(
     (line) => `WARNING: ${line}`,
   );
 }

@@ -1,45 +1,25 @@
-/** The routes of `docker swarm`. Join tokens are invites. */
+/** The routes that make a swarm, join one and leave it. Join tokens are invites. */
 
 import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { BLOCK_BITS } from '../../../protocol/addresses/range.ts';
+import {
+  BLOCK_BITS,
+  isPrivate,
+  parseRange,
+  RANGE_BITS,
+  type Range,
+} from '../../../protocol/addresses/range.ts';
 import type { Membership } from '../../../protocol/contract/api.ts';
-import { CLUSTER_SPEC, swarmCluster } from '../../../protocol/swarm/cluster.ts';
-import { STALE } from '../../../protocol/swarm/objects.ts';
+import { meshRange } from '../../../protocol/swarm/cluster.ts';
 import { type Check, flag, list, object, optional, ShapeError, text } from '../../../protocol/wire/shape.ts';
 import { textOf } from '../../error-text.ts';
-import type { Member } from '../../member.ts';
+import { TUNNEL_PORT } from '../../network/names.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, type Reply } from '../handler.ts';
 import { flagOf } from '../input.ts';
-import { look, order, refusal, swarmMember } from './core.ts';
-import { checkedBody, versionIn } from './input.ts';
+import { look, order } from './core.ts';
+import { checkedBody } from './input.ts';
 import { availabilityCheck } from './nodes.ts';
-
-const NO_SETTINGS = 'a mesh has no such setting; `shoal agent --help` lists those of a host';
-
-/** Reads only these values, so that any other is refused by its name. */
-const only =
-  (...values: unknown[]): Check<unknown> =>
-  (value) =>
-    values.find((one) => one === value);
-
-/** The values of the mesh, and Swarm's defaults, which libraries send without being asked. */
-const clusterSpec = object({
-  Name: only(CLUSTER_SPEC.Name),
-  Orchestration: optional(
-    object({ TaskHistoryRetentionLimit: only(CLUSTER_SPEC.Orchestration.TaskHistoryRetentionLimit, 5) }),
-  ),
-  Raft: optional(
-    object({
-      SnapshotInterval: only(10_000),
-      LogEntriesForSlowFollowers: only(500),
-      ElectionTick: only(10),
-      HeartbeatTick: only(1),
-    }),
-  ),
-  Dispatcher: optional(object({ HeartbeatPeriod: only(5e9) })),
-  CAConfig: optional(object({ NodeCertExpiry: only(90 * 24 * 3_600e9) })),
-});
+import { clusterOf, clusterSpec, NO_SETTINGS, only, storeSettings } from './settings.ts';
 
 /** Scripts for Swarm name an address of their host, which the agent has found by itself. One behind a router needs its flag. */
 const ownAddress: Check<string> = (value, path) => {
@@ -54,6 +34,15 @@ const ownAddress: Check<string> = (value, path) => {
   );
 };
 
+const addressPool: Check<Range | undefined> = (value, path) => {
+  const pools = list(text())(value, path);
+  const range = parseRange(pools[0] ?? '');
+  if (pools.length === 0 || (pools.length === 1 && range && isPrivate(range))) return range;
+  throw new ShapeError(
+    `${path}: give one private IPv4 range of /${RANGE_BITS.min} to /${RANGE_BITS.max}, such as 10.208.0.0/12`,
+  );
+};
+
 const common = {
   // The port of Swarm's managers, which clients always send.
   ListenAddr: optional(text()),
@@ -64,6 +53,8 @@ const common = {
 const initBody = object({
   ...common,
   ForceNewCluster: optional(flag),
+  DefaultAddrPool: optional(addressPool),
+  DataPathPort: only(TUNNEL_PORT),
   SubnetSize: only(BLOCK_BITS),
   Spec: optional(clusterSpec),
 });
@@ -93,10 +84,21 @@ async function enter(
 
 async function init(request: DockerRequest): Promise<Reply> {
   const { host } = request;
-  const { ForceNewCluster, Availability } = await checkedBody(request, initBody, NO_SETTINGS);
+  const { ForceNewCluster, Availability, DefaultAddrPool, Spec } = await checkedBody(
+    request,
+    initBody,
+    NO_SETTINGS,
+  );
   // Swarm needs this to go on without its quorum. The mesh goes on anyway.
   if (ForceNewCluster && host.member) return { body: host.member.identity.host };
-  return { body: await enter(request, () => host.init(), Availability) };
+  const id = await enter(request, () => host.init(DefaultAddrPool), Availability);
+  if (Spec) await storeSettings(request, Spec, clusterOf(request).Version.Index, []);
+  if (DefaultAddrPool && !look(request, meshRange))
+    throw new DockerError(
+      503,
+      'this node has made a swarm, but has no flat network for DefaultAddrPool: `shoal doctor` says why',
+    );
+  return { body: id };
 }
 
 async function join(request: DockerRequest): Promise<Reply> {
@@ -115,47 +117,8 @@ async function leave(request: DockerRequest): Promise<Reply> {
   return {};
 }
 
-async function update(request: DockerRequest): Promise<Reply> {
-  await checkedBody(request, clusterSpec, NO_SETTINGS);
-  if (versionIn(request, 'swarm') !== look(request, swarmCluster).Version.Index) throw refusal(STALE);
-  if (flagOf(request, 'rotateManagerUnlockKey')) throw new DockerError(400, NOT_LOCKED);
-  if (flagOf(request, 'rotateWorkerToken') || flagOf(request, 'rotateManagerToken'))
-    throw new DockerError(
-      400,
-      'join tokens cannot be rotated: each ends after 24 hours, and `shoal invite --expires` makes shorter ones',
-    );
-  return {};
-}
-
-const NOT_LOCKED = 'a mesh is never locked, so it has no unlock key';
-
-/** Tools compare what they read, so tokens stay the same for an hour of their 24. */
-const TOKENS_MS = 60 * 60_000;
-const tokens = new WeakMap<Member, { at: number; both: object }>();
-
-function joinTokens(request: DockerRequest): object {
-  const { host } = request;
-  const member = swarmMember(request);
-  // A token cannot be taken back, and proxies of the socket let every GET pass.
-  if (request.isMounted) return { Worker: '', Manager: '' };
-  const held = tokens.get(member);
-  if (held && Math.abs(Date.now() - held.at) < TOKENS_MS) return held.both;
-  const both = { Worker: host.invite({ role: 'worker' }), Manager: host.invite({ role: 'operator' }) };
-  tokens.set(member, { at: Date.now(), both });
-  return both;
-}
-
 export const MEMBERSHIP: DockerRoutes = {
-  'GET /swarm': (request) => ({ body: { ...look(request, swarmCluster), JoinTokens: joinTokens(request) } }),
   'POST /swarm/init': init,
   'POST /swarm/join': join,
   'POST /swarm/leave': leave,
-  'POST /swarm/update': update,
-  'GET /swarm/unlockkey': (request) => {
-    swarmMember(request);
-    return { body: { UnlockKey: '' } };
-  },
-  'POST /swarm/unlock': () => {
-    throw new DockerError(409, NOT_LOCKED);
-  },
 };

@@ -1,7 +1,10 @@
 /** The routes of `docker network`. Overlay networks are those of the mesh, and all others are the engine's. */
 
+import { rangeText } from '../../../protocol/addresses/range.ts';
 import { labelsCheck } from '../../../protocol/files/details.ts';
 import { isFailure } from '../../../protocol/services/find.ts';
+import { meshRange } from '../../../protocol/swarm/cluster.ts';
+import { isNetworkOutdone } from '../../../protocol/swarm/lost-edits.ts';
 import {
   BUILT_IN,
   findNetwork,
@@ -10,7 +13,7 @@ import {
   swarmNetworks,
 } from '../../../protocol/swarm/networks.ts';
 import { idFromName } from '../../../protocol/swarm/objects.ts';
-import { flag, object, oneOf, optional, text } from '../../../protocol/wire/shape.ts';
+import { flag, list as listOf, object, oneOf, optional, text } from '../../../protocol/wire/shape.ts';
 import { askEngine, passToEngine } from '../engine.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, type Reply } from '../handler.ts';
 import { filtersOf, hasLabels } from '../input.ts';
@@ -69,7 +72,12 @@ const networkSpec = object({
   Labels: optional(labelsCheck),
   Internal: optional(flag),
   Attachable: optional(flag),
-  IPAM: optional(object({ Driver: optional(oneOf('default')) })),
+  IPAM: optional(
+    object({
+      Driver: optional(oneOf('default')),
+      Config: optional(listOf(object({ Subnet: optional(text()) }))),
+    }),
+  ),
   EnableIPv4: optional(flag),
   CheckDuplicate: optional(flag),
 });
@@ -78,6 +86,18 @@ const ONE_KIND =
   'all networks of the mesh share one IPv4 range (`shoal agent --network-range`) and are not encrypted';
 const SERVICES_ONLY =
   'only services can be on a network of the mesh: `shoal run SERVICE -- COMMAND` runs a single command there';
+
+/** A client may send back the subnet that it has read. */
+function checkSubnets(request: DockerRequest, pools: { Subnet?: string | undefined }[]): void {
+  const range = look(request, meshRange);
+  const own = range && rangeText(range);
+  const other = pools.find(({ Subnet = own }) => Subnet !== own);
+  if (other)
+    throw new DockerError(
+      400,
+      `IPAM.Config: subnet ${other.Subnet} is not supported: leave it out, since all networks share the range of the mesh (${own ?? 'it has none'})`,
+    );
+}
 
 async function create(request: DockerRequest): Promise<Reply | undefined> {
   const { Driver, Scope, Options, EnableIPv4 } = await bodyOf(request);
@@ -91,10 +111,14 @@ async function create(request: DockerRequest): Promise<Reply | undefined> {
     Labels = {},
     Internal = false,
     Attachable = false,
+    IPAM,
   } = await checkedBody(request, networkSpec, ONE_KIND);
-  if (await isLocal(request, name)) throw new DockerError(409, `network with name ${name} already exists`);
+  checkSubnets(request, IPAM?.Config ?? []);
+  const taken = new DockerError(409, `network with name ${name} already exists`);
+  if (await isLocal(request, name)) throw taken;
   const network = { name, labels: Labels, isInternal: Internal, isAttachable: Attachable };
   await order(request, { command: 'createNetwork', network });
+  if (look(request, (state) => isNetworkOutdone(state, network))) throw taken;
   const Id = look(request, (state) => idFromName(state, 'network', name));
   return { status: 201, body: { Id, Warning: Attachable ? SERVICES_ONLY : '' } };
 }

@@ -1,12 +1,13 @@
 /** The routes of `docker node`. */
 import { labelsCheck } from '../../../protocol/files/details.ts';
+import { isOverwritten } from '../../../protocol/swarm/lost-edits.ts';
 import { type SwarmNode, swarmNodes } from '../../../protocol/swarm/nodes.ts';
-import { findObject } from '../../../protocol/swarm/objects.ts';
+import { findObject, STALE } from '../../../protocol/swarm/objects.ts';
 import { object, oneOf, optional, text } from '../../../protocol/wire/shape.ts';
 import { DockerError, type DockerRequest, type DockerRoutes } from '../handler.ts';
 import { filtersOf, flagOf, hasLabels } from '../input.ts';
 import { cached, listOf } from './cache.ts';
-import { look, order, orRefuse } from './core.ts';
+import { look, order, orRefuse, refusal } from './core.ts';
 import { COMMON_FILTERS, checkedBody, idIn, isAmong, matches, versionIn } from './input.ts';
 
 const listed = cached(swarmNodes);
@@ -44,12 +45,14 @@ export const NODES: DockerRoutes = {
       'a node has Name, Labels, Role and Availability',
     );
     const version = versionIn(request, 'node');
-    await order(request, {
+    const host = namedNode(request).ID;
+    const changed = await order<string[]>(request, {
       command: 'editHost',
-      host: namedNode(request).ID,
+      host,
       spec: { ...rest, Labels },
       version,
     });
+    if (look(request, (state) => isOverwritten(state, 'node', host, changed))) throw refusal(STALE);
     return {};
   },
   'DELETE /nodes/:id': async (request) => {

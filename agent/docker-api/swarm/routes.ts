@@ -9,6 +9,7 @@ import { NODES } from './nodes.ts';
 import { REGISTRY } from './registry.ts';
 import { SERVICE_EDITS } from './service-edits.ts';
 import { SERVICES } from './services.ts';
+import { SETTINGS } from './settings.ts';
 import { TASKS } from './tasks.ts';
 
 export const SWARM: DockerRoutes = {
@@ -20,6 +21,7 @@ export const SWARM: DockerRoutes = {
   ...FILES,
   ...NETWORKS,
   ...MEMBERSHIP,
+  ...SETTINGS,
   ...INFO,
   ...REGISTRY,
 };

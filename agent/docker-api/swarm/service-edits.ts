@@ -6,9 +6,10 @@ import type { DeployResult } from '../../../protocol/contract/api.ts';
 import { digestOf, familiarImage, withoutDigest } from '../../../protocol/contract/image-name.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { Command } from '../../../protocol/input.ts';
-import { isOverwritten, lastEdit } from '../../../protocol/services/last-edit.ts';
+import { lastEdit } from '../../../protocol/services/last-edit.ts';
 import type { Service } from '../../../protocol/services/read.ts';
 import { editedSpec, givenSpec } from '../../../protocol/swarm/given-spec.ts';
+import { isOverwritten } from '../../../protocol/swarm/lost-edits.ts';
 import { STALE } from '../../../protocol/swarm/objects.ts';
 import { findVolumes } from '../../api/find-volumes.ts';
 import { findTags } from '../../api/tags.ts';
@@ -42,7 +43,7 @@ async function update(request: DockerRequest): Promise<Reply> {
   const edit = { id: held.id, version, isRollback };
   const { changed, notes } = await store(request, spec, edit, !isRollback && dropsDigest(held.spec, spec));
   // The neighbours have confirmed the change. One of them may have taken a later one meanwhile, and the client must hear that.
-  if (look(request, (state) => isOverwritten(state, held.id, changed))) throw refusal(STALE);
+  if (look(request, (state) => isOverwritten(state, 'service', held.id, changed))) throw refusal(STALE);
   return { body: { Warnings: notes?.length ? notes : null } };
 }
 

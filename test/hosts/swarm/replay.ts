@@ -1,26 +1,34 @@
 // Replays requests that the docker command 28.2 sent to a real Swarm of Docker 20.10, and compares the answers.
-// In `captured.jsonl` names stand for ids, and `form` has each field of Swarm's answer with an empty value of its type.
+// In the files names stand for ids, and `form` has each field of Swarm's answer with an empty value of its type. `captured.jsonl` has the
+// swarm's routes. `captured-engine.jsonl` has all others, and the requests that prepare them: h1 is asked about containers of h2.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { SwarmObject } from '../../../protocol/swarm/objects.ts';
 import type { Bed } from '../bed.ts';
 import { HEAL_MS } from '../run.ts';
-import { send } from './send.ts';
+import { type Answer, send } from './send.ts';
 
 interface Exchange {
   host: number;
   request: string;
   body?: { JoinToken?: string };
   status: number;
+  headers?: Record<string, string>;
   form?: unknown;
+  /** sent after an upgrade */
+  input?: string;
+  /** bytes in an answer that is not JSON */
+  output?: string;
+  /** a request that is sent while the answer is open */
+  meanwhile?: string;
   /** the mesh answers otherwise, on purpose */
   instead?: { status: number; why: string };
 }
 
 /** Fields about things that a mesh does not have. */
 const ABSENT = [
-  /\.(TLSInfo|Raft|Dispatcher|CAConfig|DataPathPort|VirtualIPs|Gateway|Peers|GenericResources)\b/,
+  /\.(TLSInfo|Dispatcher|CAConfig|VirtualIPs|Gateway|Peers|GenericResources)\b/,
   /\.NetworksAttachments\[\]\.Network\.(?!ID|Spec\.Name)/,
   // The pause before a restart grows, and updates are watched only if their service says so.
   /\.(RestartPolicy\.Delay|Monitor)\b/,
@@ -49,22 +57,38 @@ async function filled(bed: Bed, { request, body }: Exchange): Promise<[string, u
   ];
 }
 
-export async function replay(bed: Bed): Promise<void> {
-  const lines = readFileSync(join(import.meta.dirname, 'captured.jsonl'), 'utf8')
+export async function replay(bed: Bed, file: string): Promise<void> {
+  const lines = readFileSync(join(import.meta.dirname, file), 'utf8')
     .trim()
     .split('\n');
+  /** the id of the object that was made last */
+  let made = '';
   for (const exchange of lines.map((line): Exchange => JSON.parse(line))) {
-    const { host, request, form, instead = exchange } = exchange;
-    const wanted = fieldsOf(form).filter((field) => !ABSENT.some((absent) => absent.test(field)));
+    const { host, request, input, meanwhile } = exchange;
+    const socket = bed.host(host).shoalSocket;
     const differences = async (): Promise<string[]> => {
-      const { status, body } = await send(bed.host(host).shoalSocket, ...(await filled(bed, exchange)));
-      if (status !== instead.status) return [`${status} ${JSON.stringify(body)}`];
-      const found = new Set(fieldsOf(body));
-      return wanted.filter((field) => !found.has(field));
+      const [line, body] = await filled(bed, exchange);
+      const answer = await send<{ Id?: string }>(socket, line.replace('MADE', made), body, {
+        input,
+        meanwhile: meanwhile === undefined ? undefined : () => send(socket, meanwhile),
+      });
+      if (answer.status === 201) made = answer.body.Id ?? '';
+      return differencesOf(exchange, answer);
     };
     // Tasks have some fields only once they run.
-    if (request.startsWith('GET'))
+    if (request.startsWith('GET') && !meanwhile)
       await expect.poll(differences, { message: request, timeout: HEAL_MS }).toEqual([]);
     else expect(await differences(), request).toEqual([]);
   }
+}
+
+function differencesOf(exchange: Exchange, answer: Answer<unknown>): string[] {
+  const { form, headers = {}, output = '', instead = exchange } = exchange;
+  if (answer.status !== instead.status) return [`${answer.status} ${JSON.stringify(answer.body)}`];
+  const found = new Set(fieldsOf(answer.body));
+  return [
+    ...fieldsOf(form).filter((field) => !found.has(field) && !ABSENT.some((absent) => absent.test(field))),
+    ...Object.keys(headers).filter((name) => answer.headers[name] !== headers[name]),
+    ...(String(answer.body).includes(output) ? [] : [JSON.stringify(answer.body)]),
+  ];
 }

@@ -47,7 +47,10 @@ describe.skipIf(!available().ok)('the docker command on three hosts', () => {
     await play(bed, 'registry', DEBIAN);
   });
 
-  it('answers captured requests with the statuses and fields of Swarm', () => replay(bed));
+  it('answers captured requests with the statuses and fields of Swarm', () => replay(bed, 'captured.jsonl'));
+
+  it('answers captured requests about containers, images and events as an engine does', () =>
+    replay(bed, 'captured-engine.jsonl'));
 
   it('lets a host leave, make a swarm of its own, and join again', () => play(bed, 'membership', DEBIAN));
 

@@ -1,18 +1,30 @@
 /** Docker's clients read an object, change it, and send all of it back with the version that they have read. */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { readContent } from '../../../protocol/files/content.ts';
+import { newestOf } from '../../../protocol/files/versions.ts';
 import type { Command } from '../../../protocol/input.ts';
+import { labelsOf } from '../../../protocol/membership/view.ts';
 import { describeHost } from '../../../protocol/services/constraints/describe.ts';
 import { isFailure } from '../../../protocol/services/find.ts';
-import { isOverwritten } from '../../../protocol/services/last-edit.ts';
+import type { State } from '../../../protocol/state.ts';
+import {
+  type ClusterSpec,
+  clusterLabels,
+  idleSettings,
+  swarmCluster,
+} from '../../../protocol/swarm/cluster.ts';
 import { swarmFiles } from '../../../protocol/swarm/files.ts';
 import { editedSpec, givenSpec } from '../../../protocol/swarm/given-spec.ts';
 import { fromGoJson } from '../../../protocol/swarm/go-json.ts';
+import { isFileOverwritten, isNetworkOutdone, isOverwritten } from '../../../protocol/swarm/lost-edits.ts';
 import { swarmNetworks } from '../../../protocol/swarm/networks.ts';
 import { type NodeSpec, swarmNodes } from '../../../protocol/swarm/nodes.ts';
+import { inviteSerial, restsOnEndedInvite, rotationOf } from '../../../protocol/swarm/rotation.ts';
 import { swarmService } from '../../../protocol/swarm/services.ts';
 import { withDefaults } from '../../../protocol/swarm/shown-spec.ts';
 import { formerTask, swarmTasks } from '../../../protocol/swarm/tasks.ts';
+import { type Certificate, decodeChain, type Role } from '../../../protocol/trust/certificate.ts';
 import type { Host } from '../../../sim/host.ts';
 import { command, commandOk, deploy, heal, runFor, serviceSpec, split, stateOf } from '../../../sim/mesh.ts';
 import { atRest, hostOf, idsOf, readyMesh, runningOn } from '../mesh/scenario.ts';
@@ -90,7 +102,8 @@ it.each([1, 2, 3, 4, 5])(
     const kept: string[] = [];
     for (const host of mesh.hosts)
       command(mesh, host, serviceEdit(host, withEnv(host.name)), ({ ok }) => {
-        if (ok && !isOverwritten(stateOf(host), serviceOn(host).id, ['TaskTemplate'])) kept.push(host.name);
+        if (ok && !isOverwritten(stateOf(host), 'service', serviceOn(host).id, ['TaskTemplate']))
+          kept.push(host.name);
       });
     atRest(mesh, 20_000);
     expect(kept).toEqual(serviceOn(one).spec.TaskTemplate.ContainerSpec.Env);
@@ -178,4 +191,108 @@ it('a new label of a host that joined as a worker changes no roles', () => {
   const [one, worker] = [hostOf(mesh, 1), hostOf(mesh, 2)];
   commandOk(mesh, one, nodeEdit(one, worker, { Labels: { disk: 'ssd' } }));
   expect(describeHost(stateOf(one), one.id).hasRole('worker')).toBe(true);
+});
+
+const fileEdit = (host: Host, change: { labels?: Record<string, string>; bytes?: Uint8Array }) =>
+  ({
+    command: 'editFile',
+    kind: 'secret',
+    name: 'token',
+    labels: {},
+    bytes: null,
+    version: swarmFiles(stateOf(host), 'secret')[0]?.Version.Index ?? null,
+    ...change,
+  }) as const;
+
+it.each([1, 2, 3])(
+  'of two edits of a node, secret or network at once, one is known as lost (seed %i)',
+  (seed) => {
+    const { mesh, one } = twoHosts({ seed });
+    const race = <C extends Command>(
+      editOf: (host: Host) => C,
+      isLost: (state: State, edit: C) => boolean,
+    ): string[] => {
+      const kept: string[] = [];
+      for (const [host, edit] of mesh.hosts.map((host) => [host, editOf(host)] as const))
+        command(mesh, host, edit, ({ ok }) => {
+          if (ok && !isLost(stateOf(host), edit)) kept.push(host.name);
+        });
+      runFor(mesh, 2_000);
+      return kept;
+    };
+    const ofNode = race(
+      (host) => nodeEdit(host, one, { Labels: { by: host.name } }),
+      (state) => isOverwritten(state, 'node', one.id, ['label.by']),
+    );
+    expect(ofNode).toEqual([labelsOf(stateOf(one), one.id)['by']]);
+    const content = (): string =>
+      new TextDecoder().decode(
+        readContent(stateOf(one), newestOf(stateOf(one).table, 'secret', 'token')!.id)?.bytes,
+      );
+    for (const round of ['', ' again']) {
+      const kept = race(
+        (host) => fileEdit(host, { bytes: new TextEncoder().encode(host.name + round) }),
+        isFileOverwritten,
+      );
+      expect(kept.map((name) => name + round)).toEqual([content()]);
+    }
+    expect(race((host) => fileEdit(host, { labels: { by: host.name } }), isFileOverwritten)).toEqual([
+      swarmFiles(stateOf(one), 'secret')[0]?.Spec.Labels['by'],
+    ]);
+    const ofNetwork = race(
+      ({ name }) => ({
+        command: 'createNetwork',
+        network: { name: 'front', labels: { by: name }, isInternal: false, isAttachable: false },
+      }),
+      (state, { network }) => isNetworkOutdone(state, network),
+    );
+    expect(ofNetwork).toEqual([swarmNetworks(stateOf(one))[0]?.Labels['by']]);
+    // Two deploys of one stack bring the same content.
+    expect(race((host) => fileEdit(host, { bytes: Uint8Array.of(1) }), isFileOverwritten)).toHaveLength(2);
+  },
+);
+
+it('settings of the swarm from both sides of a partition are all kept, and a rotation reaches the other side', () => {
+  const { mesh, one, two } = twoHosts();
+  const edit = (host: Host, change: ClusterSpec, rotated: Role[] = []): Command => {
+    const { Spec, Version } = swarmCluster(stateOf(host));
+    return {
+      command: 'editCluster',
+      labels: clusterLabels({ ...Spec, ...change }),
+      rotated,
+      version: Version.Index,
+    };
+  };
+  split(mesh, [one], [two]);
+  commandOk(
+    mesh,
+    one,
+    edit(one, { Name: 'shop', Raft: { SnapshotInterval: 7, ElectionTick: 0 } }, ['worker']),
+  );
+  commandOk(mesh, two, edit(two, { Labels: { team: 'a' } }));
+  const stale = edit(two, {});
+  heal(mesh);
+  atRest(mesh, 60_000);
+  expect(() => commandOk(mesh, two, stale)).toThrow(STALE);
+  const state = stateOf(two);
+  expect(swarmCluster(state).Spec).toMatchObject({
+    Name: 'shop',
+    Raft: { SnapshotInterval: 7, ElectionTick: 10 },
+  });
+  expect(swarmCluster(state).Spec.Labels).toEqual({ team: 'a' });
+  expect(idleSettings(state)).toEqual(['SnapshotInterval']);
+  expect(swarmNodes(state)).toHaveLength(2);
+
+  const [member] = decodeChain(state.identity.chain) as [Certificate];
+  const stranger = { ...member, subject: new Uint8Array(32) };
+  const invite = (role: Role, serial: string): Certificate => ({ ...member, kind: 'invite', role, serial });
+  const ended = invite('worker', inviteSerial(0, 'a'));
+  const fresh = invite('worker', inviteSerial(rotationOf(state, 'worker'), 'b'));
+  const isRefused = (...chain: Certificate[]): boolean => restsOnEndedInvite(state, chain);
+  expect(isRefused(stranger, ended)).toBe(true);
+  expect(isRefused(stranger, invite('worker', '123456789012345678901234'))).toBe(true);
+  expect(isRefused(stranger, fresh, stranger, ended)).toBe(true);
+  expect(isRefused(stranger, fresh, member, ended)).toBe(false);
+  expect(isRefused(member, ended)).toBe(false);
+  expect(isRefused(stranger, invite('operator', inviteSerial(0, 'c')))).toBe(false);
 });

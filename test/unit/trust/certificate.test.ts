@@ -27,7 +27,7 @@ const hostUnder = (issuer: Party, over: Partial<CertificateBody> = {}): Party =>
   issue(mesh, 'host', issuer, over);
 
 describe('a valid chain of certificates', () => {
-  test('gives host, role, keys and serials, leaf first', () => {
+  test('gives host, role and keys', () => {
     const verdict = verifyChain(joined.chain, mesh, crypto, WALL + HOUR_MS / 2);
     expect(verdict).toEqual({
       ok: true,
@@ -35,7 +35,6 @@ describe('a valid chain of certificates', () => {
       role: 'operator',
       subject: joined.keys.publicKey,
       dh: joined.chain[0]?.dh,
-      serials: joined.chain.map((certificate) => certificate.serial),
     });
   });
 

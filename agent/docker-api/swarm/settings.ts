@@ -1,0 +1,126 @@
+/** The routes that read and change the swarm itself: its settings and its join tokens. */
+import { labelsCheck } from '../../../protocol/files/details.ts';
+import { labelGroup } from '../../../protocol/records/label.ts';
+import { MAX_LABEL_LENGTH } from '../../../protocol/records/node.ts';
+import { MAX_NAME } from '../../../protocol/records/row.ts';
+import {
+  type ClusterSpec,
+  clusterLabels,
+  OWN_LABELS,
+  swarmCluster,
+} from '../../../protocol/swarm/cluster.ts';
+import { isOverwritten } from '../../../protocol/swarm/lost-edits.ts';
+import { type Labels, STALE } from '../../../protocol/swarm/objects.ts';
+import { rotationOf } from '../../../protocol/swarm/rotation.ts';
+import type { Role } from '../../../protocol/trust/certificate.ts';
+import { type Check, integer, object, optional, ShapeError, text } from '../../../protocol/wire/shape.ts';
+import type { Member } from '../../member.ts';
+import { TUNNEL_PORT } from '../../network/names.ts';
+import { DockerError, type DockerRequest, type DockerRoutes, type Reply } from '../handler.ts';
+import { flagOf } from '../input.ts';
+import { look, order, refusal, swarmMember } from './core.ts';
+import { checkedBody, versionIn } from './input.ts';
+
+export const NO_SETTINGS = 'a mesh has no such setting; `shoal agent --help` lists those of a host';
+const NOT_LOCKED = 'a mesh is never locked, so it has no unlock key';
+
+/** Reads only this value, so that any other is refused by its name. */
+export const only =
+  (usual: unknown): Check<unknown> =>
+  (value) =>
+    value === usual ? value : undefined;
+
+/** Refuses all that could not be stored, since `swarm init` stores them only when the swarm is made. */
+const swarmLabels: Check<Labels> = (value, path) => {
+  const labels = labelsCheck(value, path);
+  for (const [key, label] of Object.entries(labels)) {
+    if (key.startsWith(OWN_LABELS) || labelGroup(key).length > MAX_NAME)
+      throw new ShapeError(
+        `${path}.${key}: choose a shorter key, and one that does not begin with ${OWN_LABELS}`,
+      );
+    text(MAX_LABEL_LENGTH)(label, `${path}.${key}`);
+  }
+  return labels;
+};
+
+const count = optional(integer());
+
+export const clusterSpec = object({
+  Name: optional(text(253)),
+  Labels: optional(swarmLabels),
+  Orchestration: optional(object({ TaskHistoryRetentionLimit: optional(integer(-1)) })),
+  Raft: optional(
+    object({
+      SnapshotInterval: count,
+      KeepOldSnapshots: count,
+      LogEntriesForSlowFollowers: count,
+      ElectionTick: count,
+      HeartbeatTick: count,
+    }),
+  ),
+  // Libraries send Swarm's defaults without being asked. Other values would be promises that the mesh does not keep.
+  Dispatcher: optional(object({ HeartbeatPeriod: only(5e9) })),
+  CAConfig: optional(object({ NodeCertExpiry: only(90 * 24 * 3_600e9) })),
+});
+
+export const clusterOf = (request: DockerRequest) => ({
+  ...look(request, swarmCluster),
+  DataPathPort: TUNNEL_PORT,
+});
+
+export async function storeSettings(
+  request: DockerRequest,
+  spec: ClusterSpec,
+  version: number,
+  rotated: Role[],
+): Promise<void> {
+  const changed = await order<string[]>(request, {
+    command: 'editCluster',
+    labels: clusterLabels(spec),
+    rotated,
+    version,
+  });
+  if (look(request, (state) => isOverwritten(state, 'node', state.identity.mesh, changed)))
+    throw refusal(STALE);
+}
+
+async function update(request: DockerRequest): Promise<Reply> {
+  const spec = await checkedBody(request, clusterSpec, NO_SETTINGS);
+  if (flagOf(request, 'rotateManagerUnlockKey')) throw new DockerError(400, NOT_LOCKED);
+  await storeSettings(request, spec, versionIn(request, 'swarm'), [
+    ...(flagOf(request, 'rotateWorkerToken') ? (['worker'] as const) : []),
+    ...(flagOf(request, 'rotateManagerToken') ? (['operator'] as const) : []),
+  ]);
+  return {};
+}
+
+/** Tools compare what they read, so a token stays the same for an hour of its 24. */
+const TOKEN_MS = 60 * 60_000;
+const tokens = new WeakMap<Member, Partial<Record<Role, { at: number; rotation: number; text: string }>>>();
+
+function joinToken(request: DockerRequest, role: Role): string {
+  const member = swarmMember(request);
+  // Proxies of the socket let every GET pass, and a host that has joined stays after a rotation.
+  if (request.isMounted) return '';
+  const rotation = look(request, (state) => rotationOf(state, role));
+  const held = tokens.get(member)?.[role];
+  if (held?.rotation === rotation && Math.abs(Date.now() - held.at) < TOKEN_MS) return held.text;
+  const made = { at: Date.now(), rotation, text: request.host.invite({ role }) };
+  tokens.set(member, { ...tokens.get(member), [role]: made });
+  return made.text;
+}
+
+export const SETTINGS: DockerRoutes = {
+  'GET /swarm': (request) => {
+    const JoinTokens = { Worker: joinToken(request, 'worker'), Manager: joinToken(request, 'operator') };
+    return { body: { ...clusterOf(request), JoinTokens } };
+  },
+  'POST /swarm/update': update,
+  'GET /swarm/unlockkey': (request) => {
+    swarmMember(request);
+    return { body: { UnlockKey: '' } };
+  },
+  'POST /swarm/unlock': () => {
+    throw new DockerError(409, NOT_LOCKED);
+  },
+};

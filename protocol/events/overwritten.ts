@@ -1,0 +1,74 @@
+/**
+ * Reports an edit that arrives at the host whose own edit stays in its place: neither operator had seen the other's. Only this host can be
+ * certain of that, so only it reports the loss.
+ */
+import { type Happening, happened } from '../events.ts';
+import { readContent } from '../files/content.ts';
+import { detailsOf } from '../files/details.ts';
+import { newestOf, readVersion } from '../files/versions.ts';
+import { hostName } from '../membership/view.ts';
+import { declaredNetworks, NETWORK_GROUP } from '../network/declared.ts';
+import { FILE_GROUPS } from '../records/file.ts';
+import type { Row } from '../records/row.ts';
+import { entryOf, latest } from '../records/table.ts';
+import { isOfThePast } from '../services/history.ts';
+import { GROUPS } from '../services/read.ts';
+import type { State } from '../state.ts';
+import { sameValue } from '../wire/same.ts';
+import { groupName, serviceName } from './names.ts';
+
+export function tellOverwritten(state: State, row: Row): void {
+  if (row.origin === state.self) return;
+  const loss = lossOf(state, row);
+  if (loss)
+    happened(state, { ...loss, from: hostName(state, row.origin), cause: 'both were made at the same time' });
+}
+
+function lossOf(state: State, row: Row): Happening | undefined {
+  const { kind, id, group } = row;
+  if (kind === 'node') {
+    if (!losesToOwn(state, kind, row)) return undefined;
+    const detail = groupName(group);
+    if (id === state.identity.mesh) return { kind: 'mesh.overwritten', detail };
+    return { kind: 'host.overwritten', host: id, detail, by: state.self };
+  }
+  if (kind !== 'service' || group === GROUPS.pin || isOfThePast(group)) return undefined;
+  if (group === FILE_GROUPS.about || group === FILE_GROUPS.details) return fileLoss(state, row);
+  if (group === NETWORK_GROUP) return networkLoss(state, row);
+  const service = losesToOwn(state, kind, row) ? serviceName(state, id) : undefined;
+  if (service === undefined) return undefined;
+  return { kind: 'service.overwritten', service, serviceId: id, detail: groupName(group) };
+}
+
+function losesToOwn({ table, self }: State, kind: 'service' | 'node', row: Row): boolean {
+  const own = entryOf(table, kind, row.id, row.group, self);
+  const lost = entryOf(table, kind, row.id, row.group, row.origin);
+  return !!own && lost?.row === row && own.row.hlc >= row.hlc && !sameValue(own.body.value, lost.body.value);
+}
+
+/** New content is a version of its own, and takes over the labels that its host knew. */
+function fileLoss(state: State, row: Row): Happening | undefined {
+  const { table, self } = state;
+  const version = readVersion(table, row.id);
+  if (version?.kind !== 'config' && version?.kind !== 'secret') return undefined;
+  const { kind, name } = version;
+  const newest = newestOf(table, kind, name)?.id ?? row.id;
+  const isContent = row.group === FILE_GROUPS.about;
+  const isLost =
+    newest === row.id
+      ? !isContent && losesToOwn(state, 'service', row)
+      : latest(table, 'service', newest, FILE_GROUPS.about)?.row.origin === self &&
+        (isContent
+          ? !sameValue(readContent(state, row.id), readContent(state, newest))
+          : !sameValue(detailsOf(table, row.id).labels, detailsOf(table, newest).labels));
+  const change = `${name} (${isContent ? 'content' : 'labels'})`;
+  return isLost ? { kind: `${kind}.overwritten`, detail: name, change } : undefined;
+}
+
+function networkLoss({ table, self }: State, { id }: Row): Happening | undefined {
+  const all = declaredNetworks(table);
+  const lost = all.find((network) => network.id === id);
+  const kept = all.find(({ name }) => name === lost?.name);
+  if (!kept || !entryOf(table, 'service', kept.id, NETWORK_GROUP, self)) return undefined;
+  return sameValue({ ...kept, id }, lost) ? undefined : { kind: 'network.conflict', detail: kept.name };
+}

@@ -1,0 +1,36 @@
+/**
+ * Ends all invites of a role (rule T6). Each invite names in its serial the last rotation that its host had heard of, so no clocks are
+ * compared, and hosts that joined earlier stay.
+ */
+import { labelGroup } from '../records/label.ts';
+import { latest } from '../records/table.ts';
+import { writeAt } from '../records/write.ts';
+import type { State } from '../state.ts';
+import type { Hlc } from '../time.ts';
+import type { Certificate, Role } from '../trust/certificate.ts';
+import { keyId } from '../trust/crypto.ts';
+
+const groupOf = (role: Role): string => labelGroup(`shoal.rotated.${role}`);
+
+/** The stamp of the last rotation, or 0. */
+export const rotationOf = ({ table, identity }: State, role: Role): Hlc =>
+  latest(table, 'node', identity.mesh, groupOf(role))?.row.hlc ?? 0;
+
+export const rotate = (state: State, role: Role): void =>
+  writeAt(state, 'node', state.identity.mesh, groupOf(role), { value: undefined });
+
+export const inviteSerial = (rotation: Hlc, random: string): string => `${rotation}-${random}`;
+
+/** Invites of older versions name no rotation. */
+const rotationIn = ({ serial }: Certificate): Hlc => Number(/^(\d+)-/.exec(serial)?.[1] ?? 0);
+
+/**
+ * True if an ended invite has signed a host that is no member. The whole chain counts, since the holder of an old invite could make up a
+ * host, and let that one sign a new invite.
+ */
+export const restsOnEndedInvite = (state: State, chain: readonly Certificate[]): boolean =>
+  chain.some(({ subject }, at) => {
+    const signer = chain[at + 1];
+    const isEnded = signer?.kind === 'invite' && rotationIn(signer) < rotationOf(state, signer.role);
+    return isEnded && !state.gossip.members.has(keyId(subject, state.crypto.hash));
+  });
