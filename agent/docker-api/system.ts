@@ -1,21 +1,38 @@
 /** The routes with which clients find out what they talk to. */
+
+import type { IncomingHttpHeaders } from 'node:http';
 import { release } from 'node:os';
+import { settledWithin } from '../engine/pace.ts';
 import { VERSION } from '../version.ts';
 import { askEngine, openAnswer } from './engine.ts';
 import type { DockerRequest, DockerRoutes, Reply } from './handler.ts';
 import { NEWEST, OLDEST } from './version.ts';
 
 /** Each docker command begins with these routes, so they must answer while the engine hangs. */
-const ENGINE_MS = 2_000;
+const ENGINE_MS = 1_800;
 
 export const briefly = (request: DockerRequest): DockerRequest => ({
   ...request,
   gone: AbortSignal.timeout(ENGINE_MS),
 });
 
+/** The headers with which each engine has last answered a ping, by the name of its host. */
+const pinged = new Map<string | null, IncomingHttpHeaders>();
+/** A hung engine would otherwise delay each command twice: here, and where the command needs it. */
+const AGAIN_MS = 100;
+
+async function engineHeaders(request: DockerRequest): Promise<IncomingHttpHeaders> {
+  const { onlyHost } = request;
+  const asked = openAnswer(briefly(request), '/_ping').then(
+    (answer) => pinged.set(onlyHost, answer.resume().headers),
+    () => pinged.set(onlyHost, pinged.get(onlyHost) ?? {}),
+  );
+  await (pinged.has(onlyHost) ? settledWithin(asked, AGAIN_MS) : asked);
+  return pinged.get(onlyHost) ?? {};
+}
+
 async function ping(request: DockerRequest): Promise<void> {
-  const answer = await openAnswer(briefly(request), '/_ping').catch(() => null);
-  const engine = answer?.resume().headers ?? {};
+  const engine = await engineHeaders(request);
   request.response.writeHead(200, {
     ...(engine['builder-version'] && { 'Builder-Version': engine['builder-version'] }),
     'Docker-Experimental': engine['docker-experimental'] ?? 'false',

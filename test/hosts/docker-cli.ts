@@ -41,6 +41,8 @@ export async function reaching(command: () => Promise<Result>): Promise<Result> 
   return until('', HEAL_MS, async () => {
     const result = await command();
     said = result.stdout + result.stderr;
-    return /cannot be asked|No such|received 502|Bad Gateway/i.test(said) ? null : result;
+    return /cannot be asked|does not answer, and may have|No such|received 502|Bad Gateway/i.test(said)
+      ? null
+      : result;
   }).catch((cause) => Promise.reject(new Error(`the host was not reached: ${said}`, { cause })));
 }

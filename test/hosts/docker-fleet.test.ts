@@ -103,6 +103,7 @@ describe.skipIf(!available().ok)('the docker command on one of three hosts', () 
         });
       }
       expect(await say('images')).toMatch(/^built/m);
+      expect(await say('container', 'prune', '--force')).toContain('Total reclaimed space');
       expect(await say('system', 'df')).toMatch(/^Images +[1-9]/m);
     });
 
@@ -127,6 +128,12 @@ describe.skipIf(!available().ok)('the docker command on one of three hosts', () 
       await say('cp', 'far:/data/in', file);
       await say('cp', file, 'h2/far:/data/back');
       expect(await say('exec', 'far', 'md5sum', '/data/back')).toContain(sum(input));
+      expect(await say('diff', 'far')).toContain('A /data/back');
+      expect(await say('port', 'far')).toBe('');
+      await say('update', '--restart=on-failure', 'far');
+      expect(ok(await bed.docker(2, 'inspect', '--format', '{{.HostConfig.RestartPolicy.Name}}', id))).toBe(
+        'on-failure',
+      );
       const sized = 'for _ in $(seq 200); do stty size | grep "29 97" && exit 6; sleep 0.1; done';
       const shell = `stty cols 97 rows 29; ${cli} exec -it far sh -c '${sized}'`;
       const terminal = () => run(['script', '-qec', shell, '/dev/null'], { env: dockerEnv(bed.host(1)) });
@@ -184,6 +191,22 @@ describe.skipIf(!available().ok)('the docker command on one of three hosts', () 
     await expect.poll(() => namesAt(1)).toBe('far');
     await expect.poll(() => errorOf('kill', 'far')).toContain('may have a container far too: write h2/far');
     expect(ok(await docker(['exec', 'h2/far', 'hostname']))).toBe('h2');
+  });
+
+  it('leaves out hung engines with a warning, also its own', async () => {
+    await start(2, 'far');
+    for (const { host, enginePid = Number.NaN } of bed.status()) {
+      if (host.index === 2) continue;
+      process.kill(enginePid, 'SIGSTOP');
+      onTestFinished(() => void process.kill(enginePid, 'SIGCONT'));
+    }
+    await expect.poll(() => namesAt(1)).toBe('far');
+    await expect
+      .poll(async () => (await open('/containers/json')).resume().headers.warning)
+      .toMatch(
+        /host h1 cannot be asked: no answer within 1.8 s.*host h3 cannot be asked: no answer within 1.8 s/,
+      );
+    await expect.poll(() => errorOf('kill', 'far')).toContain('may have a container far too: write h2/far');
   });
 
   it('sees one host alone by a header or a path', async () => {

@@ -30,14 +30,21 @@ const AWAY: Partial<Record<HostState, string>> = {
   left: 'it has left the mesh',
 };
 
-/** A host and its engine must accept a connection in this time. The answer itself may take longer. */
-const OPEN_MS = 1_800;
-const LATE = `no answer within ${OPEN_MS / 1000} s`;
+/** A host and its engine must accept a connection in this time, and answer a question that goes to several. */
+export const PATIENCE_MS = 1_800;
+export const LATE = `no answer within ${PATIENCE_MS / 1000} s`;
 /** One docker command makes several requests. A host that was late is left out for this long, so that only the first one waits. */
 const LEFT_OUT_MS = 2_000;
 const lateHosts = new Set<HostId>();
 /** Streams end when their host was away at two looks in a row. A short stall must not end a shell. */
 const WATCH_MS = 3_000;
+
+export const isLate = (id: HostId): boolean => lateHosts.has(id);
+
+export function noteLate(id: HostId): void {
+  lateHosts.add(id);
+  setTimeout(() => lateHosts.delete(id), LEFT_OUT_MS).unref();
+}
 
 /** The engines whose containers this request sees. The request's own engine is the first. */
 export function enginesOf({
@@ -80,9 +87,9 @@ function remoteEngine(member: Member, id: HostId): HostEngine {
     new DockerError(502, `host ${peer.name} cannot be asked: ${why}`);
   const dial: Dial = async (signal) => {
     const away = whyAway(member, id);
-    if (away || lateHosts.has(id)) throw unreachable(away ?? LATE);
+    if (away || isLate(id)) throw unreachable(away ?? LATE);
     const late = new AbortController();
-    const timer = setTimeout(() => late.abort(), OPEN_MS);
+    const timer = setTimeout(() => late.abort(), PATIENCE_MS);
     try {
       const stream = await reach(member, id, AbortSignal.any([signal, late.signal]));
       endWhenAway(member, id, stream);
@@ -91,8 +98,7 @@ function remoteEngine(member: Member, id: HostId): HostEngine {
       if (error instanceof CallRefused && error.code === 'NOT_FOUND')
         throw new NoDocker(`host ${peer.name} has no Docker`);
       if (!late.signal.aborted) throw unreachable(oneLineOf(error));
-      lateHosts.add(id);
-      setTimeout(() => lateHosts.delete(id), LEFT_OUT_MS).unref();
+      noteLate(id);
       throw unreachable(LATE);
     } finally {
       clearTimeout(timer);

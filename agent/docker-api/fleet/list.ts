@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { passToEngine } from '../engine.ts';
 import type { DockerRequest, Reply } from '../handler.ts';
 import { type Filters, filtersOf, flagOf } from '../input.ts';
-import { askHost, warningsOf } from './ask.ts';
+import { type Ask, askerOf, warningsOf } from './ask.ts';
 import { enginesOf, type HostEngine } from './engines.ts';
 import { locate, remember } from './locate.ts';
 
@@ -23,7 +23,8 @@ export async function listContainers(request: DockerRequest): Promise<Reply | un
   const hosts = enginesOf(request);
   const { node, before, since, ...filters } = filtersOf(request);
   const bounds = await boundsOf(request, { before, since });
-  const answers = await Promise.allSettled(hosts.map((host) => listOf(request, host, filters, bounds)));
+  const ask = askerOf(request);
+  const answers = await Promise.allSettled(hosts.map((host) => listOf(request, ask, host, filters, bounds)));
   const lists = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
   const errors = answers.map((answer) => (answer.status === 'rejected' ? answer.reason : null));
   if (lists.length === 0) throw errors[0];
@@ -61,7 +62,7 @@ function boundsOf(request: DockerRequest, filters: Filters): Promise<Bound[]> {
   const boundOf = async (filter: string, wanted: string): Promise<Bound> => {
     const { host, name } = await locate(request, 'containers', wanted);
     const path = `/containers/${encodeURIComponent(name)}/json`;
-    const { Created } = await askHost(request, host, path, z.object({ Created: z.string() }));
+    const { Created } = await askerOf(request)(host, path, z.object({ Created: z.string() }));
     return { filter, host, name, seconds: Math.floor(Date.parse(Created) / 1000) };
   };
   return Promise.all(
@@ -71,6 +72,7 @@ function boundsOf(request: DockerRequest, filters: Filters): Promise<Bound[]> {
 
 async function listOf(
   request: DockerRequest,
+  ask: Ask,
   host: HostEngine,
   filters: Filters,
   bounds: Bound[],
@@ -86,8 +88,8 @@ async function listOf(
   }
   const isWhole = flagOf(request, 'all') && !limitOf(request) && Object.keys(wanted).length === 0;
   const [found, all = found] = await Promise.all([
-    askHost(request, host, `/containers/json?${query}`, listed),
-    isWhole ? undefined : askHost(request, host, '/containers/json?all=1', listed),
+    ask(host, `/containers/json?${query}`, listed),
+    isWhole ? undefined : ask(host, '/containers/json?all=1', listed),
   ]);
   const isWithin = ({ Created }: Container, bound: Bound): boolean =>
     own.includes(bound) || (bound.filter === 'before' ? Created < bound.seconds : Created > bound.seconds);

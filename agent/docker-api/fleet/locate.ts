@@ -1,7 +1,8 @@
 /** Finds the host of a container, or of a command in one. */
 import { z } from 'zod';
+import { settledWithin } from '../../engine/pace.ts';
 import { DockerError, type DockerRequest } from '../handler.ts';
-import { askHost, warningsOf } from './ask.ts';
+import { askerOf, isNotFound, warningsOf } from './ask.ts';
 import { enginesOf, type HostEngine } from './engines.ts';
 
 const NOUNS = { containers: 'container', exec: 'exec instance' };
@@ -17,6 +18,8 @@ export interface Place {
 const SHORT_ID = 12;
 /** While hosts are missing, a shorter word is not taken for an id: `db` may be the name of a container there. */
 const SHORTEST_SAFE_ID = 4;
+/** Other hosts are asked only if this host's engine has not found the container by then. */
+const HEAD_START_MS = 100;
 const REMEMBERED = 20_000;
 /** The hosts of short ids that were seen. Containers never move, so no other host needs to be asked for them. */
 const seen = new Map<string, HostEngine>();
@@ -57,22 +60,26 @@ async function search(
   const matches = new Map<string, Match>();
   const warnings: string[] = [];
   const isOwn = ({ id }: HostEngine): boolean => id === request.host.member?.identity.host;
+  const ask = askerOf(request);
+  let isOwnSilent = false;
   const certain = Promise.withResolvers<HostEngine>();
   async function look(host: HostEngine): Promise<void> {
     try {
-      const found = await askHost(request, host, `/${kind}/${encodeURIComponent(name)}/json`, inspected);
+      const found = await ask(host, `/${kind}/${encodeURIComponent(name)}/json`, inspected);
       remember(found.Id, host);
       matches.set(found.Id, { ...found, host });
       if (found.Name === `/${name}` ? isOwn(host) : name.length >= SHORT_ID) certain.resolve(host);
     } catch (error) {
-      if (!(error instanceof DockerError && error.status === 404)) warnings.push(...warningsOf(host, error));
+      const missing = isNotFound(error) ? [] : warningsOf(host, error);
+      warnings.push(...missing);
+      isOwnSilent ||= isOwn(host) && missing.length > 0;
     }
   }
   const lookAt = (some: HostEngine[]): Promise<HostEngine | null> =>
     Promise.race([certain.promise, Promise.all(some.map(look)).then(() => null)]);
-  const here = await lookAt(hosts.filter(isOwn));
-  const isOwnSilent = warnings.length > 0;
-  const sure = here ?? (await lookAt(hosts.filter((host) => !isOwn(host))));
+  const here = lookAt(hosts.filter(isOwn));
+  const soon = (await settledWithin(here, HEAD_START_MS)) && (await here);
+  const sure = soon || (await lookAt(hosts.filter((host) => !isOwn(host)))) || (await here);
   if (sure) return sure;
   const host = choose(kind, name, [...matches.values()], warnings);
   if (!isOwnSilent) return host;
