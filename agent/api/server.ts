@@ -9,7 +9,7 @@ import { type Failure, failure, httpStatus } from '../../protocol/contract/error
 import { EXEC_PROTOCOL } from '../../protocol/contract/exec-frames.ts';
 import { freshness } from '../../protocol/queries/hosts.ts';
 import { type Desk, serveDocker, upgradeDocker } from '../docker-api/serve.ts';
-import { socketPaths } from '../engine/docker/mesh-socket/paths.ts';
+import { addressOf, socketPaths } from '../engine/docker/mesh-socket/paths.ts';
 import { dialOf, localDocker } from '../engine/engine.ts';
 import type { Host } from '../host.ts';
 import type { Log } from '../log.ts';
@@ -27,7 +27,6 @@ const CONNECTIONS_MAX = 512;
 const STREAMS_MAX = 256;
 /** Connections that may wait to be accepted, so that a command is not refused in a rush. */
 const BACKLOG = 4_096;
-const LONGEST_SOCKET_PATH = 107;
 /** `docker build` sends its arguments in the path, and the logins of all registries in a header. */
 const MAX_HEAD_BYTES = 128 * 1024;
 const ROUTES = [...(Object.keys(HANDLERS) as Route[]), ...STREAMS, ...UPGRADES] as const;
@@ -41,13 +40,9 @@ export async function startApi({ socket, engine }: Settings, host: Host, log: Lo
   const parts = { host, log, engine: dialOf(engine) };
   const servers = [await listen(socket, { ...parts, isMounted: false })];
   if (!localDocker(engine)) return servers;
-  const { folder, agent, mounted } = socketPaths(socket);
-  if (Buffer.byteLength(mounted) > LONGEST_SOCKET_PATH) {
-    log('warn', `--socket ${socket} is too long: containers that mount docker.sock need a shorter one`);
-    return servers;
-  }
+  const { folder, agent } = socketPaths(socket);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
-  return [...servers, await listen(agent, { ...parts, isMounted: true })];
+  return [...servers, await listen(addressOf(agent), { ...parts, isMounted: true })];
 }
 
 /** Each socket has its own limits, so that containers cannot lock operators out. */

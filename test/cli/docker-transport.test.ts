@@ -1,4 +1,5 @@
 /** Docker's API on the sockets of real agents, with a played engine that tells what has reached it. */
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
   createServer,
@@ -11,9 +12,11 @@ import {
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { json, text } from 'node:stream/consumers';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { socketPaths } from '../../agent/engine/docker/mesh-socket/paths.ts';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { addressOf, socketPaths } from '../../agent/engine/docker/mesh-socket/paths.ts';
 import { createHost, endAll, type Host, on, startAgent, until } from './hosts.ts';
+
+const KEEPER = join(import.meta.dirname, '../../agent/engine/docker/mesh-socket/keeper.ts');
 
 /** Both hosts share the engine. */
 let operator: Host;
@@ -158,4 +161,15 @@ it("gives containers neither shoal's own API nor the engines of other hosts", as
   expect(await Promise.all(['/echo', '/shoal/v1/ping', '/node/worker/echo'].map(statusOf))).toEqual([
     200, 404, 403,
   ]);
+});
+
+it('has a socket for containers even if its path is too long for an address', async () => {
+  const host = await createHost('long');
+  const socket = join(host.dir, 's').padEnd(107, 's');
+  const flags = ['--socket', socket, '--engine', `unix://${engine.address()}`, '--network', 'none'];
+  await startAgent({ ...host, socket }, flags);
+  const { mounted, agent } = socketPaths(socket);
+  const keeper = spawn(process.execPath, [KEEPER, mounted, agent]);
+  onTestFinished(() => void keeper.kill());
+  await expect.poll(async () => text(await send('/_ping', { socketPath: addressOf(mounted) }))).toBe('OK');
 });

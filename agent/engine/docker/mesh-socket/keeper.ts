@@ -6,6 +6,7 @@
  */
 import { statSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
+import { basename, dirname } from 'node:path';
 
 /** Connections wait this long for an agent that restarts. */
 const WAIT_MS = 30_000;
@@ -13,7 +14,10 @@ const RETRY_MS = 100;
 const LOOK_MS = 1_000;
 const CONNECTIONS_MAX = 1_024;
 
-const [socketPath = '', agentPath = ''] = process.argv.slice(2);
+const paths = process.argv.slice(2);
+// Both sockets lie in one folder, whose path may be too long for the address of a socket.
+process.chdir(dirname(paths[0] ?? ''));
+const [socketPath = '', agentPath = ''] = paths.map((path) => basename(path));
 
 function relay(client: Socket, deadline: number): void {
   const agent = connect({ path: agentPath, allowHalfOpen: true });

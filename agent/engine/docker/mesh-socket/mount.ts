@@ -1,7 +1,7 @@
 /** Gives containers the mesh's socket in place of the engine's, and keeps that socket alive (rule A1). */
 import { once } from 'node:events';
 import { chmodSync, chownSync, rmSync, statSync } from 'node:fs';
-import { connect } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ContainerPlan } from '../../../../protocol/engine.ts';
 import { isDockerSocket, MESH_SOCKET_LABEL } from '../../../../protocol/services/options/mesh-socket.ts';
@@ -9,7 +9,7 @@ import type { EngineSetup } from '../../contract.ts';
 import { HOST_LABEL } from '../../owner.ts';
 import { CallFailed, type Connection, text } from '../connection.ts';
 import { launchKeeper } from './launch.ts';
-import { socketPaths } from './paths.ts';
+import { addressOf, socketPaths } from './paths.ts';
 
 const WATCH_MS = 5_000;
 const LOOK_MS = 50;
@@ -82,13 +82,14 @@ export function meshSocket(
 
 /** The error code of connecting to a socket; undefined if something listens there. */
 async function faultOf(path: string): Promise<string | undefined> {
-  const probe = connect(path);
+  let probe: Socket | undefined;
   try {
+    probe = connect(addressOf(path));
     await once(probe, 'connect');
     return undefined;
   } catch (error) {
     return text(error, 'code');
   } finally {
-    probe.destroy();
+    probe?.destroy();
   }
 }

@@ -1,5 +1,6 @@
 /** The files behind the socket that containers mount. They lie beside the agent's own socket, which no other agent shares. */
-import { resolve } from 'node:path';
+import { openSync } from 'node:fs';
+import { basename, dirname, resolve } from 'node:path';
 
 export interface SocketPaths {
   folder: string;
@@ -12,4 +13,15 @@ export interface SocketPaths {
 export function socketPaths(agentSocket: string): SocketPaths {
   const folder = resolve(`${agentSocket}.d`);
   return { folder, mounted: `${folder}/docker.sock`, agent: `${folder}/shoal.sock` };
+}
+
+const LONGEST_ADDRESS = 107;
+const openFolders = new Map<string, number>();
+
+/** The address of a socket file. The kernel takes only short ones, so a long path goes through a descriptor of its folder. */
+export function addressOf(path: string): string {
+  if (Buffer.byteLength(path) <= LONGEST_ADDRESS) return path;
+  const folder = dirname(path);
+  if (!openFolders.has(folder)) openFolders.set(folder, openSync(folder, 'r'));
+  return `/proc/self/fd/${openFolders.get(folder)}/${basename(path)}`;
 }
