@@ -1,4 +1,6 @@
-import type { z } from 'zod';
+import { z } from 'zod';
+import { labelsCheck } from '../../protocol/files/details.ts';
+import { readStored } from '../../protocol/wire/shape.ts';
 import { ApiError } from './handler.ts';
 
 /** Checks a request body. The error names the wrong key. */
@@ -11,3 +13,11 @@ export function readBody<T>(shape: z.ZodType<T>, body: unknown): T {
     `request body: ${issue?.path.join('.') || 'value'}: ${issue?.message ?? 'not valid'}`,
   );
 }
+
+/** Labels of a config, secret or network, within the limits in which hosts read them. */
+export const labelsField = z
+  .record(z.string(), z.string())
+  .refine(
+    (labels) => readStored(labelsCheck, labels, ''),
+    'give at most 200 labels of up to 4096 characters',
+  );

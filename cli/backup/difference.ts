@@ -4,15 +4,16 @@ import type { Backup, BackupHost } from '../../protocol/contract/api.ts';
 import { type Change, findPresent, type Policy, type Present, verdict } from './change.ts';
 import type { StoredBackup } from './file.ts';
 import { fileChange, withoutVersions } from './files.ts';
+import { networkChange } from './networks.ts';
 import { volumeChange, volumeOf } from './volumes.ts';
 
 /**
- * Volumes come first: a service that is created before its data is known would begin with an empty volume. Then come the files that
- * services need.
+ * Volumes come first: a service that is created before its data is known would begin with an empty volume. Then come the files and
+ * networks that services need.
  */
 export const differences = (
   stored: StoredBackup,
-  held: Pick<Backup, 'services' | 'hosts' | 'volumes' | 'files'>,
+  held: Pick<Backup, 'services' | 'hosts' | 'volumes' | 'files' | 'networks'>,
   present: readonly Present[],
   policy: Policy,
 ): Change[] => {
@@ -29,7 +30,8 @@ export const differences = (
   });
   const hosts = byName(stored.hosts).map((at) => hostChange(stored, at, held, present, policy));
   const files = (stored.files ?? []).map((_, at) => fileChange(stored, at, held, policy));
-  return [...volumes, ...files, ...services, ...hosts];
+  const networks = (stored.networks ?? []).map((_, at) => networkChange(stored, at, held));
+  return [...volumes, ...files, ...networks, ...services, ...hosts];
 };
 
 const serviceChange = (
@@ -61,7 +63,8 @@ const hostChange = (
   present: readonly Present[],
   policy: Policy,
 ): Change => {
-  const { id, name, availability, labels, stamp } = hosts[at]!;
+  const { id, name, labels, stamp } = hosts[at]!;
+  const availability = availabilityIn(hosts[at]);
   const change = { type: 'host' as const, name, at, detail: null };
   const host = findPresent(present, { id, name });
   if (!host) {
@@ -70,7 +73,7 @@ const hostChange = (
   }
   const now = held.hosts.find((other) => other.id === host.id);
   const differs = [
-    ...(availability !== null && availability !== (now?.availability ?? 'active') ? ['availability'] : []),
+    ...(availability !== null && availability !== (availabilityIn(now) ?? 'active') ? ['availability'] : []),
     ...Object.keys(labels)
       .filter((key) => labels[key] !== (now?.labels[key] ?? null))
       .map((key) => `label ${key}`),
@@ -83,6 +86,9 @@ const differingKeys = (wanted: object, held: object): string[] => {
   const [a, b] = [new Map(Object.entries(wanted)), new Map(Object.entries(held))];
   return [...new Set([...a.keys(), ...b.keys()])].filter((key) => !isDeepStrictEqual(a.get(key), b.get(key)));
 };
+
+export const availabilityIn = (host: StoredBackup['hosts'][number] | undefined) =>
+  host?.isPaused ? 'pause' : (host?.availability ?? null);
 
 /** Labels to set and to remove, as the API takes them. */
 export const labelsToSet = ({ labels }: Pick<BackupHost, 'labels'>) => ({

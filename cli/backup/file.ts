@@ -17,6 +17,7 @@ const FORMAT = 'shoal backup';
 const VERSION = 1;
 
 const labels = z.record(z.string(), z.union([z.string(), z.null()]));
+const texts = z.record(z.string(), z.string());
 const stamp = z.number().int().nonnegative();
 const shape = z.object({
   mesh: z.string(),
@@ -36,6 +37,7 @@ const shape = z.object({
       id: z.string(),
       name: z.string(),
       availability: z.enum(['active', 'drain']).nullable(),
+      isPaused: z.literal(true).optional(),
       labels,
       stamp,
     }),
@@ -53,9 +55,14 @@ const shape = z.object({
         stack: z.string().nullable(),
         // The agent checks it.
         content: z.custom<BackupFile['content']>((value) => typeof value === 'object'),
+        labels: texts.optional(),
+        labelsStamp: stamp.optional(),
         stamp,
       }),
     )
+    .optional(),
+  networks: z
+    .array(z.object({ name: z.string(), labels: texts, isInternal: z.boolean(), isAttachable: z.boolean() }))
     .optional(),
   rows: z.array(z.string()),
   keys: z.object({ identity: z.string(), root: z.string().nullable() }).nullable(),

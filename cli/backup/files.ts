@@ -18,17 +18,26 @@ export const fileChange = (
   held: Pick<Backup, 'files'>,
   policy: Policy,
 ): Change => {
-  const { kind, name, content, stamp } = files[at]!;
+  const { kind, name, content, stamp, labels, labelsStamp = 0 } = files[at]!;
   const change = { type: kind, name, at, differs: [], detail: null };
   const now = held.files?.find((file) => file.kind === kind && file.name === name);
-  if (content === null) {
-    const detail = `the backup was made without --keys: ${adviceFor(kind, name)}`;
-    return now ? { ...change, action: 'same' } : { ...change, action: 'impossible', detail };
+  if (!now && content !== null) return { ...change, action: 'create' };
+  if (!now)
+    return {
+      ...change,
+      action: 'impossible',
+      detail: `the backup was made without --keys: ${adviceFor(kind, name)}`,
+    };
+  const isSame = content === null || now.stamp === stamp || isDeepStrictEqual(now.content, content);
+  const heldLabels = now.labels ?? {};
+  const ofLabels = isDeepStrictEqual(labels ?? heldLabels, heldLabels) ? [] : ['labels'];
+  if (!isSame) {
+    const differs = ['content', ...ofLabels];
+    return { ...change, action: verdict(differs, stamp, now.stamp, policy), differs };
   }
-  if (!now) return { ...change, action: 'create' };
-  const isSame = now.stamp === stamp || isDeepStrictEqual(now.content, content);
-  const differs = isSame ? [] : ['content'];
-  return { ...change, action: verdict(differs, stamp, now.stamp, policy), differs };
+  // A secret that was set by hand after a first restore has no labels to lose.
+  const heldStamp = Object.keys(heldLabels).length === 0 ? 0 : (now.labelsStamp ?? 0);
+  return { ...change, action: verdict(ofLabels, labelsStamp, heldStamp, policy), differs: ofLabels };
 };
 
 /** The same files have other versions in another mesh. */

@@ -27,7 +27,7 @@ export const volumeChange = (
 
 const sourcesOf = (spec: ServiceSpec): string[] => {
   const mounts: unknown = spec.TaskTemplate?.ContainerSpec?.['Mounts'];
-  return Array.isArray(mounts) ? mounts.map((mount) => String(mount?.Source)) : [];
+  return Array.isArray(mounts) ? mounts.flatMap((mount) => (mount?.Source ? String(mount.Source) : [])) : [];
 };
 
 /**

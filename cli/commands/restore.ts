@@ -44,19 +44,32 @@ const restoreService = async (
 };
 
 const restoreHost = async (context: Context, { hosts }: StoredBackup, { at, host = '' }: Change) => {
-  const { labelsToSet } = await import('../backup/difference.ts');
+  const { availabilityIn, labelsToSet } = await import('../backup/difference.ts');
   const stored = hosts[at]!;
   const params = { host };
   const answer = await context.call('POST /hosts/:host/labels', { params, body: labelsToSet(stored) });
-  const { availability } = stored;
+  const availability = availabilityIn(stored);
   if (availability === null) return answer;
   return context.call('POST /hosts/:host/availability', { params, body: { availability } });
 };
 
-const restoreFile = async (context: Context, { files = [] }: StoredBackup, { at }: Change) => {
-  const { kind, name, stack, content } = files[at]!;
-  return context.call('POST /files', { body: { kind, name, stack, ...content } });
+const restoreFile = async (
+  context: Context,
+  { files = [] }: StoredBackup,
+  { at, action, differs }: Change,
+) => {
+  const { kind, name, stack, content, labels = {} } = files[at]!;
+  const label = () =>
+    context.call('POST /files/:kind/:name/labels', { params: { kind, name }, body: { labels } });
+  if (action === 'update' && !differs.includes('content')) return label();
+  const answer = await context.call('POST /files', { body: { kind, name, stack, ...content } });
+  return differs.includes('labels') || (action === 'create' && Object.keys(labels).length > 0)
+    ? label()
+    : answer;
 };
+
+const restoreNetwork = (context: Context, { networks = [] }: StoredBackup, { at }: Change) =>
+  context.call('POST /networks', { body: networks[at]! });
 
 /** Names the host with the data. If that host has lost it, tasks begin with an empty volume. */
 const restoreVolume = async (context: Context, { volumes = [] }: StoredBackup, change: Change) => {
@@ -70,8 +83,11 @@ const restoreVolume = async (context: Context, { volumes = [] }: StoredBackup, c
   }
 };
 
-const restorerOf = ({ type }: Change) =>
-  type === 'service' ? restoreService : type === 'host' ? restoreHost : restoreFile;
+const restorerOf = ({ type }: Change) => {
+  if (type === 'service') return restoreService;
+  if (type === 'host') return restoreHost;
+  return type === 'network' ? restoreNetwork : restoreFile;
+};
 
 /** Restores one item after the other and records its error, so that a refused service does not stop the others. */
 const carryOut = async (context: Context, stored: StoredBackup, changes: readonly Change[]) => {

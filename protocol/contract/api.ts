@@ -6,7 +6,7 @@
 import type { Kept } from '../effect.ts';
 import type { HostId, MeshId } from '../identity.ts';
 import type { Load } from '../load.ts';
-import type { Backup } from './backup.ts';
+import type { Backup, NetworkInput } from './backup.ts';
 import type { DomainRoutes } from './domains.ts';
 import type { Failure } from './errors.ts';
 import type { FileInput, StoredFile } from './files.ts';
@@ -23,7 +23,7 @@ import type {
 import type { ServiceChange, ServiceSpec } from './spec.ts';
 import type { EventGap, EventInfo, LogLine } from './streams.ts';
 
-export type { Backup, BackupFile, BackupHost, BackupService, BackupVolume } from './backup.ts';
+export type { Backup, BackupFile, BackupHost, BackupService, BackupVolume, NetworkInput } from './backup.ts';
 export type { HostInfo, HostState, NetworkInfo } from './hosts.ts';
 export type { DnsAnswer, DnsPlaces } from './names.ts';
 export type { DeployPlan, DeployResult, Difference, PlannedTask, VersionInfo } from './results.ts';
@@ -53,7 +53,7 @@ export interface Routes extends DomainRoutes {
   'GET /backup': { query: { keys?: boolean }; out: Backup };
   'GET /hosts': { out: HostInfo[] };
   'GET /hosts/:host': { out: HostInfo };
-  'POST /hosts/:host/availability': { body: { availability: 'active' | 'drain' }; out: HostInfo };
+  'POST /hosts/:host/availability': { body: { availability: 'active' | 'pause' | 'drain' }; out: HostInfo };
   'POST /hosts/:host/labels': { body: { set?: Record<string, string>; remove?: string[] }; out: HostInfo };
   /** secrets: names of those that the host could read */
   'DELETE /hosts/:host': { out: { removed: string; secrets?: string[] } };
@@ -101,6 +101,10 @@ export interface Routes extends DomainRoutes {
     body: FileInput & { stack?: string | null };
     out: StoredFile & { updated: DeployResult[] };
   };
+  /** replaces the labels that Docker's clients see at a config or secret */
+  'POST /files/:kind/:name/labels': { body: { labels: Record<string, string> }; out: null };
+  /** makes a network as `docker network create` does */
+  'POST /networks': { body: NetworkInput; out: null };
   /**
    * Stores a login for all hosts, once the registry has accepted it. unchecked: why this host could not ask the registry; null: it did
    */

@@ -15,6 +15,8 @@ export interface Backup {
   volumes?: BackupVolume[];
   /** absent from older agents */
   files?: BackupFile[];
+  /** those that operators have made; absent from older agents */
+  networks?: NetworkInput[];
   /** all rows of this host as stored, in base64, for finding out what happened; `restore` does not read them */
   rows: string[];
   /** this host's key files; `root` is null unless the mesh's root key lies beside them */
@@ -36,7 +38,17 @@ export interface BackupFile {
   name: string;
   stack: string | null;
   content: Pick<FileInput, 'content' | 'folder'> | null;
+  /** both absent from older agents */
+  labels?: Record<string, string>;
+  labelsStamp?: number;
   stamp: number;
+}
+
+export interface NetworkInput {
+  name: string;
+  labels: Record<string, string>;
+  isInternal: boolean;
+  isAttachable: boolean;
 }
 
 /** Settings that operators gave a host. A null label was removed; a null availability was never set. */
@@ -44,6 +56,8 @@ export interface BackupHost {
   id: HostId;
   name: string;
   availability: 'active' | 'drain' | null;
+  /** a key of its own, since older versions refuse a backup with another availability */
+  isPaused?: true;
   labels: Record<string, string | null>;
   stamp: number;
 }

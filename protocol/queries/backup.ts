@@ -1,6 +1,7 @@
 /** Lists what operators asked for, as objects that commands can create again: the main part of a backup. */
-import type { BackupHost, BackupService, BackupVolume } from '../contract/api.ts';
+import type { BackupHost, BackupService, BackupVolume, NetworkInput } from '../contract/api.ts';
 import { hostName, knownHosts } from '../membership/view.ts';
+import { declaredNetworks } from '../network/declared.ts';
 import { isOneOff } from '../placement/one-off.ts';
 import { isLabelGroup, labelKey } from '../records/label.ts';
 import { entriesOf, latest } from '../records/table.ts';
@@ -24,6 +25,7 @@ export const backupHosts = (state: State): BackupHost[] =>
       id: host,
       name: hostName(state, host),
       availability: availabilityOf(state, host),
+      ...(latest(state.table, 'node', host, 'availability')?.body.value === 'pause' && { isPaused: true }),
       labels: operatorLabels(state, host),
       stamp: stampOf(state, 'node', host),
     }));
@@ -39,6 +41,11 @@ export const backupVolumes = (state: State): BackupVolume[] =>
         }
       : [],
   );
+
+export const backupNetworks = ({ table }: State): NetworkInput[] =>
+  declaredNetworks(table)
+    .filter(({ name }, at, all) => all.findIndex((first) => first.name === name) === at)
+    .map(({ id: _id, ...network }) => network);
 
 const stampOf = (state: State, kind: 'service' | 'node' | 'volume', id: string): number =>
   Math.max(0, ...entriesOf(state.table, kind, id).map(({ row }) => row.hlc));

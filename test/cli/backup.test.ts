@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createClient } from '../../cli/client.ts';
 import type { ServiceSpec } from '../../protocol/contract/spec.ts';
+import type { SwarmNode } from '../../protocol/swarm/nodes.ts';
+import { send } from '../hosts/swarm/send.ts';
 import { createHost, deploy, endAgent, endAll, type Host, inviteOf, on, startAgent, until } from './hosts.ts';
 
 const SLEEP = 'while :; do sleep 1; done';
@@ -152,6 +154,47 @@ describe('a restore', () => {
       /^shoal: the backup is of mesh \w+, but this host belongs to \w+, which has services/,
     );
     expect(await results(other, '--force', file)).toContain('test_web: create');
+  });
+
+  it("brings back what Docker's clients have made: networks, labels of files, and a pause", async () => {
+    const [old, fresh] = [await alone('docker'), await createHost('docker-fresh')];
+    await startAgent({ ...fresh, name: 'docker' });
+    expect(await on(fresh, 'init')).toMatchObject({ code: 0 });
+    const get = async <T>({ socket }: Host, path: string) => (await send<T>(socket, `GET ${path}`)).body;
+    const Labels = { team: 'a' };
+    const { Version, Spec } = await get<SwarmNode>(old, '/nodes/docker');
+    await send(old.socket, `POST /nodes/docker/update?version=${Version.Index}`, {
+      ...Spec,
+      Availability: 'pause',
+    });
+    await send(old.socket, 'POST /networks/create', {
+      Name: 'front',
+      Driver: 'overlay',
+      Internal: true,
+      Labels,
+    });
+    await send(old.socket, 'POST /configs/create', { Name: 'page', Data: 'aGk=', Labels });
+    await send(old.socket, 'POST /secrets/create', { Name: 'token', Data: 'aGk=', Labels });
+    const saved = join(old.dir, 'mesh.json');
+    expect(await on(old, 'backup', saved)).toMatchObject({ code: 0 });
+
+    expect(await results(fresh, saved)).toEqual([
+      'page: create',
+      'token: impossible',
+      'front: create',
+      'docker: update',
+    ]);
+    await send(fresh.socket, 'POST /secrets/create', { Name: 'token', Data: 'aGk=' });
+    expect(await results(fresh, saved)).toEqual([
+      'page: same',
+      'token: update',
+      'front: same',
+      'docker: same',
+    ]);
+    expect(await get(fresh, '/nodes/docker')).toMatchObject({ Spec: { Availability: 'pause' } });
+    expect(await get(fresh, '/networks/front')).toMatchObject({ Internal: true, Labels });
+    expect(await get(fresh, '/configs/page')).toMatchObject({ Spec: { Data: 'aGk=', Labels } });
+    expect(await get(fresh, '/secrets/token')).toMatchObject({ Spec: { Labels } });
   });
 
   it('brings back everything after the loss of all hosts, by the commands in the README', async () => {

@@ -1,15 +1,30 @@
-/** Returns the whole state as one document: what operators asked for, and every row that this host holds. */
+/** Returns the whole state as one document: what operators asked for, and every row that this host holds. Restores networks. */
+import { z } from 'zod';
 import type { Backup, BackupFile } from '../../../protocol/contract/api.ts';
 import { FILE_KINDS } from '../../../protocol/contract/files.ts';
 import { isSecret, readContent } from '../../../protocol/files/content.ts';
+import { changedAt, detailsOf } from '../../../protocol/files/details.ts';
 import { encodeRow } from '../../../protocol/gossip/validate.ts';
-import { backupHosts, backupServices, backupVolumes } from '../../../protocol/queries/backup.ts';
+import {
+  backupHosts,
+  backupNetworks,
+  backupServices,
+  backupVolumes,
+} from '../../../protocol/queries/backup.ts';
 import { listFiles } from '../../../protocol/queries/files.ts';
 import type { State } from '../../../protocol/state.ts';
 import { stampedAt } from '../../../protocol/time.ts';
 import { VERSION } from '../../version.ts';
+import { labelsField, readBody } from '../body.ts';
 import { inputOf } from '../file-input.ts';
-import { type Handlers, memberOf } from '../handler.ts';
+import { command, type Handlers, memberOf } from '../handler.ts';
+
+const networkBody = z.strictObject({
+  name: z.string(),
+  labels: labelsField,
+  isInternal: z.boolean(),
+  isAttachable: z.boolean(),
+});
 
 export const backup = {
   'GET /backup': async (request) => {
@@ -26,12 +41,15 @@ export const backup = {
     };
     return { data };
   },
+  'POST /networks': (request) =>
+    command(request, { command: 'createNetwork', network: readBody(networkBody, request.body) }),
 } satisfies Partial<Handlers>;
 
-const contentOf = (state: State): Pick<Backup, 'services' | 'hosts' | 'volumes' | 'rows'> => ({
+const contentOf = (state: State): Pick<Backup, 'services' | 'hosts' | 'volumes' | 'networks' | 'rows'> => ({
   services: backupServices(state),
   hosts: backupHosts(state),
   volumes: backupVolumes(state),
+  networks: backupNetworks(state),
   rows: [...state.table.rows.values(), ...state.table.aside.values()].map((row) =>
     Buffer.from(encodeRow(row)).toString('base64'),
   ),
@@ -42,6 +60,8 @@ const filesOf = (state: State, isWithKeys: boolean): BackupFile[] =>
   FILE_KINDS.filter((kind) => kind !== 'order' && kind !== 'challenge').flatMap((kind) =>
     listFiles(state, kind).map(({ name, stack, version }) => ({
       ...{ kind, name, stack, stamp: Math.min(Number.MAX_SAFE_INTEGER, stampedAt(version)) },
+      labels: detailsOf(state.table, version).labels,
+      labelsStamp: changedAt(state.table, version),
       content: !isSecret({ kind }) || isWithKeys ? inputOf(readContent(state, version)) : null,
     })),
   );

@@ -2,13 +2,16 @@
 import { z } from 'zod';
 import { FILE_KINDS, type FileKind, type StoredFile } from '../../../protocol/contract/files.ts';
 import { listFiles } from '../../../protocol/queries/files.ts';
+import { swarmFiles } from '../../../protocol/swarm/files.ts';
 import type { LoginCheck, RegistryLogin } from '../../engine/contract.ts';
 import { firstLineOf } from '../../error-text.ts';
-import { readBody } from '../body.ts';
+import { labelsField, readBody } from '../body.ts';
 import { contentOf, fileBody } from '../file-input.ts';
 import { ApiError, command, type Handlers, memberOf, type Request, read } from '../handler.ts';
 
 const setBody = fileBody.extend({ stack: z.string().nullable().optional() });
+
+const labelsBody = z.strictObject({ labels: labelsField });
 
 const loginBody = z.strictObject({
   registry: z.string().min(1),
@@ -38,6 +41,21 @@ export const files = {
   'POST /files': (request) => {
     const { stack = null, ...file } = readBody(setBody, request.body);
     return command(request, { command: 'setFile', file: contentOf(file), stack });
+  },
+  'POST /files/:kind/:name/labels': (request) => {
+    const { labels } = readBody(labelsBody, request.body);
+    const [kind, name] = [kindIn(request), request.params['name'] ?? ''];
+    if (kind !== 'config' && kind !== 'secret') throw new ApiError('BAD_REQUEST', `a ${kind} has no labels`);
+    const held = read(request, (state) => swarmFiles(state, kind)).find(({ Spec }) => Spec.Name === name);
+    if (!held) throw new ApiError('NOT_FOUND', `no such ${kind}: ${name}`);
+    return command(request, {
+      command: 'editFile',
+      kind,
+      name,
+      labels,
+      bytes: null,
+      version: held.Version.Index,
+    });
   },
   'POST /logins': async (request) => {
     const { registry, ...login } = readBody(loginBody, request.body);

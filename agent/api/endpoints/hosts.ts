@@ -6,7 +6,7 @@ import type { State } from '../../../protocol/state.ts';
 import { readBody } from '../body.ts';
 import { ApiError, command, type Handlers, read } from '../handler.ts';
 
-const availabilityBody = z.strictObject({ availability: z.enum(['active', 'drain']) });
+const availabilityBody = z.strictObject({ availability: z.enum(['active', 'pause', 'drain']) });
 const labelsBody = z.strictObject({
   set: z.record(z.string().min(1), z.string()).optional(),
   remove: z.array(z.string().min(1)).optional(),

@@ -1,0 +1,19 @@
+/** Finds out which networks of a backup the mesh lacks. Pure. */
+import { isDeepStrictEqual } from 'node:util';
+import type { Backup } from '../../protocol/contract/api.ts';
+import type { Change } from './change.ts';
+import type { StoredBackup } from './file.ts';
+
+export const networkChange = (
+  { networks = [] }: StoredBackup,
+  at: number,
+  held: Pick<Backup, 'networks'>,
+): Change => {
+  const network = networks[at]!;
+  const change = { type: 'network' as const, name: network.name, at, differs: [], detail: null };
+  const now = held.networks?.find(({ name }) => name === network.name);
+  if (!now) return { ...change, action: 'create' };
+  if (isDeepStrictEqual(now, network)) return { ...change, action: 'same' };
+  const detail = 'the mesh has it with other settings: remove it with `docker network rm`, and restore again';
+  return { ...change, action: 'impossible', detail };
+};
