@@ -5,6 +5,7 @@ import type { PortConfig, ServiceSpec } from '../contract/spec.ts';
 import type { Command } from '../input.ts';
 import { isFailure } from '../services/find.ts';
 import { lastEdit, writeEdit } from '../services/last-edit.ts';
+import { hasAnonymousVolumes } from '../services/options/mounts.ts';
 import { idOfName, portsOf, readService, sharedPortsOf } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { meshRange } from '../swarm/cluster.ts';
@@ -30,7 +31,7 @@ export function editService(
   if (isFailure(results)) return results;
   const isChanged = results.some(({ result }) => result === 'updated');
   if (held && edit !== 'new') writeEdit(state, held.id, isChanged ? held.spec : earlier, edit.isRollback);
-  const notes = services.flatMap((spec) => portNotes(state, spec));
+  const notes = services.flatMap((spec) => [...portNotes(state, spec), ...volumeNotes(spec)]);
   return results.map((result) => ({ ...result, notes: [...(result.notes ?? []), ...notes] }));
 }
 
@@ -61,4 +62,9 @@ function withPortNumbers(state: State, spec: ServiceSpec, held: ServiceSpec | un
 const portNotes = (state: State, spec: ServiceSpec): string[] =>
   sharedPortsOf(settlePorts(state, spec)).length < sharedPortsOf(spec).length
     ? [`${spec.Name} is not on the flat network, so its ports open only on the hosts that run its tasks`]
+    : [];
+
+const volumeNotes = ({ Name, TaskTemplate }: ServiceSpec): string[] =>
+  hasAnonymousVolumes(TaskTemplate)
+    ? [`${Name} has a volume without a name, whose data ends with each container: name it to keep the data`]
     : [];

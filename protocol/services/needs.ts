@@ -11,6 +11,7 @@ import { sameValue } from '../wire/same.ts';
 import { isEnclosed } from './attachments.ts';
 import { plainConstraint, storedConstraint } from './constraints/parse.ts';
 import { OPTION_NEEDS, optionNeedsOf } from './options/index.ts';
+import { hasAnonymousVolumes } from './options/mounts.ts';
 import { isJob, sharedPortsOf } from './parts.ts';
 import { usesTemplates } from './templates.ts';
 
@@ -22,6 +23,9 @@ const JOBS = 'jobs';
 const TEMPLATES = 'templates';
 /** Need of limits and wishes about where the replicas of a service run. */
 const PLACEMENT = 'placement';
+
+/** Need of volumes without a name. Older hosts would leave out all mounts of such a service. */
+const ANONYMOUS = 'anonymous_volumes';
 
 /** Stands for all that services can say about their updates. No service needs it, but hosts look whether others have it. */
 export const UPDATES = 'update_config';
@@ -36,7 +40,18 @@ const INTERNAL = 'internal';
 export const EVERY_HOST = 'ports_on_every_host';
 
 /** All that services may need and hosts of 0.1.0 cannot do. */
-const NEEDS = [...OPTION_NEEDS, ONE_OFF, JOBS, INTERNAL, PLACEMENT, TEMPLATES, EVERY_HOST, UPDATES, DOMAINS];
+const NEEDS = [
+  ...OPTION_NEEDS,
+  ONE_OFF,
+  JOBS,
+  INTERNAL,
+  PLACEMENT,
+  TEMPLATES,
+  EVERY_HOST,
+  UPDATES,
+  DOMAINS,
+  ANONYMOUS,
+];
 
 /** Returns the needs that this host meets. Without the flat network others could not reach its containers for their ports. */
 export const metNeeds = ({ network, rebalances }: Config): string[] => [
@@ -49,6 +64,7 @@ const OWN = new Set(NEEDS.map(constraintFor));
 
 const needsOf = (task: TaskTemplate): string[] => [
   ...optionNeedsOf(task),
+  ...(hasAnonymousVolumes(task) ? [ANONYMOUS] : []),
   ...(usesTemplates(task) ? [TEMPLATES] : []),
   ...(task.Placement?.MaxReplicas || task.Placement?.Preferences?.length ? [PLACEMENT] : []),
   ...(task.ContainerSpec.Labels?.[ONE_OFF_LABEL] === undefined ? [] : [ONE_OFF]),

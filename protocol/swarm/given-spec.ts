@@ -27,11 +27,6 @@ export function givenSpec(state: State, body: Record<string, unknown>): ServiceS
   if (!task.ContainerSpec?.Image)
     return failure('BAD_SPEC', 'ContainerSpec: image reference must be provided');
   const { Mounts } = task.ContainerSpec;
-  if (Array.isArray(Mounts) && Mounts.some((mount) => mount?.Type === 'volume' && !mount.Source))
-    return failure(
-      'BAD_SPEC',
-      'ContainerSpec.Mounts: give each volume a name as its Source, or its data could not be found again',
-    );
   const ContainerSpec = {
     ...task.ContainerSpec,
     ...(Array.isArray(Mounts) && { Mounts: Mounts.map(plainMount) }),

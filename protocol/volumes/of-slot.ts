@@ -5,7 +5,7 @@ import { hasTemplate, withSlot } from '../contract/templates.ts';
 import type { VolumePlan } from '../engine.ts';
 import { idsOf, latest } from '../records/table.ts';
 import { joinsOf } from '../services/options/joins.ts';
-import { driverOf, isRemote, type Mount, mounts } from '../services/options/mounts.ts';
+import { driverOf, isAnonymous, isRemote, type Mount, mounts } from '../services/options/mounts.ts';
 import { isGlobal, replicasOf, type Service } from '../services/read.ts';
 import { type Slot, slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
@@ -47,6 +47,7 @@ function allMountsOf(spec: ServiceSpec): readonly DataMount[] {
 const readMounts = (held: object): readonly DataMount[] =>
   (readStored(mounts.check, held, mounts.key) ?? [])
     .filter((mount) => mount.Type !== 'tmpfs')
+    .filter((mount) => !isAnonymous(mount))
     .filter(({ Type, Source, ReadOnly }) => Type === 'volume' || !(ReadOnly || isSystemPath(Source)));
 
 const howToMake = (mount: DataMount): SlotVolume['how'] => {

@@ -16,7 +16,7 @@ import { idFromName } from '../../../protocol/swarm/objects.ts';
 import { flag, list as listOf, object, oneOf, optional, text } from '../../../protocol/wire/shape.ts';
 import { askEngine, passToEngine } from '../engine.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, type Reply } from '../handler.ts';
-import { filtersOf, hasLabels } from '../input.ts';
+import { filtersOf, hasLabels, jsonOf } from '../input.ts';
 import { briefly } from '../system.ts';
 import { look, order, orRefuse } from './core.ts';
 import { beginsWith, bodyOf, COMMON_FILTERS, checkedBody, idIn, isAmong } from './input.ts';
@@ -123,7 +123,22 @@ async function create(request: DockerRequest): Promise<Reply | undefined> {
   return { status: 201, body: { Id, Warning: Attachable ? SERVICES_ONLY : '' } };
 }
 
+/** The engine does not know the networks of the mesh. It would create the container, and call the network missing when it starts. */
+async function createContainer(request: DockerRequest): Promise<undefined> {
+  const { HostConfig, NetworkingConfig } = Object(await jsonOf(request));
+  const wanted = [HostConfig?.NetworkMode, ...Object.keys(Object(NetworkingConfig?.EndpointsConfig))];
+  const all = request.host.member?.loop.read(swarmNetworks) ?? [];
+  // For engines `default` means their bridge.
+  const named = all.find(
+    ({ Id, Name }) => wanted.includes(Id) || (Name !== 'default' && wanted.includes(Name)),
+  );
+  if (named && !(await isLocal(request, named.Name)))
+    throw new DockerError(403, `network ${named.Name}: ${SERVICES_ONLY}`);
+  return passToEngine(request);
+}
+
 export const NETWORKS: DockerRoutes = {
+  'POST /containers/create': createContainer,
   'GET /networks': list,
   'POST /networks/create': create,
   'GET /networks/:id': async (request) => {

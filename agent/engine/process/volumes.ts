@@ -3,7 +3,7 @@ import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { isFolder } from '../../../protocol/contract/folder.ts';
 import type { ContainerPlan } from '../../../protocol/engine.ts';
-import type { Mount } from '../../../protocol/services/options/mounts.ts';
+import { isAnonymous, type Mount } from '../../../protocol/services/options/mounts.ts';
 import type { StoredVolume } from '../contract.ts';
 import { ensureFolder, isMissing } from '../folders.ts';
 import { missingPath } from '../missing-volume.ts';
@@ -25,8 +25,11 @@ export function makeVolumes(root: string, plan: ContainerPlan): void {
     useFolder(folderOf(root, name));
     ensureFolder(folderOf(root, name), mayCreate, name);
   }
-  for (const mount of mountsOf(plan))
+  for (const mount of mountsOf(plan)) {
+    if (isAnonymous(mount))
+      throw new Error(`the volume at ${mount.Target} has no name, which only Docker allows`);
     if (mount.Type === 'bind' && isMissing(mount.Source)) throw new Error(missingPath(mount.Source));
+  }
 }
 
 /** Finds the files of a volume, which is created if it does not exist. */

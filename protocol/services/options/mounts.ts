@@ -1,5 +1,5 @@
 import { cleanPath, isOnServer, isSystemPath, PROPAGATIONS } from '../../contract/folder.ts';
-import { VOLUME_NAME } from '../../contract/spec.ts';
+import { type TaskTemplate, VOLUME_NAME } from '../../contract/spec.ts';
 import { hasTemplate, withSlot } from '../../contract/templates.ts';
 import type { Thing, VolumePlan } from '../../engine.ts';
 import { isVolumeName } from '../../records/volume.ts';
@@ -20,6 +20,7 @@ import type { Option } from './option.ts';
 
 interface VolumeMount {
   Type: 'volume';
+  /** empty: the engine makes a volume for each container, which ends with it */
   Source: string;
   Target: string;
   ReadOnly?: boolean | undefined;
@@ -68,8 +69,8 @@ export type Mount = VolumeMount | BindMount | MemoryMount;
 type Propagation = (typeof PROPAGATIONS)[number];
 
 const name: Check<string> = (value, path) => {
-  const read = text(100)(value, path);
-  if (VOLUME_NAME.test(withSlot(read, '1'))) return read;
+  const read = text(100)(value ?? '', path);
+  if (read === '' || VOLUME_NAME.test(withSlot(read, '1'))) return read;
   throw new ShapeError(`${path}: expected the name of a volume: letters, digits, '_', '.' or '-'`);
 };
 
@@ -136,8 +137,21 @@ const KINDS: { [K in Mount['Type']]: Check<Extract<Mount, { Type: K }>> } = {
   }),
 };
 
-const mount: Check<Mount> = (value, path) =>
-  KINDS[oneOf('volume', 'bind', 'tmpfs')(plain(value, path)['Type'], `${path}.Type`)](value, path);
+export const isAnonymous = (mount: Partial<Mount> | null): boolean =>
+  mount?.Type === 'volume' && !mount.Source;
+
+export const hasAnonymousVolumes = ({ ContainerSpec: { Mounts } }: TaskTemplate): boolean =>
+  Array.isArray(Mounts) && Mounts.some(isAnonymous);
+
+const mount: Check<Mount> = (value, path) => {
+  const read = KINDS[oneOf('volume', 'bind', 'tmpfs')(plain(value, path)['Type'], `${path}.Type`)](
+    value,
+    path,
+  );
+  if (read.Type === 'volume' && isAnonymous(read) && (read.ReadOnly || read.VolumeOptions?.Subpath))
+    throw new ShapeError(`${path}.Source: expected a name, since a new volume has nothing to read`);
+  return read;
+};
 
 const tmpfsText = ({ SizeBytes, Mode, Options = [] }: TmpfsOptions): string =>
   [
@@ -173,9 +187,9 @@ const pathsNeededBy = (mount: Mount): string[] => {
 
 const NO_DRIVER = { driver: 'local', options: {} };
 
-/** The agent has made the volume, with its driver and labels, before the container is created. */
+/** The agent has made a named volume, with its driver and labels, before the container is created. */
 const withoutDriver = (mount: Mount): Mount => {
-  if (mount.Type !== 'volume' || !mount.VolumeOptions) return mount;
+  if (mount.Type !== 'volume' || !mount.VolumeOptions || isAnonymous(mount)) return mount;
   const { VolumeOptions, ...rest } = mount;
   const { NoCopy, Subpath } = VolumeOptions;
   const kept = { ...(NoCopy !== undefined && { NoCopy }), ...(Subpath && { Subpath }) };
