@@ -43,7 +43,7 @@ export interface Drivers {
   reload(done: (held: { rows: Row[]; meta: Meta }) => void): void;
   send(to: HostId, message: Message): void;
   broadcast(message: Message): void;
-  links(ring: LinkTarget[], known: LinkTarget[]): void;
+  links(ring: readonly LinkTarget[], known: readonly LinkTarget[]): void;
   drop(host: HostId): void;
   seek(announcement: Uint8Array, linked: Address[]): void;
   dial(at: Address): void;

@@ -38,7 +38,7 @@ export type Effect =
   /**
    * `ring`: hosts to stay connected to, for gossip; `known`: the addresses of all members, for connections on demand
    */
-  | { kind: 'links'; ring: LinkTarget[]; known: LinkTarget[] }
+  | { kind: 'links'; ring: readonly LinkTarget[]; known: readonly LinkTarget[] }
   /** close the connections to a failed host: a half-open one would delay its return by TCP's back-off */
   | { kind: 'drop'; host: HostId }
   /**

@@ -18,7 +18,7 @@ import { publishLinks } from './membership/publish.ts';
 import { refreshView } from './membership/refresh.ts';
 import { refute } from './membership/refute.ts';
 import { republishOwn } from './membership/self.ts';
-import { ringMembers } from './membership/view.ts';
+import { hostState, viewOf } from './membership/view.ts';
 import { publishZone } from './naming/publish.ts';
 import { keepLease } from './network/lease.ts';
 import { publishNetwork } from './network/plan.ts';
@@ -40,6 +40,7 @@ import { advanceWorks } from './reconcile/work.ts';
 import { groupSlots } from './services/groups.ts';
 import { isUnchanged, liveServices, readService, type Service } from './services/read.ts';
 import { type Slot, slotService } from './slot.ts';
+import { isListed } from './sorted-list.ts';
 import { type State, startTimer } from './state.ts';
 import type { Millis } from './time.ts';
 
@@ -81,6 +82,7 @@ export function settleViews(state: State): void {
     refreshServices(state, ids);
     for (const id of ids) touched.add(id);
   }
+  for (const id of touched) state.zone.tasks.delete(id);
   publish(state, touched);
 }
 
@@ -140,6 +142,7 @@ function settleRound(state: State, touched: Set<string>): void {
   for (const id of [...ids].sort()) {
     const service = state.services.get(id);
     if (service && isAtRest(state, service)) continue;
+    state.zone.tasks.delete(id);
     touched.add(id);
     if (!service) continue;
     evaluateService(state, service);
@@ -301,12 +304,13 @@ function review(state: State): void {
  * because time passes.
  */
 function isUnsettled(state: State): boolean {
-  if (ringMembers(state).some((host) => state.membership.engineGone.has(host))) return true;
-  for (const peer of state.membership.peers.values()) {
-    if (['agent-down', 'stalled', 'unknown', 'suspect'].includes(peer.state)) return true;
-    if (state.now - peer.lastStartAt < state.config.tunables.adoptMs + 2 * REVIEW_MS) return true;
-  }
-  return false;
+  const { engineGone, lastStartAt } = state.membership;
+  const { members, notAlive } = viewOf(state);
+  return (
+    state.now - lastStartAt < state.config.tunables.adoptMs + 2 * REVIEW_MS ||
+    [...engineGone.keys()].some((host) => isListed(members, host)) ||
+    notAlive.some((host) => !['failed', 'left'].includes(hostState(state, host)))
+  );
 }
 
 /** Sets one timer for the earliest moment at which something is due. */

@@ -61,7 +61,12 @@ export const createLinks = (): Links => ({
   seen: new Set(),
 });
 
-export function setRing(net: Network, host: Host, ring: LinkTarget[], known: LinkTarget[]): void {
+export function setRing(
+  net: Network,
+  host: Host,
+  ring: readonly LinkTarget[],
+  known: readonly LinkTarget[],
+): void {
   const links = linksOf(net, host);
   if (!links) return;
   links.known = new Map(known.map((target) => [target.host, target]));
@@ -188,7 +193,7 @@ function transmit(
       else if (connection.isOpen) stick(net, end, carry);
     });
   };
-  count(net, typeOf(message));
+  count(net, typeOf(message), message);
   if (end.waiting.length > 0 || !isOpenBothWays(net.paths, end.host.id, other.host.id))
     stick(net, end, carry);
   else carry();

@@ -25,7 +25,12 @@ export interface Network {
   readonly sent: Map<string, number>;
   /** true: messages pass through the real codec; false: they are passed as frozen objects */
   isCoded: boolean;
+  /** sees each message that is sent, for measuring */
+  onSend: (sent: Sent) => void;
 }
+
+/** A message on a connection, a datagram or a TCP connect. */
+export type Sent = Message | Uint8Array | 'probe';
 
 export function hostAt(net: Network, address: string): Host | undefined {
   for (const host of net.hosts.values()) if (host.address === address) return host;
@@ -44,8 +49,10 @@ export const typeOf = (message: Message): string =>
     ? 'collection'
     : message.type;
 
-export const count = (net: Network, what: string): void =>
-  void net.sent.set(what, (net.sent.get(what) ?? 0) + 1);
+export function count(net: Network, what: string, sent: Sent): void {
+  net.sent.set(what, (net.sent.get(what) ?? 0) + 1);
+  net.onSend(sent);
+}
 
 export function receive(to: Host, from: HostId, message: Message): void {
   to.agent?.loop.post({ kind: 'message', from, message: to.isOlder ? asOlderSays(message) : message });

@@ -39,7 +39,7 @@ export interface Wire {
   broadcast(from: Host, message: Message): void;
   announce(from: Host, said: Uint8Array): void;
   dial(from: Host, at: Address): void;
-  setLinks(from: Host, ring: LinkTarget[], known: LinkTarget[]): void;
+  setLinks(from: Host, ring: readonly LinkTarget[], known: readonly LinkTarget[]): void;
   probe(
     from: Host,
     address: string,

@@ -26,6 +26,7 @@ export function createNetwork(world: World): Network {
     floodLoss: 0,
     sent: new Map(),
     isCoded: false,
+    onSend: () => undefined,
   };
   after(world, 0, () => tend(net));
   return net;
@@ -64,7 +65,7 @@ function freezeMessage(message: Message): Message {
 }
 
 function datagram(net: Network, from: Host, address: string, port: number, bytes: Uint8Array): void {
-  count(net, 'datagram');
+  count(net, 'datagram', bytes);
   const source = { address: from.address, port: from.port };
   const to = hostAt(net, address);
   if (!to) return;
@@ -78,7 +79,7 @@ function datagram(net: Network, from: Host, address: string, port: number, bytes
 
 /** Sends a multicast. All simulated hosts are on one network, and each gets it or not, like any datagram. */
 function announce(net: Network, from: Host, said: Uint8Array): void {
-  count(net, 'announcement');
+  count(net, 'announcement', said);
   const { address } = from;
   // Announcements have random numbers of their own, so the rest of a run does not depend on them.
   const paths = { ...net.paths, random: net.announcements };
@@ -104,7 +105,7 @@ function probe(
   timeoutMs: Millis,
   done: (outcome: ProbeOutcome) => void,
 ): void {
-  count(net, 'probe');
+  count(net, 'probe', 'probe');
   const to = hostAt(net, address);
   const ms = to ? sendReliably(net.paths, from.id, to.id) + sendReliably(net.paths, to.id, from.id) : 0;
   if (!to?.hasPower || ms > timeoutMs || !isOpenBothWays(net.paths, from.id, to.id)) {

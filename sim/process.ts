@@ -17,9 +17,11 @@ export interface Process {
   frozen: (() => void)[] | null;
   /** see HeartbeatFeed */
   startsGiven: number | undefined;
-  zone: { services: Map<string, ZoneService>; hosts: ZoneHost[]; flat: readonly Block[] };
+  zone: { services: Map<string, ZoneService>; hosts: readonly ZoneHost[]; flat: readonly Block[] };
   /** where this agent has told the kernel to lead ports and public names */
   ports: Pick<NetworkPlan, 'entries' | 'backends'>;
+  /** wraps all that runs in this process, for measuring */
+  around: (run: () => void) => void;
   events: MeshEvent[];
   logs: { at: Millis; level: string; text: string; data: Record<string, unknown> }[];
 }
@@ -33,6 +35,7 @@ export const createProcess = (): Process => ({
   startsGiven: undefined,
   zone: { services: new Map(), hosts: [], flat: [] },
   ports: {},
+  around: (run) => run(),
   logs: [],
   events: [],
 });
@@ -41,7 +44,7 @@ export const createProcess = (): Process => ({
 export function enter(process: Process, run: () => void): void {
   if (!process.isAlive) return;
   if (process.frozen) process.frozen.push(run);
-  else run();
+  else process.around(run);
 }
 
 /** Ends a stall early. */

@@ -25,7 +25,7 @@ export function createFeedDiff(): FeedDiff {
   };
 }
 
-const samePeers = (before: HeartbeatPeer[], after: HeartbeatPeer[]): boolean =>
+const samePeers = (before: readonly HeartbeatPeer[], after: readonly HeartbeatPeer[]): boolean =>
   before.length === after.length && after.every((peer, i) => samePeer(before[i]!, peer));
 
 const samePeer = (a: HeartbeatPeer, b: HeartbeatPeer): boolean =>

@@ -18,7 +18,7 @@ const PUBLIC_HEADER = Buffer.from('302a300506032b656e032100', 'hex');
 export interface PairKeys {
   mac: PairMac;
   /** sets the certified X25519 keys of all known peers; a shared key is derived when it is first needed */
-  know(peers: { host: HostId; dh: Uint8Array }[]): void;
+  know(peers: readonly { host: HostId; dh: Uint8Array }[]): void;
 }
 
 interface Known {

@@ -20,7 +20,7 @@ const socket = openSocket(listen, {
   cannotListen: (code) => tell({ kind: 'cannotListen', code }),
   datagram: (bytes, from) => step({ ...clocks(), kind: 'datagram', bytes, ...from }),
 });
-let peers: HeartbeatPeer[] = [];
+let peers: readonly HeartbeatPeer[] = [];
 
 parentPort?.on('message', ({ peers: changed, ...feed }: WorkerFeed) => {
   if (changed !== undefined) {

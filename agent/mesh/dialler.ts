@@ -52,7 +52,10 @@ export const createDialler = (wish: Pick<Dialler, 'table' | 'ownHost' | 'connect
 export const isNeighbour = (dialler: Dialler, host: HostId): boolean => dialler.neighbours.has(host);
 
 /** Sets the neighbours and returns the hosts that were added and removed. */
-export function setNeighbours(dialler: Dialler, targets: Target[]): { added: HostId[]; removed: HostId[] } {
+export function setNeighbours(
+  dialler: Dialler,
+  targets: readonly Target[],
+): { added: HostId[]; removed: HostId[] } {
   const wanted = new Map(targets.filter(({ host }) => host !== dialler.ownHost).map((t) => [t.host, t]));
   const removed = [...dialler.neighbours.keys()].filter((host) => !wanted.has(host));
   for (const host of removed) {
@@ -73,7 +76,7 @@ export function setNeighbours(dialler: Dialler, targets: Target[]): { added: Hos
   return { added, removed };
 }
 
-export function setKnown(dialler: Dialler, targets: Target[]): void {
+export function setKnown(dialler: Dialler, targets: readonly Target[]): void {
   dialler.known.clear();
   for (const target of targets) dialler.known.set(target.host, target);
 }

@@ -72,9 +72,9 @@ export interface Mesh {
   /** Starts listening. Throws one line when the address cannot be used. */
   start(): Promise<void>;
   /** Sets the ring neighbours. They are dialled until they answer, and carry the flood. */
-  setLinks(targets: Target[]): void;
+  setLinks(targets: readonly Target[]): void;
   /** Sets where every member listens, for links on demand. Those carry no flood and close after 30 s without use. */
-  know(targets: Target[]): void;
+  know(targets: readonly Target[]): void;
   /** Dials a member whose id is not known yet. Rejects with one line. */
   dial(address: string, port: number): Promise<HostId>;
   /**
@@ -252,7 +252,7 @@ async function close(parts: Parts): Promise<void> {
   await parts.node?.stop();
 }
 
-function setLinks(parts: Parts, targets: Target[]): void {
+function setLinks(parts: Parts, targets: readonly Target[]): void {
   const { added, removed } = setNeighbours(parts.dialler, targets);
   for (const host of removed) {
     const link = activeLink(parts.table, host);

@@ -6,6 +6,7 @@
 import type { HostId } from '../identity.ts';
 import { agreedWall } from '../membership/clocks.ts';
 import { hearOwnHost } from '../membership/twin.ts';
+import { noteChanged } from '../membership/view.ts';
 import { notice } from '../notices.ts';
 import { noteChange, queuePersist, queueRemove } from '../records/changed.ts';
 import { isKind, KINDS } from '../records/index.ts';
@@ -156,7 +157,7 @@ export function learnStoredMembers(state: State, hosts: HostId[]): void {
 
 function noteMember(state: State, member: MemberIdentity): void {
   state.gossip.members.set(member.host, member);
-  state.membership.isViewOld = true;
+  noteChanged(state, member.host);
 }
 
 function keepOrphan(state: State, row: Row): false {

@@ -74,7 +74,16 @@ function collectorOf(state: State): HostId | undefined {
 }
 
 function collect(state: State, removed: string[]): void {
-  const confirmed = stayingHosts(state).map((host) => confirmedBy(state, host));
+  const created = idsOf(state.table, 'service').map(stampedAt);
+  // Each hash covers all hosts, so it is computed once for each set of services and not for each host.
+  const hashes = new Map<number, Uint8Array>();
+  const ownHash = (upTo: Hlc): Uint8Array => {
+    const services = created.filter((at) => at <= upTo).length;
+    const hash = hashes.get(services) ?? knownUpTo(state, upTo);
+    hashes.set(services, hash);
+    return hash;
+  };
+  const confirmed = stayingHosts(state).map((host) => confirmedBy(state, host, ownHash));
   const upTo = Math.min(...confirmed);
   const ended = removed.filter((id) => stampedAt(id) <= upTo);
   if (ended.length === 0) return;
@@ -85,10 +94,10 @@ function collect(state: State, removed: string[]): void {
 }
 
 /** Returns up to when the host knows exactly the same as this one; 0 if it is not alive. */
-function confirmedBy(state: State, host: HostId): Hlc {
+function confirmedBy(state: State, host: HostId, ownHash: (upTo: Hlc) => Uint8Array): Hlc {
   const held = confirmationOf(state, host);
   if (!held || hostState(state, host) !== 'alive') return 0;
-  return sameValue(held.known, knownUpTo(state, held.upTo)) ? held.upTo : 0;
+  return sameValue(held.known, ownHash(held.upTo)) ? held.upTo : 0;
 }
 
 /** Returns the host's confirmation, unless the host has lost its store or taken a new epoch since. */

@@ -77,8 +77,10 @@ export function startRepair(state: State, host: HostId): void {
  * so a removed host that is still connected learns of its removal by repair.
  */
 export function forgetRemoved(state: State): void {
-  for (const host of removedHosts(state.table))
+  for (const host of removedHosts(state.table)) {
+    state.membership.near.delete(host);
     if (state.membership.peers.delete(host)) startRepair(state, host);
+  }
 }
 
 /**

@@ -50,6 +50,8 @@ interface Reported {
 }
 
 export interface Links {
+  /** the peers of the last feed */
+  given: readonly HeartbeatPeer[];
   all: Map<HostId, Link>;
   /** peers with beat, watch or feel; a tick handles only these */
   active: Link[];
@@ -61,6 +63,7 @@ export interface Links {
 }
 
 export const createLinks = (): Links => ({
+  given: [],
   all: new Map(),
   active: [],
   byPrefix: new Map(),
@@ -76,21 +79,26 @@ export interface Moment {
 export function applyPeers(
   links: Links,
   self: HostId,
-  peers: HeartbeatPeer[],
+  peers: readonly HeartbeatPeer[],
   at: Moment,
   tunables: HeartbeatTunables,
 ): void {
-  const others = peers.filter((peer) => peer.host !== self);
-  const known = links.all.size;
-  for (const peer of others) {
+  if (peers === links.given) return;
+  const isSameHosts =
+    peers.length === links.given.length &&
+    peers.every((peer, i) => peer === links.given[i] || peer.host === links.given[i]?.host);
+  const news = peers.filter((peer, i) => peer !== links.given[i] && peer.host !== self);
+  links.given = peers;
+  for (const peer of news) {
     const link = links.all.get(peer.host) ?? createLink(links, peer, tunables);
     updateLink(links, link, peer, at, tunables);
   }
-  const added = links.all.size > known;
-  const removed = dropUnlisted(links.all, others);
-  if (added || removed) indexLinks(links);
+  if (!isSameHosts) {
+    dropUnlisted(links.all, peers);
+    indexLinks(links);
+  }
   links.active = [...links.all.values()].filter(({ peer }) => peer.beat || peer.watch || peer.feel);
-  links.fullMesh = others.every((peer) => peer.watch || peer.feel);
+  links.fullMesh = peers.every((peer) => peer.host === self || peer.watch || peer.feel);
 }
 
 function createLink(links: Links, peer: HeartbeatPeer, tunables: HeartbeatTunables): Link {
@@ -169,14 +177,9 @@ function freePhase(links: Links, now: Millis, heartbeatMs: Millis): Millis {
   return best;
 }
 
-function dropUnlisted(all: Map<HostId, Link>, peers: HeartbeatPeer[]): boolean {
-  if (all.size === peers.length) return false;
+function dropUnlisted(all: Map<HostId, Link>, peers: readonly HeartbeatPeer[]): void {
   const listed = new Set(peers.map((peer) => peer.host));
-  let removed = false;
-  for (const host of all.keys()) {
-    if (!listed.has(host)) removed = all.delete(host);
-  }
-  return removed;
+  for (const host of all.keys()) if (!listed.has(host)) all.delete(host);
 }
 
 function indexLinks(links: Links): void {

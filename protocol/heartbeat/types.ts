@@ -8,7 +8,8 @@ export type Digest = [high: number, low: number];
 
 /** The core sends this to the machine whenever it changes. */
 export interface HeartbeatFeed {
-  peers: HeartbeatPeer[];
+  /** a list and its entries never change: the machine skips those that it has had */
+  peers: readonly HeartbeatPeer[];
   digest: Digest;
   /** the host's own incarnation */
   incarnation: number;

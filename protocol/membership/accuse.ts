@@ -11,7 +11,7 @@ import { ownerBody } from '../records/table.ts';
 import { writeRow } from '../records/write.ts';
 import { emit, log, type State } from '../state.ts';
 import type { Millis } from '../time.ts';
-import { observersIn } from './observers.ts';
+import { neighboursOf, observersIn } from './observers.ts';
 import { connect } from './probe.ts';
 import type { HostProbe, PeerState } from './state.ts';
 import {
@@ -22,7 +22,7 @@ import {
   isStartWindowOver,
   reportsStalled,
 } from './verdict.ts';
-import { addressOf, hostBody, hostName, hostState, knownHosts, peerOf } from './view.ts';
+import { addressOf, hostBody, hostName, hostState, nearPeerOf, nearPeers, peerOf, viewOf } from './view.ts';
 
 const SECOND_REFUSAL_MS = 300;
 const FIRST_PAUSE_MS = 1_000;
@@ -35,7 +35,7 @@ export const isObserver = (state: State, host: HostId): boolean =>
 
 /** Handles the report of the heartbeat machine that an observed host has been silent for `forMs`. */
 export function onSilent(state: State, host: HostId, forMs: Millis): void {
-  const peer = peerOf(state, host);
+  const peer = nearPeerOf(state, host);
   peer.silentMs = forMs;
   if (peer.hostProbe || !hostBody(state, host) || ['failed', 'left'].includes(hostState(state, host))) return;
   const { loneVerdictMs, confirmMs } = state.config.tunables;
@@ -45,7 +45,7 @@ export function onSilent(state: State, host: HostId, forMs: Millis): void {
 
 /** Probes a host whose connection ended. Its kernel may already refuse connects, long before heartbeats are missed. */
 export function onLinkLost(state: State, host: HostId): void {
-  const peer = peerOf(state, host);
+  const peer = nearPeerOf(state, host);
   log(state, 'info', `link to ${hostName(state, host)} ended`, { peer: host });
   if (peer.hostProbe || !isObserver(state, host) || ['failed', 'left'].includes(hostState(state, host)))
     return;
@@ -57,10 +57,8 @@ export function onLinkLost(state: State, host: HostId): void {
  * nobody before `loneVerdictMs` (rule V1).
  */
 function isIsolated(state: State): boolean {
-  const observed = [...state.membership.peers].filter(
-    ([host]) => !['failed', 'left'].includes(hostState(state, host)) && isObserver(state, host),
-  );
-  const silent = observed.filter(([, peer]) => peer.silentMs > 0).length;
+  const { observed } = neighboursOf(state);
+  const silent = observed.filter((host) => state.membership.peers.get(host)?.silentMs).length;
   return silent * 2 > observed.length;
 }
 
@@ -83,7 +81,7 @@ function startHostProbe(state: State, host: HostId, peer: PeerState): void {
 /** Repeats the TCP connects to silent hosts, with growing pauses. Called on every tick. */
 export function continueHostProbes(state: State): void {
   let isInDoubt = false;
-  for (const [host, peer] of state.membership.peers) {
+  for (const [host, peer] of nearPeers(state)) {
     const { hostProbe } = peer;
     if (!hostProbe) continue;
     isInDoubt ||= peer.state === 'alive' || peer.state === 'suspect';
@@ -117,7 +115,7 @@ function pingLinkedHosts(state: State): void {
  */
 export function pingUnknownHosts(state: State): void {
   if (!isStartWindowOver(state)) return;
-  for (const host of knownHosts(state)) {
+  for (const host of viewOf(state).notAlive) {
     if (hostState(state, host) !== 'unknown') continue;
     const peer = peerOf(state, host);
     if (state.now - peer.pingedAt < UNKNOWN_PAUSE_MS) continue;
@@ -267,7 +265,7 @@ export function accuseFailed(state: State, host: HostId): void {
 
 /** Ends the silence of a host after an authentic datagram or a pong that it sent at time `at`. */
 export function onHeard(state: State, host: HostId, at = state.now): void {
-  const peer = peerOf(state, host);
+  const peer = nearPeerOf(state, host);
   if (peer.heardAt === null || at >= peer.heardAt) {
     peer.heardAt = at;
     peer.ownStallMs = 0;

@@ -5,6 +5,7 @@
 import type { State } from '../state.ts';
 import { type Hlc, hlcWall, type Millis } from '../time.ts';
 import type { PeerState } from './state.ts';
+import { nearPeers } from './view.ts';
 
 /** Clocks heard longer ago than this are ignored: they may have been set since. */
 const FRESH_MS = 10_000;
@@ -15,7 +16,7 @@ const FRESH_MS = 10_000;
  */
 export function clockOffsets(state: State): Millis[] {
   const offsets: Millis[] = [];
-  for (const [host, peer] of state.membership.peers) {
+  for (const [host, peer] of nearPeers(state)) {
     const { state: seen, heardAt } = peer;
     const isFresh = heardAt !== null && state.now - heardAt < FRESH_MS;
     const offsetMs = clockOffset(state, peer);

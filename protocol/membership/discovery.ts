@@ -9,21 +9,31 @@
 import { spend } from '../budget.ts';
 import { feelerEveryMs } from '../heartbeat/timing.ts';
 import type { Address, HostId } from '../identity.ts';
-import { chainOf } from '../records/member.ts';
 import { isRemovedHost } from '../records/merge.ts';
 import { emit, log, type State } from '../state.ts';
 import type { Millis } from '../time.ts';
-import { decodeChain, sameBytes } from '../trust/certificate.ts';
+import { decodeChain } from '../trust/certificate.ts';
 import { keyId } from '../trust/crypto.ts';
 import { type MemberIdentity, memberFromChain } from '../trust/members.ts';
 import { decode, encode } from '../wire/codec.ts';
 import { bytes, integer, object, text } from '../wire/shape.ts';
-import { addressOf, hostBody, hostState, knownHosts, liveHosts } from './view.ts';
+import {
+  addressOf,
+  hostBody,
+  hostState,
+  isKnownHost,
+  knownHosts,
+  liveHosts,
+  noteChanged,
+  viewOf,
+} from './view.ts';
 
 /** Pause between announcements while no host is missing. They show beforehand whether other hosts would hear them. */
 export const ANNOUNCE_MS = 10 * 60_000;
 /** Time that a host has after its start to connect to hosts that have not moved. */
 const FIRST_MS = 2_000;
+/** While no host is missing, a host that has heard so many announcements leaves out its own. Otherwise each would hear all others. */
+const ENOUGH_HEARD = 16;
 const DIAL = { perSecond: 1 / 3, atOnce: 1 };
 
 /**
@@ -37,7 +47,10 @@ export function seekMissing(state: State): void {
   const pauseMs =
     since === null ? ANNOUNCE_MS : feelerEveryMs(state.now - since) * Math.max(1, liveHosts(state).length);
   if (state.now - discovery.announcedAt < pauseMs) return;
+  const isNeedless = since === null && discovery.heardSinceTurn >= ENOUGH_HEARD;
   discovery.announcedAt = state.now;
+  discovery.heardSinceTurn = 0;
+  if (isNeedless) return;
   emit(state, { kind: 'seek', announcement: announce(state), linked: linkedAddresses(state) });
   warnOnce(state);
 }
@@ -45,9 +58,10 @@ export function seekMissing(state: State): void {
 /** Returns when the most recently missed host went missing; null if none is missing. */
 function missingSince(state: State): Millis | null {
   const { startedAt, peers } = state.membership;
-  const others = knownHosts(state).filter((host) => host !== state.self);
-  if (others.length === 0) return state.gossip.peers.size === 0 && wasAdmitted(state) ? startedAt : null;
-  const missing = others.filter((host) => isMissing(state, host));
+  const { known, notAlive } = viewOf(state);
+  if (known.every((host) => host === state.self))
+    return state.gossip.peers.size === 0 && wasAdmitted(state) ? startedAt : null;
+  const missing = notAlive.filter((host) => isMissing(state, host));
   if (missing.length === 0) return null;
   return Math.max(...missing.map((host) => peers.get(host)?.stateSince ?? startedAt));
 }
@@ -92,10 +106,11 @@ export function hearAnnouncement(state: State, announcement: Uint8Array, address
   const found = readAnnouncement(state, announcement);
   if (!found || found.host === state.self || isRemovedHost(state.table, found.host)) return;
   state.membership.discovery.heardAny = true;
+  state.membership.discovery.heardSinceTurn += 1;
   const { host, port } = found;
   // A connection to a missing host is left over from its old address. A known host that has left but still announces
   // itself has lost its own record of leaving.
-  const isWanted = knownHosts(state).includes(host)
+  const isWanted = isKnownHost(state, host)
     ? isMissing(state, host) || hostState(state, host) === 'left'
     : !state.gossip.peers.has(host);
   if (!isWanted) return;
@@ -112,10 +127,8 @@ function readAnnouncement(state: State, announcement: Uint8Array): { host: HostI
   const { crypto, identity, gossip, wall } = state;
   try {
     const { mesh, chain, port, sig } = shape(decode(announcement), '');
-    const known = memberWithChain(state, chain);
-    const key = known?.publicKey ?? decodeChain(chain)[0]?.subject;
+    const key = decodeChain(chain)[0]?.subject;
     if (mesh !== identity.mesh || !key || !crypto.verify(key, signedBytes(mesh, port), sig)) return null;
-    if (known) return { host: known.host, port };
     const host = keyId(key, crypto.hash);
     const member: MemberIdentity | null | undefined =
       gossip.members.get(host) ?? memberFromChain(chain, host, mesh, crypto, wall);
@@ -125,16 +138,6 @@ function readAnnouncement(state: State, announcement: Uint8Array): { host: HostI
   }
 }
 
-/**
- * Finds the member by its certificate chain. Most announcements come from members, whose chains
- * were checked when they arrived.
- */
-const memberWithChain = ({ gossip, table }: State, chain: Uint8Array): MemberIdentity | undefined =>
-  [...gossip.members.values()].find(({ host }) => {
-    const held = chainOf(table, host);
-    return held !== undefined && sameBytes(held, chain);
-  });
-
 /** Notes the address at which a missing host was reached, whatever its record says. Its heartbeats then go there. */
 export function noteLinkedAt(state: State, host: HostId, at: Address): void {
   const peer = state.membership.peers.get(host);
@@ -142,7 +145,7 @@ export function noteLinkedAt(state: State, host: HostId, at: Address): void {
   const known = addressOf(state, host);
   if (known?.address === at.address && known.port === at.port) return;
   peer.heardFrom = at;
-  state.membership.isViewOld = true;
+  noteChanged(state, host);
 }
 
 /**

@@ -7,23 +7,38 @@ import type { HostId } from '../identity.ts';
 import type { State } from '../state.ts';
 import { isUnattended } from './endpoints.ts';
 import { OPEN } from './state.ts';
-import { alertsAbout, isAccused, isStillFailed, reportsStalled } from './verdict.ts';
-import { hostBody, hostState, knownHosts } from './view.ts';
+import { alertsAbout, isAccused, isStartWindowOver, isStillFailed, reportsStalled } from './verdict.ts';
+import { hostBody, hostState, isKnownHost, nearPeers, viewOf } from './view.ts';
 
 /**
- * Returns hosts whose verdict may have changed, this host included. If rows about hosts have
- * changed, that is every known host.
+ * Returns hosts whose verdict may have changed, this host included. If rows about hosts have changed, these are the hosts that the
+ * rows are about, and all whose verdicts rest on votes. A host that is alive and not accused stays so whatever others do.
  */
 export function doubtfulHosts(state: State): readonly HostId[] {
-  const { membership, table } = state;
-  const known = knownHosts(state);
-  if (membership.judgedAt !== table.hostChanges) return known;
-  if (membership.isCertain) return [];
-  const doubtful = known.filter((host) => !isCertain(state, host));
-  // Without doubtful or failed hosts, only new rows can change a verdict. A failed host can come into
+  const { membership, table, self } = state;
+  const isNews = membership.judgedAt !== table.hostChanges;
+  if (!isNews && membership.isCertain) return [];
+  const { notAlive } = viewOf(state);
+  const stalled = nearPeers(state).flatMap(([host, peer]) => (reportsStalled(state, peer) ? [host] : []));
+  const watched = [...notAlive, ...membership.doubted].filter((host) => !isUnheardOf(state, host));
+  const hosts = [...new Set([self, ...watched, ...stalled, ...table.unjudged])]
+    .filter((host) => isKnownHost(state, host))
+    .sort();
+  table.unjudged = new Set();
+  membership.doubted = hosts.filter((host) => !isCertain(state, host));
+  if (isNews) return hosts;
+  // Without doubtful, unknown or failed hosts, only new rows can change a verdict. A failed host can come into
   // doubt as soon as it is heard.
-  membership.isCertain = doubtful.length === 0 && known.every((host) => hostState(state, host) !== 'failed');
-  return doubtful;
+  membership.isCertain =
+    membership.doubted.length === 0 && notAlive.every((host) => hostState(state, host) === 'left');
+  return membership.doubted;
+}
+
+/** True for a host that stays `unknown` until the start window is over, as most do in a large mesh: nothing at all is known of it. */
+function isUnheardOf(state: State, host: HostId): boolean {
+  const peer = state.membership.peers.get(host);
+  if (peer?.state !== 'unknown' || peer.heardAt !== null || peer.load !== null) return false;
+  return peer.failedIncarnation === null && !isStartWindowOver(state) && !isAccused(state, host);
 }
 
 function isCertain(state: State, host: HostId): boolean {

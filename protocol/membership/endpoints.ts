@@ -12,13 +12,14 @@ import { type ClaimBody, RUN } from '../records/claim.ts';
 import type { Entry } from '../records/kind.ts';
 import { claimsOfOrigin, entriesOf, ownerBody } from '../records/table.ts';
 import { writeRow } from '../records/write.ts';
+import { isListed } from '../sorted-list.ts';
 import type { State } from '../state.ts';
 import type { Millis } from '../time.ts';
 import { isObserver } from './accuse.ts';
 import { connect } from './probe.ts';
 import type { EndpointProbe } from './state.ts';
 import { alertsAbout, votersOn } from './verdict.ts';
-import { addressOf, hostBody, hostState, peerOf, ringMembers } from './view.ts';
+import { addressOf, hostBody, hostState, peerOf, viewOf } from './view.ts';
 
 const claimName = (entry: Entry<ClaimBody>): string => `${entry.row.id}|${entry.row.group}`;
 
@@ -59,8 +60,13 @@ function endpointAt({ network }: State, body: ClaimBody, host: Address): Address
 export function probeEndpoints(state: State): void {
   if (state.now < state.membership.nextEndpointRoundAt) return;
   state.membership.nextEndpointRoundAt = state.now + state.config.tunables.endpointProbeMs;
-  for (const host of ringMembers(state))
-    if (isUnattended(state, host) && (host === state.self || isObserver(state, host)))
+  const { members, withoutVote } = viewOf(state);
+  for (const host of [...new Set([...withoutVote, ...state.membership.engineGone.keys()])].sort())
+    if (
+      isListed(members, host) &&
+      isUnattended(state, host) &&
+      (host === state.self || isObserver(state, host))
+    )
       probeEndpointsOf(state, host);
 }
 

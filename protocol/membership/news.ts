@@ -7,7 +7,7 @@ import { emit, log, type State } from '../state.ts';
 import type { Millis } from '../time.ts';
 import { onHeard, onSilent, PING_PAUSE_MS, ping } from './accuse.ts';
 import type { PeerState } from './state.ts';
-import { hostBody, hostState, peerOf } from './view.ts';
+import { hostBody, hostState, nearPeers, noteChanged, peerOf } from './view.ts';
 
 /** A pause between inputs longer than this means that the own main loop stood still: ticks are more frequent. */
 const STALL_MS = 1_000;
@@ -21,9 +21,10 @@ const MAX_OWN_STALL_MS = 10_000;
  * Moves `heardAt` of all hosts on by the time that this host's own main loop stood still. Their messages still wait in
  * the inbox; without this, every objection by them would be ignored until they are read.
  */
-export function noteStall({ now: before, membership }: State, now: Millis): void {
+export function noteStall(state: State, now: Millis): void {
+  const before = state.now;
   if (now - before < STALL_MS) return;
-  for (const peer of membership.peers.values()) {
+  for (const [, peer] of nearPeers(state)) {
     if (peer.heardAt === null || peer.ownStallMs >= MAX_OWN_STALL_MS) continue;
     peer.heardAt += now - before;
     peer.ownStallMs += now - before;
@@ -48,7 +49,7 @@ function onHeardReport(state: State, report: Extract<HeartbeatReport, { report: 
   // Ignore the address in heartbeats that are older than the host's record.
   const isNews = record && report.incarnation >= record.incarnation;
   const moved = isNews && (record.address !== report.address || record.port !== report.port);
-  noteAddress(state, peer, moved ? { address: report.address, port: report.port } : null);
+  noteAddress(state, report.host, moved ? { address: report.address, port: report.port } : null);
   peer.heardIncarnation = report.incarnation;
   peer.mainAgeMs = report.mainAgeMs;
   peer.clockOriginMs = state.wall + report.clockOffsetMs - state.now;
@@ -65,11 +66,12 @@ function onHeardReport(state: State, report: Extract<HeartbeatReport, { report: 
   onHeard(state, report.host, report.at);
 }
 
-function noteAddress(state: State, peer: PeerState, heardFrom: PeerState['heardFrom']): void {
+function noteAddress(state: State, host: HostId, heardFrom: PeerState['heardFrom']): void {
+  const peer = peerOf(state, host);
   const before = peer.heardFrom;
   if (before?.address === heardFrom?.address && before?.port === heardFrom?.port) return;
   peer.heardFrom = heardFrom;
-  state.membership.isViewOld = true;
+  noteChanged(state, host);
 }
 
 /**
@@ -98,7 +100,7 @@ export function onPong(state: State, from: HostId, { token, incarnation }: Pong)
   // The connection leads to the recorded address, yet heartbeats are missing. So the last heartbeat came from a copy of
   // the host elsewhere, and ours must not go there for ever.
   if (peer.silentMs > 0 && record && state.gossip.peers.get(from)?.address === record.address)
-    noteAddress(state, peer, null);
+    noteAddress(state, from, null);
   if (incarnation !== undefined) peer.heardIncarnation = incarnation;
   // Agents up to 0.1.0 send no incarnation in pongs. For them only a new record brings back a failed host.
   else if (hostState(state, from) === 'failed') return;

@@ -8,48 +8,87 @@ import type { HeartbeatFeed, HeartbeatPeer } from '../heartbeat/types.ts';
 import type { HostId } from '../identity.ts';
 import type { Load } from '../load.ts';
 import type { Digest } from '../records/table.ts';
+import { type ListKind, revised } from '../sorted-list.ts';
 import { emit, type State } from '../state.ts';
+import { sameBytes } from '../trust/certificate.ts';
+import { isObserver } from './accuse.ts';
 import { neighboursOf } from './observers.ts';
 import type { View } from './state.ts';
-import { addressOf, hostState, viewOf } from './view.ts';
+import { alertsAbout } from './verdict.ts';
+import { addressOf, changedSince, hostState, isKnownHost, viewOf } from './view.ts';
 
 /** Number of failed hosts that are also tried by TCP, in case UDP to them is blocked. */
 const FAILED_LINKS = 4;
+/** Up to this number of members, all of them send feelers to every failed host (rule V20). */
+const ALL_FEEL_UP_TO = 16;
 
 export function publishLinks(state: State): void {
   const view = viewOf(state);
-  if (view !== state.membership.published.view) deriveLinks(state, view);
+  const { published } = state.membership;
+  if (view !== published.view || state.table.hostChanges !== published.hostChanges) deriveLinks(state, view);
   publishFeed(state);
+}
+
+const TARGETS: ListKind<LinkTarget> = {
+  idOf: ({ host }) => host,
+  isSame: (a, b) => a.address === b.address && a.port === b.port,
+};
+
+const PEERS: ListKind<HeartbeatPeer> = {
+  idOf: ({ host }) => host,
+  isSame: (a, b) =>
+    a.address === b.address &&
+    a.port === b.port &&
+    a.beat === b.beat &&
+    a.watch === b.watch &&
+    a.feel === b.feel &&
+    sameBytes(a.dh, b.dh),
+};
+
+/** The hosts that this one has to do with. */
+interface Roles {
+  observed: readonly HostId[];
+  observers: readonly HostId[];
+  /** failed hosts that get feelers */
+  felt: ReadonlySet<HostId>;
 }
 
 function deriveLinks(state: State, view: View): void {
   const { published } = state.membership;
   const { observed, observers } = neighboursOf(state);
-  const failed = view.known.filter((host) => hostState(state, host) === 'failed');
-  const ring = new Set([...observed, ...observers, ...failed.slice(0, FAILED_LINKS)]);
-  const known = view.known.filter((host) => host !== state.self && hostState(state, host) !== 'left');
-  const targets = known.flatMap((host) => linkTarget(state, host));
-  const key = targets.map((t) => `${t.host} ${t.address} ${t.port} ${ring.has(t.host)}`).join(',');
-  if (key !== published.links)
-    emit(state, { kind: 'links', ring: targets.filter((t) => ring.has(t.host)), known: targets });
-  published.view = view;
-  published.links = key;
-  derivePeers(state, known, new Set(observed), new Set(observers));
+  const felt = view.notAlive.filter(
+    (host) => hostState(state, host) === 'failed' && isToFeel(state, view, host),
+  );
+  const changed = changedSince(view, published.view);
+  const known = revised(TARGETS, published.known, changed, (host) => linkTarget(state, host));
+  const linked = new Set([...observed, ...observers, ...felt.slice(0, FAILED_LINKS)]);
+  const ring = revised(TARGETS, published.ring, [...published.active, ...linked], (host) =>
+    linked.has(host) ? linkTarget(state, host) : undefined,
+  );
+  if (known !== published.known || ring !== published.ring) emit(state, { kind: 'links', ring, known });
+  const roles = { observed, observers, felt: new Set(felt) };
+  const active = [...observed, ...observers, ...felt];
+  const peers = revised(PEERS, published.peers, [...changed, ...published.active, ...active], (host) =>
+    heartbeatPeer(state, host, roles),
+  );
+  if (peers !== published.peers) published.feed = null;
+  Object.assign(published, { view, hostChanges: state.table.hostChanges, ring, known, peers, active });
 }
 
-function linkTarget(state: State, host: HostId): LinkTarget[] {
+/** In a large mesh the feelers are left to the accusers, as long as some are alive and none of them hears the host (rule V20). */
+function isToFeel(state: State, { members }: View, host: HostId): boolean {
+  const alerts = alertsAbout(state, host);
+  if (members.length <= ALL_FEEL_UP_TO || alerts.has(state.self) || isObserver(state, host)) return true;
+  const ofLive = [...alerts].filter(([by]) => hostState(state, by) === 'alive');
+  return ofLive.length === 0 || ofLive.some(([, { says }]) => says !== 'unreachable');
+}
+
+/** Returns how another member is reached; undefined for this host, and for hosts that are gone. */
+function linkTarget(state: State, host: HostId): LinkTarget | undefined {
+  if (host === state.self || hostState(state, host) === 'left' || !isKnownHost(state, host)) return undefined;
   const member = state.gossip.members.get(host);
   const at = addressOf(state, host);
-  return member && at ? [{ host, publicKey: member.publicKey, ...at }] : [];
-}
-
-function derivePeers(state: State, known: HostId[], observed: Set<HostId>, observers: Set<HostId>): void {
-  const { published } = state.membership;
-  const peers = known.flatMap((host) => heartbeatPeer(state, host, observed, observers));
-  const roles = peers.map((p) => `${p.host} ${p.address} ${p.port} ${p.beat} ${p.watch} ${p.feel}`).join(',');
-  if (roles !== published.roles) published.feed = null;
-  published.peers = peers;
-  published.roles = roles;
+  return member && at && { host, publicKey: member.publicKey, ...at };
 }
 
 function publishFeed(state: State): void {
@@ -84,17 +123,10 @@ const isSameFeed = (published: HeartbeatFeed, digest: Digest, incarnation: numbe
   published.load.disk?.usedMille === load.disk?.usedMille &&
   published.load.disk?.isFull === load.disk?.isFull;
 
-function heartbeatPeer(
-  state: State,
-  host: HostId,
-  observed: Set<HostId>,
-  observers: Set<HostId>,
-): HeartbeatPeer[] {
-  const member = state.gossip.members.get(host);
-  const at = addressOf(state, host);
-  if (!member || !at) return [];
-  const feel = hostState(state, host) === 'failed';
-  return [
-    { host, ...at, dh: member.dh, beat: observers.has(host), watch: observed.has(host) && !feel, feel },
-  ];
+function heartbeatPeer(state: State, host: HostId, roles: Roles): HeartbeatPeer | undefined {
+  const at = linkTarget(state, host);
+  const dh = state.gossip.members.get(host)?.dh;
+  if (!at || !dh) return undefined;
+  const [beat, watch] = [roles.observers.includes(host), roles.observed.includes(host)];
+  return { host, address: at.address, port: at.port, dh, beat, watch, feel: roles.felt.has(host) };
 }

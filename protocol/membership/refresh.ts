@@ -8,7 +8,16 @@ import { noteDeadEndpoints } from './endpoints.ts';
 import { reportHostState } from './events.ts';
 import { OPEN, type PeerState } from './state.ts';
 import { alertsAbout, judge } from './verdict.ts';
-import { hostBody, hostName, hostState, knownHosts, peerOf, viewOf } from './view.ts';
+import {
+  hostBody,
+  hostName,
+  hostState,
+  isKnownHost,
+  nearPeers,
+  noteChanged,
+  peerOf,
+  viewOf,
+} from './view.ts';
 
 /**
  * Limit of rounds per judgement. Chains of verdicts that depend on each other are shorter, so what still changes after
@@ -45,7 +54,7 @@ export function refreshView(state: State): void {
     else noteFailed(state, each.host, each.peer);
   }
   const changed = judged.filter(({ peer, before }) => peer.state !== before);
-  if (changed.length > 0) state.membership.isViewOld = true;
+  for (const { host } of changed) noteChanged(state, host);
   for (const { host, peer, before } of changed) settleState(state, host, peer, before);
   for (const host of doubtful) noteDeadEndpoints(state, host);
   openFailed(state);
@@ -117,6 +126,7 @@ function noteStart(state: State, host: HostId, peer: PeerState): void {
   if (body?.boot === peer.lastStart?.boot && body?.engineStart === peer.lastStart?.engineStart) return;
   peer.lastStart = body ?? null;
   peer.lastStartAt = state.now;
+  state.membership.lastStartAt = state.now;
   state.dirty.all = true;
 }
 
@@ -158,11 +168,17 @@ function dropOwnStall(peer: PeerState): void {
  */
 function openFailed(state: State): void {
   const { graceMs, massGraceMs, massWindowMs } = state.config.tunables;
-  const hosts = knownHosts(state).filter((host) => hostState(state, host) !== 'left');
-  const waiting = hosts.map((host) => state.membership.peers.get(host)).filter((p) => p?.state === 'failed');
-  const newest = Math.max(...waiting.map((p) => p?.stateSince ?? 0));
+  const { known, notAlive } = viewOf(state);
+  const staying = known.length - notAlive.filter((host) => hostState(state, host) === 'left').length;
+  const waiting = notAlive
+    .map((host) => state.membership.peers.get(host))
+    .filter((p) => p?.state === 'failed');
+  const newest = waiting.reduce(
+    (latest, p) => Math.max(latest, p?.stateSince ?? 0),
+    Number.NEGATIVE_INFINITY,
+  );
   const recent = waiting.filter((p) => p && newest - p.stateSince <= massWindowMs).length;
-  const mass = (recent + hosts.filter((host) => isFailing(state, host)).length) * 2 > hosts.length;
+  const mass = (recent + countFailing(state)) * 2 > staying;
   state.membership.nextOpenAt = Number.POSITIVE_INFINITY;
   for (const peer of waiting) {
     if (!peer || peer.opensAt === OPEN) continue;
@@ -178,10 +194,13 @@ function openFailed(state: State): void {
 }
 
 /**
- * True if a host is silent or accused but has not failed yet. Verdicts on hosts that died at the same
+ * Counts the hosts that are silent or accused but have not failed yet. Verdicts on hosts that died at the same
  * moment can be seconds apart.
  */
-function isFailing(state: State, host: HostId): boolean {
-  const peer = state.membership.peers.get(host);
-  return peer !== undefined && (peer.state === 'suspect' || (peer.state === 'alive' && peer.silentMs > 0));
+function countFailing(state: State): number {
+  const suspects = viewOf(state).notAlive.filter((host) => hostState(state, host) === 'suspect');
+  const silent = nearPeers(state).filter(
+    ([host, peer]) => peer.state === 'alive' && peer.silentMs > 0 && isKnownHost(state, host),
+  );
+  return suspects.length + silent.length;
 }

@@ -4,6 +4,7 @@
  */
 
 import type { HostState } from '../contract/api.ts';
+import type { LinkTarget } from '../effect.ts';
 import type { HeartbeatFeed, HeartbeatPeer } from '../heartbeat/types.ts';
 import type { HostId } from '../identity.ts';
 import type { Load } from '../load.ts';
@@ -11,6 +12,7 @@ import type { HostBody } from '../records/host.ts';
 import type { Availability } from '../records/node.ts';
 import type { Millis } from '../time.ts';
 import type { ProbedThing } from './probe.ts';
+import { createRings, type Rings } from './rings.ts';
 import { createTwin, type TwinState } from './twin.ts';
 
 /** Value of `opensAt` after the grace. The slots then stay open, whichever hosts fail later. */
@@ -78,10 +80,17 @@ export interface EndpointProbe {
 
 /** Lists that are read constantly and change seldom. */
 export interface View {
+  /** counts the views of this core */
+  readonly serial: number;
+  /** hosts that have changed with each of the latest views, the newest last (see `changedSince`) */
+  readonly changes: readonly (readonly HostId[])[];
   readonly known: readonly HostId[];
   /** hosts in the observer rings */
   readonly members: readonly HostId[];
   readonly live: readonly HostId[];
+  /** hosts with any other verdict than `alive`; usually few */
+  readonly notAlive: readonly HostId[];
+  readonly rings: Rings;
   /** members whose agent is down or stalled, or whose store is read-only: they cannot accuse or object */
   readonly withoutVote: ReadonlySet<HostId>;
   /** by host, computed when first asked for */
@@ -93,18 +102,25 @@ export interface View {
 }
 
 interface Published {
-  /** the view from which links and peers were computed */
+  /** the view and the table's `hostChanges` from which links and peers were computed */
   view: View;
-  links: string;
-  peers: HeartbeatPeer[];
-  roles: string;
+  hostChanges: number;
+  ring: readonly LinkTarget[];
+  known: readonly LinkTarget[];
+  peers: readonly HeartbeatPeer[];
+  /** hosts among `peers` that get datagrams or are watched */
+  active: readonly HostId[];
   feed: HeartbeatFeed | null;
 }
 
 const NO_VIEW: View = {
+  serial: 0,
+  changes: [],
   known: [],
   members: [],
   live: [],
+  notAlive: [],
+  rings: createRings([]),
   withoutVote: new Set(),
   observers: new Map(),
   extendedObservers: new Map(),
@@ -117,6 +133,8 @@ interface DiscoveryState {
   announcedAt: Millis;
   /** true if another member was heard by multicast: the hosts would find each other after a move */
   heardAny: boolean;
+  /** announcements heard since this host's last turn to announce itself */
+  heardSinceTurn: number;
   isWarned: boolean;
 }
 
@@ -126,10 +144,14 @@ export interface MembershipState {
   /** lists that follow from the hosts and their verdicts, and whether they must be computed again (see view.ts) */
   view: View;
   isViewOld: boolean;
+  /** hosts whose records, verdicts, addresses or keys have changed since that view */
+  changed: Set<HostId>;
   /** the table's `hostChanges` when hosts were last judged; null: never */
   judgedAt: number | null;
   /** true if no verdict can change without new rows (see doubtful.ts) */
   isCertain: boolean;
+  /** hosts whose verdicts were not certain when that was last looked at */
+  doubted: readonly HostId[];
   startedAt: Millis;
   incarnation: number;
   /** true once this agent has announced that it is about to end */
@@ -140,6 +162,10 @@ export interface MembershipState {
   /** since when this host itself is accused; null: it is not */
   accusedAt: Millis | null;
   peers: Map<HostId, PeerState>;
+  /** hosts that this one has itself heard, missed or probed: its neighbours now and earlier. The rest is known only from rows. */
+  near: Set<HostId>;
+  /** the latest `lastStartAt` of all peers */
+  lastStartAt: Millis;
   /** probes under way, and what each is about */
   probes: Map<number, ProbedThing>;
   nextProbe: number;
@@ -159,7 +185,7 @@ export interface MembershipState {
 
 export const createMembership = (): MembershipState => ({
   twin: createTwin(),
-  discovery: { announcedAt: Number.NEGATIVE_INFINITY, heardAny: false, isWarned: false },
+  discovery: { announcedAt: Number.NEGATIVE_INFINITY, heardAny: false, heardSinceTurn: 0, isWarned: false },
   startedAt: 0,
   incarnation: 0,
   isAway: false,
@@ -167,17 +193,21 @@ export const createMembership = (): MembershipState => ({
   lastRefutedAt: Number.NEGATIVE_INFINITY,
   accusedAt: null,
   peers: new Map(),
+  near: new Set(),
+  lastStartAt: Number.NEGATIVE_INFINITY,
   view: NO_VIEW,
   isViewOld: true,
+  changed: new Set(),
   judgedAt: null,
   isCertain: false,
+  doubted: [],
   probes: new Map(),
   nextProbe: 1,
   nextEndpointRoundAt: 0,
   engineGone: new Map(),
   ownEndpoints: new Map(),
   nextOpenAt: Number.POSITIVE_INFINITY,
-  published: { view: NO_VIEW, links: '', peers: [], roles: '', feed: null },
+  published: { view: NO_VIEW, hostChanges: 0, ring: [], known: [], peers: [], active: [], feed: null },
   load: { cpuMille: 0, memoryMille: 0, containers: 0 },
 });
 

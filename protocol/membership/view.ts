@@ -7,19 +7,32 @@ import type { HostBody } from '../records/host.ts';
 import { isLabelGroup, labelKey } from '../records/label.ts';
 import { isRemovedHost } from '../records/merge.ts';
 import type { Availability } from '../records/node.ts';
-import { idsOf, latest } from '../records/table.ts';
+import { latest } from '../records/table.ts';
+import { IDS, isListed, revised } from '../sorted-list.ts';
 import type { State } from '../state.ts';
+import { createRings } from './rings.ts';
 import { createPeer, type PeerState, type View } from './state.ts';
 
 /**
  * Returns all hosts that have a host record and were not removed by an operator, this host included. Sorted, so
  * that all hosts compute the same.
  */
-export function knownHosts({ table }: State): readonly HostId[] {
-  table.knownHosts ??= idsOf(table, 'host')
-    .filter((host) => !isRemovedHost(table, host))
-    .sort();
+export function knownHosts({ table, membership }: State): readonly HostId[] {
+  if (table.unlisted.size === 0) return table.knownHosts;
+  const hosts = [...table.unlisted].sort();
+  table.unlisted = new Set();
+  const exists = (host: HostId): boolean => table.hosts.has(host) && !isRemovedHost(table, host);
+  table.knownHosts = revised(IDS, table.knownHosts, hosts, (host) => (exists(host) ? host : undefined));
+  for (const host of hosts) noteChanged({ membership }, host);
   return table.knownHosts;
+}
+
+export const isKnownHost = (state: State, host: HostId): boolean => isListed(knownHosts(state), host);
+
+/** Has the view computed again, since the verdict on this host, its address or its keys have changed. */
+export function noteChanged({ membership }: Pick<State, 'membership'>, host: HostId): void {
+  membership.changed.add(host);
+  membership.isViewOld = true;
 }
 
 export const hostBody = ({ table }: State, host: HostId): HostBody | undefined => table.hosts.get(host)?.body;
@@ -30,6 +43,22 @@ export function peerOf(state: State, host: HostId): PeerState {
   const created = createPeer(state.now);
   state.membership.peers.set(host, created);
   return created;
+}
+
+/** Returns what is known of a host that this one has just heard, missed or probed. */
+export function nearPeerOf(state: State, host: HostId): PeerState {
+  state.membership.near.add(host);
+  return peerOf(state, host);
+}
+
+/** Returns the hosts that this one has itself heard, missed or probed. Their number does not grow with the mesh. */
+export function nearPeers({ membership: { near, peers } }: State): [HostId, PeerState][] {
+  const found: [HostId, PeerState][] = [];
+  for (const host of near) {
+    const peer = peers.get(host);
+    if (peer) found.push([host, peer]);
+  }
+  return found;
 }
 
 /** Returns this host's own load, or the last one heard from another host. */
@@ -48,36 +77,61 @@ export const isOnlyMember = (state: State): boolean =>
     (host) => host === state.self || hostState(state, host) === 'left' || isRemovedHost(state.table, host),
   );
 
+/** Views whose changes are remembered. A step makes only a few, and all that follows from the view is derived after each step. */
+const VIEWS_KEPT = 16;
+
 /**
  * Returns the computed lists. The object stays the same as long as hosts, records, verdicts, addresses and keys do;
- * code that changes one of the last three sets `isViewOld`.
+ * code that changes one of the last three calls `noteChanged`.
  */
 export function viewOf(state: State): View {
   const { membership } = state;
   const before = membership.view;
   const known = knownHosts(state);
-  if (before.known === known && !membership.isViewOld) return before;
-  const standing = (host: HostId): HostState => hostState(state, host);
-  const members = known.filter((host) => standing(host) !== 'left' && standing(host) !== 'failed');
-  const live = known.filter((host) => standing(host) === 'alive' || standing(host) === 'suspect');
-  // Rings take long to compute, and most changes leave them as they are.
-  const observers = isSame(members, before.members) ? before.observers : new Map<HostId, HostId[]>();
-  const withoutVote = new Set(members.filter((host) => ['stalled', 'agent-down'].includes(standing(host))));
-  const perView = { extendedObservers: new Map(), labels: new Map(), availabilities: new Map() };
-  membership.view = { known, members, live, withoutVote, observers, ...perView };
+  if (!membership.isViewOld) return before;
+  const changed = [...membership.changed].sort();
+  const listOf = (list: readonly HostId[], isIn: (seen: HostState) => boolean): readonly HostId[] =>
+    revised(IDS, list, changed, (host) =>
+      isListed(known, host) && isIn(hostState(state, host)) ? host : undefined,
+    );
+  const members = listOf(before.members, (seen) => seen !== 'left' && seen !== 'failed');
+  const notAlive = listOf(before.notAlive, (seen) => seen !== 'alive');
+  // The rings skip hosts that are no members, which is slow once most of them are none.
+  const inRings = members.length * 2 < known.length ? members : known;
+  membership.view = {
+    serial: before.serial + 1,
+    changes: [...before.changes.slice(1 - VIEWS_KEPT), changed],
+    known,
+    members,
+    live: listOf(before.live, (seen) => seen === 'alive' || seen === 'suspect'),
+    notAlive,
+    rings: inRings === before.rings.hosts ? before.rings : createRings(inRings, before.rings),
+    withoutVote: new Set(
+      notAlive.filter((host) => ['stalled', 'agent-down'].includes(hostState(state, host))),
+    ),
+    observers: members === before.members ? before.observers : new Map(),
+    extendedObservers: new Map(),
+    labels: new Map(),
+    availabilities: new Map(),
+  };
+  membership.changed = new Set();
   membership.isViewOld = false;
   return membership.view;
 }
 
-const isSame = (a: readonly HostId[], b: readonly HostId[]): boolean =>
-  a.length === b.length && a.every((host, at) => host === b[at]);
+/** Returns the hosts that may have changed since an earlier view, those that are gone included. Null: there was none. */
+export function changedSince(view: View, earlier: View | null): readonly HostId[] {
+  const steps = view.serial - (earlier?.serial ?? Number.NEGATIVE_INFINITY);
+  if (steps > view.changes.length) return [...new Set([...view.known, ...(earlier?.known ?? [])])];
+  return view.changes.slice(view.changes.length - steps).flat();
+}
 
 /** Returns the hosts in the observer rings: those that have neither left nor failed. */
 export const ringMembers = (state: State): readonly HostId[] => viewOf(state).members;
 
 /** True if no host is `unknown`. All others are unknown to a host that starts, and a new host is unknown to all. */
 export const isEverybodyHeard = (state: State): boolean =>
-  viewOf(state).known.every((host) => hostState(state, host) !== 'unknown');
+  viewOf(state).notAlive.every((host) => hostState(state, host) !== 'unknown');
 
 /** Returns the hosts that are alive or suspect, which can bid. */
 export const liveHosts = (state: State): readonly HostId[] => viewOf(state).live;

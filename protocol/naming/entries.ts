@@ -18,11 +18,13 @@ function servingTasks({ tasks }: ZoneService): ZoneTask[] {
 const plainAddress = (address = ''): string => ipv4Bytes(parseIpv4(address) ?? 0).join('.');
 
 export function entriesIn({ spec }: Service, zone: ZoneService): Entry[] {
+  const ports = sharedPortsOf(spec);
+  if (ports.length === 0) return [];
   const to = servingTasks(zone)
     .filter(({ flat }) => flat)
     .map(({ containerAddress }) => plainAddress(containerAddress))
     .sort();
-  return sharedPortsOf(spec).flatMap(({ Protocol = 'tcp', TargetPort: target, PublishedPort: port = 0 }) =>
+  return ports.flatMap(({ Protocol = 'tcp', TargetPort: target, PublishedPort: port = 0 }) =>
     port > 0 ? [{ protocol: Protocol, port, target, to }] : [],
   );
 }

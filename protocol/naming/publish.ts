@@ -2,11 +2,13 @@
 
 import { type Block, blockWith, isInRange } from '../addresses/range.ts';
 import type { ClaimEntry } from '../claims/order.ts';
-import { isUnattended } from '../membership/endpoints.ts';
+import { claimsOfHost, isUnattended } from '../membership/endpoints.ts';
 import {
+  changedSince,
   hostName,
   hostState,
   isEverybodyHeard,
+  isKnownHost,
   labelsOf,
   listedAddress,
   viewOf,
@@ -17,13 +19,16 @@ import { beginEntries, noteEntries } from '../network/entries.ts';
 import { isFlat, isNetworkAwaited, leasedBlocks, leasesOf } from '../network/lease.ts';
 import { isDesired, publishedClaim } from '../placement/slots.ts';
 import { RUN } from '../records/claim.ts';
-import { entriesOf, entriesOfService } from '../records/table.ts';
+import { entriesOfService } from '../records/table.ts';
 import { dnsOf, isLoopback } from '../services/options/dns.ts';
 import { hasNoNetwork } from '../services/options/network-mode.ts';
 import { isGlobal, portsOf, type Service, shortName } from '../services/read.ts';
-import { type Slot, slotIndex } from '../slot.ts';
+import { slotIndex, slotService } from '../slot.ts';
+import { type ListKind, revised } from '../sorted-list.ts';
 import { emit, type State } from '../state.ts';
+import { sameValue } from '../wire/same.ts';
 import { backendsIn, entriesIn } from './entries.ts';
+import type { SlotTask } from './state.ts';
 import type { ZoneDelta, ZoneHost, ZonePort, ZoneService, ZoneTask } from './zone-view.ts';
 
 /** Sends the given services, and the host list if it has changed. Nothing is sent before the first view is loaded (rule N7). */
@@ -35,12 +40,13 @@ export function publishZone(state: State, services: Iterable<string>): void {
   for (const id of isFirst ? new Set([...state.services.keys(), ...state.zone.services.keys()]) : services) {
     const service = state.services.get(id);
     const next = service ? zoneService(state, service) : null;
+    if (!service) state.zone.tasks.delete(id);
     noteEntries(state, id, service && next ? entriesIn(service, next) : null);
     noteBackends(state, id, service && next ? backendsIn(state, service, next) : []);
-    const key = JSON.stringify(next);
-    if ((state.zone.services.get(id) ?? 'null') === key) continue;
-    state.zone.services.set(id, key);
-    if (next === null) state.zone.services.delete(id);
+    const sent = state.zone.services.get(id);
+    if (next ? sameValue(sent, next) : sent === undefined) continue;
+    if (next) state.zone.services.set(id, next);
+    else state.zone.services.delete(id);
     changed.push([id, next]);
   }
   const hosts = changedHosts(state);
@@ -79,30 +85,29 @@ function isViewLoaded(state: State): boolean {
   return isHeard && (aliveMs >= NETWORK_MS || !isNetworkAwaited(state));
 }
 
-function changedHosts(state: State): ZoneHost[] | null {
+const HOSTS: ListKind<ZoneHost> = { idOf: ({ id }) => id, isSame: sameValue };
+
+function changedHosts(state: State): readonly ZoneHost[] | null {
+  const { zone } = state;
   const view = viewOf(state);
-  if (view === state.zone.view) return null;
-  state.zone.view = view;
-  const hosts = view.known.map((host) => zoneHost(state, host));
-  const key = JSON.stringify(hosts);
-  if (key === state.zone.hosts) return null;
-  state.zone.hosts = key;
-  return hosts;
+  if (view === zone.view) return null;
+  // The listed address of a host whose agent is down also depends on what was last heard of it.
+  const changed = [...changedSince(view, zone.view), ...view.withoutVote];
+  const hosts = revised(HOSTS, zone.hosts, changed, (host) =>
+    isKnownHost(state, host) ? zoneHost(state, host) : undefined,
+  );
+  const isNews = zone.view === null || hosts !== zone.hosts;
+  Object.assign(zone, { view, hosts });
+  return isNews ? hosts : null;
 }
 
 function zoneService(state: State, service: Service): ZoneService {
-  const slots = new Set<Slot>();
-  for (const { row } of entriesOfService(state.table, service.id))
-    if (row.kind === 'claim') slots.add(row.id);
-  const named = hasNoNetwork(service.spec) ? [] : [...slots].sort();
-  const tasks = named.flatMap((slot) => {
-    const claim = publishedClaim(state, slot);
-    return claim && !isLeftOver(state, service, claim) ? [zoneTask(state, service, claim)] : [];
-  });
+  const own = claimsOfHost(state, state.self).filter(({ row }) => slotService(row.id) === service.id);
+  const tasks = hasNoNetwork(service.spec) ? [] : tasksOf(state, service, own);
   const { id, name: fullName, stack } = service;
   const aliases = aliasesOf(service);
   const resolvers = (dnsOf(service.spec).Nameservers ?? []).filter((address) => !isLoopback(address));
-  const askers = askersBeside(state, id, slots, tasks);
+  const askers = askersBeside(state, id, own, tasks);
   return {
     id,
     name: shortName(service),
@@ -116,6 +121,29 @@ function zoneService(state: State, service: Service): ZoneService {
   };
 }
 
+const TASKS: ListKind<SlotTask> = { idOf: ({ slot }) => slot, isSame: sameValue };
+
+/**
+ * Returns the tasks that names lead to. If only some claims have changed since the last call, the other slots are not looked at again:
+ * while a large service starts, that would happen for each of its rows. `own`: this host's claims, which depend on its containers too.
+ */
+function tasksOf(state: State, service: Service, own: readonly ClaimEntry[]): ZoneTask[] {
+  const view = viewOf(state);
+  const last = state.zone.tasks.get(service.id);
+  // Claims of unattended hosts end merely because time passes.
+  const isValid = last?.view === view && view.withoutVote.size + state.membership.engineGone.size === 0;
+  const claims = isValid ? own : entriesOfService(state.table, service.id);
+  const slots = [...claims.map(({ row }) => row.id), ...(isValid ? last.changed : [])].sort();
+  const list = revised(TASKS, isValid ? last.list : [], slots, (slot) => {
+    const claim = publishedClaim(state, slot);
+    return claim && !isLeftOver(state, service, claim)
+      ? { slot, task: zoneTask(state, service, claim) }
+      : undefined;
+  });
+  state.zone.tasks.set(service.id, { view, list, changed: new Set() });
+  return list.map(({ task }) => task);
+}
+
 /**
  * True for a surplus task whose host is down or cannot write, and so will not give up its claim soon. A task of a
  * global service stays in answers, as no other host serves in its place.
@@ -127,15 +155,19 @@ const isLeftOver = (state: State, service: Service, { row }: ClaimEntry): boolea
  * Lists addresses of this host's containers that no published task has: containers that run, and those that may start
  * at any moment.
  */
-function askersBeside(state: State, id: string, slots: Iterable<Slot>, tasks: readonly ZoneTask[]): string[] {
+function askersBeside(
+  state: State,
+  id: string,
+  claims: readonly ClaimEntry[],
+  tasks: readonly ZoneTask[],
+): string[] {
   const own = tasks.filter(({ host }) => host === state.self);
   const named = new Set(own.map(({ containerAddress }) => containerAddress));
   const running = [...state.local.containers.values()].filter(
     (seen) => seen.state === 'running' && seen.claim.startsWith(`${id}.`),
   );
-  const promised = [...slots]
-    .flatMap((slot) => entriesOf(state.table, 'claim', slot))
-    .filter(({ row, body }) => row.origin === state.self && body.run === RUN.started && !body.container)
+  const promised = claims
+    .filter(({ body }) => body.run === RUN.started && !body.container)
     .map(({ body }) => body);
   const addresses = new Set([...running, ...promised].flatMap(({ address }) => address ?? []));
   return [...addresses].filter((address) => !named.has(address)).sort();

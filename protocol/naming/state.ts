@@ -1,9 +1,14 @@
-/** The zone that the DNS worker has, as text to compare with. */
+/** The zone that the DNS worker has, to compare with. */
 import type { View } from '../membership/state.ts';
+import type { Slot } from '../slot.ts';
+import type { ZoneHost, ZoneService, ZoneTask } from './zone-view.ts';
 
 export interface ZoneState {
-  services: Map<string, string>;
-  hosts: string;
+  /** null: sent by an earlier core */
+  services: Map<string, ZoneService | null>;
+  /** by service; dropped when more than single slots of it may have changed */
+  tasks: Map<string, Tasks>;
+  hosts: readonly ZoneHost[];
   /** blocks of the flat network; '': this host is not on it */
   flat: string;
   /** view that the hosts were derived from; null: none yet */
@@ -11,10 +16,24 @@ export interface ZoneState {
   serial: number;
 }
 
+interface Tasks {
+  /** view that the list was derived from */
+  view: View;
+  list: readonly SlotTask[];
+  /** slots whose claims have changed since */
+  changed: Set<Slot>;
+}
+
+export interface SlotTask {
+  slot: Slot;
+  task: ZoneTask;
+}
+
 /** `named`: services that an earlier core has sent to DNS, which are all sent again. */
 export const createZoneState = (named: Iterable<string> = []): ZoneState => ({
-  services: new Map([...named].map((id) => [id, ''])),
-  hosts: '',
+  services: new Map([...named].map((id) => [id, null])),
+  tasks: new Map(),
+  hosts: [],
   flat: '',
   view: null,
   serial: 0,

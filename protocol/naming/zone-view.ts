@@ -64,7 +64,7 @@ export interface ZoneHost {
 export interface ZoneDelta {
   serial: number;
   services: [id: string, service: ZoneService | null][];
-  hosts?: ZoneHost[];
+  hosts?: readonly ZoneHost[];
   /** blocks of the flat network once this host is on it; []: it is no longer on it */
   flat?: readonly Block[];
 }

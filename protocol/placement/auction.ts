@@ -35,7 +35,8 @@ import { hasQueue, slotsInQueue } from './turns.ts';
 const WIDEN_EVERY_MS = 1_000;
 const MAX_WIDEN = 64;
 const MAX_REASONS = 100;
-const MAX_BIDS = 50;
+/** Every claim carries these to every host. A bid and its load take 90 bytes, and the rest of a claim about 600. */
+const MAX_BIDS = 16;
 const MAX_REASON_LENGTH = 200;
 const MAX_AMOUNT = 1_000;
 const MAX_NAME_PART = 63;
@@ -286,7 +287,7 @@ const reasonsOf = (nomination: Nomination, term: number): ClaimReasons => ({
     .map((r) => ({ ...r, reason: shorten(r.reason, MAX_REASON_LENGTH) })),
   loads: Object.fromEntries(
     Object.entries(nomination.loads)
-      .slice(0, MAX_REASONS)
+      .slice(0, MAX_BIDS)
       .map(([host, [cpuMille, tasks]]) => [
         host,
         [Math.min(MAX_AMOUNT, cpuMille), Math.min(MAX_AMOUNT, tasks)],

@@ -1,5 +1,6 @@
 /** Stores or deletes a row that came or went, and marks what must be computed again. */
 import type { HostId } from '../identity.ts';
+import { slotService } from '../slot.ts';
 import type { State } from '../state.ts';
 import { decidesReaders, isPieceGroup } from './file.ts';
 import { isOnDisk } from './index.ts';
@@ -35,6 +36,7 @@ export function noteChange(state: State, row: Row): void {
       break;
     case 'claim':
       state.dirty.slots.add(row.id);
+      state.zone.tasks.get(slotService(row.id))?.changed.add(row.id);
       break;
     case 'host':
     case 'node':

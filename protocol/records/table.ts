@@ -39,12 +39,15 @@ export interface Table {
   aside: Map<RowKey, Row>;
   digest: Digest;
   buckets: Uint32Array;
-  /** existing hosts, sorted; null: must be computed again (see membership/view.ts) */
-  knownHosts: readonly HostId[] | null;
+  /** existing hosts, sorted, and those that may have come or gone since (see membership/view.ts) */
+  knownHosts: readonly HostId[];
+  unlisted: Set<HostId>;
+  /** hosts whose rows have changed since hosts were last judged (see membership/doubtful.ts) */
+  unjudged: Set<HostId>;
   /** hosts that operators removed; null: must be computed again (see merge.ts) */
   removedHosts: ReadonlySet<HostId> | null;
   /**
-   * accusations and objections by accused host, once asked for; emptied when they may have
+   * accusations and objections by accused host, once asked for; dropped when they may have
    * changed (see membership/verdict.ts)
    */
   alertsAbout: Map<HostId, ReadonlyMap<HostId, Bodies['alert']>>;
@@ -82,7 +85,9 @@ export const createTable = (): Table => ({
   aside: new Map(),
   digest: [0, 0],
   buckets: new Uint32Array(BUCKETS * 2),
-  knownHosts: null,
+  knownHosts: [],
+  unlisted: new Set(),
+  unjudged: new Set(),
   removedHosts: null,
   alertsAbout: new Map(),
   changes: 0,
@@ -100,11 +105,12 @@ export function copyTable(table: Table): Table {
   const copy = createTable();
   for (const entries of table.byOrigin.values())
     for (const [key, entry] of entries) insertEntry(copy, key, entry);
-  const { epochs, aside, knownHosts, changes, servicesChangedAt } = table;
+  const { epochs, aside, knownHosts, unlisted, changes, servicesChangedAt } = table;
   return Object.assign(copy, {
     epochs: new Map(epochs),
     aside: new Map(aside),
     knownHosts,
+    unlisted: new Set(unlisted),
     changes,
     servicesChangedAt,
     serviceChangedAt: new Map(table.serviceChangedAt),
@@ -202,16 +208,19 @@ const ABOUT_HOSTS: ReadonlySet<string> = new Set<Kind>(['host', 'node', 'alert',
 function noteChange(table: Table, row: Row): void {
   table.changes += 1;
   if (row.kind === 'host' || row.kind === 'lease') table.leaseChanges += 1;
-  if (ABOUT_HOSTS.has(row.kind)) table.hostChanges += 1;
-  if (row.kind === 'host' || row.kind === 'alert') table.alertsAbout.clear();
+  if (ABOUT_HOSTS.has(row.kind)) {
+    table.hostChanges += 1;
+    table.unjudged.add(row.id);
+  }
+  if (row.kind === 'host' || row.kind === 'alert') table.alertsAbout.delete(row.id);
   if (row.kind === 'service' || row.kind === 'rollout') {
     table.generationFloors.clear();
     table.servicesChangedAt = table.changes;
     noteChangeIn(table, table.serviceChangedAt, row.id, table.kinds.get('service'));
   }
   if (row.kind === 'host' || row.kind === 'node') {
-    table.knownHosts = null;
-    table.removedHosts = null;
+    table.unlisted.add(row.id);
+    if (row.group === 'removed') table.removedHosts = null;
   } else if (row.kind === 'service') {
     table.namedServices = null;
   } else {

@@ -3,9 +3,9 @@ import { step } from '../../../protocol/agent.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { observersIn } from '../../../protocol/membership/observers.ts';
 import { refreshView } from '../../../protocol/membership/refresh.ts';
-import { observersOf } from '../../../protocol/membership/rings.ts';
+import { createRings, observersOf } from '../../../protocol/membership/rings.ts';
 import { judge } from '../../../protocol/membership/verdict.ts';
-import { hostBody, hostState, knownHosts, peerOf } from '../../../protocol/membership/view.ts';
+import { hostBody, hostState, knownHosts, noteChanged, peerOf } from '../../../protocol/membership/view.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
 import { entriesOf } from '../../../protocol/records/table.ts';
 import { writeRow } from '../../../protocol/records/write.ts';
@@ -147,9 +147,10 @@ describe('a lost host', () => {
     const [dead] = mesh.hosts;
     const watchers = observersIn(stateOf(hostOf(mesh, 2)), dead!.id);
     const objector = mesh.hosts.find(({ id }) => id !== dead!.id && !watchers.includes(id))!;
+    const rings = createRings(mesh.hosts.map(({ id }) => id));
     const next = mesh.hosts.find(({ id }) => {
-      const left = mesh.hosts.map((host) => host.id).filter((other) => other !== id);
-      return watchers.includes(id) && observersOf(dead!.id, left, 4).includes(objector.id);
+      const left = observersOf(rings, dead!.id, 4, (other) => other !== id);
+      return watchers.includes(id) && left.includes(objector.id);
     })!;
     const { incarnation } = stateOf(dead!).membership;
     writeRow(stateOf(objector), 'alert', dead!.id, 'verdict', { incarnation, says: 'alive', silentMs: 0 });
@@ -232,7 +233,10 @@ describe('a lost host', () => {
 
   it('does not fail before observers that have recovered are judged again (rule V2)', () => {
     const { state, accused, others } = accusedByOne();
-    for (const other of others) peerOf(state, other).state = 'stalled';
+    for (const other of others) {
+      peerOf(state, other).state = 'stalled';
+      noteChanged(state, other);
+    }
     peerOf(state, accused).heardAt = state.now - 10_000;
     refreshView(state);
     expect(hostState(state, accused)).toBe('suspect');
