@@ -20,6 +20,9 @@ const META = 'meta';
  */
 const MAX_BODY_BYTES = 1024 * 1024;
 
+/** The core holds all rows itself, so LevelDB needs little of the 16 MB that it would take for writes and its cache. */
+const BUFFERS = { writeBufferSize: 512 * 1024, cacheSize: 64 * 1024 };
+
 export interface Held {
   rows: Row[];
   meta: Meta;
@@ -78,7 +81,7 @@ async function openOrRepair(path: string, log: Log): Promise<Database> {
 async function openChecked(path: string): Promise<Database> {
   if (hasLostItsIndex(path))
     throw Object.assign(new Error('CURRENT is missing'), { code: 'LEVEL_CORRUPTION' });
-  const level: Database = new ClassicLevel(path, { keyEncoding: 'utf8', valueEncoding: 'view' });
+  const level: Database = new ClassicLevel(path, { keyEncoding: 'utf8', valueEncoding: 'view', ...BUFFERS });
   await level.open();
   try {
     for await (const _ of level.iterator()) {
