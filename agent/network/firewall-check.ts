@@ -1,6 +1,6 @@
 /**
  * Finds what this host's firewall blocks, by asking questions from a container's place: at the start, after changes of
- * the firewall, and every few minutes. Each fault is one line with the command that fixes it.
+ * the firewall, and now and then. Each fault is one line with the command that fixes it.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { addressIn, type Block } from '../../protocol/addresses/range.ts';
@@ -16,11 +16,13 @@ import { missingChains, usesIptables } from './docker-chains.ts';
 import { askFromContainer } from './from-container.ts';
 import { BRIDGES, ECHO_PORTS, TUNNEL, TUNNEL_PORT } from './names.ts';
 import type { Network } from './network.ts';
+import { hasLegacyTables } from './openings.ts';
 import type { RuleChanges } from './rule-changes.ts';
 import { lineToOpen, type Passage } from './shut-by.ts';
 
 /** Pauses between checks. Changes of the older iptables and repairs elsewhere are not reported, so time must do. */
-const LOOK_EVERY_MS = 5 * 60_000;
+const LOOK_EVERY_MS = 60 * 60_000;
+const LOOK_AT_LEGACY_MS = 5 * 60_000;
 const LOOK_AGAIN_MS = 30_000;
 /** Shortest pause between checks after changes, since each check starts a Node process. */
 const PAUSE_MS = 10_000;
@@ -100,7 +102,8 @@ function watchFirewall(docker: DockerTarget, options: Options): FirewallCheck {
   const watch = async (): Promise<never> => {
     for (;;) {
       await look();
-      await sleep(faults.length > 0 ? LOOK_AGAIN_MS : LOOK_EVERY_MS, undefined, { signal: over.signal });
+      const usual = hasLegacyTables() ? LOOK_AT_LEGACY_MS : LOOK_EVERY_MS;
+      await sleep(faults.length > 0 ? LOOK_AGAIN_MS : usual, undefined, { signal: over.signal });
     }
   };
   let soon: NodeJS.Timeout | undefined;

@@ -7,31 +7,14 @@ import { addressIn, blockText } from '../../protocol/addresses/range.ts';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
 import { directLinks } from './links.ts';
 import { BRIDGES, DEVICES, PORT_MARK, quoted, TABLE, TUNNEL, TUNNEL_PORT } from './names.ts';
-import { run } from './tools.ts';
+import { byResident, elementsOf, emptied, setOf } from './nft-text.ts';
 
-const FAMILIES = ['ip', 'bridge'] as const;
-
-/** Programs the rules. This is cheap, as they change with every container. */
-export async function programRules(plan: NetworkPlan): Promise<void> {
-  await run('nft', ['-f', '-'], rulesOf(plan));
-}
-
-/** True if our tables are there. Other programs delete all tables at once, never single rules of ours. */
-export async function hasRules(): Promise<boolean> {
-  const tables = (await run('nft', ['list', 'tables'])).split('\n');
-  return FAMILIES.every((family) => tables.includes(`table ${family} ${TABLE}`));
-}
-
-export async function removeRules(): Promise<void> {
-  await run('nft', ['-f', '-'], FAMILIES.map(emptied).join(''));
-}
-
-/** Deletes a table. It is added first, since deleting a missing table is an error. */
-const emptied = (family: string): string => `table ${family} ${TABLE}\ndelete table ${family} ${TABLE}\n`;
+/** Deletes the tables of these rules. */
+export const NO_RULES = emptied('ip', TABLE) + emptied('bridge', TABLE);
 
 /** Makes one transaction that replaces all rules, so that no packet meets half of them. */
 export const rulesOf = (plan: NetworkPlan, links = directLinks(plan)): string => `
-${FAMILIES.map(emptied).join('')}
+${NO_RULES}
 table ip ${TABLE} {
   ${setOf(
     'hosts',
@@ -49,8 +32,8 @@ table ip ${TABLE} {
   ${circlesOf(plan)}
   chain arriving {
     type filter hook prerouting priority -301; policy accept;
-    iifname { ${quoted(DEVICES)} } ip daddr 127.0.0.0/8 drop
-    udp dport ${TUNNEL_PORT} ip saddr @hosts notrack
+    udp dport ${TUNNEL_PORT} ip saddr @hosts notrack accept
+    ip daddr 127.0.0.0/8 iifname { ${quoted(DEVICES)} } drop
   }
   chain departing {
     type filter hook output priority -301; policy accept;
@@ -75,7 +58,7 @@ table ip ${TABLE} {
   }
   chain postrouting {
     type nat hook postrouting priority 90; policy accept;
-    ip saddr @blocks ip daddr != @blocks oifname != { ${quoted(DEVICES)} } masquerade
+    oifname != { ${quoted(DEVICES)} } ip saddr @blocks ip daddr != @blocks masquerade
   }
 }
 table bridge ${TABLE} {
@@ -127,25 +110,10 @@ const blocksOf = ({ leased }: NetworkPlan): string =>
   `set blocks { type ipv4_addr; flags interval; ${elementsOf(leased.map(blockText))} }`;
 
 function circlesOf({ circles, residents }: NetworkPlan): string {
-  const verdicts = residents.map(({ address, circles: own }) => `${address} : jump ${chainOf(own)}`);
-  const chains = new Map(residents.map(({ circles: own }) => [chainOf(own), own]));
-  const used = new Set([...chains.values()].flat());
+  const used = new Set(residents.flatMap((resident) => resident.circles));
   return [
     ...[...used].map((at) => setOf(`circle${at}`, circles[at]?.members ?? [])),
-    ...[...chains].map(([name, own]) => {
-      const accepts = own.map((at) => `ip daddr @circle${at} accept`);
-      return `chain ${name} { ${accepts.join('; ')}; }`;
-    }),
-    `map residents { type ipv4_addr : verdict; ${elementsOf(verdicts)} }`,
+    byResident('residents', residents, (at) => `ip daddr @circle${at} accept`),
     'chain within { ip saddr vmap @residents; drop; }',
   ].join('\n  ');
 }
-
-/** Names the chain of a set of networks. Containers on the same networks share one. */
-const chainOf = (circles: readonly number[]): string => `in_${circles.join('_')}`;
-
-const setOf = (name: string, addresses: readonly string[]): string =>
-  `set ${name} { type ipv4_addr; ${elementsOf(addresses)} }`;
-
-const elementsOf = (elements: readonly string[]): string =>
-  elements.length === 0 ? '' : `elements = { ${elements.join(', ')} };`;

@@ -4,6 +4,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { addressAfter, type BridgeAddress } from './bridge-address.ts';
+import { PROBE_LINK } from './names.ts';
 import { run } from './tools.ts';
 
 const ANSWER_MS = 2_000;
@@ -72,8 +73,8 @@ async function* linesOf(child: ChildProcess): AsyncGenerator<string> {
 
 /** Attaches the process to the bridge, as Docker attaches a container. */
 async function attach({ pid }: ChildProcess, bridge: BridgeAddress): Promise<void> {
-  // `dns/local.ts` recognises links of containers by this beginning. Docker's own names continue in lower case.
-  const outer = `vethS${pid}`;
+  // `dns/local.ts` recognises links of containers by the beginning `veth`.
+  const outer = `${PROBE_LINK}${pid}`;
   await run(
     'ip',
     ['-batch', '-'],

@@ -1,11 +1,13 @@
 /** Programs the kernel's firewall, tunnel and routes, if the plan has changed or another program has touched them. */
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFileSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
 import { openNames } from '../dns/link-local.ts';
-import { hasRules, programRules } from './firewall.ts';
+import type { Log } from '../log.ts';
 import { programLinks } from './links.ts';
-import { bringOpenings, MARK, openingsOf } from './openings.ts';
+import { bringLegacyOpenings, bringOpenings, MARK, openingsOf } from './openings.ts';
 import type { RuleChanges } from './rule-changes.ts';
+import { openTables } from './tables.ts';
 import { type Touched, watchTouches } from './touched.ts';
 import type { Underlay } from './underlay.ts';
 
@@ -15,7 +17,7 @@ export interface Kernel {
   /** programs the rules only, when the rest is in place */
   programRules(plan: NetworkPlan): Promise<void>;
   /** what may have changed since the last call */
-  touched(): Promise<Touched>;
+  touched(): Touched;
   /** brings the kernel to the plan; Docker's bridge must exist, since routes name its address as their source */
   lookOver(plan: NetworkPlan, touched: Touched): Promise<void>;
 }
@@ -24,42 +26,55 @@ const FORWARDS = '/proc/sys/net/ipv4/ip_forward';
 
 /** Switches packet forwarding on. Docker does so when it starts, but a reload of the kernel's settings may switch it off. */
 async function forward(): Promise<void> {
-  if ((await readFile(FORWARDS, 'utf8')).trim() === '1') return;
+  if (readFileSync(FORWARDS, 'utf8').trim() === '1') return;
   // This may be forbidden in a container. `shoal doctor --network` then says what to do.
   await writeFile(FORWARDS, '1').catch(() => undefined);
 }
 
-export function openKernel(underlay: Underlay, changes: RuleChanges): Kernel {
-  const touches = watchTouches(changes);
-  /** everything but the list of containers, with this host's own address, where the tunnel ends */
-  const keyOf = ({ circles: _circles, residents: _residents, ...rest }: NetworkPlan): string =>
-    JSON.stringify([underlay.address(), rest]);
+/** Returns everything but the list of containers. */
+const keyOf = ({ circles: _circles, residents: _residents, ...rest }: NetworkPlan): string =>
+  JSON.stringify(rest);
+
+export function openKernel(underlay: Underlay, changes: RuleChanges, log: Log): Kernel {
+  const touches = watchTouches(changes, underlay);
+  const tables = openTables(log);
   let programmed = '';
-  let ruled = '';
+  /** the plan whose containers the tables know */
+  let ruled: NetworkPlan | null = null;
 
   const rule = async (plan: NetworkPlan): Promise<void> => {
-    await programRules(plan);
-    ruled = JSON.stringify(plan);
+    ruled = null;
+    await tables.program(plan);
+    ruled = plan;
   };
   return {
     isProgrammed: (plan) => programmed === keyOf(plan),
     programRules: rule,
     touched: touches.since,
     lookOver: async (plan, touched) => {
-      const isNew = touched.all || programmed !== keyOf(plan);
+      const key = keyOf(plan);
+      const isNew = touched.all || programmed !== key;
       // Leave this empty until all of it has succeeded.
       programmed = '';
-      const isRuled = !isNew && ruled === JSON.stringify(plan) && (!touched.rules || (await hasRules()));
-      if (!isRuled) await rule(plan);
+      const isLost = (isNew || touched.rules) && !(await tables.survey(plan.range));
+      const isCleared = isNew || isLost;
+      const isRewired = isNew || touched.links || touched.containers;
+      if (isCleared) tables.distrust();
+      if (isRewired) await tables.rewire(plan.block);
+      if (isCleared || isRewired || touched.rules || plan !== ruled) await rule(plan);
       // Docker changes its own table with every container. Check the other tables only after somebody has deleted
       // rules.
-      const isCleared = isNew || !isRuled;
       if (isCleared) await openNames();
-      if (isCleared || touched.rules)
-        await bringOpenings(MARK, openingsOf(plan.range, underlay.listen.port), isCleared);
+      const openings = openingsOf(plan.range, underlay.listen.port);
+      if (isCleared || touched.rules) await bringOpenings(MARK, openings, isCleared);
+      else await bringLegacyOpenings(MARK, openings);
       await forward();
-      if (isNew || touched.links) await programLinks(plan, underlay, isNew);
-      programmed = keyOf(plan);
+      const hasNewTunnel = (isNew || touched.links) && (await programLinks(plan, underlay, isNew));
+      if (hasNewTunnel) {
+        await tables.rewire(plan.block);
+        await rule(plan);
+      }
+      programmed = key;
     },
   };
 }

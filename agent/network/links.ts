@@ -20,8 +20,15 @@ export interface Links {
   routes: string[];
 }
 
-/** Programs the entries. `isChanged`: the plan is new, so check the forwarding entries too, which no other program changes. */
-export async function programLinks(plan: NetworkPlan, underlay: Underlay, isChanged: boolean): Promise<void> {
+/**
+ * Programs the entries, and returns true if it has made a new tunnel. `isChanged`: the plan is new, so check the forwarding
+ * entries too, which no other program changes.
+ */
+export async function programLinks(
+  plan: NetworkPlan,
+  underlay: Underlay,
+  isChanged: boolean,
+): Promise<boolean> {
   const found = await readLinkState();
   const isNew = await raiseTunnel(plan, underlay, found.tunnel);
   const wanted = linksOf(plan);
@@ -33,6 +40,7 @@ export async function programLinks(plan: NetworkPlan, underlay: Underlay, isChan
   const ways = changes(held.routes, wanted.routes, firstWord, routeCommand);
   await batch('ip', ways);
   if (ways.length > 0) await forgetDetours(wanted.routes.filter((route) => !held.routes.includes(route)));
+  return isNew;
 }
 
 /**
@@ -145,9 +153,12 @@ function linkTo({ address, path }: NetworkPeer, subnets: OwnSubnet[]): string | 
 }
 
 /** Lists the devices through which packets of other hosts' containers come without the tunnel. */
-export const directLinks = ({ peers }: NetworkPlan, subnets = ownSubnets()): string[] => [
-  ...new Set(peers.flatMap((peer) => linkTo(peer, subnets) ?? [])),
-];
+export function directLinks({ peers }: NetworkPlan, known?: OwnSubnet[]): string[] {
+  // Listing the host's networks waits for the kernel while Docker makes links.
+  if (peers.every(({ path }) => path === 'vxlan')) return [];
+  const subnets = known ?? ownSubnets();
+  return [...new Set(peers.flatMap((peer) => linkTo(peer, subnets) ?? []))];
+}
 
 type Command = (verb: 'replace' | 'delete', entry: string) => string;
 

@@ -5,6 +5,8 @@ export const TUNNEL = 'shoalvx';
 /** Docker's bridge; the second one is used while containers move to other addresses */
 export const BRIDGES = ['shoal0', 'shoal1'] as const;
 export const DEVICES: readonly string[] = [...BRIDGES, TUNNEL];
+/** Beginning of the link's name by which the firewall is checked. Docker's own names continue in lower case after `veth`. */
+export const PROBE_LINK = 'vethS';
 
 /** True for our devices and Docker's own bridges, where only containers of this host are and no other host. */
 export const isForContainers = (device: string): boolean =>
@@ -19,7 +21,7 @@ export const ECHO_PORTS = { first: 7948, last: 7957 };
 export const TUNNEL_BYTES = 50;
 /** protocol number that marks our routes */
 export const ROUTE_PROTOCOL = '250';
-/** table of nftables, in the families ip and bridge */
+/** table of nftables, in the families ip, bridge and netdev */
 export const TABLE = 'shoal';
 /** table for ports that are open on every host */
 export const PORTS_TABLE = 'shoal-ports';

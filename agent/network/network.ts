@@ -9,7 +9,6 @@ import type { HostNetwork } from '../../protocol/network/state.ts';
 import { CallFailed, connectDocker, type DockerTarget } from '../engine/docker/connection.ts';
 import type { Log } from '../log.ts';
 import { ensureBridge, removeBridges } from './bridge.ts';
-import { removeRules } from './firewall.ts';
 import { openKernel } from './kernel.ts';
 import { removeLinks, routedElsewhere } from './links.ts';
 import { TUNNEL, TUNNEL_BYTES, TUNNEL_PORT } from './names.ts';
@@ -17,6 +16,7 @@ import { openPorts, removePorts } from './open-ports.ts';
 import { bringOpenings, MARK } from './openings.ts';
 import { type PathNews, watchPaths } from './paths.ts';
 import type { RuleChanges } from './rule-changes.ts';
+import { removeTables } from './tables.ts';
 import type { Touched } from './touched.ts';
 import type { Underlay } from './underlay.ts';
 
@@ -58,9 +58,31 @@ export interface NetworkOptions {
 
 type Bridge = Omit<HostNetwork, 'lost'>;
 
+/** A plan, and what is left of it without the hosts to whose blocks this host has other routes. */
+interface Parts {
+  whole: NetworkPlan;
+  withPorts: NetworkPlan;
+  /** the same without ports */
+  now: NetworkPlan;
+  /** the hosts that were left out */
+  routed: NetworkPeer[];
+}
+
+function partsOf(whole: NetworkPlan, { taken }: Underlay): Parts {
+  const elsewhere = routedElsewhere(whole, taken);
+  const isElsewhere = ({ block }: NetworkPeer): boolean => elsewhere.includes(block);
+  const withPorts = {
+    ...whole,
+    leased: whole.leased.filter((block) => !elsewhere.includes(block)),
+    peers: whole.peers.filter((peer) => !isElsewhere(peer)),
+  };
+  const { entries: _entries, backends: _backends, living: _living, ...now } = withPorts;
+  return { whole, withPorts, now, routed: whole.peers.filter(isElsewhere) };
+}
+
 export function openNetwork({ docker, underlay, changes, log, report }: NetworkOptions): Network {
   const connection = connectDocker(docker);
-  let plan: NetworkPlan | null = null;
+  let plan: Parts | null = null;
   let bridge: Bridge | null = null;
   let isBridgeSure = false;
   let told = '';
@@ -77,8 +99,8 @@ export function openNetwork({ docker, underlay, changes, log, report }: NetworkO
     log(news === 'reached' ? 'info' : 'warn', `${where} ${PATH_NEWS[news]}`);
     tell();
   });
-  const kernel = openKernel(underlay, changes);
-  const ports = openPorts(connection, log);
+  const kernel = openKernel(underlay, changes, log);
+  const ports = openPorts(connection, log, () => next());
   const tell = (): void => {
     if (!bridge) return;
     const shut = ports.faults();
@@ -114,17 +136,7 @@ export function openNetwork({ docker, underlay, changes, log, report }: NetworkO
     return found;
   };
 
-  const lookOver = async (whole: NetworkPlan): Promise<void> => {
-    const elsewhere = routedElsewhere(whole, underlay.taken);
-    const isElsewhere = ({ block }: NetworkPeer): boolean => elsewhere.includes(block);
-    const routed = whole.peers.filter(isElsewhere);
-    const { entries: _entries, backends: _backends, living: _living, ...flat } = whole;
-    const now = {
-      ...flat,
-      leased: whole.leased.filter((block) => !elsewhere.includes(block)),
-      peers: whole.peers.filter((peer) => !isElsewhere(peer)),
-    };
-    const withPorts = { ...whole, ...now };
+  const lookOver = async ({ now, withPorts, routed }: Parts): Promise<void> => {
     try {
       if (!isDue && kernel.isProgrammed(now)) {
         await kernel.programRules(now);
@@ -133,7 +145,7 @@ export function openNetwork({ docker, underlay, changes, log, report }: NetworkO
         return await sleep(GATHER_MS);
       }
       isDue = false;
-      const touched = await kernel.touched();
+      const touched = kernel.touched();
       const ensured = bridgeFor(now.block, touched);
       // Go on while Docker is away: its containers may run on, and other hosts come and go.
       await (told === '' ? ensured : ensured.catch(() => undefined));
@@ -171,17 +183,17 @@ export function openNetwork({ docker, underlay, changes, log, report }: NetworkO
   return {
     program: (wanted) => {
       if (isOver) return;
-      plan = wanted;
+      plan = partsOf(wanted, underlay);
       next();
     },
     look,
-    status: () => ({ plan, trouble, lost: paths.lost(), shut: ports.faults() }),
+    status: () => ({ plan: plan?.whole ?? null, trouble, lost: paths.lost(), shut: ports.faults() }),
     remove: async () => {
       await stop();
       await removePorts();
       await removeLinks();
       if (await removeBridges(connection)) {
-        await removeRules();
+        await removeTables();
         await bringOpenings(MARK, []);
       } else log('info', 'the Docker network shoal stays on this host, since containers still use it');
     },

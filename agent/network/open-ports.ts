@@ -8,13 +8,13 @@ import { textOf } from '../error-text.ts';
 import type { Log } from '../log.ts';
 import { openHeldPorts, portName } from './held-ports.ts';
 import { PORT_MARK, PORTS_TABLE } from './names.ts';
-import { NO_PORT_RULES, portRulesOf } from './ports.ts';
+import { NO_PORT_RULES, onlyAddsTasks, portRulesOf } from './ports.ts';
 import { run } from './tools.ts';
 import {
   admitClients,
   numberOf,
+  openReflector,
   programWaysBack,
-  reflectOwn,
   removeWaysBack,
   routeBackends,
 } from './ways-back.ts';
@@ -27,7 +27,11 @@ export interface OpenPorts {
   close(): void;
 }
 
-export function openPorts(docker: Connection, log: Log): OpenPorts {
+/** Longest wait of a new task at a port that others serve already. A deploy would else replace the rules for each task. */
+const GROW_MS = 1_000;
+
+/** `again`: asks for another call of `program`, after one that has put a change off. */
+export function openPorts(docker: Connection, log: Log, again: () => void): OpenPorts {
   const held = openHeldPorts(
     (line) => log('warn', line),
     ({ protocol, port }) => containerWith(docker, { protocol, published: port }),
@@ -36,23 +40,24 @@ export function openPorts(docker: Connection, log: Log): OpenPorts {
   let programmed: string | null = null;
   /** peers and ports that routes and links were last brought to */
   let ways = '';
-  let reflected = '';
+  const reflectOwn = openReflector();
   let trouble = '';
   let before: NetworkPlan | undefined;
+  let changedAt = Number.NEGATIVE_INFINITY;
+  let putOff: NodeJS.Timeout | undefined;
+  /** the plan that is in place, with all its ports */
+  let done: NetworkPlan | null = null;
 
   const lead = async (plan: NetworkPlan, isTouched: boolean): Promise<void> => {
-    const [peers, entries] = [[plan.peers, plan.backends && plan.block], plan.entries].map((part) =>
-      JSON.stringify(part),
-    );
+    const peers = JSON.stringify([plan.peers, plan.backends && plan.block]);
     if (peers !== ways || isTouched) {
       ways = '';
       await programWaysBack(plan);
       if (plan.backends) await routeBackends(plan);
       await admitClients();
-      ways = peers ?? '';
+      ways = peers;
     }
-    if (entries !== reflected) await reflectOwn();
-    reflected = entries ?? '';
+    await reflectOwn(plan);
   };
   const bring = async (plan: NetworkPlan, entries: Entry[], isTouched: boolean): Promise<void> => {
     const names = await held.hold(entries);
@@ -64,6 +69,7 @@ export function openPorts(docker: Connection, log: Log): OpenPorts {
     if (rules !== programmed || isLost) {
       await run('nft', ['-f', '-'], rules);
       programmed = rules;
+      changedAt = performance.now();
       if (plan.living) {
         await forget(before, plan);
         before = plan;
@@ -75,8 +81,17 @@ export function openPorts(docker: Connection, log: Log): OpenPorts {
     program: async (plan, isTouched) => {
       // Without any, the kernel keeps the rules of the agent before this one.
       if (!plan.entries) return;
+      if (plan === done && !isTouched) return;
+      done = null;
+      clearTimeout(putOff);
+      const wait = changedAt + GROW_MS - performance.now();
+      if (wait > 0 && !isTouched && before && onlyAddsTasks(before, plan)) {
+        putOff = setTimeout(again, wait).unref();
+        return;
+      }
       try {
         await bring(plan, plan.entries, isTouched);
+        if (held.faults().length === 0) done = plan;
         trouble = '';
       } catch (error) {
         const line = `ports of services work only on the hosts of their tasks: ${textOf(error)}`;

@@ -67,28 +67,38 @@ export async function bringOpenings(mark: string, wanted: readonly Opening[], is
   for (const tool of TOOLS) {
     // Asking the older flavour would create its tables.
     if (tool === 'iptables-legacy' && !isMixed) return;
-    for (const table of isWhole ? TABLES : [FILTER])
-      await bringTable(
-        tool,
-        table,
-        ` -m comment --comment ${mark} -j ACCEPT`,
-        wanted.filter((opening) => opening.table === table),
-      );
+    for (const table of isWhole ? TABLES : [FILTER]) await bringTable(tool, table, mark, wanted);
     if (!isMixed) return;
   }
 }
 
-async function bringTable(tool: Tool, table: string, end: string, wanted: readonly Opening[]): Promise<void> {
+/** Checks only the table that Docker uses in the older flavour, whose changes the kernel does not report. */
+export async function bringLegacyOpenings(mark: string, wanted: readonly Opening[]): Promise<void> {
+  if (!hasLegacyTables()) return;
+  // A host with only this flavour may call it `iptables`.
+  if (!(await bringTable('iptables-legacy', FILTER, mark, wanted)))
+    await bringTable('iptables', FILTER, mark, wanted);
+}
+
+/** False: this host does not have this flavour, or its kernel does not have this table. */
+async function bringTable(
+  tool: Tool,
+  table: string,
+  mark: string,
+  wanted: readonly Opening[],
+): Promise<boolean> {
+  const end = ` -m comment --comment ${mark} -j ACCEPT`;
   const listed = await run(tool, ['-w', '-t', table, '-S']).catch(() => null);
-  // This host does not have this flavour, or its kernel does not have this table.
-  if (listed === null) return;
+  if (listed === null) return false;
   const lines = listed.split('\n');
   const held = lines.filter((line) => line.endsWith(end)).map((line) => line.slice('-A '.length));
   const rules = wanted
+    .filter((opening) => opening.table === table)
     .filter(({ chain }) => lines.some((line) => line === `-N ${chain}` || line.startsWith(`-P ${chain} `)))
     .map(({ chain, match }) => `${chain} ${match}${end}`);
   const change = (verb: '-I' | '-D', rule: string) =>
     run(tool, ['-w', '-t', table, verb, ...rule.split(' ')]);
   for (const rule of rules) if (!held.includes(rule)) await change('-I', rule);
   for (const rule of held) if (!rules.includes(rule)) await change('-D', rule);
+  return true;
 }

@@ -10,6 +10,7 @@ import { BACKEND_PORTS, BACKEND_RANGE, type LocalBackend } from '../../protocol/
 import type { Entry } from '../../protocol/network/entries.ts';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
 import { PORT_MARK, PORTS_TABLE, TUNNEL } from './names.ts';
+import { elementsOf, emptied } from './nft-text.ts';
 import { numberOf } from './ways-back.ts';
 
 /** Makes one transaction that replaces all rules. `open`: ports that this host may open, since nobody else has them. */
@@ -56,8 +57,26 @@ table ip ${PORTS_TABLE} {
 `;
 }
 
-/** Deletes the table. It is added first, since deleting a missing table is an error. */
-export const NO_PORT_RULES = `table ip ${PORTS_TABLE}\ndelete table ip ${PORTS_TABLE}\n`;
+export const NO_PORT_RULES = emptied('ip', PORTS_TABLE);
+
+/** True if the ports are the same, and the only difference is more tasks behind those that had some already. */
+export function onlyAddsTasks(before: NetworkPlan, now: NetworkPlan): boolean {
+  const portsOf = ({ entries = [], backends = [] }: NetworkPlan) => [...entries, ...backends];
+  const shapeOf = (plan: NetworkPlan): string =>
+    JSON.stringify([
+      plan.block,
+      plan.leased,
+      plan.peers,
+      portsOf(plan).map(({ to, ...port }) => [port, to.length > 0]),
+    ]);
+  const tasksOf = (plan: NetworkPlan) =>
+    [plan.living, ...portsOf(plan).map(({ to }) => to)].map((to) => new Set(to));
+  const later = tasksOf(now);
+  return (
+    shapeOf(before) === shapeOf(now) &&
+    tasksOf(before).every((tasks, at) => [...tasks].every((task) => later[at]?.has(task)))
+  );
+}
 
 const LEAD = 'fib daddr type local meta l4proto . th dport vmap @entries;';
 
@@ -120,6 +139,3 @@ function masks({ block, peers }: NetworkPlan): string[] {
     ...peers.map((peer) => `ip saddr ${peer.address} ip daddr ${blockText(peer.block)} ${snat}`),
   ];
 }
-
-const elementsOf = (elements: readonly string[]): string =>
-  elements.length === 0 ? '' : `elements = { ${elements.join(', ')} };`;

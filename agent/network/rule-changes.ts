@@ -1,9 +1,8 @@
 /** Reports changes of the kernel's firewall as they happen, by one `nft monitor`, which costs nothing while nothing changes. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { PORTS_TABLE, TABLE } from './names.ts';
-import { hasLegacyTables } from './openings.ts';
 
-/** One reload of a firewall gives many lines: they are judged together. */
+/** One reload of a firewall may be many transactions: they are reported together. */
 const GATHER_MS = 100;
 /** Shortest pause between reports: some programs change rules all the time, such as fail2ban under attack. */
 const PAUSE_MS = 2_000;
@@ -11,62 +10,68 @@ const PAUSE_MS = 2_000;
 /** Matches changes that Docker makes with every container and network. */
 const DAILY_OF_DOCKER =
   /^\w+ (?:rule|chain) ip6? (?:filter (?:DOCKER\S*|FORWARD)|nat (?:DOCKER|POSTROUTING)|raw PREROUTING)\b/;
-const OURS = new RegExp(`^\\w+ \\w+ (?:ip|bridge) ${TABLE}\\b`);
+const OURS = new RegExp(`^\\w+ \\w+ (?:ip|bridge|netdev) ${TABLE}\\b`);
 /** Matches our own programming, which makes the table before it deletes it. */
-const PROGRAMMED = new RegExp(`^add table ip (?:${TABLE}|${PORTS_TABLE})$`, 'm');
+const PROGRAMMED = new RegExp(`^add table (?:ip|netdev) (?:${TABLE}|${PORTS_TABLE})$`, 'm');
+/** Matches the line after a transaction, or the one that says that the kernel had more lines than the monitor could take. */
+const END = /^# (?:new generation|ERROR).*\n/m;
 
 export interface RuleChanges {
-  /** true if anything has changed since the last call, or if that cannot be known */
+  /**
+   * true if another program has changed anything since the last call, or if that cannot be known; changes by the older flavour of
+   * iptables are never shown
+   */
   isTouched(): boolean;
   /** calls back after changes by other programs, such as a reload of the host's firewall */
   onOthers(changed: () => void): void;
   close(): void;
 }
 
-/** True if these lines of `nft monitor` show more than the daily changes of Docker and of this agent. */
-export function isByOthers(lines: string): boolean {
-  const isProgrammed = PROGRAMMED.test(lines);
-  return lines
+/** Tells who has made a transaction, from its lines of `nft monitor`. `docker` stands for its daily changes only. */
+export function authorOf(transaction: string): 'agent' | 'docker' | 'others' {
+  const isProgrammed = PROGRAMMED.test(transaction);
+  const foreign = transaction
     .split('\n')
-    .some((line) => /^\w/.test(line) && !DAILY_OF_DOCKER.test(line) && !(isProgrammed && OURS.test(line)));
+    .filter((line) => /^\w/.test(line) && !(isProgrammed && OURS.test(line)));
+  if (foreign.length === 0 && isProgrammed) return 'agent';
+  return foreign.every((line) => DAILY_OF_DOCKER.test(line)) ? 'docker' : 'others';
 }
 
 export function watchRuleChanges(): RuleChanges {
   const listeners: (() => void)[] = [];
   let isTouched = true;
   let monitor: ChildProcess | null = null;
-  let lines = '';
+  /** lines of a transaction whose end has not come yet */
+  let begun = '';
   let gathering: NodeJS.Timeout | undefined;
   let toldAt = Number.NEGATIVE_INFINITY;
-  const judge = (): void => {
+  const tell = (): void => {
     gathering = undefined;
-    const isOthers = isByOthers(lines);
-    lines = '';
-    if (!isOthers) return;
     toldAt = performance.now();
     for (const changed of listeners) changed();
   };
-  const gather = (): void => {
-    gathering ??= setTimeout(judge, Math.max(GATHER_MS, toldAt + PAUSE_MS - performance.now()));
+  const hear = (text: string): void => {
+    const transactions = (begun + text).split(END);
+    begun = transactions.pop() ?? '';
+    const authors = transactions.map(authorOf);
+    isTouched ||= text.includes('# ERROR') || authors.some((author) => author !== 'agent');
+    if (authors.includes('others'))
+      gathering ??= setTimeout(tell, Math.max(GATHER_MS, toldAt + PAUSE_MS - performance.now()));
   };
   const start = (): ChildProcess => {
     const forget = (): void => {
       monitor = null;
+      begun = '';
     };
     const child: ChildProcess = spawn('nft', ['monitor'], { stdio: ['ignore', 'pipe', 'ignore'] });
     child.on('error', forget).on('close', forget);
     // stdout is missing when this process has no free descriptors.
-    child.stdout?.setEncoding('utf8').on('data', (text: string) => {
-      isTouched = true;
-      lines += text;
-      gather();
-    });
+    child.stdout?.setEncoding('utf8').on('data', hear);
     return child;
   };
   return {
     isTouched: () => {
-      // The monitor does not show changes by the older flavour of iptables.
-      const was = isTouched || monitor === null || hasLegacyTables();
+      const was = isTouched || monitor === null || begun !== '';
       isTouched = false;
       monitor ??= start();
       return was;

@@ -4,11 +4,12 @@
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { z } from 'zod';
-import { addressIn, type Block, parseRange } from '../../protocol/addresses/range.ts';
+import { addressIn, type Block, blockWith, parseRange } from '../../protocol/addresses/range.ts';
 import { BACKEND_RANGE } from '../../protocol/network/backends.ts';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
 import { BRIDGES, PORT_MARK, PORT_MARKS, ROUTE_PROTOCOL, TUNNEL, TUNNEL_BYTES } from './names.ts';
 import { run } from './tools.ts';
+import { containerLinks } from './wiring.ts';
 
 /** Place of our rules among the host's routing rules, before its own tables. */
 const PRIORITY = 7948;
@@ -19,7 +20,7 @@ const OWN_PACKETS = `priority ${PRIORITY - 1} iif lo fwmark ${PORT_MARKS} lookup
 export const numberOf = (range: string, block: Block): number =>
   ((block - (parseRange(range)?.first ?? 0)) % 0xffff) + 1;
 
-const links = z.array(z.object({ ifname: z.string() }));
+const links = z.array(z.object({ ifname: z.string(), master: z.string().optional() }));
 const rules = z.array(z.object({ priority: z.number(), fwmark: z.string().optional() }));
 
 /** Brings rules and routes to the plan. The tunnel must exist: its routes were deleted with an earlier one. */
@@ -83,15 +84,28 @@ export async function admitClients(): Promise<void> {
 const settingOf = (device: string, name: string): string => `/proc/sys/net/ipv4/conf/${device}/${name}`;
 
 /**
- * Lets a container reach itself by a port of its host. Where bridged packets pass the firewall, the bridge would else drop them, since
- * they leave by the link that they came from.
+ * Returns a function that lets containers reach themselves by a port of their host. Where bridged packets pass the firewall, the
+ * bridge would else drop them, since they leave by the link that they came from.
  */
-export async function reflectOwn(): Promise<void> {
-  const listed = await Promise.all(
-    BRIDGES.map((bridge) => run('ip', ['-json', 'link', 'show', 'master', bridge]).catch(() => '[]')),
-  );
-  const names = listed.flatMap((text) => links.parse(JSON.parse(text || '[]'))).map(({ ifname }) => ifname);
+export function openReflector(): (plan: NetworkPlan) => Promise<void> {
+  /** this host's tasks behind ports, and the links that need no change */
+  let [served, seen] = [new Set<string>(), new Set<string>()];
+  return async ({ block, entries = [] }) => {
+    const own = entries.flatMap(({ to }) => to.filter((address) => blockWith(address) === block));
+    const isNew = own.some((address) => !served.has(address));
+    if (isNew && containerLinks().some((link) => !seen.has(link))) seen = await reflectBesides(seen);
+    served = new Set(own);
+  };
+}
+
+/** Changes the links of our bridges except the `seen` ones, and returns all that need no change now. */
+async function reflectBesides(seen: ReadonlySet<string>): Promise<Set<string>> {
+  const listed = links.parse(JSON.parse(await run('ip', ['-json', 'link', 'show'])));
+  const lines = listed
+    .filter(({ ifname, master }) => !seen.has(ifname) && BRIDGES.some((bridge) => bridge === master))
+    .map(({ ifname }) => `link set dev ${ifname} hairpin on\n`);
   // A container may be gone by now.
-  const lines = names.map((name) => `link set dev ${name} hairpin on\n`);
   if (lines.length > 0) await run('bridge', ['-force', '-batch', '-'], lines.join('')).catch(() => undefined);
+  // A link without a bridge may be about to get one.
+  return new Set(listed.filter(({ master }) => master !== undefined).map(({ ifname }) => ifname));
 }

@@ -171,6 +171,8 @@ roll_back() {
   [ -n "$before" ] && [ "$before" != "$version" ] || fail "the agent of $version does not answer: $log_hint"
   point_to "$before"
   start_agent
+  # An older agent may not know this table, which would then go on naming containers that are gone.
+  nft delete table netdev shoal 2>/dev/null || true
   await_agent "$before" || fail "neither the agent of $version answers nor that of $before: $log_hint"
   fail "the agent of $version does not answer, so $before runs again: $log_hint"
 }
@@ -267,7 +269,7 @@ remove_network() {
 
 # Prints the commands that remove the flat network's firewall rules.
 firewall_removal() {
-  for family in ip bridge; do
+  for family in ip bridge netdev; do
     if nft list table "$family" shoal >/dev/null 2>&1; then echo "nft delete table $family shoal"; fi
   done
   # Ask the older iptables only if it has tables, since asking would create them.

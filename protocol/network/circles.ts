@@ -7,7 +7,7 @@ import { ipv4Bytes, parseIpv4 } from '../addresses/subnet.ts';
 import { RUN } from '../records/claim.ts';
 import { entriesOf, entriesOfService } from '../records/table.ts';
 import { attachmentsOf, isEnclosed } from '../services/attachments.ts';
-import type { Service } from '../services/read.ts';
+import { portsOf, type Service } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { fromNanos, type Millis } from '../time.ts';
 import { isFlat } from './lease.ts';
@@ -15,6 +15,8 @@ import { isFlat } from './lease.ts';
 /** The addresses of all containers on one network, in the whole mesh. */
 export interface Circle {
   members: string[];
+  /** ports of members that published ports lead to, so that a host may have changed the addresses of their packets */
+  targets: number[];
 }
 
 /** A container of this host, with the positions of its networks in the list of circles. */
@@ -29,6 +31,8 @@ export interface Resident {
 export interface Placed {
   networks: string[];
   addresses: string[];
+  /** ports of its containers that published ports lead to */
+  targets: number[];
   /** time that its containers may take to end */
   graceMs: Millis;
   isEnclosed?: true;
@@ -70,6 +74,7 @@ export function placeService(state: State, service: Service): Placed {
   return {
     networks: networksOf(service),
     addresses: [...new Set(addresses)].sort(),
+    targets: portsOf(service.spec).map(({ TargetPort }) => TargetPort),
     graceMs: StopGracePeriod === undefined ? state.config.tunables.stopGraceMs : fromNanos(StopGracePeriod),
     ...(isEnclosed(service.spec) && { isEnclosed: true }),
   };
@@ -80,21 +85,22 @@ const plain = (address: string): string => ipv4Bytes(parseIpv4(address) ?? 0).jo
 
 /** Collects the networks that this host's containers are on. Its kernel does not need the others. */
 export function drawCircles(placed: readonly Placed[], isOwn: (address: string) => boolean) {
-  const networks = new Map<string, Set<string>>();
+  const networks = new Map<string, { members: Set<string>; targets: Set<number> }>();
   for (const one of placed) {
     for (const name of one.networks) {
-      const members = networks.get(name) ?? new Set();
-      networks.set(name, members);
-      for (const address of one.addresses) members.add(address);
+      const network = networks.get(name) ?? { members: new Set(), targets: new Set() };
+      networks.set(name, network);
+      for (const address of one.addresses) network.members.add(address);
+      for (const port of one.targets) network.targets.add(port);
     }
   }
   const circles: Circle[] = [];
   const own = new Map<string, number[]>();
-  for (const members of networks.values()) {
+  for (const { members, targets } of networks.values()) {
     const here = [...members].filter(isOwn);
     if (here.length === 0) continue;
     for (const address of here) own.set(address, [...(own.get(address) ?? []), circles.length]);
-    circles.push({ members: [...members] });
+    circles.push({ members: [...members], targets: [...targets] });
   }
   const enclosed = new Set(placed.flatMap((one) => (one.isEnclosed ? one.addresses : [])));
   const residents = [...own].map(

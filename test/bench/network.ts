@@ -1,11 +1,14 @@
 /**
  * Measures the network between containers of two hosts: the flat network beside Swarm's overlay, and beside plain routes.
- * Both exist at once and take turns each second, since a machine's speed drifts. Then measures how soon containers are on
- * either network.
+ * Each has two hosts of its own, so that no packet passes the other's rules. They take turns each second, since a machine's
+ * speed drifts. Then measures how soon containers are on either network.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import { createClient } from '../../cli/client.ts';
 import { type Bed, type Host, ok, until } from '../hosts/bed.ts';
+import { tell } from '../hosts/mesh.ts';
+import { untilAllAlive } from '../hosts/scenario.ts';
 import { measure } from './deploy.ts';
 import { ask, countRunning, runningOn } from './engines.ts';
 import type { Figures } from './figures.ts';
@@ -14,10 +17,12 @@ import { shoalWith, specOf } from './peers/shoal.ts';
 import { createService, swarm } from './peers/swarm.ts';
 
 const SIZES = [1, 10, 30];
-const PAIRS = 5;
+const PAIRS = 6;
 const SECONDS = 1;
 /** Swarm may need more than half a minute for its overlay. */
 const THERE_MS = 90_000;
+/** Within this time an agent has added a new container's link to the shortcut. */
+const WIRED_MS = 10_000;
 const FLAT = 'shoal';
 const OVERLAY = 'benchnet';
 const BY_HAND = 'byhand';
@@ -30,39 +35,55 @@ interface End {
 }
 
 export async function network(bed: Bed, runs: number, figures: Figures): Promise<void> {
-  for (let round = 1; round <= runs; round++) {
-    await besideFlat(bed, 'vxlan', async () => {
-      await onOverlay.up(bed);
-      await createService(bed.host(1), 'ends', 1, { ...HTTPD, networks: [OVERLAY], isGlobal: true });
-      await takeTurns(bed, figures, ['vxlan', FLAT], ['swarm_overlay', OVERLAY]);
-      await swarm.down(bed);
-    });
-    await besideFlat(bed, 'host-gw', async () => {
-      await routeByHand(bed);
-      await takeTurns(bed, figures, ['hostgw', FLAT], ['routing', BY_HAND]);
-      await removeByHand(bed);
-    });
-    await deploys(bed, figures, round);
-  }
+  const [ours, theirs] = [partOf(bed, 1, 2), partOf(bed, 3, 4)];
+  await besideFlat(ours, 'host-gw', async () => {
+    await routeByHand(theirs);
+    await takeTurns(figures, runs, ['hostgw', ours, FLAT], ['routing', theirs, BY_HAND]);
+    await removeByHand(theirs);
+  });
+  await besideFlat(ours, 'vxlan', async () => {
+    await onOverlay.up(theirs);
+    await createService(theirs.host(1), 'ends', 1, { ...HTTPD, networks: [OVERLAY], isGlobal: true });
+    await takeTurns(figures, runs, ['vxlan', ours, FLAT], ['swarm_overlay', theirs, OVERLAY]);
+    await swarm.down(theirs);
+  });
+  await joinOthers(bed, ours);
+  for (let round = 1; round <= runs; round++) await deploys(bed, figures, round);
 }
 
-type Named = [figure: string, network: string];
+/** Returns a bed of only these hosts. `host(1)` is the first of them; all else goes by a host's own index. */
+function partOf(bed: Bed, ...indexes: number[]): Bed {
+  const hosts = indexes.map((index) => bed.host(index));
+  return { ...bed, hosts: () => hosts, host: (nth) => hosts[nth - 1]! };
+}
 
-async function takeTurns(bed: Bed, figures: Figures, ours: Named, theirs: Named): Promise<void> {
-  const [name, other] = [ours[0], theirs[0]];
-  // Measure once without counting, until both networks are set up.
-  for (const [, net] of [ours, theirs]) await speedBetween(bed, net);
-  for (let pair = 0; pair < PAIRS; pair++) {
-    const speeds: Speed[] = [];
-    for (const [figure, net] of [ours, theirs]) {
-      const speed = await speedBetween(bed, net);
-      figures.add(`throughput_${figure}`, 'Gbit/s', speed.gbits);
-      figures.add(`connections_${figure}`, '1/s', speed.connections);
-      speeds.push(speed);
+async function joinOthers(bed: Bed, members: Bed): Promise<void> {
+  await Promise.all(
+    bed.hosts().map(({ index }) => bed.startAgent(index, { extraFlags: ['--network', 'vxlan'] })),
+  );
+  for (const host of bed.hosts().slice(members.hosts().length))
+    await tell(host, 'join', await tell(bed.host(1), 'invite'));
+  await untilAllAlive(bed);
+  await flat.down(bed);
+}
+
+type Side = [figure: string, bed: Bed, network: string];
+
+async function takeTurns(figures: Figures, runs: number, ours: Side, theirs: Side): Promise<void> {
+  const [own, peer] = [await meterOf(ours), await meterOf(theirs)];
+  for (const [figure, unit, prefix] of [
+    ['throughput', 'Gbit/s', ''],
+    ['connections', '1/s', 'connections_'],
+  ] as const) {
+    for (let pair = 0; pair < PAIRS * runs; pair++) {
+      // Each goes first in turn, since the second finds the machine as the first has left it.
+      const speeds = new Map<Meter, number>();
+      for (const meter of pair % 2 === 0 ? [own, peer] : [peer, own])
+        speeds.set(meter, await meter[figure]());
+      figures.add(`${figure}_${ours[0]}`, unit, speeds.get(own)!);
+      figures.add(`${figure}_${theirs[0]}`, unit, speeds.get(peer)!);
+      figures.add(`${prefix}${ours[0]}_vs_${theirs[0]}`, 'ratio', speeds.get(own)! / speeds.get(peer)!);
     }
-    const [own, peer] = speeds as [Speed, Speed];
-    figures.add(`${name}_vs_${other}`, 'ratio', own.gbits / peer.gbits);
-    figures.add(`connections_${name}_vs_${other}`, 'ratio', own.connections / peer.connections);
   }
 }
 
@@ -92,19 +113,15 @@ async function deploys(bed: Bed, figures: Figures, round: number): Promise<void>
   await flat.down(bed);
 }
 
-/**
- * Runs `run` with a container on each host. Stops the agents meanwhile: the network works without them, and Swarm needs
- * their port.
- */
+/** Runs `run` with a container of the flat network on each host. */
 async function besideFlat(bed: Bed, path: 'vxlan' | 'host-gw', run: () => Promise<void>): Promise<void> {
   const peer = shoalWith('--network', path);
   await peer.up(bed);
   const services = [{ ...specOf('ends', 1), Mode: { Global: {} } }];
   await createClient(bed.host(1).shoalSocket).call('POST /deploy', { body: { services } });
-  await speedBetween(bed, FLAT);
-  await peer.down(bed);
+  await until('the ends run', THERE_MS, async () => (await countRunning(bed.hosts())) === bed.hosts().length);
+  await sleep(WIRED_MS);
   await run();
-  await peer.up(bed);
   await peer.remove(bed, 'ends');
   await until('the ends are gone', THERE_MS, async () => (await countRunning(bed.hosts())) === 0);
   await peer.down(bed);
@@ -126,7 +143,7 @@ async function routeByHand(bed: Bed): Promise<void> {
 }
 
 async function removeByHand(bed: Bed): Promise<void> {
-  for (const index of [1, 2]) {
+  for (const { index } of bed.hosts()) {
     ok(await bed.docker(index, 'rm', '--force', BY_HAND));
     ok(await bed.docker(index, 'network', 'rm', BY_HAND));
   }
@@ -134,16 +151,21 @@ async function removeByHand(bed: Bed): Promise<void> {
 
 const NO_MASQUERADE = 'com.docker.network.bridge.enable_ip_masquerade=false';
 
-interface Speed {
-  gbits: number;
-  connections: number;
+interface Meter {
+  /** Gbit/s of one TCP connection */
+  throughput(): Promise<number>;
+  connections(): Promise<number>;
 }
 
 const sent = z.object({ end: z.object({ sum_received: z.object({ bits_per_second: z.number() }) }) });
 
-async function speedBetween(bed: Bed, name: string): Promise<Speed> {
+async function meterOf([, bed, name]: Side): Promise<Meter> {
   const [from, to] = [await endOn(bed.host(1), name), await endOn(bed.host(2), name)];
-  await until(`${to.address} answers`, THERE_MS, async () => (await wrk(bed, from, to, 1)) > 0);
+  await until(`${to.address} answers`, THERE_MS, async () => (await wrk(bed, from, to)) > 0);
+  return { throughput: () => iperf(bed, from, to), connections: () => wrk(bed, from, to) };
+}
+
+async function iperf(bed: Bed, from: End, to: End): Promise<number> {
   const serving = inside(bed, to, ['iperf3', '--server', '--one-off']);
   const client = ['iperf3', '--client', to.address, '--time', `${SECONDS}`, '--json'];
   // iperf3 exits with 0 even if the server does not listen yet, so check its output.
@@ -152,8 +174,7 @@ async function speedBetween(bed: Bed, name: string): Promise<Speed> {
     return sent.safeParse(JSON.parse(stdout)).data;
   });
   await serving;
-  const gbits = end.sum_received.bits_per_second / 1e9;
-  return { gbits, connections: await wrk(bed, from, to, SECONDS) };
+  return end.sum_received.bits_per_second / 1e9;
 }
 
 async function endOn(host: Host, name: string): Promise<End> {
@@ -171,8 +192,8 @@ const inside = (bed: Bed, { host, pid }: End, argv: string[]) =>
   bed.exec(host.index, ['nsenter', '--target', `${pid}`, '--net', ...argv]);
 
 /** Returns requests a second, each on a new connection. */
-async function wrk(bed: Bed, from: End, to: End, seconds: number): Promise<number> {
-  const argv = ['wrk', '-t1', '-c8', `-d${seconds}`, '-H', 'Connection: close', `http://${to.address}/`];
+async function wrk(bed: Bed, from: End, to: End): Promise<number> {
+  const argv = ['wrk', '-t1', '-c8', `-d${SECONDS}`, '-H', 'Connection: close', `http://${to.address}/`];
   const { stdout } = await inside(bed, from, argv);
   return Number(/Requests\/sec: +([\d.]+)/.exec(stdout)?.[1] ?? 0);
 }

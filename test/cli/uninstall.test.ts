@@ -46,6 +46,7 @@ const uninstall = (kept: string) => {
 const FIREWALL = [
   'nft delete table ip shoal',
   'nft delete table bridge shoal',
+  'nft delete table netdev shoal',
   'iptables-nft -w -t filter -D INPUT -p udp -m udp --dport 7948 -m comment --comment shoal -j ACCEPT',
 ];
 

@@ -111,6 +111,28 @@ describe.skipIf(!ready.ok)('the flat network of three hosts', () => {
     expect(found).toEqual(ways.map(([, , isOpen]) => [isOpen, isOpen, isOpen]));
   });
 
+  it("takes a shortcut, except while it would skip a rule of the host's firewall", async () => {
+    const [first, second] = at['shop_web'] ?? [];
+    const untilShortcut = (): Promise<unknown> =>
+      until('the firewall of h1 sees no packet of a request', scene.HEAL_MS, async () => {
+        ok(await bed.exec(1, ['iptables', '-Z', 'DOCKER-USER']));
+        const asker = await fetchFrom(bed, first!, second!.address);
+        const counts = ok(await bed.exec(1, ['iptables', '-v', '-S', 'DOCKER-USER']));
+        return asker === first!.address && !/-c [1-9]/.test(counts);
+      });
+    await untilShortcut();
+    const rule = ['DOCKER-USER', '-d', second!.address, '-p', 'tcp', '-j', 'REJECT'];
+    onTestFinished(async () => void (await bed.exec(1, ['iptables', '-D', ...rule])));
+    ok(await bed.exec(1, ['iptables', '-I', ...rule]));
+    await until(
+      'the rule applies',
+      scene.HEAL_MS,
+      async () => (await fetchFrom(bed, first!, second!.address)) === null,
+    );
+    ok(await bed.exec(1, ['iptables', '-D', ...rule]));
+    await untilShortcut();
+  });
+
   it('gives names only to containers that may reach the services', async () => {
     const [api, bar] = [at['blog_api']![0]!, at['club_bar']![0]!];
     const gates = at['blog_gate']!.map(({ address }) => address).toSorted();

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished }
 import { type Bed, type Host, ok, until } from './bed.ts';
 import { running } from './containers.ts';
 import { gatewayOf } from './network.ts';
-import { fetchFromHost } from './reach.ts';
+import { fetchFrom, fetchFromHost } from './reach.ts';
 import { restore } from './restore.ts';
 import * as scene from './scenario.ts';
 import { available } from './setup.ts';
@@ -21,6 +21,7 @@ services:
     environment: { COLOUR: ${colour} }
     ports: ["80:80"]
     deploy: { replicas: ${replicas} }
+  visitor: { image: shoal/web:test, deploy: { mode: global } }
   clock:
     image: shoal/busybox:test
     command: [datagrams, "123"]
@@ -119,6 +120,14 @@ describe.skipIf(!ready.ok)('a port on every host', () => {
     const { address } = bed.host(web!.host);
     const ask = `printf 'GET / HTTP/1.0\\r\\n\\r\\n' | busybox nc -w 5 ${address} 80`;
     expect(ok(await bed.docker(web!.host, 'exec', web!.id, 'sh', '-c', ask))).toContain('shoal web');
+  });
+
+  it("answers containers of the task's own stack, whose other packets take the shortcut", async () => {
+    for (const container of await running(bed, 'shop_visitor'))
+      expect(await fetchFrom(bed, { container, address: '' }, bed.host(container.host).address)).toMatch(
+        /^10\./,
+      );
+    expect.assertions(bed.hosts().length);
   });
 
   it('loses no request while tasks are added, replaced and taken away', async () => {

@@ -8,14 +8,14 @@ import { watchTouches } from '../../../agent/network/touched.ts';
 
 const { stdout } = process;
 const { promise: isOver, resolve: end } = Promise.withResolvers<void>();
-const watch = watchTouches(watchRuleChanges());
+const watch = watchTouches(watchRuleChanges(), { address: () => '192.168.0.1' });
 try {
   for (;;) openSync('/dev/null', 'r');
 } catch {
   // EMFILE: no descriptor is left.
 }
 const said = await run('ip', ['-Version']).catch((error: Error) => error.message);
-await watch.since();
+watch.since();
 const container: Stored = {
   instance: '1',
   name: 'web',

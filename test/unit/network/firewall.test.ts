@@ -8,7 +8,7 @@ import { CallFailed, type Connection } from '../../../agent/engine/docker/connec
 import { oneLine } from '../../../agent/error-text.ts';
 import { addressAfter } from '../../../agent/network/bridge-address.ts';
 import { missingChains } from '../../../agent/network/docker-chains.ts';
-import { isByOthers } from '../../../agent/network/rule-changes.ts';
+import { authorOf } from '../../../agent/network/rule-changes.ts';
 import { lineToOpen, type Passage } from '../../../agent/network/shut-by.ts';
 
 /** Makes a program that always prints this text. */
@@ -66,14 +66,14 @@ describe('the command that opens a firewall', () => {
 
 describe('a change of the firewall,', () => {
   it.each([
-    ['a published port of Docker', false, 'add rule ip nat DOCKER tcp dport 80 dnat to 172.17.0.2:80'],
-    ['our own programming', false, 'add table ip shoal\ndelete table ip shoal\nadd chain ip shoal input'],
-    ['our rules for ports', false, 'add table ip shoal-ports\ndelete table ip shoal-ports'],
-    ['our table deleted by others', true, 'delete chain ip shoal input\ndelete table ip shoal'],
-    ['a flush', true, 'delete rule ip filter FORWARD handle 3\ndelete rule ip filter INPUT handle 4'],
-    ['a chain of the host', true, 'add chain inet filter input { type filter hook input priority 0; }'],
-  ])('%s, counts as made by others: %s', (_what, isOthers, lines) => {
-    expect(isByOthers(`${lines}\n# new generation 7 by process 8 (nft)\n`)).toBe(isOthers);
+    ['a published port of Docker', 'docker', 'add rule ip nat DOCKER tcp dport 80 dnat to 172.17.0.2:80'],
+    ['our own programming', 'agent', 'add table ip shoal\ndelete table ip shoal\nadd chain ip shoal input'],
+    ['our rules for ports', 'agent', 'add table ip shoal-ports\ndelete table ip shoal-ports'],
+    ['our table deleted by others', 'others', 'delete chain ip shoal input\ndelete table ip shoal'],
+    ['a flush', 'others', 'delete rule ip filter FORWARD handle 3\ndelete rule ip filter INPUT handle 4'],
+    ['a chain of the host', 'others', 'add chain inet filter input { type filter hook input priority 0; }'],
+  ])('%s, counts as made by: %s', (_what, author, lines) => {
+    expect(authorOf(`${lines}\n`)).toBe(author);
   });
 });
 

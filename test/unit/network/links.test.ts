@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { rulesOf } from '../../../agent/network/firewall.ts';
 import { directLinks, linksOf, routedElsewhere } from '../../../agent/network/links.ts';
+import { onlyAddsTasks } from '../../../agent/network/ports.ts';
 import { freeRange, parseRange, rangeText } from '../../../protocol/addresses/range.ts';
 import { parseSubnet } from '../../../protocol/addresses/subnet.ts';
 import type { NetworkPeer } from '../../../protocol/network/plan.ts';
@@ -41,12 +42,15 @@ describe('firewall rules', () => {
   it('let a container reach only members of its own networks', () => {
     const rules = rulesOf(
       planWith([], {
-        circles: [{ members: ['10.208.1.2', '10.208.2.2'] }, { members: ['10.208.3.3'] }],
+        circles: [
+          { members: ['10.208.1.2', '10.208.2.2'], targets: [] },
+          { members: ['10.208.3.3'], targets: [] },
+        ],
         residents: [{ address: '10.208.1.2', circles: [0] }],
       }),
     );
-    expect(rules).toContain('chain in_0 { ip daddr @circle0 accept; }');
-    expect(rules).toContain('10.208.1.2 : jump in_0');
+    expect(rules).toContain('chain residents_0 { ip daddr @circle0 accept; }');
+    expect(rules).toContain('10.208.1.2 : jump residents_0');
     expect(rules).toContain('chain within { ip saddr vmap @residents; drop; }');
     expect(rules).not.toContain('10.208.3.3');
   });
@@ -56,8 +60,8 @@ describe('firewall rules', () => {
       { address: '10.208.1.2', circles: [0], isEnclosed: true as const },
       { address: '10.208.1.3', circles: [0] },
     ];
-    const rules = rulesOf(planWith([], { circles: [{ members: [] }], residents }));
-    expect(rules).toContain('set enclosed { type ipv4_addr; elements = { 10.208.1.2 }; }');
+    const rules = rulesOf(planWith([], { circles: [{ members: [], targets: [] }], residents }));
+    expect(rules).toContain('set enclosed { type ipv4_addr; size 1; elements = { 10.208.1.2 }; }');
     expect(rules).toContain('ip saddr @enclosed ip daddr != @blocks drop');
   });
 
@@ -81,6 +85,21 @@ describe('firewall rules', () => {
     const links = (path: NetworkPeer['path']) => directLinks(planWith([peer({ path })]), [wide, ...LAN]);
     expect(rulesOf(planWith([]), links('vxlan'))).toContain(`ip saddr @blocks iifname != { ${ours} } drop`);
     expect(rulesOf(planWith([]), links('host-gw'))).toContain(`iifname != { ${ours}, "eth0" } drop`);
+  });
+});
+
+describe('a change of ports', () => {
+  const serving = (to: string[], port = 80) =>
+    planWith([], { entries: [{ protocol: 'tcp', port, target: 80, to }], living: ['a', 'b'] });
+
+  it.each([
+    ['one more task', true, serving(['a']), serving(['a', 'b'])],
+    ['the first task', false, serving([]), serving(['a'])],
+    ['a task that leaves', false, serving(['a']), serving(['b'])],
+    ['a task that has ended', false, serving(['a']), { ...serving(['a']), living: ['a'] }],
+    ['another port', false, serving(['a']), serving(['a'], 81)],
+  ])('by %s may wait: %s', (_what, mayWait, before, now) => {
+    expect(onlyAddsTasks(before, now)).toBe(mayWait);
   });
 });
 

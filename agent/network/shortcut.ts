@@ -1,0 +1,55 @@
+/**
+ * Rules that hand TCP packets between containers of one network straight to the tunnel, and from there to the bridge. These packets
+ * skip routing, connection tracking and the firewall, which would take a fifth of the speed.
+ *
+ * Both directions have the same conditions, so that connection tracking sees all packets of a connection or none. All other
+ * packets take the long way, where `firewall.ts` decides on them.
+ */
+import { blockWith } from '../../protocol/addresses/range.ts';
+import type { NetworkPlan } from '../../protocol/network/plan.ts';
+import { quoted, TABLE, TUNNEL, TUNNEL_BYTES } from './names.ts';
+import { byResident, emptied, setOf } from './nft-text.ts';
+import type { Wiring } from './wiring.ts';
+
+export const NO_SHORTCUT = emptied('netdev', TABLE);
+
+/** The ends of TCP agree on the size of packets. Other protocols need routing, which splits packets that are too large. */
+const TCP = 'ip protocol tcp';
+/** Each host's end of the tunnel has the first address of its block. */
+const OTHER_END = 'ip daddr & 255.255.255.0';
+
+/**
+ * Makes the rules, which replace the earlier ones. Packets are taken from a container's link, or a little later from the bridge
+ * if `wiring` does not list that link.
+ */
+export function shortcutOf({ peers, circles, residents }: NetworkPlan, wiring: Wiring): string {
+  // Only routing tells a sender that its packet is too large for the way to a host.
+  const tunnelled = peers.filter(({ path, mtu }) => path === 'vxlan' && wiring.mtu <= mtu - TUNNEL_BYTES);
+  const blocks = new Set(tunnelled.map(({ block }) => block));
+  const isTunnelled = (address: string): boolean => blocks.has(blockWith(address) ?? -1);
+  const untranslated = (at: number): string => withoutPorts(circles[at]?.targets ?? []);
+  const send = (at: number): string =>
+    `ip daddr @circle${at} ${untranslated(at)}fwd ip to ${OTHER_END} device "${TUNNEL}"`;
+  const deliver = (at: number): string =>
+    `ip saddr @circle${at} ${untranslated(at)}fwd ip to ip daddr device "${wiring.bridge}"`;
+  return `
+${NO_SHORTCUT}
+table netdev ${TABLE} {
+  ${circles.map(({ members }, at) => setOf(`circle${at}`, members.filter(isTunnelled))).join('\n  ')}
+  ${byResident('senders', residents, send)}
+  ${byResident('receivers', residents, deliver)}
+  chain departing {
+    type filter hook ingress devices = { ${quoted([wiring.bridge, ...wiring.links])} } priority 500; policy accept;
+    ${TCP} ip saddr vmap @senders
+  }
+  chain arriving {
+    type filter hook ingress device "${TUNNEL}" priority 500; policy accept;
+    ${TCP} ip daddr vmap @receivers
+  }
+}
+`;
+}
+
+/** Leaves out connections that may have come by a published port: connection tracking must change their addresses back. */
+const withoutPorts = (ports: readonly number[]): string =>
+  ports.length === 0 ? '' : `tcp sport != { ${ports.join(', ')} } tcp dport != { ${ports.join(', ')} } `;

@@ -1,0 +1,108 @@
+/** Keeps the tables of the firewall and of the shortcut. They change in one transaction, so both always know the same containers. */
+import type { Block } from '../../protocol/addresses/range.ts';
+import type { NetworkPlan } from '../../protocol/network/plan.ts';
+import { textOf } from '../error-text.ts';
+import type { Log } from '../log.ts';
+import { NO_RULES, rulesOf } from './firewall.ts';
+import { TABLE } from './names.ts';
+import { hasLegacyTables } from './openings.ts';
+import { readChains } from './ruleset.ts';
+import { NO_SHORTCUT, shortcutOf } from './shortcut.ts';
+import { skippedChain } from './skipped.ts';
+import { run } from './tools.ts';
+import { containerLinks, readWiring, type Wiring } from './wiring.ts';
+
+export interface Tables {
+  /** brings the tables to the plan; starts no process if it would write the same rules again */
+  program(plan: NetworkPlan): Promise<void>;
+  /** reads the devices again, for the next `program` */
+  rewire(block: Block): Promise<void>;
+  /**
+   * reads all rules of the kernel, for the next `program`; true if our tables are there, since other programs delete whole tables
+   * and never single rules of ours
+   */
+  survey(range: string): Promise<boolean>;
+  /** makes the next `program` write the rules in any case */
+  distrust(): void;
+}
+
+const load = (rules: string): Promise<string> => run('nft', ['-f', '-'], rules);
+/** A kernel without such tables refuses this, and does not need it. */
+const removeShortcut = (): Promise<unknown> => load(NO_SHORTCUT).catch(() => undefined);
+
+export async function removeTables(): Promise<void> {
+  await removeShortcut();
+  await load(NO_RULES);
+}
+
+function withoutGone(wiring: Wiring): Wiring {
+  const present = new Set(containerLinks());
+  return { ...wiring, links: wiring.links.filter((link) => present.has(link)) };
+}
+
+export function openTables(log: Log): Tables {
+  /** null: no shortcut is possible */
+  let wiring: Wiring | null = null;
+  /** an agent before this one may have left one */
+  let hasShortcut = true;
+  /** why rules of other programs forbid a shortcut; null: they do not */
+  let veto: string | null = null;
+  let loaded = '';
+  const logged = new Set<string>();
+
+  const explain = (why: string): void => {
+    if (!logged.has(why))
+      log('info', `packets between containers take no shortcut, so they are slower: ${why}`);
+    logged.add(why);
+  };
+  const giveUpShortcut = (error: unknown): void => {
+    wiring = null;
+    explain(textOf(error).replace(/\/dev\/stdin:[\d:-]+ /, ''));
+  };
+  const program = async (plan: NetworkPlan): Promise<void> => {
+    if (wiring && veto !== null) explain(veto);
+    const used = wiring && veto === null ? withoutGone(wiring) : null;
+    const rules = rulesOf(plan) + (used ? shortcutOf(plan, used) : '');
+    const wanted = `${used?.indexes}${rules}`;
+    if (wanted === loaded) return;
+    loaded = '';
+    if (!used && hasShortcut) await removeShortcut();
+    try {
+      await load(rules);
+    } catch (error) {
+      if (!used) throw error;
+      // Older kernels refuse all rules if a container has just taken its link away.
+      if (used.links.length > 0) wiring = { ...used, links: [] };
+      else giveUpShortcut(error);
+      return program(plan);
+    }
+    hasShortcut = used !== null;
+    loaded = wanted;
+  };
+  return {
+    program,
+    rewire: async (block) => {
+      try {
+        wiring = await readWiring(block);
+      } catch (error) {
+        giveUpShortcut(error);
+      }
+    },
+    survey: async (range) => {
+      // An older `nft` may fail at the rules of another program. Then nothing is known of them, nor of our own.
+      const chains = await readChains().catch(textOf);
+      if (typeof chains === 'string') {
+        veto = chains;
+        return false;
+      }
+      const skipped = skippedChain(chains, range);
+      veto = skipped ? `they would skip the chain ${skipped.table} ${skipped.name}` : null;
+      if (hasLegacyTables()) veto = 'they would skip the rules of iptables-legacy';
+      const families = ['ip', 'bridge', ...(hasShortcut ? ['netdev'] : [])];
+      return families.every((family) => chains.some(({ table }) => table === `${family} ${TABLE}`));
+    },
+    distrust: () => {
+      loaded = '';
+    },
+  };
+}
