@@ -43,8 +43,8 @@ function withoutGone(wiring: Wiring): Wiring {
 export function openTables(log: Log): Tables {
   /** null: no shortcut is possible */
   let wiring: Wiring | null = null;
-  /** an agent before this one may have left one */
-  let hasShortcut = true;
+  /** true if the kernel has one, perhaps from an agent before this one */
+  let hasShortcut = false;
   /** why rules of other programs forbid a shortcut; null: they do not */
   let veto: string | null = null;
   let loaded = '';
@@ -66,9 +66,8 @@ export function openTables(log: Log): Tables {
     const wanted = `${used?.indexes}${rules}`;
     if (wanted === loaded) return;
     loaded = '';
-    if (!used && hasShortcut) await removeShortcut();
     try {
-      await load(rules);
+      await load(!used && hasShortcut ? NO_SHORTCUT + rules : rules);
     } catch (error) {
       if (!used) throw error;
       // Older kernels refuse all rules if a container has just taken its link away.
@@ -93,13 +92,16 @@ export function openTables(log: Log): Tables {
       const chains = await readChains().catch(textOf);
       if (typeof chains === 'string') {
         veto = chains;
+        await removeShortcut();
         return false;
       }
       const skipped = skippedChain(chains, range);
       veto = skipped ? `they would skip the chain ${skipped.table} ${skipped.name}` : null;
       if (hasLegacyTables()) veto = 'they would skip the rules of iptables-legacy';
-      const families = ['ip', 'bridge', ...(hasShortcut ? ['netdev'] : [])];
-      return families.every((family) => chains.some(({ table }) => table === `${family} ${TABLE}`));
+      const has = (family: string): boolean => chains.some(({ table }) => table === `${family} ${TABLE}`);
+      const hadShortcut = hasShortcut;
+      hasShortcut = has('netdev');
+      return has('ip') && has('bridge') && hasShortcut === hadShortcut;
     },
     distrust: () => {
       loaded = '';

@@ -93,7 +93,6 @@ it('a kernel that refuses the shortcut gets the firewall alone, and is not asked
   const plan = planWith([], { circles: [{ members: [], targets: [] }], residents: RESIDENTS });
   await tables.rewire(plan.block);
   for (const next of [planWith([]), plan, { ...plan }]) await tables.program(next);
-  // The second refusal is that of deleting the shortcut of an earlier agent.
-  expect(readFileSync(join(dir, 'calls'), 'utf8')).toBe('refused\nrefused\nloaded\nloaded\n');
+  expect(readFileSync(join(dir, 'calls'), 'utf8')).toBe('refused\nloaded\nloaded\n');
   expect(said).toEqual([expect.stringMatching(/take no shortcut.*Not supported$/)]);
 });
