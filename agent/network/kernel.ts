@@ -37,11 +37,18 @@ const keyOf = ({ circles: _circles, residents: _residents, ...rest }: NetworkPla
 
 export function openKernel(underlay: Underlay, changes: RuleChanges, log: Log): Kernel {
   const touches = watchTouches(changes, underlay);
-  const tables = openTables(log);
+  const tables = openTables();
   let programmed = '';
   /** the plan whose containers the tables know */
   let ruled: NetworkPlan | null = null;
+  let hindrance: string | null = null;
 
+  const explainSpeed = (): void => {
+    if (hindrance === tables.hindrance()) return;
+    hindrance = tables.hindrance();
+    const news = hindrance === null ? 'the shortcut again' : `no shortcut, so they are slower: ${hindrance}`;
+    log('info', `packets between containers take ${news}`);
+  };
   const rule = async (plan: NetworkPlan): Promise<void> => {
     ruled = null;
     await tables.program(plan);
@@ -75,6 +82,8 @@ export function openKernel(underlay: Underlay, changes: RuleChanges, log: Log): 
         await rule(plan);
       }
       programmed = key;
+      // Wait until the rules are at rest: Docker's chains forbid the shortcut until our openings are in them.
+      if (!isNew && !touched.rules) explainSpeed();
     },
   };
 }

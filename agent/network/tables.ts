@@ -2,7 +2,6 @@
 import type { Block } from '../../protocol/addresses/range.ts';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
 import { textOf } from '../error-text.ts';
-import type { Log } from '../log.ts';
 import { NO_RULES, rulesOf } from './firewall.ts';
 import { TABLE } from './names.ts';
 import { hasLegacyTables } from './openings.ts';
@@ -24,6 +23,8 @@ export interface Tables {
   survey(range: string): Promise<boolean>;
   /** makes the next `program` write the rules in any case */
   distrust(): void;
+  /** why this host takes no shortcut; null: nothing is in its way */
+  hindrance(): string | null;
 }
 
 const load = (rules: string): Promise<string> => run('nft', ['-f', '-'], rules);
@@ -40,27 +41,22 @@ function withoutGone(wiring: Wiring): Wiring {
   return { ...wiring, links: wiring.links.filter((link) => present.has(link)) };
 }
 
-export function openTables(log: Log): Tables {
+export function openTables(): Tables {
   /** null: no shortcut is possible */
   let wiring: Wiring | null = null;
   /** true if the kernel has one, perhaps from an agent before this one */
   let hasShortcut = false;
   /** why rules of other programs forbid a shortcut; null: they do not */
   let veto: string | null = null;
+  /** why the kernel has refused the shortcut, until it takes one */
+  let refusal: string | null = null;
   let loaded = '';
-  const logged = new Set<string>();
 
-  const explain = (why: string): void => {
-    if (!logged.has(why))
-      log('info', `packets between containers take no shortcut, so they are slower: ${why}`);
-    logged.add(why);
-  };
   const giveUpShortcut = (error: unknown): void => {
     wiring = null;
-    explain(textOf(error).replace(/\/dev\/stdin:[\d:-]+ /, ''));
+    refusal = textOf(error);
   };
   const program = async (plan: NetworkPlan): Promise<void> => {
-    if (wiring && veto !== null) explain(veto);
     const used = wiring && veto === null ? withoutGone(wiring) : null;
     const rules = rulesOf(plan) + (used ? shortcutOf(plan, used) : '');
     const wanted = `${used?.indexes}${rules}`;
@@ -76,6 +72,7 @@ export function openTables(log: Log): Tables {
       return program(plan);
     }
     hasShortcut = used !== null;
+    if (used) refusal = null;
     loaded = wanted;
   };
   return {
@@ -103,6 +100,7 @@ export function openTables(log: Log): Tables {
       hasShortcut = has('netdev');
       return has('ip') && has('bridge') && hasShortcut === hadShortcut;
     },
+    hindrance: () => veto ?? refusal,
     distrust: () => {
       loaded = '';
     },

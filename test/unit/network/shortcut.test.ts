@@ -88,11 +88,10 @@ it('a kernel that refuses the shortcut gets the firewall alone, and is not asked
     vi.unstubAllEnvs();
     rmSync(dir, { recursive: true });
   });
-  const said: string[] = [];
-  const tables = openTables((_level, line) => void said.push(line));
+  const tables = openTables();
   const plan = planWith([], { circles: [{ members: [], targets: [] }], residents: RESIDENTS });
   await tables.rewire(plan.block);
   for (const next of [planWith([]), plan, { ...plan }]) await tables.program(next);
   expect(readFileSync(join(dir, 'calls'), 'utf8')).toBe('refused\nloaded\nloaded\n');
-  expect(said).toEqual([expect.stringMatching(/take no shortcut.*Not supported$/)]);
+  expect(tables.hindrance()).toMatch(/Not supported$/);
 });
