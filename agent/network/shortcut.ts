@@ -8,7 +8,7 @@
 import { blockWith } from '../../protocol/addresses/range.ts';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
 import { quoted, TABLE, TUNNEL, TUNNEL_BYTES } from './names.ts';
-import { byResident, emptied, setOf } from './nft-text.ts';
+import { byResident, elementsOf, emptied, setOf } from './nft-text.ts';
 import type { Wiring } from './wiring.ts';
 
 export const NO_SHORTCUT = emptied('netdev', TABLE);
@@ -27,7 +27,14 @@ export function shortcutOf({ peers, circles, residents }: NetworkPlan, wiring: W
   const tunnelled = peers.filter(({ path, mtu }) => path === 'vxlan' && wiring.mtu <= mtu - TUNNEL_BYTES);
   const blocks = new Set(tunnelled.map(({ block }) => block));
   const isTunnelled = (address: string): boolean => blocks.has(blockWith(address) ?? -1);
-  const untranslated = (at: number): string => withoutPorts(circles[at]?.targets ?? []);
+  // Connections to these ports may have come by a published one, and connection tracking must change their addresses back.
+  // The set needs a name: `nft` 1.0.6 joins two comparisons with a single port into a wrong one.
+  const untranslated = (at: number): string =>
+    circles[at]?.targets.length ? `tcp sport != @targets${at} tcp dport != @targets${at} ` : '';
+  const sets = circles.flatMap(({ members, targets }, at) => [
+    setOf(`circle${at}`, members.filter(isTunnelled)),
+    `set targets${at} { type inet_service; ${elementsOf(targets.map(String))} }`,
+  ]);
   const send = (at: number): string =>
     `ip daddr @circle${at} ${untranslated(at)}fwd ip to ${OTHER_END} device "${TUNNEL}"`;
   const deliver = (at: number): string =>
@@ -35,7 +42,7 @@ export function shortcutOf({ peers, circles, residents }: NetworkPlan, wiring: W
   return `
 ${NO_SHORTCUT}
 table netdev ${TABLE} {
-  ${circles.map(({ members }, at) => setOf(`circle${at}`, members.filter(isTunnelled))).join('\n  ')}
+  ${sets.join('\n  ')}
   ${byResident('senders', residents, send)}
   ${byResident('receivers', residents, deliver)}
   chain departing {
@@ -49,7 +56,3 @@ table netdev ${TABLE} {
 }
 `;
 }
-
-/** Leaves out connections that may have come by a published port: connection tracking must change their addresses back. */
-const withoutPorts = (ports: readonly number[]): string =>
-  ports.length === 0 ? '' : `tcp sport != { ${ports.join(', ')} } tcp dport != { ${ports.join(', ')} } `;

@@ -26,6 +26,8 @@ services:
     image: shoal/busybox:test
     command: [datagrams, "123"]
     ports: ["1123:123/udp"]
+    networks: [time]
+networks: { time: }
 `;
 
 /** Asks a host's port 80 who the client is, from this machine. `from`: the client's port. Null: no answer. */
@@ -123,11 +125,16 @@ describe.skipIf(!ready.ok)('a port on every host', () => {
   });
 
   it("answers containers of the task's own stack, whose other packets take the shortcut", async () => {
-    for (const container of await running(bed, 'shop_visitor'))
-      expect(await fetchFrom(bed, { container, address: '' }, bed.host(container.host).address)).toMatch(
-        /^10\./,
-      );
-    expect.assertions(bed.hosts().length);
+    const visitors = await running(bed, 'shop_visitor');
+    expect(visitors).toHaveLength(3);
+    for (const container of visitors) {
+      const { index, address } = bed.host(container.host);
+      await until('the shortcut leads to other hosts', scene.HEAL_MS, async () => {
+        const { stdout } = await bed.exec(index, ['nft', 'list', 'table', 'netdev', 'shoal']);
+        return /set circle\d+ \{[^}]*elements/.test(stdout);
+      });
+      expect(await fetchFrom(bed, { container, address: '' }, address)).toMatch(/^10\./);
+    }
   });
 
   it('loses no request while tasks are added, replaced and taken away', async () => {

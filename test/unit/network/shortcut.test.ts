@@ -28,8 +28,11 @@ describe('the shortcut', () => {
 
   it('leaves out the ports behind published ones, in both directions', () => {
     const plan = planWith([], { circles: [{ members: [], targets: [80] }], residents: RESIDENTS });
-    const rules = shortcutOf(plan, WIRING).match(/@circle0 .* fwd/g);
-    expect(rules).toEqual(Array(2).fill('@circle0 tcp sport != { 80 } tcp dport != { 80 } fwd'));
+    const rules = shortcutOf(plan, WIRING);
+    expect(rules).toContain('set targets0 { type inet_service; elements = { 80 }; }');
+    expect(rules.match(/@circle0 .* fwd/g)).toEqual(
+      Array(2).fill('@circle0 tcp sport != @targets0 tcp dport != @targets0 fwd'),
+    );
   });
 });
 
