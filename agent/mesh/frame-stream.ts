@@ -11,7 +11,6 @@ const READ_AHEAD_BYTES = 64 * 1024;
 const PIECES_MAX = 1_024;
 /** Writers wait while this much is queued in the stream. */
 const WRITE_AHEAD_BYTES = 256 * 1024;
-
 /** One call between two hosts: messages go both ways, and a slow reader slows the writer down. */
 export interface CallStream {
   /** Returns the next message, or undefined when the peer has ended its side. Throws one line if the stream broke. */
@@ -104,9 +103,11 @@ export async function roomFor(stream: Stream): Promise<void> {
   if (stream.writeStatus !== 'writable') throw new Error('connection was lost');
 }
 
-export function createCallStream(stream: Stream, limits: ReadLimits = {}): CallStream {
+/** `joinedBytes`: small messages leave together up to this size, and a moment later. */
+export function createCallStream(stream: Stream, limits: ReadLimits = {}, joinedBytes = 0): CallStream {
   const unread: Uint8Array[] = [];
   const gone = new AbortController();
+  const sending = joinWrites(stream, joinedBytes);
   let unreadBytes = 0;
   let ended: { error?: Error } | undefined;
   let wake = (): void => {};
@@ -143,11 +144,42 @@ export function createCallStream(stream: Stream, limits: ReadLimits = {}): CallS
     },
     async write(message) {
       if (stream.writeStatus !== 'writable') throw new Error('connection was lost');
-      stream.send(frame(message));
+      sending.add(frame(message));
       await roomFor(stream);
     },
-    end: () => stream.close().catch(() => {}),
-    abort: (why) => stream.abort(new Error(why)),
+    end() {
+      sending.flush();
+      return stream.close().catch(() => {});
+    },
+    abort(why) {
+      sending.flush();
+      stream.abort(new Error(why));
+    },
+  };
+}
+
+/** Joins small messages that are written in one go, such as the lines of a log. Otherwise each is encrypted and sent by itself. */
+function joinWrites(stream: Stream, mostBytes: number): { add(bytes: Uint8Array): void; flush(): void } {
+  let waiting: Uint8Array[] = [];
+  let waitingBytes = 0;
+  const flush = (): void => {
+    const [first, ...more] = waiting;
+    waiting = [];
+    waitingBytes = 0;
+    if (!first || stream.writeStatus !== 'writable') return;
+    try {
+      stream.send(more.length === 0 ? first : Buffer.concat([first, ...more]));
+    } catch {
+      stream.abort(new Error('connection was lost'));
+    }
+  };
+  return {
+    flush,
+    add(bytes) {
+      waitingBytes += bytes.length;
+      if (waiting.push(bytes) === 1) process.nextTick(flush);
+      if (waitingBytes >= mostBytes) flush();
+    },
   };
 }
 

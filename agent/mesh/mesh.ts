@@ -122,6 +122,8 @@ const MAX_CALLS_PER_LINK = 256;
 const MAX_UNREAD_BYTES = 32 * 1024 * 1024;
 /** Time for which a host that sent far too much is refused. */
 const SHUNNED_MS = 60_000;
+/** Small messages of a call leave together up to this size. */
+const JOINED_BYTES = 16 * 1024;
 
 interface Parts {
   wish: MeshWish;
@@ -373,7 +375,7 @@ function countedCall(link: Link, stream: Stream, limits: ReadLimits = {}): CallS
     link.calls -= 1;
     link.usedAt = performance.now();
   });
-  return createCallStream(stream, limits);
+  return createCallStream(stream, limits, JOINED_BYTES);
 }
 
 /**
