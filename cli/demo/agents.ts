@@ -57,7 +57,7 @@ const startAgent = (
   };
   // `--dns none` frees the usual DNS addresses, which only one agent of a machine can have.
   const args = ['--dns', 'none', ...Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, value])];
-  const child = spawn(process.execPath, [join(ROOT, 'agent', 'main.ts'), ...args], {
+  const child = spawn(join(ROOT, 'cli', 'shoal'), ['agent', ...args], {
     env: agentEnvironment(),
     // A session of its own keeps Ctrl-C away from the agent. Otherwise its end would look like a crash.
     detached: true,
