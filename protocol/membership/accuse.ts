@@ -29,6 +29,8 @@ const FIRST_PAUSE_MS = 1_000;
 const MAX_PAUSE_MS = 8_000;
 export const PING_PAUSE_MS = 1_000;
 const UNKNOWN_PAUSE_MS = 5_000;
+/** A former neighbour is no longer near after this time. Nothing that was heard of a host counts for so long. */
+const NEAR_MS = 20_000;
 
 export const isObserver = (state: State, host: HostId): boolean =>
   observersIn(state, host).includes(state.self);
@@ -78,11 +80,13 @@ function startHostProbe(state: State, host: HostId, peer: PeerState): void {
   sendHostProbe(state, host, peer.hostProbe);
 }
 
-/** Repeats the TCP connects to silent hosts, with growing pauses. Called on every tick. */
+/** Repeats the TCP connects to silent hosts, with growing pauses, and forgets former neighbours. Called on every tick. */
 export function continueHostProbes(state: State): void {
   let isInDoubt = false;
   for (const [host, peer] of nearPeers(state)) {
     const { hostProbe } = peer;
+    if (!hostProbe && peer.silentMs === 0 && !isHeard(state, peer, NEAR_MS))
+      state.membership.near.delete(host);
     if (!hostProbe) continue;
     isInDoubt ||= peer.state === 'alive' || peer.state === 'suspect';
     if (hostProbe.probing || state.now < hostProbe.nextProbeAt) continue;

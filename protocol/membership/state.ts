@@ -162,7 +162,7 @@ export interface MembershipState {
   /** since when this host itself is accused; null: it is not */
   accusedAt: Millis | null;
   peers: Map<HostId, PeerState>;
-  /** hosts that this one has itself heard, missed or probed: its neighbours now and earlier. The rest is known only from rows. */
+  /** hosts that this one has lately heard itself, or misses or probes. The rest is known only from rows. */
   near: Set<HostId>;
   /** the latest `lastStartAt` of all peers */
   lastStartAt: Millis;

@@ -51,7 +51,7 @@ export function nearPeerOf(state: State, host: HostId): PeerState {
   return peerOf(state, host);
 }
 
-/** Returns the hosts that this one has itself heard, missed or probed. Their number does not grow with the mesh. */
+/** Returns the hosts that this one has lately heard itself, or misses or probes. Their number does not grow with the mesh. */
 export function nearPeers({ membership: { near, peers } }: State): [HostId, PeerState][] {
   const found: [HostId, PeerState][] = [];
   for (const host of near) {
@@ -77,8 +77,8 @@ export const isOnlyMember = (state: State): boolean =>
     (host) => host === state.self || hostState(state, host) === 'left' || isRemovedHost(state.table, host),
   );
 
-/** Views whose changes are remembered. A step makes only a few, and all that follows from the view is derived after each step. */
-const VIEWS_KEPT = 16;
+/** Views whose changes are remembered. Whoever has missed more goes through all hosts. */
+const VIEWS_KEPT = 128;
 
 /**
  * Returns the computed lists. The object stays the same as long as hosts, records, verdicts, addresses and keys do;
@@ -119,7 +119,7 @@ export function viewOf(state: State): View {
   return membership.view;
 }
 
-/** Returns the hosts that may have changed since an earlier view, those that are gone included. Null: there was none. */
+/** Returns the hosts that may have changed since an earlier view, those that are gone included. Without one, these are all. */
 export function changedSince(view: View, earlier: View | null): readonly HostId[] {
   const steps = view.serial - (earlier?.serial ?? Number.NEGATIVE_INFINITY);
   if (steps > view.changes.length) return [...new Set([...view.known, ...(earlier?.known ?? [])])];

@@ -35,7 +35,7 @@ import { hasQueue, slotsInQueue } from './turns.ts';
 const WIDEN_EVERY_MS = 1_000;
 const MAX_WIDEN = 64;
 const MAX_REASONS = 100;
-/** Every claim carries these to every host. A bid and its load take 90 bytes, and the rest of a claim about 600. */
+/** Every claim carries these bids and their loads to every host, and they are most of its size. */
 const MAX_BIDS = 16;
 const MAX_REASON_LENGTH = 200;
 const MAX_AMOUNT = 1_000;

@@ -6,7 +6,15 @@ import { isLost } from '../claims/status.ts';
 import type { HostId } from '../identity.ts';
 import { claimsOfHost, isUnattended } from '../membership/endpoints.ts';
 import type { View } from '../membership/state.ts';
-import { availabilityOf, hostBody, hostState, knownHosts, viewOf } from '../membership/view.ts';
+import {
+  availabilityOf,
+  changedSince,
+  hostBody,
+  hostState,
+  isKnownHost,
+  knownHosts,
+  viewOf,
+} from '../membership/view.ts';
 import { hash32 } from '../random.ts';
 import { RUN } from '../records/claim.ts';
 import { REBALANCING } from '../services/needs.ts';
@@ -57,18 +65,18 @@ export function noteArrivals(state: State, arrivals: Arrivals): void {
   // A host without tasks has nothing to share, and what it gets later is placed with the others in view.
   const isOwing =
     arrivals.view !== null && claimsOfHost(state, state.self).some(({ body }) => body.run >= RUN.started);
-  for (const host of view.known) {
+  const unattended = [...view.withoutVote, ...state.membership.engineGone.keys()];
+  for (const host of [...changedSince(view, arrivals.view), ...unattended].sort()) {
+    if (!isKnownHost(state, host)) {
+      for (const notes of [presence, newcomers, shares]) notes.delete(host);
+      continue;
+    }
     const before = presence.get(host);
     const now = presenceOf(state, host, before);
     presence.set(host, now);
     if (now !== 'here') newcomers.delete(host);
     else if (before !== 'here' && isOwing && host !== state.self)
       newcomers.set(host, { from: dueAt(state, arrivals, host, before), isServed: false, failed: new Set() });
-  }
-  if (presence.size > view.known.length) {
-    const known = new Set(view.known);
-    for (const host of presence.keys())
-      if (!known.has(host)) for (const notes of [presence, newcomers, shares]) notes.delete(host);
   }
   arrivals.view = view;
 }

@@ -12,7 +12,7 @@ import { candidatesOf, itemOf, reserve } from './candidates.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
 import { firstRefusal } from './constraints/index.ts';
 import { scoreOf } from './score.ts';
-import { byRank, hashOfSlot, shortlist } from './shortlist.ts';
+import { byRank, createField, hashOfSlot, shortlist } from './shortlist.ts';
 import { spreadFactors } from './spread.ts';
 import { hostOfOthers } from './together.ts';
 
@@ -44,14 +44,14 @@ export function nominate(
   const candidates = candidatesOf(state);
   reserveExpected(state, candidates, new Set(slots));
   const { allBidUpTo, rankBidders, hashBidders } = state.config.tunables;
+  const byHost = Map.groupBy(candidates, ({ host }) => host);
+  const field = isBrief && !isGlobal(service.spec) ? createField(candidates) : null;
   return slots.map((slot) => {
     // A slot of a global service belongs to one host.
-    const possible = isGlobal(service.spec)
-      ? candidates.filter(({ host }) => host === slotIndex(slot))
-      : candidates;
+    const possible = isGlobal(service.spec) ? (byHost.get(slotIndex(slot)) ?? []) : candidates;
     const item = withFollowers(state, itemOf(service, slot));
     const bidders = Math.max(allBidUpTo, rankBidders * factor(slot), hashBidders * factor(slot));
-    const few = isBrief ? shortlist(possible, item, bidders) : null;
+    const few = field && shortlist(field, item, bidders);
     const isOfOthers = few?.every(({ host }) => host !== state.self);
     return nominateSlot(state, few && isOfOthers ? few : possible, item, factor(slot));
   });

@@ -1,5 +1,6 @@
 /** Finds the few hosts of a large mesh that may bid for a slot (rule C7), without filtering and sorting all others. */
 import { hashAfter } from '../random.ts';
+import type { Slot } from '../slot.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
 import { firstRefusal } from './constraints/index.ts';
 import { scoreOf } from './score.ts';
@@ -18,25 +19,60 @@ export const byRank = (a: Ranked, b: Ranked): number => b.score - a.score || byH
 const byHash = (a: Ranked, b: Ranked): number =>
   b.hash - a.hash || (a.candidate.host > b.candidate.host ? -1 : 1);
 
+/** Hosts among which slots of one service are placed, with the scores that these slots have in common. */
+interface Field {
+  readonly candidates: readonly Candidate[];
+  readonly hosts: readonly string[];
+  /** slots that a host has a task of already: their scores differ from those of other slots */
+  readonly held: ReadonlySet<Slot>;
+  readonly scores: number[];
+  /** the number of each host's tasks when its score was computed */
+  readonly scoredAt: number[];
+}
+
+export const createField = (candidates: readonly Candidate[]): Field => ({
+  candidates,
+  hosts: candidates.map(({ host }) => host),
+  held: new Set(candidates.flatMap(({ slots }) => [...slots])),
+  scores: candidates.map(() => 0),
+  scoredAt: candidates.map(() => -1),
+});
+
 /**
  * Returns the first `count` hosts by rank and by hash of those that can take the task. Null: all hosts must be looked at, since
  * there are few, none of them is fit, or their scores depend on each other.
  */
-export function shortlist(candidates: readonly Candidate[], item: Item, count: number): Candidate[] | null {
+export function shortlist(field: Field, item: Item, count: number): Candidate[] | null {
+  const { candidates, hosts } = field;
   if (candidates.length <= 2 * count || item.spreadOver.length > 0) return null;
+  const scores = scoresOf(field, item);
   const hashOf = hashOfSlot(item);
   const best: Ranked[] = [];
   const drawn: Ranked[] = [];
-  for (const candidate of candidates) {
-    const ranked = { candidate, score: scoreOf(candidate, item), hash: hashOf(candidate.host) };
-    const isBest = best.length < count || byRank(ranked, best[count - 1]!) < 0;
-    const isDrawn = drawn.length < count || ranked.hash >= drawn[count - 1]!.hash;
+  for (let at = 0; at < hosts.length; at++) {
+    const score = scores[at]!;
+    const hash = hashOf(hosts[at]!);
+    const last = best.length < count ? undefined : best[count - 1];
+    const isBest = !last || score > last.score || (score === last.score && hash >= last.hash);
+    const isDrawn = drawn.length < count || hash >= drawn[count - 1]!.hash;
     if (!isBest && !isDrawn) continue;
+    const candidate = candidates[at]!;
     if (candidate.quarantine.has(item.service) || firstRefusal(candidate, item)) continue;
-    if (isBest) insert(best, ranked, byRank, count);
-    if (isDrawn) insert(drawn, ranked, byHash, count);
+    if (isBest) insert(best, { candidate, score, hash }, byRank, count);
+    if (isDrawn) insert(drawn, { candidate, score, hash }, byHash, count);
   }
   return best.length === 0 ? null : [...new Set([...best, ...drawn].map(({ candidate }) => candidate))];
+}
+
+function scoresOf({ candidates, held, scores, scoredAt }: Field, item: Item): readonly number[] {
+  if (held.has(item.slot) || item.followers) return candidates.map((candidate) => scoreOf(candidate, item));
+  for (let at = 0; at < candidates.length; at++) {
+    const candidate = candidates[at]!;
+    if (scoredAt[at] === candidate.tasks) continue;
+    scoredAt[at] = candidate.tasks;
+    scores[at] = scoreOf(candidate, item);
+  }
+  return scores;
 }
 
 function insert(sorted: Ranked[], ranked: Ranked, compare: typeof byRank, count: number): void {

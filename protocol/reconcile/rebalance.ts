@@ -18,6 +18,7 @@ import { hasThings } from '../placement/things.ts';
 import { RUN } from '../records/claim.ts';
 import type { Service } from '../services/read.ts';
 import { claimId, slotService } from '../slot.ts';
+import { isListed } from '../sorted-list.ts';
 import type { State } from '../state.ts';
 import type { Offer } from './local.ts';
 import { isMovable, isSteady } from './movable.ts';
@@ -40,7 +41,10 @@ export function rebalance(state: State): void {
 }
 
 const offersOf = (state: State): ClaimEntry[] =>
-  liveHosts(state).flatMap((host) => claimsOfHost(state, host).filter(offerIn));
+  [...state.table.claimsByOrigin.keys()]
+    .flatMap((host) => claimsOfHost(state, host).filter(offerIn))
+    .filter(({ row }) => isListed(liveHosts(state), row.origin))
+    .sort((a, b) => Number(a.row.origin > b.row.origin) - Number(a.row.origin < b.row.origin));
 
 const serviceOf = (state: State, { row }: ClaimEntry): Service | undefined =>
   state.services.get(slotService(row.id));

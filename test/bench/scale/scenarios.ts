@@ -1,5 +1,6 @@
 /** What happens to a mesh while it is measured. All times are virtual, except the processor's. */
 import type { HostId } from '../../../protocol/identity.ts';
+import { isStartWindowOver } from '../../../protocol/membership/verdict.ts';
 import { hostState } from '../../../protocol/membership/view.ts';
 import type { Millis } from '../../../protocol/time.ts';
 import type { Host } from '../../../sim/host.ts';
@@ -38,21 +39,23 @@ export function change(fleet: Fleet, report: Report): void {
   }
 }
 
-const running = ({ cores }: Fleet): Host[] => cores.filter(({ agent }) => agent !== null);
+const areAll = (judges: readonly Host[], hosts: readonly HostId[], verdict: 'alive' | 'failed'): boolean =>
+  judges.every((core) => hosts.every((host) => hostState(stateOf(core), host) === verdict));
 
-const areAll = (fleet: Fleet, hosts: readonly HostId[], verdict: 'alive' | 'failed'): boolean =>
-  running(fleet).every((core) => hosts.every((host) => hostState(stateOf(core), host) === verdict));
-
-/** Cuts the power of hosts, and returns the time until all real cores take all of them for failed. */
+/**
+ * Cuts the power of hosts, and returns the time until the real cores take all of them for failed. Cores that have just started are left
+ * out: most hosts of a large mesh are still unknown to them, and have no vote.
+ */
 function timeToVerdict(fleet: Fleet, hosts: readonly HostId[]): Millis | 'never' {
   fleet.cutPower(hosts);
-  return runUntilDone(fleet.world, WATCH, () => areAll(fleet, hosts, 'failed'));
+  const judges = fleet.cores.filter((core) => core.agent && isStartWindowOver(stateOf(core)));
+  return runUntilDone(fleet.world, WATCH, () => areAll(judges, hosts, 'failed'));
 }
 
 /** Lets hosts that have booted become ordinary members again. */
 function recover(fleet: Fleet, hosts: readonly HostId[]): void {
   runFor(fleet.world, SETTLE_MS);
-  if (!areAll(fleet, hosts, 'alive')) throw new Error('hosts that have booted are not taken for alive');
+  if (!areAll(fleet.cores, hosts, 'alive')) throw new Error('hosts that have booted are not taken for alive');
 }
 
 /** One host after the other loses power and boots again, at the same rate in a mesh of any size. */
