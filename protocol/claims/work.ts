@@ -1,4 +1,6 @@
 /** The work of this host on its own claims. None of it is sent to other hosts. */
+
+import type { HostId } from '../identity.ts';
 import type { ClaimReasons } from '../records/claim.ts';
 import type { Generation } from '../records/generation.ts';
 import type { Slot } from '../slot.ts';
@@ -25,4 +27,6 @@ export interface Work {
   rearmed: boolean;
   startedAt: Millis;
   reasons: ClaimReasons | null;
+  /** all hosts that could take the slot; `reasons` has only the best of them */
+  bidders?: HostId[];
 }

@@ -80,7 +80,7 @@ function takenFrom(state: State, before: ClaimBody | undefined, own: ClaimEntry)
     };
   }
   const work = state.local.work.get(claimId(own.row.id, own.row.group));
-  const bids = work?.reasons?.bids.length ?? 0;
+  const bids = work?.bidders?.length ?? 0;
   return {
     kind: 'task.claimed',
     cause: bids > 1 ? `the best of ${bids} hosts` : 'no other host could take it',

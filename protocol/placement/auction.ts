@@ -272,6 +272,7 @@ export function createWork(state: State, service: Service, view: SlotView, nomin
     rearmed: false,
     startedAt: 0,
     reasons: reasonsOf(nomination, view.nextTerm),
+    bidders: nomination.ranking.map(({ host }) => host),
   };
 }
 

@@ -1,7 +1,7 @@
 /**
  * Decides whether a move of one task evens out the hosts (rule C42). Only published rows count, and no measured load, so the two hosts
- * agree. Each move lowers the first of these that it changes, which is why tasks cannot swing: the unevenness of the service over
- * zones, its unevenness over hosts, the reservations of the fuller host, its number of tasks.
+ * agree. The measures are, in this order: how evenly the service is spread over zones, then over hosts, then reservations, then the
+ * number of tasks. A move improves one measure and worsens no earlier one, so no task moves back.
  */
 import type { ClaimEntry } from '../claims/order.ts';
 import type { HostId } from '../identity.ts';

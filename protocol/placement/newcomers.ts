@@ -27,7 +27,7 @@ type Presence = 'here' | 'lost' | 'closed';
 interface Newcomer {
   /** the host gets tasks from this time on, for `rebalanceForMs` */
   from: Millis;
-  /** true once a task was offered to it, by whatever host */
+  /** true once it has accepted a task, of whatever host */
   isServed: boolean;
   /** services that this host could not move there */
   failed: Set<string>;
@@ -99,7 +99,7 @@ function dueAt(state: State, { shares }: Arrivals, host: HostId, before: Presenc
   return earlier === undefined ? soon : Math.max(soon, earlier + DAY_MS);
 }
 
-/** Notes that a task was offered to this host. */
+/** Notes that this host has accepted a task. */
 export function noteShare(state: State, { newcomers, shares }: Arrivals, host: HostId): void {
   const newcomer = newcomers.get(host);
   if (!newcomer || newcomer.isServed) return;

@@ -3,6 +3,7 @@ import { REBALANCE_LABEL } from '../contract/spec.ts';
 import { isOneOff } from '../placement/one-off.ts';
 import { viewSlot } from '../placement/slots.ts';
 import { RUN } from '../records/claim.ts';
+import { hasAnonymousVolumes } from '../services/options/mounts.ts';
 import { isGlobal, isJob, type Service } from '../services/read.ts';
 import { updatePolicyOf } from '../services/update-policy.ts';
 import type { State } from '../state.ts';
@@ -13,12 +14,12 @@ import { hasOldRows } from './rollout.ts';
 export function isMovable(state: State, service: Service): boolean {
   const { spec, slots } = service;
   if (isGlobal(spec) || isJob(spec) || isOneOff(service)) return false;
-  if (hasVolumes(service) || isExclusive(service) || slots.some((slot) => state.groups.has(slot)))
-    return false;
+  const hasData = hasVolumes(service) || hasAnonymousVolumes(spec.TaskTemplate);
+  if (hasData || isExclusive(service) || slots.some((slot) => state.groups.has(slot))) return false;
   if (spec.UpdateConfig?.Order === 'stop-first' || updatePolicyOf(service).isStopFirst) return false;
   const wish = spec.Labels?.[REBALANCE_LABEL];
   if (wish !== undefined) return wish === 'true';
-  // A single task may not bear a second one beside it. A task that may end for good is probably a job, whose work would begin anew.
+  // A service with one replica may break if two tasks run at once. A task that is not always restarted is probably a job.
   return slots.length > 1 && (spec.TaskTemplate.RestartPolicy?.Condition ?? 'any') === 'any';
 }
 

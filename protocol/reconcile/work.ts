@@ -143,12 +143,12 @@ function endHold(state: State, service: Service, work: Work, entry: ClaimEntry):
 }
 
 /** Returns the hosts that may bid for the same slot. Stalled hosts are left out, since they neither bid nor confirm rows. */
-function rivalsOf({ membership, config }: State, { reasons }: Work): HostId[] {
+function rivalsOf({ membership, config }: State, { bidders = [] }: Work): HostId[] {
   const isAwake = (host: HostId): boolean => {
     const peer = membership.peers.get(host);
     return peer?.state === 'alive' && peer.mainAgeMs < config.tunables.holdCeilingMs;
   };
-  return (reasons?.bids ?? []).map(({ host }) => host).filter(isAwake);
+  return bidders.filter(isAwake);
 }
 
 /** Gives a task a new container. The old one serves until the new one does, unless both need the same thing. */

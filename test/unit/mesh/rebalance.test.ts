@@ -90,6 +90,10 @@ describe('a host that joins', () => {
     ['has opted out', asked('false')],
     ['is updated stop-first', { ...asked('true'), UpdateConfig: { Order: 'stop-first' } }],
     ['is a job', { ...asked('true'), Mode: { ReplicatedJob: { TotalCompletions: 4, MaxConcurrent: 4 } } }],
+    [
+      'has a volume without a name',
+      task({ ContainerSpec: { Image: 'web:1', Mounts: [{ Type: 'volume', Target: '/data' }] } }),
+    ],
     ['has a constraint against it', task({ Placement: { Constraints: ['node.hostname!=h2'] } })],
   ])('gets nothing of a service that %s', (_what, more) => {
     const [mesh] = joined(1, [serviceSpec('web', 4, more)]);
