@@ -24,6 +24,8 @@ let worker: Host;
 let engine: Server;
 /** answers of the engine that have begun and do not end by themselves */
 const held = new Set<ServerResponse>();
+/** The first host that asks for the container `starting` gets it late, and the other does not have it. */
+let inspections = 0;
 
 async function play(message: IncomingMessage, response: ServerResponse): Promise<void> {
   const { url = '', headersDistinct: headers } = message;
@@ -32,6 +34,9 @@ async function play(message: IncomingMessage, response: ServerResponse): Promise
   else if (url.includes('/echo'))
     response.end(JSON.stringify({ url, headers, size: (await text(message)).length }));
   else if (url.includes('/containers/json')) response.end('[{"Id":"abc","Names":["/web"],"Created":1}]');
+  else if (url.endsWith('/starting/json') && ++inspections === 1)
+    setTimeout(() => response.end('{"Id":"def","Name":"/starting"}'), 2_500);
+  else if (url.endsWith('/starting/top')) response.end('found');
   else if (url.endsWith('/hold')) {
     held.add(response.on('close', () => held.delete(response)));
     response.flushHeaders();
@@ -147,6 +152,10 @@ it('refuses streams above the limit, and frees those of clients that left a quie
 
 it('lists a container once if two agents share its engine', async () => {
   expect(await json(await send('/containers/json'))).toMatchObject([{ Names: ['/web'] }]);
+});
+
+it('waits for a slow engine if no other has the container', async () => {
+  expect(await text(await send('/containers/starting/top'))).toBe('found');
 });
 
 it('keeps a worker from the engines of other hosts', async () => {

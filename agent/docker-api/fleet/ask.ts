@@ -1,6 +1,6 @@
 /** Asks the engines of several hosts at once. A host that fails or is late becomes a warning. */
 import type { z } from 'zod';
-import { NoDocker } from '../../engine/docker/dial.ts';
+import { type Dial, NoDocker } from '../../engine/docker/dial.ts';
 import { delay } from '../../engine/pace.ts';
 import { oneLineOf } from '../../error-text.ts';
 import { askEngine } from '../engine.ts';
@@ -8,23 +8,27 @@ import { DockerError, type DockerRequest } from '../handler.ts';
 import { flagOf } from '../input.ts';
 import { type HostEngine, isLate, LATE, noteLate, PATIENCE_MS } from './engines.ts';
 
-/** Time for an engine while no other has answered. It needs much more to measure the sizes of containers. */
+/** Time for an engine that is not left out. It needs much more to measure the sizes of containers. */
 const ANSWER_MS = 10_000;
 const MEASURE_MS = 120_000;
 
 /** Gives the answer to `GET path`. Its form is checked, since other hosts may send anything. */
 export type Ask = <T>(host: HostEngine, path: string, form: z.ZodType<T>) => Promise<T>;
 
-/** A late engine is left out only once another has answered. Otherwise the last host could list nothing while it is busy. */
+/**
+ * A late engine is left out only once another has answered. Otherwise the last host could list nothing while it is busy. One that has
+ * answered its ping is awaited until another has found something, since engines hold back a container while they start it.
+ */
 export function askerOf(request: DockerRequest): Ask {
   const isMeasuring = flagOf(request, 'size');
   const longestMs = isMeasuring ? MEASURE_MS : ANSWER_MS;
-  const answered = new Set<HostEngine>();
-  const first = Promise.withResolvers<void>();
+  const [reached, answered] = [new Set<HostEngine>(), new Set<HostEngine>()];
+  const [anyAnswer, anyFind] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
 
   async function whenLate(host: HostEngine, over: AbortSignal): Promise<boolean> {
     const wasLate = isLate(host.id);
-    await Promise.all([first.promise, delay(wasLate ? 0 : PATIENCE_MS, over)]);
+    await Promise.all([anyAnswer.promise, delay(wasLate ? 0 : PATIENCE_MS, over)]);
+    if (reached.has(host)) await anyFind.promise;
     if (over.aborted || answered.has(host)) return false;
     if (!wasLate) noteLate(host.id);
     return true;
@@ -35,17 +39,20 @@ export function askerOf(request: DockerRequest): Ask {
     const end = (why: string): void => over.abort(new Error(why));
     const timer = setTimeout(end, longestMs, `its engine did not answer in ${longestMs / 1000} s`);
     if (!isMeasuring) void whenLate(host, over.signal).then((late) => late && end(LATE));
-    const noteAnswer = (): void => {
-      answered.add(host);
-      first.resolve();
+    const engine: Dial = async (signal) => {
+      const line = await host.dial(signal);
+      reached.add(host);
+      return line;
     };
     try {
       const gone = AbortSignal.any([request.gone, over.signal]);
-      const answer = await askEngine({ ...request, engine: host.dial, gone }, path);
-      noteAnswer();
-      return form.parse(answer);
+      const answer = form.parse(await askEngine({ ...request, engine, gone }, path));
+      answered.add(host);
+      anyAnswer.resolve();
+      anyFind.resolve();
+      return answer;
     } catch (error) {
-      if (isNotFound(error)) noteAnswer();
+      if (isNotFound(error)) anyAnswer.resolve();
       throw over.signal.aborted ? over.signal.reason : error;
     } finally {
       clearTimeout(timer);
