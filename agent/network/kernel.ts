@@ -18,8 +18,11 @@ export interface Kernel {
   programRules(plan: NetworkPlan): Promise<void>;
   /** what may have changed since the last call */
   touched(): Touched;
-  /** brings the kernel to the plan; Docker's bridge must exist, since routes name its address as their source */
-  lookOver(plan: NetworkPlan, touched: Touched): Promise<void>;
+  /**
+   * brings the kernel to the plan; Docker's bridge must exist, since routes name its address as their source. True: it has
+   * programmed everything anew, as after a failure.
+   */
+  lookOver(plan: NetworkPlan, touched: Touched): Promise<boolean>;
 }
 
 const FORWARDS = '/proc/sys/net/ipv4/ip_forward';
@@ -84,6 +87,7 @@ export function openKernel(underlay: Underlay, changes: RuleChanges, log: Log): 
       programmed = key;
       // Wait until the rules are at rest: Docker's chains forbid the shortcut until our openings are in them.
       if (!isNew && !touched.rules) explainSpeed();
+      return isCleared;
     },
   };
 }

@@ -149,8 +149,8 @@ export function openNetwork({ docker, underlay, changes, log, report }: NetworkO
       const ensured = bridgeFor(now.block, touched);
       // Go on while Docker is away: its containers may run on, and other hosts come and go.
       await (told === '' ? ensured : ensured.catch(() => undefined));
-      await kernel.lookOver(now, touched);
-      await ports.program(withPorts, touched.rules || touched.links);
+      const isRenewed = await kernel.lookOver(now, touched);
+      await ports.program(withPorts, isRenewed || touched.rules || touched.links);
       succeed(await ensured, now, routed);
     } catch (error) {
       fail(error);

@@ -38,7 +38,7 @@ export function openPorts(docker: Connection, log: Log, again: () => void): Open
   );
   /** null: an agent before this one may have left rules */
   let programmed: string | null = null;
-  /** peers and ports that routes and links were last brought to */
+  /** peers that the routes were last brought to */
   let ways = '';
   const reflectOwn = openReflector();
   let trouble = '';
