@@ -12,7 +12,7 @@ import { candidatesOf, itemOf, reserve } from './candidates.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
 import { firstRefusal } from './constraints/index.ts';
 import { offerIn, successorOf } from './moves.ts';
-import { reservedShare } from './score.ts';
+import { hasReservations, reservedShare } from './score.ts';
 import { spreadFactors } from './spread.ts';
 
 /** Hosts count as even if the emptier one has this much of what the fuller one has. */
@@ -53,7 +53,7 @@ export function gainOf(hosts: readonly Candidate[], item: Item, source: HostId, 
     const gain = gainBy(replicas, replicas(to) + 1, from, to, others);
     return gain > 0 ? 1 + gain : 0;
   }
-  return item.memoryBytes + item.nanoCpus > 0
+  return hasReservations(item)
     ? gainBy((host) => reservedShare(host), reservedShare(to, item), from, to, others)
     : gainBy(({ tasks }) => tasks, to.tasks + 1, from, to, others);
 }

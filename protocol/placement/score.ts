@@ -1,11 +1,19 @@
 /**
- * Computes how well a host suits a task: 0 to 10^6, larger is better. The score never rises when the host takes more tasks,
- * since greedy auctions need that to converge (Choi, Brunet, How 2009). Measured loads count in coarse steps: a host knows
- * its own load a little earlier than the others, and all must still compute the same winner.
+ * Computes how well a host suits a task: 0 to 10^6, larger is better. Measured loads count in coarse steps: a host knows its own load
+ * a little earlier than the others, and all must still compute the same winner.
+ *
+ * Greedy auctions converge if no score rises when a host takes more tasks (Choi, Brunet, How 2009). A tight fit breaks that, which does
+ * no harm here: a bid is never raised, and nobody bids against a claim that has started (rule C2).
  */
 import type { Candidate, Item } from './constraints/filter.ts';
 
 const WEIGHT = { spread: 0.5, tasks: 0.2, memory: 0.15, cpu: 0.15 };
+/** For tasks with reservations. A tight fit adds up to 0.18. */
+const RESERVING_WEIGHT = { spread: 0.4, level: 0.24, measured: 0.12, tasks: 0.05 };
+/** Hosts are filled to this multiple of the mean, and nearly to the brim once the mesh is crowded. */
+const ABOVE_MEAN = 1.1;
+const CROWDED = 0.6;
+const FULLEST = 0.97;
 const STEPS = 8;
 /** Lowers the score of a host that must first stop the older container of this slot, since both need the same port. */
 const STOP_FIRST_FACTOR = 0.4;
@@ -13,17 +21,7 @@ const STOP_FIRST_FACTOR = 0.4;
 const MOVES_OTHERS_FACTOR = 0.2;
 
 export function scoreOf(candidate: Candidate, item: Item): number {
-  const own = candidate.tasksOf.get(item.service) ?? 0;
-  const memoryUsed = Math.max(
-    candidate.memoryMille / 1000,
-    share(candidate.usedMemoryBytes, candidate.memoryBytes),
-  );
-  const cpuUsed = Math.max(candidate.cpuMille / 1000, share(candidate.usedNanoCpus, candidate.nanoCpus));
-  const value =
-    WEIGHT.spread / (1 + own) +
-    WEIGHT.tasks / (1 + candidate.tasks) +
-    WEIGHT.memory * coarse(1 - memoryUsed) +
-    WEIGHT.cpu * coarse(1 - cpuUsed);
+  const value = hasReservations(item) ? byReservations(candidate, item) : byLoad(candidate, item);
   const stopFirst = item.ports.some((port) => candidate.ports.get(port)?.includes(item.slot));
   const movesOthers = item.near != null && item.near !== candidate.host;
   const fit =
@@ -31,6 +29,55 @@ export function scoreOf(candidate: Candidate, item: Item): number {
     (stopFirst ? STOP_FIRST_FACTOR : 1) *
     (movesOthers ? MOVES_OTHERS_FACTOR : 1);
   return Math.round(1_000_000 * value * fit);
+}
+
+export const hasReservations = ({ memoryBytes, nanoCpus }: Item): boolean => memoryBytes + nanoCpus > 0;
+
+function byLoad(candidate: Candidate, item: Item): number {
+  const own = candidate.tasksOf.get(item.service) ?? 0;
+  const memoryUsed = Math.max(
+    candidate.memoryMille / 1000,
+    share(candidate.usedMemoryBytes, candidate.memoryBytes),
+  );
+  const cpuUsed = Math.max(candidate.cpuMille / 1000, share(candidate.usedNanoCpus, candidate.nanoCpus));
+  return (
+    WEIGHT.spread / (1 + own) +
+    WEIGHT.tasks / (1 + candidate.tasks) +
+    WEIGHT.memory * coarse(1 - memoryUsed) +
+    WEIGHT.cpu * coarse(1 - cpuUsed)
+  );
+}
+
+/** Of the hosts that stay within the level, the fullest is best. If none does, the emptiest is (rule C44). */
+function byReservations(candidate: Candidate, item: Item): number {
+  const { spread, level: levelWeight, measured, tasks } = RESERVING_WEIGHT;
+  const own = candidate.tasksOf.get(item.service) ?? 0;
+  const memory = share(candidate.usedMemoryBytes + item.memoryBytes, candidate.memoryBytes);
+  const cpu = share(candidate.usedNanoCpus + item.nanoCpus, candidate.nanoCpus);
+  const [after, level] = [Math.min(1, Math.max(memory, cpu)), item.level ?? 0];
+  // A tight fit counts less than one replica more, or all replicas would go to one host.
+  const oneReplica = spread / (1 + own) - spread / (2 + own);
+  return (
+    spread / (1 + own) +
+    (after <= level ? (0.9 * oneReplica * Math.min(2, memory + cpu)) / 2 : 0) +
+    levelWeight * (1 - Math.max(after, level)) +
+    measured * coarse(1 - Math.max(candidate.memoryMille, candidate.cpuMille) / 1000) +
+    tasks / (1 + candidate.tasks)
+  );
+}
+
+/** Returns the share up to which the reservations of each host are filled (rule C44). */
+export function levelOf(candidates: readonly Candidate[]): number {
+  let [memoryBytes, usedMemoryBytes, nanoCpus, usedNanoCpus] = [0, 0, 0, 0];
+  for (const host of candidates) {
+    if (host.drained || host.paused) continue;
+    memoryBytes += host.memoryBytes;
+    usedMemoryBytes += host.usedMemoryBytes;
+    nanoCpus += host.nanoCpus;
+    usedNanoCpus += host.usedNanoCpus;
+  }
+  const mean = Math.max(share(usedMemoryBytes, memoryBytes), share(usedNanoCpus, nanoCpus));
+  return mean > CROWDED ? FULLEST : ABOVE_MEAN * mean;
 }
 
 /** Returns the larger one of the reserved shares of memory and processors, with one more task if that is given. */

@@ -65,7 +65,9 @@ export function shortlist(field: Field, item: Item, count: number): Candidate[] 
 }
 
 function scoresOf({ candidates, held, scores, scoredAt }: Field, item: Item): readonly number[] {
-  if (held.has(item.slot) || item.followers) return candidates.map((candidate) => scoreOf(candidate, item));
+  // The level rises with each slot that is placed, which changes the scores of all hosts.
+  if (held.has(item.slot) || item.followers || item.level !== undefined)
+    return candidates.map((candidate) => scoreOf(candidate, item));
   for (let at = 0; at < candidates.length; at++) {
     const candidate = candidates[at]!;
     if (scoredAt[at] === candidate.tasks) continue;

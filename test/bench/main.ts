@@ -49,6 +49,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
 /** Benchmarks in the simulator. They need no real hosts, read their own flags and run only when they are named. */
 const SIMULATED: Readonly<Record<string, () => Promise<{ main(args: string[]): Promise<number> }>>> = {
   scale: () => import('./scale/main.ts'),
+  placement: () => import('./placement/main.ts'),
 };
 
 const say = (line: string): void => void process.stderr.write(`${line}\n`);

@@ -52,6 +52,8 @@ export interface Item {
   host: HostId | null;
   memoryBytes: number;
   nanoCpus: number;
+  /** the share up to which the reservations of hosts are filled; absent: the emptiest host is best (rule C44) */
+  level?: number;
   /** fixed host ports, as `tcp/8080` */
   ports: string[];
   /** tasks that go where this one goes */
