@@ -10,7 +10,7 @@ import { unmetEverywhere } from '../placement/constraints/expression.ts';
 import { missingEverywhere } from '../placement/constraints/things.ts';
 import { type Nomination, nominate } from '../placement/nominate.ts';
 import { awaitedInSlot } from '../placement/order.ts';
-import type { SlotView } from '../placement/slots.ts';
+import { desiredSlots, type SlotView } from '../placement/slots.ts';
 import { taskName } from '../placement/task-name.ts';
 import { hasQueue } from '../placement/turns.ts';
 import { RUN } from '../records/claim.ts';
@@ -19,7 +19,34 @@ import { type Slot, slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
 import { homesElsewhere } from '../volumes/home.ts';
 
-export function openTask(state: State, service: Service, view: SlotView, entries: ClaimEntry[]): TaskInfo {
+/** Tells how the auction of a slot would end now. */
+export type Forecast = (slot: Slot) => Nomination | undefined;
+
+export const forecastAlone =
+  (state: State, service: Service): Forecast =>
+  (slot) =>
+    nominate(state, service, [slot], () => 1)[0];
+
+/** For many slots of a service. Its open slots share one auction, as they do when hosts bid; one for each would take quadratic time. */
+export function forecastAll(state: State, service: Service): Forecast {
+  let open: Map<Slot, Nomination> | undefined;
+  return (slot) => {
+    if (!state.openSlots.has(slot)) return forecastAlone(state, service)(slot);
+    if (!open) {
+      const slots = desiredSlots(state, service).filter((one) => state.openSlots.has(one));
+      open = new Map(nominate(state, service, slots, () => 1).map((one) => [one.slot, one]));
+    }
+    return open.get(slot);
+  };
+}
+
+export function openTask(
+  state: State,
+  service: Service,
+  view: SlotView,
+  entries: ClaimEntry[],
+  forecast: Forecast,
+): TaskInfo {
   const { slot } = view;
   const best = view.current[0];
   const latest = entries
@@ -40,14 +67,19 @@ export function openTask(state: State, service: Service, view: SlotView, entries
     ports: [],
     address: null,
     exitCode: null,
-    message: whyOpen(state, service, view),
+    message: whyOpen(state, service, view, forecast),
   };
 }
 
 /** Refusals that only repeat the last failure: the host waits before it tries again. */
 const AFTER_FAILURES = ['pause', 'quarantine'];
 
-function whyOpen(state: State, service: Service, { slot, blocked }: SlotView): string | null {
+function whyOpen(
+  state: State,
+  service: Service,
+  { slot, blocked }: SlotView,
+  forecast: Forecast,
+): string | null {
   const awaited = awaitedInSlot(state, service, slot);
   if (awaited) return reasonText(state, awaited);
   if (hasQueue(service) && !state.openSlots.has(slot))
@@ -55,7 +87,7 @@ function whyOpen(state: State, service: Service, { slot, blocked }: SlotView): s
   const failed = lastFailure(state, service, slot);
   const reasons = failed === undefined ? [] : [lastFailureText(state, failed)];
   if (blocked) reasons.push('its host was lost a moment ago: other hosts wait a little before they take it');
-  const [nomination] = nominate(state, service, [slot], () => 1);
+  const nomination = forecast(slot);
   const refusal = nomination && whyNowhere(state, service, nomination);
   if (refusal) reasons.push(refusal);
   return reasons.length > 0 ? reasons.join('; ') : null;

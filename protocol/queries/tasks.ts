@@ -17,15 +17,17 @@ import { type Service, sharedPortsOf } from '../services/read.ts';
 import { claimId, type Slot, slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
 import { differingImages } from './image-ids.ts';
-import { openTask } from './open-task.ts';
+import { forecastAll, forecastAlone, openTask } from './open-task.ts';
 import { updateInfo } from './update.ts';
 
 /** Lists the tasks of a service. `all` adds released and masked claims, with the reason why they ended. */
 export function tasksOf(state: State, service: Service, all = false): TaskInfo[] {
   const desired = desiredSlots(state, service);
+  const wanted = new Set(desired);
+  const forecast = forecastAll(state, service);
   const images = differingImages(state, service);
   const tasks = slotsWithTasks(state, service)
-    .flatMap((slot) => tasksOfSlot(state, service, slot, desired.includes(slot), all))
+    .flatMap((slot) => tasksOfSlot(state, service, slot, wanted.has(slot), all, forecast))
     .map((task) => ({ ...task, message: task.message ?? (task.hostId && images.get(task.hostId)) ?? null }));
   const { progress } = updateInfo(
     state,
@@ -62,6 +64,7 @@ export function claimedTasks(
   slot: Slot,
   desired: boolean,
   all = false,
+  forecast = forecastAlone(state, service),
 ): ClaimedTask[] {
   const entries = entriesOf(state.table, 'claim', slot).toSorted(compareClaims);
   const running = entries.filter((e) => e.body.run >= RUN.started && !isLost(state, e));
@@ -76,7 +79,7 @@ export function claimedTasks(
     ({ row, body }) => body.finished && isWantedIn(state, service, slot, row.group),
   );
   if (view && (running.length === 0 || (view.open && !isOver)))
-    tasks.push({ info: openTask(state, service, view, entries) });
+    tasks.push({ info: openTask(state, service, view, entries, forecast) });
   return tasks;
 }
 

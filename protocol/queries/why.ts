@@ -4,13 +4,14 @@ import type { ClaimEntry } from '../claims/order.ts';
 import type { TaskInfo, TaskState, WhyInfo } from '../contract/api.ts';
 import { hostName, loadOf } from '../membership/view.ts';
 import { things } from '../placement/constraints/things.ts';
-import { type Nomination, nominate } from '../placement/nominate.ts';
+import type { Nomination } from '../placement/nominate.ts';
 import { desiredSlots, viewSlot } from '../placement/slots.ts';
 import { taskName } from '../placement/task-name.ts';
 import type { ClaimReasons } from '../records/claim.ts';
 import { isGlobal, type Service } from '../services/read.ts';
 import { type Slot, slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
+import { type Forecast, forecastAll } from './open-task.ts';
 import { tasksOf } from './tasks.ts';
 
 /** `index`: the number or host name of one slot; null: all slots. */
@@ -20,18 +21,32 @@ export function whyService(state: State, service: Service, index: string | null)
     const own = slotIndex(slot);
     return own === index || (isGlobal(service.spec) && hostName(state, own) === index);
   });
-  return slots.map((slot) => whySlot(state, service, slot));
+  const tasks = Map.groupBy(tasksOf(state, service), ({ slot }) => slot);
+  const forecast = forecastAll(state, service);
+  // Beside the reasons that a claim has kept, only missing things are shown, and these are the same for all replicas.
+  let shared: Nomination | undefined;
+  const forKept: Forecast = isGlobal(service.spec) ? forecast : (slot) => (shared ??= forecast(slot));
+  return slots.map((slot) =>
+    whySlot(state, service, slot, tasks.get(slotIndex(slot)) ?? [], (kept) =>
+      (kept ? forKept : forecast)(slot),
+    ),
+  );
 }
 
-function whySlot(state: State, service: Service, slot: Slot): WhyInfo {
+function whySlot(
+  state: State,
+  service: Service,
+  slot: Slot,
+  tasks: TaskInfo[],
+  forecast: (kept: ClaimReasons | undefined) => Nomination | undefined,
+): WhyInfo {
   const view = viewSlot(state, service, slot);
-  const tasks = tasksOf(state, service).filter((candidate) => candidate.slot === slotIndex(slot));
   const [task] = tasks;
   const tried = tasks.slice(1).find(({ state: is }) => BEFORE_RUNNING.has(is));
   const winner = view.holder ?? view.older[0] ?? view.leaving[0];
   // While a new task is to replace this one, explain the new one.
   const reasons = view.open ? undefined : winner?.body.why;
-  const [now] = nominate(state, service, [slot], () => 1);
+  const now = forecast(reasons);
   return {
     task: taskName(state, slot),
     holder: task?.host ?? (winner ? hostName(state, winner.row.origin) : null),
