@@ -58,7 +58,7 @@ it('reads quoted cells back as they were, and fails on other text only with a me
 });
 
 it.each([1, 2, 3])(
-  'leaves at most a point more unplaced than best-fit, with the worst host within 10 %% of the mean: list %i',
+  'leaves at most a point more unplaced than best-fit, with the worst host within a tenth of the mean: list %i',
   (seed) => {
     const tasks = seededTasks(SEEDED_HOSTS, seed);
     const ours = bestScore(SEEDED_HOSTS, tasks);

@@ -119,20 +119,19 @@ describe('a host that joins', () => {
     expect(counts(mesh)).toEqual([6, 3, 3, 0]);
   });
 
-  it('gets nothing while an update stands still', () => {
-    const image = (name: string) => (name === 'sick:1' ? { healthyMs: null } : {});
-    const [mesh] = joined(1, [serviceSpec('web', 6)], { image });
-    deploy(
-      mesh,
-      hostOf(mesh, 1),
-      serviceSpec(
-        'web',
-        6,
-        task({ ContainerSpec: { Image: 'sick:1', Healthcheck: { Test: ['CMD', 'true'] } } }),
-      ),
-    );
+  it('gets nothing while an update pauses between its steps', () => {
+    const mesh = readyMesh(1);
+    deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 6));
+    runFor(mesh, 3_000);
+    const slowly = {
+      UpdateConfig: { Parallelism: 3, Delay: 600e9 },
+      ...task({ ContainerSpec: { Image: 'web:2' } }),
+    };
+    deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 6, slowly));
+    runFor(mesh, 5_000);
+    addHost(mesh);
     runFor(mesh, 40_000);
-    expect(mesh.hosts.flatMap(events).filter((text) => text.includes('moves from'))).toEqual([]);
+    expect([counts(mesh), starts(mesh)]).toEqual([[6, 0], 9]);
   });
 
   it('waits while another host has just failed', () => {
