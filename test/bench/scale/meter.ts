@@ -40,9 +40,10 @@ export function countCpu(usage: Usage, agent: Agent): void {
   agent.process.around = (run) => {
     if (isInside) return run();
     isInside = true;
-    const before = process.threadCpuUsage();
+    // The time of the thread alone advances only with the kernel's ticks, which are longer than most calls.
+    const before = process.cpuUsage();
     run();
-    const { user, system } = process.threadCpuUsage(before);
+    const { user, system } = process.cpuUsage(before);
     usage.cpuMs += (user + system) / 1_000;
     isInside = false;
   };
