@@ -20,7 +20,7 @@ import { hasLegacyTables } from './openings.ts';
 import type { RuleChanges } from './rule-changes.ts';
 import { lineToOpen, type Passage } from './shut-by.ts';
 
-/** Pauses between checks. Changes of the older iptables and repairs elsewhere are not reported, so time must do. */
+/** Pauses between checks. The kernel reports no changes of iptables-legacy, so the check is also repeated by time. */
 const LOOK_EVERY_MS = 60 * 60_000;
 const LOOK_AT_LEGACY_MS = 5 * 60_000;
 const LOOK_AGAIN_MS = 30_000;

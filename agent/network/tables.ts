@@ -44,7 +44,7 @@ function withoutGone(wiring: Wiring): Wiring {
 export function openTables(): Tables {
   /** null: no shortcut is possible */
   let wiring: Wiring | null = null;
-  /** true if the kernel has one, perhaps from an agent before this one */
+  /** true if the kernel has the shortcut's table, which an earlier agent may have left */
   let hasShortcut = false;
   /** why rules of other programs forbid a shortcut; null: they do not */
   let veto: string | null = null;

@@ -18,6 +18,7 @@ export type Ask = <T>(host: HostEngine, path: string, form: z.ZodType<T>) => Pro
 /**
  * A late engine is left out only once another has answered. Otherwise the last host could list nothing while it is busy. One that has
  * answered its ping is awaited until another has found something, since engines hold back a container while they start it.
+ * The own engine is then awaited in any case: `docker compose` must not act on a list without its containers.
  */
 export function askerOf(request: DockerRequest): Ask {
   const isMeasuring = flagOf(request, 'size');
@@ -29,7 +30,8 @@ export function askerOf(request: DockerRequest): Ask {
     const wasLate = isLate(host.id);
     await Promise.all([anyAnswer.promise, delay(wasLate ? 0 : PATIENCE_MS, over)]);
     if (reached.has(host)) await anyFind.promise;
-    if (over.aborted || answered.has(host)) return false;
+    const isOwn = host.isAway === undefined;
+    if (over.aborted || answered.has(host) || (isOwn && reached.has(host))) return false;
     if (!wasLate) noteLate(host.id);
     return true;
   }

@@ -30,7 +30,7 @@ export const only =
   (value) =>
     value === usual ? value : undefined;
 
-/** Refuses all that could not be stored, since `swarm init` stores them only when the swarm is made. */
+/** Checks the labels before `swarm init` makes the mesh. Otherwise a wrong label would leave a mesh without its settings. */
 const swarmLabels: Check<Labels> = (value, path) => {
   const labels = labelsCheck(value, path);
   for (const [key, label] of Object.entries(labels)) {
