@@ -57,7 +57,18 @@ load_settings() {
 
 # Prints `"agent":{"version":"0.1.0",...}` of the running agent, or nothing.
 agent_answer() { "$LINK" version --json 2>/dev/null | grep -o '"agent":{[^}]*}' || true; }
-is_member() { case $(agent_answer) in *'"mesh":"'*) true ;; *) false ;; esac; }
+
+# The same, but asks again while an agent runs. `shoal version` waits only a second, which a busy agent may miss.
+patient_answer() {
+  for _ in $(seq 15); do
+    answer=$(agent_answer)
+    if [ -n "$answer" ] || [ -z "$(agent_pids)" ]; then break; fi
+    sleep 0.2
+  done
+  printf %s "$answer"
+}
+
+is_member() { case $(patient_answer) in *'"mesh":"'*) true ;; *) false ;; esac; }
 
 stop_agent() {
   if has_systemd; then
@@ -217,7 +228,7 @@ install() {
 run_agent() {
   log_hint="see $LOG"
   if has_systemd; then log_hint='see journalctl -u shoal'; fi
-  case $(agent_answer) in
+  case $(patient_answer) in
     *"\"version\":\"$version\""*) [ -n "$isNew$flags_given" ] || return 0 ;;
     *) ;;
   esac
@@ -226,7 +237,7 @@ run_agent() {
     await_agent "$version" || roll_back
     say "the agent of $version runs; no container was touched"
   else
-    [ -z "$init$invite" ] || [ -n "$(agent_answer)" ] ||
+    [ -z "$init$invite" ] || [ -n "$(patient_answer)" ] ||
       fail "neither systemd nor an agent runs on this host: add --start, or run \`shoal agent &\` first"
     say 'this host has no systemd: (re)start the agent with `shoal agent &`, or run this again with --start'
   fi
