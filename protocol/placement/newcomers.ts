@@ -17,9 +17,10 @@ import {
 } from '../membership/view.ts';
 import { hash32 } from '../random.ts';
 import { RUN } from '../records/claim.ts';
+import { latest } from '../records/table.ts';
 import { REBALANCING } from '../services/needs.ts';
 import type { State } from '../state.ts';
-import type { Millis } from '../time.ts';
+import type { Hlc, Millis } from '../time.ts';
 
 /** `lost`: the host has failed, or other hosts have taken its tasks. `closed`: an operator has drained or paused it. */
 type Presence = 'here' | 'lost' | 'closed';
@@ -37,6 +38,8 @@ export interface Arrivals {
   /** the view in which the hosts were last looked at; null: never */
   view: View | null;
   presence: Map<HostId, Presence>;
+  /** stamp of each host's availability at the last look: a host may be drained and activated between two looks */
+  stamps: Map<HostId, Hlc | undefined>;
   newcomers: Map<HostId, Newcomer>;
   /** when each host last got its share, the latest time first */
   shares: Map<HostId, Millis[]>;
@@ -45,6 +48,7 @@ export interface Arrivals {
 export const createArrivals = (): Arrivals => ({
   view: null,
   presence: new Map(),
+  stamps: new Map(),
   newcomers: new Map(),
   shares: new Map(),
 });
@@ -56,7 +60,7 @@ const DAY_MS = 86_400_000;
 const STAGGER_MS = { perHost: 50, most: 20_000 };
 
 export function noteArrivals(state: State, arrivals: Arrivals): void {
-  const { presence, newcomers, shares } = arrivals;
+  const { presence, stamps, newcomers, shares } = arrivals;
   for (const [host, { from }] of newcomers)
     if (state.now >= from + state.config.tunables.rebalanceForMs) newcomers.delete(host);
   const view = viewOf(state);
@@ -68,10 +72,12 @@ export function noteArrivals(state: State, arrivals: Arrivals): void {
   const unattended = [...view.withoutVote, ...state.membership.engineGone.keys()];
   for (const host of [...changedSince(view, arrivals.view), ...unattended].sort()) {
     if (!isKnownHost(state, host)) {
-      for (const notes of [presence, newcomers, shares]) notes.delete(host);
+      for (const notes of [presence, stamps, newcomers, shares]) notes.delete(host);
       continue;
     }
-    const before = presence.get(host);
+    const stamp = latest(state.table, 'node', host, 'availability')?.row.hlc;
+    const before = stamp === stamps.get(host) ? presence.get(host) : 'closed';
+    stamps.set(host, stamp);
     const now = presenceOf(state, host, before);
     presence.set(host, now);
     if (now !== 'here') newcomers.delete(host);

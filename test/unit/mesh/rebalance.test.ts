@@ -169,6 +169,31 @@ describe('a host that joins', () => {
   });
 });
 
+it('gives its share to an empty host that is drained and activated at once', () => {
+  const mesh = readyMesh(2, { tunables: { rebalanceForMs: 0 } });
+  const first = hostOf(mesh, 1);
+  const set = (availability: 'drain' | 'active'): void =>
+    void commandOk(mesh, first, { command: 'setAvailability', host: 'h2', availability });
+  set('drain');
+  deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 4));
+  runFor(mesh, 3_000);
+  set('active');
+  runFor(mesh, 25_000);
+  for (const host of mesh.hosts) Object.assign(host.config.tunables, { rebalanceForMs: MINUTE });
+  expect(counts(mesh)).toEqual([4, 0]);
+  // Both commands fall between two of the looks that h1 takes each second.
+  runUntilTrue(
+    mesh,
+    2_000,
+    () => stateOf(first).nextReviewAt > stateOf(first).now + 700,
+    () => 'no look',
+  );
+  set('drain');
+  set('active');
+  runFor(mesh, MINUTE);
+  expect(counts(mesh)).toEqual([2, 2]);
+});
+
 it('moves nothing when agents restart, however uneven the hosts are', () => {
   const mesh = readyMesh(2, { tunables: { rebalanceForMs: 0 } });
   commandOk(mesh, hostOf(mesh, 1), { command: 'setAvailability', host: 'h2', availability: 'pause' });
