@@ -2,6 +2,7 @@
  * Measures the time from a deploy until all replicas run, by the engines' start events: for shoal, for Docker Swarm on the
  * same engines, and for containers started directly. Each round measures all of them, so that ratios are of one moment.
  */
+import { setTimeout as pause } from 'node:timers/promises';
 import { type Bed, until } from '../hosts/bed.ts';
 import { cpuSeconds } from './cost.ts';
 import { countRunning, watchStarts } from './engines.ts';
@@ -14,6 +15,8 @@ import { swarm } from './peers/swarm.ts';
 const SIZES = [1, 10, 30, 60];
 const START_MS = 120_000;
 const GONE_MS = 60_000;
+/** Hosts that have just started wait up to 2 s for each other's bids (rule C14), which is no part of a usual deploy. */
+const CALM_MS = 4_000;
 
 export async function deploy(bed: Bed, runs: number, figures: Figures): Promise<void> {
   for (let round = 1; round <= runs; round++) {
@@ -22,6 +25,7 @@ export async function deploy(bed: Bed, runs: number, figures: Figures): Promise<
     const taken = new Map<string, Taken>();
     for (const peer of [floor, ...peers]) {
       await peer.up(bed);
+      await pause(CALM_MS);
       for (const size of SIZES) taken.set(`${peer.name} ${size}`, await take(bed, peer, size, round));
       await peer.down(bed);
     }
