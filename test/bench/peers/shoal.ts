@@ -1,6 +1,6 @@
 /** shoal on the hosts of the bed. Its agents are stopped while another program is measured. */
 import { createClient } from '../../../cli/client.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { PULL_POLICY_LABEL, type ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { Bed } from '../../hosts/bed.ts';
 import { formMesh } from '../../hosts/mesh.ts';
 import { untilAllAlive } from '../../hosts/scenario.ts';
@@ -8,6 +8,8 @@ import { HTTPD, type Peer } from './peer.ts';
 
 export const specOf = (service: string, replicas: number): ServiceSpec => ({
   Name: service,
+  // Swarm's API asks no registry either. The hosts reach none, so a deploy would wait 2 s for it.
+  Labels: { [PULL_POLICY_LABEL]: 'never' },
   TaskTemplate: {
     ContainerSpec: { Image: HTTPD.image, Command: [...HTTPD.command], StopSignal: HTTPD.stopSignal },
   },
