@@ -23,7 +23,7 @@ interface Line {
   rows?: { kind: string; origin: string; run?: number }[];
 }
 
-/** What one host did during a deploy. The first line is the moment of the order. */
+/** The log lines and engine events of one host during a deploy. The first line marks the moment of the order. */
 interface Story {
   id: string;
   lines: Line[];

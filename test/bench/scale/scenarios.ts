@@ -1,4 +1,4 @@
-/** What happens to a mesh while it is measured. All times are virtual, except the processor's. */
+/** The scenarios that a mesh goes through while it is measured. All times are virtual, except the processor's. */
 import type { HostId } from '../../../protocol/identity.ts';
 import { isStartWindowOver } from '../../../protocol/membership/verdict.ts';
 import { hostState } from '../../../protocol/membership/view.ts';
