@@ -24,6 +24,7 @@ import { peerOf } from './membership/view.ts';
 import { createZoneState } from './naming/state.ts';
 import { createNetwork } from './network/state.ts';
 import { notice } from './notices.ts';
+import { noteStoredHosts } from './placement/newcomers.ts';
 import { createOrder } from './placement/order.ts';
 import { createRandom } from './random.ts';
 import { stepReadOnly } from './read-only.ts';
@@ -167,6 +168,7 @@ function onStart(state: State): void {
   state.membership.incarnation = nextIncarnation(state);
   publishSelf(state);
   learnStoredMembers(state, idsOf(state.table, 'member'));
+  noteStoredHosts(state, state.local.rebalancing.arrivals);
   startTimer(state, 'tick', state.config.tunables.tickMs);
 }
 

@@ -1,6 +1,6 @@
 /**
- * Notes which hosts have joined or returned, since only these get tasks of other hosts (rule C42). Each host keeps its own notes, in
- * memory. So an agent that starts knows of no newcomer, and an upgrade moves nothing.
+ * Notes which hosts have joined, returned or been activated, since only these get tasks of other hosts (rule C42). Each host keeps its
+ * own notes, in memory. An agent that starts takes all hosts in its store for settled, so an upgrade moves nothing.
  */
 import { isLost } from '../claims/status.ts';
 import type { HostId } from '../identity.ts';
@@ -59,6 +59,14 @@ const DAY_MS = 86_400_000;
 /** In a large mesh hosts begin at different times, so that they do not all offer tasks to one host at once. */
 const STAGGER_MS = { perHost: 50, most: 20_000 };
 
+const stampOf = (state: State, host: HostId): Hlc | undefined =>
+  latest(state.table, 'node', host, 'availability')?.row.hlc;
+
+/** Called at the start, so that the first look finds the activations that this host has learned of since. */
+export function noteStoredHosts(state: State, { stamps }: Arrivals): void {
+  for (const host of knownHosts(state)) stamps.set(host, stampOf(state, host));
+}
+
 export function noteArrivals(state: State, arrivals: Arrivals): void {
   const { presence, stamps, newcomers, shares } = arrivals;
   for (const [host, { from }] of newcomers)
@@ -66,22 +74,22 @@ export function noteArrivals(state: State, arrivals: Arrivals): void {
   const view = viewOf(state);
   // The tasks of a host without agent or engine get lost merely because time passes.
   if (view === arrivals.view && view.withoutVote.size + state.membership.engineGone.size === 0) return;
-  // A host without tasks has nothing to share, and what it gets later is placed with the others in view.
-  const isOwing =
-    arrivals.view !== null && claimsOfHost(state, state.self).some(({ body }) => body.run >= RUN.started);
+  // A host without tasks notes no newcomer. The auctions that give it tasks later include the newcomer anyway.
+  const hasTasks = claimsOfHost(state, state.self).some(({ body }) => body.run >= RUN.started);
   const unattended = [...view.withoutVote, ...state.membership.engineGone.keys()];
   for (const host of [...changedSince(view, arrivals.view), ...unattended].sort()) {
     if (!isKnownHost(state, host)) {
       for (const notes of [presence, stamps, newcomers, shares]) notes.delete(host);
       continue;
     }
-    const stamp = latest(state.table, 'node', host, 'availability')?.row.hlc;
+    const stamp = stampOf(state, host);
     const before = stamp === stamps.get(host) ? presence.get(host) : 'closed';
     stamps.set(host, stamp);
     const now = presenceOf(state, host, before);
     presence.set(host, now);
+    const hasArrived = arrivals.view === null ? before === 'closed' : before !== 'here';
     if (now !== 'here') newcomers.delete(host);
-    else if (before !== 'here' && isOwing && host !== state.self)
+    else if (hasArrived && hasTasks && host !== state.self)
       newcomers.set(host, { from: dueAt(state, arrivals, host, before), isServed: false, failed: new Set() });
   }
   arrivals.view = view;

@@ -194,6 +194,19 @@ it('gives its share to an empty host that is drained and activated at once', () 
   expect(counts(mesh)).toEqual([2, 2]);
 });
 
+it('gives its share to a host that is activated while the other agent restarts', () => {
+  const mesh = readyMesh(2);
+  const [first, second] = [hostOf(mesh, 1), hostOf(mesh, 2)];
+  commandOk(mesh, first, { command: 'setAvailability', host: 'h2', availability: 'drain' });
+  deploy(mesh, first, serviceSpec('web', 4));
+  runFor(mesh, 3_000);
+  killAgent(first);
+  commandOk(mesh, second, { command: 'setAvailability', host: 'h2', availability: 'active' });
+  startAgent(first);
+  runFor(mesh, MINUTE);
+  expect(counts(mesh)).toEqual([2, 2]);
+});
+
 it('moves nothing when agents restart, however uneven the hosts are', () => {
   const mesh = readyMesh(2, { tunables: { rebalanceForMs: 0 } });
   commandOk(mesh, hostOf(mesh, 1), { command: 'setAvailability', host: 'h2', availability: 'pause' });
