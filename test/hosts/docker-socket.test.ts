@@ -126,29 +126,36 @@ describe.skipIf(!available().ok)('a container that mounts docker.sock', () => {
         .then((answer) => answer.text())
         .catch(String);
     const answers: string[] = [];
-    /** Sends requests until the change is over and Traefik knows exactly these tasks. */
-    async function untilServing(tasks: string[], change?: Promise<unknown>): Promise<void> {
+    /** Sends requests until the change is over, Traefik knows exactly these tasks, and each has answered since. */
+    async function untilServing(after: string, tasks: string[], change?: Promise<unknown>): Promise<void> {
       let isOver = false;
       const over = Promise.resolve(change).finally(() => {
         isOver = true;
       });
-      const serving = until(`Traefik sends requests to ${tasks}`, scene.HEAL_MS, async () => {
-        const wasOver = isOver;
-        for (const _ of tasks) answers.push((await get('/cgi-bin/host')).trim());
+      // Traefik gives tasks equal shares, but in no fixed order.
+      const silent = new Set(tasks);
+      const serving = until(`after ${after} Traefik sends requests to ${tasks}`, scene.HEAL_MS, async () => {
         const known = (await get(':8080/api/http/services/web@swarm')).match(/"url"/g);
-        return (
-          wasOver &&
-          known?.length === tasks.length &&
-          tasks.every((task) => answers.slice(-tasks.length).includes(task))
-        );
+        const isSettled = isOver && known?.length === tasks.length;
+        for (const _ of tasks) {
+          const answer = (await get('/cgi-bin/host')).trim();
+          answers.push(answer);
+          if (isSettled) silent.delete(answer);
+        }
+        return silent.size === 0;
       });
       await Promise.all([over, serving]);
     }
-    await untilServing(['v1-h1', 'v1-h2', 'v1-h3'], scene.deploy(bed, 1, 'site', traefikStack(1)));
+    await untilServing(
+      'the deploy',
+      ['v1-h1', 'v1-h2', 'v1-h3'],
+      scene.deploy(bed, 1, 'site', traefikStack(1)),
+    );
     answers.length = 0;
     const updated = ['v2-h1', 'v2-h2', 'v2-h3'];
-    await untilServing(updated, scene.deploy(bed, 2, 'site', traefikStack(2)));
+    await untilServing('the update', updated, scene.deploy(bed, 2, 'site', traefikStack(2)));
     await untilServing(
+      'the restart',
       updated,
       bed
         .stopAgent(1)
@@ -156,9 +163,9 @@ describe.skipIf(!available().ok)('a container that mounts docker.sock', () => {
         .then(() => scene.untilAllAlive(bed)),
     );
     await bed.kill(3);
-    await untilServing(['v2-h1', 'v2-h2']);
+    await untilServing('the loss of h3', ['v2-h1', 'v2-h2']);
     await bed.kill(2);
-    await untilServing(['v2-h1']);
+    await untilServing('the loss of h2', ['v2-h1']);
     expect(answers.filter((answer) => !/^v\d-h\d$/.test(answer))).toEqual([]);
   });
 });

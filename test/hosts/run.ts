@@ -95,9 +95,12 @@ export function ok(result: Result, what = 'the command'): string {
  */
 export const HEAL_MS = 180_000;
 
+/** A check that took long has mostly waited for a silent host, which costs the machine nothing. */
+const LONGEST_PAUSE_MS = 2_000;
+
 /**
- * Waits until `check` returns something true, and returns that. It checks ten times a second, but for at most a third
- * of the time, since checks slow the machine down. Throws `what` and the time when `deadlineMs` has passed.
+ * Waits until `check` returns something true, and returns that. It checks ten times a second, and less often when
+ * checks take long, since they slow the machine down. Throws `what` and the time when `deadlineMs` has passed.
  */
 export async function until<T>(
   what: string,
@@ -111,7 +114,7 @@ export async function until<T>(
     if (value) return value;
     const now = performance.now();
     if (now > end) throw new Error(`${what}: not within ${deadlineMs} ms`);
-    await pause(Math.min(Math.max(100, 2 * (now - since)), end - now));
+    await pause(Math.min(Math.max(100, 2 * (now - since)), LONGEST_PAUSE_MS, end - now));
   }
 }
 

@@ -152,8 +152,10 @@ async function servedNow(bed: Bed, service: Served): Promise<Container[] | strin
     .join('; ');
   const agreed = [...views.values()].every((view) => view?.join(' ') === first?.join(' '));
   if (!first || !agreed || first.length !== service.replicas) return text;
-  const ids = await Promise.all(first.map(answering));
   const containers = await running(bed, fullName(service));
+  // Names may still lead to a host without power, and a request to that one would take until its limit.
+  if (containers.length < service.replicas) return `${text}; ${containers.length} run`;
+  const ids = await Promise.all(first.map(answering));
   const behind = containers.filter(({ id }) => ids.some((short) => short !== null && id.startsWith(short)));
   if (behind.length !== service.replicas) return `${text}; answered by ${ids.join(' ')}`;
   return behind.toSorted((a, b) => (a.task < b.task ? -1 : 1));
