@@ -23,7 +23,7 @@ class LongestFirst extends BaseSequencer {
 }
 
 const project = (name: string, include: string[], over: object) => ({
-  test: { name, include, ...PATIENCE, ...over },
+  test: { name, include, setupFiles: ['test/seed.ts'], ...PATIENCE, ...over },
 });
 
 /** Tests that compute: one file for each core. By default, vitest leaves one core free: half of a small machine. */

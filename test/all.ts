@@ -13,6 +13,8 @@ import { listOf, type Outcome, ofFailures, outcomeOf, summary, sumOf } from './s
 const ROOT = dirname(import.meta.dirname);
 /** Types, lint, format, modules, laws and transcripts: quick enough to run while you write. */
 const QUICK = ['unit', 'laws', 'script', 'style'];
+/** With `quick`, the laws and the tests of DNS packets try the first quarter of their inputs. */
+const FEWER_INPUTS = { LAW_RUNS: '50', FUZZ_RUNS: '5000' };
 /**
  * The quick folders come first. Folders of one run share it, so that one uses the cores while another waits. A folder
  * that is not named here has a run of its own, before these.
@@ -72,7 +74,7 @@ function runVitest(args: readonly string[], env: NodeJS.ProcessEnv): Promise<num
   });
 }
 
-async function runTests(folders: readonly string[]): Promise<Outcome> {
+async function runTests(folders: readonly string[], env: NodeJS.ProcessEnv): Promise<Outcome> {
   const paths = folders.map((name) => `test/${name}/`);
   const run = `vitest run ${paths.join(' ')}`;
   say(`\n> ${run}`);
@@ -80,9 +82,7 @@ async function runTests(folders: readonly string[]): Promise<Outcome> {
   const file = join(dir, 'outcome.json');
   try {
     const reporters = ['--reporter=./test/reporter.ts', '--reporter=default'];
-    const code = await runVitest([...reporters, ...paths], {
-      SHOAL_TEST_OUTCOME: file,
-    });
+    const code = await runVitest([...reporters, ...paths], { ...env, SHOAL_TEST_OUTCOME: file });
     return outcomeOf(run, file, code);
   } finally {
     rmSync(dir, { recursive: true, force: true });
@@ -118,7 +118,7 @@ async function main(words: readonly string[]): Promise<number> {
     const label = folders.join(' ');
     const outcome = interrupted.signal.aborted
       ? ofFailures({ test: label, reason: 'interrupted' })
-      : await runTests(folders);
+      : await runTests(folders, words.includes('quick') ? FEWER_INPUTS : {});
     outcomes.push(outcome);
     const seconds = ((performance.now() - since) / 1000).toFixed(1);
     lines.push(`${label.padEnd(24)} ${seconds.padStart(6)} s  ${summary(outcome)}`);

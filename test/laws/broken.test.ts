@@ -75,7 +75,7 @@ test.each<[string, Merge, string, Law, fc.Arbitrary<Parameters<Merge>[1][]>]>([
   ['known rows are counted twice', countsTwice, 'idempotent', repeats, oneKind],
   ['any row raises the epoch', epochByAnyRow, 'repair', repairEnds, wildRows(['host', 'alert'])],
 ])('%s: a law notices it (%#)', (_fault, merge, complaint, law, rows) => {
-  const verdict = fc.check(law(merge, rows), { numRuns: 2_000, seed: 1 });
+  const verdict = fc.check(law(merge, rows), { numRuns: 2_000, seed: 1, endOnFailure: true });
   expect(verdict.failed).toBe(true);
   expect(String(verdict.errorInstance)).toContain(`Error: ${complaint}`);
 });

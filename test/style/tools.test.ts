@@ -17,6 +17,8 @@ function run(tool: 'tsc' | 'biome', args: string[], cwd = ROOT): Outcome {
   const { status, stdout, stderr } = spawnSync(join(ROOT, 'node_modules/.bin', tool), args, {
     cwd,
     encoding: 'utf8',
+    // The type checker is a Go program. It needs a third less time if it collects garbage more rarely.
+    env: { ...process.env, GOGC: '400' },
   });
   return { ok: status === 0, text: `${stdout}${stderr}` };
 }
@@ -25,13 +27,16 @@ const mended = (outcome: Outcome, how: string): void => {
   expect(outcome.ok, `${how}\n${outcome.text}`).toBe(true);
 };
 
+/** Several checkers repeat much of each other's work, and the other cores are busy with tests. */
+const ONE_CHECKER = ['--noEmit', '--checkers', '1'];
+
 // The tools read the whole project, which takes long while other tests run.
 describe('this project has no faults of', { timeout: 180_000 }, () => {
   test('types', () =>
-    mended(run('tsc', ['-p', 'tsconfig.json', '--noEmit']), 'run: npx tsc -p tsconfig.json'));
+    mended(run('tsc', ['-p', 'tsconfig.json', ...ONE_CHECKER]), 'run: npx tsc -p tsconfig.json'));
   test('types in the core, which must not use Node or a browser', () =>
     mended(
-      run('tsc', ['-p', 'protocol/tsconfig.json', '--noEmit']),
+      run('tsc', ['-p', 'protocol/tsconfig.json', ...ONE_CHECKER]),
       'run: npx tsc -p protocol/tsconfig.json',
     ));
   test('lint and format', () =>

@@ -5,7 +5,6 @@ import { stopEngine } from '../../../protocol/rehearse/engine.ts';
 import { cutBothWays } from '../../../protocol/rehearse/paths.ts';
 import { cutPower, killAgent } from '../../../sim/host.ts';
 import { commandOk, deploy, heal, runFor, runUntilTrue, serviceSpec, stateOf } from '../../../sim/mesh.ts';
-import { play } from '../../../sim/run.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
 describe('a mesh at rest', () => {
@@ -58,22 +57,5 @@ describe('a host that has left', () => {
     const before = mesh.net.sent.get('rows');
     runFor(mesh, 20_000);
     expect(mesh.net.sent.get('rows')).toBe(before);
-  });
-});
-
-// These runs take 90 virtual minutes: seconds on an idle machine, but much longer on a busy one.
-describe('a random run', { timeout: 180_000 }, () => {
-  it.each([1, 2, 3, 5, 8, 16, 22, 27, 37, 53])(
-    'of seed %i ends at rest, with every invariant kept',
-    (seed) => {
-      const { faults, restless } = play(seed);
-      expect(faults).toEqual([]);
-      expect(restless).toEqual([]);
-    },
-  );
-
-  it('has the same effects each time it is played', () => {
-    expect(play(4).digest).toBe(play(4).digest);
-    expect(play(4).digest).not.toBe(play(5).digest);
   });
 });
