@@ -1,5 +1,5 @@
 /** A way to send requests to an agent: over its socket on this machine, or through ssh to another one (`ssh/way.ts`). */
-import type { RequestOptions } from 'node:http';
+import type { RequestOptions } from 'node:https';
 
 export interface Way {
   /** name of the agent in messages: its socket or ssh address */
@@ -18,6 +18,7 @@ export interface Way {
 export const bySocket = (path: string): Way => ({
   name: path,
   ready: () => Promise.resolve(),
-  options: { socketPath: path, agent: false },
+  // Without a server name Node checks whether the host is an IPv6 address, and that pattern takes 5 ms to compile.
+  options: { socketPath: path, agent: false, servername: '' },
   close: () => undefined,
 });

@@ -53,6 +53,8 @@ async function bundleOne(program: string, out: string): Promise<string[]> {
       format: 'cjs',
       entryFileNames: `${program}.js`,
       chunkFileNames: `${program}-[name]-[hash].js`,
+      // Each file costs time at the start, so all code that is needed at once is in one.
+      codeSplitting: { groups: [{ name: 'shared', tags: ['$initial'] }] },
       // Node's loader of ES modules would cost time and memory.
       dynamicImportInCjs: false,
       // Names stay, so that stack traces can be read.
