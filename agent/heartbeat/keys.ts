@@ -3,6 +3,7 @@ import {
   createHmac,
   createPrivateKey,
   createPublicKey,
+  createSecretKey,
   diffieHellman,
   hkdfSync,
   type KeyObject,
@@ -24,7 +25,7 @@ export interface PairKeys {
 interface Known {
   dh: Uint8Array;
   /** undefined: not derived yet; null: no key can be derived from theirs */
-  key: Buffer | null | undefined;
+  key: KeyObject | null | undefined;
 }
 
 export function createPairKeys(identity: HeartbeatIdentity, dhPrivateKey: Uint8Array): PairKeys {
@@ -56,13 +57,14 @@ function agree(
   privateKey: KeyObject,
   peer: HostId,
   dh: Uint8Array,
-): Buffer | null {
+): KeyObject | null {
   const info = ['shoal heartbeat 1', ...[identity.self, peer].sort()].join(' ');
   try {
     const der = Buffer.concat([PUBLIC_HEADER, dh]);
     const publicKey = createPublicKey({ key: der, format: 'der', type: 'spki' });
     const secret = diffieHellman({ privateKey, publicKey });
-    return Buffer.from(hkdfSync('sha256', secret, identity.mesh, info, 32));
+    // With raw bytes as its key, each HMAC would take five times as long.
+    return createSecretKey(Buffer.from(hkdfSync('sha256', secret, identity.mesh, info, 32)));
   } catch {
     // The peer's key has the wrong length or a low order. Without a shared key its datagrams count as unknown.
     return null;
