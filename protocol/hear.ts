@@ -1,4 +1,5 @@
 /** Handles messages of other hosts and news of the network. A read-only host does all of this too. */
+
 import { onStored } from './commands/ack.ts';
 import { tellRows } from './events/rows.ts';
 import { applyRows } from './gossip/apply.ts';
@@ -25,6 +26,7 @@ import { answeredProbe } from './membership/probe.ts';
 import type { Message } from './message.ts';
 import { onNetwork } from './network/news.ts';
 import { onRivalProbed } from './placement/rivals.ts';
+import { shortenHolds } from './reconcile/work.ts';
 import type { Row } from './records/row.ts';
 import type { State } from './state.ts';
 
@@ -95,6 +97,7 @@ function onMessage(state: State, from: HostId, message: Message): void {
     case 'stored':
       if (message.epoch !== state.meta.epoch) return;
       noteStored(state, from, message.seqs);
+      shortenHolds(state);
       return onStored(state, from, message.seqs);
     case 'buckets':
       return mayRepair(state, from) ? answerBuckets(state, from, message.buckets) : undefined;

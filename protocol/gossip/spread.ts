@@ -128,6 +128,17 @@ export function isUnconfirmedBy({ gossip, now, config }: State, row: Row, hosts:
   return linked.some((host) => !sent.heard.has(host));
 }
 
+/**
+ * Returns when a better bid of these hosts would have arrived, by the time that they took to confirm this own row and by their longest
+ * wait for a flood (rule C6). Infinite while one of them has not confirmed it.
+ */
+export function answeredBy({ self, gossip, now, config }: State, row: Row, hosts: HostId[]): Millis {
+  const sent = gossip.floods.findLast(({ seqs }) => seqs.has(row.seq));
+  if (!sent || hosts.some((host) => host !== self && !sent.heard.has(host))) return Number.POSITIVE_INFINITY;
+  const { holdFloorMs, batchMs } = config.tunables;
+  return sent.at + Math.max(holdFloorMs, 2 * (now - sent.at) + batchMs);
+}
+
 /** How long other hosts leave a slot to its expected winner, so that its bid can arrive. */
 export const standbyMs = (state: State): Millis => 2 * (state.config.tunables.batchMs + holdMs(state));
 

@@ -4,7 +4,7 @@ import type { ClaimEntry } from '../claims/order.ts';
 import type { Work } from '../claims/work.ts';
 import { ownClaim, updateClaim } from '../claims/write.ts';
 import { isHere } from '../files/content.ts';
-import { isUnconfirmedBy } from '../gossip/spread.ts';
+import { answeredBy, isUnconfirmedBy } from '../gossip/spread.ts';
 import type { HostId } from '../identity.ts';
 import { invariant } from '../invariants.ts';
 import { leftNames } from '../naming/left-names.ts';
@@ -140,6 +140,14 @@ function endHold(state: State, service: Service, work: Work, entry: ClaimEntry):
   // second container.
   updateClaim(state, entry, { run: RUN.started, ran: true, address: promisedAddress(state, service) });
   pull(state, service, work);
+}
+
+/** Called when a host has confirmed rows. The planned hold comes from earlier floods, and the hosts may be much faster now (rule C6). */
+export function shortenHolds(state: State): void {
+  for (const work of state.local.work.values()) {
+    const entry = work.phase === 'holding' && !work.rearmed ? ownClaim(state, work) : undefined;
+    if (entry && work.bidders) work.dueAt = Math.min(work.dueAt, answeredBy(state, entry.row, work.bidders));
+  }
 }
 
 /** Returns the hosts that may bid for the same slot. Stalled hosts are left out, since they neither bid nor confirm rows. */

@@ -41,6 +41,14 @@ describe('a deploy', () => {
     expect(starts(mesh)).toBe(3);
   });
 
+  it('starts a single task at once even if all messages of an earlier deploy were slow (rule C6)', () => {
+    const mesh = readyMesh(5);
+    for (const host of mesh.hosts) stateOf(host).gossip.storedMs = Array(64).fill(900);
+    deploy(mesh, hostOf(mesh, 2), serviceSpec('web', 1));
+    expect(atRest(mesh, 10_000)).toBeLessThan(900);
+    expect(starts(mesh)).toBe(1);
+  });
+
   it('starts at once on a single host, without a hold', () => {
     const mesh = readyMesh(1);
     const { tookMs, result } = deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 3));
