@@ -141,7 +141,11 @@ function settleRound(state: State, touched: Set<string>): void {
   // All hosts take the services in the same order, since each evaluation counts what the others are expected to place.
   for (const id of [...ids].sort()) {
     const service = state.services.get(id);
-    if (service && isAtRest(state, service)) continue;
+    if (service && isAtRest(state, service)) {
+      // Its slots are still evaluated if their containers have changed.
+      ids.delete(id);
+      continue;
+    }
     state.zone.tasks.delete(id);
     touched.add(id);
     if (!service) continue;

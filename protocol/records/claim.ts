@@ -173,3 +173,7 @@ const voids = (table: Table, ran: Entry<ClaimBody>, row: Entry<ClaimBody>): bool
   rowKey(ran.row) !== rowKey(row.row) &&
   ((ran.row.group > row.row.group && ran.row.group <= currentGeneration(table, slotService(row.row.id))) ||
     (ran.row.group === row.row.group && ranTerm(ran.body) >= row.body.term));
+
+/** Returns true if a new task waits for the container of this released claim to end, and the claim does not yet say that it has. */
+export const isGivingWay = ({ reason }: ClaimBody): boolean =>
+  reason?.kind === 'gives-way' && !reason.hasEnded;

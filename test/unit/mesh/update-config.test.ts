@@ -220,6 +220,23 @@ describe('an update', () => {
     expect(starts(mesh)).toBe(12);
   });
 
+  it('with order stop-first goes on if only an inventory tells that the old task has ended', () => {
+    const mesh = readyMesh(1, { image: () => ({ stopMs: 9_000 }) });
+    const host = hostOf(mesh, 1);
+    const UpdateConfig = { Order: 'stop-first' } as const;
+    deploy(mesh, host, web('web:1', 1, { UpdateConfig }));
+    atRest(mesh, 10_000);
+    deploy(mesh, host, web('web:2', 1, { UpdateConfig }));
+    runUntilTrue(mesh, 10_000, () => [...stateOf(host).local.ending.values()].some(({ asked }) => asked));
+    const containers = [...stateOf(host).local.containers.values()].map((seen) => ({
+      ...seen,
+      state: 'exited' as const,
+    }));
+    host.agent?.loop.post({ kind: 'engine', event: { event: 'inventory', containers } });
+    runFor(mesh, 2_000);
+    expect(starts(mesh)).toBe(2);
+  });
+
   it('with order stop-first needs no room for two tasks', () => {
     const GIB = 2 ** 30;
     const mesh = readyMesh(2, { memoryBytes: 4 * GIB });
