@@ -184,7 +184,7 @@ export function fromInspected(found: Inspected, oomSeen: boolean): ObservedConta
     health: healthOf(State.Health?.Status),
     ports: publishedPorts(found),
   };
-  const probe = probeOf(State.Health);
+  const probe = probeOf(State.Health, state === 'exited');
   if (probe) container.probe = probe;
   if (Config.Healthcheck) container.healthcheck = Config.Healthcheck;
   if (typeof Config.StopTimeout === 'number') container.stopGraceMs = Config.StopTimeout * 1000;
@@ -230,12 +230,18 @@ function healthOf(status: string | undefined): ObservedContainer['health'] {
   return status === 'starting' || status === 'healthy' || status === 'unhealthy' ? status : 'none';
 }
 
+/** The lowest exit code that comes from the system instead of the command. Signals give higher ones. */
+const CANNOT_RUN = 126;
+
 /**
  * Output of the last failed health check. Paused and ended containers are unhealthy too, although their last check may have
  * succeeded.
  */
-function probeOf(health: Health | undefined): string | undefined {
-  const last = health?.Log?.at(-1);
+function probeOf(health: Health | undefined, hasEnded: boolean): string | undefined {
+  const { ExitCode = 0 } = health?.Log?.at(-1) ?? {};
+  // A check that was killed or could not start has most likely met the end of its container, so the one before it counts.
+  const isCutShort = hasEnded && (ExitCode < 0 || ExitCode >= CANNOT_RUN);
+  const last = health?.Log?.at(isCutShort ? -2 : -1);
   return health?.Status === 'unhealthy' && last && last.ExitCode !== 0
     ? probeText(last.Output, last.ExitCode)
     : undefined;
