@@ -127,6 +127,10 @@ const parse = (value: unknown, path: string): ClaimBody => {
 
 export type ClaimReasons = NonNullable<ClaimBody['why']>;
 
+/** Returns true if a new task waits for the container of this released claim to end, and the claim does not yet say that it has. */
+export const isGivingWay = ({ reason }: ClaimBody): boolean =>
+  reason?.kind === 'gives-way' && !reason.hasEnded;
+
 /** Fields of a claim without a container. */
 export const NO_CONTAINER = {
   container: null,
@@ -173,7 +177,3 @@ const voids = (table: Table, ran: Entry<ClaimBody>, row: Entry<ClaimBody>): bool
   rowKey(ran.row) !== rowKey(row.row) &&
   ((ran.row.group > row.row.group && ran.row.group <= currentGeneration(table, slotService(row.row.id))) ||
     (ran.row.group === row.row.group && ranTerm(ran.body) >= row.body.term));
-
-/** Returns true if a new task waits for the container of this released claim to end, and the claim does not yet say that it has. */
-export const isGivingWay = ({ reason }: ClaimBody): boolean =>
-  reason?.kind === 'gives-way' && !reason.hasEnded;
