@@ -9,7 +9,7 @@ import { claimStatus } from '../claims/status.ts';
 import { claimsOfHost } from '../membership/endpoints.ts';
 import type { View } from '../membership/state.ts';
 import { isDrained, liveHosts, loadOf, viewOf } from '../membership/view.ts';
-import { isGivingWay, RUN } from '../records/claim.ts';
+import { RUN } from '../records/claim.ts';
 import { entriesOf, entriesOfService } from '../records/table.ts';
 import type { Service } from '../services/read.ts';
 import { type Slot, slotService } from '../slot.ts';
@@ -79,7 +79,7 @@ export function noteRest(state: State, service: Service): void {
  */
 function slotRest(state: State, slot: Slot, view: SlotView, desired: boolean): 'held' | 'waiting' | 'moving' {
   const own = entriesOf(state.table, 'claim', slot).filter(
-    ({ row, body }) => row.origin === state.self && (body.run !== RUN.released || isGivingWay(body)),
+    ({ row, body }) => row.origin === state.self && body.run !== RUN.released,
   );
   const isKept = own.every((entry) => desired && view.holder === entry && !isDrained(state, state.self));
   if (!isKept) return 'moving';

@@ -8,7 +8,7 @@ import type { Work } from '../claims/work.ts';
 import { ownClaim, updateClaim } from '../claims/write.ts';
 import { isUnattended } from '../membership/endpoints.ts';
 import { hostBody } from '../membership/view.ts';
-import { isGivingWay, RUN } from '../records/claim.ts';
+import { RUN } from '../records/claim.ts';
 import { entriesOf } from '../records/table.ts';
 import { UPDATES } from '../services/needs.ts';
 import type { Service } from '../services/read.ts';
@@ -32,7 +32,8 @@ export function isFormerGone(state: State, service: Service, work: Work): boolea
 /** Hosts that are stalled or down cannot stop anything now, and those of 0.1.0 do not know this order. */
 function isStillThere(state: State, entry: ClaimEntry): boolean {
   const { origin } = entry.row;
+  const { run, finished, reason } = entry.body;
   if (isUnattended(state, origin) || !claimStatus(state, entry).counts) return false;
   if (!hostBody(state, origin)?.meets?.includes(UPDATES)) return false;
-  return entry.body.run >= RUN.started ? !entry.body.finished : isGivingWay(entry.body);
+  return run >= RUN.started ? !finished : reason?.kind === 'gives-way' && !reason.hasEnded;
 }

@@ -127,10 +127,6 @@ const parse = (value: unknown, path: string): ClaimBody => {
 
 export type ClaimReasons = NonNullable<ClaimBody['why']>;
 
-/** Returns true if a new task waits for the container of this released claim to end, and the claim does not yet say that it has. */
-export const isGivingWay = ({ reason }: ClaimBody): boolean =>
-  reason?.kind === 'gives-way' && !reason.hasEnded;
-
 /** Fields of a claim without a container. */
 export const NO_CONTAINER = {
   container: null,

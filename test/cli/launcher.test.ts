@@ -70,6 +70,14 @@ describe('the launcher', () => {
     expect(stdout).toBe(`ran ${root}/cli/main.ts ps a b\n`);
   });
 
+  it("leaves the caller's variables as they are, since compose files may use them", async () => {
+    linkModules();
+    const own = { root: 'a', node: 'b', main: 'c', cache: 'd', boot: 'e', bundle: 'f' };
+    plant('agent/main.ts', 'console.log(JSON.stringify(process.env));');
+    const { stdout } = await exec(shoal, ['agent'], { env: { PATH: process.env.PATH, ...own } });
+    expect(JSON.parse(stdout)).toMatchObject(own);
+  });
+
   it('explains why a package has no program', async () => {
     const installed = join(root, 'project', 'node_modules', 'shoal', 'cli', 'shoal');
     cpSync(shoal, installed);
