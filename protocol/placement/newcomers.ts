@@ -83,7 +83,7 @@ export function noteArrivals(state: State, arrivals: Arrivals): void {
       continue;
     }
     const stamp = stampOf(state, host);
-    const before = stamp === stamps.get(host) ? presence.get(host) : 'closed';
+    const before = !stamps.has(host) || stamp === stamps.get(host) ? presence.get(host) : 'closed';
     stamps.set(host, stamp);
     const now = presenceOf(state, host, before);
     presence.set(host, now);

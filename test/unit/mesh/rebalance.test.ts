@@ -3,6 +3,7 @@ import { REBALANCE_LABEL, type ServiceSpec, type TaskTemplate } from '../../../p
 import { whyService } from '../../../protocol/queries/why.ts';
 import { running } from '../../../protocol/rehearse/engine.ts';
 import { checkSpec } from '../../../protocol/services/check.ts';
+import { wipe } from '../../../sim/disk.ts';
 import { cutPower, type Host, killAgent, startAgent } from '../../../sim/host.ts';
 import {
   addHost,
@@ -222,6 +223,22 @@ it('moves nothing when agents restart, however uneven the hosts are', () => {
     runFor(mesh, 4_000);
   }
   runFor(mesh, 40_000);
+  expect(counts(mesh)).toEqual([4, 0]);
+});
+
+it('moves nothing for an old activation that a host learns again after it has lost its store', () => {
+  const mesh = readyMesh(2, { tunables: { rebalanceForMs: 0 } });
+  const first = hostOf(mesh, 1);
+  commandOk(mesh, first, { command: 'setAvailability', host: 'h2', availability: 'pause' });
+  deploy(mesh, first, serviceSpec('web', 4));
+  runFor(mesh, 3_000);
+  commandOk(mesh, first, { command: 'setAvailability', host: 'h2', availability: 'active' });
+  runFor(mesh, 25_000);
+  killAgent(first);
+  wipe(first.disk);
+  Object.assign(first.config.tunables, { rebalanceForMs: MINUTE });
+  startAgent(first);
+  runFor(mesh, MINUTE);
   expect(counts(mesh)).toEqual([4, 0]);
 });
 
