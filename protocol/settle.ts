@@ -142,7 +142,7 @@ function settleRound(state: State, touched: Set<string>): void {
   for (const id of [...ids].sort()) {
     const service = state.services.get(id);
     if (service && isAtRest(state, service)) {
-      // Its slots are still evaluated if their containers have changed.
+      // The service counts as not evaluated, so that `settleSlots` looks at slots whose containers have changed.
       ids.delete(id);
       continue;
     }

@@ -129,8 +129,8 @@ export function isUnconfirmedBy({ gossip, now, config }: State, row: Row, hosts:
 }
 
 /**
- * Returns when a better bid of these hosts would have arrived, by the time that they took to confirm this own row and by their longest
- * wait for a flood (rule C6). Infinite while one of them has not confirmed it.
+ * Returns when the hold of this own bid may end: one batch after twice the time that these hosts took to confirm it. A better bid of
+ * theirs has arrived by then (rule C6). Infinite while one of them has not confirmed it.
  */
 export function answeredBy({ self, gossip, now, config }: State, row: Row, hosts: HostId[]): Millis {
   const sent = gossip.floods.findLast(({ seqs }) => seqs.has(row.seq));

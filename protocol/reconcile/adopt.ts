@@ -21,7 +21,7 @@ import { isDesired, isTakenOver, viewSlot } from '../placement/slots.ts';
 import type { Reason } from '../reasons/reason.ts';
 import { NO_CONTAINER, RUN } from '../records/claim.ts';
 import type { Service } from '../services/read.ts';
-import { claimId, slotService } from '../slot.ts';
+import { claimId, slotService, splitClaimId } from '../slot.ts';
 import { log, type State } from '../state.ts';
 import { failWork } from './failed.ts';
 import { dropEndedFormer, onContainer } from './observe.ts';
@@ -30,7 +30,11 @@ import { adoptUnclaimed, runsUnknownService } from './sweep.ts';
 import { pull } from './work.ts';
 
 export function adoptInventory(state: State, containers: ObservedContainer[]): void {
+  const before = state.local.containers;
   state.local.containers = new Map(containers.map((container) => [container.name, container]));
+  // No event follows for an end that the inventory has told, and services at rest are evaluated only for slots that are marked.
+  for (const { name, claim, state: was } of before.values())
+    if (state.local.containers.get(name)?.state !== was) state.dirty.slots.add(splitClaimId(claim).slot);
   for (const name of state.local.ending.keys())
     if (!state.local.containers.has(name)) state.local.ending.delete(name);
   state.local.hasInventory = true;
