@@ -116,6 +116,9 @@ export function noteStored(state: State, from: HostId, seqs: number[]): void {
   }
 }
 
+const floodOf = ({ floods }: State['gossip'], row: Row): (typeof floods)[number] | undefined =>
+  floods.findLast(({ seqs }) => seqs.has(row.seq));
+
 /**
  * True while one of these neighbours has not confirmed this own row. A bid that it wrote before may then still be on
  * its way (rule C15). Ends after the longest hold.
@@ -123,7 +126,7 @@ export function noteStored(state: State, from: HostId, seqs: number[]): void {
 export function isUnconfirmedBy({ gossip, now, config }: State, row: Row, hosts: HostId[]): boolean {
   const linked = hosts.filter((host) => gossip.peers.has(host));
   if (gossip.outbox.get(rowKey(row)) === row) return linked.length > 0;
-  const sent = gossip.floods.findLast(({ seqs }) => seqs.has(row.seq));
+  const sent = floodOf(gossip, row);
   if (!sent || now >= sent.at + config.tunables.holdCeilingMs) return false;
   return linked.some((host) => !sent.heard.has(host));
 }
@@ -133,7 +136,7 @@ export function isUnconfirmedBy({ gossip, now, config }: State, row: Row, hosts:
  * theirs has arrived by then (rule C6). Infinite while one of them has not confirmed it.
  */
 export function answeredBy({ self, gossip, now, config }: State, row: Row, hosts: HostId[]): Millis {
-  const sent = gossip.floods.findLast(({ seqs }) => seqs.has(row.seq));
+  const sent = floodOf(gossip, row);
   if (!sent || hosts.some((host) => host !== self && !sent.heard.has(host))) return Number.POSITIVE_INFINITY;
   const { holdFloorMs, batchMs } = config.tunables;
   return sent.at + Math.max(holdFloorMs, 2 * (now - sent.at) + batchMs);
