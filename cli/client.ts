@@ -21,7 +21,10 @@ import { CommandError } from './failure.ts';
 import { bySocket, type Way } from './way.ts';
 
 export const DEFAULT_SOCKET = '/run/shoal/shoal.sock';
+/** for a question, which the agent answers from its memory */
 const DEADLINE_MS = 5_000;
+/** for a change: the agent first waits for engines, registries and other hosts, up to 4.5 s, and then for its disk */
+const CHANGE_DEADLINE_MS = 30_000;
 /** pause before another try when too many connections wait at the socket */
 const CROWD_MS = 50;
 
@@ -39,7 +42,7 @@ export type CallInput<R extends Route> = ([ParamNames<R>] extends [never]
   : { params: Record<ParamNames<R>, string> }) &
   (Routes[R] extends { query: infer Query } ? { query?: Query } : unknown) &
   (Routes[R] extends { body: infer Body } ? { body: Body } : unknown) & {
-    /** default 5000; longer for commands that take longer */
+    /** by default 5 s for a question and 30 s for a change */
     deadlineMs?: number;
     /** aborts the call, which then rejects */
     abandon?: AbortSignal;
@@ -87,6 +90,8 @@ const REASONS: Readonly<Record<string, string>> = {
   ECONNRESET: 'it closed the connection; its log says why',
 };
 
+const isQuestion = (route: string): boolean => route.startsWith('GET ');
+
 const FORBIDDEN = ['EACCES', 'EPERM'];
 
 const codeOf = (error: unknown): string =>
@@ -112,7 +117,8 @@ const connectionError = (
   if (error instanceof CommandError) return error;
   if (!signal.aborted) return connectionFault(error, name);
   const message = `the agent at ${name} did not answer ${route} within ${ms / 1000} s`;
-  return new CommandError({ code: 'TIMED_OUT', message });
+  const advice = isQuestion(route) ? '' : '; it may still do it, so check the result before you repeat it';
+  return new CommandError({ code: 'TIMED_OUT', message: message + advice });
 };
 
 const pathOf = (path: string, { params = {}, query = {} }: LooseInput): string => {
@@ -345,7 +351,9 @@ export const createClient = (agent: string | Way): Client => {
   async function call<R extends Route>(route: R, input: CallInput<R>): Promise<Envelope<Routes[R]['out']>>;
   async function call(route: string, input: LooseInput): Promise<Envelope<unknown>> {
     await way.ready();
-    const deadline = createDeadline(input.deadlineMs ?? DEADLINE_MS);
+    const deadline = createDeadline(
+      input.deadlineMs ?? (isQuestion(route) ? DEADLINE_MS : CHANGE_DEADLINE_MS),
+    );
     const signals = [deadline.signal, ...(input.abandon ? [input.abandon] : [])];
     try {
       const response = await open(way, route, input, AbortSignal.any(signals));

@@ -3,9 +3,6 @@ import { awaitAgent } from '../await-agent.ts';
 import { show } from '../context.ts';
 import type { CommandModule } from './command.ts';
 
-/** longer than usual: the agent makes its keys and starts all parts of a member */
-const DEADLINE_MS = 30_000;
-
 export const examples: CommandModule['examples'] = [
   ['shoal init', 'run this on the first host; the others join'],
 ];
@@ -14,7 +11,7 @@ export const define: CommandModule['define'] = (command, act) => {
   command.action(() =>
     act(async (context) => {
       await awaitAgent(context);
-      const envelope = await context.call('POST /init', { deadlineMs: DEADLINE_MS });
+      const envelope = await context.call('POST /init', {});
       show(context, envelope, ({ mesh, host }) => `${host} is the first host of the mesh ${mesh}`);
       if (!context.json) context.tell('to add a host: `shoal invite` prints the line to run there');
     }),

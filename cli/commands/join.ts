@@ -3,9 +3,6 @@ import { awaitAgent } from '../await-agent.ts';
 import { show } from '../context.ts';
 import type { CommandModule } from './command.ts';
 
-/** longer than usual: the agent tries every address of the invite for 10 s, then stores its identity */
-const DEADLINE_MS = 30_000;
-
 export const examples: CommandModule['examples'] = [
   ['shoal join shoal1:...', 'join with the line that `shoal invite` printed'],
 ];
@@ -15,10 +12,7 @@ export const define: CommandModule['define'] = (command, act) => {
     act(async (context) => {
       await awaitAgent(context);
       if (context.io.stderr.isTTY) context.tell('joining ...');
-      const envelope = await context.call('POST /join', {
-        body: { invite: invite.trim() },
-        deadlineMs: DEADLINE_MS,
-      });
+      const envelope = await context.call('POST /join', { body: { invite: invite.trim() } });
       show(context, envelope, ({ mesh, host }) => `${host} has joined the mesh ${mesh}`);
     }),
   );

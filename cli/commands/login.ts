@@ -13,9 +13,6 @@ export const registryName = (written: string): string => {
   return host === 'index.docker.io' ? DEFAULT_REGISTRY : host;
 };
 
-/** The registry may answer slowly. */
-const CHECK_MS = 30_000;
-
 interface Options {
   username?: string;
   passwordStdin?: boolean;
@@ -35,7 +32,7 @@ const login = async (context: Context, registry: string, options: Options): Prom
   const password = await passwordOf(context, options);
   if (username === '' || password === '') throw new UsageError('a login needs a user name and a password');
   const body = { registry, username, password };
-  const envelope = await context.call('POST /logins', { body, deadlineMs: CHECK_MS });
+  const envelope = await context.call('POST /logins', { body });
   const { unchecked } = envelope.data;
   if (unchecked !== null) context.tell(`note: the login is stored unchecked, since ${unchecked}`);
   show(context, envelope, () => `all hosts pull from ${registry} as ${username}`);

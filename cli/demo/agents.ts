@@ -10,7 +10,6 @@ import { until } from './wait.ts';
 export const ROOT = dirname(dirname(import.meta.dirname));
 const START_MS = 30_000;
 const VIEW_MS = 30_000;
-const JOIN_MS = 20_000;
 
 /** Starts the agents and waits until they answer. Calls `onEnd` for each one that ends. */
 export const startAgents = async (
@@ -92,7 +91,7 @@ export const formMesh = async (run: Run, signal: AbortSignal): Promise<void> => 
   const { data } = await createClient(first.socket).call('POST /invite', { body: {} });
   for (const host of others) {
     signal.throwIfAborted();
-    const joined = await createClient(host.socket).call('POST /join', { body: data, deadlineMs: JOIN_MS });
+    const joined = await createClient(host.socket).call('POST /join', { body: data });
     host.id = joined.data.id;
   }
   noteRun(run);

@@ -1,6 +1,6 @@
 /** Wrong command lines, help texts, and agents that are missing, slow or another program. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
+import { createServer, type ServerResponse } from 'node:http';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -157,7 +157,7 @@ describe('a slow agent', () => {
   const late = (route: string, seconds: number): string =>
     `shoal: the agent at ${agent.socket} did not answer ${route} within ${seconds} s\n`;
 
-  it('delays a command for at most 5 s, and a log for at most 12 s', async () => {
+  it('delays a question for at most 5 s, and a log for at most 12 s', async () => {
     const [hosts, ps, logs] = await Promise.all(
       [['hosts'], ['ps'], ['logs', 'a']].map((args) => shoal(args, { socket: agent.socket })),
     );
@@ -165,6 +165,25 @@ describe('a slow agent', () => {
     expect(ps).toEqual({ code: 1, out: '', err: late('GET /tasks', 5) });
     const err = late('GET /services/:service/logs', 12);
     expect(logs).toEqual({ code: 1, out: 'a.1@b | first\n', err });
+  });
+
+  it('has more time for a change than for a question', async () => {
+    const held = Promise.withResolvers<ServerResponse>();
+    agent.answers['DELETE /services/:service'] = (_, response) => {
+      held.resolve(response);
+      return WRITTEN;
+    };
+    const change = shoal(['rm', 'web'], { socket: agent.socket });
+    const response = await held.promise;
+    expect((await shoal(['hosts'], { socket: agent.socket })).err).toBe(late('GET /hosts', 5));
+    response.end(JSON.stringify({ data: { removed: ['web'] }, freshness: agent.freshness }));
+    expect(await change).toMatchObject({ code: 0, out: expect.stringContaining('web') });
+  });
+
+  it('may still make a change whose time ran out, and the error says so', async () => {
+    agent.answers['POST /invite'] = () => SILENCE;
+    const change = createClient(agent.socket).call('POST /invite', { body: {}, deadlineMs: 100 });
+    await expect(change).rejects.toThrow('it may still do it, so check the result before you repeat it');
   });
 });
 
