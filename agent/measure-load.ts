@@ -1,9 +1,10 @@
 import { diskSpaces } from './disks.ts';
 import type { Engine } from './engine/engine.ts';
 import type { Loop } from './loop.ts';
+import { everySeconds } from './periodic.ts';
 import type { Settings } from './settings.ts';
 
-const LOAD_EVERY_MS = 5_000;
+const LOAD_EVERY_S = 5;
 
 /** Passes this host's load to the loop every few seconds, until the returned function is called. */
 export function measureLoad(engine: Engine, loop: Loop, settings: Settings): () => void {
@@ -16,9 +17,8 @@ export function measureLoad(engine: Engine, loop: Loop, settings: Settings): () 
       isMeasuring = false;
     });
   };
-  const timer = setInterval(() => void next(), LOAD_EVERY_MS);
   void next();
-  return () => clearInterval(timer);
+  return everySeconds(LOAD_EVERY_S, () => void next());
 }
 
 async function measure(engine: Engine, loop: Loop, { dataDir, engine: url }: Settings): Promise<void> {

@@ -42,6 +42,7 @@ import { type FirewallCheck, openFirewallCheck } from './network/firewall-check.
 import type { Network } from './network/network.ts';
 import { openFlatNetwork } from './network/open.ts';
 import { watchRuleChanges } from './network/rule-changes.ts';
+import { everySeconds } from './periodic.ts';
 import { type RetirableEngine, retirable } from './retire.ts';
 import type { Settings } from './settings.ts';
 import { type Held, openStore } from './store.ts';
@@ -51,7 +52,7 @@ import { createNodeCrypto } from './trust/node-crypto.ts';
 import { createSealing } from './trust/sealing.ts';
 import { moveVolume } from './volume-data/move.ts';
 
-const SUBNETS_EVERY_MS = 10_000;
+const SUBNETS_EVERY_S = 10;
 const SEED_RETRY_MS = 1_000;
 const LOOK_MS = 50;
 /**
@@ -346,8 +347,7 @@ function runEngine(engine: Engine, loop: Loop, dns: Dns, network: Network | null
     if (event.event === 'up') network?.look();
     loop.post({ kind: 'engine', event });
   });
-  const timer = setInterval(() => followSubnets(), SUBNETS_EVERY_MS);
-  return () => clearInterval(timer);
+  return everySeconds(SUBNETS_EVERY_S, () => followSubnets());
 }
 
 const peersUp = (loop: Loop): boolean => loop.read((state) => state.gossip.peers.size > 0);

@@ -91,6 +91,7 @@ const REASONS: Readonly<Record<string, string>> = {
 };
 
 const isQuestion = (route: string): boolean => route.startsWith('GET ');
+const isChange = (route: string): boolean => !isQuestion(route) && route !== 'POST /deploy/plan';
 
 const FORBIDDEN = ['EACCES', 'EPERM'];
 
@@ -117,7 +118,7 @@ const connectionError = (
   if (error instanceof CommandError) return error;
   if (!signal.aborted) return connectionFault(error, name);
   const message = `the agent at ${name} did not answer ${route} within ${ms / 1000} s`;
-  const advice = isQuestion(route) ? '' : '; it may still do it, so check the result before you repeat it';
+  const advice = isChange(route) ? '; it may still do it, so check the result before you repeat it' : '';
   return new CommandError({ code: 'TIMED_OUT', message: message + advice });
 };
 

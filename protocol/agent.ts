@@ -24,6 +24,7 @@ import { peerOf } from './membership/view.ts';
 import { createZoneState } from './naming/state.ts';
 import { createNetwork } from './network/state.ts';
 import { notice } from './notices.ts';
+import { noteNews, planTick } from './pace.ts';
 import { noteStoredHosts } from './placement/newcomers.ts';
 import { createOrder } from './placement/order.ts';
 import { createRandom } from './random.ts';
@@ -36,7 +37,7 @@ import { createTable, idsOf, ownerBody } from './records/table.ts';
 import { NO_GROUPS } from './services/groups.ts';
 import { metNeeds } from './services/needs.ts';
 import { settle, tick } from './settle.ts';
-import { type HostFacts, type Identity, type State, startTimer } from './state.ts';
+import type { HostFacts, Identity, State } from './state.ts';
 import type { HostCrypto } from './trust/sealing.ts';
 
 /** The values that a host starts from. `rows` and `meta` are what its store held; a new host has none. */
@@ -77,6 +78,7 @@ export function createAgent(config: Config, restored: Restored, crypto: HostCryp
     atRest: new Map(),
     order: createOrder(),
     openSlots: new Map(),
+    pace: { newsAt: 0, isResting: false },
     nextReviewAt: 0,
     standby: new Map(),
     watches: new Map(),
@@ -141,6 +143,7 @@ export function step(state: State, input: Input): Effect[] {
     );
   settle(state);
   tellWritten(state);
+  noteNews(state, input);
   return takeEffects(state);
 }
 
@@ -169,7 +172,7 @@ function onStart(state: State): void {
   publishSelf(state);
   learnStoredMembers(state, idsOf(state.table, 'member'));
   noteStoredHosts(state, state.local.rebalancing.arrivals);
-  startTimer(state, 'tick', state.config.tunables.tickMs);
+  planTick(state);
 }
 
 function onTimer(state: State, timer: string, token: number): void {
@@ -177,7 +180,7 @@ function onTimer(state: State, timer: string, token: number): void {
   state.timers.delete(timer);
   if (timer === 'tick') {
     tick(state);
-    startTimer(state, 'tick', state.config.tunables.tickMs);
+    planTick(state);
   } else if (isFloodTimer(timer)) flood(state);
   else onAckTimer(state, timer);
 }

@@ -101,8 +101,9 @@ export const DEFAULTS = {
   movedTaskMs: 5_000,
   /** a host looks this often whether it has the files and devices that services need, since people plug them in */
   lookAgainMs: 10_000,
-  /** interval of the core's clock tick */
+  /** interval of the core's clock tick, and the same at rest (rule K4) */
   tickMs: 200,
+  restTickMs: 1_000,
   /** up to this number all hosts bid; above it only the best few by published load and a few by hash (rule C7) */
   allBidUpTo: 8,
   rankBidders: 4,

@@ -13,12 +13,12 @@ import { invariant } from './invariants.ts';
 import { diskLoad } from './load.ts';
 import { continueHostProbes, pingUnknownHosts } from './membership/accuse.ts';
 import { seekMissing } from './membership/discovery.ts';
+import { isUnsettled } from './membership/doubtful.ts';
 import { probeEndpoints } from './membership/endpoints.ts';
 import { publishLinks } from './membership/publish.ts';
 import { refreshView } from './membership/refresh.ts';
 import { refute } from './membership/refute.ts';
 import { republishOwn } from './membership/self.ts';
-import { hostState, viewOf } from './membership/view.ts';
 import { publishZone } from './naming/publish.ts';
 import { keepLease } from './network/lease.ts';
 import { publishNetwork } from './network/plan.ts';
@@ -40,7 +40,6 @@ import { advanceWorks } from './reconcile/work.ts';
 import { groupSlots } from './services/groups.ts';
 import { isUnchanged, liveServices, readService, type Service } from './services/read.ts';
 import { type Slot, slotService } from './slot.ts';
-import { isListed } from './sorted-list.ts';
 import { type State, startTimer } from './state.ts';
 import type { Millis } from './time.ts';
 
@@ -283,7 +282,7 @@ export function noteOwnLoad(state: State): void {
 
 /** Looks once a second at everything that may have changed without an input. */
 function review(state: State): void {
-  if (state.now < state.nextReviewAt) return;
+  if (state.now < state.nextReviewAt && !state.pace.isResting) return;
   state.nextReviewAt = state.now + REVIEW_MS;
   for (const slot of state.openSlots.keys()) state.dirty.services.add(slotService(slot));
   for (const work of state.local.work.values()) {
@@ -301,20 +300,6 @@ function review(state: State): void {
   moveContainers(state);
   rejoin(state);
   if (isUnsettled(state)) state.dirty.all = true;
-}
-
-/**
- * Returns true if a host is in doubt, or has started lately. Its state, and what its claims are worth, can then change merely
- * because time passes.
- */
-function isUnsettled(state: State): boolean {
-  const { engineGone, lastStartAt } = state.membership;
-  const { members, notAlive } = viewOf(state);
-  return (
-    state.now - lastStartAt < state.config.tunables.adoptMs + 2 * REVIEW_MS ||
-    [...engineGone.keys()].some((host) => isListed(members, host)) ||
-    notAlive.some((host) => !['failed', 'left'].includes(hostState(state, host)))
-  );
 }
 
 /** Sets one timer for the earliest moment at which something is due. */

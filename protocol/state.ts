@@ -72,6 +72,8 @@ export interface State {
   commands: CommandsState;
   /** slots for which hosts may bid now */
   openSlots: Map<Slot, OpenSlot>;
+  /** when the last news came, and whether the clock ticks slowly (`pace.ts`) */
+  pace: { newsAt: Millis; isResting: boolean };
   nextReviewAt: Millis;
   /** services that are looked at again though nothing may have changed, and when */
   standby: Map<string, Millis>;

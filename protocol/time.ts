@@ -44,3 +44,13 @@ export function stampedAt(stamp: string): Hlc {
 
 /** The latest moment that a JavaScript `Date` can show, in Unix ms. A later one would make queries fail. */
 export const LAST_DATE_MS = 8_640_000_000_000_000;
+
+/** A timer that fires this much before a round time counts as on time. */
+const EARLY_MS = 50;
+
+/**
+ * Returns the time until the wall clock next shows a multiple of the period. Periodic work is done at these times, on all hosts:
+ * an agent at rest then wakes once a second, and waking costs more than the work. Clocks that differ only cost further wake-ups.
+ */
+export const untilRoundMs = (wall: Millis, periodMs: Millis): Millis =>
+  periodMs + EARLY_MS - ((wall + EARLY_MS) % periodMs);

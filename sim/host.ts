@@ -6,9 +6,8 @@ import { type Batch, createLoop, type Drivers, type Loop } from '../agent/loop.t
 import type { Config } from '../protocol/config.ts';
 import type { LinkTarget } from '../protocol/effect.ts';
 import type { EngineOp } from '../protocol/engine.ts';
-import { createHeartbeat, type HeartbeatState, stepHeartbeat } from '../protocol/heartbeat/machine.ts';
-import { TICK_MS } from '../protocol/heartbeat/timing.ts';
-import { type HeartbeatInput, startsAbove } from '../protocol/heartbeat/types.ts';
+import { createHeartbeat, type HeartbeatState } from '../protocol/heartbeat/machine.ts';
+import { startsAbove } from '../protocol/heartbeat/types.ts';
 import type { Address, HostId } from '../protocol/identity.ts';
 import { nonceAt } from '../protocol/membership/twin.ts';
 import type { Message } from '../protocol/message.ts';
@@ -24,9 +23,11 @@ import {
 } from '../protocol/rehearse/engine.ts';
 import type { HostFacts } from '../protocol/state.ts';
 import type { Millis } from '../protocol/time.ts';
+import { monotonic, TRUE_WALL_MS, wall } from './clocks.ts';
 import { countBatch, countLog, countRare } from './counters.ts';
 import { chainOf, createCrypto, createMac, hostIdOf, MESH } from './crypto.ts';
 import { crash, crashAtBoundary, createDisk, type Disk, loseUnsynced, read, write } from './disk.ts';
+import { stepMachine, tickHeartbeat } from './heartbeats.ts';
 import { createHostNet, type HostNet, programNet } from './host-network.ts';
 import { asOlder, asOlderSays } from './older.ts';
 import { createProcess, enter, type Process, thaw } from './process.ts';
@@ -106,7 +107,6 @@ export interface Agent {
   process: Process;
 }
 
-export const TRUE_WALL_MS = 1_772_323_200_000;
 const START_AGENT_MS = 80;
 /** time between the last message of an agent that leaves its key to another host and its end */
 const FAREWELL_MS = 500;
@@ -278,19 +278,6 @@ export function freeze(host: Host, ms: Millis): void {
   after(host.world, ms, () => process.frozen === waiting && thaw(process));
 }
 
-/** The host's monotonic clock, which starts at another value on each host. */
-const monotonic = (host: Host): Millis => host.world.now + (hash32(host.name) % 1_000_000) * host.boots;
-function wall({ world, clockOffsetMs, clockDrift, driftsSince }: Host): Millis {
-  return Math.floor(TRUE_WALL_MS + world.now + clockOffsetMs + clockDrift * (world.now - driftsSince));
-}
-
-/** Makes the clock run too fast by this share from now on. What it has gained so far stays. */
-export function setDrift(host: Host, share: number): void {
-  host.clockOffsetMs += Math.round(host.clockDrift * (host.world.now - host.driftsSince));
-  host.clockDrift = share;
-  host.driftsSince = host.world.now;
-}
-
 function driversOf(host: Host, process: Process): Drivers {
   const { world, wire, disk } = host;
   const later = (ms: Millis, run: () => void): void => after(world, ms, () => enter(process, run));
@@ -375,26 +362,4 @@ function turnOf({ isOlder, agent }: Host, run: () => void): void {
       agent?.loop.read((state) => state),
     );
   else run();
-}
-
-function tickHeartbeat(host: Host, process: Process): void {
-  const { world } = host;
-  after(world, TICK_MS + nextFraction(host.random), () => enter(process, () => tickHeartbeat(host, process)));
-  const mainAgeMs = process.stalledUntil > world.now ? world.now - process.stalledSince : 0;
-  stepMachine(host, { kind: 'tick', mainAgeMs });
-}
-
-type Happening = HeartbeatInput extends infer I
-  ? I extends unknown
-    ? Omit<I, 'now' | 'wall'>
-    : never
-  : never;
-
-export function stepMachine(host: Host, happening: Happening): void {
-  if (!host.agent) return;
-  const { machine, loop } = host.agent;
-  for (const effect of stepHeartbeat(machine, { ...happening, now: monotonic(host), wall: wall(host) })) {
-    if (effect.kind === 'datagram') host.wire.datagram(host, effect.address, effect.port, effect.bytes);
-    else loop.post({ kind: 'heartbeat', report: effect });
-  }
 }

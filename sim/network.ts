@@ -8,7 +8,8 @@ import { createPaths, isOpenBothWays, sendDatagram, sendReliably } from '../prot
 import type { Millis } from '../protocol/time.ts';
 import { broadcast, closeAll, createLinks, dial, send, setRing, tend } from './connections.ts';
 import { count, hostAt, type Network } from './fabric.ts';
-import { type Host, stepMachine, type Wire } from './host.ts';
+import { stepMachine } from './heartbeats.ts';
+import type { Host, Wire } from './host.ts';
 import { enter } from './process.ts';
 import { after, streamOf, type World } from './world.ts';
 

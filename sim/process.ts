@@ -15,6 +15,8 @@ export interface Process {
   due: Set<() => void>;
   /** what waits while the whole process is frozen; null if it is not */
   frozen: (() => void)[] | null;
+  /** the planned tick of the heartbeat machine */
+  nextTick: { at: Millis } | null;
   /** see HeartbeatFeed */
   startsGiven: number | undefined;
   zone: { services: Map<string, ZoneService>; hosts: readonly ZoneHost[]; flat: readonly Block[] };
@@ -32,6 +34,7 @@ export const createProcess = (): Process => ({
   stalledSince: 0,
   due: new Set(),
   frozen: null,
+  nextTick: null,
   startsGiven: undefined,
   zone: { services: new Map(), hosts: [], flat: [] },
   ports: {},

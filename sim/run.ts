@@ -155,7 +155,7 @@ function conclude(session: Session): Outcome {
 /** Waits for the last moves, and then runs for `QUIET_MS`. Returns the counts of messages before that. */
 function runQuietly(mesh: Mesh): Map<string, number> {
   for (let ms = 0; ; ms += QUIET_MS) {
-    const isAnyDue = endsQuarantineSoon(mesh) || givesUpSoon(mesh);
+    const isAnyDue = endsQuarantineSoon(mesh) || givesUpSoon(mesh) || hasOffers(mesh);
     const before = new Map(mesh.net.sent);
     runFor(mesh, QUIET_MS);
     // Rebalancing is looked at afterwards, since it may begin at any time, as when a crash loop has ended.
@@ -287,16 +287,21 @@ const givesUpSoon = (mesh: Mesh): boolean =>
       .some((inMs) => inMs > -QUIET_MS && inMs < 2 * QUIET_MS);
   });
 
+/** True if a host offers a task. It hands the task over or takes the offer back within seconds (rule C41). */
+const hasOffers = (mesh: Mesh): boolean =>
+  alive(mesh).some((host) => stateOf(host).local.rebalancing.offers.size > 0);
+
 /** True if tasks move to a host that has come, have just moved, or are about to (rule C42). */
 const isRebalancing = (mesh: Mesh): boolean =>
+  hasOffers(mesh) ||
   alive(mesh).some((host) => {
     const state = stateOf(host);
     const { now, local, config } = state;
-    const { offers, arrivals } = local.rebalancing;
+    const { arrivals } = local.rebalancing;
     const isNear = (from: Millis): boolean =>
       from > now - QUIET_MS - config.tunables.drainMs && from < now + 2 * config.tunables.rebalanceAfterMs;
     const isHeldUp = isEverybodyHeard(state) && isInDoubt({ ...state, now: now - QUIET_MS });
-    return offers.size > 0 || [...arrivals.newcomers.values()].some(({ from }) => isHeldUp || isNear(from));
+    return [...arrivals.newcomers.values()].some(({ from }) => isHeldUp || isNear(from));
   });
 
 /**

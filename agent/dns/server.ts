@@ -3,7 +3,7 @@
 import type { HostId } from '../../protocol/identity.ts';
 import { applyDelta, createZone, setLocalSubnets, wholeZone, type Zone } from '../../protocol/naming/zone.ts';
 import type { ZoneDelta } from '../../protocol/naming/zone-view.ts';
-import { everySecond } from '../every-second.ts';
+import { everySeconds } from '../periodic.ts';
 import { createDnsWords, createStaleness, type DnsNumbers, questionsIn } from './counters.ts';
 import type { DnsAddress, FailedAddress, FromWorker, WorkerSettings } from './messages.ts';
 import { startThread } from './thread.ts';
@@ -107,7 +107,7 @@ export async function startDns(options: DnsOptions): Promise<Dns> {
     active.serve({ ...settings, zone: zone.loaded ? wholeZone(zone) : undefined });
 
   const staleness = createStaleness();
-  const stopNoting = everySecond(staleness.note);
+  const stopNoting = everySeconds(1, staleness.note);
   const dns: Dns = {
     zone,
     bound: [],

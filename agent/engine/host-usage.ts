@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises';
+import { readFileSync } from 'node:fs';
 import { cpus, freemem, totalmem } from 'node:os';
 
 /** Load of the whole host, 0 to 1000 each: CPU of all cores since the last call, and memory that is not available. */
@@ -17,30 +17,34 @@ const SHORTEST_TICKS = 20;
 
 /** Each reader remembers its own last reading, so that two readers do not shorten each other's interval. */
 export function usageReader(): () => Promise<Usage> {
-  let last: CpuTicks = { busy: 0, total: 0 };
-  let cpuMille = 0;
   // The first interval begins here. An earlier answer is the average since boot.
-  const opened = cpuTicks().then((ticks) => {
-    cpuMille = mille(ticks.busy, ticks.total);
-    last = ticks;
-  });
+  let last = cpuTicks();
+  let cpuMille = mille(last.busy, last.total);
   return async () => {
-    await opened;
-    const now = await cpuTicks();
+    const now = cpuTicks();
     const total = now.total - last.total;
     if (total >= SHORTEST_TICKS) {
       cpuMille = mille(now.busy - last.busy, total);
       last = now;
     }
-    return { cpuMille, memoryMille: await memoryMille() };
+    return { cpuMille, memoryMille: memoryMille() };
   };
 }
 
 const mille = (part: number, whole: number): number =>
   whole <= 0 ? 0 : Math.min(1000, Math.max(0, Math.round((part / whole) * 1000)));
 
-async function cpuTicks(): Promise<CpuTicks> {
-  const stat = await readFile('/proc/stat', 'utf8').catch(() => '');
+/** Files in /proc never wait for a disk, and reading them at once saves five turns of the IO threads. */
+function readProc(name: string): string {
+  try {
+    return readFileSync(`/proc/${name}`, 'utf8');
+  } catch {
+    return '';
+  }
+}
+
+function cpuTicks(): CpuTicks {
+  const stat = readProc('stat');
   const line = stat.match(/^cpu\s+(.*)$/m)?.[1];
   if (!line) return ticksOfOs();
   // Columns: user nice system idle iowait irq softirq steal. Guest time is part of user.
@@ -60,8 +64,8 @@ function ticksOfOs(): CpuTicks {
   return { busy: total - idle, total };
 }
 
-async function memoryMille(): Promise<number> {
-  const text = await readFile('/proc/meminfo', 'utf8').catch(() => '');
+function memoryMille(): number {
+  const text = readProc('meminfo');
   const total = Number(text.match(/^MemTotal:\s+(\d+)/m)?.[1] ?? 0);
   const available = Number(text.match(/^MemAvailable:\s+(\d+)/m)?.[1] ?? 0);
   if (total > 0) return mille(total - available, total);

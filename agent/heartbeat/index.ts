@@ -6,7 +6,7 @@ import { DEFAULTS } from '../../protocol/config.ts';
 import type { HeartbeatCounters, HeartbeatTunables } from '../../protocol/heartbeat/machine.ts';
 import type { HeartbeatFeed, HeartbeatIdentity, HeartbeatReport } from '../../protocol/heartbeat/types.ts';
 import type { Address } from '../../protocol/identity.ts';
-import { everySecond } from '../every-second.ts';
+import { everySeconds } from '../periodic.ts';
 import { createFeedDiff } from './feed-diff.ts';
 import type { FromWorker, WorkerStart } from './messages.ts';
 import { createSharedWords, loadCounters, noteMainTurn } from './shared.ts';
@@ -78,7 +78,7 @@ export async function startHeartbeat(options: HeartbeatOptions): Promise<Heartbe
     bound.reject(new Error(`the heartbeat thread died at its start: ${reason}`));
   });
   // The loop has no turns while it waits for a slow disk, and is alive all the same.
-  const stopNoting = everySecond(alive);
+  const stopNoting = everySeconds(1, alive);
   const close = async (): Promise<void> => {
     isClosed = true;
     stopNoting();

@@ -1,7 +1,6 @@
 /** The heartbeat thread: a socket, a clock and the pure heartbeat machine. Nothing that the main thread does delays it. */
 import { parentPort, workerData } from 'node:worker_threads';
 import { createHeartbeat, stepHeartbeat } from '../../protocol/heartbeat/machine.ts';
-import { TICK_MS } from '../../protocol/heartbeat/timing.ts';
 import type { HeartbeatInput, HeartbeatPeer } from '../../protocol/heartbeat/types.ts';
 import { createPairKeys } from './keys.ts';
 import type { FromWorker, WorkerFeed, WorkerStart } from './messages.ts';
@@ -21,6 +20,7 @@ const socket = openSocket(listen, {
   datagram: (bytes, from) => step({ ...clocks(), kind: 'datagram', bytes, ...from }),
 });
 let peers: readonly HeartbeatPeer[] = [];
+let planned: { at: number; timer: NodeJS.Timeout } | undefined;
 
 parentPort?.on('message', ({ peers: changed, ...feed }: WorkerFeed) => {
   if (changed !== undefined) {
@@ -29,11 +29,21 @@ parentPort?.on('message', ({ peers: changed, ...feed }: WorkerFeed) => {
   }
   step({ ...clocks(), kind: 'feed', feed: { ...feed, peers } });
 });
-// Tick after the loop has read the socket: datagrams that arrived while this thread waited for a CPU must count
-// first.
-setInterval(() => setImmediate(tick), TICK_MS);
+planTick();
+
+function planTick(): void {
+  const at = machine.tickAt;
+  if (planned?.at === at) return;
+  clearTimeout(planned?.timer);
+  // Node's timers fire up to 1 ms early.
+  const ms = Math.max(0, Math.ceil(at - performance.now())) + 1;
+  // Tick after the loop has read the socket: datagrams that arrived while this thread waited for a CPU must count first.
+  planned = { at, timer: setTimeout(() => setImmediate(tick), ms) };
+}
 
 function tick(): void {
+  clearTimeout(planned?.timer);
+  planned = undefined;
   step({ ...clocks(), kind: 'tick', mainAgeMs: mainAgeMs(words) });
   addCounters(words, machine.counters);
 }
@@ -50,6 +60,7 @@ function step(input: HeartbeatInput): void {
       tell({ kind, report });
     }
   }
+  planTick();
 }
 
 function clocks(): { now: number; wall: number } {

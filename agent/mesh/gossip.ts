@@ -286,8 +286,8 @@ const OPTIONS: Parameters<typeof gossipsub>[0] = {
   // Our own dialler keeps the links. gossipsub has no addresses to dial.
   directConnectTicks: Number.MAX_SAFE_INTEGER,
   // Scoring must not silence members: many may share an address (tests, NAT), and rows are checked when they are
-  // merged.
-  scoreParams: { IPColocationFactorWeight: 0, behaviourPenaltyWeight: 0 },
+  // merged. So scores need not decay each second either.
+  scoreParams: { IPColocationFactorWeight: 0, behaviourPenaltyWeight: 0, decayInterval: 60_000 },
   maxInboundDataLength: MAX_FRAME_BYTES,
   maxOutboundBufferSize: MAX_BACKLOG_BYTES,
 };

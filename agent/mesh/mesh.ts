@@ -7,7 +7,7 @@ import type { Connection, Libp2p, Stream } from '@libp2p/interface';
 import type { Address, HostId, MeshId } from '../../protocol/identity.ts';
 import type { Certificate } from '../../protocol/trust/certificate.ts';
 import type { Crypto } from '../../protocol/trust/crypto.ts';
-import { everySecond } from '../every-second.ts';
+import { everySeconds } from '../periodic.ts';
 import { remoteEnd, toMultiaddr } from './address.ts';
 import { type Admission, answerGreeting, welcome } from './admission.ts';
 import {
@@ -238,7 +238,7 @@ async function start(parts: Parts): Promise<void> {
     const link = linkOfPeer(peerId);
     if (link) wish.events.flood(link.host, bytes);
   });
-  parts.stopMending = everySecond(() => mend(parts));
+  parts.stopMending = everySeconds(1, () => mend(parts));
 }
 
 function shun(parts: Parts, host: HostId): void {

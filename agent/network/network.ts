@@ -8,6 +8,7 @@ import type { NetworkPeer, NetworkPlan } from '../../protocol/network/plan.ts';
 import type { HostNetwork } from '../../protocol/network/state.ts';
 import { CallFailed, connectDocker, type DockerTarget } from '../engine/docker/connection.ts';
 import type { Log } from '../log.ts';
+import { everySeconds } from '../periodic.ts';
 import { ensureBridge, removeBridges } from './bridge.ts';
 import { openKernel } from './kernel.ts';
 import { removeLinks, routedElsewhere } from './links.ts';
@@ -21,7 +22,7 @@ import type { Touched } from './touched.ts';
 import type { Underlay } from './underlay.ts';
 
 /** The documentation promises repair within five seconds. */
-const LOOK_EVERY_MS = 4_000;
+const LOOK_EVERY_S = 4;
 /** Changes within this time are handled together, as containers come and go in groups. The first one is handled at once. */
 const GATHER_MS = 50;
 
@@ -168,12 +169,12 @@ export function openNetwork({ docker, underlay, changes, log, report }: NetworkO
     isDue = true;
     next();
   };
-  const timer = setInterval(look, LOOK_EVERY_MS);
+  const stopLooking = everySeconds(LOOK_EVERY_S, look);
   // A reload of the host's firewall deletes our rules.
   changes.onOthers(look);
 
   const stop = async (): Promise<void> => {
-    clearInterval(timer);
+    stopLooking();
     isOver = true;
     plan = null;
     await work;

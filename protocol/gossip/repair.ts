@@ -11,7 +11,7 @@ import { pingIfFailed } from '../membership/accuse.ts';
 import type { Fingerprint, Message } from '../message.ts';
 import { removedHosts } from '../records/merge.ts';
 import { type Row, type RowKey, rowKey } from '../records/row.ts';
-import { BUCKETS, bucketOf, type Digest, rowFingerprint } from '../records/table.ts';
+import { BUCKETS, bucketOf, type Digest, isSameDigest, rowFingerprint } from '../records/table.ts';
 import { emit, type State } from '../state.ts';
 import { inParts } from './spread.ts';
 import type { PeerGossip } from './state.ts';
@@ -30,7 +30,7 @@ export const createPeerGossip = (address?: string): PeerGossip => ({
 export function noteDigest(state: State, host: HostId, digest: Digest): void {
   const peer = state.gossip.peers.get(host);
   if (!peer) return;
-  if (sameDigest(digest, state.table.digest)) {
+  if (isSameDigest(digest, state.table.digest)) {
     peer.differsSince = null;
     peer.pauseMs = 0;
     noteSynced(state, host);
@@ -48,8 +48,6 @@ function noteSynced(state: State, host: HostId): void {
   peer.synced = true;
   pingIfFailed(state, host);
 }
-
-const sameDigest = (a: Digest, b: Digest): boolean => a[0] === b[0] && a[1] === b[1];
 
 /** Starts a repair with each peer whose digest has differed for a while. Called on ticks. */
 export function startDueRepairs(state: State): void {

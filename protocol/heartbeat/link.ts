@@ -5,7 +5,7 @@ import { hash32 } from '../random.ts';
 import type { Millis } from '../time.ts';
 import { idPrefix, idShort } from './packet.ts';
 import type { HeartbeatTunables } from './timing.ts';
-import { type Arrivals, createArrivals, feelerEveryMs, TICK_MS } from './timing.ts';
+import { type Arrivals, createArrivals, feelerEveryMs } from './timing.ts';
 import type { Digest, HeartbeatPeer } from './types.ts';
 
 /**
@@ -91,7 +91,7 @@ export function applyPeers(
   links.given = peers;
   for (const peer of news) {
     const link = links.all.get(peer.host) ?? createLink(links, peer, tunables);
-    updateLink(links, link, peer, at, tunables);
+    updateLink(link, peer, at);
   }
   if (!isSameHosts) {
     dropUnlisted(links.all, peers);
@@ -129,13 +129,7 @@ function createLink(links: Links, peer: HeartbeatPeer, tunables: HeartbeatTunabl
   return link;
 }
 
-function updateLink(
-  links: Links,
-  link: Link,
-  peer: HeartbeatPeer,
-  { now, live }: Moment,
-  tunables: HeartbeatTunables,
-): void {
+function updateLink(link: Link, peer: HeartbeatPeer, { now, live }: Moment): void {
   const before = link.peer;
   link.peer = { ...peer };
   if (peer.address !== before.address || peer.port !== before.port) {
@@ -149,32 +143,11 @@ function updateLink(
     link.silentNextAt = undefined;
     link.arrivals.lastAt = undefined;
   }
-  if (peer.beat !== before.beat) {
-    link.beatAt = peer.beat ? freePhase(links, now, tunables.heartbeatMs) : Number.POSITIVE_INFINITY;
-  }
+  if (peer.beat !== before.beat) link.beatAt = peer.beat ? now : Number.POSITIVE_INFINITY;
   if (peer.feel !== before.feel) {
     link.feelSince = now;
     link.feelAt = peer.feel ? now + (hash32(peer.host) % feelerEveryMs(0)) : Number.POSITIVE_INFINITY;
   }
-}
-
-/**
- * Chooses when to send a new peer's heartbeats: the soonest 100 ms slot of a period that has the fewest
- * others.
- */
-function freePhase(links: Links, now: Millis, heartbeatMs: Millis): Millis {
-  const slots = Math.max(1, Math.floor(heartbeatMs / TICK_MS));
-  const slotOf = (at: Millis): number => Math.floor((at % heartbeatMs) / TICK_MS);
-  const taken = new Array<number>(slots + 1).fill(0);
-  for (const { beatAt } of links.all.values()) {
-    if (Number.isFinite(beatAt)) taken[slotOf(beatAt)]! += 1;
-  }
-  let best = now;
-  for (let i = 1; i < slots; i++) {
-    const at = now + i * TICK_MS;
-    if (taken[slotOf(at)]! < taken[slotOf(best)]!) best = at;
-  }
-  return best;
 }
 
 function dropUnlisted(all: Map<HostId, Link>, peers: readonly HeartbeatPeer[]): void {

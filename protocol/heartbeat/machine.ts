@@ -1,10 +1,10 @@
 /**
- * The heartbeat machine (rule V7) is pure and driven by a tick about every 100 ms. It sends heartbeats to the
+ * The heartbeat machine (rule V7) is pure, and names the time of its next tick in `tickAt`. It sends heartbeats to the
  * peers in the feed, learns how long each watched one may be silent, and accepts authentic datagrams from any
  * address. What it has accepted is kept in memory only: after a restart of this host, a recorded datagram of
  * a peer may be accepted once, until the peer sends its next one. The core's TCP probes cover that.
  */
-import type { Millis } from '../time.ts';
+import { type Millis, untilRoundMs } from '../time.ts';
 import { applyPeers, type Link, type Moment } from './link.ts';
 import { receive } from './receive.ts';
 import { send } from './send.ts';
@@ -49,7 +49,22 @@ export function stepHeartbeat(state: HeartbeatState, input: HeartbeatInput): Hea
       reportUnwell(state, input.code, input.now, effects);
       break;
   }
+  state.lastInputAt = input.now;
+  // A tick that is due is not put off.
+  if (input.kind === 'tick' || input.now < state.tickAt) state.tickAt = nextTickAt(state, input.now);
   return effects;
+}
+
+/** Plans the next tick: once a period while all peers are heard, and up to every TICK_MS while one is late. */
+function nextTickAt(state: HeartbeatState, now: Millis): Millis {
+  const { heartbeatMs } = state.tunables;
+  if (state.lastTickAt === undefined) return now;
+  let at = state.lastTickAt + LATE_PERIODS * heartbeatMs;
+  for (const link of state.links.active) {
+    const lateAt = link.peer.watch ? silentSince(link) + state.stalledMs + LATE_PERIODS * heartbeatMs : at;
+    at = Math.min(at, link.beatAt, link.feelAt, lateAt);
+  }
+  return Math.max(at, state.lastTickAt + TICK_MS, now);
 }
 
 /**
@@ -57,13 +72,13 @@ export function stepHeartbeat(state: HeartbeatState, input: HeartbeatInput): Hea
  * after a freeze a waiting datagram may come before the tick.
  */
 function noteStall(state: HeartbeatState, now: Millis): void {
-  if (state.lastTickAt === undefined) return;
-  const lateMs = now - state.lastTickAt - TICK_MS;
-  if (lateMs <= STALL_MS) return;
-  state.stalledMs += lateMs;
-  state.stalledSinceTickMs += lateMs;
-  state.stall = { from: state.lastTickAt, to: now };
-  state.lastTickAt = now;
+  if (state.lastTickAt === undefined || now - state.tickAt <= STALL_MS) return;
+  // The freeze may have begun soon after the last input, long before the tick was due.
+  const stalledMs = now - Math.min(state.tickAt, state.lastInputAt + TICK_MS);
+  state.stalledMs += stalledMs;
+  state.stalledSinceTickMs += stalledMs;
+  state.stall = { from: state.lastInputAt, to: now };
+  state.tickAt = now;
   // A round trip measured across the stall would be as long as the stall.
   for (const link of state.links.active) link.sent = [];
 }
@@ -78,15 +93,16 @@ function tick(state: HeartbeatState, input: InputOf<'tick'>, at: Moment, effects
   for (const link of state.links.active) {
     if (link.peer.beat && at.now >= link.beatAt) {
       send(state, link, 'beat', input, effects);
-      link.beatAt = nextInPhase(link.beatAt, at.now, state.tunables.heartbeatMs);
+      link.beatAt = at.now + untilRoundMs(input.wall, state.tunables.heartbeatMs);
     }
     if (link.peer.watch) watch(state, link, input, at, effects);
   }
   feelFailed(state, input, effects);
 }
 
-const nextInPhase = (planned: Millis, now: Millis, periodMs: Millis): Millis =>
-  planned + (Math.floor((now - planned) / periodMs) + 1) * periodMs;
+/** The live time since which a watched peer has sent nothing. */
+const silentSince = ({ watchedLive = 0, heardLive = watchedLive }: Link): Millis =>
+  Math.max(watchedLive, heardLive);
 
 function watch(
   state: HeartbeatState,
@@ -95,8 +111,7 @@ function watch(
   { now, live }: Moment,
   effects: HeartbeatEffect[],
 ): void {
-  const since = Math.max(link.watchedLive ?? live, link.heardLive ?? Number.NEGATIVE_INFINITY);
-  const forMs = live - since;
+  const forMs = live - silentSince(link);
   const { heartbeatMs, silenceCeilingMs } = state.tunables;
   const isLate = forMs > LATE_PERIODS * heartbeatMs && forMs < silenceCeilingMs;
   if (isLate && now - link.lateFeelerAt >= LATE_FEELER_MS) {

@@ -33,7 +33,10 @@ export interface HeartbeatState {
   feed: Omit<HeartbeatFeed, 'peers'>;
   mainAgeMs: Millis;
   readOnlySince: Millis | undefined;
+  lastInputAt: Millis;
   lastTickAt: Millis | undefined;
+  /** the driver ticks at this time or soon after; any input may change it */
+  tickAt: Millis;
   /** time of all stalls, and of those since the last tick */
   stalledMs: Millis;
   stalledSinceTickMs: Millis;
@@ -66,7 +69,9 @@ export function createHeartbeat(
     feed: { digest: [0, 0], incarnation: 0, load: { cpuMille: 0, memoryMille: 0, containers: 0 } },
     mainAgeMs: 0,
     readOnlySince: undefined,
+    lastInputAt: 0,
     lastTickAt: undefined,
+    tickAt: 0,
     stalledMs: 0,
     stalledSinceTickMs: 0,
     stall: undefined,

@@ -4,7 +4,7 @@ import type { Millis } from '../time.ts';
 
 export type HeartbeatTunables = Pick<Tunables, 'heartbeatMs' | 'silenceFloorMs' | 'silenceCeilingMs'>;
 
-/** time between two ticks */
+/** shortest time between two ticks */
 export const TICK_MS = 100;
 /** a tick this much later than planned means that this host was frozen, not that its peers were silent */
 export const STALL_MS = 500;

@@ -4,11 +4,15 @@
  */
 
 import type { HostId } from '../identity.ts';
+import { isListed } from '../sorted-list.ts';
 import type { State } from '../state.ts';
 import { isUnattended } from './endpoints.ts';
 import { OPEN } from './state.ts';
 import { alertsAbout, isAccused, isStartWindowOver, isStillFailed, reportsStalled } from './verdict.ts';
 import { hostBody, hostState, isKnownHost, nearPeers, viewOf } from './view.ts';
+
+/** A host counts as lately started for this long after its time to resume tasks, so that two more reviews see it. */
+const AFTER_START_MS = 2_000;
 
 /**
  * Returns hosts whose verdict may have changed, this host included. If rows about hosts have changed, these are the hosts that the
@@ -63,3 +67,17 @@ function isCertain(state: State, host: HostId): boolean {
 /** True if any observer reports less than `unreachable`. */
 const isContradicted = (state: State, host: HostId): boolean =>
   [...alertsAbout(state, host).values()].some(({ says }) => says !== 'unreachable');
+
+/**
+ * Returns true if a host is in doubt, or has started lately. Its state, and what its claims are worth, can then change merely
+ * because time passes.
+ */
+export function isUnsettled(state: State): boolean {
+  const { engineGone, lastStartAt } = state.membership;
+  const { members, notAlive } = viewOf(state);
+  return (
+    state.now - lastStartAt < state.config.tunables.adoptMs + AFTER_START_MS ||
+    [...engineGone.keys()].some((host) => isListed(members, host)) ||
+    notAlive.some((host) => !['failed', 'left'].includes(hostState(state, host)))
+  );
+}

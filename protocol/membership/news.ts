@@ -9,8 +9,9 @@ import { onHeard, onSilent, PING_PAUSE_MS, ping } from './accuse.ts';
 import type { PeerState } from './state.ts';
 import { hostBody, hostState, nearPeers, noteChanged, peerOf } from './view.ts';
 
-/** A pause between inputs longer than this means that the own main loop stood still: ticks are more frequent. */
+/** A pause between inputs longer than these means that the own main loop stood still: ticks are more frequent. */
 const STALL_MS = 1_000;
+const STALL_AT_REST_MS = 1_200;
 /**
  * Limit for the time that is added to `heardAt`. If the main loop stalls again and again, it has still read its inbox
  * in between, so a host that stays silent has died.
@@ -23,7 +24,7 @@ const MAX_OWN_STALL_MS = 10_000;
  */
 export function noteStall(state: State, now: Millis): void {
   const before = state.now;
-  if (now - before < STALL_MS) return;
+  if (now - before < (state.pace.isResting ? STALL_AT_REST_MS : STALL_MS)) return;
   for (const [, peer] of nearPeers(state)) {
     if (peer.heardAt === null || peer.ownStallMs >= MAX_OWN_STALL_MS) continue;
     peer.heardAt += now - before;

@@ -7,7 +7,7 @@ import type { LinkTarget } from '../effect.ts';
 import type { HeartbeatFeed, HeartbeatPeer } from '../heartbeat/types.ts';
 import type { HostId } from '../identity.ts';
 import type { Load } from '../load.ts';
-import type { Digest } from '../records/table.ts';
+import { type Digest, isSameDigest } from '../records/table.ts';
 import { type ListKind, revised } from '../sorted-list.ts';
 import { emit, type State } from '../state.ts';
 import { sameBytes } from '../trust/certificate.ts';
@@ -115,8 +115,7 @@ function publishFeed(state: State): void {
 
 const isSameFeed = (published: HeartbeatFeed, digest: Digest, incarnation: number, load: Load): boolean =>
   published.incarnation === incarnation &&
-  published.digest[0] === digest[0] &&
-  published.digest[1] === digest[1] &&
+  isSameDigest(published.digest, digest) &&
   published.load.cpuMille === load.cpuMille &&
   published.load.memoryMille === load.memoryMille &&
   published.load.containers === load.containers &&

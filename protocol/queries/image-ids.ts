@@ -34,6 +34,9 @@ export function differingImages(state: State, service: Service): Map<HostId, str
 const short = (id: string): string => id.replace(/^sha256:/, '').slice(0, SHOWN);
 
 function listed(state: State, hosts: HostId[]): string {
-  const names = hosts.slice(0, MOST_HOSTS).map((host) => hostName(state, host));
+  const names = hosts
+    .map((host) => hostName(state, host))
+    .sort()
+    .slice(0, MOST_HOSTS);
   return names.join(', ') + (hosts.length > MOST_HOSTS ? ` and ${hosts.length - MOST_HOSTS} more` : '');
 }

@@ -11,6 +11,8 @@ import type { Entry } from './kind.ts';
 import { type Row, type RowKey, rowKey } from './row.ts';
 
 export type Digest = [high: number, low: number];
+
+export const isSameDigest = (a: Digest, b: Digest): boolean => a[0] === b[0] && a[1] === b[1];
 export const BUCKETS = 256;
 /** approximate size of a row without its body */
 const ROW_BYTES = 200;

@@ -1,5 +1,6 @@
 import { hlcWall } from '../../protocol/time.ts';
-import { type Host, TRUE_WALL_MS } from '../host.ts';
+import { TRUE_WALL_MS } from '../clocks.ts';
+import type { Host } from '../host.ts';
 import { type Check, type Memory, remembering } from './check.ts';
 import { begun } from './truth.ts';
 

@@ -9,13 +9,14 @@ interface Ticks {
   token: number;
   /** sequence number of the host's rows: floods of new rows use timers as well */
   seq: number;
-  /** start of the present calm, and the lowest number of timers started per second since */
+  /** the core's last news, if it rests */
+  restsAfter: Millis | null;
+  /** start of the present calm, and the lowest number of timers started per tick since */
   calmSince: Millis;
   fewest: number;
 }
 
 const recall = remembering(() => new WeakMap<State, Ticks>());
-const SECOND_MS = 1_000;
 const CALM_MS = 6_000;
 const STEADY_MS = 3_000;
 
@@ -27,7 +28,8 @@ export const clockTicksOnce: Check = {
   look: (mesh, memory) =>
     begun(mesh).flatMap(({ host, state }) => {
       const { now: at } = mesh.world;
-      const anew = { at, token: state.nextToken, seq: state.meta.seq };
+      const restsAfter = state.pace.isResting ? state.pace.newsAt : null;
+      const anew = { at, token: state.nextToken, seq: state.meta.seq, restsAfter };
       const before = recall(memory).get(state);
       // A bid that waits for a better one sets timers of its own, and so does each task that has just begun
       // to serve again.
@@ -39,12 +41,14 @@ export const clockTicksOnce: Check = {
         recall(memory).set(state, { ...anew, calmSince: at, fewest: Number.POSITIVE_INFINITY });
         return [];
       }
-      const begunNow = ((anew.token - before.token) / (at - before.at)) * SECOND_MS;
+      const { tickMs, restTickMs } = state.config.tunables;
+      const hasRested = restsAfter !== null && restsAfter === before.restsAfter;
+      const ticks = (at - before.at) / (hasRested ? restTickMs : tickMs);
+      const begunNow = (anew.token - before.token) / ticks;
       const fewest = Math.min(before.fewest, begunNow);
       recall(memory).set(state, { ...anew, calmSince: before.calmSince, fewest });
-      const ticks = SECOND_MS / state.config.tunables.tickMs;
-      return at - before.calmSince >= CALM_MS && fewest > 1.4 * ticks
-        ? [`${host.name} starts at least ${Math.round(fewest)} timers a second, of which ${ticks} are ticks`]
+      return at - before.calmSince >= CALM_MS && fewest > 1.4
+        ? [`${host.name} starts at least ${fewest.toFixed(1)} timers for each tick`]
         : [];
     }),
 };

@@ -1,6 +1,7 @@
 /** A clock is an hour, a day or decades behind, and is then set right. */
+
+import { TRUE_WALL_MS } from '../clocks.ts';
 import { pick } from '../event.ts';
-import { TRUE_WALL_MS } from '../host.ts';
 import { lasting } from './lasting.ts';
 
 /** The last one leads to 1970. */

@@ -8,10 +8,10 @@ import { decodeMessage } from '../../protocol/gossip/validate.ts';
 import type { Row } from '../../protocol/records/row.ts';
 import { signRow } from '../../protocol/records/sign.ts';
 import { encode } from '../../protocol/wire/codec.ts';
+import { TRUE_WALL_MS } from '../clocks.ts';
 import { chainOf, createCrypto, hostIdOf, MESH } from '../crypto.ts';
 import { type Action, pick } from '../event.ts';
 import { receive } from '../fabric.ts';
-import { TRUE_WALL_MS } from '../host.ts';
 import { alive, hostNamed, stateOf } from '../mesh.ts';
 
 const NEWER = 'newer';

@@ -6,9 +6,9 @@ import { dueNames, ordererOf, orderOf, spentDocuments } from '../../../protocol/
 import type { CommandResult, Kept } from '../../../protocol/effect.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { oneLineOf } from '../../error-text.ts';
-import { everySecond } from '../../every-second.ts';
 import type { Log } from '../../log.ts';
 import type { Loop } from '../../loop.ts';
+import { everySeconds } from '../../periodic.ts';
 import { readCertificate } from '../certificate.ts';
 import type { ProxyStatus } from '../proxy/proxy.ts';
 import { newKey, thumbprintOf } from './keys.ts';
@@ -37,7 +37,7 @@ class Superseded extends Error {}
 export function keepOrdering(orderer: Orderer): void {
   const { log, signal } = orderer;
   let isBusy = false;
-  const stopLooking = everySecond(async () => {
+  const stopLooking = everySeconds(1, async () => {
     if (isBusy) return;
     isBusy = true;
     try {

@@ -4,9 +4,9 @@ import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { type ProxyPlan, proxyPlan } from '../../../protocol/domains/proxy.ts';
 import { oneLineOf, textOf } from '../../error-text.ts';
-import { everySecond } from '../../every-second.ts';
 import type { Log } from '../../log.ts';
 import type { Loop } from '../../loop.ts';
+import { everySeconds } from '../../periodic.ts';
 import { isUsable } from '../certificate.ts';
 import { load, loadedId } from './admin.ts';
 import { appsOf } from './config.ts';
@@ -88,7 +88,7 @@ export function openProxy(read: Loop['read'], place: Place | null, mesh: string,
       work = null;
     });
   };
-  const stopSeconds = everySecond(look);
+  const stopSeconds = everySeconds(1, look);
   const stopLooking = (): void => {
     stopSeconds();
     clearInterval(often);

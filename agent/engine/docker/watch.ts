@@ -1,4 +1,5 @@
 import type { EngineInfo } from '../../../protocol/engine.ts';
+import { untilRoundMs } from '../../../protocol/time.ts';
 import { oneLineOf } from '../../error-text.ts';
 import type { Owner } from '../owner.ts';
 import { backOff, delay } from '../pace.ts';
@@ -113,7 +114,7 @@ async function readEvents(events: AsyncIterable<DockerEvent[]>, hooks: WatchHook
 
 async function keepAsking(connection: Connection, timing: Timing, over: AbortSignal): Promise<void> {
   while (!over.aborted) {
-    await delay(timing.pingEveryMs, over);
+    await delay(untilRoundMs(Date.now(), timing.pingEveryMs), over);
     if (over.aborted) return;
     await expectOpen(connection, timing);
   }

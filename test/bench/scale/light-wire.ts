@@ -3,7 +3,6 @@ import { DEFAULTS } from '../../../protocol/config.ts';
 import { answerBuckets, answerHeld, answerWant } from '../../../protocol/gossip/repair.ts';
 import { createHeartbeat, type HeartbeatState, stepHeartbeat } from '../../../protocol/heartbeat/machine.ts';
 import { TICK_MS } from '../../../protocol/heartbeat/timing.ts';
-import type { HeartbeatInput } from '../../../protocol/heartbeat/types.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { isObserver } from '../../../protocol/membership/accuse.ts';
 import type { Message } from '../../../protocol/message.ts';
@@ -12,9 +11,11 @@ import { mergeRow } from '../../../protocol/records/merge.ts';
 import type { Row } from '../../../protocol/records/row.ts';
 import { type Paths, sendReliably } from '../../../protocol/rehearse/paths.ts';
 import type { Millis } from '../../../protocol/time.ts';
+import { TRUE_WALL_MS } from '../../../sim/clocks.ts';
 import { createMac, MESH } from '../../../sim/crypto.ts';
 import { receive } from '../../../sim/fabric.ts';
-import { type Host, stepMachine, TRUE_WALL_MS, type Wire } from '../../../sim/host.ts';
+import { type Happening, stepMachine } from '../../../sim/heartbeats.ts';
+import type { Host, Wire } from '../../../sim/host.ts';
 import { stateOf } from '../../../sim/mesh.ts';
 import { enter } from '../../../sim/process.ts';
 import { after, type World } from '../../../sim/world.ts';
@@ -162,8 +163,6 @@ function machineOf(light: Light, host: StandIn): HeartbeatState {
   after(world, TICK_MS * nextFraction(light.paths.random), tick);
   return machine;
 }
-
-type Happening<I = HeartbeatInput> = I extends unknown ? Omit<I, 'now' | 'wall'> : never;
 
 function beat(light: Light, host: StandIn, happening: Happening): void {
   const { world, core } = light;

@@ -10,8 +10,8 @@ import type { Row } from '../../../protocol/records/row.ts';
 import { signRow } from '../../../protocol/records/sign.ts';
 import type { State } from '../../../protocol/state.ts';
 import { encode } from '../../../protocol/wire/codec.ts';
+import { TRUE_WALL_MS } from '../../../sim/clocks.ts';
 import { chainOf, createCrypto, hostIdOf, MESH } from '../../../sim/crypto.ts';
-import { TRUE_WALL_MS } from '../../../sim/host.ts';
 import { createMesh, stateOf } from '../../../sim/mesh.ts';
 import { runFor } from './fleet.ts';
 

@@ -1,15 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import {
-  createWorld,
-  everybody,
-  feed,
-  IP_UDP_BYTES,
-  idOf,
-  reportsOf,
-  runFor,
-  type Timed,
-  type World,
-} from './world.ts';
+import { createWorld, everybody, feed, idOf, reportsOf, runFor, type Timed, type World } from './world.ts';
 
 /** Links of a ring: each host sends heartbeats to the next `degree` hosts, and watches those before it. */
 const ring =
@@ -34,11 +24,11 @@ describe('the bytes that a host sends each second, with IP and UDP headers,', ()
   it('are 360 in a mesh of five, and few more with losses', () => {
     for (const [loss, most] of [
       [0, 361],
-      [0.1, 440],
+      [0.1, 450],
       [0.25, 600],
     ] as const) {
       const world = createWorld(5, everybody, { loss });
-      runFor(world, 10_000);
+      runFor(world, 10_500);
       for (const rate of bytesPerSecond(world, 120)) {
         expect(rate).toBeLessThanOrEqual(most);
         expect(rate).toBeGreaterThanOrEqual(359);
@@ -53,17 +43,17 @@ describe('the bytes that a host sends each second, with IP and UDP headers,', ()
       for (const rate of bytesPerSecond(world, 60)) expect(rate).toBeLessThanOrEqual(400);
     }
   });
+});
 
-  it('are spread evenly over time', () => {
-    const world = createWorld(5, everybody);
-    runFor(world, 10_000);
-    const [host] = world.hosts;
-    for (let i = 0; i < 200; i++) {
-      const before = host!.sentBytes;
-      runFor(world, 50);
-      expect(host!.sentBytes - before).toBeLessThanOrEqual(160 + IP_UDP_BYTES);
-    }
-  });
+it('a machine whose peers are all heard ticks once a second, and hears them in the same moment', () => {
+  const world = createWorld(5, everybody);
+  runFor(world, 10_500);
+  const [host] = world.hosts;
+  const [since, before] = [world.now, host!.ticks];
+  runFor(world, 60_000);
+  expect(host!.ticks - before).toBe(60);
+  const moments = reportsOf(world, 'heard', since).map(({ at }) => at % 1_000);
+  expect(Math.max(...moments) - Math.min(...moments)).toBeLessThan(20);
 });
 
 describe('relayed loads', () => {

@@ -11,7 +11,7 @@ import type { HostId } from '../../../protocol/identity.ts';
 import { createRandom, hash32, nextBelow, nextFraction, type Random } from '../../../protocol/random.ts';
 
 export const TUNABLES = { heartbeatMs: 1_000, silenceFloorMs: 2_200, silenceCeilingMs: 5_000 };
-export const IP_UDP_BYTES = 28;
+const IP_UDP_BYTES = 28;
 /** start of the monotonic clock, which is not 0 and differs from wall clocks */
 const START_MS = 5_000_000;
 const WALL_MS = 1_800_000_000_000;
@@ -32,6 +32,7 @@ export interface TestHost {
   isFrozen: boolean;
   mainTurnAt: number | undefined;
   inbox: Datagram[];
+  ticks: number;
   sentBytes: number;
 }
 
@@ -101,6 +102,7 @@ function createHost(i: number, size: number, links: Links): TestHost {
     isFrozen: false,
     mainTurnAt: undefined,
     inbox: [],
+    ticks: 0,
     sentBytes: 0,
   };
 }
@@ -140,9 +142,11 @@ export function thaw(world: World, host: TestHost): void {
 export const reportsOf = (world: World, kind: HeartbeatReport['report'], since = 0): Timed[] =>
   world.reports.filter(({ at, report }) => report.report === kind && at >= since);
 
+/** Ticks when the machine asks for it, up to 10 ms late. */
 function tick(world: World, host: TestHost): void {
-  later(world, 95 + nextBelow(world.random, 11), () => tick(world, host));
-  if (host.isFrozen) return;
+  later(world, 1 + nextBelow(world.random, 10), () => tick(world, host));
+  if (host.isFrozen || world.now < host.machine.tickAt) return;
+  host.ticks++;
   step(world, host, { kind: 'tick', mainAgeMs: world.now - (host.mainTurnAt ?? world.now) });
 }
 

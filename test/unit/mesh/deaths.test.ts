@@ -54,7 +54,7 @@ describe('a lost host', () => {
     const last = hostOf(mesh, 5);
     const others = mesh.hosts.filter((host) => host !== lost && host !== last);
     cutPower(lost);
-    runUntilTrue(mesh, 10_000, () => others.some((host) => hostState(stateOf(host), lost.id) === 'suspect'));
+    runUntilTrue(mesh, 10_000, () => others.some((host) => peerOf(stateOf(host), lost.id).silentMs > 0));
     for (const { id } of others) cutBothWays(mesh.net.paths, last.id, id);
     const judged = () => others.find((host) => hostState(stateOf(host), lost.id) === 'failed');
     runUntilTrue(mesh, 10_000, () => judged() !== undefined);

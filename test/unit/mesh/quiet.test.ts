@@ -24,6 +24,23 @@ describe('a mesh at rest', () => {
       5 * 4 * 62,
     );
   });
+
+  it('starts one timer a second on each host, and ticks fast again as soon as there is news', () => {
+    const mesh = readyMesh(5);
+    deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 5));
+    runFor(mesh, 30_500);
+    const state = stateOf(hostOf(mesh, 2));
+    const timersIn = (ms: number): number => {
+      const before = state.nextToken;
+      runFor(mesh, ms);
+      return state.nextToken - before;
+    };
+    expect(timersIn(20_000)).toBe(20);
+    killAgent(hostOf(mesh, 3));
+    runFor(mesh, 50);
+    expect(state.pace.isResting).toBe(false);
+    expect(timersIn(1_000)).toBeGreaterThanOrEqual(5);
+  });
 });
 
 describe('a failed host', () => {

@@ -6,9 +6,10 @@ import { signRow } from '../../../protocol/records/sign.ts';
 import { running } from '../../../protocol/rehearse/engine.ts';
 import { hang, recover } from '../../../protocol/rehearse/engine-outage.ts';
 import { encode } from '../../../protocol/wire/codec.ts';
+import { TRUE_WALL_MS } from '../../../sim/clocks.ts';
 import { createCrypto, MESH } from '../../../sim/crypto.ts';
 import { keepSnapshot, restoreSnapshot, wipe } from '../../../sim/disk.ts';
-import { boot, cutPower, type Host, killAgent, startAgent, TRUE_WALL_MS } from '../../../sim/host.ts';
+import { boot, cutPower, type Host, killAgent, startAgent } from '../../../sim/host.ts';
 import {
   addHost,
   command,

@@ -1,0 +1,37 @@
+/** Sets the pace of the core's clock tick: fast while something happens, and once a second at rest (rule K4). */
+import type { Input } from './input.ts';
+import { isUnsettled } from './membership/doubtful.ts';
+import { isSameDigest } from './records/table.ts';
+import { type State, startTimer } from './state.ts';
+import { untilRoundMs } from './time.ts';
+
+/** The core rests after this time without news. Waits that must be exact are shorter, or have timers of their own. */
+const QUIET_MS = 3_000;
+
+/** Starts the next tick. Called on each tick. */
+export function planTick(state: State): void {
+  const { pace, local, membership, config } = state;
+  const isQuiet = state.now - pace.newsAt >= QUIET_MS;
+  pace.isResting = isQuiet && local.isReady && membership.doubted.length === 0 && !isUnsettled(state);
+  const { tickMs, restTickMs } = config.tunables;
+  startTimer(state, 'tick', pace.isResting ? untilRoundMs(state.wall, restTickMs) : tickMs);
+}
+
+/** Ends the rest if this step had an input or an effect that a host at rest does not have. Called after each step. */
+export function noteNews(state: State, input: Input): void {
+  const hasActed = state.out.effects.some(({ kind }) => kind !== 'timer' && kind !== 'heartbeat');
+  if (!hasActed && isRoutine(state, input)) return;
+  state.pace.newsAt = state.now;
+  if (state.pace.isResting) planTick(state);
+}
+
+function isRoutine(state: State, input: Input): boolean {
+  switch (input.kind) {
+    case 'timer':
+      return input.timer === 'tick';
+    case 'heartbeat':
+      return input.report.report === 'heard' && isSameDigest(input.report.digest, state.table.digest);
+    default:
+      return input.kind === 'load';
+  }
+}
