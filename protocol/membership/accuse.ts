@@ -205,12 +205,14 @@ function planNextProbe(
 }
 
 function conclude(state: State, host: HostId, peer: PeerState, outcome: ProbeOutcome): void {
-  const { loneVerdictMs, confirmMs } = state.config.tunables;
+  const { loneVerdictMs, confirmMs, heartbeatMs } = state.config.tunables;
   const stillHeard = peer.silentMs === 0 && peer.heardAt !== null;
   if (outcome === 'open') {
     // The kernel answers. If no heartbeats are missing, only a connection broke.
     if (stillHeard) peer.hostProbe = null;
-    else writeAlert(state, host, unreachableIfFailed(state, host, 'stalled'));
+    // An agent that has just started answers before its first heartbeat arrives. The silence was that of the agent before it.
+    else if (state.now - peer.agentStart.at >= heartbeatMs)
+      writeAlert(state, host, unreachableIfFailed(state, host, 'stalled'));
   } else if (outcome === 'refused') {
     writeAlert(state, host, unreachableIfFailed(state, host, 'agent-down'));
   } else if (stillHeard) {

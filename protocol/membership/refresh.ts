@@ -119,10 +119,11 @@ function noteAccused(state: State, host: HostId, peer: PeerState): void {
 }
 
 /**
- * Notes when a record with another boot or engine start arrived: its host now has time to resume its tasks (rule C4).
+ * Notes when the record of another start arrived. After a new boot or engine start, its host has time to resume its tasks (rule C4).
  */
 function noteStart(state: State, host: HostId, peer: PeerState): void {
   const body = hostBody(state, host);
+  if (body?.nonce !== peer.agentStart.nonce) peer.agentStart = { nonce: body?.nonce, at: state.now };
   if (body?.boot === peer.lastStart?.boot && body?.engineStart === peer.lastStart?.engineStart) return;
   peer.lastStart = body ?? null;
   peer.lastStartAt = state.now;

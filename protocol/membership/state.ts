@@ -59,6 +59,8 @@ export interface PeerState {
    */
   lastStart: Pick<HostBody, 'name' | 'boot' | 'engineStart'> | null;
   lastStartAt: Millis;
+  /** the present start of its agent, and when its record arrived (rule V18) */
+  agentStart: { nonce: string | undefined; at: Millis };
   endpoints: Map<string, EndpointProbe>;
 }
 
@@ -233,5 +235,6 @@ export const createPeer = (now: Millis): PeerState => ({
   verdictChanges: 0,
   lastStart: null,
   lastStartAt: now,
+  agentStart: { nonce: undefined, at: now },
   endpoints: new Map(),
 });
