@@ -1,6 +1,8 @@
 /** Floods new rows: the first change after a pause leaves at once, later ones in batches (rule R10). */
 
 import type { HostId } from '../identity.ts';
+import { isHeard } from '../membership/verdict.ts';
+import { hostState, viewOf } from '../membership/view.ts';
 import { RUN } from '../records/claim.ts';
 import { isOnDisk } from '../records/index.ts';
 import { type Row, rowKey } from '../records/row.ts';
@@ -44,12 +46,30 @@ export function flood(state: State): void {
   state.gossip.outbox.clear();
   state.gossip.lastFloodAt = state.now;
   if (state.gossip.peers.size === 0) return;
+  const others = rows.every((row) => isOfStartedTask(state, row)) ? allIfNear(state) : null;
   for (const part of inParts(rows, state.config.tunables.batchBytes)) {
-    emit(state, { kind: 'broadcast', message: { type: 'rows', how: 'flood', rows: part } });
+    const message = { type: 'rows', how: 'flood', rows: part } as const;
+    if (others) for (const to of others) emit(state, { kind: 'send', to, message });
+    else emit(state, { kind: 'broadcast', message });
     const seqs = new Set(part.filter((row) => row.origin === state.self).map((row) => row.seq));
     if (seqs.size > 0) state.gossip.floods.push({ seqs, at: state.now, heard: new Set() });
   }
   state.gossip.floods.splice(0, state.gossip.floods.length - FLOODS_REMEMBERED);
+}
+
+const isOfStartedTask = ({ table }: State, { kind, id, group, origin }: Row): boolean =>
+  kind === 'claim' && (ownerBody(table, kind, id, group, origin)?.run ?? RUN.released) >= RUN.started;
+
+/** Returns all other hosts if each is linked and heard, so that none needs to pass rows on (rule R10). Else null. */
+function allIfNear(state: State): HostId[] | null {
+  const { self, gossip, membership, config } = state;
+  const { live, notAlive } = viewOf(state);
+  const isNear = (host: HostId): boolean =>
+    gossip.peers.has(host) && isHeard(state, membership.peers.get(host), config.tunables.confirmHeardMs);
+  if (!live.every((host) => host === self || isNear(host))) return null;
+  return notAlive.every((host) => hostState(state, host) === 'left')
+    ? live.filter((host) => host !== self)
+    : null;
 }
 
 /** The approximate size of a row on the wire. */
