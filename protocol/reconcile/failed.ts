@@ -9,6 +9,7 @@ import type { Work } from '../claims/work.ts';
 import { updateClaim } from '../claims/write.ts';
 import { ofTask } from '../events/tasks.ts';
 import { happened } from '../events.ts';
+import { hostBody } from '../membership/view.ts';
 import { containerName, release } from '../placement/auction.ts';
 import { candidatesOf, itemOf } from '../placement/candidates.ts';
 import { takersOf } from '../placement/nominate.ts';
@@ -51,6 +52,8 @@ export function failWork(
     ? !mayRestart(policy, kind === 'ended well' ? 0 : null, before)
     : isOneOff(service) && !canOthersTake(state, service, work);
   if (isOver) {
+    // A host that has left stops its containers. Their jobs are cut off, so they must not count as finished (rule D11).
+    if (hostBody(state, state.self)?.left) return;
     const isGivenUp = kind === 'crash' && before > 0;
     const lastFailure = isGivenUp ? { host: state.self, times: before + 1, reason } : undefined;
     return finish(state, work, entry, {

@@ -4,6 +4,8 @@ import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { hostState } from '../../../protocol/membership/view.ts';
 import { backupServices } from '../../../protocol/queries/backup.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
+import { running } from '../../../protocol/rehearse/engine.ts';
+import { die } from '../../../protocol/rehearse/engine-hands.ts';
 import { boot, cutPower, type Host } from '../../../sim/host.ts';
 import {
   commandOk,
@@ -24,9 +26,9 @@ const oneOff = (over: Partial<ServiceSpec> = {}): ServiceSpec =>
     ...over,
   });
 
-const shown = (host: Host): string[] =>
+const shown = (host: Host, all = false): string[] =>
   [...stateOf(host).services.values()].flatMap((service) =>
-    tasksOf(stateOf(host), service).map(({ state, exitCode }) => `${state} ${exitCode}`),
+    tasksOf(stateOf(host), service, all).map(({ state, exitCode }) => `${state} ${exitCode}`),
   );
 
 /** Starts a command that takes a minute, and returns its host and another one. */
@@ -47,6 +49,15 @@ it('a command does not start again anywhere when its host fails', () => {
   boot(runs);
   runUntilTrue(mesh, 60_000, () => mesh.hosts.every((host) => shown(host).join() === 'failed -1'));
   runFor(mesh, 30_000);
+  expect(starts(mesh)).toBe(1);
+});
+
+it('a command that its host stops when it leaves counts as lost, not as ended', () => {
+  const { mesh, runs, other } = runningMesh();
+  commandOk(mesh, runs, { command: 'leave' });
+  die(runs.engine, running(runs.engine)[0]!.name, 143);
+  runFor(mesh, 1_000);
+  expect(shown(other, true).sort()).toEqual(['lost null', 'pending null']);
   expect(starts(mesh)).toBe(1);
 });
 
