@@ -12,6 +12,7 @@ import type { Effect, Meta } from './effect.ts';
 import { tellRows } from './events/rows.ts';
 import { tellWritten } from './events/tell.ts';
 import { isOperators, learnStoredMembers } from './gossip/apply.ts';
+import { confirmStored } from './gossip/confirm.ts';
 import { flood, isFloodTimer } from './gossip/spread.ts';
 import { createGossip } from './gossip/state.ts';
 import { hear } from './hear.ts';
@@ -142,10 +143,16 @@ export function step(state: State, input: Input): Effect[] {
       state.out.written.map(({ row }) => row),
     );
   settle(state);
+  confirmStored(state, floodedRows(input));
   tellWritten(state);
   noteNews(state, input);
   return takeEffects(state);
 }
+
+const floodedRows = (input: Input): Row[] =>
+  input.kind === 'message' && input.message.type === 'rows' && input.message.how === 'flood'
+    ? input.message.rows
+    : [];
 
 function handle(state: State, input: Input): void {
   switch (input.kind) {

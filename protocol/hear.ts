@@ -3,6 +3,7 @@
 import { onStored } from './commands/ack.ts';
 import { tellRows } from './events/rows.ts';
 import { applyRows } from './gossip/apply.ts';
+import { noteStored } from './gossip/hold.ts';
 import { mayRepair } from './gossip/limits.ts';
 import {
   answerBuckets,
@@ -13,7 +14,6 @@ import {
   noteRepaired,
   startRepair,
 } from './gossip/repair.ts';
-import { confirmStored, noteStored } from './gossip/spread.ts';
 import type { HeartbeatReport } from './heartbeat/types.ts';
 import type { HostId } from './identity.ts';
 import type { Event, ProbeOutcome } from './input.ts';
@@ -96,7 +96,7 @@ function onMessage(state: State, from: HostId, message: Message): void {
       return onRows(state, from, message.how, message.rows);
     case 'stored':
       if (message.epoch !== state.meta.epoch) return;
-      noteStored(state, from, message.seqs);
+      noteStored(state, from, message);
       shortenHolds(state);
       return onStored(state, from, message.seqs);
     case 'buckets':
@@ -117,6 +117,5 @@ function onMessage(state: State, from: HostId, message: Message): void {
 function onRows(state: State, from: HostId, how: 'flood' | 'repair', rows: Row[]): void {
   const fresh = applyRows(state, from, rows);
   tellRows(state, fresh);
-  if (how === 'flood') confirmStored(state, rows);
-  else noteRepaired(state, from, fresh);
+  if (how === 'repair') noteRepaired(state, from, fresh);
 }

@@ -9,8 +9,7 @@ export type Fingerprint = [number, number];
 export type Message =
   /** `flood`: broadcast, measured and confirmed; `repair`: sent by a repair */
   | { type: 'rows'; how: 'flood' | 'repair'; rows: Row[] }
-  /** to an origin: these rows of yours are on my disk (rules R9, C6) */
-  | { type: 'stored'; epoch: number; seqs: number[] }
+  | Stored
   /** repair, step 1: the XOR of fingerprints in each of 256 buckets */
   | { type: 'buckets'; buckets: Uint32Array }
   /** repair, step 2: the fingerprints held in the buckets that differ */
@@ -20,6 +19,15 @@ export type Message =
   /** asks whether the host lives, when heartbeats are missing but the connection stands */
   | { type: 'ping'; token: number }
   | Pong;
+
+/** To an origin: these rows of yours are on my disk (rules R9, C6). */
+export interface Stored {
+  type: 'stored';
+  epoch: number;
+  seqs: number[];
+  /** those of them that are bids for which the sender knows no rival claim; older agents neither send nor read this */
+  unopposed?: number[];
+}
 
 export interface Pong {
   type: 'pong';

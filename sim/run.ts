@@ -7,6 +7,7 @@ import type { Range } from '../protocol/addresses/range.ts';
 import { claimStatus } from '../protocol/claims/status.ts';
 import { ANNOUNCE_MS } from '../protocol/membership/discovery.ts';
 import { claimsOfHost } from '../protocol/membership/endpoints.ts';
+import { LONG_PAUSE_MS } from '../protocol/membership/refute.ts';
 import { hostState, isEverybodyHeard, knownHosts } from '../protocol/membership/view.ts';
 import { isInDoubt } from '../protocol/placement/newcomers.ts';
 import { crashLoop, quarantineIn } from '../protocol/placement/quarantine.ts';
@@ -155,7 +156,7 @@ function conclude(session: Session): Outcome {
 /** Waits for the last moves, and then runs for `QUIET_MS`. Returns the counts of messages before that. */
 function runQuietly(mesh: Mesh): Map<string, number> {
   for (let ms = 0; ; ms += QUIET_MS) {
-    const isAnyDue = endsQuarantineSoon(mesh) || givesUpSoon(mesh) || hasOffers(mesh);
+    const isAnyDue = endsQuarantineSoon(mesh) || givesUpSoon(mesh) || refutesSoon(mesh) || hasOffers(mesh);
     const before = new Map(mesh.net.sent);
     runFor(mesh, QUIET_MS);
     // Rebalancing is looked at afterwards, since it may begin at any time, as when a crash loop has ended.
@@ -285,6 +286,14 @@ const givesUpSoon = (mesh: Mesh): boolean =>
       .flatMap((other) => claimsOfHost(state, other))
       .map((claim) => claimStatus(state, claim).opensAt - state.now)
       .some((inMs) => inMs > -QUIET_MS && inMs < 2 * QUIET_MS);
+  });
+
+/** True if a host is about to refute an accusation for which it had to pause (rule V15). */
+const refutesSoon = (mesh: Mesh): boolean =>
+  alive(mesh).some((host) => {
+    const { now, membership } = stateOf(host);
+    const inMs = membership.lastRefutedAt + LONG_PAUSE_MS - now;
+    return membership.accusedAt !== null && inMs > 0 && inMs < 2 * QUIET_MS;
   });
 
 /** True if a host offers a task. It hands the task over or takes the offer back within seconds (rule C41). */

@@ -19,8 +19,8 @@ export interface GossipState {
   budgets: Map<string, Budget>;
   /** verified keys and roles by host, from member rows */
   members: Map<HostId, MemberIdentity>;
-  /** recent floods of own rows: their sequence numbers, when they left, and which neighbours have confirmed */
-  floods: { seqs: Set<number>; at: Millis; heard: Set<HostId> }[];
+  /** recent floods of own rows: their sequence numbers, when they left, and which neighbours have confirmed, and what they said of bids */
+  floods: { seqs: Set<number>; at: Millis; heard: Map<HostId, { unopposed: Set<number> }> }[];
   /** the last times until a neighbour had stored a flood, for the hold (rule C6) */
   storedMs: number[];
   /** true once this host has had all rows of some live peer since its start (rule C3) */

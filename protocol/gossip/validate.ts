@@ -63,8 +63,10 @@ export function encodeMessage(message: Message): Uint8Array {
   switch (message.type) {
     case 'rows':
       return encode([WIRE_VERSION, 'rows', message.how, message.rows.map((row) => packRow(row))]);
-    case 'stored':
-      return encode([WIRE_VERSION, 'stored', message.epoch, message.seqs]);
+    case 'stored': {
+      const { epoch, seqs, unopposed } = message;
+      return encode([WIRE_VERSION, 'stored', epoch, seqs, ...(unopposed ? [unopposed] : [])]);
+    }
     case 'buckets':
       return encode([WIRE_VERSION, 'buckets', bucketBytes(message.buckets)]);
     case 'held':
@@ -109,7 +111,9 @@ function readMessage(parts: unknown[], maxBodyBytes: number): Decoded {
     }
     case 'stored': {
       const seqs = list(integer(), MAX_ROWS)(parts[3], 'seqs');
-      return { message: { type: 'stored', epoch: integer()(parts[2], 'epoch'), seqs } };
+      const stored = { type: 'stored', epoch: integer()(parts[2], 'epoch'), seqs } as const;
+      if (parts[4] === undefined) return { message: stored };
+      return { message: { ...stored, unopposed: list(integer(), MAX_ROWS)(parts[4], 'unopposed') } };
     }
     case 'buckets':
       return { message: { type: 'buckets', buckets: readBuckets(parts[2]) } };

@@ -93,11 +93,19 @@ function tick(state: HeartbeatState, input: InputOf<'tick'>, at: Moment, effects
   for (const link of state.links.active) {
     if (link.peer.beat && at.now >= link.beatAt) {
       send(state, link, 'beat', input, effects);
+      reportLoad(state, effects);
       link.beatAt = at.now + untilRoundMs(input.wall, state.tunables.heartbeatMs);
     }
     if (link.peer.watch) watch(state, link, input, at, effects);
   }
   feelFailed(state, input, effects);
+}
+
+function reportLoad(state: HeartbeatState, effects: HeartbeatEffect[]): void {
+  const { feed, toldLoad } = state;
+  if (toldLoad?.cpuMille === feed.load.cpuMille && toldLoad.memoryMille === feed.load.memoryMille) return;
+  state.toldLoad = feed.load;
+  effects.push({ kind: 'report', report: 'told', load: feed.load });
 }
 
 /** The live time since which a watched peer has sent nothing. */

@@ -1,4 +1,5 @@
 /** The state of the heartbeat machine. Each worker has one machine. */
+import type { Load } from '../load.ts';
 import type { Millis } from '../time.ts';
 import { createLinks, type Links } from './link.ts';
 import type { HeartbeatTunables } from './timing.ts';
@@ -31,6 +32,8 @@ export interface HeartbeatState {
   counter: number;
   links: Links;
   feed: Omit<HeartbeatFeed, 'peers'>;
+  /** the own load in the last heartbeats */
+  toldLoad: Load | undefined;
   mainAgeMs: Millis;
   readOnlySince: Millis | undefined;
   lastInputAt: Millis;
@@ -67,6 +70,7 @@ export function createHeartbeat(
     counter: afterCounter,
     links: createLinks(),
     feed: { digest: [0, 0], incarnation: 0, load: { cpuMille: 0, memoryMille: 0, containers: 0 } },
+    toldLoad: undefined,
     mainAgeMs: 0,
     readOnlySince: undefined,
     lastInputAt: 0,

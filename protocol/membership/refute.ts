@@ -14,7 +14,7 @@ const PAUSE_MS = 1_000;
  * Pause between refutations while the accuser would only repeat itself: it is cut off from this host, or
  * other observers contradict it.
  */
-const LONG_PAUSE_MS = 60_000;
+export const LONG_PAUSE_MS = 60_000;
 const REFUTED_AGAIN_MS = 10_000;
 
 export function refute(state: State): void {

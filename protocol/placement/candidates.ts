@@ -6,6 +6,7 @@ import { failureText, reasonText } from '../claims/texts.ts';
 import type { Placement } from '../contract/spec.ts';
 import { whyUnreadable } from '../files/readers.ts';
 import type { HostId } from '../identity.ts';
+import type { Load } from '../load.ts';
 import { claimsOfHost } from '../membership/endpoints.ts';
 import { availabilityOf, hostBody, hostName, isDrained, liveHosts, loadOf } from '../membership/view.ts';
 import { RUN, takenPort } from '../records/claim.ts';
@@ -69,6 +70,7 @@ export function bareCandidate(state: State, host: HostId): Candidate {
   const { diskTightMille } = state.config.tunables;
   const body = hostBody(state, host);
   const load = loadOf(state, host);
+  const usage = (host === state.self ? toldLoad(state) : null) ?? load;
   return {
     ...describeHost(state, host),
     lacks: body?.lacks ?? [],
@@ -91,14 +93,18 @@ export function bareCandidate(state: State, host: HostId): Candidate {
     roomOf: new Map(),
     tasks: 0,
     tasksOf: new Map(),
-    cpuMille: load?.cpuMille ?? 0,
-    memoryMille: load?.memoryMille ?? 0,
+    cpuMille: usage?.cpuMille ?? 0,
+    memoryMille: usage?.memoryMille ?? 0,
     disk: load?.disk,
     diskPressure: Math.max(0, ((load?.disk?.usedMille ?? 0) - diskTightMille) / (1000 - diskTightMille)),
     quarantine: new Map(),
     pauses: host === state.self ? pausesHere(state) : new Map(),
   };
 }
+
+/** A host ranks itself by the load that the others know, or they would expect another winner than it does (rule C14). */
+const toldLoad = (state: State): Load | null =>
+  liveHosts(state).length > 1 ? state.membership.toldLoad : null;
 
 function occupy(state: State, candidate: Candidate, entry: ClaimEntry): void {
   const { body } = entry;

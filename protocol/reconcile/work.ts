@@ -4,7 +4,7 @@ import type { ClaimEntry } from '../claims/order.ts';
 import type { Work } from '../claims/work.ts';
 import { ownClaim, updateClaim } from '../claims/write.ts';
 import { isHere } from '../files/content.ts';
-import { answeredBy, isUnconfirmedBy } from '../gossip/spread.ts';
+import { answeredBy, isUnconfirmedBy } from '../gossip/hold.ts';
 import type { HostId } from '../identity.ts';
 import { invariant } from '../invariants.ts';
 import { leftNames } from '../naming/left-names.ts';
@@ -146,7 +146,9 @@ function endHold(state: State, service: Service, work: Work, entry: ClaimEntry):
 export function shortenHolds(state: State): void {
   for (const work of state.local.work.values()) {
     const entry = work.phase === 'holding' && !work.rearmed ? ownClaim(state, work) : undefined;
-    if (entry && work.bidders) work.dueAt = Math.min(work.dueAt, answeredBy(state, entry.row, work.bidders));
+    if (!entry || !work.bidders) continue;
+    work.dueAt = Math.min(work.dueAt, answeredBy(state, entry.row, work.bidders));
+    if (work.dueAt <= state.now) state.dirty.works = true;
   }
 }
 

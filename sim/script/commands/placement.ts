@@ -3,7 +3,7 @@
 import type { ClaimEntry } from '../../../protocol/claims/order.ts';
 import { compareClaims } from '../../../protocol/claims/order.ts';
 import { claimStatus, isLost } from '../../../protocol/claims/status.ts';
-import { holdMs } from '../../../protocol/gossip/spread.ts';
+import { holdMs } from '../../../protocol/gossip/hold.ts';
 import { hostName, isDrained } from '../../../protocol/membership/view.ts';
 import { nominate } from '../../../protocol/placement/nominate.ts';
 import { viewSlot } from '../../../protocol/placement/slots.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { confirmStored } from '../../../protocol/gossip/spread.ts';
+import { confirmStored } from '../../../protocol/gossip/confirm.ts';
 import { claimsOfHost } from '../../../protocol/membership/endpoints.ts';
 import { republishOwn } from '../../../protocol/membership/self.ts';
 import { entriesOfOrigin } from '../../../protocol/records/table.ts';

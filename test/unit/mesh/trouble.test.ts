@@ -112,8 +112,9 @@ describe('a store', () => {
     (losesCounters) => {
       const mesh = readyMesh(3);
       const [a, b] = mesh.hosts;
-      deploy(mesh, a!, serviceSpec('web', 6));
-      runUntilTrue(mesh, 1_000, () => ownClaims(b!).some(({ run }) => run === RUN.bidding));
+      command(mesh, a!, { command: 'deploy', stack: null, services: [serviceSpec('web', 6)] });
+      runFor(mesh, 15);
+      expect(ownClaims(b!).map(({ run }) => run)).toEqual([RUN.bidding, RUN.bidding]);
       keepSnapshot(b!.disk);
       atRest(mesh, 5_000);
       const before = idsOf(mesh);

@@ -30,7 +30,7 @@ const word = whole(0, 0xffffffff);
 const prints = z.array(z.tuple([word, word])).max(20_000);
 export const message = z.union([
   z.tuple([z.literal(1), z.literal('rows'), z.enum(['flood', 'repair']), z.array(row).max(20_000)]),
-  z.tuple([z.literal(1), z.literal('stored'), whole(), z.array(whole()).max(20_000)]),
+  z.tuple([z.literal(1), z.literal('stored'), whole(), z.array(whole()).max(20_000)]).rest(z.unknown()),
   z.tuple([z.literal(1), z.literal('buckets'), bytes(2048, 2048)]),
   z.tuple([z.literal(1), z.literal('held'), z.array(z.object({ bucket: whole(0, 255), prints })).max(256)]),
   z.tuple([z.literal(1), z.literal('want'), prints]),

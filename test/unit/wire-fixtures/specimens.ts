@@ -184,6 +184,7 @@ export const messages = (): Message[] => [
   { type: 'ping', token: 7 },
   { type: 'pong', token: 7 },
   { type: 'pong', token: 7, incarnation: 3 },
+  { type: 'stored', epoch: 1, seqs: [1, 2, 300], unopposed: [2] },
 ];
 
 export const encodedChain = (): Uint8Array => encodeChain(chain);

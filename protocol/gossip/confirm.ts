@@ -1,0 +1,53 @@
+/** Tells the origins of commands and bids that this host has stored their rows (rules R9, C6). */
+
+import type { HostId } from '../identity.ts';
+import { RUN } from '../records/claim.ts';
+import { isOnDisk } from '../records/index.ts';
+import { type Row, rowKey } from '../records/row.ts';
+import { entriesOf, ownerBody } from '../records/table.ts';
+import { emit, type State } from '../state.ts';
+import { flood } from './spread.ts';
+
+/**
+ * Confirms flooded rows to their origins, if these are connected and wait for it. The rows are on this host's disk before the
+ * message leaves. Called at the end of the step that received them, so that own bids of that step count as rivals.
+ */
+export function confirmStored(state: State, rows: Row[]): void {
+  const awaited = rows.filter((row) => isHeld(state, row) && isConfirmationAwaited(state, row));
+  if (awaited.length === 0) return;
+  state.out.mustPersist = true;
+  // The bidder's hold may end with this confirmation, so an own claim on its slot cannot wait for the next batch.
+  if (awaited.some((row) => isOpposedByUnsent(state, row))) flood(state);
+  for (const [to, ofOrigin] of Map.groupBy(awaited, ({ origin }) => origin)) {
+    const seqs = ofOrigin.map(({ seq }) => seq);
+    const unopposed = ofOrigin.filter((row) => isUnopposed(state, row)).map(({ seq }) => seq);
+    const stored = { type: 'stored', epoch: epochOf(state, to), seqs } as const;
+    emit(state, { kind: 'send', to, message: unopposed.length > 0 ? { ...stored, unopposed } : stored });
+  }
+}
+
+const epochOf = ({ table }: State, host: HostId): number => table.epochs.get(host) ?? 1;
+
+/** Leaves out rows of an earlier epoch, which operators' rows may have: sequence numbers start again with each epoch. */
+const isHeld = (state: State, row: Row): boolean =>
+  row.epoch === epochOf(state, row.origin) && state.table.rows.get(rowKey(row))?.seq === row.seq;
+
+/**
+ * True if the origin waits for this row to be stored: commands do (rule R9), and bids measure the hold by it (rule C6).
+ * How tasks fare is only news, and accusations are never on disk.
+ */
+const isConfirmationAwaited = ({ self, gossip, table }: State, { kind, id, group, origin }: Row): boolean =>
+  origin !== self &&
+  gossip.peers.has(origin) &&
+  isOnDisk(kind) &&
+  (kind !== 'claim' || ownerBody(table, kind, id, group, origin)?.run === RUN.bidding);
+
+const isOpposedByUnsent = ({ self, gossip }: State, row: Row): boolean =>
+  row.kind === 'claim' && gossip.outbox.has(rowKey({ ...row, origin: self }));
+
+/** True for a bid if this host knows no other claim on its slot in that generation. */
+const isUnopposed = ({ table }: State, bid: Row): boolean =>
+  bid.kind === 'claim' &&
+  entriesOf(table, 'claim', bid.id).every(
+    ({ row, body }) => row.origin === bid.origin || row.group !== bid.group || body.run === RUN.released,
+  );

@@ -1,0 +1,68 @@
+/** Tells how long a bid must wait for better ones, from the confirmations of own floods (rules C6, C15). */
+
+import type { HostId } from '../identity.ts';
+import type { Stored } from '../message.ts';
+import { type Row, rowKey } from '../records/row.ts';
+import type { State } from '../state.ts';
+import type { Millis } from '../time.ts';
+
+const SAMPLES = 64;
+/**
+ * With fewer samples the hold never exceeds its first value: all of them may come from one
+ * slow moment, such as joining.
+ */
+const SAMPLES_TRUSTED = 8;
+
+/** Notes that a neighbour has stored own rows, as a sample of the time that a flood takes (rule C6). */
+export function noteStored(state: State, from: HostId, { seqs, unopposed }: Stored): void {
+  for (const sent of state.gossip.floods) {
+    if (sent.heard.has(from) || !seqs.some((seq) => sent.seqs.has(seq))) continue;
+    sent.heard.set(from, { unopposed: new Set(unopposed) });
+    state.gossip.storedMs.push(state.now - sent.at);
+    if (state.gossip.storedMs.length > SAMPLES) state.gossip.storedMs.shift();
+  }
+}
+
+const floodOf = ({ floods }: State['gossip'], row: Row): (typeof floods)[number] | undefined =>
+  floods.findLast(({ seqs }) => seqs.has(row.seq));
+
+/**
+ * True while one of these neighbours has not confirmed this own row. A bid that it wrote before may then still be on
+ * its way (rule C15). Ends after the longest hold.
+ */
+export function isUnconfirmedBy({ gossip, now, config }: State, row: Row, hosts: HostId[]): boolean {
+  const linked = hosts.filter((host) => gossip.peers.has(host));
+  if (gossip.outbox.get(rowKey(row)) === row) return linked.length > 0;
+  const sent = floodOf(gossip, row);
+  if (!sent || now >= sent.at + config.tunables.holdCeilingMs) return false;
+  return linked.some((host) => !sent.heard.has(host));
+}
+
+/**
+ * Returns when the hold of this own bid may end; infinite while one of these hosts has not confirmed it. If none of them knows another
+ * claim, nothing is left to wait for. Otherwise a better bid has arrived one batch after twice the time that they took (rule C6).
+ */
+export function answeredBy({ self, gossip, now, config }: State, row: Row, hosts: HostId[]): Millis {
+  const sent = floodOf(gossip, row);
+  if (!sent || hosts.some((host) => host !== self && !sent.heard.has(host))) return Number.POSITIVE_INFINITY;
+  const { holdFloorMs, batchMs } = config.tunables;
+  const isUnopposed = hosts.every((host) => host === self || sent.heard.get(host)?.unopposed.has(row.seq));
+  return Math.max(sent.at + holdFloorMs, isUnopposed ? now : now + (now - sent.at) + batchMs);
+}
+
+/** How long other hosts leave a slot to its expected winner, so that its bid can arrive. */
+export const standbyMs = (state: State): Millis => 2 * (state.config.tunables.batchMs + holdMs(state));
+
+/**
+ * Returns the hold between a bid and the start: twice the usual time until neighbours have stored a flood, within
+ * limits (rule C6). The median counts, since a few slow samples would delay a host's bids for hours. Slower rivals are
+ * waited for one by one (`isUnconfirmedBy`).
+ */
+export function holdMs(state: State): number {
+  const { holdFloorMs, holdCeilingMs, holdFirstMs } = state.config.tunables;
+  const samples = [...state.gossip.storedMs].sort((a, b) => a - b);
+  const usualMs = samples[Math.floor((samples.length - 1) / 2)];
+  if (usualMs === undefined || samples.length < 3) return holdFirstMs;
+  const mostMs = samples.length < SAMPLES_TRUSTED ? holdFirstMs : holdCeilingMs;
+  return Math.min(mostMs, Math.max(holdFloorMs, Math.ceil(2 * usualMs)));
+}

@@ -1,0 +1,83 @@
+/** A task starts one round trip after its bid, and only once (rules C6, C14). */
+import { describe, expect, it } from 'vitest';
+import { confirmStored } from '../../../protocol/gossip/confirm.ts';
+import { answeredBy, noteStored } from '../../../protocol/gossip/hold.ts';
+import { claimsOfHost } from '../../../protocol/membership/endpoints.ts';
+import { RUN } from '../../../protocol/records/claim.ts';
+import { rowKey } from '../../../protocol/records/row.ts';
+import { command, type Mesh, runFor, runUntilTrue, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { atRest, hostOf, readyMesh, starts } from './scenario.ts';
+
+const ownClaims = (mesh: Mesh) =>
+  mesh.hosts.flatMap((host) => claimsOfHost(stateOf(host), host.id).map((claim) => ({ host, ...claim })));
+
+const order = (mesh: Mesh): void =>
+  void command(mesh, hostOf(mesh, 1), { command: 'deploy', stack: null, services: [serviceSpec('web', 1)] });
+
+/** Deploys one task, and runs until a host has taken its slot. Returns the time from the command. */
+function takeSlot(mesh: Mesh): number {
+  const from = mesh.world.now;
+  order(mesh);
+  while (mesh.world.now - from < 2_000 && !ownClaims(mesh).some(({ body }) => body.run >= RUN.started))
+    runFor(mesh, 1);
+  return mesh.world.now - from;
+}
+
+describe('a bid that nobody opposes', () => {
+  it('wins with its last confirmation', () => {
+    const mesh = readyMesh(5);
+    mesh.net.paths.delayMs = 100;
+    for (const host of mesh.hosts) stateOf(host).gossip.storedMs = Array(64).fill(200);
+    // The command travels one way, and the bid there and back. A fourth way would be a timed hold.
+    expect(takeSlot(mesh)).toBeLessThan(400);
+    atRest(mesh, 5_000);
+    expect(starts(mesh)).toBe(1);
+  });
+
+  it.each([
+    ['all say so', [7], 0],
+    ['one names only another bid', [8], 90],
+    ['one is too old to say so', undefined, 90],
+  ])('is held on after the confirmations unless all say so: %s', (_case, unopposed, moreMs) => {
+    const mesh = readyMesh(3);
+    const [state, b, c] = [stateOf(hostOf(mesh, 1)), hostOf(mesh, 2).id, hostOf(mesh, 3).id];
+    const bid = { ...[...state.table.rows.values()][0]!, seq: 7 };
+    state.gossip.floods = [{ seqs: new Set([7, 8]), at: state.now - 40, heard: new Map() }];
+    const stored = { type: 'stored' as const, epoch: 1, seqs: [7, 8] };
+    noteStored(state, b, { ...stored, unopposed: [7, 8] });
+    expect(answeredBy(state, bid, [b, c])).toBe(Number.POSITIVE_INFINITY);
+    noteStored(state, c, { ...stored, ...(unopposed && { unopposed }) });
+    expect(answeredBy(state, bid, [b, c]) - state.now).toBeCloseTo(moreMs);
+  });
+});
+
+it('a host sends its own claim on a slot before it confirms a later bid, and does not call that bid unopposed', () => {
+  const mesh = readyMesh(2);
+  mesh.net.paths.delayMs = 400;
+  // Each host takes the other for busy, so both bid.
+  for (const peer of mesh.hosts.flatMap((host) => [...stateOf(host).membership.peers.values()]))
+    peer.load = { load: { cpuMille: 1_000, memoryMille: 0, containers: 0 }, at: 0 };
+  order(mesh);
+  const state = stateOf(hostOf(mesh, 2));
+  const bids = () => [...state.table.rows.values()].filter(({ kind }) => kind === 'claim');
+  runUntilTrue(mesh, 1_000, () => bids().length === 2);
+  const [own, other] = [true, false].map(
+    (isOwn) => bids().find(({ origin }) => (origin === state.self) === isOwn)!,
+  );
+  state.gossip.outbox.set(rowKey(own!), own!);
+  confirmStored(state, [other!]);
+  expect(state.out.effects.map((effect) => 'message' in effect && effect.message)).toEqual([
+    { type: 'rows', how: 'flood', rows: [own] },
+    { type: 'stored', epoch: other!.epoch, seqs: [other!.seq] },
+  ]);
+});
+
+it('hosts expect the same winner while all have a load that the others have not heard yet', () => {
+  const mesh = readyMesh(5);
+  runFor(mesh, 5_000);
+  const loadOf = (index: number): number => stateOf(hostOf(mesh, index)).membership.load.cpuMille;
+  for (const { agent } of mesh.hosts) agent?.loop.post({ kind: 'load', cpuMille: 900, memoryMille: 0 });
+  while (loadOf(1) !== 900) runFor(mesh, 1);
+  expect(takeSlot(mesh)).toBeLessThan(100);
+  expect(ownClaims(mesh)).toHaveLength(1);
+});
