@@ -11,7 +11,7 @@ import type { State } from '../state.ts';
 import { candidatesOf, itemOf, reserve } from './candidates.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
 import { firstRefusal } from './constraints/index.ts';
-import { hasReservations, levelOf, scoreOf } from './score.ts';
+import { hasReservations, packingOf, scoreOf } from './score.ts';
 import { byRank, createField, hashOfSlot, shortlist } from './shortlist.ts';
 import { spreadFactors } from './spread.ts';
 import { hostOfOthers } from './together.ts';
@@ -50,7 +50,7 @@ export function nominate(
     // A slot of a global service belongs to one host.
     const possible = isGlobal(service.spec) ? (byHost.get(slotIndex(slot)) ?? []) : candidates;
     const item = withFollowers(state, itemOf(service, slot));
-    if (hasReservations(item)) item.level = levelOf(possible);
+    if (hasReservations(item)) item.packing = packingOf(possible);
     const bidders = Math.max(allBidUpTo, rankBidders * factor(slot), hashBidders * factor(slot));
     const few = field && shortlist(field, item, bidders);
     const isOfOthers = few?.every(({ host }) => host !== state.self);

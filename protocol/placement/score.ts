@@ -5,7 +5,7 @@
  * Greedy auctions converge if no score rises when a host takes more tasks (Choi, Brunet, How 2009). A tight fit breaks that, which does
  * no harm here: a bid is never raised, and nobody bids against a claim that has started (rule C2).
  */
-import type { Candidate, Item } from './constraints/filter.ts';
+import type { Candidate, Item, Packing } from './constraints/filter.ts';
 
 const WEIGHT = { spread: 0.5, tasks: 0.2, memory: 0.15, cpu: 0.15 };
 /** For tasks with reservations. A tight fit adds up to 0.18. */
@@ -48,36 +48,47 @@ function byLoad(candidate: Candidate, item: Item): number {
   );
 }
 
-/** Of the hosts that stay within the level, the fullest is best. If none does, the emptiest is (rule C44). */
+/** Of the hosts that stay within the level, the one with least room left is best. If none does, the emptiest is (rule C44). */
 function byReservations(candidate: Candidate, item: Item): number {
   const { spread, level: levelWeight, measured, tasks } = RESERVING_WEIGHT;
   const own = candidate.tasksOf.get(item.service) ?? 0;
-  const memory = share(candidate.usedMemoryBytes + item.memoryBytes, candidate.memoryBytes);
-  const cpu = share(candidate.usedNanoCpus + item.nanoCpus, candidate.nanoCpus);
-  const [after, level] = [Math.min(1, Math.max(memory, cpu)), item.level ?? 0];
+  const [after, level] = [Math.min(1, reservedShare(candidate, item)), item.packing?.level ?? 0];
   // A tight fit counts less than one replica more, or all replicas would go to one host.
   const oneReplica = spread / (1 + own) - spread / (2 + own);
   return (
     spread / (1 + own) +
-    (after <= level ? (0.9 * oneReplica * Math.min(2, memory + cpu)) / 2 : 0) +
+    (item.packing && after <= level ? 0.9 * oneReplica * tightness(candidate, item, item.packing) : 0) +
     levelWeight * (1 - Math.max(after, level)) +
     measured * coarse(1 - Math.max(candidate.memoryMille, candidate.cpuMille) / 1000) +
     tasks / (1 + candidate.tasks)
   );
 }
 
-/** Returns the share up to which the reservations of each host are filled (rule C44). */
-export function levelOf(candidates: readonly Candidate[]): number {
+/** Returns 1 if the task fills the host, and a third if as much room is left as a mean host has. */
+function tightness(host: Candidate, item: Item, mean: Packing): number {
+  const memory = share(
+    Math.max(0, host.memoryBytes - host.usedMemoryBytes - item.memoryBytes),
+    mean.memoryBytes,
+  );
+  const cpu = share(Math.max(0, host.nanoCpus - host.usedNanoCpus - item.nanoCpus), mean.nanoCpus);
+  return 1 / (1 + memory + cpu);
+}
+
+export function packingOf(candidates: readonly Candidate[]): Packing {
+  const hosts = candidates.filter(({ drained, paused }) => !drained && !paused);
   let [memoryBytes, usedMemoryBytes, nanoCpus, usedNanoCpus] = [0, 0, 0, 0];
-  for (const host of candidates) {
-    if (host.drained || host.paused) continue;
+  for (const host of hosts) {
     memoryBytes += host.memoryBytes;
     usedMemoryBytes += host.usedMemoryBytes;
     nanoCpus += host.nanoCpus;
     usedNanoCpus += host.usedNanoCpus;
   }
   const mean = Math.max(share(usedMemoryBytes, memoryBytes), share(usedNanoCpus, nanoCpus));
-  return mean > CROWDED ? FULLEST : ABOVE_MEAN * mean;
+  return {
+    level: mean > CROWDED ? FULLEST : ABOVE_MEAN * mean,
+    memoryBytes: share(memoryBytes, hosts.length),
+    nanoCpus: share(nanoCpus, hosts.length),
+  };
 }
 
 /** Returns the larger one of the reserved shares of memory and processors, with one more task if that is given. */

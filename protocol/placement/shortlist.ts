@@ -66,7 +66,7 @@ export function shortlist(field: Field, item: Item, count: number): Candidate[] 
 
 function scoresOf({ candidates, held, scores, scoredAt }: Field, item: Item): readonly number[] {
   // The level rises with each slot that is placed, which changes the scores of all hosts.
-  if (held.has(item.slot) || item.followers || item.level !== undefined)
+  if (held.has(item.slot) || item.followers || item.packing)
     return candidates.map((candidate) => scoreOf(candidate, item));
   for (let at = 0; at < candidates.length; at++) {
     const candidate = candidates[at]!;

@@ -57,12 +57,20 @@ it('reads quoted cells back as they were, and fails on other text only with a me
   fc.assert(law, { seed: 1 });
 });
 
-it.each([1, 2, 3])(
-  'leaves at most a point more unplaced than best-fit, with the worst host within a tenth of the mean: list %i',
-  (seed) => {
-    const tasks = seededTasks(SEEDED_HOSTS, seed);
-    const ours = bestScore(SEEDED_HOSTS, tasks);
-    expect(ours.unplaced() - bestFit(SEEDED_HOSTS, tasks).unplaced()).toBeLessThanOrEqual(1);
+const HOSTS = {
+  similar: SEEDED_HOSTS,
+  'very different': [2, 2, 2, 2, 4, 4, 4, 4, 8, 8, 16, 32, 64, 64].map((cpus) => ({
+    cpuMilli: cpus * 1_000,
+    memoryMib: cpus * 4_096,
+  })),
+};
+
+it.each([1, 2, 3].flatMap((seed) => Object.entries(HOSTS).map((kind) => [seed, ...kind] as const)))(
+  'leaves at most a point more unplaced than best-fit, with the worst host within a tenth of the mean: list %i, hosts of %s sizes',
+  (seed, _kind, hosts) => {
+    const tasks = seededTasks(hosts, seed);
+    const ours = bestScore(hosts, tasks);
+    expect(ours.unplaced() - bestFit(hosts, tasks).unplaced()).toBeLessThanOrEqual(1);
     const figures = new Map<string, number | 'never'>();
     ours.report('ours', { ...createFigures(), add: (name, _unit, value) => figures.set(name, value) });
     expect(figures.get('placement.ours.worst-over-mean')).toBeLessThanOrEqual(10);

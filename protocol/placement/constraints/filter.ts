@@ -44,6 +44,15 @@ export interface Candidate extends Described {
   pauses: Map<Slot, string>;
 }
 
+/** How tasks with reservations are packed onto the hosts of this mesh (rule C44). */
+export interface Packing {
+  /** the share up to which the reservations of hosts are filled */
+  level: number;
+  /** the size of a mean host */
+  memoryBytes: number;
+  nanoCpus: number;
+}
+
 /** A task that needs a host. */
 export interface Item {
   slot: Slot;
@@ -52,8 +61,8 @@ export interface Item {
   host: HostId | null;
   memoryBytes: number;
   nanoCpus: number;
-  /** the share up to which the reservations of hosts are filled; absent: the emptiest host is best (rule C44) */
-  level?: number;
+  /** absent: the emptiest host is best */
+  packing?: Packing;
   /** fixed host ports, as `tcp/8080` */
   ports: string[];
   /** tasks that go where this one goes */

@@ -1,6 +1,6 @@
 /** Places a list from one spot that knows everything at once: by best-fit, or by the score of the auction. */
 import { bareCandidate, itemOf } from '../../../protocol/placement/candidates.ts';
-import { levelOf, scoreOf } from '../../../protocol/placement/score.ts';
+import { packingOf, scoreOf } from '../../../protocol/placement/score.ts';
 import { createMesh, deploy, runFor, stateOf } from '../../../sim/mesh.ts';
 import { createLedger, type Ledger } from './ledger.ts';
 import { happeningsOf, type Size, type Task } from './list.ts';
@@ -56,7 +56,7 @@ export function bestScore(hosts: readonly Size[], tasks: readonly Task[]): Ledge
     const item = {
       ...itemOf(service, service.slots[0]!),
       ...reservationsOf(task),
-      level: levelOf(candidates),
+      packing: packingOf(candidates),
     };
     return (host) => scoreOf(candidates[host]!, item);
   });
