@@ -7,7 +7,8 @@ export const NODE_FLAGS = [
   '--max-semi-space-size=1',
   // Otherwise each thread maps its own copy of V8's built-in functions, 2 MB.
   '--no-short-builtin-calls',
-  // Only code that runs very often is optimized, such as that of DNS. For the rest that takes 10 MB and saves no time.
+  // Only code that runs very often is compiled, such as that of DNS. For the rest that takes 15 MB and saves no time.
+  '--no-sparkplug',
   '--no-maglev',
   '--invocation-count-for-turbofan=40000',
   // One helper for compiling and collecting is enough, and each further one keeps memory.
