@@ -15,8 +15,8 @@ import { swarm } from './peers/swarm.ts';
 const SIZES = [1, 10, 30, 60];
 const START_MS = 120_000;
 const GONE_MS = 60_000;
-/** Hosts that have just started wait up to 2 s for each other's bids (rule C14), which is no part of a usual deploy. */
-const CALM_MS = 4_000;
+/** Agents that have just started collect the garbage of their start and give memory back, which is no part of a usual deploy. */
+export const CALM_MS = 25_000;
 
 export async function deploy(bed: Bed, runs: number, figures: Figures): Promise<void> {
   for (let round = 1; round <= runs; round++) {
@@ -25,7 +25,7 @@ export async function deploy(bed: Bed, runs: number, figures: Figures): Promise<
     const taken = new Map<string, Taken>();
     for (const peer of [floor, ...peers]) {
       await peer.up(bed);
-      await pause(CALM_MS);
+      if (peer !== floor) await pause(CALM_MS);
       for (const size of SIZES) taken.set(`${peer.name} ${size}`, await take(bed, peer, size, round));
       await peer.down(bed);
     }

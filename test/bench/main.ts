@@ -35,7 +35,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   loss: { run: loss, hosts: 5 },
   idle: { run: idle, hosts: 5 },
   soak: { run: soak, hosts: 3, isExtra: true, runs: 180 },
-  network: { run: network, hosts: 5, tools: { iperf3: 'iperf3', wrk: 'wrk' } },
+  network: { run: network, hosts: 5, tools: { haproxy: 'haproxy', iperf3: 'iperf3', wrk: 'wrk' } },
   'docker-api': { run: dockerApi, hosts: 3 },
   entry: {
     run: entry,

@@ -3,6 +3,8 @@
  * Each has two hosts of its own, so that no packet passes the other's rules. They take turns each second, since a machine's
  * speed drifts. Then measures how soon containers are on either network.
  */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import { createClient } from '../../cli/client.ts';
@@ -26,6 +28,7 @@ const WIRED_MS = 10_000;
 const FLAT = 'shoal';
 const OVERLAY = 'benchnet';
 const BY_HAND = 'byhand';
+const SERVER_PORT = 8000;
 
 /** A container at one end of the measurement. `pid` lets the host's tools enter its network. */
 interface End {
@@ -85,6 +88,7 @@ async function takeTurns(figures: Figures, runs: number, ours: Side, theirs: Sid
       figures.add(`${prefix}${ours[0]}_vs_${theirs[0]}`, 'ratio', speeds.get(own)! / speeds.get(peer)!);
     }
   }
+  for (const meter of [own, peer]) await meter.close();
 }
 
 const flat = shoalWith('--network', 'vxlan');
@@ -155,14 +159,32 @@ interface Meter {
   /** Gbit/s of one TCP connection */
   throughput(): Promise<number>;
   connections(): Promise<number>;
+  close(): Promise<void>;
 }
 
 const sent = z.object({ end: z.object({ sum_received: z.object({ bits_per_second: z.number() }) }) });
 
 async function meterOf([, bed, name]: Side): Promise<Meter> {
   const [from, to] = [await endOn(bed.host(1), name), await endOn(bed.host(2), name)];
+  const close = await serve(bed, to);
   await until(`${to.address} answers`, THERE_MS, async () => (await wrk(bed, from, to)) > 0);
-  return { throughput: () => iperf(bed, from, to), connections: () => wrk(bed, from, to) };
+  return { throughput: () => iperf(bed, from, to), connections: () => wrk(bed, from, to), close };
+}
+
+/** Starts HAProxy in a container's network. The container's own server forks for each connection, which takes far longer than the network. */
+async function serve(bed: Bed, end: End): Promise<() => Promise<void>> {
+  const [config, pidFile] = [join(end.host.dir, 'server.cfg'), join(end.host.dir, 'server.pid')];
+  const lines = [
+    'global',
+    'nbthread 1',
+    'frontend web',
+    'mode http',
+    `bind :${SERVER_PORT}`,
+    'http-request return',
+  ];
+  writeFileSync(config, `${lines.join('\n')}\n`);
+  ok(await inside(bed, end, ['haproxy', '-D', '-f', config, '-p', pidFile]));
+  return async () => void ok(await bed.exec(end.host.index, ['sh', '-c', 'kill "$(cat "$0")"', pidFile]));
 }
 
 async function iperf(bed: Bed, from: End, to: End): Promise<number> {
@@ -193,7 +215,15 @@ const inside = (bed: Bed, { host, pid }: End, argv: string[]) =>
 
 /** Returns requests a second, each on a new connection. */
 async function wrk(bed: Bed, from: End, to: End): Promise<number> {
-  const argv = ['wrk', '-t1', '-c8', `-d${SECONDS}`, '-H', 'Connection: close', `http://${to.address}/`];
+  const argv = [
+    'wrk',
+    '-t1',
+    '-c8',
+    `-d${SECONDS}`,
+    '-H',
+    'Connection: close',
+    `http://${to.address}:${SERVER_PORT}/`,
+  ];
   const { stdout } = await inside(bed, from, argv);
   return Number(/Requests\/sec: +([\d.]+)/.exec(stdout)?.[1] ?? 0);
 }

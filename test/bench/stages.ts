@@ -3,11 +3,12 @@
  * agents' debug logs (`agent/trace.ts`) and the engines' events, which share the clock of this machine.
  */
 import { readFileSync } from 'node:fs';
+import { setTimeout as pause } from 'node:timers/promises';
 import { RUN } from '../../protocol/records/claim.ts';
 import { type Bed, type Host, until } from '../hosts/bed.ts';
 import { api, HEAL_MS, tasksAt } from '../hosts/scenario.ts';
 import { cpuMs } from './cost.ts';
-import { measure } from './deploy.ts';
+import { CALM_MS, measure } from './deploy.ts';
 import { countRunning, type EngineEvent, eventsSince, watchStarts } from './engines.ts';
 import type { Figures } from './figures.ts';
 import { shoalWith } from './peers/shoal.ts';
@@ -51,6 +52,7 @@ const STAGES: Record<string, (story: Story, isAsked: boolean) => { at: number } 
 
 export async function stages(bed: Bed, runs: number, figures: Figures): Promise<void> {
   await shoal.up(bed);
+  await pause(CALM_MS);
   // Not counted: the first deploy loads and compiles code.
   await measure(bed, shoal, 5, 0);
   for (let round = 1; round <= runs; round++)
