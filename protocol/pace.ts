@@ -30,7 +30,7 @@ function isRoutine(state: State, input: Input): boolean {
     case 'timer':
       return input.timer === 'tick';
     case 'heartbeat':
-      if (input.report.report === 'told') return true;
+      if (input.report.report === 'load-sent') return true;
       return input.report.report === 'heard' && isSameDigest(input.report.digest, state.table.digest);
     default:
       return input.kind === 'load';

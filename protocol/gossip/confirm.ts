@@ -4,9 +4,9 @@ import type { HostId } from '../identity.ts';
 import { RUN } from '../records/claim.ts';
 import { isOnDisk } from '../records/index.ts';
 import { type Row, rowKey } from '../records/row.ts';
-import { entriesOf, ownerBody } from '../records/table.ts';
+import { entriesOf, entryOf, ownerBody } from '../records/table.ts';
 import { emit, type State } from '../state.ts';
-import { flood } from './spread.ts';
+import { inParts } from './spread.ts';
 
 /**
  * Confirms flooded rows to their origins, if these are connected and wait for it. The rows are on this host's disk before the
@@ -16,14 +16,27 @@ export function confirmStored(state: State, rows: Row[]): void {
   const awaited = rows.filter((row) => isHeld(state, row) && isConfirmationAwaited(state, row));
   if (awaited.length === 0) return;
   state.out.mustPersist = true;
-  // The bidder's hold may end with this confirmation, so an own claim on its slot cannot wait for the next batch.
-  if (awaited.some((row) => isOpposedByUnsent(state, row))) flood(state);
   for (const [to, ofOrigin] of Map.groupBy(awaited, ({ origin }) => origin)) {
+    sendTaken(state, to, rows);
     const seqs = ofOrigin.map(({ seq }) => seq);
     const unopposed = ofOrigin.filter((row) => isUnopposed(state, row)).map(({ seq }) => seq);
     const stored = { type: 'stored', epoch: epochOf(state, to), seqs } as const;
     emit(state, { kind: 'send', to, message: unopposed.length > 0 ? { ...stored, unopposed } : stored });
   }
+}
+
+/**
+ * Sends a bidder this host's claims on the slots among these rows that it has taken already. The bidder's hold may end with the
+ * confirmation, and the flood of the claims may come later than that.
+ */
+function sendTaken(state: State, to: HostId, rows: Row[]): void {
+  const taken = rows.flatMap(({ kind, id, group, origin }) => {
+    const own =
+      kind === 'claim' && origin === to ? entryOf(state.table, kind, id, group, state.self) : undefined;
+    return own && own.body.run >= RUN.started ? [own.row] : [];
+  });
+  for (const part of inParts(taken, state.config.tunables.batchBytes))
+    emit(state, { kind: 'send', to, message: { type: 'rows', how: 'flood', rows: part } });
 }
 
 const epochOf = ({ table }: State, host: HostId): number => table.epochs.get(host) ?? 1;
@@ -41,9 +54,6 @@ const isConfirmationAwaited = ({ self, gossip, table }: State, { kind, id, group
   gossip.peers.has(origin) &&
   isOnDisk(kind) &&
   (kind !== 'claim' || ownerBody(table, kind, id, group, origin)?.run === RUN.bidding);
-
-const isOpposedByUnsent = ({ self, gossip }: State, row: Row): boolean =>
-  row.kind === 'claim' && gossip.outbox.has(rowKey({ ...row, origin: self }));
 
 /** True for a bid if this host knows no other claim on its slot in that generation. */
 const isUnopposed = ({ table }: State, bid: Row): boolean =>

@@ -40,7 +40,7 @@ export function isUnconfirmedBy({ gossip, now, config }: State, row: Row, hosts:
 
 /**
  * Returns when the hold of this own bid may end; infinite while one of these hosts has not confirmed it. If none of them knows another
- * claim, nothing is left to wait for. Otherwise a better bid has arrived one batch after twice the time that they took (rule C6).
+ * claim, nothing is left to wait for. Otherwise the hold lasts as long again as the confirmations took, plus one batch (rule C6).
  */
 export function answeredBy({ self, gossip, now, config }: State, row: Row, hosts: HostId[]): Millis {
   const sent = floodOf(gossip, row);

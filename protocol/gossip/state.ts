@@ -19,7 +19,7 @@ export interface GossipState {
   budgets: Map<string, Budget>;
   /** verified keys and roles by host, from member rows */
   members: Map<HostId, MemberIdentity>;
-  /** recent floods of own rows: their sequence numbers, when they left, and which neighbours have confirmed, and what they said of bids */
+  /** recent floods of own rows: their sequence numbers, when they left, and for each neighbour that has confirmed them the bids that it called unopposed */
   floods: { seqs: Set<number>; at: Millis; heard: Map<HostId, { unopposed: Set<number> }> }[];
   /** the last times until a neighbour had stored a flood, for the hold (rule C6) */
   storedMs: number[];

@@ -102,10 +102,10 @@ function tick(state: HeartbeatState, input: InputOf<'tick'>, at: Moment, effects
 }
 
 function reportLoad(state: HeartbeatState, effects: HeartbeatEffect[]): void {
-  const { feed, toldLoad } = state;
-  if (toldLoad?.cpuMille === feed.load.cpuMille && toldLoad.memoryMille === feed.load.memoryMille) return;
-  state.toldLoad = feed.load;
-  effects.push({ kind: 'report', report: 'told', load: feed.load });
+  const { feed, sentLoad } = state;
+  if (sentLoad?.cpuMille === feed.load.cpuMille && sentLoad.memoryMille === feed.load.memoryMille) return;
+  state.sentLoad = feed.load;
+  effects.push({ kind: 'report', report: 'load-sent', load: feed.load });
 }
 
 /** The live time since which a watched peer has sent nothing. */

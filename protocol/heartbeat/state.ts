@@ -33,7 +33,7 @@ export interface HeartbeatState {
   links: Links;
   feed: Omit<HeartbeatFeed, 'peers'>;
   /** the own load in the last heartbeats */
-  toldLoad: Load | undefined;
+  sentLoad: Load | undefined;
   mainAgeMs: Millis;
   readOnlySince: Millis | undefined;
   lastInputAt: Millis;
@@ -70,7 +70,7 @@ export function createHeartbeat(
     counter: afterCounter,
     links: createLinks(),
     feed: { digest: [0, 0], incarnation: 0, load: { cpuMille: 0, memoryMille: 0, containers: 0 } },
-    toldLoad: undefined,
+    sentLoad: undefined,
     mainAgeMs: 0,
     readOnlySince: undefined,
     lastInputAt: 0,

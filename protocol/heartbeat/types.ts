@@ -98,7 +98,7 @@ export type HeartbeatReport =
   /** a watched peer was silent for longer than its link usually is; repeated each second */
   | { report: 'silent'; host: HostId; forMs: Millis }
   /** heartbeats have just carried this own load for the first time */
-  | { report: 'told'; load: Load }
+  | { report: 'load-sent'; load: Load }
   | { report: 'unwell'; code: string };
 
 /**

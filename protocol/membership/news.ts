@@ -39,8 +39,8 @@ export function onHeartbeat(state: State, report: HeartbeatReport): void {
     case 'silent':
       state.dirty.view = true;
       return onSilent(state, report.host, report.forMs);
-    case 'told':
-      state.membership.toldLoad = report.load;
+    case 'load-sent':
+      state.membership.sentLoad = report.load;
       return;
     case 'unwell':
       return log(state, 'warn', 'the kernel refuses to send heartbeats', { code: report.code });

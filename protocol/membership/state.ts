@@ -184,7 +184,7 @@ export interface MembershipState {
   published: Published;
   load: Load;
   /** the own load that other hosts have heard; it is up to a heartbeat older */
-  toldLoad: Load | null;
+  sentLoad: Load | null;
 }
 
 export const createMembership = (): MembershipState => ({
@@ -213,7 +213,7 @@ export const createMembership = (): MembershipState => ({
   nextOpenAt: Number.POSITIVE_INFINITY,
   published: { view: NO_VIEW, hostChanges: 0, ring: [], known: [], peers: [], active: [], feed: null },
   load: { cpuMille: 0, memoryMille: 0, containers: 0 },
-  toldLoad: null,
+  sentLoad: null,
 });
 
 export const createPeer = (now: Millis): PeerState => ({

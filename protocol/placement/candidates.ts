@@ -70,7 +70,7 @@ export function bareCandidate(state: State, host: HostId): Candidate {
   const { diskTightMille } = state.config.tunables;
   const body = hostBody(state, host);
   const load = loadOf(state, host);
-  const usage = (host === state.self ? toldLoad(state) : null) ?? load;
+  const usage = (host === state.self ? sentLoad(state) : null) ?? load;
   return {
     ...describeHost(state, host),
     lacks: body?.lacks ?? [],
@@ -103,8 +103,8 @@ export function bareCandidate(state: State, host: HostId): Candidate {
 }
 
 /** A host ranks itself by the load that the others know, or they would expect another winner than it does (rule C14). */
-const toldLoad = (state: State): Load | null =>
-  liveHosts(state).length > 1 ? state.membership.toldLoad : null;
+const sentLoad = (state: State): Load | null =>
+  liveHosts(state).length > 1 ? state.membership.sentLoad : null;
 
 function occupy(state: State, candidate: Candidate, entry: ClaimEntry): void {
   const { body } = entry;

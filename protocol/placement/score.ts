@@ -1,6 +1,6 @@
 /**
- * Computes how well a host suits a task: 0 to 10^6, larger is better. Measured loads count in coarse steps: a host knows its own load
- * a little earlier than the others, and all must still compute the same winner.
+ * Computes how well a host suits a task: 0 to 10^6, larger is better. Measured loads count in coarse steps: hosts hear of a new load at
+ * different times, and all must still compute the same winner.
  *
  * Greedy auctions converge if no score rises when a host takes more tasks (Choi, Brunet, How 2009). A tight fit breaks that, which does
  * no harm here: a bid is never raised, and nobody bids against a claim that has started (rule C2).
@@ -75,7 +75,7 @@ function tightness(host: Candidate, item: Item, mean: Packing): number {
 }
 
 export function packingOf(candidates: readonly Candidate[]): Packing {
-  const hosts = candidates.filter(({ drained, paused }) => !drained && !paused);
+  const hosts = candidates.filter(({ drained, paused, engineUp }) => engineUp && !drained && !paused);
   let [memoryBytes, usedMemoryBytes, nanoCpus, usedNanoCpus] = [0, 0, 0, 0];
   for (const host of hosts) {
     memoryBytes += host.memoryBytes;

@@ -18,7 +18,7 @@ import { room } from '../placement/constraints/room.ts';
 import { fetchImage, isSeen, noteFetched } from '../placement/images.ts';
 import { awaitedByKnown } from '../placement/order.ts';
 import { isWantedIn } from '../placement/rollout-rows.ts';
-import { unheardHolders, viewSlot } from '../placement/slots.ts';
+import { type SlotView, unheardHolders, viewSlot } from '../placement/slots.ts';
 import { RUN } from '../records/claim.ts';
 import type { Service } from '../services/read.ts';
 import { claimId, slotService } from '../slot.ts';
@@ -119,7 +119,7 @@ function endHold(state: State, service: Service, work: Work, entry: ClaimEntry):
     return;
   }
   // A rival may not have seen this bid yet, and a better one may be on its way (rule C15).
-  if (isUnconfirmedBy(state, entry.row, rivalsOf(state, work))) {
+  if (isUnconfirmedBy(state, entry.row, rivalsOf(state, work, view))) {
     work.dueAt = state.now + state.config.tunables.batchMs;
     return;
   }
@@ -152,13 +152,13 @@ export function shortenHolds(state: State): void {
   }
 }
 
-/** Returns the hosts that may bid for the same slot. Stalled hosts are left out, since they neither bid nor confirm rows. */
-function rivalsOf({ membership, config }: State, { bidders = [] }: Work): HostId[] {
+/** Returns the hosts that may bid for the same slot, or have done so. Stalled hosts are left out, since they neither bid nor confirm rows. */
+function rivalsOf({ membership, config }: State, { bidders = [] }: Work, { current }: SlotView): HostId[] {
   const isAwake = (host: HostId): boolean => {
     const peer = membership.peers.get(host);
     return peer?.state === 'alive' && peer.mainAgeMs < config.tunables.holdCeilingMs;
   };
-  return bidders.filter(isAwake);
+  return [...bidders, ...current.map(({ row }) => row.origin)].filter(isAwake);
 }
 
 /** Gives a task a new container. The old one serves until the new one does, unless both need the same thing. */

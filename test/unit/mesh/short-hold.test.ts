@@ -4,7 +4,6 @@ import { confirmStored } from '../../../protocol/gossip/confirm.ts';
 import { answeredBy, noteStored } from '../../../protocol/gossip/hold.ts';
 import { claimsOfHost } from '../../../protocol/membership/endpoints.ts';
 import { RUN } from '../../../protocol/records/claim.ts';
-import { rowKey } from '../../../protocol/records/row.ts';
 import { command, type Mesh, runFor, runUntilTrue, serviceSpec, stateOf } from '../../../sim/mesh.ts';
 import { atRest, hostOf, readyMesh, starts } from './scenario.ts';
 
@@ -37,7 +36,7 @@ describe('a bid that nobody opposes', () => {
   it.each([
     ['all say so', [7], 0],
     ['one names only another bid', [8], 90],
-    ['one is too old to say so', undefined, 90],
+    ['one runs an older agent', undefined, 90],
   ])('is held on after the confirmations unless all say so: %s', (_case, unopposed, moreMs) => {
     const mesh = readyMesh(3);
     const [state, b, c] = [stateOf(hostOf(mesh, 1)), hostOf(mesh, 2).id, hostOf(mesh, 3).id];
@@ -51,25 +50,35 @@ describe('a bid that nobody opposes', () => {
   });
 });
 
-it('a host sends its own claim on a slot before it confirms a later bid, and does not call that bid unopposed', () => {
+it('a host that has taken a slot tells a later bidder before it confirms any other bid of that one', () => {
+  const mesh = readyMesh(2);
+  command(mesh, hostOf(mesh, 1), { command: 'deploy', stack: null, services: [serviceSpec('web', 2)] });
+  runFor(mesh, 15);
+  const [own, bid] = ownClaims(mesh);
+  expect([own?.host, bid?.host, bid?.body.run]).toEqual([...mesh.hosts, RUN.bidding]);
+  const state = stateOf(own!.host);
+  const taken = claimsOfHost(state, state.self)[0]!;
+  taken.body.run = RUN.started;
+  // The bid on the slot that is taken is void, so the host does not hold it.
+  confirmStored(state, [{ ...bid!.row, id: taken.row.id, seq: bid!.row.seq + 1 }, bid!.row]);
+  expect(state.out.effects).toEqual(
+    [
+      { type: 'rows', how: 'flood', rows: [taken.row] },
+      { type: 'stored', epoch: bid!.row.epoch, seqs: [bid!.row.seq], unopposed: [bid!.row.seq] },
+    ].map((message) => ({ kind: 'send', to: bid!.host.id, message })),
+  );
+});
+
+it('a host that has bid too does not call a bid unopposed', () => {
   const mesh = readyMesh(2);
   mesh.net.paths.delayMs = 400;
   // Each host takes the other for busy, so both bid.
   for (const peer of mesh.hosts.flatMap((host) => [...stateOf(host).membership.peers.values()]))
     peer.load = { load: { cpuMille: 1_000, memoryMille: 0, containers: 0 }, at: 0 };
   order(mesh);
-  const state = stateOf(hostOf(mesh, 2));
-  const bids = () => [...state.table.rows.values()].filter(({ kind }) => kind === 'claim');
-  runUntilTrue(mesh, 1_000, () => bids().length === 2);
-  const [own, other] = [true, false].map(
-    (isOwn) => bids().find(({ origin }) => (origin === state.self) === isOwn)!,
-  );
-  state.gossip.outbox.set(rowKey(own!), own!);
-  confirmStored(state, [other!]);
-  expect(state.out.effects.map((effect) => 'message' in effect && effect.message)).toEqual([
-    { type: 'rows', how: 'flood', rows: [own] },
-    { type: 'stored', epoch: other!.epoch, seqs: [other!.seq] },
-  ]);
+  const { floods } = stateOf(hostOf(mesh, 1)).gossip;
+  runUntilTrue(mesh, 1_000, () => ownClaims(mesh).length === 2 && floods.at(-1)?.heard.size === 1);
+  expect([...floods.at(-1)!.heard.values()]).toEqual([{ unopposed: new Set() }]);
 });
 
 it('hosts expect the same winner while all have a load that the others have not heard yet', () => {
