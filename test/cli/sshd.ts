@@ -7,17 +7,13 @@ import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '../../cli/demo/ports.ts';
 import { until } from './hosts.ts';
+import { findSshd } from './sshd-program.ts';
 
-const SSHD = '/usr/sbin/sshd';
 const SSH = '/usr/bin/ssh';
+const program = await findSshd();
 
 /** reason why sshd cannot run on this machine, or undefined */
-export const withoutSshd =
-  process.getuid?.() !== 0
-    ? 'needs root'
-    : [SSHD, SSH].every(existsSync)
-      ? undefined
-      : 'needs openssh-server and openssh-client';
+export const withoutSshd = 'why' in program ? program.why : undefined;
 
 export interface Sshd {
   /** address for -H */
@@ -37,6 +33,7 @@ export const startSshd = async (
   remote: Record<string, string>,
   { isKnown = true, isWelcome = true } = {},
 ): Promise<Sshd> => {
+  if ('why' in program) throw new Error(program.why);
   const dir = mkdtempSync(join(tmpdir(), 'shoal-sshd-'));
   const file = (name: string): string => join(dir, name);
   const [port = 0] = await freePorts(1);
@@ -69,7 +66,10 @@ export const startSshd = async (
   chmodSync(file('bin/ssh'), 0o755);
   // sshd needs this folder, which its service makes at each boot.
   mkdirSync('/run/sshd', { recursive: true });
-  const process: ChildProcess = spawn(SSHD, ['-D', '-e', '-f', file('sshd_config')], { stdio: 'ignore' });
+  const [command = '', ...args] = program.commandIn(dir);
+  const process: ChildProcess = spawn(command, [...args, '-D', '-e', '-f', file('sshd_config')], {
+    stdio: 'ignore',
+  });
   await until('sshd listens', async () => {
     const probe = connect(port, '127.0.0.1');
     await once(probe, 'connect');

@@ -1,0 +1,54 @@
+/** Finds an sshd for tests. Debian's package is only unpacked, since installing it would open port 22 of this machine. */
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { messageOf, must } from '../hosts/run.ts';
+import { BEDS_DIR } from '../hosts/state.ts';
+
+const INSTALLED = '/usr/sbin/sshd';
+const CACHE = join(BEDS_DIR, '.sshd');
+const UNPACK =
+  'cd "$0" && apt-get download openssh-server libwrap0 && for package in *.deb; do dpkg-deb --extract "$package" root || exit; done';
+const DOWNLOAD_MS = 120_000;
+
+/** The command that starts sshd, or why there is none. `dir` is a folder for its files. */
+export type SshdProgram = { commandIn(dir: string): string[] } | { why: string };
+
+export async function findSshd(): Promise<SshdProgram> {
+  if (process.getuid?.() !== 0) return { why: 'needs root' };
+  if (!existsSync('/usr/bin/ssh')) return { why: 'needs openssh-client' };
+  if (existsSync(INSTALLED)) return { commandIn: () => [INSTALLED] };
+  try {
+    await unpack();
+    await must([...unpackedIn(CACHE), '-V']);
+    return { commandIn: unpackedIn };
+  } catch (error) {
+    return { why: `needs openssh-server, which cannot be fetched: ${messageOf(error)}` };
+  }
+}
+
+async function unpack(): Promise<void> {
+  if (existsSync(CACHE)) return;
+  mkdirSync(BEDS_DIR, { recursive: true });
+  const work = mkdtempSync(`${CACHE}-`);
+  try {
+    await must(['sh', '-c', UNPACK, work], { timeoutMs: DOWNLOAD_MS });
+    renameSync(join(work, 'root'), CACHE);
+  } catch (error) {
+    // Another test file may have been faster.
+    if (!existsSync(CACHE)) throw error;
+  } finally {
+    rmSync(work, { recursive: true, force: true });
+  }
+}
+
+/** sshd needs a user of its name, so it gets its own copy of /etc/passwd. */
+function unpackedIn(dir: string): string[] {
+  const passwd = join(dir, 'passwd');
+  writeFileSync(
+    passwd,
+    `${readFileSync('/etc/passwd', 'utf8')}sshd:x:65533:65534::/run/sshd:/usr/sbin/nologin\n`,
+  );
+  const script =
+    'mount --bind "$0" /etc/passwd && export LD_LIBRARY_PATH="$(echo "$1"/usr/lib/*-linux-gnu)" && shift && exec "$@"';
+  return ['unshare', '--mount', 'sh', '-c', script, passwd, CACHE, join(CACHE, INSTALLED)];
+}
