@@ -27,7 +27,8 @@ export function confirmStored(state: State, rows: Row[]): void {
 
 /**
  * Sends a bidder this host's claims on the slots among these rows that it has taken already. The bidder's hold may end with the
- * confirmation, and the flood of the claims may come later than that.
+ * confirmation, and the flood of the claims may come later than that. It is only called before a confirmation: these claims get none,
+ * so two hosts that have taken one slot never answer each other without end.
  */
 function sendTaken(state: State, to: HostId, rows: Row[]): void {
   const taken = rows.flatMap(({ kind, id, group, origin }) => {

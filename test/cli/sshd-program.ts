@@ -7,7 +7,7 @@ import { BEDS_DIR } from '../hosts/state.ts';
 const INSTALLED = '/usr/sbin/sshd';
 const CACHE = join(BEDS_DIR, '.sshd');
 const UNPACK =
-  'cd "$0" && apt-get download openssh-server libwrap0 && for package in *.deb; do dpkg-deb --extract "$package" root || exit; done';
+  'cd "$0" && apt-get -o Acquire::http::Timeout=10 -o Acquire::Retries=1 download openssh-server libwrap0 && for package in *.deb; do dpkg-deb --extract "$package" root || exit; done';
 const DOWNLOAD_MS = 120_000;
 
 /** The command that starts sshd, or why there is none. `dir` is a folder for its files. */
@@ -19,10 +19,12 @@ export async function findSshd(): Promise<SshdProgram> {
   if (existsSync(INSTALLED)) return { commandIn: () => [INSTALLED] };
   try {
     await unpack();
+    // OpenSSH 9.8 and later start this helper by its installed path.
+    if (existsSync(join(CACHE, 'usr/lib/openssh/sshd-session'))) return { why: 'needs openssh-server' };
     await must([...unpackedIn(CACHE), '-V']);
     return { commandIn: unpackedIn };
   } catch (error) {
-    return { why: `needs openssh-server, which cannot be fetched: ${messageOf(error)}` };
+    return { why: `needs openssh-server, which cannot be fetched (try apt-get update): ${messageOf(error)}` };
   }
 }
 
@@ -41,14 +43,12 @@ async function unpack(): Promise<void> {
   }
 }
 
-/** sshd needs a user of its name, so it gets its own copy of /etc/passwd. */
+/** sshd needs a user of its name, and refuses root if that account is locked. So it gets its own files of users, without passwords. */
 function unpackedIn(dir: string): string[] {
-  const passwd = join(dir, 'passwd');
-  writeFileSync(
-    passwd,
-    `${readFileSync('/etc/passwd', 'utf8')}sshd:x:65533:65534::/run/sshd:/usr/sbin/nologin\n`,
-  );
+  const sshd = 'sshd:x:65533:65534::/run/sshd:/usr/sbin/nologin\n';
+  writeFileSync(join(dir, 'passwd'), readFileSync('/etc/passwd', 'utf8') + sshd);
+  writeFileSync(join(dir, 'shadow'), 'root:*:::::::\n');
   const script =
-    'mount --bind "$0" /etc/passwd && export LD_LIBRARY_PATH="$(echo "$1"/usr/lib/*-linux-gnu)" && shift && exec "$@"';
-  return ['unshare', '--mount', 'sh', '-c', script, passwd, CACHE, join(CACHE, INSTALLED)];
+    'mount --bind "$0/passwd" /etc/passwd && mount --bind "$0/shadow" /etc/shadow && export LD_LIBRARY_PATH="$(echo "$1"/usr/lib/*-linux-gnu)" && shift && exec "$@"';
+  return ['unshare', '--mount', 'sh', '-c', script, dir, CACHE, join(CACHE, INSTALLED)];
 }

@@ -34,10 +34,10 @@ describe('a bid that nobody opposes', () => {
   });
 
   it.each([
-    ['all say so', [7], 0],
+    ['all do', [7], 0],
     ['one names only another bid', [8], 90],
     ['one runs an older agent', undefined, 90],
-  ])('is held on after the confirmations unless all say so: %s', (_case, unopposed, moreMs) => {
+  ])('is held longer unless every rival calls it unopposed: %s', (_case, unopposed, moreMs) => {
     const mesh = readyMesh(3);
     const [state, b, c] = [stateOf(hostOf(mesh, 1)), hostOf(mesh, 2).id, hostOf(mesh, 3).id];
     const bid = { ...[...state.table.rows.values()][0]!, seq: 7 };
