@@ -267,6 +267,35 @@ test('an engine that answers only on old connections is ending, and one that is 
   server.close();
 });
 
+test('a call that passes its deadline, or is cancelled, fails with one line and ends its connection', async () => {
+  const sockets: Socket[] = [];
+  const server = createServer(({ url, socket }, response) => {
+    if (url === '/_ping') return void response.end('OK');
+    sockets.push(socket);
+    if (url === '/half') response.write('{');
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  const connection = connectDocker({ url: 'here', host: '127.0.0.1', port });
+  for (const path of ['/silent', '/half'])
+    await expect(connection.call('answer', 500, { path })).rejects.toThrow(
+      'the engine did not answer in 0.5 s',
+    );
+
+  const [early, late] = [new AbortController(), new AbortController()];
+  const known = sockets.length;
+  const opening = connection.open('answer', 60_000, early.signal, { path: '/silent' });
+  await expect.poll(() => sockets.length).toBeGreaterThan(known);
+  early.abort();
+  await expect(opening).rejects.toThrow('cancelled');
+  const stream = await connection.open('answer', 60_000, late.signal, { path: '/half' });
+  late.abort();
+  await expect(stream.toArray()).rejects.toThrow();
+  await expect.poll(() => sockets.every(({ destroyed }) => destroyed)).toBe(true);
+  connection.close();
+  server.close();
+});
+
 const hasIPv6 = Object.values(networkInterfaces()).some((all) =>
   all?.some(({ address }) => address === '::1'),
 );
@@ -276,7 +305,7 @@ test.skipIf(!hasIPv6)('an engine at an IPv6 address that begins like a scheme ca
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   const client = openClient({ host: '0:0:0:0:0:0:0:1', port });
-  expect(await client.ask({ path: '/_ping' }, AbortSignal.timeout(5_000))).toBe('OK');
+  expect(await client.ask({ path: '/_ping' }, () => undefined)).toBe('OK');
   client.close();
   server.close();
 });

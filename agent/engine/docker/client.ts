@@ -1,7 +1,6 @@
-/** Requests to a Docker engine. Each request takes an abort signal. */
+/** Requests to a Docker engine. The caller can end each one. */
 import { Agent, type ClientRequest, type IncomingMessage, request } from 'node:http';
-import { addAbortSignal, type Duplex, type Readable } from 'node:stream';
-import { text } from 'node:stream/consumers';
+import type { Duplex, Readable } from 'node:stream';
 
 export interface EngineRequest {
   /** GET by default */
@@ -35,13 +34,16 @@ export class Refused extends Error {
   }
 }
 
+/** Gets each request as it is sent, and ends it with `destroy`. An abort signal would cost a third more time for each call. */
+export type OnSent = (sent: ClientRequest) => void;
+
 export interface Client {
   /** The parsed answer if it is JSON, else its text; null if it is empty. */
-  ask(wish: EngineRequest, signal: AbortSignal): Promise<unknown>;
+  ask(wish: EngineRequest, onSent: OnSent): Promise<unknown>;
   /** The answer as a stream. */
-  stream(wish: EngineRequest, signal: AbortSignal): Promise<IncomingMessage>;
+  stream(wish: EngineRequest, onSent: OnSent): Promise<IncomingMessage>;
   /** For commands in containers: afterwards the connection carries the command's input and output instead of HTTP. */
-  hijack(wish: EngineRequest, signal: AbortSignal): Promise<Duplex>;
+  hijack(wish: EngineRequest, onSent: OnSent): Promise<Duplex>;
   /** Ends all connections except those of `hijack`, which their users end. */
   close(): void;
 }
@@ -52,23 +54,23 @@ export function openClient({ socketPath, host, port }: Endpoint): Client {
   /** version of the API for our calls; read again after each failed call, since the engine may have been replaced */
   let version: string | undefined;
 
-  async function dial(wish: EngineRequest, signal: AbortSignal, headers = {}): Promise<Answer> {
-    if (wish.path === PING) return send(wish, signal, headers);
+  async function dial(wish: EngineRequest, onSent: OnSent, headers = {}): Promise<Answer> {
+    if (wish.path === PING) return send(wish, onSent, headers);
     try {
-      version ??= await askVersion(signal);
-      return await send({ ...wish, path: version + wish.path }, signal, headers);
+      version ??= await askVersion(onSent);
+      return await send({ ...wish, path: version + wish.path }, onSent, headers);
     } catch (error) {
       if (!(error instanceof Refused) || error.status === 400) version = undefined;
       throw error;
     }
   }
 
-  async function askVersion(signal: AbortSignal): Promise<string> {
-    const answer = await send({ path: PING }, signal, {}).catch(onlyIfRefused);
+  async function askVersion(onSent: OnSent): Promise<string> {
+    const answer = await send({ path: PING }, onSent, {}).catch(onlyIfRefused);
     return answer ? spokenVersion(answer.response.resume().headers['api-version']) : '';
   }
 
-  async function send(wish: EngineRequest, signal: AbortSignal, more: object): Promise<Answer> {
+  async function send(wish: EngineRequest, onSent: OnSent, more: object): Promise<Answer> {
     const { method = 'GET', body, tar, isFresh, login } = wish;
     const json = body && JSON.stringify(body);
     const headers = {
@@ -78,23 +80,21 @@ export function openClient({ socketPath, host, port }: Endpoint): Client {
       ...more,
     };
     const agent = isFresh ? single : kept;
-    const sent = request({ socketPath, host, port, agent, method, path: pathOf(wish), headers, signal });
+    const sent = request({ socketPath, host, port, agent, method, path: pathOf(wish), headers });
     if (tar) tar.on('error', (error) => sent.destroy(error)).pipe(sent);
     else sent.end(json);
+    onSent(sent);
     const answer = await answerTo(sent);
-    if (answer.upgraded) return answer;
-    // After the answer has begun, the signal of the request has no effect any more.
-    const response = addAbortSignal(signal, answer.response);
-    const status = response.statusCode ?? 0;
-    if (status >= 300) throw new Refused(wordsIn(await text(response)), status);
+    const status = answer.response.statusCode ?? 0;
+    if (status >= 300) throw new Refused(wordsIn(await textOf(answer.response)), status);
     return answer;
   }
 
   return {
-    ask: async (wish, signal) => parsed(await text((await dial(wish, signal)).response)),
-    stream: async (wish, signal) => (await dial(wish, signal)).response,
-    async hijack(wish, signal) {
-      const { response, upgraded } = await dial(wish, signal, { Connection: 'Upgrade', Upgrade: 'tcp' });
+    ask: async (wish, onSent) => parsed(await textOf((await dial(wish, onSent)).response)),
+    stream: async (wish, onSent) => (await dial(wish, onSent)).response,
+    async hijack(wish, onSent) {
+      const { response, upgraded } = await dial(wish, onSent, { Connection: 'Upgrade', Upgrade: 'tcp' });
       if (upgraded) return upgraded;
       response.destroy();
       throw new Error('the engine did not open the connection');
@@ -120,6 +120,14 @@ const answerTo = (sent: ClientRequest): Promise<Answer> =>
       if (head.length > 0) upgraded.unshift(head);
       resolve({ response, upgraded });
     });
+  });
+
+const textOf = (response: IncomingMessage): Promise<string> =>
+  new Promise((resolve, reject) => {
+    const chunks: Buffer[] = [];
+    response.on('data', (chunk: Buffer) => chunks.push(chunk));
+    response.on('end', () => resolve(Buffer.concat(chunks).toString()));
+    response.on('error', reject);
   });
 
 /** The only call without a version. Its answer contains the engine's version. */

@@ -1,8 +1,8 @@
-import type { IncomingMessage } from 'node:http';
-import type { Duplex } from 'node:stream';
+import type { ClientRequest, IncomingMessage } from 'node:http';
+import { addAbortSignal, type Duplex } from 'node:stream';
 import { oneLine } from '../../error-text.ts';
 import { LONGEST_TIMER_MS } from '../pace.ts';
-import { type Endpoint, type EngineRequest, openClient, Refused } from './client.ts';
+import { type Endpoint, type EngineRequest, type OnSent, openClient, Refused } from './client.ts';
 
 /** Address of the engine; `url` is what the operator wrote. */
 export interface DockerTarget extends Endpoint {
@@ -37,43 +37,49 @@ export function connectDocker(target: DockerTarget): Connection {
   const client = openClient(target);
   let closed = false;
 
-  async function limited<T>(
+  /** Runs a call of the client until its deadline, or until `signal` aborts. */
+  function limited<T>(
     what: string,
     ms: number,
-    abort: AbortController,
-    run: (signal: AbortSignal) => Promise<T>,
+    run: (onSent: OnSent) => Promise<T>,
+    signal?: AbortSignal,
   ): Promise<T> {
-    if (closed) throw new CallFailed('the connection to the engine was closed');
-    const { promise: late, reject } = Promise.withResolvers<never>();
-    const timer = setTimeout(
-      () => {
-        // After a pause of this process the answer may wait unread in the socket, so read once more before giving up.
-        setImmediate(() => setImmediate(() => reject(timeOut(what, ms))));
-      },
-      Math.min(ms, LONGEST_TIMER_MS),
-    );
-    try {
-      return await Promise.race([run(abort.signal), late]);
-    } catch (err) {
-      abort.abort();
-      throw toCallFailed(err, target);
-    } finally {
+    if (closed) return Promise.reject(new CallFailed('the connection to the engine was closed'));
+    const { promise, resolve, reject } = Promise.withResolvers<T>();
+    let sent: ClientRequest | undefined;
+    let isOver = false;
+    const end = (): boolean => {
       clearTimeout(timer);
-    }
+      signal?.removeEventListener('abort', cancel);
+      const isFirst = !isOver;
+      isOver = true;
+      return isFirst;
+    };
+    const fail = (err: unknown): void => {
+      if (!end()) return;
+      sent?.destroy();
+      reject(toCallFailed(err, target));
+    };
+    const cancel = (): void => fail(new CallFailed(`the call to ${what} was cancelled`));
+    // After a pause of this process the answer may wait unread in the socket, so read once more before giving up.
+    const giveUp = (): void => void setImmediate(() => setImmediate(() => fail(timeOut(what, ms))));
+    const timer = setTimeout(giveUp, Math.min(ms, LONGEST_TIMER_MS));
+    signal?.addEventListener('abort', cancel);
+    if (signal?.aborted) cancel();
+    run((request) => {
+      sent = request;
+      if (isOver) request.destroy();
+    }).then((answer) => end() && resolve(answer), fail);
+    return promise;
   }
 
   return {
     // The engine's answers are trusted to have the form that its API describes.
     call: <T>(what: string, ms: number, wish: EngineRequest) =>
-      limited(what, ms, new AbortController(), async (signal) => (await client.ask(wish, signal)) as T),
-    open(what, ms, signal, wish) {
-      const abort = new AbortController();
-      if (signal.aborted) abort.abort();
-      signal.addEventListener('abort', () => abort.abort(), { once: true });
-      return limited(what, ms, abort, (own) => client.stream(wish, own));
-    },
-    hijack: (what, ms, wish) =>
-      limited(what, ms, new AbortController(), (signal) => client.hijack(wish, signal)),
+      limited(what, ms, (onSent) => client.ask(wish, onSent)) as Promise<T>,
+    open: async (what, ms, signal, wish) =>
+      addAbortSignal(signal, await limited(what, ms, (onSent) => client.stream(wish, onSent), signal)),
+    hijack: (what, ms, wish) => limited(what, ms, (onSent) => client.hijack(wish, onSent)),
     close() {
       closed = true;
       client.close();
