@@ -2,7 +2,7 @@
 export function before(target: object, method: string, check: (argument: unknown) => boolean): void {
   const inner: unknown = Reflect.get(target, method);
   if (typeof inner !== 'function') throw new Error(`libp2p has changed: it has no ${method}`);
-  Reflect.set(target, method, (argument: unknown) => {
-    if (check(argument)) Reflect.apply(inner, target, [argument]);
-  });
+  Reflect.set(target, method, (argument: unknown): unknown =>
+    check(argument) ? Reflect.apply(inner, target, [argument]) : undefined,
+  );
 }

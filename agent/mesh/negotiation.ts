@@ -6,6 +6,7 @@ import { noise } from '@chainsafe/libp2p-noise';
 import { yamux } from '@chainsafe/libp2p-yamux';
 import type { ConnectionEncrypter, ConnectionProtector, StreamMuxerFactory } from '@libp2p/interface';
 import { before } from './before.ts';
+import { joinPackets } from './packets.ts';
 import { updateWindowRarely } from './window.ts';
 
 type Encryption = ReturnType<typeof noise>;
@@ -19,6 +20,7 @@ const NOISE_LINE = '/noise\n';
 export const guardConnections = (): ConnectionProtector => ({
   protect: (connection) => {
     guard(connection, (line) => line === NOISE_LINE);
+    joinPackets(connection);
     return Promise.resolve(connection);
   },
 });
