@@ -1,27 +1,30 @@
-/** Leaves the peers out of a feed when they have not changed, since most feeds bring only a new digest. */
+/** Finds what the worker has to be told of a feed. Most feeds bring only a new digest, which it reads from shared memory. */
 import type { HeartbeatFeed, HeartbeatPeer } from '../../protocol/heartbeat/types.ts';
+import { sameValue } from '../../protocol/wire/same.ts';
 import type { WorkerFeed } from './messages.ts';
 
 export interface FeedDiff {
-  next(feed: HeartbeatFeed): WorkerFeed;
+  /** undefined if only the digest has changed */
+  next(feed: HeartbeatFeed): WorkerFeed | undefined;
   /** the last feed with its peers, for a new worker */
   whole(): WorkerFeed | undefined;
 }
 
 export function createFeedDiff(): FeedDiff {
-  let last: HeartbeatFeed | undefined;
+  let last: { own: WorkerFeed; peers: readonly HeartbeatPeer[] } | undefined;
+  const whole = (): WorkerFeed | undefined => last && { ...last.own, peers: last.peers };
   return {
-    next(feed) {
-      const { peers, ...rest } = feed;
-      if (last !== undefined && samePeers(last.peers, peers)) {
-        last = { ...rest, peers: last.peers };
-        return rest;
+    next({ peers, digest: _, ...own }) {
+      if (last === undefined || !samePeers(last.peers, peers)) {
+        // Copy the peers, as the caller may change its own list later.
+        last = { own, peers: peers.map((peer) => ({ ...peer })) };
+        return whole();
       }
-      // Copy the peers, as the caller may change its own list later.
-      last = { ...rest, peers: peers.map((peer) => ({ ...peer })) };
-      return last;
+      if (sameValue(last.own, own)) return undefined;
+      last.own = own;
+      return own;
     },
-    whole: () => last,
+    whole,
   };
 }
 

@@ -9,7 +9,7 @@ import type { Address } from '../../protocol/identity.ts';
 import { everySeconds } from '../periodic.ts';
 import { createFeedDiff } from './feed-diff.ts';
 import type { FromWorker, WorkerStart } from './messages.ts';
-import { createSharedWords, loadCounters, noteMainTurn } from './shared.ts';
+import { createSharedWords, loadCounters, noteMainTurn, storeDigest } from './shared.ts';
 import { supervise } from './supervise.ts';
 
 export interface HeartbeatOptions {
@@ -94,7 +94,11 @@ export async function startHeartbeat(options: HeartbeatOptions): Promise<Heartbe
     get port() {
       return port;
     },
-    feed: (feed) => supervised.worker().postMessage(diff.next(feed)),
+    feed(feed) {
+      storeDigest(words, feed.digest);
+      const news = diff.next(feed);
+      if (news !== undefined) supervised.worker().postMessage(news);
+    },
     alive,
     counters: () => loadCounters(words),
     close,

@@ -14,8 +14,11 @@ export interface WorkerStart {
   words: SharedWords;
 }
 
-/** A feed without `peers` means that they have not changed: copying thousands between threads takes time. */
-export type WorkerFeed = Omit<HeartbeatFeed, 'peers'> & { peers?: HeartbeatFeed['peers'] };
+/**
+ * A feed without `peers` means that they have not changed: copying thousands between threads takes time. The digest is in the
+ * shared words.
+ */
+export type WorkerFeed = Omit<HeartbeatFeed, 'peers' | 'digest'> & { peers?: HeartbeatFeed['peers'] };
 
 export type FromWorker =
   | { kind: 'listening'; port: number }

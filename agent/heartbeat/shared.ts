@@ -3,6 +3,7 @@
  * one clock.
  */
 import type { HeartbeatCounters } from '../../protocol/heartbeat/machine.ts';
+import type { Digest } from '../../protocol/heartbeat/types.ts';
 import type { Millis } from '../../protocol/time.ts';
 
 const COUNTERS = [
@@ -17,7 +18,8 @@ const COUNTERS = [
 ] as const;
 const MAIN_TURN = 0;
 const LAST_COUNTER = 1;
-const FIRST_COUNTER = 2;
+const DIGEST = 2;
+const FIRST_COUNTER = 4;
 
 export type SharedWords = Int32Array<SharedArrayBuffer>;
 
@@ -40,6 +42,18 @@ export const storeLastCounter = (words: SharedWords, counter: number): void => {
 };
 
 export const loadLastCounter = (words: SharedWords): number => Atomics.load(words, LAST_COUNTER) >>> 0;
+
+/** Stores the digest of the rows. It changes with each row, and a message would wake the worker each time. */
+export function storeDigest(words: SharedWords, [high, low]: Digest): void {
+  Atomics.store(words, DIGEST, high | 0);
+  Atomics.store(words, DIGEST + 1, low | 0);
+}
+
+/** The halves may be of two digests. That does no harm: a repair starts only when digests differ for a while. */
+export const loadDigest = (words: SharedWords): Digest => [
+  Atomics.load(words, DIGEST) >>> 0,
+  Atomics.load(words, DIGEST + 1) >>> 0,
+];
 
 /** Adds this worker's counts since the last call to those of earlier workers. */
 export function addCounters(words: SharedWords, counters: HeartbeatCounters): void {

@@ -5,7 +5,7 @@ import type { HeartbeatInput, HeartbeatPeer } from '../../protocol/heartbeat/typ
 import { createPairKeys } from './keys.ts';
 import type { FromWorker, WorkerFeed, WorkerStart } from './messages.ts';
 import { raiseThreadPriority } from './priority.ts';
-import { addCounters, loadLastCounter, mainAgeMs, storeLastCounter } from './shared.ts';
+import { addCounters, loadDigest, loadLastCounter, mainAgeMs, storeLastCounter } from './shared.ts';
 import { openSocket } from './socket.ts';
 
 const { listen, identity, dhPrivateKey, tunables, words }: WorkerStart = workerData;
@@ -17,19 +17,32 @@ const machine = createHeartbeat(identity, keys.mac, tunables, loadLastCounter(wo
 const socket = openSocket(listen, {
   listening: (port) => tell({ kind: 'listening', port }),
   cannotListen: (code) => tell({ kind: 'cannotListen', code }),
-  datagram: (bytes, from) => step({ ...clocks(), kind: 'datagram', bytes, ...from }),
+  datagram(bytes, from) {
+    feedDigest();
+    step({ ...clocks(), kind: 'datagram', bytes, ...from });
+  },
 });
 let peers: readonly HeartbeatPeer[] = [];
 let planned: { at: number; timer: NodeJS.Timeout } | undefined;
 
-parentPort?.on('message', ({ peers: changed, ...feed }: WorkerFeed) => {
+parentPort?.on('message', ({ peers: changed, ...own }: WorkerFeed) => {
   if (changed !== undefined) {
     peers = changed;
     keys.know(peers);
   }
-  step({ ...clocks(), kind: 'feed', feed: { ...feed, peers } });
+  feed(own);
 });
 planTick();
+
+function feed(own: WorkerFeed): void {
+  step({ ...clocks(), kind: 'feed', feed: { ...own, peers, digest: loadDigest(words) } });
+}
+
+/** Call this before an input that may send datagrams, since no message tells of a new digest. */
+function feedDigest(): void {
+  const [high, low] = loadDigest(words);
+  if (high !== machine.feed.digest[0] || low !== machine.feed.digest[1]) feed(machine.feed);
+}
 
 function planTick(): void {
   const at = machine.tickAt;
@@ -42,6 +55,7 @@ function planTick(): void {
 }
 
 function tick(): void {
+  feedDigest();
   clearTimeout(planned?.timer);
   planned = undefined;
   step({ ...clocks(), kind: 'tick', mainAgeMs: mainAgeMs(words) });

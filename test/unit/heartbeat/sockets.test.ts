@@ -2,7 +2,7 @@ import { generateKeyPairSync, type KeyObject } from 'node:crypto';
 import type { Worker } from 'node:worker_threads';
 import { afterEach, expect, it } from 'vitest';
 import { type Heartbeat, spawnWorker, startHeartbeat } from '../../../agent/heartbeat/index.ts';
-import type { HeartbeatPeer, HeartbeatReport } from '../../../protocol/heartbeat/types.ts';
+import type { Digest, HeartbeatPeer, HeartbeatReport } from '../../../protocol/heartbeat/types.ts';
 import { idOf } from './world.ts';
 
 interface Node {
@@ -49,7 +49,7 @@ async function startNode(i: number, port = 0): Promise<Node> {
   };
 }
 
-function feed(to: Node, about: Node, i: number): void {
+function feed(to: Node, about: Node, i: number, digest: Digest = [1, 2]): void {
   const { port } = about.heartbeat;
   const peer: HeartbeatPeer = {
     host: idOf(i),
@@ -61,7 +61,7 @@ function feed(to: Node, about: Node, i: number): void {
     feel: false,
   };
   const load = { cpuMille: 1, memoryMille: 2, containers: 3 };
-  to.heartbeat.feed({ peers: [peer], digest: [1, 2], incarnation: 3, load });
+  to.heartbeat.feed({ peers: [peer], digest, incarnation: 3, load });
 }
 
 const heardIn = ({ reports }: Node) => reports.filter((report) => report.report === 'heard');
@@ -84,6 +84,9 @@ it('two heartbeat threads hear each other, are replaced when they die, and repor
   expect(heardIn(a)[0]?.at).toBeGreaterThan(fedAt - 1);
   expect(heardIn(a)[0]?.at).toBeLessThan(performance.now());
   await expect.poll(() => heardIn(a).at(-1)?.rttMs).toBeLessThan(200);
+
+  feed(b, a, 0, [2 ** 32 - 1, 5]);
+  await expect.poll(() => heardIn(a).at(-1)?.digest).toEqual([2 ** 32 - 1, 5]);
 
   const { port } = a.heartbeat;
   await a.worker?.terminate();
