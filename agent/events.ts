@@ -2,8 +2,8 @@
  * Keeps the newest events of this host in memory and in two files of bounded size, so that they outlive the agent. No
  * decision reads them, so they are not synced, and a full disk only loses some.
  */
-import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
-import { appendFile, rename, stat } from 'node:fs/promises';
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { appendFile, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { MeshEvent } from '../protocol/events.ts';
 import { hlcWall } from '../protocol/time.ts';
@@ -97,7 +97,8 @@ export function openEventRing(dataDir: string, log: Log, bounds: RingBounds = BO
       held.set(event.id, event);
       trim(held, bounds.events);
       unwritten.push(`${JSON.stringify(event)}\n`);
-      writing ??= writeOut();
+      // Wait for the other events of this turn, so that all are written at once.
+      writing ??= Promise.resolve().then(writeOut);
       for (const listener of listeners) listener(event);
     },
     since: (sinceMs) => [...held.values()].filter(({ stamp }) => hlcWall(stamp) >= sinceMs).sort(order),
@@ -120,8 +121,9 @@ function trim(held: Map<string, MeshEvent>, most: number): void {
 }
 
 async function append(file: string, older: string, lines: string, most: number): Promise<void> {
-  if (!existsSync(file)) mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-  else if ((await stat(file)).size > most) await rename(file, older);
+  const found = statSync(file, { throwIfNoEntry: false });
+  if (!found) mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+  else if (found.size > most) await rename(file, older);
   await appendFile(file, lines, { mode: 0o600 });
 }
 
