@@ -32,6 +32,8 @@ export const DEFAULTS = {
   endpointOpenAfterMs: 5_000,
   /** the first change leaves at once, further ones in batches (rule R10) */
   batchMs: 50,
+  /** while a host starts many tasks of a service, it writes their claims once in this time (rule C45) */
+  gatherMs: 1_000,
   /** limit of bytes of rows in one flooded message */
   batchBytes: 192 * 1024,
   /**

@@ -1,7 +1,8 @@
 /** Sets the pace of the core's clock tick: fast while something happens, and once a second at rest (rule K4). */
+import { isFloodTimer } from './gossip/spread.ts';
+import type { HostId } from './identity.ts';
 import type { Input } from './input.ts';
 import { isUnsettled } from './membership/doubtful.ts';
-import { isSameDigest } from './records/table.ts';
 import { type State, startTimer } from './state.ts';
 import { untilRoundMs } from './time.ts';
 
@@ -17,12 +18,32 @@ export function planTick(state: State): void {
   startTimer(state, 'tick', pace.isResting ? untilRoundMs(state.wall, restTickMs) : tickMs);
 }
 
-/** Ends the rest if this step had an input or an effect that a host at rest does not have. Called after each step. */
+/** Ends the rest if this step had an input or an effect that may need ticks. Called after each step. */
 export function noteNews(state: State, input: Input): void {
+  if (isOfTasks(input)) return;
   const hasActed = state.out.effects.some(({ kind }) => kind !== 'timer' && kind !== 'heartbeat');
   if (!hasActed && isRoutine(state, input)) return;
   state.pace.newsAt = state.now;
   if (state.pace.isResting) planTick(state);
+}
+
+/** True for the steps of a deploy. Their waits have timers of their own. */
+function isOfTasks(input: Input): boolean {
+  switch (input.kind) {
+    case 'timer':
+      return input.timer === 'work' || isFloodTimer(input.timer);
+    case 'engine':
+      return input.event.event === 'pulled' || input.event.event === 'started';
+    case 'message': {
+      const { message } = input;
+      if (message.type !== 'rows') return message.type === 'stored';
+      return (
+        message.how === 'flood' && message.rows.every(({ kind }) => kind === 'claim' || kind === 'service')
+      );
+    }
+    default:
+      return false;
+  }
 }
 
 function isRoutine(state: State, input: Input): boolean {
@@ -31,8 +52,12 @@ function isRoutine(state: State, input: Input): boolean {
       return input.timer === 'tick';
     case 'heartbeat':
       if (input.report.report === 'load-sent') return true;
-      return input.report.report === 'heard' && isSameDigest(input.report.digest, state.table.digest);
+      return input.report.report === 'heard' && !isRepairNear(state, input.report.host);
     default:
       return input.kind === 'load';
   }
 }
+
+/** A digest that differs once may only mean that a flood is under way. */
+const isRepairNear = ({ gossip, now }: State, host: HostId): boolean =>
+  (gossip.peers.get(host)?.differsSince ?? now) < now;

@@ -30,6 +30,7 @@ import { retryRivals } from './placement/rivals.ts';
 import { learnService, noteDependencies, refreshStanding } from './placement/standings.ts';
 import { lookAgain } from './placement/things.ts';
 import { resumeWhenReady } from './reconcile/adopt.ts';
+import { writeGatheredIfDue } from './reconcile/gather.ts';
 import { isTight } from './reconcile/kept.ts';
 import { moveContainers } from './reconcile/move.ts';
 import { rebalance } from './reconcile/rebalance.ts';
@@ -245,6 +246,7 @@ function advanceAll(state: State, touched: Set<string>): void {
   state.dirty.works = false;
   for (let round = 0; round < MAX_ROUNDS; round++) {
     advanceWorks(state, touched);
+    writeGatheredIfDue(state);
     sweepContainers(state);
     if (!isDirty(state)) return;
     settleRound(state, touched);

@@ -8,11 +8,14 @@ import { onLooked } from '../placement/things.ts';
 import { splitClaimId } from '../slot.ts';
 import type { State } from '../state.ts';
 import { adoptInventory } from './adopt.ts';
+import { gather, writeGathered } from './gather.ts';
 import { onContainer, onGone, onPullFailed, onStartFailed } from './observe.ts';
 import { onPulled } from './work.ts';
 
 export function onEngineEvent(state: State, event: EngineEvent): void {
   state.dirty.works = true;
+  const isGathered = event.event === 'started' && gather(state, event.container);
+  if (!isGathered) writeGathered(state);
   switch (event.event) {
     case 'up':
       if (state.local.engineDown !== '') happened(state, { kind: 'engine.back' });
@@ -44,7 +47,7 @@ export function onEngineEvent(state: State, event: EngineEvent): void {
       state.local.containers.set(event.container.name, event.container);
       // An ended container may be kept (rule C19), so no `gone` follows. Names and networks must forget its address now.
       if (event.container.state === 'exited') state.dirty.slots.add(splitClaimId(event.container.claim).slot);
-      onContainer(state, event.container);
+      if (!isGathered) onContainer(state, event.container);
       // Its volumes may be folders that other tasks read.
       state.local.things.lookAt = 0;
       break;
