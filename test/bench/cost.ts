@@ -1,6 +1,8 @@
 /** Measures what the engine and the agent of one host use, without the processes in containers. */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import type { Bed } from '../hosts/bed.ts';
+import { cpus } from 'node:os';
+import { setTimeout as pause } from 'node:timers/promises';
+import { type Bed, until } from '../hosts/bed.ts';
 
 /** unit of the CPU times in /proc/PID/stat, the same on every Linux */
 const TICKS_PER_S = 100;
@@ -53,6 +55,21 @@ export const cpuMs = (pid: number): number =>
   readdirSync(`/proc/${pid}/task`)
     .map((thread) => attempt(() => readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'), '0'))
     .reduce((sum, text) => sum + Number.parseInt(text, 10) / 1e6, 0);
+
+/** Waits until the processors are mostly idle, so that no figure includes the removal of earlier containers. */
+export const untilMachineIsCalm = (): Promise<unknown> =>
+  until('the machine is idle', 60_000, async () => {
+    const before = machineTimes();
+    await pause(500);
+    const after = machineTimes();
+    return after.idle - before.idle > 0.8 * (after.all - before.all);
+  });
+
+function machineTimes(): { idle: number; all: number } {
+  const times = cpus().map(({ times }) => times);
+  const idle = times.reduce((sum, { idle }) => sum + idle, 0);
+  return { idle, all: times.reduce((sum, { user, nice, sys, irq }) => sum + user + nice + sys + irq, idle) };
+}
 
 /** All processes in the network namespace of `pid`. */
 function pidsBeside(pid: number): number[] {

@@ -1,10 +1,10 @@
 /**
- * Measures the time from a deploy until all replicas run, by the engines' start events: for shoal, for Docker Swarm on the
- * same engines, and for containers started directly. Each round measures all of them, so that ratios are of one moment.
+ * Measures the time from a deploy until all replicas run, by the engines' start events: for shoal, for Docker Swarm, and
+ * for containers started directly. shoal and Swarm have five hosts each, and swap them after each round.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { type Bed, until } from '../hosts/bed.ts';
-import { cpuSeconds } from './cost.ts';
+import { type Bed, prepareImages, raiseBed, until } from '../hosts/bed.ts';
+import { cpuSeconds, untilMachineIsCalm } from './cost.ts';
 import { countRunning, watchStarts } from './engines.ts';
 import type { Figures } from './figures.ts';
 import { floor } from './peers/floor.ts';
@@ -19,18 +19,30 @@ const GONE_MS = 60_000;
 export const CALM_MS = 25_000;
 
 export async function deploy(bed: Bed, runs: number, figures: Figures): Promise<void> {
-  for (let round = 1; round <= runs; round++) {
-    // Change the order each round, since the first one has colder caches.
-    const peers = round % 2 === 1 ? [shoal, swarm] : [swarm, shoal];
-    const taken = new Map<string, Taken>();
-    for (const peer of [floor, ...peers]) {
-      await peer.up(bed);
-      if (peer !== floor) await pause(CALM_MS);
-      for (const size of SIZES) taken.set(`${peer.name} ${size}`, await take(bed, peer, size, round));
-      await peer.down(bed);
-    }
-    for (const size of SIZES) report(figures, size, taken);
+  const second = await raiseBed({ name: `${bed.name}-2`, hosts: bed.hosts().length });
+  try {
+    await prepareImages(second);
+    for (let round = 1; round <= runs; round++)
+      await (round % 2 === 1 ? compare(bed, second, round, figures) : compare(second, bed, round, figures));
+  } finally {
+    await second.down();
   }
+}
+
+/** The machine's speed changes from minute to minute, so both sides run all the time and deploy each size in turn. */
+async function compare(ours: Bed, theirs: Bed, round: number, figures: Figures): Promise<void> {
+  const sides = [[ours, shoal] as const, [theirs, swarm] as const];
+  // Change the order each round, since the first one follows the floor.
+  if (round % 2 === 0) sides.reverse();
+  await Promise.all(sides.map(([bed, peer]) => peer.up(bed)));
+  await pause(CALM_MS);
+  for (const size of SIZES) {
+    const taken = new Map<Peer, Taken>();
+    for (const [bed, peer] of [[ours, floor] as const, ...sides])
+      taken.set(peer, await take(bed, peer, size, round));
+    report(figures, size, taken);
+  }
+  await Promise.all(sides.map(([bed, peer]) => peer.down(bed)));
 }
 
 interface Taken {
@@ -40,12 +52,8 @@ interface Taken {
   enginesCpu: number;
 }
 
-function report(figures: Figures, size: number, taken: ReadonlyMap<string, Taken>): void {
-  const [ours, bare, theirs] = [shoal, floor, swarm].map(({ name }) => taken.get(`${name} ${size}`)) as [
-    Taken,
-    Taken,
-    Taken,
-  ];
+function report(figures: Figures, size: number, taken: ReadonlyMap<Peer, Taken>): void {
+  const [ours, bare, theirs] = [shoal, floor, swarm].map((peer) => taken.get(peer)) as [Taken, Taken, Taken];
   figures.add(`deploy_${size}`, 's', ours.seconds);
   figures.add(`deploy_${size}_floor`, 's', bare.seconds);
   figures.add(`deploy_${size}_swarm`, 's', theirs.seconds);
@@ -68,6 +76,7 @@ async function take(bed: Bed, peer: Peer, size: number, round: number): Promise<
   const agents = bed.status().flatMap(({ agentPid }) => agentPid ?? []);
   const engines = bed.hosts().map(({ index }) => bed.enginePid(index));
   const cpuOf = (pids: number[]): number => pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0);
+  await untilMachineIsCalm();
   const starts = await watchStarts(bed.hosts());
   try {
     const [agentsBefore, enginesBefore, from] = [cpuOf(agents), cpuOf(engines), performance.now()];
