@@ -1,6 +1,7 @@
 /** Makes the loop's drivers of a real host: each turns one effect into IO. */
 import { performance } from 'node:perf_hooks';
 import { encodeMessage } from '../protocol/gossip/validate.ts';
+import type { Message } from '../protocol/message.ts';
 import { raiseStarts } from './boot.ts';
 import type { Dns } from './dns/server.ts';
 import type { Engine } from './engine/engine.ts';
@@ -33,6 +34,8 @@ export function createDrivers(parts: {
   const { store, mesh, multicast, seeds, engine, dns, beats, events, network, log, quit, turned, dataDir } =
     parts;
   let startsTold: number | undefined;
+  /** One message often goes to several hosts. */
+  const encoded = new WeakMap<Message, Uint8Array>();
   return {
     now: () => performance.now(),
     wall: () => Date.now(),
@@ -57,7 +60,11 @@ export function createDrivers(parts: {
         process.kill(process.pid, 'SIGTERM');
       });
     },
-    send: (to, message) => mesh.send(to, encodeMessage(message)),
+    send: (to, message) => {
+      const bytes = encoded.get(message) ?? encodeMessage(message);
+      encoded.set(message, bytes);
+      mesh.send(to, bytes);
+    },
     broadcast: (message) => mesh.broadcast(encodeMessage(message)),
     links: (ring, known) => {
       mesh.know(known);

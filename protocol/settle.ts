@@ -287,8 +287,9 @@ function review(state: State): void {
   if (state.now < state.nextReviewAt && !state.pace.isResting) return;
   state.nextReviewAt = state.now + REVIEW_MS;
   for (const slot of state.openSlots.keys()) state.dirty.services.add(slotService(slot));
-  for (const work of state.local.work.values()) {
-    if (work.phase !== 'up') state.dirty.services.add(slotService(work.slot));
+  for (const { phase, slot } of state.local.work.values()) {
+    // The engine reports how a start ends.
+    if (phase !== 'up' && phase !== 'starting') state.dirty.services.add(slotService(slot));
   }
   // This comes first, since it reads which rivals were reached.
   rebalance(state);

@@ -70,7 +70,7 @@ function join(state: State, row: Row): boolean {
     noteChange(state, dropped);
   }
   if (row.kind === 'watermark') logEndedServices(state, result.dropped);
-  if (!isAhead(state, row)) state.meta.hlc = Math.max(state.meta.hlc, row.hlc);
+  if (row.hlc > state.meta.hlc && !isAhead(state, row)) state.meta.hlc = row.hlc;
   if (result.outcome === 'void') return false;
   queuePersist(state, row);
   noteChange(state, row);
