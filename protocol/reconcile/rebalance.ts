@@ -8,7 +8,8 @@ import { liveHosts } from '../membership/view.ts';
 import { promisedAddress } from '../network/address.ts';
 import { bidBody, canBid, createWork, release } from '../placement/auction.ts';
 import { gainOf, hostsAfter } from '../placement/balance.ts';
-import { itemOf } from '../placement/candidates.ts';
+import { itemOf, ownCandidate } from '../placement/candidates.ts';
+import { firstRefusal } from '../placement/constraints/index.ts';
 import { offerIn, successorOf } from '../placement/moves.ts';
 import { isInDoubt, noteArrivals, noteShare, takesPart } from '../placement/newcomers.ts';
 import { nominate } from '../placement/nominate.ts';
@@ -113,6 +114,8 @@ function accept(state: State, holder: ClaimEntry): void {
   if (!isMovable(state, service) || hasThings(state, service) !== true || !isReached(state, holder)) return;
   const accepted = offersOf(state).filter((one) => successorOf(state, one));
   if (gainOf(hostsAfter(state, accepted), itemOf(service, slot), from, state.self) === 0) return;
+  // Tasks that are on their way to other hosts still run here, and their moves may fail (rule C16).
+  if (firstRefusal(ownCandidate(state), itemOf(service, slot))) return;
   const [nomination] = nominate(state, service, [slot], () => 1);
   if (!nomination) return;
   const work = { ...createWork(state, service, view, nomination), generation };
