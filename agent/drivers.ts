@@ -15,6 +15,7 @@ import { probeTcp } from './mesh/probe.ts';
 import type { Seeds } from './mesh/seeds.ts';
 import type { Network } from './network/network.ts';
 import type { Store } from './store.ts';
+import { notBefore } from './timer.ts';
 
 export function createDrivers(parts: {
   store: Store;
@@ -39,7 +40,7 @@ export function createDrivers(parts: {
   return {
     now: () => performance.now(),
     wall: () => Date.now(),
-    after: (ms, run) => void setTimeout(run, ms),
+    after: notBefore,
     soon: (run) =>
       void setImmediate(() => {
         beats.alive();
