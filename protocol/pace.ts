@@ -27,7 +27,7 @@ export function noteNews(state: State, input: Input): void {
   if (state.pace.isResting) planTick(state);
 }
 
-/** True for the steps of a deploy. Their waits have timers of their own. */
+/** True for pulls, starts, and floods of claims and services. What they wait for has timers of its own. */
 function isOfTasks(input: Input): boolean {
   switch (input.kind) {
     case 'timer':
@@ -58,6 +58,6 @@ function isRoutine(state: State, input: Input): boolean {
   }
 }
 
-/** A digest that differs once may only mean that a flood is under way. */
+/** True if the host's digest differed in its former heartbeat too. Once may only mean that a flood is under way. */
 const isRepairNear = ({ gossip, now }: State, host: HostId): boolean =>
   (gossip.peers.get(host)?.differsSince ?? now) < now;

@@ -38,7 +38,7 @@ function feed(own: WorkerFeed): void {
   step({ ...clocks(), kind: 'feed', feed: { ...own, peers, digest: loadDigest(words) } });
 }
 
-/** Call this before an input that may send datagrams, since no message tells of a new digest. */
+/** Gives the machine the digest from the shared words if it has changed, before an input that may send datagrams. */
 function feedDigest(): void {
   const [high, low] = loadDigest(words);
   if (high !== machine.feed.digest[0] || low !== machine.feed.digest[1]) feed(machine.feed);

@@ -1,4 +1,4 @@
-/** libp2p writes the length, the body and the tag of a message one by one, and each packet wakes the other host. */
+/** Joins the pieces of messages into one packet. libp2p writes length, body and tag one by one, and each wakes the other host. */
 import { Socket } from 'node:net';
 import { before } from './before.ts';
 

@@ -8,8 +8,8 @@ import type { Millis } from '../time.ts';
 
 /**
  * `holding`: waits for better bids. `pulling`: the image is on its way. `clearing`: an older container must free its
- * port first. `starting`: the container is being created and started, or was gathered (rule C45). `up`: it runs. `waiting`: pause before a restart.
- * `awaiting`: the services that it depends on start first.
+ * port first. `starting`: the container is being created and started, or runs while its claim is not written yet (rule C45).
+ * `up`: it runs. `waiting`: pause before a restart. `awaiting`: the services that it depends on start first.
  */
 type Phase = 'holding' | 'pulling' | 'clearing' | 'starting' | 'up' | 'waiting' | 'awaiting';
 

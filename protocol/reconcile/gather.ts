@@ -5,9 +5,11 @@ import { ownClaim } from '../claims/write.ts';
 import type { ObservedContainer } from '../engine.ts';
 import { RUN } from '../records/claim.ts';
 import { entriesOf } from '../records/table.ts';
+import { isJob, type Service } from '../services/read.ts';
 import { slotService } from '../slot.ts';
 import type { State } from '../state.ts';
 import { untilRoundMs } from '../time.ts';
+import { hasVolumes } from '../volumes/of-slot.ts';
 import { onContainer } from './observe.ts';
 
 /** Returns true if the claim of this new container is left to `writeGathered`. */
@@ -23,22 +25,34 @@ export function gather(state: State, container: ObservedContainer): boolean {
   return true;
 }
 
-/** True if nobody waits for this very task: it replaces none, its service has answers already, and more of its tasks start here. */
+/** True if the task replaces none, names lead to its service already, and more tasks of that service are being started here. */
 function mayWait(state: State, work: Work): boolean {
-  const service = slotService(work.slot);
+  const service = state.services.get(slotService(work.slot));
+  if (!service || !isUnderWay(work) || isUrgent(state, service, work)) return false;
   const isFirstInSlot = work.startedAt === 0 && entriesOf(state.table, 'claim', work.slot).length === 1;
-  if (!isUnderWay(work) || !isFirstInSlot || !state.zone.services.get(service)?.tasks.length) return false;
+  if (!isFirstInSlot || !state.zone.services.get(service.id)?.tasks.length) return false;
   return [...state.local.work.values()].some(
-    (other) => other !== work && isUnderWay(other) && slotService(other.slot) === service,
+    (other) => other !== work && isUnderWay(other) && slotService(other.slot) === service.id,
   );
+}
+
+/**
+ * True if something depends on the claim's container: a task that may finish would run again if the agent ended meanwhile, the
+ * records of volumes are written with the claim, and tasks that live with this one wait for it.
+ */
+function isUrgent(state: State, service: Service, { slot }: Work): boolean {
+  const mayFinish =
+    isJob(service.spec) || (service.spec.TaskTemplate.RestartPolicy?.Condition ?? 'any') !== 'any';
+  return mayFinish || hasVolumes(service) || state.groups.has(slot);
 }
 
 const isUnderWay = (work: Work): boolean => work.phase === 'starting' && !isGathered(work);
 
+/** A start has no time at which it is due until its container is gathered. */
 const isGathered = ({ phase, dueAt }: Work): boolean =>
   phase === 'starting' && dueAt < Number.POSITIVE_INFINITY;
 
-/** Writes the claims of all gathered containers. Called before any other event of the engine, which thus finds them written. */
+/** Writes the claims of all gathered containers. Called before each other engine event, or `onGone` would ignore their removal. */
 export function writeGathered(state: State): void {
   for (const work of state.local.work.values()) {
     const container = isGathered(work) && state.local.containers.get(work.container);

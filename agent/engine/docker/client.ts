@@ -34,7 +34,7 @@ export class Refused extends Error {
   }
 }
 
-/** Gets each request as it is sent, and ends it with `destroy`. An abort signal would cost a third more time for each call. */
+/** Gets each request as it is sent, and may end it with `destroy`. That takes less processor time than an abort signal. */
 export type OnSent = (sent: ClientRequest) => void;
 
 export interface Client {

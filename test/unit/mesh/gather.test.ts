@@ -1,5 +1,6 @@
 /** A host that starts many tasks of a service writes their claims together (rule C45). */
 import { describe, expect, it } from 'vitest';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { die, running, takeAway } from '../../../protocol/rehearse/engine.ts';
 import type { Host } from '../../../sim/host.ts';
 import {
@@ -14,6 +15,7 @@ import {
 import { atRest, claimsOf, hostOf, idsOf, readyMesh } from './scenario.ts';
 
 const REPLICAS = 60;
+const VOLUME = { Type: 'volume', Source: 'data-{{.Task.Slot}}', Target: '/data' } as const;
 /** The starts end one after the other, within four seconds. */
 const slowMesh = (): Mesh => readyMesh(3, { image: () => ({ startMs: 10_000 }) });
 
@@ -71,6 +73,22 @@ describe('many tasks of one service that start', () => {
     expect(zoneOf(host)?.askers).toEqual(
       expect.arrayContaining(gatheredOn(host).map(({ address }) => address)),
     );
+  });
+
+  it.each<[string, Partial<ServiceSpec>]>([
+    ['are a job', { Mode: { ReplicatedJob: { MaxConcurrent: 12, TotalCompletions: 12 } } }],
+    [
+      'may finish',
+      { TaskTemplate: { ContainerSpec: { Image: 'web:1' }, RestartPolicy: { Condition: 'none' } } },
+    ],
+    ['have volumes', { TaskTemplate: { ContainerSpec: { Image: 'web:1', Mounts: [VOLUME] } } }],
+  ])('do not wait for each other if they %s', (_, over) => {
+    const mesh = slowMesh();
+    deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 12, over));
+    runUntilTrue(mesh, 30_000, () => {
+      expect(mesh.hosts.flatMap(gatheredOn)).toEqual([]);
+      return idsOf(mesh).length === 12;
+    });
   });
 
   it('do not wait for each other in an update', () => {
