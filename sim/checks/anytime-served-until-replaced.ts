@@ -203,7 +203,10 @@ const isJudgedNow = ({ membership, now }: State, host: HostId): boolean =>
 function faultOfGivingUp(state: State, service: Service, own: Claim, isReached: IsReached): string | null {
   if (own.body.reason?.kind === 'left-to-others') return null;
   if (isDrained(state, state.self) && !isAdmittedElsewhere(state, service, own)) return null;
-  const rivals = rivalsOf(state, own, (generation) => generation === own.row.group);
+  // After a rollback, two generations are wanted that have the same containers.
+  const isAlike = (generation: Generation): boolean =>
+    generation === own.row.group || isWantedIn(state, service, own.row.id, generation);
+  const rivals = rivalsOf(state, own, isAlike);
   if (rivals.length === 0) return 'no other host serves it';
   return rivals.some(isReached) ? null : 'it has not reached the other host that serves it';
 }
