@@ -27,12 +27,13 @@ export async function dig(port: number, words: string): Promise<string> {
   return stdout;
 }
 
-/** Asks over UDP. `from`: the address of this machine to ask from. */
+/** Asks over UDP. `from`: the address of this machine to ask from. `againMs`: repeats the question, as resolvers do. */
 export async function askUdp(
   port: number,
   packet: Uint8Array,
   deadlineMs = 60_000,
   from = '127.0.0.1',
+  againMs?: number,
 ): Promise<Decoded> {
   const socket = createSocket('udp4');
   const { promise, resolve, reject } = Promise.withResolvers<Decoded>();
@@ -42,9 +43,15 @@ export async function askUdp(
   );
   socket.on('error', reject);
   socket.on('message', (reply) => resolve(decode(reply)));
-  socket.bind(0, from, () => socket.connect(port, '127.0.0.1', () => socket.send(packet)));
+  let again: NodeJS.Timeout | undefined;
+  const ask = (): void => {
+    socket.send(packet);
+    if (againMs !== undefined) again = setTimeout(ask, againMs);
+  };
+  socket.bind(0, from, () => socket.connect(port, '127.0.0.1', ask));
   return promise.finally(() => {
     clearTimeout(timer);
+    clearTimeout(again);
     socket.close();
   });
 }

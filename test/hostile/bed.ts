@@ -148,7 +148,8 @@ async function look(bed: Bed, watched: Watched): Promise<void> {
     victim.client
       .call('POST /hosts/:host/labels', { params, body: { set }, deadlineMs: DEADLINE_MS })
       .catch(trouble('command')),
-    askUdp(victim.dns, query(`${victim.host.name}.hosts.shoal.internal`), DEADLINE_MS)
+    // On a busy machine an attack fills the socket's buffer, and the kernel drops honest questions too.
+    askUdp(victim.dns, query(`${victim.host.name}.hosts.shoal.internal`), DEADLINE_MS, '127.0.0.1', 5_000)
       .then(({ answers }) => {
         if (answers?.length !== 1) throw new Error('no answer in it');
       })
