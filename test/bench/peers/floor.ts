@@ -4,7 +4,6 @@ import { ask, runningOn } from '../engines.ts';
 import { HTTPD, type Peer } from './peer.ts';
 
 export const floor: Peer = {
-  name: 'floor',
   up: async () => undefined,
   create: async (bed, service, replicas) => {
     const hosts = bed.hosts();

@@ -3,7 +3,6 @@ import type { Bed } from '../../hosts/bed.ts';
 import { BUSYBOX_IMAGE } from '../../hosts/bed.ts';
 
 export interface Peer {
-  readonly name: string;
   /** Starts the program and resolves when it takes commands. */
   up(bed: Bed): Promise<void>;
   /** Resolves when the command is accepted; for the floor when the containers run. */

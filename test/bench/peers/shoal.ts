@@ -18,7 +18,6 @@ export const specOf = (service: string, replicas: number): ServiceSpec => ({
 
 /** `flags`: additional flags for the agents. */
 export const shoalWith = (...flags: string[]): Peer => ({
-  name: 'shoal',
   up: async (bed) => {
     const hosts = bed.hosts();
     await Promise.all(hosts.map(({ index }) => bed.startAgent(index, { extraFlags: flags })));

@@ -37,7 +37,6 @@ export async function createService(
 }
 
 export const swarm: Peer = {
-  name: 'swarm',
   up: async (bed) => {
     const [first, ...others] = bed.hosts();
     if (!first) return;
