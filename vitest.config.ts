@@ -38,12 +38,14 @@ const MOCKING = ['test/laws/determinism.test.ts'];
 const waiting = { maxWorkers: CORES + 1, sequence: { groupOrder: 1 } };
 /** The simulator starts a process for each core itself, so its files run one by one. */
 const alone = { fileParallelism: false, testTimeout: 900_000, sequence: { groupOrder: 2 } };
+/** Each long test may raise several hosts, so two files at a time are enough for any machine. */
+const long = { maxWorkers: 2, testTimeout: 1_800_000, hookTimeout: 1_800_000, sequence: { groupOrder: 3 } };
 
 export default defineConfig({
   test: {
     sequence: { sequencer: LongestFirst },
     projects: [
-      project('unit', ['test/{unit,laws,style,script}/**/*.test.ts'], { ...busy, ...native, exclude: MOCKING }),
+      project('unit', ['test/{unit,laws,style,script,docs}/**/*.test.ts'], { ...busy, ...native, exclude: MOCKING }),
       project('mocking', MOCKING, busy),
       project('model', ['test/model/**/*.test.ts'], busy),
       project('dns', ['test/dns/**/*.test.ts'], waiting),
@@ -53,6 +55,7 @@ export default defineConfig({
       project('engine', ['test/engine/**/*.test.ts'], waiting),
       project('hosts', ['test/hosts/**/*.test.ts'], { ...waiting, testTimeout: 900_000, hookTimeout: 900_000 }),
       project('sim', ['test/sim/**/*.test.ts'], alone),
+      project('long', ['test/long/*/**/*.test.ts'], long),
     ],
   },
 });

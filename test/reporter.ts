@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import type { Reporter, SerializedError, TestModule, TestSpecification } from 'vitest/node';
-import type { Failure, Outcome } from './summary.ts';
+import type { Failure, FileTime, Outcome } from './summary.ts';
 
 /** The line of the test, what was said, and what differs without what is equal. */
 function reasonOf({ name, message, diff, stack = '' }: SerializedError): string {
@@ -29,6 +29,11 @@ function failuresIn(module: TestModule): Failure[] {
   return failures;
 }
 
+function timeOf(module: TestModule): FileTime {
+  const { collectDuration, duration } = module.diagnostic();
+  return { file: relative(process.cwd(), module.moduleId), ms: collectDuration + duration };
+}
+
 function write(modules: readonly TestModule[], others: readonly Failure[]): void {
   const count = (state: 'passed' | 'skipped' | 'pending'): number =>
     modules.reduce((sum, module) => sum + [...module.children.allTests(state)].length, 0);
@@ -36,6 +41,7 @@ function write(modules: readonly TestModule[], others: readonly Failure[]): void
     passed: count('passed'),
     skipped: count('skipped') + count('pending'),
     failures: [...modules.flatMap(failuresIn), ...others],
+    files: modules.map(timeOf),
   };
   writeFileSync(process.env['SHOAL_TEST_OUTCOME'] ?? '/dev/stdout', JSON.stringify(outcome));
 }

@@ -7,10 +7,17 @@ export interface Failure {
   reason: string;
 }
 
+export interface FileTime {
+  file: string;
+  /** The time of loading, hooks and tests. */
+  ms: number;
+}
+
 export interface Outcome {
   passed: number;
   skipped: number;
   failures: Failure[];
+  files: FileTime[];
 }
 
 /** Limits for the reason of one failure. */
@@ -18,13 +25,20 @@ const MOST_LINES = 16;
 const MOST_COLUMNS = 240;
 /** More failures are only counted, so that the end of the output shows them and the table below. */
 const MOST_FAILURES = 25;
+const SLOWEST_FILES = 10;
 
-export const ofFailures = (...failures: Failure[]): Outcome => ({ passed: 0, skipped: 0, failures });
+export const ofFailures = (...failures: Failure[]): Outcome => ({
+  passed: 0,
+  skipped: 0,
+  failures,
+  files: [],
+});
 
 export const sumOf = (outcomes: readonly Outcome[]): Outcome => ({
   passed: outcomes.reduce((sum, { passed }) => sum + passed, 0),
   skipped: outcomes.reduce((sum, { skipped }) => sum + skipped, 0),
   failures: outcomes.flatMap(({ failures }) => failures),
+  files: outcomes.flatMap(({ files }) => files),
 });
 
 /** `file` is the report of `reporter.ts`, which is missing if the run broke off; `code` is the exit code of the run. */
@@ -39,6 +53,13 @@ export function outcomeOf(run: string, file: string, code: number): Outcome {
 
 export const summary = ({ passed, failures, skipped }: Outcome): string =>
   `${passed} passed, ${failures.length} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`;
+
+/** Lists the files that took longest, the slowest first. */
+export function slowest(files: readonly FileTime[]): string {
+  const shown = files.toSorted((a, b) => b.ms - a.ms).slice(0, SLOWEST_FILES);
+  const lines = shown.map(({ file, ms }) => `${(ms / 1000).toFixed(1).padStart(8)} s  ${file}`);
+  return ['slowest files:', ...lines].join('\n');
+}
 
 function told({ test, reason }: Failure): string {
   const lines = reason.split('\n').filter((line) => line.trim() !== '');

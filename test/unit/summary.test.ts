@@ -4,14 +4,14 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { listOf, type Outcome, ofFailures, outcomeOf, summary, sumOf } from '../summary.ts';
+import { listOf, type Outcome, ofFailures, outcomeOf, slowest, summary, sumOf } from '../summary.ts';
 
 const ROOT = dirname(dirname(import.meta.dirname));
 const dir = mkdtempSync(join(tmpdir(), 'shoal-summary-'));
 afterAll(() => rmSync(dir, { recursive: true }));
 
-const green: Outcome = { passed: 2, skipped: 1, failures: [] };
-const red: Outcome = { passed: 1, skipped: 0, failures: [{ test: 'a', reason: 'b' }] };
+const green: Outcome = { passed: 2, skipped: 1, failures: [], files: [] };
+const red: Outcome = { passed: 1, skipped: 0, failures: [{ test: 'a', reason: 'b' }], files: [] };
 
 describe('outcomeOf', () => {
   const written = (outcome: Outcome, code: number): Outcome => {
@@ -37,6 +37,18 @@ describe('summary', () => {
   it('adds up runs, and mentions skipped tests only if there are any', () => {
     expect(summary(red)).toBe('1 passed, 1 failed');
     expect(summary(sumOf([green, red, ofFailures()]))).toBe('3 passed, 1 failed, 1 skipped');
+  });
+});
+
+describe('slowest', () => {
+  it('lists the ten slowest files of all runs', () => {
+    const runs = Array.from({ length: 12 }, (_, i) => ({
+      ...green,
+      files: [{ file: `f${i}`, ms: i * 1500 }],
+    }));
+    const lines = slowest(sumOf(runs).files).split('\n');
+    expect(lines.slice(0, 2)).toEqual(['slowest files:', '    16.5 s  f11']);
+    expect(lines.slice(10)).toEqual(['     3.0 s  f2']);
   });
 });
 
@@ -87,6 +99,11 @@ describe('a run of vitest', () => {
 
   it('has all its tests counted', () => {
     expect(outcome).toMatchObject({ passed: 2, skipped: 2 });
+  });
+
+  it('has a time for each file', () => {
+    expect(outcome.files).toHaveLength(3);
+    expect(outcome.files.find(({ file }) => file.endsWith('tests.test.ts'))?.ms).toBeGreaterThan(0);
   });
 
   it.each([

@@ -1,0 +1,63 @@
+/** Turns the words after `npm test` into runs of vitest. */
+import { globSync } from 'node:fs';
+
+export interface Settings {
+  env: NodeJS.ProcessEnv;
+  /** After this time, a run that still goes on is ended and counts as failed. */
+  deadlineMinutes: number;
+}
+
+export interface Plan extends Settings {
+  /** The folders of each run, below test/. */
+  runs: string[][];
+}
+
+/** Types, lint, format, modules, laws, transcripts and docs: quick enough to run while you write. */
+const QUICK = ['unit', 'laws', 'script', 'style', 'docs'];
+/** With `quick`, the laws and the tests of DNS packets try the first quarter of their inputs. */
+const FEWER_INPUTS = { LAW_RUNS: '50', FUZZ_RUNS: '5000' };
+/**
+ * The quick folders come first. Folders of one run share it, so that one uses the cores while another waits. A folder
+ * that is not named here has a run of its own, before these.
+ */
+const RUNS = [[...QUICK, 'model'], ['cli', 'dns', 'mesh', 'engine', 'hostile'], ['hosts'], ['sim']];
+const LONG = 'long/';
+
+const isLong = (folder: string): boolean => folder.startsWith(LONG);
+
+/** True if a folder's tests may start real Docker engines. */
+export const needsHosts = (folder: string): boolean => isLong(folder) || ['engine', 'hosts'].includes(folder);
+
+/** Lists the folders that hold tests, such as `unit` and `long/network`. */
+export function foldersIn(dir: string): string[] {
+  const files = globSync('*/**/*.test.ts', { cwd: dir });
+  return [...new Set(files.map((file) => file.split('/', isLong(file) ? 2 : 1).join('/')))].sort();
+}
+
+/** Returns the plan, or one line that says which word is wrong. */
+export function planOf(words: readonly string[], folders: readonly string[]): Plan | string {
+  const [first, ...topics] = words;
+  if (first === 'long') return longPlan(topics, folders.filter(isLong));
+  if (words.includes('long')) return "npm test: 'long' must come first: npm test long [TOPIC...]";
+  const usual = folders.filter((name) => !isLong(name));
+  const unknown = words.find((word) => word !== 'quick' && !usual.includes(word));
+  if (unknown !== undefined)
+    return `npm test: there is no folder '${unknown}'; choose among quick, long, ${usual.join(', ')}`;
+  const names = words.length === 0 ? usual : words.flatMap((word) => (word === 'quick' ? QUICK : [word]));
+  const others = usual.filter((name) => !RUNS.flat().includes(name));
+  const runs = [...others.map((name) => [name]), ...RUNS]
+    .map((run) => run.filter((name) => usual.includes(name) && names.includes(name)))
+    .filter((run) => run.length > 0);
+  return { runs, env: words.includes('quick') ? FEWER_INPUTS : {}, deadlineMinutes: 80 };
+}
+
+/** All topics share one run, so that a topic with one file does not leave a core idle. */
+function longPlan(topics: readonly string[], folders: readonly string[]): Plan | string {
+  const known = folders.map((folder) => folder.slice(LONG.length));
+  const unknown = topics.find((topic) => !known.includes(topic));
+  if (unknown !== undefined)
+    return `npm test long: there is no topic '${unknown}'; choose among ${known.join(', ')}`;
+  const chosen = known.filter((topic) => topics.length === 0 || topics.includes(topic));
+  if (chosen.length === 0) return 'npm test long: there are no tests in test/long';
+  return { runs: [chosen.map((topic) => LONG + topic)], env: {}, deadlineMinutes: 180 };
+}
