@@ -13,7 +13,8 @@ import type { Host } from '../host.ts';
 import { VERSION } from '../version.ts';
 import { restartsOf } from './restarts.ts';
 
-const registry = new Registry();
+/** The help texts are also those of docs/reference/metrics.md: run `npm run docs` after a change. */
+export const registry = new Registry();
 /** Metrics of the process. Its counters only grow, so this registry is never reset. */
 const processRegistry = new Registry();
 const spent = process.cpuUsage();
@@ -38,11 +39,15 @@ const info = gauge(
   'host',
   'mesh',
 );
-const ready = gauge('ready', '1 once the agent knows, after its start, what runs where');
-const readOnly = gauge('store_read_only', '1 while the store refuses writes');
-const engineUp = gauge('engine_up', '1 while the container engine answers');
-const rows = gauge('rows', 'rows held, by kind', 'kind');
-const hosts = gauge('hosts', 'hosts of the mesh, by their state in the view of this one', 'state');
+const ready = gauge('ready', '1 once the agent has learned, after its start, which tasks run where');
+const readOnly = gauge('store_read_only', '1 while the agent cannot write its state, as on a full disk');
+const engineUp = gauge('engine_up', '1 while the Docker Engine of this host answers');
+const rows = gauge('rows', 'rows of the replicated state on this host, by kind', 'kind');
+const hosts = gauge(
+  'hosts',
+  'hosts of the mesh as this host sees them, by state: alive, unknown, suspect, stalled, agent-down, failed or left',
+  'state',
+);
 const heard = gauge('host_heard_seconds', 'seconds since another host was last heard', 'host');
 const roundTrip = gauge(
   'host_round_trip_seconds',
@@ -50,11 +55,15 @@ const roundTrip = gauge(
   'host',
 );
 const clock = gauge('host_clock_offset_seconds', "another host's clock minus this host's", 'host');
-const cpu = gauge('host_cpu_ratio', 'load of the processors, 0 to 1', 'host');
-const memory = gauge('host_memory_ratio', 'memory in use, 0 to 1', 'host');
+const cpu = gauge('host_cpu_ratio', 'CPU use of a host, 0 to 1', 'host');
+const memory = gauge('host_memory_ratio', 'memory use of a host, 0 to 1', 'host');
 const disk = gauge('host_disk_ratio', 'use of the fullest disk that the host needs, 0 to 1', 'host');
 const tasks = gauge('host_tasks', 'tasks that run on a host', 'host');
-const running = gauge('service_tasks_running', 'tasks of a service that run', 'service');
+const running = gauge(
+  'service_tasks_running',
+  'tasks of a service that run, or are jobs that have finished',
+  'service',
+);
 const desired = gauge('service_tasks_desired', 'tasks that a service should run', 'service');
 const restarts = new Counter({
   name: 'shoal_service_task_restarts_total',
@@ -64,15 +73,19 @@ const restarts = new Counter({
 });
 const updateWait = gauge(
   'service_update_waiting_seconds',
-  'seconds since the present update last brought a task to the new version; 0 without an update',
+  'seconds since the rolling update last replaced a task; 0 without an update',
   'service',
 );
 const certificateLeft = gauge(
   'certificate_valid_seconds',
-  'seconds until the certificate of a public name expires',
+  'seconds until the certificate of a domain expires',
   'name',
 );
-const questions = gauge('dns_questions', 'packets that DNS received since the start, by outcome', 'outcome');
+const questions = gauge(
+  'dns_questions',
+  'DNS queries since this agent started, by outcome: reply, forward or drop',
+  'outcome',
+);
 const stale = gauge(
   'dns_stale_seconds',
   'longest time since the last scrape that DNS answered without news from the agent',

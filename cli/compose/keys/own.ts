@@ -5,20 +5,43 @@ import { readFlag, within } from '../read/values.ts';
 import { note } from '../report.ts';
 import { addOption, honoured, type Key } from './key.ts';
 
-const SETTING = 'engine-socket';
-const PLACE = `ContainerSpec.Labels.${ENGINE_SOCKET_LABEL}`;
-/** Extensions may hold anything, so an unknown setting is no mistake. */
-const UNKNOWN = `no effect here: the settings of a service are ${SETTING} and rebalance`;
+interface Setting {
+  /** text for docs/reference/labels.md */
+  about: string;
+  set(draft: ServiceDraft, isOn: boolean): void;
+}
 
-/** `x-shoal: engine-socket` is short for `x-shoal: {engine-socket: true}`. */
+const SOCKET = 'engine-socket';
+
+/** Each setting is `true` or `false`. Run `npm run docs` after a change. */
+export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
+  [SOCKET]: {
+    about:
+      "`true`: a bind mount of `/var/run/docker.sock` leads to the Docker Engine of the task's host. " +
+      'By default it leads to the Docker API of the whole mesh. `x-shoal: engine-socket` is short for this.',
+    set: (draft, isOn) => addOption(draft, `ContainerSpec.Labels.${ENGINE_SOCKET_LABEL}`, String(isOn)),
+  },
+  rebalance: {
+    about:
+      '`false`: running tasks never move to a host that joins or returns. ' +
+      '`true`: they may move even with one replica, or with `restart: "no"` or `on-failure`.',
+    set: (draft, isOn) => {
+      draft.rebalance = isOn;
+    },
+  },
+};
+
+/** Extensions may hold anything, so an unknown setting is no mistake. */
+const UNKNOWN = `no effect here: the settings of a service are ${Object.keys(SERVICE_SETTINGS).join(', ')}`;
+
 export const SERVICE_OWN: Key<ServiceDraft> = honoured((value, draft, scope) => {
-  if (value.kind === 'scalar' && value.text === SETTING) return addOption(draft, PLACE, 'true');
+  if (value.kind === 'scalar' && value.text === SOCKET) return SERVICE_SETTINGS[SOCKET]?.set(draft, true);
   if (value.kind !== 'map' || value.entries.size === 0)
     return note(scope.report, value.at, scope.key, UNKNOWN);
   for (const [name, entry] of value.entries) {
     const inner = within(scope, name);
-    if (name === SETTING) addOption(draft, PLACE, String(readFlag(entry.value, inner) ?? false));
-    else if (name === 'rebalance') draft.rebalance = readFlag(entry.value, inner) ?? false;
+    const setting = Object.hasOwn(SERVICE_SETTINGS, name) ? SERVICE_SETTINGS[name] : undefined;
+    if (setting) setting.set(draft, readFlag(entry.value, inner) ?? false);
     else note(scope.report, entry.keyAt, inner.key, UNKNOWN);
   }
 });
