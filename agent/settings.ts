@@ -44,13 +44,14 @@ export interface Settings {
   logLevel: string;
 }
 
-const FLAGS = {
-  config: { type: 'string', help: 'YAML file with these keys', value: 'FILE' },
-  'data-dir': { type: 'string', help: 'keys and state of this host', value: 'DIR' },
+/** Run `npm run docs` after a change. */
+export const FLAGS = {
+  config: { type: 'string', help: 'YAML file with these settings', value: 'FILE' },
+  'data-dir': { type: 'string', help: 'folder for the keys and state of this host', value: 'DIR' },
   'run-dir': { type: 'string', help: 'folder for run-time files; a reboot empties it', value: 'DIR' },
   name: { type: 'string', help: "this host's name", value: 'NAME' },
   label: { type: 'string', multiple: true, help: 'label of this host, repeatable', value: 'K=V' },
-  listen: { type: 'string', help: 'TCP and UDP of the mesh', value: 'HOST:PORT' },
+  listen: { type: 'string', help: 'address and port for other agents, TCP and UDP', value: 'HOST:PORT' },
   advertise: { type: 'string', help: 'address other hosts reach this one at', value: 'ADDR' },
   seed: {
     type: 'string',
@@ -58,32 +59,40 @@ const FLAGS = {
     help: 'DNS name of members, to find them when all have new addresses, repeatable',
     value: 'NAME[:PORT]',
   },
-  engine: { type: 'string', help: 'unix:///path, tcp://host:port, process: or none', value: 'URL' },
+  engine: {
+    type: 'string',
+    help: 'container engine: unix:///path, tcp://host:port, process: or none',
+    value: 'URL',
+  },
   socket: { type: 'string', help: 'unix socket for the command line', value: 'PATH' },
-  http: { type: 'string', help: '/healthz and /metrics over HTTP; none switches it off', value: 'HOST:PORT' },
+  http: {
+    type: 'string',
+    help: 'address of /healthz and /metrics; none switches it off',
+    value: 'HOST:PORT',
+  },
   dns: {
     type: 'string',
     multiple: true,
     help: `more addresses for DNS besides ${LINK_LOCAL}:53 and ${HOST_ONLY}:53, repeatable; none: leave these two out`,
     value: 'HOST:PORT',
   },
-  domain: { type: 'string', help: 'domain of the mesh', value: 'NAME' },
+  domain: { type: 'string', help: 'DNS domain of services and hosts', value: 'NAME' },
   network: {
     type: 'string',
-    help: 'network between containers of all hosts: vxlan, host-gw, none, or auto (vxlan if this host supports it)',
+    help: 'overlay network between containers: vxlan, host-gw, none, or auto (vxlan if this host supports it)',
     value: 'KIND',
   },
   'network-range': { type: 'string', help: 'range of container addresses, for a new mesh', value: 'CIDR' },
   rebalance: {
     type: 'string',
-    help: 'off: no task moves from or to this host to even out the hosts',
+    help: 'whether tasks move from and to this host to even out the hosts',
     value: 'on|off',
   },
-  'log-level': { type: 'string', help: 'debug, info, warn or error', value: 'LEVEL' },
+  'log-level': { type: 'string', help: 'lowest level to log: debug, info, warn or error', value: 'LEVEL' },
   help: { type: 'boolean', help: 'show this', value: '' },
 } as const;
 
-const DEFAULTS = {
+export const DEFAULTS = {
   'data-dir': '/var/lib/shoal',
   'run-dir': '/run/shoal',
   listen: '0.0.0.0:7946',
@@ -141,10 +150,13 @@ function parseFlags(args: string[]): Raw {
   }
 }
 
+/** `data-dir` -> `SHOAL_DATA_DIR` */
+export const variableOf = (flag: string): string => `SHOAL_${flag.toUpperCase().replaceAll('-', '_')}`;
+
 function fromEnv(env: NodeJS.ProcessEnv): Raw {
   const found: Raw = {};
   for (const [name, flag] of Object.entries(FLAGS)) {
-    const value = env[`SHOAL_${name.toUpperCase().replaceAll('-', '_')}`];
+    const value = env[variableOf(name)];
     if (value === undefined || value === '' || name === 'help') continue;
     found[name] = 'multiple' in flag ? value.split(',') : value;
   }

@@ -13,7 +13,7 @@ import { usageText } from './usage.ts';
 const DESCRIPTION = 'Containers on many Docker hosts, and no master.';
 
 /** Global options are accepted before and after the command. */
-const addGlobals = (command: Command, globals: GlobalOptions): void => {
+export const addGlobals = (command: Command, globals: GlobalOptions): void => {
   command.option('--socket <path>', "path of the agent's socket (or set SHOAL_SOCKET)");
   command.option('-H <address>', 'use the agent of another machine, ssh://USER@HOST (or set SHOAL_HOST)');
   command.option('--json', 'print one JSON document instead of tables');

@@ -22,59 +22,193 @@ interface Subject {
 const overwritten = (what: string, { from, host }: Subject): string =>
   `an edit of ${what} on ${from} was overwritten by a later one on ${host}`;
 
-const WORDS = {
-  'host.joined': (it) => `${it.host} joined the mesh`,
-  'host.suspect': (it) => `${it.host} may be down. DNS leaves it out while other tasks serve.`,
-  'host.stalled': (it) =>
-    `the agent of ${it.host} hangs or cannot write to its disk. Tasks there stay where they are while they answer.`,
-  'host.agent-down': (it) =>
-    `the agent of ${it.host} is down. Tasks there stay where they are while they answer.`,
-  'host.failed': (it) => `${it.host} failed`,
-  'host.back': (it) => `${it.host} is back`,
-  'host.left': (it) => `${it.host} left the mesh`,
-  'host.removed': (it) => `${it.host} was removed from the mesh`,
-  'host.drained': (it) => `${it.host} is drained: its tasks move away`,
-  'host.paused': (it) => `${it.host} is paused: it keeps its tasks and takes no others`,
-  'host.labelled': (it) => `the labels of ${it.host} were changed`,
-  'host.activated': (it) => `${it.host} takes tasks again`,
-  'host.overwritten': (it) => `an edit of host ${it.host} (${it.detail}) on ${it.from} was overwritten`,
-  'mesh.overwritten': (it) => overwritten(`the swarm's settings (${it.detail})`, it),
-  'engine.gone': (it) => `the container engine of ${it.host} does not answer`,
-  'engine.back': (it) => `the container engine of ${it.host} answers again`,
-  'service.deployed': (it) => `service ${it.service} was deployed`,
-  'service.updated': (it) => `service ${it.service} was changed (${it.detail})`,
-  'service.rolled-back': (it) => `service ${it.service} goes back to the version before`,
-  'service.removed': (it) => `service ${it.service} was removed`,
-  'service.conflict': (it) =>
-    `service ${it.service} has the name of an older service. Both run until one is removed.`,
-  'service.overwritten': (it) => overwritten(`service ${it.service} (${it.detail})`, it),
-  'task.claimed': (it) => `${it.task} goes to ${it.host}`,
-  'task.moved': (it) => `${it.task} moves from ${it.from} to ${it.host}`,
-  'task.started': (it) => `${it.task} started on ${it.host}`,
-  'task.healthy': (it) => `${it.task} serves on ${it.host}`,
-  'task.failed': (it) => `${it.task} failed on ${it.host}`,
-  'task.quarantined': (it) => `${it.host} leaves ${it.task} to other hosts`,
-  'task.released': (it) => `${it.task} ends on ${it.host}`,
-  'task.finished': (it) => `${it.task} finished on ${it.host} with code ${it.detail}`,
-  'image.failed': (it) => `${it.host} cannot pull image ${it.detail}`,
-  'rollout.started': (it) => `the update of ${it.service} begins`,
-  'rollout.paused': (it) => `the update of ${it.service} stops`,
-  'rollout.done': (it) => `the update of ${it.service} is complete`,
-  'config.created': (it) => `config ${it.detail} was created`,
-  'config.updated': (it) => `config ${it.detail} was changed`,
-  'config.removed': (it) => `config ${it.detail} was removed`,
-  'config.overwritten': (it) => overwritten(`config ${it.detail}`, it),
-  'secret.created': (it) => `secret ${it.detail} was created`,
-  'secret.updated': (it) => `secret ${it.detail} was changed`,
-  'secret.removed': (it) => `secret ${it.detail} was removed`,
-  'secret.overwritten': (it) => overwritten(`secret ${it.detail}`, it),
-  'network.created': (it) => `network ${it.detail} was created`,
-  'network.removed': (it) => `network ${it.detail} was removed`,
-  'network.conflict': (it) =>
-    `network ${it.detail} keeps its settings from ${it.host}, and those from ${it.from} do not count`,
-} satisfies Record<string, (it: Subject) => string>;
+/** `when` is for docs/reference/events.md: run `npm run docs` after a change. */
+export const EVENT_KINDS = {
+  'host.joined': {
+    when: 'A host has joined with an invite.',
+    words: (it) => `${it.host} joined the mesh`,
+  },
+  'host.suspect': {
+    when: 'Heartbeats of a host are missing, and there is no verdict yet.',
+    words: (it) => `${it.host} may be down. DNS leaves it out while other tasks serve.`,
+  },
+  'host.stalled': {
+    when: 'The machine answers, but its agent hangs or cannot write.',
+    words: (it) =>
+      `the agent of ${it.host} hangs or cannot write to its disk. Tasks there stay where they are while they answer.`,
+  },
+  'host.agent-down': {
+    when: 'The machine answers, but no agent runs there.',
+    words: (it) => `the agent of ${it.host} is down. Tasks there stay where they are while they answer.`,
+  },
+  'host.failed': {
+    when: 'A host cannot be reached. Other hosts replace its tasks, except those whose data is there.',
+    words: (it) => `${it.host} failed`,
+  },
+  'host.back': {
+    when: 'A host that was suspect, stalled, down or failed is heard again.',
+    words: (it) => `${it.host} is back`,
+  },
+  'host.left': {
+    when: '`shoal leave` was run on a host.',
+    words: (it) => `${it.host} left the mesh`,
+  },
+  'host.removed': {
+    when: '`shoal host remove` has removed a host for good.',
+    words: (it) => `${it.host} was removed from the mesh`,
+  },
+  'host.drained': {
+    when: 'The availability of a host was set to `drain`.',
+    words: (it) => `${it.host} is drained: its tasks move away`,
+  },
+  'host.paused': {
+    when: 'The availability of a host was set to `pause`.',
+    words: (it) => `${it.host} is paused: it keeps its tasks and takes no others`,
+  },
+  'host.labelled': {
+    when: 'An operator has changed the labels of a host.',
+    words: (it) => `the labels of ${it.host} were changed`,
+  },
+  'host.activated': {
+    when: 'The availability of a host was set to `active`.',
+    words: (it) => `${it.host} takes tasks again`,
+  },
+  'host.overwritten': {
+    when: 'Two hosts changed one setting of a host at once, and the earlier change is lost.',
+    words: (it) => `an edit of host ${it.host} (${it.detail}) on ${it.from} was overwritten`,
+  },
+  'mesh.overwritten': {
+    when: 'Two hosts changed one setting of the mesh at once, and the earlier change is lost.',
+    words: (it) => overwritten(`the swarm's settings (${it.detail})`, it),
+  },
+  'engine.gone': {
+    when: 'An agent has lost the connection to its Docker Engine.',
+    words: (it) => `the container engine of ${it.host} does not answer`,
+  },
+  'engine.back': {
+    when: 'An agent reaches its Docker Engine again.',
+    words: (it) => `the container engine of ${it.host} answers again`,
+  },
+  'service.deployed': {
+    when: 'A new service was created.',
+    words: (it) => `service ${it.service} was deployed`,
+  },
+  'service.updated': {
+    when: 'The specification of a service has changed, as by a deploy, an update or scaling.',
+    words: (it) => `service ${it.service} was changed (${it.detail})`,
+  },
+  'service.rolled-back': {
+    when: 'An operator or `failure_action: rollback` has begun a rollback.',
+    words: (it) => `service ${it.service} goes back to the version before`,
+  },
+  'service.removed': {
+    when: 'A service was removed, alone or with its stack.',
+    words: (it) => `service ${it.service} was removed`,
+  },
+  'service.conflict': {
+    when: 'Two services of one name were created at once, as on two sides of a partition.',
+    words: (it) => `service ${it.service} has the name of an older service. Both run until one is removed.`,
+  },
+  'service.overwritten': {
+    when: 'Two hosts changed the same part of a service at once, and the earlier change is lost.',
+    words: (it) => overwritten(`service ${it.service} (${it.detail})`, it),
+  },
+  'task.claimed': {
+    when: 'A host has won a task and will start it.',
+    words: (it) => `${it.task} goes to ${it.host}`,
+  },
+  'task.moved': {
+    when: 'A host takes over a task that ran elsewhere, after a failure or a drain, or to rebalance.',
+    words: (it) => `${it.task} moves from ${it.from} to ${it.host}`,
+  },
+  'task.started': {
+    when: 'The container of a task has started.',
+    words: (it) => `${it.task} started on ${it.host}`,
+  },
+  'task.healthy': {
+    when: 'A task has passed its health check, or runs without one.',
+    words: (it) => `${it.task} serves on ${it.host}`,
+  },
+  'task.failed': {
+    when: 'A container has ended, turned unhealthy or could not start, and the task is tried again.',
+    words: (it) => `${it.task} failed on ${it.host}`,
+  },
+  'task.quarantined': {
+    when: 'A task cannot start on a host or keeps failing there, so other hosts may try.',
+    words: (it) => `${it.host} leaves ${it.task} to other hosts`,
+  },
+  'task.released': {
+    when: 'A host gives a task up, such as after scaling down, an update or a move.',
+    words: (it) => `${it.task} ends on ${it.host}`,
+  },
+  'task.finished': {
+    when: 'A task has ended for good and is not restarted. `detail` is its exit code.',
+    words: (it) => `${it.task} finished on ${it.host} with code ${it.detail}`,
+  },
+  'image.failed': {
+    when: 'A pull has failed. `cause` has the reason.',
+    words: (it) => `${it.host} cannot pull image ${it.detail}`,
+  },
+  'rollout.started': {
+    when: 'A rolling update has begun.',
+    words: (it) => `the update of ${it.service} begins`,
+  },
+  'rollout.paused': {
+    when: 'A rolling update has stopped because new tasks failed.',
+    words: (it) => `the update of ${it.service} stops`,
+  },
+  'rollout.done': {
+    when: 'All tasks of a service run the new version.',
+    words: (it) => `the update of ${it.service} is complete`,
+  },
+  'config.created': {
+    when: 'A new config was stored.',
+    words: (it) => `config ${it.detail} was created`,
+  },
+  'config.updated': {
+    when: 'A config has changed.',
+    words: (it) => `config ${it.detail} was changed`,
+  },
+  'config.removed': {
+    when: 'A config was removed.',
+    words: (it) => `config ${it.detail} was removed`,
+  },
+  'config.overwritten': {
+    when: 'Two hosts changed one config at once, and the earlier change is lost.',
+    words: (it) => overwritten(`config ${it.detail}`, it),
+  },
+  'secret.created': {
+    when: 'A new secret was stored.',
+    words: (it) => `secret ${it.detail} was created`,
+  },
+  'secret.updated': {
+    when: 'A secret has changed.',
+    words: (it) => `secret ${it.detail} was changed`,
+  },
+  'secret.removed': {
+    when: 'A secret was removed.',
+    words: (it) => `secret ${it.detail} was removed`,
+  },
+  'secret.overwritten': {
+    when: 'Two hosts changed one secret at once, and the earlier change is lost.',
+    words: (it) => overwritten(`secret ${it.detail}`, it),
+  },
+  'network.created': {
+    when: '`docker network create` or a restore has created a network.',
+    words: (it) => `network ${it.detail} was created`,
+  },
+  'network.removed': {
+    when: '`docker network rm` has removed a network.',
+    words: (it) => `network ${it.detail} was removed`,
+  },
+  'network.conflict': {
+    when: 'Two hosts created one network at once, with different settings.',
+    words: (it) =>
+      `network ${it.detail} keeps its settings from ${it.host}, and those from ${it.from} do not count`,
+  },
+} satisfies Record<string, { when: string; words: (it: Subject) => string }>;
 
-export type EventKind = keyof typeof WORDS;
+export type EventKind = keyof typeof EVENT_KINDS;
 
 /** One event as it is stored and sent. Fields without a value are null, so the keys are always the same. */
 export interface MeshEvent extends Subject {
@@ -130,7 +264,7 @@ export function happened(state: State, happening: Happening): void {
   };
   const stamp = shared?.stamp ?? nextStamp(state);
   const who = by === null ? null : hostName(state, by);
-  const words = WORDS[kind]({ ...subject, detail: happening.change ?? subject.detail });
+  const words = EVENT_KINDS[kind].words({ ...subject, detail: happening.change ?? subject.detail });
   const why = words.endsWith('.') ? ` (${cause})` : `: ${cause}`;
   const text = `${words}${cause ? why : ''}${who === null ? '' : `, by an operator on ${who}`}`;
   const id = shared?.id ?? `${state.self}/${stamp}`;

@@ -39,27 +39,40 @@ export type { EventGap, EventInfo, LogLine } from './streams.ts';
 
 export const API_PREFIX = '/shoal/v1';
 
-/** All routes: `METHOD path` with its query or body, and with `out`, the type of `data` in the answer. */
+/**
+ * All routes: `METHOD path` with its query or body, and with `out`, the type of `data` in the answer. Each route needs a comment,
+ * which `npm run docs` writes into docs/reference/api.md.
+ */
 export interface Routes extends DomainRoutes {
+  /** Returns the agent's version, host and mesh. Answers also before the host has joined a mesh. */
   'GET /ping': { out: Ping };
+  /** Makes this host the first of a new mesh. */
   'POST /init': { out: Membership };
+  /** Joins the mesh of an invite. */
   'POST /join': { body: { invite: string }; out: Membership };
+  /** Makes an invite for another host. `uses` is recorded, but not enforced. */
   'POST /invite': {
     body: { role?: 'operator' | 'worker'; expiresMs?: number; uses?: number };
     out: { invite: string };
   };
+  /** Takes this host out of its mesh. `keep` lets its containers run on; `force` lets the last host leave. */
   'POST /leave': { body: { keep?: boolean; force?: boolean }; out: { left: true } };
-  /** keys: include this host's private keys */
+  /** Returns the state of the mesh, without the files of volumes. `keys` adds this host's private keys, secrets and logins. */
   'GET /backup': { query: { keys?: boolean }; out: Backup };
+  /** Lists the hosts of the mesh. */
   'GET /hosts': { out: HostInfo[] };
+  /** Returns one host, by name or id. */
   'GET /hosts/:host': { out: HostInfo };
+  /** Activates, pauses or drains a host. A paused host keeps its tasks and takes no others. */
   'POST /hosts/:host/availability': { body: { availability: 'active' | 'pause' | 'drain' }; out: HostInfo };
+  /** Sets and removes labels of a host. */
   'POST /hosts/:host/labels': { body: { set?: Record<string, string>; remove?: string[] }; out: HostInfo };
-  /** secrets: names of those that the host could read */
+  /** Removes a host from the mesh for good. `secrets` names the secrets that the host could read. */
   'DELETE /hosts/:host': { out: { removed: string; secrets?: string[] } };
   /**
-   * prune: remove the stack's other services; exact: also reset settings that compose files cannot express, and take keys that
-   * nothing applies, as older backups hold some; files: content of configs and secrets of the services, which ends with them
+   * Creates or updates services, and answers before their tasks run. `prune` removes the stack's other services. `files` has the
+   * content of configs and secrets, which end with their services. `exact` also resets settings that compose files cannot express,
+   * and accepts keys that nothing applies, as older backups hold some.
    */
   'POST /deploy': {
     body: { stack?: string; services: ServiceSpec[]; prune?: boolean; exact?: boolean; files?: FileInput[] };
@@ -70,58 +83,68 @@ export interface Routes extends DomainRoutes {
     body: { stack?: string; services: ServiceSpec[]; prune?: boolean; files?: FileInput[] };
     out: DeployPlan[];
   };
+  /** Lists all services, or those of one stack. */
   'GET /services': { query: { stack?: string }; out: ServiceInfo[] };
+  /** Returns one service with its specification and tasks, by name or id. */
   'GET /services/:service': { out: ServiceDetail };
-  /** notes: as those of a deploy */
+  /** Sets the number of replicas. `notes` are remarks for the operator, as after a deploy. */
   'POST /services/:service/scale': { body: { replicas: number }; out: ServiceInfo & { notes?: string[] } };
+  /** Changes the image, environment or replicas of a service. */
   'POST /services/:service/update': { body: ServiceChange; out: DeployResult };
-  /** to: a version number of the history; default: the version before the last change */
+  /** Rolls a service back to version `to` of its history; by default to the version before the last change. */
   'POST /services/:service/rollback': { body: { to?: number }; out: DeployResult };
-  /** newest first; the first one is the present version */
+  /** Lists the versions of a service, newest first. The first one is the present version. */
   'GET /services/:service/history': { out: VersionInfo[] };
-  /** volumes: those that no service uses any more; their data stays */
+  /** Removes a service. `volumes` names the volumes that no service uses any more; their data stays. */
   'DELETE /services/:service': { out: { removed: string[]; volumes?: string[] } };
+  /** Removes all services of a stack. The data of its volumes stays. */
   'DELETE /stacks/:stack': { out: { removed: string[]; volumes?: string[] } };
-  /** sizes: also measure them, which may take minutes */
+  /** Lists the volumes and the hosts with their data. `sizes` also measures them, which may take minutes. */
   'GET /volumes': { query: { sizes?: boolean }; out: VolumeInfo[] };
+  /** Returns one volume. `sizes` also measures it. */
   'GET /volumes/:volume': { query: { sizes?: boolean }; out: VolumeInfo };
-  /** Deletes the data: on all hosts, or only the copy of `host`. Refused while a task has it. */
+  /** Deletes the data of a volume on all hosts, or only the copy on `host`. Refused while a task uses it. */
   'DELETE /volumes/:volume': { query: { host?: string }; out: { removed: string; hosts: string[] } };
   /**
-   * Makes the copy of this host the data that tasks have. Other copies stay as they are. isShared: all tasks have it, as a restore
-   * knows; by default that depends on the services
+   * Chooses the copy on `host` as the data that tasks use. Other copies stay as they are. `isShared` says that all tasks use this
+   * one volume, as a restore knows; by default that depends on the services.
    */
   'POST /volumes/:volume/use': { body: { host: string; isShared?: boolean }; out: VolumeInfo };
   /** Gives up the copy of a lost host, and deletes nothing. Refused while the host is heard. */
   'POST /volumes/:volume/forget': { body: { host: string }; out: VolumeInfo };
-  /** kind: `config`, `secret` or `login` */
+  /** Lists configs, secrets or registry logins, without their content. `:kind` is `config`, `secret` or `login`. */
   'GET /files/:kind': { out: StoredFile[] };
-  /** Stores new content. updated: services that get it now, one task after the other. stack: owner, when a backup is restored */
+  /** Stores a config or secret. `updated` lists the services that get it by a rolling update. A restore gives `stack`, the owner. */
   'POST /files': {
     body: FileInput & { stack?: string | null };
     out: StoredFile & { updated: DeployResult[] };
   };
-  /** replaces the labels that Docker's clients see at a config or secret */
+  /** Replaces the labels that Docker's clients see at a config or secret. */
   'POST /files/:kind/:name/labels': { body: { labels: Record<string, string> }; out: null };
-  /** makes a network as `docker network create` does */
+  /** Creates a network, as `docker network create` does. */
   'POST /networks': { body: NetworkInput; out: null };
   /**
-   * Stores a login for all hosts, once the registry has accepted it. unchecked: why this host could not ask the registry; null: it did
+   * Stores a registry login for all hosts, once the registry has accepted it. `unchecked` says why this host could not ask the
+   * registry, and is null if it did.
    */
   'POST /logins': {
     body: { registry: string; username: string; password: string };
     out: StoredFile & { unchecked: string | null };
   };
-  /** Refused while a service uses it. */
+  /** Removes a config, secret or login. Refused while a service uses it. */
   'DELETE /files/:kind/:name': { out: { removed: string } };
-  /** service: names as in `GET /targets/:names`, separated by commas */
+  /** Lists tasks. `service` takes names as `GET /targets/:names` does; `all` adds the tasks that have ended. */
   'GET /tasks': { query: { service?: string; host?: string; all?: boolean }; out: TaskInfo[] };
-  /** :task is SERVICE.SLOT. Answers once the host has begun; the old container serves until the new one is healthy. */
+  /**
+   * Gives a task (SERVICE.SLOT) a new container. Answers once the host has begun; the old container serves until the new one is
+   * healthy.
+   */
   'POST /tasks/:task/restart': { out: { restarting: string } };
-  /** Measures for a second. `silent` names hosts that do not answer within 4 s. */
+  /** Measures the CPU and memory use of hosts and tasks for a second. `silent` names hosts that do not answer within 4 s. */
   'GET /usage': { out: UsageInfo };
-  /** Tries every pair of hosts, over their own network and over that of the containers. Takes some seconds. */
+  /** Tests every pair of hosts, over their own network and over the overlay network. Takes some seconds. */
   'GET /network': { out: NetworkInfo };
+  /** Returns the service, host or task of this name. */
   'GET /inspect/:name': {
     out: { type: 'service' | 'host' | 'task'; object: ServiceDetail | HostInfo | TaskInfo };
   };
@@ -130,14 +153,15 @@ export interface Routes extends DomainRoutes {
    * in this order; `stack:NAME` and `host:NAME` choose one kind.
    */
   'GET /targets/:names': { out: TargetInfo[] };
-  /** :target is SERVICE or SERVICE.SLOT. */
+  /** Explains where tasks run, or why no host takes them. `:target` is SERVICE or SERVICE.SLOT. */
   'GET /why/:target': { out: WhyInfo[] };
+  /** Returns what the mesh's DNS answers when this host asks for a name. The default of `type` is `ANY`. */
   'GET /dns/:name': { query: { type?: string }; out: DnsAnswer };
+  /** Returns the mesh's DNS domain, and the addresses at which this agent answers DNS. */
   'GET /dns': { out: DnsPlaces };
   /**
-   * Streams LogLine as JSON, one a line, without an envelope. :service: names as in `GET /targets/:names`; follow: wait for
-   * new lines; untilEnd: with follow, end when the last task has ended; previous: only ended tasks; host: only its tasks;
-   * sinceMs: Unix time.
+   * Streams the output of tasks. `:service` takes names as `GET /targets/:names` does. `follow` waits for new lines, with `untilEnd`
+   * only until the last task has ended. `previous` chooses ended tasks, `host` the tasks of one host. `sinceMs` is Unix time.
    */
   'GET /services/:service/logs': {
     query: {
@@ -150,22 +174,22 @@ export interface Routes extends DomainRoutes {
     };
     out: LogLine;
   };
-  /** Streams events like log lines, oldest first. Times are in Unix ms; following begins now unless `sinceMs` is given. */
+  /** Streams events, oldest first. Times are Unix time in ms. `follow` begins now, unless `sinceMs` is given. */
   'GET /events': {
     query: { follow?: boolean; sinceMs?: number; untilMs?: number; service?: string; host?: string };
     out: EventInfo | EventGap;
   };
-  /** Upgrades the connection to `shoal-exec` instead of answering, see exec-frames.ts. */
+  /** Runs a command in a task, on whatever host it runs. */
   'POST /exec': { body: ExecRequest; out: never };
-  /** Upgrades like /exec, with a tar as input or output. If the exit code is not 0, stderr has the reason. */
+  /** Copies files from or to a task, as a tar. If the exit code is not 0, stderr has the reason. */
   'POST /copy': { body: CopyRequest; out: never };
-  /** Upgrades like /copy. The tar has a trailer (agent/volume-data/trailer.ts), without which it cannot be written back. */
+  /** Reads or replaces the files of a volume, as a tar. Only a tar from this route, with its trailer, can be written back. */
   'POST /volume-data': { body: VolumeDataRequest; out: never };
-  /** :image is a name. Tells whether the engine of this host has it. */
+  /** Tells whether the Docker Engine of this host has the image of this name. */
   'GET /images/:image': { out: { isHere: boolean } };
-  /** Upgrades like /copy: the engine of this host gets an image, and other hosts get it from there. */
+  /** Loads the output of `docker save` into the Docker Engine of this host. Other hosts get the image from there. */
   'POST /image-data': { body: ImageDataRequest; out: never };
-  /** Upgrades like /copy. Each line of the output counts the bytes that were copied. The end of the connection ends the move. */
+  /** Moves a volume to another host. Each line of the output counts the bytes copied. Closing the connection ends the move. */
   'POST /volume-move': { body: VolumeMoveRequest; out: never };
 }
 

@@ -7,19 +7,21 @@ export const AUTHORITIES = {
 } as const;
 
 export interface DomainRoutes {
-  /** Asks the proxies of all hosts, and DNS. */
+  /** Lists the domains with their routes, certificates and faults. Asks the proxies of all hosts, and public DNS. */
   'GET /domains': { out: DomainInfo[] };
-  /** routes: as in the label `shoal.host` */
+  /** Gives a service domains. `routes` is written as in the label `shoal.host`. */
   'POST /services/:service/expose': { body: { routes: string }; out: { service: string; routes: string[] } };
-  /** A name without a path stands for all its paths, and for the redirects to it. */
+  /** Takes domains away. A name without a path stands for all its paths, and for the redirects to it. */
   'POST /unexpose': { body: { routes: string }; out: { removed: string[] } };
   /** Stores the operator's own certificate. Both texts are in PEM. */
   'POST /domains/:name/certificate': { body: { chain: string; key: string }; out: CertificateInfo };
-  /** Ends the pause after a failed order, unless the authority has asked for it. */
+  /** Orders a certificate again without the pause after a failure, unless the CA has asked for that pause. */
   'POST /domains/:name/retry': { out: { name: string } };
+  /** Returns the CA, the e-mail address for it and the image of the proxy. */
   'GET /domain-settings': { out: DomainSettings };
+  /** Changes the given settings, and keeps the others. */
   'POST /domain-settings': { body: Partial<DomainSettings>; out: DomainSettings };
-  /** Lets each host try the names and ports of services. Takes some seconds. */
+  /** Lets each host try the domains and published ports of services. Takes some seconds. */
   'GET /entry': { out: EntryInfo };
 }
 

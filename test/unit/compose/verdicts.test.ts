@@ -148,39 +148,6 @@ describe('tables', () => {
   });
 });
 
-const saidOf = (key: Key<never>): string => {
-  if (key.verdict === 'honoured') return 'yes';
-  if (key.verdict === 'refused') return `no: ${key.instead}`;
-  return key.verdict === 'needless' ? `not needed: ${key.because}` : `no effect: ${key.because}`;
-};
-
-const page = (): string => {
-  const levels = Object.entries(LEVELS).map(([level, { keys }]) => {
-    const rows = Object.keys(keys)
-      .sort()
-      .map((name) => `| \`${name}\` | ${saidOf(keys[name]!)} |`);
-    return [`## ${level}`, '', '| key | taken |', '|---|---|', ...rows, ''].join('\n');
-  });
-  const about = [
-    '# Every key of compose files',
-    '',
-    'The test `verdicts.test.ts` writes this page from the tables in `keys/`: run `vitest run -u test/unit/compose` after a change.',
-    '',
-    '* **yes**: as with Docker.',
-    '* **no**: `deploy` refuses the file and says what to write instead.',
-    '* **no effect**: `deploy` takes the file and notes what differs from Docker.',
-    '* **not needed**: services are the same with and without the key.',
-    '',
-  ].join('\n');
-  return [about, ...levels].join('\n');
-};
-
-describe('KEYS.md', () => {
-  it('lists every key with its verdict', async () => {
-    await expect(page()).toMatchFileSnapshot('../../../cli/compose/KEYS.md');
-  });
-});
-
 describe('the message for an unsupported key has file, line, key and what to write instead', () => {
   it.each(verdictsOf('refused'))('%s: %s', (level, name) => {
     const { file } = LEVELS[level]!;

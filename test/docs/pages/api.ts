@@ -1,0 +1,151 @@
+/** The page of the HTTP API, from the routes and types of protocol/contract/ with their comments. */
+import { isUpgrade, STREAMS } from '../../../agent/api/handler.ts';
+import { API_PREFIX } from '../../../protocol/contract/api.ts';
+import { type ErrorCode, httpStatus } from '../../../protocol/contract/errors.ts';
+import { EXEC_FRAME, EXEC_PROTOCOL } from '../../../protocol/contract/exec-frames.ts';
+import { declarationOf, type Route, routesOf, typesIn } from '../contract.ts';
+import { type Blocks, code, fenced, linkTo, plain, table } from '../markdown.ts';
+
+/** Headings of the page, each with the first parts of its paths. */
+const GROUPS: Record<string, string[]> = {
+  'Mesh and hosts': ['ping', 'init', 'join', 'invite', 'leave', 'backup', 'hosts'],
+  'Services and stacks': ['deploy', 'services', 'stacks'],
+  Tasks: ['tasks', 'exec', 'copy'],
+  Volumes: ['volumes', 'volume-data', 'volume-move'],
+  'Configs, secrets and images': ['files', 'logins', 'images', 'image-data'],
+  'Networks, DNS and domains': ['networks', 'dns', 'domains', 'unexpose', 'domain-settings'],
+  Diagnosis: ['events', 'usage', 'network', 'entry', 'inspect', 'targets', 'why'],
+};
+
+const ERRORS: Record<ErrorCode, string> = {
+  BAD_REQUEST: 'The method, a parameter or the body is wrong.',
+  BAD_SPEC: 'The specification of a service is wrong.',
+  NOT_ALLOWED: 'This host has joined as a worker and may not do that, or a registry refuses the login.',
+  NOT_FOUND: 'There is no such route, or nothing has this name.',
+  ALREADY_A_MEMBER: 'This host is in a mesh already.',
+  NAME_TAKEN: 'Another object has this name.',
+  STALE_VERSION: 'The object has changed since the client read it. Read it again.',
+  NOT_RUNNING: 'The request needs a task that runs.',
+  INTERNAL: 'An unexpected error. The log of the agent may say more.',
+  UNREACHABLE: 'Another host that is needed does not answer.',
+  NOT_A_MEMBER: 'This host is in no mesh.',
+  CLOCK_OFF: "The clock of this host differs too much from the other hosts' clocks.",
+  BUSY: 'The object is in use, or the agent is at one of its limits.',
+  TIMED_OUT: 'The work did not end within its timeout.',
+  READ_ONLY: 'The agent cannot write its state, as on a full disk.',
+};
+
+const FRAMES: Record<keyof typeof EXEC_FRAME, [sender: string, data: string]> = {
+  input: ['client', 'bytes of standard input'],
+  stdout: ['agent', 'bytes of standard output'],
+  stderr: ['agent', 'bytes of standard error'],
+  error: ['agent', 'one line in UTF-8, in place of an exit code'],
+  exit: ['agent', 'the exit code, 32 bits'],
+  resize: ['client', 'columns and rows of the terminal, 16 bits each'],
+  endInput: ['client', 'none; standard input has ended'],
+};
+
+/** Docker documents this type and its parts. */
+const DOCKERS = 'ServiceSpec';
+
+function groupOf({ name }: Route): string {
+  const first = name.split('/')[1] ?? '';
+  const group = Object.keys(GROUPS).find((heading) => GROUPS[heading]?.includes(first));
+  if (group === undefined) throw new Error(`${name}: add '${first}' to GROUPS in test/docs/pages/api.ts`);
+  return group;
+}
+
+/** Shows a type, with links to the named types in it. */
+function typeText(type: string): string {
+  const names = typesIn(type);
+  if (names.length === 1 && /^\w+(\[\])?$/.test(type)) return linkTo(names[0]!, code(type));
+  return `${code(type)}${names.length > 0 ? `, with ${names.map((name) => linkTo(name)).join(', ')}` : ''}`;
+}
+
+function answerText({ name, parts: { out = '' } }: Route): string {
+  if (isUpgrade(name)) return `Answer: an ${linkTo('Upgraded connections', 'upgraded connection')}`;
+  return `${STREAMS.some((route) => route === name) ? 'Each line' : '`data`'}: ${typeText(out)}`;
+}
+
+function routeBlocks(route: Route): Blocks {
+  const { name, about, parts } = route;
+  if (about === '')
+    throw new Error(`${name}: write a comment above it in protocol/contract/ that says what it does`);
+  const lines = [
+    ...(parts['query'] ? [`Query: ${typeText(parts['query'])}`] : []),
+    ...(parts['body'] ? [`Body: ${typeText(parts['body'])}`] : []),
+    answerText(route),
+  ];
+  return [`### ${name}`, plain(about), lines.map((line) => `* ${line}`).join('\n')];
+}
+
+function typeBlocks(routes: readonly Route[]): Blocks {
+  const names = new Set([
+    'Envelope',
+    ...routes.flatMap(({ parts }) => typesIn(Object.values(parts).join(' '))),
+  ]);
+  // A set also visits the entries that are added during the loop.
+  for (const name of names)
+    if (name !== DOCKERS) for (const inner of typesIn(declarationOf(name))) names.add(inner);
+  return [...names]
+    .sort()
+    .flatMap((name) => [
+      `### ${name}`,
+      name === DOCKERS
+        ? 'The specification of a service in the Docker Engine API, as `docker service inspect` shows it under `Spec`. ' +
+          'Settings that Docker has no key for are [labels](labels.md).'
+        : fenced('ts', declarationOf(name)),
+    ]);
+}
+
+const introduction = (): Blocks => [
+  '# HTTP API',
+  `Each agent serves this API under ${code(API_PREFIX)} on its unix socket, and the \`shoal\` command is a client of it. ` +
+    'There is no password: only the user of the agent, usually root, can open the socket. ' +
+    'Paths outside of `/shoal/` are the Docker Engine API.',
+  fenced(
+    'sh',
+    `curl --unix-socket /run/shoal/shoal.sock http://shoal${API_PREFIX}/services`,
+    `curl --unix-socket /run/shoal/shoal.sock http://shoal${API_PREFIX}/services/shop_web/scale -d '{"replicas": 3}'`,
+  ),
+  `Bodies and answers are JSON. An answer has status 200 and is an ${linkTo('Envelope')}, with the result in \`data\`. ` +
+    'Logs and events come as one JSON document a line, without an envelope. ' +
+    'In a query, write `true` for a boolean. Types are written in TypeScript: `?` marks an optional key.',
+];
+
+export function api(): Blocks {
+  const routes = routesOf();
+  const groups = Map.groupBy(routes, groupOf);
+  const headings = [...Object.keys(GROUPS), 'Errors', 'Upgraded connections', 'Types'];
+  return [
+    ...introduction(),
+    headings.map((heading) => `* ${linkTo(heading)}`).join('\n'),
+    ...Object.keys(GROUPS).flatMap((heading) => [
+      `## ${heading}`,
+      ...(groups.get(heading) ?? []).flatMap(routeBlocks),
+    ]),
+    '## Errors',
+    'An error is `{ "error": { "code": "NOT_FOUND", "message": "..." } }`. The message is one line for people.',
+    table(
+      ['status', 'code', 'meaning'],
+      Object.entries(ERRORS).map(([name, about]) => [
+        String(httpStatus(name as ErrorCode)),
+        code(name),
+        about,
+      ]),
+    ),
+    '## Upgraded connections',
+    `Send the request with \`Connection: Upgrade\` and ${code(`Upgrade: ${EXEC_PROTOCOL}`)}. After status 101 both sides send frames: ` +
+      'one byte of type, four bytes of length, then the data. Numbers are big-endian.',
+    table(
+      ['type', 'name', 'sender', 'data'],
+      Object.entries(EXEC_FRAME).map(([name, type]) => [
+        String(type),
+        code(name),
+        ...FRAMES[name as keyof typeof FRAMES],
+      ]),
+    ),
+    '## Types',
+    ...typeBlocks(routes),
+  ];
+}

@@ -1,0 +1,89 @@
+/** The page of commands, from the same definitions as `shoal --help`. */
+import { Command, Help } from 'commander';
+import type { CommandEntry, CommandModule } from '../../../cli/commands/command.ts';
+import { COMMANDS } from '../../../cli/commands/index.ts';
+import { EXIT } from '../../../cli/failure.ts';
+import { addGlobals } from '../../../cli/main.ts';
+import { OTHER_WORDS } from '../../../cli/other-words.ts';
+import { type Blocks, code, fenced, linkTo, plain, sentence, table } from '../markdown.ts';
+
+const help = new Help();
+
+const EXIT_CODES: Record<keyof typeof EXIT, string> = {
+  done: 'The command has done its work.',
+  failed: 'The command has failed. Standard error says why.',
+  usage: 'The command line is wrong.',
+};
+
+const optionRows = ({ options }: Command): string[][] =>
+  options.map((option) => [
+    code(option.flags),
+    plain(`${help.optionDescription(option)}${option.mandatory ? ' (required)' : ''}`),
+  ]);
+
+/** Describes a command, and then its subcommands one level deeper. */
+function section(command: Command, words: string, examples: CommandModule['examples']): Blocks {
+  const rows = [
+    ...command.registeredArguments.map((one) => [code(one.name()), plain(help.argumentDescription(one))]),
+    ...optionRows(command),
+  ];
+  const usage = command.usage().replace(command.options.length === 0 ? '[options]' : '', '');
+  const width = Math.max(...examples.map(([line]) => line.length));
+  const lines = examples.map(([line, purpose]) => `${line.padEnd(width)}  # ${purpose}`);
+  return [
+    `${'#'.repeat(words.split(' ').length + 1)} ${words}`,
+    sentence(command.description()),
+    code(`${words} ${usage.trim()}`.trim()),
+    table(['argument or option', 'meaning'], rows),
+    lines.length > 0 ? fenced('sh', ...lines) : '',
+    ...command.commands.flatMap((sub) => section(sub, `${words} ${sub.name()}`, [])),
+  ];
+}
+
+async function commandBlocks(
+  name: string,
+  { heading, summary, isHere, load }: CommandEntry,
+): Promise<Blocks> {
+  const { define, examples } = await load();
+  const command = new Command(name).description(summary);
+  define(command, async () => {});
+  return [
+    heading === undefined ? '' : `## ${heading.replace(/:$/, '')}`,
+    ...section(command, `shoal ${name}`, examples),
+    isHere ? 'This command acts on the machine where it runs: it refuses `-H` and ignores `SHOAL_HOST`.' : '',
+    name === 'agent' ? '[Agent settings](agent.md) lists the flags.' : '',
+  ];
+}
+
+function otherWords(): string {
+  const byCommand = Map.groupBy(Object.keys(OTHER_WORDS), (word) => OTHER_WORDS[word]!);
+  const rows = [...byCommand].map(([command, words]) => [words.map(code).join(', '), code(command)]);
+  return table(['if you look for', 'use'], rows);
+}
+
+export async function cli(): Promise<Blocks> {
+  const entries = Object.entries<CommandEntry>(COMMANDS).filter(([, { isHidden }]) => !isHidden);
+  const program = new Command();
+  addGlobals(program, {});
+  const exitCodes = Object.entries(EXIT).map(([name, number]) => [
+    String(number),
+    EXIT_CODES[name as keyof typeof EXIT],
+  ]);
+  return [
+    '# Commands',
+    '`shoal` talks to the agent of one host, and any host of the mesh will do. `shoal COMMAND --help` prints what this page says.',
+    table(
+      ['command', 'purpose'],
+      entries.map(([name, { summary }]) => [linkTo(`shoal ${name}`, code(name)), plain(summary)]),
+    ),
+    '## Global options',
+    'These options may stand before or after the command. `NO_COLOR=1` switches colours off.',
+    table(['option', 'meaning'], optionRows(program)),
+    '## Exit codes',
+    table(['code', 'meaning'], exitCodes),
+    '`exec` and `run` end with the exit code of the command in the container. `logs -f` and `events -f` end with 130 on Ctrl-C.',
+    ...(await Promise.all(entries.map(([name, entry]) => commandBlocks(name, entry)))).flat(),
+    '## Commands of other tools',
+    otherWords(),
+  ];
+}
