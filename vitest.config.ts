@@ -3,7 +3,6 @@
  * first lines what they need; where it is missing, their tests are skipped with a reason.
  */
 import { availableParallelism } from 'node:os';
-import { basename } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
@@ -11,14 +10,16 @@ const CORES = availableParallelism();
 /** Limits that end a test that hangs. Each is many times what a test takes, so that a busy machine fails none. */
 const PATIENCE = { testTimeout: 300_000, hookTimeout: 300_000, expect: { poll: { timeout: 60_000 } } };
 
-/** Files that start first. Vitest starts the largest ones first, but these take longer than their size suggests. */
-const LONG = ['swarm', 'survival', 'install', 'agents', 'model-conformance', 'demo'];
+/**
+ * Files that start first, so that short ones fill the end of a run. Vitest starts the largest files of each project
+ * first, but these take longer than their size suggests.
+ */
+const SLOW = /\/test\/(hosts\/|sim\/(seeds|rest|bank)\.|cli\/(demo|endings)\.|mesh\/streams\.|hostile\/)/;
 
-class LongestFirst extends BaseSequencer {
+class SlowestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const isLong = ({ moduleId }: TestSpecification): boolean =>
-      LONG.includes(basename(moduleId, '.test.ts'));
-    return (await super.sort(files)).toSorted((a, b) => Number(isLong(b)) - Number(isLong(a)));
+    const isSlow = ({ moduleId }: TestSpecification): number => Number(SLOW.test(moduleId));
+    return (await super.sort(files)).toSorted((a, b) => isSlow(b) - isSlow(a));
   }
 }
 
@@ -36,14 +37,12 @@ const native = { isolate: false, experimental: { viteModuleRunner: false, nodeLo
 const MOCKING = ['test/laws/determinism.test.ts'];
 /** Tests that wait for processes, engines and hosts: one file more than cores keeps the cores busy. */
 const waiting = { maxWorkers: CORES + 1, sequence: { groupOrder: 1 } };
-/** The simulator starts a process for each core itself, so its files run one by one. */
-const alone = { fileParallelism: false, testTimeout: 900_000, sequence: { groupOrder: 2 } };
 /** Each long test may raise several hosts, so two files at a time are enough for any machine. */
-const long = { maxWorkers: 2, testTimeout: 1_800_000, hookTimeout: 1_800_000, sequence: { groupOrder: 3 } };
+const long = { maxWorkers: 2, testTimeout: 1_800_000, hookTimeout: 1_800_000, sequence: { groupOrder: 2 } };
 
 export default defineConfig({
   test: {
-    sequence: { sequencer: LongestFirst },
+    sequence: { sequencer: SlowestFirst },
     projects: [
       project('unit', ['test/{unit,laws,style,script,docs}/**/*.test.ts'], { ...busy, ...native, exclude: MOCKING }),
       project('mocking', MOCKING, busy),
@@ -54,7 +53,7 @@ export default defineConfig({
       project('hostile', ['test/hostile/**/*.test.ts'], waiting),
       project('engine', ['test/engine/**/*.test.ts'], waiting),
       project('hosts', ['test/hosts/**/*.test.ts'], { ...waiting, testTimeout: 900_000, hookTimeout: 900_000 }),
-      project('sim', ['test/sim/**/*.test.ts'], alone),
+      project('sim', ['test/sim/**/*.test.ts'], { ...busy, testTimeout: 900_000 }),
       project('long', ['test/long/*/**/*.test.ts'], long),
     ],
   },

@@ -82,6 +82,7 @@ async function main(words: readonly string[]): Promise<number> {
     return 2;
   }
   await prepareHosts(plan.runs.flat());
+  const width = Math.max(...plan.runs.map((folders) => folders.join(' ').length));
   const outcomes: Outcome[] = [];
   const lines: string[] = [];
   for (const folders of plan.runs) {
@@ -92,7 +93,7 @@ async function main(words: readonly string[]): Promise<number> {
       : await runTests(folders, plan);
     outcomes.push(outcome);
     const seconds = ((performance.now() - since) / 1000).toFixed(1);
-    lines.push(`${label.padEnd(24)} ${seconds.padStart(6)} s  ${summary(outcome)}`);
+    lines.push(`${label.padEnd(width)} ${seconds.padStart(6)} s  ${summary(outcome)}`);
   }
   const total = sumOf(outcomes);
   say(`\n${slowest(total.files)}`);

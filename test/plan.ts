@@ -17,10 +17,13 @@ const QUICK = ['unit', 'laws', 'script', 'style', 'docs'];
 /** With `quick`, the laws and the tests of DNS packets try the first quarter of their inputs. */
 const FEWER_INPUTS = { LAW_RUNS: '50', FUZZ_RUNS: '5000' };
 /**
- * The quick folders come first. Folders of one run share it, so that one uses the cores while another waits. A folder
- * that is not named here has a run of its own, before these.
+ * The folders that compute come first, then those that wait. Folders of one run share it, so that no core is idle while
+ * the last file of a folder runs. A folder that is not named here has a run of its own, before these.
  */
-const RUNS = [[...QUICK, 'model'], ['cli', 'dns', 'mesh', 'engine', 'hostile'], ['hosts'], ['sim']];
+const RUNS = [
+  [...QUICK, 'model', 'sim'],
+  ['hosts', 'cli', 'dns', 'mesh', 'engine', 'hostile'],
+];
 const LONG = 'long/';
 
 const isLong = (folder: string): boolean => folder.startsWith(LONG);
@@ -48,7 +51,7 @@ export function planOf(words: readonly string[], folders: readonly string[]): Pl
   const runs = [...others.map((name) => [name]), ...RUNS]
     .map((run) => run.filter((name) => usual.includes(name) && names.includes(name)))
     .filter((run) => run.length > 0);
-  return { runs, env: words.includes('quick') ? FEWER_INPUTS : {}, deadlineMinutes: 80 };
+  return { runs, env: words.includes('quick') ? FEWER_INPUTS : {}, deadlineMinutes: 60 };
 }
 
 /** All topics share one run, so that a topic with one file does not leave a core idle. */

@@ -1,6 +1,6 @@
 /**
  * A container engine in virtual time, with the agent's driver for it. The engine outlives the agent; each new agent attaches to
- * it again. `test/engine/model-conformance.test.ts` compares it with a real dockerd.
+ * it again. `test/long/engine/model-conformance.test.ts` compares it with a real dockerd.
  */
 import type { EngineOp, Thing } from '../engine.ts';
 import { call } from './engine-calls.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { COMMANDS } from '../../cli/commands/index.ts';
 import { createHost, deploy, endAll, type Host, LAUNCHER, on, startAgent, until } from './hosts.ts';
-import { shoal } from './run.ts';
+import { type Ran, shoal } from './run.ts';
 
 /** arguments for each command */
 const LINES: Record<keyof typeof COMMANDS, string> = {
@@ -55,7 +55,11 @@ const LINES: Record<keyof typeof COMMANDS, string> = {
 const PLAIN = ['agent', 'completion', '__complete', '__connect', 'exec'];
 const rows = Object.entries(LINES);
 
+const withJson = rows.filter(([name]) => !PLAIN.includes(name));
+
 let host: Host;
+/** Commands without an agent, by name. Some wait half a minute for one, so all run beside the other tests. */
+const alone = new Map<string, Promise<Ran>>();
 const argsOf = (name: string, line: string): string[] => {
   const words = line.replace('DIR', host.dir).split(' ').filter(Boolean);
   return [name, ...(PLAIN.includes(name) ? [] : ['--json']), ...words];
@@ -68,23 +72,25 @@ beforeAll(async () => {
   await deploy(host, 'web', 'replicated', 'echo up; exec sleep 1000');
   await until('its log has a line', async () => (await on(host, 'logs', 'test_web')).out !== '');
   await on(host, 'backup', join(host.dir, 'kept.json'));
+  for (const [name, line] of withJson)
+    alone.set(name, shoal(argsOf(name, line), { socket: join(host.dir, 'none.sock') }));
 });
 afterAll(endAll);
 
-describe.each(['an agent', 'no agent'])('with %s and --json a command prints only JSON:', (there) => {
-  // Run side by side without an agent, since some commands wait until one starts.
-  const test = there === 'an agent' ? it : it.concurrent;
-  test.each(rows.filter(([name]) => !PLAIN.includes(name)))('%s', async (name, line) => {
-    const socket = there === 'an agent' ? host.socket : join(host.dir, 'none.sock');
-    const { code, out, err } = await shoal(argsOf(name, line), { socket });
-    expect([0, 1, 2]).toContain(code);
-    const documents = out
-      .split('\n')
-      .filter(Boolean)
-      .map((text) => JSON.parse(text));
-    // The log may be empty, since an earlier command has replaced the task.
-    expect(documents.length > 0 || err !== '' || name === 'logs').toBe(true);
-  });
+function expectOnlyJson(name: string, { code, out, err }: Ran): void {
+  expect([0, 1, 2]).toContain(code);
+  const documents = out
+    .split('\n')
+    .filter(Boolean)
+    .map((text) => JSON.parse(text));
+  // The log may be empty, since an earlier command has replaced the task.
+  expect(documents.length > 0 || err !== '' || name === 'logs').toBe(true);
+}
+
+describe('with an agent and --json a command prints only JSON:', () => {
+  it.each(withJson)('%s', async (name, line) =>
+    expectOnlyJson(name, await shoal(argsOf(name, line), { socket: host.socket })),
+  );
 });
 
 describe.each([
@@ -101,4 +107,8 @@ describe.each([
     expect(stderr).toMatch(/^code [012]$/m);
     expect(stderr).not.toMatch(/^\s+at |node:internal/m);
   });
+});
+
+describe('with no agent and --json a command prints only JSON:', () => {
+  it.each(withJson)('%s', async (name) => expectOnlyJson(name, await alone.get(name)!));
 });

@@ -1,20 +1,15 @@
 // The docker command drives a mesh of real hosts. The transcripts beside this file have the commands and their output.
+// test/long/docker-api/swarm.test.ts plays the other ones.
 
-import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, it } from 'vitest';
 import type { Bed } from '../bed.ts';
-import { NEWER_USR, newerAvailable } from '../newer-docker.ts';
-import { registryAvailable, registryOf } from '../registry.ts';
 import { restore } from '../restore.ts';
 import { mesh } from '../scenario.ts';
 import { available } from '../setup.ts';
 import { replay } from './replay.ts';
 import { play } from './transcript.ts';
 
-const newer = await newerAvailable();
-const registry = await registryAvailable();
 const DEBIAN = '/usr/bin';
-const NEWEST = join(NEWER_USR, 'bin');
 
 describe.skipIf(!available().ok)('the docker command on three hosts', () => {
   let bed: Bed;
@@ -28,31 +23,11 @@ describe.skipIf(!available().ok)('the docker command on three hosts', () => {
   });
   afterAll(() => bed?.down());
 
-  for (const name of ['nodes', 'services', 'stacks']) {
+  for (const name of ['nodes', 'services', 'stacks'])
     it(`manages ${name} with Debian's version`, () => play(bed, name, DEBIAN));
-    it(`manages ${name} with the newest version`, ({ skip }) =>
-      newer.ok ? play(bed, name, NEWEST) : skip(newer.why));
-  }
-
-  it('waits until a stack is deployed, and until it is removed', ({ skip }) =>
-    newer.ok ? play(bed, 'waiting', NEWEST) : skip(newer.why));
-
-  it('says why tasks and updates fail', () => play(bed, 'failures', DEBIAN));
-
-  it('hands its login for a registry to all hosts', async ({ skip }) => {
-    if (!registry.ok) skip(registry.why);
-    const { start, push } = registryOf(bed, 5000, { asksLogin: true });
-    await start();
-    await push(1, 'app:1', 'private');
-    await play(bed, 'registry', DEBIAN);
-  });
 
   it('answers captured requests with the statuses and fields of Swarm', () => replay(bed, 'captured.jsonl'));
 
   it('answers captured requests about containers, images and events as an engine does', () =>
     replay(bed, 'captured-engine.jsonl'));
-
-  it('lets a host leave, make a swarm of its own, and join again', () => play(bed, 'membership', DEBIAN));
-
-  it('works on both sides of a partition, and on the last host', () => play(bed, 'faults', DEBIAN));
 });

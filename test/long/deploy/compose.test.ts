@@ -1,0 +1,98 @@
+// Stacks run over several hosts as their compose files say.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type Bed, ok, until } from '../../hosts/bed.ts';
+import { running } from '../../hosts/containers.ts';
+import { restore } from '../../hosts/restore.ts';
+import * as scene from '../../hosts/scenario.ts';
+import { available } from '../../hosts/setup.ts';
+
+const ready = available();
+
+/** `db` gets healthy, and `seed` ends, once a file is there. */
+const SHOP = `
+services:
+  web:
+    image: shoal/web:test
+    depends_on:
+      db: { condition: service_healthy }
+      seed: { condition: service_completed_successfully }
+    deploy: { placement: { constraints: [node.hostname == h3] } }
+  db:
+    image: shoal/busybox:test
+    healthcheck: { test: [CMD, test, -e, /tmp/ready], interval: 1s, retries: 1000 }
+    deploy: { placement: { constraints: [node.hostname == h1] } }
+  seed:
+    image: shoal/busybox:test
+    command: sh -c 'until test -e /tmp/ready; do sleep 0.1; done'
+    deploy: { placement: { constraints: [node.hostname == h2] } }
+`;
+
+const CROWD = (release: string) => `
+services:
+  many:
+    image: shoal/busybox:test
+    ${release}
+    deploy:
+      replicas: 20
+      update_config: { parallelism: 2, failure_action: rollback }
+`;
+const SICK = 'healthcheck: { test: [CMD, "false"], interval: 1s, retries: 1 }';
+
+describe.skipIf(!ready.ok)('three hosts', () => {
+  let bed: Bed;
+
+  beforeAll(async () => {
+    bed = await scene.mesh('e2e-compose', 3);
+  });
+
+  afterAll(() => bed?.down());
+
+  /** Waits until the web server, which has no container yet, waits for this, and then lets that happen. */
+  async function release(service: string, message: string): Promise<void> {
+    await until(`shop_web.1 ${message}`, scene.HEAL_MS, async () => {
+      const tasks = await scene.tasksAt(bed.host(3)).catch(() => []);
+      return tasks.some((task) => task.name === 'shop_web.1' && task.message === message);
+    });
+    expect(await running(bed, 'shop_web')).toEqual([]);
+    const { host, id } = await until(`${service} has a container`, scene.HEAL_MS, async () =>
+      (await running(bed, service)).at(0),
+    );
+    ok(await bed.docker(host, 'exec', id, 'touch', '/tmp/ready'));
+  }
+
+  const untilServed = () =>
+    until('shop_web.1 runs', scene.HEAL_MS, async () => (await running(bed, 'shop_web')).length === 1);
+
+  it('start services in the order of depends_on, and again after all have lost power together', async () => {
+    await restore(bed);
+    await scene.deploy(bed, 2, 'shop', SHOP, '--detach');
+    await release('shop_db', 'waits for shop_db to become healthy');
+    await release('shop_seed', 'waits for shop_seed to complete');
+    await untilServed();
+
+    await Promise.all(bed.hosts().map(({ index }) => bed.kill(index)));
+    await Promise.all(bed.hosts().map(({ index }) => bed.raise(index)));
+    await release('shop_db', 'waits for shop_db to become healthy');
+    await untilServed();
+  });
+
+  it('go back as a whole from a release that never gets healthy, and stop none of its twenty tasks', async () => {
+    await restore(bed, { crowd: CROWD('labels: { release: good }') });
+    const ids = async () => scene.idsOf(await running(bed, 'crowd_many'));
+    const before = await ids();
+    expect(before).toHaveLength(20);
+
+    const host = bed.host(2);
+    const file = join(host.dir, 'crowd.yml');
+    writeFileSync(file, CROWD(SICK));
+    const { code, err } = await scene.cli(host, 'deploy', '-f', file, '--timeout', '5m', 'crowd');
+    expect([code, err]).toEqual([1, expect.stringMatching(/went back to .*: crowd_many\.\d+ on h\d/)]);
+    await until(
+      'only the old release runs',
+      scene.HEAL_MS,
+      async () => (await ids()).join() === before.join(),
+    );
+  });
+});
