@@ -102,7 +102,7 @@ const introduction = (): Blocks => [
   '# HTTP API',
   `Each agent serves this API under ${code(API_PREFIX)} on its unix socket, and the \`shoal\` command is a client of it. ` +
     'There is no password: only the user of the agent, usually root, can open the socket. ' +
-    'Paths outside of `/shoal/` are the Docker Engine API.',
+    'Paths outside of `/shoal/` are the [Docker Engine API](../guides/docker-cli-and-traefik.md).',
   fenced(
     'sh',
     `curl --unix-socket /run/shoal/shoal.sock http://shoal${API_PREFIX}/services`,

@@ -77,7 +77,7 @@ export async function cli(): Promise<Blocks> {
       entries.map(([name, { summary }]) => [linkTo(`shoal ${name}`, code(name)), plain(summary)]),
     ),
     '## Global options',
-    'These options may stand before or after the command. `NO_COLOR=1` switches colours off.',
+    'These options may stand before or after the command. `NO_COLOR=1` switches colours off. [Scripts and `--json`](json.md) describes the documents.',
     table(['option', 'meaning'], optionRows(program)),
     '## Exit codes',
     table(['code', 'meaning'], exitCodes),

@@ -29,6 +29,7 @@ import { TOP_KEYS } from '../../../cli/compose/keys/top.ts';
 import { ROLLBACK_KEYS, UPDATE_KEYS } from '../../../cli/compose/keys/updates.ts';
 import { VOLUME_KEYS } from '../../../cli/compose/keys/volumes.ts';
 import { type Blocks, code, linkTo, sentence, table } from '../markdown.ts';
+import { REMARKS } from './compose-remarks.ts';
 
 /** Headings of the page, each with its tables by the path that leads to their keys. */
 export const SECTIONS: Record<string, Record<string, Keys<never>>> = {
@@ -65,12 +66,6 @@ export const SECTIONS: Record<string, Record<string, Keys<never>>> = {
   'Configs and secrets': { '': FILE_KEYS },
 };
 
-/** Remarks on supported keys, by heading and path: a difference from Docker Compose, or the page that explains the key. */
-const REMARKS: Record<string, Record<string, string>> = {
-  Services: { 'x-shoal': 'See [x-shoal](labels.md#x-shoal-of-a-service).' },
-  Volumes: { 'x-shoal': 'See [x-shoal](labels.md#x-shoal-of-a-volume).' },
-};
-
 function verdictOf(key: Key<never>, remark = ''): string[] {
   if (key.verdict === 'honoured') return ['yes', remark];
   if (key.verdict === 'refused') return ['**no**', sentence(key.instead)];
@@ -85,7 +80,8 @@ function section(heading: string): Blocks {
   );
   const remarks = REMARKS[heading] ?? {};
   const stale = Object.keys(remarks).find((path) => keys.get(path)?.verdict !== 'honoured');
-  if (stale) throw new Error(`${stale} is no supported key: remove its remark in test/docs/pages/compose.ts`);
+  if (stale)
+    throw new Error(`${stale} is no supported key: remove it from test/docs/pages/compose-remarks.ts`);
   const rows = [...keys.keys()]
     .sort()
     .map((path) => [code(path), ...verdictOf(keys.get(path)!, remarks[path])]);
@@ -99,7 +95,10 @@ export const compose = (): Blocks => [
   table(
     ['supported', 'meaning'],
     [
-      ['yes', 'The key takes effect.'],
+      [
+        'yes',
+        'The key takes effect. [Coming from Docker Compose](../from-compose.md) lists what behaves differently.',
+      ],
       ['**no**', '`deploy` refuses the file, names the line, and says what to write instead.'],
       ['**no effect**', '`deploy` accepts the file and prints a note about what differs from Docker.'],
       ['not needed', 'Services are the same with and without the key.'],

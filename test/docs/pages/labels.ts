@@ -7,7 +7,7 @@ type Labels = Record<string, string>;
 const OF_SERVICES: Labels = {
   'shoal.host':
     'Domains that the proxies serve for this service, with HTTPS. Write it under `deploy.labels`, where a change replaces no ' +
-    'container, or under `labels`. Commas separate routes of the form `[http://]NAME[:PORT][/PATH]` or `NAME -> OTHER`.',
+    'container, or under `labels`. [Domains and HTTPS](../guides/domains-and-https.md#options) has its forms.',
 };
 
 const OF_HOSTS: Labels = {
