@@ -61,7 +61,10 @@ export const define: CommandModule['define'] = (command, act) => {
   withPatience(command)
     .argument('<service>', 'name or id of the service')
     .argument('<domains...>', "[http://]NAME[:PORT][/PATH], or 'FROM -> TO' for a redirect")
-    .option('--port <port>', 'port of the containers (default: the first one in `ports`, else 80)')
+    .option(
+      '--port <port>',
+      'port of the containers (default: the first one in `ports`, else that of `expose`, else 80)',
+    )
     .option('--path <path>', 'only requests for this path and those below it')
     .option('--www', 'redirect www.NAME to NAME')
     .option('--http', 'no HTTPS, and no certificate')

@@ -185,6 +185,8 @@ export interface ServiceDraft {
   ipc?: ShareDraft;
   volumesFrom?: ShareDraft[];
   ports?: PortDraft[];
+  /** the TCP ports of `expose`, as ranges */
+  expose?: { at: Position; first: number; last: number }[];
   healthcheck?: HealthcheckDraft;
   labels?: Map<string, string>;
   restart?: RestartPolicy;

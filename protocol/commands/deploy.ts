@@ -25,7 +25,7 @@ import type { State } from '../state.ts';
 import { volumeNotes } from '../volumes/notes.ts';
 import { silenceNotes, type VolumeFindings } from '../volumes/search.ts';
 import { sameValue } from '../wire/same.ts';
-import { refuseNames, withExposed } from './expose.ts';
+import { refuseNames, routeNotes, withExposed } from './expose.ts';
 import { chooseVersions } from './files.ts';
 import { prepareFiles } from './new-files.ts';
 import { type Settled, serviceNamed, settleTag } from './pin.ts';
@@ -95,6 +95,7 @@ function deployOne(
     ...(note === null ? [] : [note]),
     ...silenceNotes(state, spec, volumes),
     ...placementNotes(state, spec),
+    ...(held ? routeNotes(held.spec, spec) : []),
   ];
   const about = { service: spec.Name, notes };
   const ofVolumes = volumeNotes(state, held?.spec, spec);

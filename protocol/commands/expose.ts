@@ -1,11 +1,21 @@
 /** Gives services public names and takes them away. Refuses a name that another service has (rule E4). */
 import { type Failure, failure } from '../contract/errors.ts';
-import { EXPOSED_LABEL, HOST_LABEL, type Route, readRoutes, routeKey, routeText } from '../contract/route.ts';
+import {
+  DEFAULT_PORT_LABEL,
+  EXPOSED_LABEL,
+  HOST_LABEL,
+  type Route,
+  readRoutes,
+  routeKey,
+  routeText,
+} from '../contract/route.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import {
   clash,
+  defaultPort,
   domainsOf,
   exposedRoutes,
+  givenRoutes,
   routesOf,
   writtenLabels,
   writtenRoutes,
@@ -28,6 +38,20 @@ const withLabel = (spec: ServiceSpec, label: string): ServiceSpec => ({
 export function withExposed(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
   const label = held.Labels?.[EXPOSED_LABEL];
   return label === undefined ? given : withLabel(given, label);
+}
+
+/** Warns when a deploy moves a domain to another port. Versions that ignored `expose` used port 80, which may have been right. */
+export function routeNotes(held: ServiceSpec, spec: ServiceSpec): string[] {
+  const [before, port] = [defaultPort(held), defaultPort(spec)];
+  const keys = new Set(routesOf(held).flatMap((route) => (route.port === before ? routeKey(route) : [])));
+  const moved = givenRoutes(spec).find(
+    (one) => one.port === null && !one.redirect && keys.has(routeKey(one)),
+  );
+  if (!moved || before === port || spec.Labels?.[DEFAULT_PORT_LABEL] === undefined) return [];
+  const kept = routeText({ ...moved, port: before });
+  return [
+    `${routeKey(moved)} now leads to port ${port} of \`expose\`; to keep port ${before}, write ${kept}`,
+  ];
 }
 
 const inFile = (route: Route, { name }: Service): Failure =>

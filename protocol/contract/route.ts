@@ -4,6 +4,9 @@
 export const HOST_LABEL = 'shoal.host';
 /** label of a service with the routes that `shoal expose` gave it; a deploy keeps it */
 export const EXPOSED_LABEL = 'shoal.exposed';
+/** label of a service with the port that the compose key `expose` gives its routes; a change replaces no container */
+export const DEFAULT_PORT_LABEL = 'shoal.default-port';
+export const HTTP_PORT = 80;
 
 /** Written as `[http://]NAME[:PORT][/PATH]`, or as `[http://]NAME -> OTHER` for a redirect. */
 export interface Route {
@@ -11,7 +14,7 @@ export interface Route {
   name: string;
   /** such as `/api`; '': all paths */
   path: string;
-  /** port of the containers; null: the first one that the service publishes, else 80 */
+  /** port of the containers; null: the first one that the service publishes, else that of `expose`, else 80 */
   port: number | null;
   /** the name has no HTTPS */
   isPlain: boolean;
@@ -38,6 +41,8 @@ export function nameFault(name: string): string | null {
   return 'write a name such as shop.example.com';
 }
 
+export const isPortText = (text: string): boolean => /^[1-9]\d{0,4}$/.test(text) && Number(text) <= 65_535;
+
 function readRoute(written: string): Route | { why: string } {
   const refused = (why: string) => ({ why: `'${written.slice(0, 100)}': ${why}` });
   const [from = '', to, ...more] = written.split('->');
@@ -47,7 +52,7 @@ function readRoute(written: string): Route | { why: string } {
   const redirect = to === undefined ? null : cleanName(to.replace(/^https?:\/\/|\/$/gi, ''));
   const fault = nameFault(name) ?? (redirect === null ? null : nameFault(redirect));
   if (fault !== null) return refused(fault);
-  if (port !== undefined && !(/^[1-9]\d{0,4}$/.test(port) && Number(port) <= 65_535))
+  if (port !== undefined && !isPortText(port))
     return refused('after the colon write the port of the container, 1 to 65535');
   if (!PATH.test(path)) return refused('write a path such as /api/v1, with at most 200 letters and digits');
   if (redirect !== null && (more.length > 0 || port || path || redirect === name || isWildcard(redirect)))

@@ -1,5 +1,14 @@
 /** Collects the public names of all services. Of two services with one name and path the older one keeps it (rule E4). */
-import { EXPOSED_LABEL, HOST_LABEL, type Route, readRoutes, routeKey } from '../contract/route.ts';
+import {
+  DEFAULT_PORT_LABEL,
+  EXPOSED_LABEL,
+  HOST_LABEL,
+  HTTP_PORT,
+  isPortText,
+  type Route,
+  readRoutes,
+  routeKey,
+} from '../contract/route.ts';
 import { ONE_OFF_LABEL, type ServiceSpec } from '../contract/spec.ts';
 import { portsOf, type Service } from '../services/read.ts';
 import type { State } from '../state.ts';
@@ -33,14 +42,21 @@ export const writtenRoutes = (spec: ServiceSpec): Route[] => writtenLabels(spec)
 export const exposedRoutes = (spec: ServiceSpec): Route[] => routesIn(spec.Labels?.[EXPOSED_LABEL]);
 
 /** A route in the file wins over one of `shoal expose`. A command of `shoal run` has the labels of its service, but no routes. */
-export function routesOf(spec: ServiceSpec): (Route & { port: number })[] {
+export function givenRoutes(spec: ServiceSpec): Route[] {
   if (spec.TaskTemplate.ContainerSpec.Labels?.[ONE_OFF_LABEL] !== undefined) return [];
   const all = new Map([...exposedRoutes(spec), ...writtenRoutes(spec)].map((one) => [routeKey(one), one]));
-  return [...all.values()].map((route) => ({ ...route, port: route.port ?? defaultPort(spec) }));
+  return [...all.values()];
 }
 
-const defaultPort = (spec: ServiceSpec): number =>
-  portsOf(spec).find(({ Protocol }) => Protocol !== 'udp')?.TargetPort ?? 80;
+export const routesOf = (spec: ServiceSpec): (Route & { port: number })[] =>
+  givenRoutes(spec).map((route) => ({ ...route, port: route.port ?? defaultPort(spec) }));
+
+/** The port of routes that name none. */
+export function defaultPort(spec: ServiceSpec): number {
+  const published = portsOf(spec).find(({ Protocol }) => Protocol !== 'udp');
+  const exposed = spec.Labels?.[DEFAULT_PORT_LABEL] ?? '';
+  return published?.TargetPort ?? (isPortText(exposed) ? Number(exposed) : HTTP_PORT);
+}
 
 /** Ports of the containers that proxies send requests to. */
 export const routedPorts = (spec: ServiceSpec): number[] => [

@@ -1,5 +1,6 @@
 /** Describes how two specifications differ. Values of variables, commands and labels may be secret, so they are left out. */
 import { DEPENDS_ON_LABEL } from '../contract/depends-on.ts';
+import { DEFAULT_PORT_LABEL } from '../contract/route.ts';
 import {
   type ContainerTemplate,
   CREATE_LABEL,
@@ -125,6 +126,7 @@ function modeChanges(before: ServiceSpec, after: ServiceSpec): string[] {
 const LABELS: Record<string, string> = {
   [PULL_POLICY_LABEL]: 'pull policy',
   [DEPENDS_ON_LABEL]: 'start order',
+  [DEFAULT_PORT_LABEL]: 'exposed port',
   [REBALANCE_LABEL]: 'rebalancing',
   [EXTERNAL_LABEL]: 'external volumes',
 };

@@ -4,6 +4,7 @@
  */
 import { DEPENDS_ON_LABEL, dependsOnText } from '../../../protocol/contract/depends-on.ts';
 import { familiarImage } from '../../../protocol/contract/image-name.ts';
+import { DEFAULT_PORT_LABEL } from '../../../protocol/contract/route.ts';
 import {
   type ContainerTemplate,
   CREATE_LABEL,
@@ -32,6 +33,7 @@ import type {
   Variables,
 } from '../draft.ts';
 import { DEVICE_REQUESTS, type DeviceRequest } from '../keys/devices.ts';
+import { exposedPort } from '../resolve/exposed-port.ts';
 import { fileName } from '../resolve/files.ts';
 import { byText } from './by-text.ts';
 import { convertMount, externalVolumes } from './mounts.ts';
@@ -244,6 +246,7 @@ export const convertService = (
   const { mode, replicas = draft.scale, labels, endpointMode, update, rollback } = deploy;
   const wanted = networksOf(draft, networks);
   const external = externalVolumes(stack, draft, volumes);
+  const port = exposedPort(draft);
   const settings: [string, string][] = [
     ...(draft.pullPolicy && draft.pullPolicy !== 'build'
       ? [[PULL_POLICY_LABEL, draft.pullPolicy] as [string, string]]
@@ -254,6 +257,7 @@ export const convertService = (
     ...(draft.rebalance === undefined
       ? []
       : [[REBALANCE_LABEL, String(draft.rebalance)] as [string, string]]),
+    ...(port === undefined ? [] : [[DEFAULT_PORT_LABEL, String(port)] as [string, string]]),
     ...(external.length > 0 ? [[EXTERNAL_LABEL, external.join(',')] as [string, string]] : []),
   ];
   return {

@@ -3,10 +3,11 @@
  * with an address, opens only on the hosts that run a task, as with mode `host`.
  */
 import { isIP } from 'node:net';
-import type { PortDraft } from '../draft.ts';
+import type { PortDraft, ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import {
   asNumber,
+  isNull,
   readChoice,
   readInteger,
   readList,
@@ -147,3 +148,17 @@ export const readPorts = (value: Value, scope: Scope): PortDraft[] | undefined =
   });
   return value.kind === 'list' ? seen : undefined;
 };
+
+/** Reads `expose`. Containers reach each other on every port without it, so an unreadable entry gets only a note. */
+export const readExpose = (value: Value, scope: Scope): ServiceDraft['expose'] =>
+  (value.kind === 'list' ? value.items : [value]).flatMap((item) => {
+    if (isNull(item)) return [];
+    const text =
+      item.kind === 'scalar' ? readParsed(item, scope, 'a port', (one) => asNumber(item, one)) : '';
+    const [, ports = '', protocol = 'tcp'] =
+      /^([^/]*)(?:\/(tcp|udp|sctp))?$/.exec(text?.toLowerCase() ?? '') ?? [];
+    const range = parseRange(ports);
+    if (range && range.first > 0) return protocol === 'tcp' ? { at: item.at, ...range } : [];
+    note(scope.report, item.at, scope.key, 'ignored: expected a port such as 3000, 53/udp or 8000-8010');
+    return [];
+  });

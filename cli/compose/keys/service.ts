@@ -48,7 +48,7 @@ import {
   readTexts,
   readTrue,
 } from './plain.ts';
-import { readPorts } from './ports.ts';
+import { readExpose, readPorts } from './ports.ts';
 import { readRestart } from './restart.ts';
 import { SERVICE_SECURITY } from './security.ts';
 import { SERVICE_IPC, SERVICE_NETWORK_MODE, SERVICE_PID, SERVICE_VOLUMES_FROM } from './shares.ts';
@@ -110,7 +110,7 @@ export const SERVICE_KEYS: Keys<ServiceDraft> = {
   entrypoint: field('entrypoint', readWords),
   env_file: SERVICE_ENV_FILE,
   environment: readEnvironment,
-  expose: needless('containers reach each other on every port without it'),
+  expose: field('expose', readExpose),
   // `merge/extends.ts` has put the other service below this one already.
   extends: honoured(() => {}),
   external_links: refused('remove it: services find each other by name'),

@@ -2,6 +2,7 @@
 import type { ProjectDraft, ServiceDraft } from '../draft.ts';
 import { problem, type Report } from '../report.ts';
 import { builtImage } from './builds.ts';
+import { noteExposedPort } from './exposed-port.ts';
 import { contradictions } from './limits.ts';
 
 const NAME_MAX = 63;
@@ -47,6 +48,7 @@ export const checkService = (
     problem(report, at, `${key}.pull_policy`, 'build needs the key build; write always, missing or never');
   checkCount(draft, key, report);
   checkUses(draft, key, project, report);
+  noteExposedPort(draft, key, report);
   const image = draft.image ?? (build && builtImage(stack, name));
   if (image === undefined) problem(report, at, key, 'expected image, the image to run');
   return image;

@@ -18,6 +18,7 @@ const OF_HOSTS: Labels = {
 
 /** Labels under `Labels` of a ServiceSpec. */
 const IN_SERVICE: Labels = {
+  'shoal.default-port': '`expose`: the port of domains that name none',
   'shoal.rebalance': '`x-shoal: {rebalance: ...}`: `true` or `false`',
   'shoal.depends-on': '`depends_on`: `SERVICE:CONDITION[:restart][:optional]`, separated by commas',
   'shoal.pull-policy': '`pull_policy`: `always`, `missing` or `never`',

@@ -1,0 +1,66 @@
+/** The compose key `expose` gives domains their port. */
+import { describe, expect, it } from 'vitest';
+import { type Route, readRoutes } from '../../../protocol/contract/route.ts';
+import { routedPorts } from '../../../protocol/domains/routes.ts';
+import { listDomains } from '../../../protocol/queries/domains.ts';
+import { commandOk, deploy, stateOf } from '../../../sim/mesh.ts';
+import { load, withKeys } from '../compose/load-text.ts';
+import { atRest, hostOf, idsOf, readyMesh } from '../mesh/scenario.ts';
+
+const DOMAIN = 'labels: {shoal.host: "http://git.test"}';
+const specOf = (...lines: string[]) => load(withKeys(...lines)).services[0]!;
+const notesOf = (...lines: string[]) => load(withKeys(...lines)).notes.map(({ message }) => message);
+
+describe('a domain without a port', () => {
+  it.each<[string[], number]>([
+    [['expose: ["3000"]'], 3000],
+    [['expose: [53/udp, 3000/TCP]'], 3000],
+    [['expose: [53/udp]'], 80],
+    [['expose: [3000, 22]'], 3000],
+    [['expose: [9090, 80]'], 80],
+    [['expose: [8000-8010]'], 8000],
+    [['expose: [70-90]'], 80],
+    [['expose: [3000]', 'ports: ["8080:5000"]'], 5000],
+    [['expose: [3000]', 'ports: ["53:53/udp"]'], 3000],
+    [['expose: [web, 0, 70000, {a: b}, 3000]'], 3000],
+    [['expose:'], 80],
+  ])('with %j leads to port %i', (lines, port) => {
+    expect(routedPorts(specOf(DOMAIN, ...lines))).toEqual([port]);
+  });
+
+  it('has the exposed ports of all files', () => {
+    const { services } = load([withKeys(DOMAIN, 'expose: [3000]'), withKeys('expose: [9229]')]);
+    expect(routedPorts(services[0]!)).toEqual([3000]);
+  });
+
+  it('gets a note if there is a choice', () => {
+    expect(notesOf(DOMAIN, 'expose: [22, 3000]')).toEqual([
+      'git.test leads to the first port, 22; for another one write http://git.test:3000 in shoal.host',
+    ]);
+    expect(notesOf(DOMAIN, 'expose: [3000, 3000/udp]')).toEqual([]);
+    expect(notesOf('labels: {shoal.host: "git.test:3000"}', 'expose: [22, 3000]')).toEqual([]);
+    expect(notesOf('expose: [web]')).toEqual([expect.stringContaining('ignored: expected a port')]);
+  });
+
+  it('of a service from a version that ignored `expose` moves with a note, and no container is replaced', () => {
+    const mesh = readyMesh(2);
+    const first = hostOf(mesh, 1);
+    const ports = () =>
+      listDomains(stateOf(hostOf(mesh, 2))).flatMap(({ routes }) => routes.map(({ port }) => port));
+    deploy(mesh, first, specOf(DOMAIN));
+    atRest(mesh, 10_000);
+    const before = idsOf(mesh);
+    expect(ports()).toEqual([80]);
+    const spec = specOf(DOMAIN, 'expose: [3000]');
+    const note = 'git.test now leads to port 3000 of `expose`; to keep port 80, write http://git.test:80';
+    expect(deploy(mesh, first, spec).result).toMatchObject({
+      data: [{ changes: ['exposed port'], notes: [note] }],
+    });
+    expect(deploy(mesh, first, spec).result).toMatchObject({ data: [{ result: 'unchanged', notes: [] }] });
+    const routes = readRoutes('http://more.test, http://own.test:81') as Route[];
+    commandOk(mesh, first, { command: 'expose', service: spec.Name, routes });
+    atRest(mesh, 10_000);
+    expect(ports()).toEqual([3000, 3000, 81]);
+    expect(idsOf(mesh)).toEqual(before);
+  });
+});
