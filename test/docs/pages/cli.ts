@@ -2,18 +2,11 @@
 import { Command, Help } from 'commander';
 import type { CommandEntry, CommandModule } from '../../../cli/commands/command.ts';
 import { COMMANDS } from '../../../cli/commands/index.ts';
-import { EXIT } from '../../../cli/failure.ts';
 import { addGlobals } from '../../../cli/main.ts';
 import { OTHER_WORDS } from '../../../cli/other-words.ts';
 import { type Blocks, code, fenced, linkTo, plain, sentence, table } from '../markdown.ts';
 
 const help = new Help();
-
-const EXIT_CODES: Record<keyof typeof EXIT, string> = {
-  done: 'The command has done its work.',
-  failed: 'The command has failed. Standard error says why.',
-  usage: 'The command line is wrong.',
-};
 
 const optionRows = ({ options }: Command): string[][] =>
   options.map((option) => [
@@ -65,10 +58,6 @@ export async function cli(): Promise<Blocks> {
   const entries = Object.entries<CommandEntry>(COMMANDS).filter(([, { isHidden }]) => !isHidden);
   const program = new Command();
   addGlobals(program, {});
-  const exitCodes = Object.entries(EXIT).map(([name, number]) => [
-    String(number),
-    EXIT_CODES[name as keyof typeof EXIT],
-  ]);
   return [
     '# Commands',
     '`shoal` talks to the agent of one host, and any host of the mesh will do. `shoal COMMAND --help` prints what this page says.',
@@ -77,11 +66,8 @@ export async function cli(): Promise<Blocks> {
       entries.map(([name, { summary }]) => [linkTo(`shoal ${name}`, code(name)), plain(summary)]),
     ),
     '## Global options',
-    'These options may stand before or after the command. `NO_COLOR=1` switches colours off. [Scripts and `--json`](json.md) describes the documents.',
+    'These options may stand before or after the command. `NO_COLOR=1` switches colours off. [Scripts and `--json`](json.md) has the documents and the exit codes.',
     table(['option', 'meaning'], optionRows(program)),
-    '## Exit codes',
-    table(['code', 'meaning'], exitCodes),
-    '`exec` and `run` end with the exit code of the command in the container. `logs -f` and `events -f` end with 130 on Ctrl-C.',
     ...(await Promise.all(entries.map(([name, entry]) => commandBlocks(name, entry)))).flat(),
     '## Commands of other tools',
     otherWords(),
