@@ -27,9 +27,9 @@ const results = async (host: Host, ...args: string[]): Promise<string[]> => {
   return data.map(({ name, action }) => `${name}: ${action}`);
 };
 
-/** Commands in the first block after that text in the README, without `shoal`. */
+/** Commands in the first block after that text in the manual, without `shoal`. */
 const documented = (after: RegExp): string[] => {
-  const page = readFileSync(join(import.meta.dirname, '../../cli/install/README.md'), 'utf8');
+  const page = readFileSync(join(import.meta.dirname, '../../docs/operate/backup-and-restore.md'), 'utf8');
   const block = page.split(after)[1]?.split('```')[1] ?? '';
   return [...block.matchAll(/^shoal (.*?) *(#.*)?$/gm)].map(([, command = '']) => command);
 };
@@ -197,14 +197,14 @@ describe('a restore', () => {
     expect(await get(fresh, '/secrets/token')).toMatchObject({ Spec: { Labels } });
   });
 
-  it('brings back everything after the loss of all hosts, by the commands in the README', async () => {
+  it('brings back everything after the loss of all hosts, by the commands in the manual', async () => {
     const before = await specOf(first, 'test_web');
     await endMesh();
     const [fresh, other] = [await createHost('fresh'), await createHost('other-fresh')];
     // Give the new hosts the names of the lost ones, by which they get their settings.
     await startAgent({ ...fresh, name: 'first' });
     await startAgent({ ...other, name: 'second' });
-    const [init, restore, invite, again, ...rest] = documented(/All hosts are lost/);
+    const [init, restore, invite, again, ...rest] = documented(/## All hosts are lost/);
     const told = async (command = ''): Promise<string> => {
       const { code, out } = await on(fresh, ...command.replace('FILE', file).split(' '));
       expect(code, `${command}: ${out}`).toBe(0);

@@ -8,6 +8,7 @@ import { createHost, deploy, endAgent, endAll, type Host, on, startAgent, until 
 
 const FOLDER = join(import.meta.dirname, '../../agent/http');
 const read = (name: string): string => readFileSync(join(FOLDER, name), 'utf8');
+const MANUAL = read('../../docs/operate/monitoring.md');
 const QUERIES: string[] = JSON.parse(read('dashboard.json')).panels.flatMap(
   ({ targets }: { targets: { expr: string }[] }) => targets.map(({ expr }) => expr),
 );
@@ -30,12 +31,10 @@ afterAll(async () => {
   await endAll();
 });
 
-it('alerts, dashboard and README name only metrics that the agent has', async () => {
+it('alerts, dashboard and manual name only metrics that the agent has', async () => {
   const text = await (await fetch(`http://127.0.0.1:${agentPort}/metrics`)).text();
   const known = new Set([...text.matchAll(/^# TYPE (\S+)/gm)].map(([, name]) => name));
-  const named = [
-    ...`${read('alerts.yml')}${read('README.md')}${QUERIES}`.matchAll(/\b(shoal|process)_\w+\b/g),
-  ];
+  const named = [...`${read('alerts.yml')}${MANUAL}${QUERIES}`.matchAll(/\b(shoal|process)_\w+\b/g)];
   expect(named.length).toBeGreaterThan(QUERIES.length);
   expect(named.map(([name]) => name).filter((name) => !known.has(name))).toEqual([]);
 });
@@ -54,7 +53,7 @@ it.skipIf(!hasPrometheus)(
     const folder = join(host.dir, 'prometheus');
     mkdirSync(folder);
     cpSync(join(FOLDER, 'alerts.yml'), join(folder, 'alerts.yml'));
-    const page = /```yaml\n(.*?)```/s.exec(read('README.md'))?.[1] ?? '';
+    const page = /```yaml\n(# prometheus\.yml\n.*?)```/s.exec(MANUAL)?.[1] ?? '';
     const targets = page.replace(/targets: .*/, `targets: ['127.0.0.1:${agentPort}']`);
     writeFileSync(
       join(folder, 'prometheus.yml'),
