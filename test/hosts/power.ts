@@ -1,5 +1,5 @@
 // The power of one host: a first process that holds its namespaces, and everything that runs in them. A host has its
-// own PID, network, mount and UTS namespaces and its own /run. When its first process is killed, the kernel kills
+// own PID, network, mount and UTS namespaces and its own /run and /sys. When its first process is killed, the kernel kills
 // every process below it at once, containers and their shims too, and the mounts go with the last of them. So a loss
 // of power is real.
 import { spawn } from 'node:child_process';
@@ -13,13 +13,18 @@ import { type BedState, hostOf, hostStateOf, update } from './state.ts';
 export const DNS_ADDRESS = '169.254.20.10';
 
 // The shell waits, and so reaps orphans as process 1 must. With a fresh /proc the host sees only its own processes.
+// A sysfs shows the network devices of the namespace that mounts it. The machine's control groups move into the new one.
 const INIT = `
 set -e
 hostname "$1"
 [ -z "$2" ] || mount -t overlay -o "lowerdir=$2:/usr" overlay /usr
 mount -t proc proc /proc
 mount -t tmpfs -o mode=755 tmpfs /run
-mkdir /run/lock /run/shoal
+mkdir /run/lock /run/shoal /run/sys
+mount -t sysfs sysfs /run/sys
+mount --rbind /sys/fs/cgroup /run/sys/fs/cgroup
+umount --lazy /sys
+mount --move /run/sys /sys
 ip link set lo up
 ip address add ${DNS_ADDRESS}/32 dev lo
 exec 2>/dev/null
