@@ -2,6 +2,8 @@
 // things out.
 import { mkdirSync, readFileSync } from 'node:fs';
 import { agentPidOf, findAgent, REPO, startAgent, stopAgent } from './agent.ts';
+import { loadApps } from './apps/images.ts';
+import type { App } from './apps/recipes.ts';
 import { removeCgroups } from './cgroups.ts';
 import { enginePidOf, findEngine, startEngine, stopEngine } from './engine.ts';
 import { imageArchive, loadImages } from './images.ts';
@@ -27,6 +29,8 @@ export interface BedOptions {
   flags?: string[];
   /** hosts with a Docker much newer than the machine's own. Default: none; all with SHOAL_TEST_DOCKER=newer. */
   newerDocker?: number[];
+  /** real programs whose images every host gets, under the names of the official images */
+  apps?: readonly App[];
 }
 
 /** The present state of a host. */
@@ -93,7 +97,7 @@ export interface Bed {
 
 /** Raises a bed with all hosts on and their engines answering. Remains of a crashed run with the same name are removed first. */
 export async function raiseBed(options: BedOptions): Promise<Bed> {
-  const { name = 'shoal', hosts, agents = false, flags = [] } = options;
+  const { name = 'shoal', hosts, agents = false, flags = [], apps = [] } = options;
   if (!Number.isInteger(hosts) || hosts < 1 || hosts > 99) throw new Error(`${hosts} hosts: ask for 1 to 99`);
   checkNotInUse(name);
   await tearDown(name);
@@ -121,6 +125,8 @@ export async function raiseBed(options: BedOptions): Promise<Bed> {
   try {
     await network.raiseBridge(subnet);
     await allOf(indexes.map((index) => bed.raise(index)));
+    const sockets = bed.hosts().map((host) => host.dockerSocket);
+    if (apps.length > 0) await loadApps(apps, sockets);
   } catch (error) {
     // Only the engine's log says why it did not start, and it is deleted with the bed.
     const logs = indexes.map((index) => lastLines(bed.host(index).engineLogFile)).join('');

@@ -1,6 +1,7 @@
 // The command for trying out a bed by hand: npm run hosts -- up 5
 import { existsSync } from 'node:fs';
 import { Command, CommanderError } from 'commander';
+import { ALL_APPS, APPS } from './apps/recipes.ts';
 import { attachBed, type Bed, environmentOf, prepareImages, raiseBed } from './bed.ts';
 import { formMesh } from './mesh.ts';
 import { initPidOf, runOnTerminal } from './power.ts';
@@ -41,8 +42,10 @@ program
   .argument('[hosts]', 'how many', '5')
   .option('--no-agents', 'engines only')
   .option('--network <kind>', 'of the containers: vxlan, host-gw or none')
+  .option('--apps', `with images of ${ALL_APPS.join(', ')}, made once from Debian's packages`)
   .description('raise hosts, each with an agent, in one mesh')
-  .action(async (count: string, { agents, network }: { agents: boolean; network?: string }) => {
+  .action(async (count: string, options: { agents: boolean; network?: string; apps?: true }) => {
+    const { agents, network } = options;
     if (existsSync(`${bedDir(bedName())}/bed.json`)) {
       throw new Error(`bed ${bedName()} is up: take it down first, or give --name NAME before 'up'`);
     }
@@ -50,7 +53,9 @@ program
     if (!ready.ok) throw new Error(ready.why);
     const started = performance.now();
     const flags = ['--rebalance', 'on', ...(network === undefined ? [] : ['--network', network])];
-    const raised = await raiseBed({ name: bedName(), hosts: number(count), agents, flags });
+    const apps = options.apps ? ALL_APPS : [];
+    if (options.apps) console.log(`images: ${apps.map((app) => APPS[app].tags[0]).join(' ')}`);
+    const raised = await raiseBed({ name: bedName(), hosts: number(count), agents, flags, apps });
     await prepareImages(raised);
     if (agents) await formMesh(raised);
     console.log(`${count} hosts up in ${((performance.now() - started) / 1000).toFixed(1)} s\n${HINTS}`);

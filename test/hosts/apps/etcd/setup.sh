@@ -1,0 +1,1 @@
+mv /usr/bin/etcd /usr/bin/etcdctl /usr/local/bin/
