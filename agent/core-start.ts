@@ -11,7 +11,7 @@ import type { Dns } from './dns/server.ts';
 import type { Settings } from './settings.ts';
 import type { Held } from './store.ts';
 import type { Identity } from './trust/keys.ts';
-import { VERSION } from './version.ts';
+import { BUILD, VERSION } from './version.ts';
 
 export function restoredOf(settings: Settings, identity: Identity, crypto: HostCrypto, held: Held): Restored {
   return {
@@ -27,7 +27,8 @@ export function restoredOf(settings: Settings, identity: Identity, crypto: HostC
       port: settings.listen.port,
       labels: settings.labels,
       boot: readBootId(settings.runDir),
-      version: VERSION,
+      // Hosts before 0.3.0 print this text whole, so they tell builds apart too.
+      version: BUILD === undefined ? VERSION : `${VERSION}+${BUILD}`,
       nonce: nonceAt(Date.now(), randomInt(2 ** 32 - 1)),
     },
     ...held,

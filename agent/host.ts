@@ -29,7 +29,7 @@ import {
 } from './trust/keys.ts';
 import { initMesh, joinMesh, makeInvite } from './trust/membership-files.ts';
 import { createNodeCrypto } from './trust/node-crypto.ts';
-import { VERSION } from './version.ts';
+import { BUILD, VERSION } from './version.ts';
 
 const JOIN_MS = 10_000;
 const OTHERS_IN_INVITE = 3;
@@ -187,6 +187,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host> {
     },
     ping: () => ({
       version: VERSION,
+      build: BUILD,
       host: settings.name,
       id: member?.identity.host ?? '',
       mesh: member?.identity.mesh ?? null,

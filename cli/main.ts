@@ -7,7 +7,7 @@ import { createContext, type GlobalOptions, type Io } from './context.ts';
 import { endNow } from './ending.ts';
 import { CommandError, EXIT, UsageError } from './failure.ts';
 import { OTHER_WORDS } from './other-words.ts';
-import { OWN_VERSION } from './own-version.ts';
+import { OWN, versionText } from './own-version.ts';
 import { usageText } from './usage.ts';
 
 const DESCRIPTION = 'Containers on many Docker hosts, and no master.';
@@ -49,7 +49,7 @@ const createProgram = (io: Io, globals: GlobalOptions, act: Act): Command => {
     outputError: () => {},
   });
   explainInOneLine(program);
-  program.version(`shoal ${OWN_VERSION}`, '-v, --version', 'print the version of this program');
+  program.version(`shoal ${versionText(OWN)}`, '-v, --version', 'print the version of this program');
   addGlobals(program, globals);
   const entries: Record<string, CommandEntry> = COMMANDS;
   for (const [name, { summary, heading, isHidden = false }] of Object.entries(entries)) {

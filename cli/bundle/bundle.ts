@@ -5,6 +5,7 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { build, type Plugin } from 'rolldown';
+import { buildOf } from './build.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 
@@ -32,7 +33,7 @@ export async function bundle(out: string): Promise<string[]> {
   const modules = await Promise.all(PROGRAMS.map((program) => bundleOne(program, out)));
   for (const file of COPIED) cpSync(join(ROOT, file), join(out, file));
   const { name, version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
-  const manifest = JSON.stringify({ name, version, type: 'commonjs' }, null, 2);
+  const manifest = JSON.stringify({ name, version, build: buildOf(ROOT), type: 'commonjs' }, null, 2);
   writeFileSync(join(out, 'package.json'), `${manifest}\n`);
   return modules.flat();
 }

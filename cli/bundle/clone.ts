@@ -1,5 +1,5 @@
 /**
- * Makes the bundle of a clone, and points `.build/current` to it. `cli/shoal` runs this file when a source has changed.
+ * Makes the bundle of a clone, and points `.build/current` to it. `cli/shoal` runs this file when a source or the commit has changed.
  * Each bundle has its own folder, since a running agent loads further parts of its version later.
  */
 import {
@@ -15,16 +15,20 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, join } from 'node:path';
+import { reflogOf } from './build.ts';
 import { bundle } from './bundle.ts';
 
-const BUILDS = join(import.meta.dirname, '../../.build');
+const ROOT = join(import.meta.dirname, '../..');
+const BUILDS = join(ROOT, '.build');
 /** A younger bundle stays, since another command may be making or starting it. */
 const YOUNG_MS = 10 * 60_000;
 
 mkdirSync(BUILDS, { recursive: true });
 const out = mkdtempSync(join(BUILDS, 'bundle-'));
 try {
-  // Written first, so that a source which changes meanwhile is newer.
+  const reflog = reflogOf(ROOT);
+  if (reflog !== undefined) symlinkSync(reflog, join(out, 'reflog'));
+  // Written before the sources are read, so that a source which changes meanwhile is newer.
   writeFileSync(join(out, 'begun'), '');
   await bundle(out);
   chmodSync(out, 0o755);

@@ -1,11 +1,11 @@
 /**
- * `shoal version`: prints the versions of this program and the agent, and names hosts with another version. Works without
- * an agent.
+ * `shoal version`: prints the versions and commits of this program and the agent, and names hosts with another build.
+ * Works without an agent.
  */
 import type { HostInfo, Ping } from '../../protocol/contract/api.ts';
 import { type Context, sayJson } from '../context.ts';
 import { CommandError } from '../failure.ts';
-import { OWN_VERSION } from '../own-version.ts';
+import { OWN, type Versioned, versionText } from '../own-version.ts';
 import type { CommandModule } from './command.ts';
 
 const DEADLINE_MS = 1_000;
@@ -19,9 +19,8 @@ const askAgent = async (context: Context): Promise<Ping | CommandError> => {
   }
 };
 
-interface HostVersion {
+interface HostVersion extends Versioned {
   name: string;
-  version: string;
 }
 
 /** Versions of all hosts of the mesh; null without an agent or a mesh. */
@@ -29,22 +28,23 @@ const hostVersions = async (context: Context, agent: Ping | CommandError): Promi
   if (agent instanceof CommandError || agent.mesh === null) return null;
   const answer = await context.call('GET /hosts', { deadlineMs: DEADLINE_MS }).catch(() => null);
   const present = ({ state }: HostInfo): boolean => state !== 'left';
-  return answer?.data.filter(present).map(({ name, version }) => ({ name, version })) ?? null;
+  return answer?.data.filter(present).map(({ name, version, build }) => ({ name, version, build })) ?? null;
 };
 
-/** Names the hosts of each version if they differ. Mixed versions work together, but are meant for upgrades only. */
-const skewLine = (hosts: readonly HostVersion[]): string | null => {
-  const groups = [...Map.groupBy(hosts, ({ version }) => version)];
-  if (groups.length < 2) return null;
-  const parts = groups.map(
-    ([version, of]) => `${version || 'unknown'}: ${of.map(({ name }) => name).join(', ')}`,
-  );
-  return `agents differ in version: ${parts.join('; ')}`;
+const namesOf = (hosts: readonly HostVersion[]): string => hosts.map(({ name }) => name).join(', ');
+
+/** Names the hosts of each build if they differ. Mixed versions work together, but are meant for upgrades only. */
+const meshLine = (hosts: readonly HostVersion[], { style }: Context): string => {
+  const parts = [...Map.groupBy(hosts, versionText)].map(([text, of]) => `${text}: ${namesOf(of)}`);
+  if (parts.length > 1) return style.bad(`agents differ in version: ${parts.join('; ')}`);
+  const same = `all ${hosts.length} hosts run the same version`;
+  const isSure = hosts.length < 2 || hosts[0]?.build !== undefined;
+  return style.dim(isSure ? same : `${same} number, but this agent does not know their commits`);
 };
 
 const agentLine = (agent: Ping | CommandError): string => {
   if (agent instanceof CommandError) return `agent: ${agent.message}`;
-  return `agent ${agent.version} on ${agent.host}, ${agent.mesh === null ? 'in no mesh yet' : `mesh ${agent.mesh}`}`;
+  return `agent ${versionText(agent)} on ${agent.host}, ${agent.mesh === null ? 'in no mesh yet' : `mesh ${agent.mesh}`}`;
 };
 
 export const examples: CommandModule['examples'] = [
@@ -57,15 +57,13 @@ export const define: CommandModule['define'] = (command, act) => {
       const agent = await askAgent(context);
       const hosts = await hostVersions(context, agent);
       if (context.json) {
-        const data = { version: OWN_VERSION, agent: agent instanceof CommandError ? null : agent, hosts };
+        const data = { ...OWN, agent: agent instanceof CommandError ? null : agent, hosts };
         sayJson(context, { data });
         return;
       }
-      context.say(`shoal ${OWN_VERSION}`);
+      context.say(`shoal ${versionText(OWN)}`);
       context.say(context.style.dim(agentLine(agent)));
-      const skew = hosts ? skewLine(hosts) : null;
-      if (skew) context.say(context.style.bad(skew));
-      else if (hosts) context.say(context.style.dim(`all ${hosts.length} hosts run the same version`));
+      if (hosts) context.say(meshLine(hosts, context));
     }),
   );
 };

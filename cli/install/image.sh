@@ -2,8 +2,8 @@
 # Makes the container image shoal:VERSION on the local engine, without a registry. It contains a static busybox, the shared
 # libraries that Node needs, and the package of `npm pack`.
 #
-#   npm run image                         then: docker save shoal:0.1.0 | ssh HOST docker load
-#   npm run image -- shoal-0.1.0.tgz      from an existing package
+#   npm run image                         then: docker save shoal:0.3.0 | ssh HOST docker load
+#   npm run image -- shoal-0.3.0.tgz      from an existing package
 #
 # DOCKER_HOST chooses the engine.
 set -eu
@@ -33,6 +33,7 @@ fi
 mkdir -p "$work/out" "$work/root/bin" "$work/root/usr/local/bin" "$work/root/tmp" "$work/root/etc"
 tar -xzf "$package" -C "$work/out"
 version=$(sed -n 's/^ *"version": "\([0-9A-Za-z.+-]*\)".*/\1/p' "$work/out/package/package.json" | head -n 1)
+build=$(sed -n 's/^ *"build": "\(.*\)".*/\1/p' "$work/out/package/dist/package.json")
 
 root=$work/root
 mv "$work/out/package/dist" "$root/shoal"
@@ -71,5 +72,6 @@ tar -c -C "$root" . | docker import \
   --change 'ENTRYPOINT ["/usr/local/bin/shoal"]' \
   --change 'CMD ["agent"]' \
   --change 'ENV PATH=/usr/local/bin:/usr/sbin:/bin' \
+  --change "LABEL org.opencontainers.image.version=$version org.opencontainers.image.revision=$build" \
   - "$tag" >/dev/null
 echo "$tag: $(docker image inspect --format '{{.Size}}' "$tag" | awk '{ printf "%.0f MB", $1 / 1e6 }')"

@@ -1,9 +1,9 @@
 #!/bin/sh
 # Installs, upgrades or uninstalls shoal on this host. The package contains everything that a host needs.
 #
-#   tar -xzOf shoal-0.1.0.tgz package/cli/install/install.sh | sh -s -- shoal-0.1.0.tgz --init
+#   tar -xzOf shoal-0.3.0.tgz package/cli/install/install.sh | sh -s -- shoal-0.3.0.tgz --init
 #
-# If an upgrade fails, the old version stays installed and running.
+# Each package gets its own folder. The old one is deleted only after the new agent has answered; otherwise it runs again.
 set -eu
 
 USAGE='usage: install.sh PACKAGE.tgz [--init | --join INVITE] [--start] [-- FLAGS OF THE AGENT]
@@ -14,6 +14,8 @@ USAGE='usage: install.sh PACKAGE.tgz [--init | --join INVITE] [--start] [-- FLAG
   --uninstall  leave the mesh and delete all of shoal; --keep leaves the containers running'
 
 OPT=/opt/shoal
+# During an upgrade this link names the folder to return to.
+PREVIOUS=$OPT/.previous
 LINK=/usr/local/bin/shoal
 UNIT=/etc/systemd/system/shoal.service
 SETTINGS=/etc/default/shoal
@@ -30,7 +32,14 @@ fail() {
 
 has_systemd() { [ -d /run/systemd/system ]; }
 digest_of() { sha256sum "$1" | cut -d ' ' -f 1; }
-version_in() { sed -n 's/^ *"version": "\([0-9A-Za-z.+-]*\)".*/\1/p' | head -n 1; }
+value_in() { echo "$2" | sed -n 's/.*"'"$1"'": *"\([0-9A-Za-z.+-]*\)".*/\1/p' | head -n 1; }
+
+# Prints `0.3.0 (1a2b3c4d)` for the text of a package.json or of an agent's answer. Programs before 0.3.0 name no build.
+label_in() {
+  build=$(value_in build "$1")
+  echo "$(value_in version "$1")${build:+ ($build)}"
+}
+label_of() { label_in "$(cat "$OPT/$1/package.json" 2>/dev/null)"; }
 
 # Process ids of all agents that run from this installation. Agents in containers have another mount namespace.
 agent_pids() {
@@ -55,7 +64,7 @@ load_settings() {
   done
 }
 
-# Prints `"agent":{"version":"0.1.0",...}` of the running agent, or nothing.
+# Prints `"agent":{"version":"0.3.0",...}` of the running agent, or nothing.
 agent_answer() { "$LINK" version --json 2>/dev/null | grep -o '"agent":{[^}]*}' || true; }
 
 # The same, but asks again while an agent runs. `shoal version` waits only a second, which a busy agent may miss.
@@ -92,6 +101,11 @@ runs_from() {
   return 1
 }
 
+# True if the agent of this folder answers. Two packages may have the same label, so its process is checked too.
+is_running() {
+  [ "$(label_in "$(patient_answer)")" = "$(label_of "$1")" ] && { [ -z "$(agent_pids)" ] || runs_from "$OPT/$1"; }
+}
+
 start_agent() {
   if has_systemd; then
     systemctl restart shoal.service
@@ -103,7 +117,7 @@ start_agent() {
 
 await_agent() {
   tries=0
-  until case $(agent_answer) in *"\"version\":\"$1\""*) true ;; *) false ;; esac; do
+  until [ "$(label_in "$(agent_answer)")" = "$(label_of "$1")" ]; do
     tries=$((tries + 1))
     [ $tries -lt 60 ] || return 1
     # systemd restarts an agent that has ended. Without systemd, stop waiting.
@@ -116,7 +130,17 @@ point_to() {
   ln -sfn "$1" "$OPT/.current" && mv -Tf "$OPT/.current" "$OPT/current"
 }
 
-# Unpacks the package and tries its Node and agent, before anything that is in use changes.
+# Prints the name of the folder into which this very package was unpacked before, or nothing.
+unpacked_folder() {
+  for path in "$OPT"/*; do
+    if [ ! -L "$path" ] && [ "$(cat "$path/.package" 2>/dev/null)" = "$digest" ]; then
+      echo "${path##*/}"
+      return
+    fi
+  done
+}
+
+# Unpacks the package and tries its Node and agent, before anything that is in use changes. Sets `folder`.
 unpack() {
   staged=$OPT/.staged
   rm -rf "$staged" && mkdir -p "$staged"
@@ -129,15 +153,15 @@ unpack() {
     fail "the Node in $package does not run on this host ($(uname -m)): $why; nothing was changed"
   why=$(NODE_COMPILE_CACHE= "$program/cli/shoal" agent --help 2>&1) ||
     fail "the agent in $package does not start on this host: $(echo "$why" | tail -n 1); nothing was changed"
-  digest_of "$package" >"$program/.package"
-  if [ -e "$OPT/$version" ]; then
-    rm -rf "$OPT/.replaced"
-    mv "$OPT/$version" "$OPT/.replaced"
-  fi
-  mv "$program" "$OPT/$version"
-  rm -rf "$OPT/.replaced" "$staged"
+  echo "$digest" >"$program/.package"
+  build=$(value_in build "$(cat "$program/package.json")")
+  folder=$version${build:+-$build}
+  # Another package of the same name stays, since its agent may be the one that runs.
+  [ ! -e "$OPT/$folder" ] || folder=$folder-$(echo "$digest" | cut -c 1-8)
+  mv -T "$program" "$OPT/$folder"
+  rm -rf "$staged"
   # Compile the new version now, while the old agent still runs.
-  "$OPT/$version/cli/shoal" agent --help >/dev/null 2>&1 || true
+  "$OPT/$folder/cli/shoal" agent --help >/dev/null 2>&1 || true
 }
 
 write_settings() {
@@ -153,7 +177,7 @@ write_settings() {
 
 write_unit() {
   has_systemd || return 0
-  cp "$OPT/$version/cli/install/shoal.service" "$UNIT.new"
+  cp "$OPT/current/cli/install/shoal.service" "$UNIT.new"
   mv "$UNIT.new" "$UNIT"
   systemctl daemon-reload
   systemctl --quiet enable shoal.service
@@ -178,14 +202,41 @@ remove_ssh_line() {
   if grep -qs "$SSH_MARK\$" "$BASHRC"; then sed -i --follow-symlinks "/$SSH_MARK\$/d" "$BASHRC"; fi
 }
 
+# Notes the folder to return to. The note of an unfinished upgrade stays, unless its new agent has been started since.
+note_previous() {
+  if [ -z "$before" ] || { [ -d "$PREVIOUS" ] && ! is_running "$before"; }; then return; fi
+  ln -sfn "$before" "$PREVIOUS"
+}
+
 roll_back() {
-  [ -n "$before" ] && [ "$before" != "$version" ] || fail "the agent of $version does not answer: $log_hint"
-  point_to "$before"
+  old=$(readlink "$PREVIOUS" || true)
+  [ -d "$PREVIOUS" ] && [ "$old" != "$folder" ] || fail "the agent of $label does not answer: $log_hint"
+  point_to "$old"
+  write_unit
+  # The old agent may not know the new flags.
+  if [ -n "$flags_given" ]; then
+    flags=$old_flags
+    write_settings
+    SHOAL_SOCKET=$old_socket
+    load_settings
+  fi
   start_agent
   # An older agent may not know this table, which would then go on naming containers that are gone.
   nft delete table netdev shoal 2>/dev/null || true
-  await_agent "$before" || fail "neither the agent of $version answers nor that of $before: $log_hint"
-  fail "the agent of $version does not answer, so $before runs again: $log_hint"
+  await_agent "$old" || fail "neither the agent of $label answers nor that of $(label_of "$old"): $log_hint"
+  keep_only "$old"
+  fail "the agent of $label does not answer, so $(label_of "$old") runs again: $log_hint"
+}
+
+# Deletes all other programs, except those that an agent still runs from.
+keep_only() {
+  rm -f "$PREVIOUS"
+  for path in "$OPT"/*; do
+    case ${path##*/} in
+      current | "$1") ;;
+      *) runs_from "$path" || rm -rf "$path" ;;
+    esac
+  done
 }
 
 enter_mesh() {
@@ -200,42 +251,37 @@ enter_mesh() {
 }
 
 install() {
-  version=$(tar -xzOf "$package" package/package.json 2>/dev/null | version_in) || true
+  version=$(value_in version "$(tar -xzOf "$package" package/package.json 2>/dev/null)")
   [ -n "$version" ] || fail "$package is no package of shoal, or it is damaged: nothing was changed"
   before=$(readlink "$OPT/current" 2>/dev/null || true)
-  isNew=1
-  if [ "$(cat "$OPT/$version/.package" 2>/dev/null)" = "$(digest_of "$package")" ]; then isNew=; else unpack; fi
+  digest=$(digest_of "$package")
+  folder=$(unpacked_folder)
+  [ -n "$folder" ] || unpack
+  label=$(label_of "$folder")
+  old_flags=$(load_settings && echo "$SHOAL_FLAGS") old_socket=${SHOAL_SOCKET:-}
+  (load_settings && note_previous)
   write_settings
   load_settings
-  point_to "$version"
+  point_to "$folder"
   mkdir -p "${LINK%/*}"
   ln -sfn "$OPT/current/cli/shoal" "$LINK"
   write_unit
-  [ "$before" = "$version" ] && [ -z "$isNew" ] && say "$version is installed already" || say "installed $version"
+  [ "$before" = "$folder" ] && say "$label is installed already" || say "installed $label"
   run_agent
   # An upgrade adds no such line: a script that removes all containers of this host by ssh would then reach all hosts.
   if [ -z "$before" ] || grep -qs "$SSH_MARK\$" "$BASHRC"; then write_ssh_line; fi
   enter_mesh
-  # Delete old versions last, since a failed upgrade returns to them. Keep those that an agent still runs from.
-  for old in "$OPT"/*; do
-    case ${old##*/} in
-      current | "$version") ;;
-      *) runs_from "$old" || rm -rf "$old" ;;
-    esac
-  done
 }
 
 run_agent() {
   log_hint="see $LOG"
   if has_systemd; then log_hint='see journalctl -u shoal'; fi
-  case $(patient_answer) in
-    *"\"version\":\"$version\""*) [ -n "$isNew$flags_given" ] || return 0 ;;
-    *) ;;
-  esac
-  if has_systemd || [ -n "$start" ]; then
-    start_agent
-    await_agent "$version" || roll_back
-    say "the agent of $version runs; no container was touched"
+  if [ "$before" = "$folder" ] && [ -z "$flags_given" ] && is_running "$folder"; then
+    keep_only "$folder"
+  elif has_systemd || [ -n "$start" ]; then
+    start_agent && await_agent "$folder" || roll_back
+    keep_only "$folder"
+    say "the agent of $label runs; no container was touched"
   else
     [ -z "$init$invite" ] || [ -n "$(patient_answer)" ] ||
       fail "neither systemd nor an agent runs on this host: add --start, or run \`shoal agent &\` first"

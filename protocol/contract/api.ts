@@ -219,6 +219,8 @@ export interface ErrorBody {
 
 export interface Ping {
   version: string;
+  /** commit of the agent, such as `1a2b3c4d`; `+` and a digest follow if its sources were changed; absent if unknown */
+  build?: string | undefined;
   host: string;
   id: HostId;
   mesh: MeshId | null;

@@ -16,6 +16,8 @@ export interface HostInfo {
   labels: Record<string, string>;
   engine: string;
   version: string;
+  /** commit of the agent, as in `Ping`; `0.1` or `0.2` for the two releases that print 0.1.0; absent if unknown */
+  build?: string | undefined;
   nanoCpus: number;
   memoryBytes: number;
   load: (Load & { ageMs: number }) | null;

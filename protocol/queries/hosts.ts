@@ -20,6 +20,7 @@ import {
   loadOf,
 } from '../membership/view.ts';
 import { RUN } from '../records/claim.ts';
+import type { HostBody } from '../records/host.ts';
 import type { State } from '../state.ts';
 
 export function hostInfo(state: State, host: HostId): HostInfo {
@@ -38,7 +39,7 @@ export function hostInfo(state: State, host: HostId): HostInfo {
     heardMsAgo: self ? 0 : heardMsAgo(state, host),
     labels: labelsOf(state, host),
     engine: engineText(state, host),
-    version: body?.version ?? '',
+    ...(body ? versionOf(body) : { version: '' }),
     nanoCpus: body?.nanoCpus ?? 0,
     memoryBytes: body?.memoryBytes ?? 0,
     load: self
@@ -53,6 +54,16 @@ export function hostInfo(state: State, host: HostId): HostInfo {
     rttMs: rounded(peer?.rttMs ?? null),
     observers: observersOfHost(state, host),
   };
+}
+
+/**
+ * Splits the record's `VERSION+BUILD`. The releases 0.1 and 0.2 both write 0.1.0, but only hosts of 0.2 list the needs
+ * that they meet.
+ */
+function versionOf({ version: text, meets }: HostBody): Pick<HostInfo, 'version' | 'build'> {
+  if (text === '0.1.0') return { version: text, build: meets === undefined ? '0.1' : '0.2' };
+  const [version = '', ...build] = text.split('+');
+  return build.length === 0 ? { version } : { version, build: build.join('+') };
 }
 
 const rounded = (ms: number | null): number | null => (ms === null ? null : Math.round(ms * 10) / 10);

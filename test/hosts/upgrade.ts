@@ -1,24 +1,31 @@
-// Replaces the agents of a bed by those of a newer version.
-import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+// Replaces the agents of a bed by those of another build.
+import { cpSync, mkdirSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { REPO } from './agent.ts';
+import { buildOf } from '../../cli/bundle/build.ts';
+import { NATIVE } from '../../cli/bundle/bundle.ts';
+import { versionText } from '../../cli/own-version.ts';
+import { NODE, REPO } from './agent.ts';
 import type { Bed, Host } from './bed.ts';
 import * as scene from './scenario.ts';
 import type { Traffic } from './traffic.ts';
 
-export const OLD: string = JSON.parse(readFileSync(join(REPO, 'package.json'), 'utf8')).version;
-export const NEW = '99.0.0';
+const VERSION: string = JSON.parse(readFileSync(join(REPO, 'package.json'), 'utf8')).version;
+const OTHER_BUILD = 'abcdef01';
+/** Two builds of one version number, as `shoal version` prints them. */
+export const OLD = `${VERSION} (${buildOf(REPO)})`;
+export const NEW = `${VERSION} (${OTHER_BUILD})`;
 
-/** Makes a copy of the sources with a newer version number. */
+/** Makes a copy of today's bundle that names another commit. */
 export function newerTree(host: Host): string {
   const tree = join(host.dir, '..', 'newer');
-  mkdirSync(tree);
-  for (const folder of ['agent', 'cli', 'protocol'])
-    cpSync(join(REPO, folder), join(tree, folder), { recursive: true });
-  symlinkSync(join(REPO, 'node_modules'), join(tree, 'node_modules'));
-  const manifest = readFileSync(join(REPO, 'package.json'), 'utf8');
-  writeFileSync(join(tree, 'package.json'), manifest.replace(`"version": "${OLD}"`, `"version": "${NEW}"`));
+  cpSync(realpathSync(join(REPO, '.build/current')), tree, { recursive: true });
+  cpSync(join(REPO, 'cli/shoal'), join(tree, 'cli/shoal'));
+  mkdirSync(join(tree, 'node_modules/.bin'), { recursive: true });
+  symlinkSync(NODE, join(tree, 'node_modules/.bin/node.v24'));
+  for (const name of NATIVE) symlinkSync(join(REPO, 'node_modules', name), join(tree, 'node_modules', name));
+  const manifest = JSON.parse(readFileSync(join(tree, 'package.json'), 'utf8'));
+  writeFileSync(join(tree, 'package.json'), JSON.stringify({ ...manifest, build: OTHER_BUILD }));
   return tree;
 }
 
@@ -33,7 +40,7 @@ export async function upgrade(bed: Bed, { index, name }: Host, tree: string): Pr
     async (host) => {
       const hosts = await scene.hostsAt(host).catch(() => []);
       const found = hosts.find((other) => other.name === name);
-      return found ? [found.state, found.version] : null;
+      return found ? [found.state, versionText(found)] : null;
     },
     ['alive', NEW],
   );

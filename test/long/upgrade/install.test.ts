@@ -1,35 +1,37 @@
 // The package from installation to removal: by one line, in a container image, upgraded, uninstalled.
-import { readFileSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { type Client, createClient } from '../../cli/client.ts';
-import type { Ping } from '../../protocol/contract/api.ts';
-import { REPO } from './agent.ts';
-import { type Bed, type Host, ok, prepareImages, type Result, raiseBed, until } from './bed.ts';
-import { containersOf, happenings, running } from './containers.ts';
-import { dockerIn, PLATFORM } from './docker-cli.ts';
-import { initPidOf } from './power.ts';
-import { fetchFrom, placed, traces } from './reach.ts';
-import { must, run } from './run.ts';
-import { HEAL_MS } from './scenario.ts';
-import { available } from './setup.ts';
-import { load } from './state.ts';
+import { buildOf } from '../../../cli/bundle/build.ts';
+import { type Client, createClient } from '../../../cli/client.ts';
+import type { Ping } from '../../../protocol/contract/api.ts';
+import { REPO } from '../../hosts/agent.ts';
+import { type Bed, type Host, ok, prepareImages, type Result, raiseBed, until } from '../../hosts/bed.ts';
+import { containersOf, happenings, running } from '../../hosts/containers.ts';
+import { dockerIn, PLATFORM } from '../../hosts/docker-cli.ts';
+import { initPidOf } from '../../hosts/power.ts';
+import { fetchFrom, placed, traces } from '../../hosts/reach.ts';
+import { must, run } from '../../hosts/run.ts';
+import { HEAL_MS } from '../../hosts/scenario.ts';
+import { available } from '../../hosts/setup.ts';
+import { load } from '../../hosts/state.ts';
+import { dockerRun, FAKE_SYSTEMD, furnish, OWN, UNIT, variant } from './fresh-host.ts';
+import { npmEnv, PACK_MS, prepareRelease, RELEASED_PACKAGE } from './released.ts';
 
 const ready = available();
-const VERSION: string = JSON.parse(readFileSync(join(REPO, 'package.json'), 'utf8')).version;
-const NEWER = '99.0.0';
-const BROKEN = '98.0.0';
-/** npm compresses as hard as it can, which takes half a minute on an idle core. */
-const PACK_MS = 600_000;
-/** This test also installs the development packages, which takes minutes. */
-const hasRegistry = process.env.SHOAL_TEST_REGISTRY !== undefined;
+const release = await prepareRelease();
+if (!release.ok) console.warn(`left out: the upgrade from 0.2 by the installer, because ${release.why}`);
 
-/** Folders that each host gets for itself, since the hosts of a bed share one disk. */
-const OWN = ['/opt', '/usr/local/bin', '/etc/default', '/etc/systemd/system', '/var/lib/shoal', '/var/log'];
-/** Programs that a host does not need when shoal is installed, so they are hidden. */
-const HIDDEN = ['/usr/bin/node', '/usr/bin/npm', '/usr/local/bin/node', '/usr/local/bin/npm'];
+const VERSION: string = JSON.parse(readFileSync(join(REPO, 'package.json'), 'utf8')).version;
+const BUILD = buildOf(REPO);
+const TODAY = `${VERSION} (${BUILD})`;
+/** another build of the same version number */
+const NEWER = 'abcdef01';
+
 const PATH = '/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 const LINE = `tar -xzOf "$1" package/cli/install/install.sh | sh -s -- "$@"`;
+/** Defines the installer's functions without its last line, which starts it. */
+const LOAD_INSTALLER = `eval "$(tar -xzOf "$1" package/cli/install/install.sh | sed '$d')"`;
 
 const WEB = `
 services:
@@ -61,10 +63,11 @@ describe.skipIf(!ready.ok)('a package', () => {
     createClient(
       join('/proc', String(initPidOf(load(bed.name), index)), 'root', 'run', 'shoal', 'shoal.sock'),
     );
-  const agentAt = async (host: Host): Promise<Pick<Ping, 'version' | 'id' | 'mesh'>> => {
-    const { version, id, mesh } = (await api(host).call('GET /ping', {})).data;
-    return { version, id, mesh };
+  const agentAt = async (host: Host): Promise<Pick<Ping, 'version' | 'build' | 'id' | 'mesh'>> => {
+    const { version, build, id, mesh } = (await api(host).call('GET /ping', {})).data;
+    return { version, build, id, mesh };
   };
+  const programs = async (): Promise<string[]> => ok(await inside(first, 'ls -A /opt/shoal')).split('\n');
   const untilBothRun = (): Promise<unknown> =>
     until('web runs on both hosts', HEAL_MS, async () => {
       const hosts = new Set((await running(bed, 'shop_web')).map(({ host }) => host));
@@ -81,8 +84,9 @@ describe.skipIf(!ready.ok)('a package', () => {
     [first, second] = [bed.host(1), bed.host(2)];
     await prepareImages(bed);
     dir = join(first.dir, '..');
-    ok(await npm(REPO, 'pack', '--offline', '--pack-destination', dir));
-    pack = join(dir, `shoal-${VERSION}.tgz`);
+    ok(await npm(REPO, 'run', 'release', '--', dir));
+    pack = join(dir, `shoal-${VERSION}-linux-${process.arch}.tgz`);
+    await must(['env', '-C', dir, 'sha256sum', '--check', `${pack}.sha256`]);
     expect(await must(['tar', '-tzf', pack])).not.toMatch(
       /^package\/(dist\/)?(test|sim|cli\/demo)\/|^package\/(?!dist\/node_modules).*\.ts$/m,
     );
@@ -117,12 +121,12 @@ describe.skipIf(!ready.ok)('a package', () => {
   async function installsItselfOnce(): Promise<void> {
     expect((await inside(first, 'node --version || npm --version')).code).not.toBe(0);
     const done = ok(await install(pack, '--init', '--start', '--', '--label', 'disk=ssd'));
-    expect(done).toContain(`shoal: the agent of ${VERSION} runs`);
+    expect(done).toContain(`shoal: the agent of ${TODAY} runs`);
     const agent = await agentAt(first);
-    expect(agent.version).toBe(VERSION);
+    expect(agent).toMatchObject({ version: VERSION, build: BUILD });
     expect(ok(await inside(first, 'cat ~/.bashrc'))).toContain('unix:///run/shoal/shoal.sock');
     expect(ok(await install(pack, '--init', '--start')).split('\n')).toEqual([
-      `shoal: ${VERSION} is installed already`,
+      `shoal: ${TODAY} is installed already`,
       'shoal: this host is a member of a mesh already',
     ]);
     expect(await agentAt(first)).toEqual(agent);
@@ -135,6 +139,7 @@ describe.skipIf(!ready.ok)('a package', () => {
     expect(await must(['sh', join(REPO, 'cli/install/image.sh'), pack], { env })).toMatch(/^shoal:.* MB$/);
     ok(await inside(second, `${dockerRun()} shoal:${VERSION}`));
     await until('its agent answers', HEAL_MS, () => agentAt(second).catch(() => null));
+    expect((await agentAt(second)).build).toBe(BUILD);
     const invite = ok(await inside(first, 'shoal invite'));
     ok(await inside(second, 'docker exec shoal shoal join "$1"', [invite]));
     ok(await inside(first, 'shoal deploy -f - shop', [], WEB));
@@ -153,7 +158,7 @@ describe.skipIf(!ready.ok)('a package', () => {
     expect(ok(await inside(first, 'shoal ps'))).not.toMatch(/\bshoal\b.*\bshoal:/);
   }
 
-  /** Upgrades to a damaged package, and to one whose agent does not start. */
+  /** Upgrades to a damaged package, and to one of the very same build whose agent does not start. */
   async function keepsTheOldVersionWhereTheNewOneFails(): Promise<void> {
     const since = Date.now();
     const agent = await agentAt(first);
@@ -162,22 +167,25 @@ describe.skipIf(!ready.ok)('a package', () => {
     const damaged = await install(half, '--start');
     expect(damaged.code).toBe(1);
     expect(damaged.stderr).toContain('it is damaged or the disk is full; nothing was changed');
-    const broken = await install(await variant(pack, BROKEN, spare, 'process.exit(1);'), '--start');
+    const broken = await install(await variant(pack, spare, BUILD, true), '--start');
     expect(broken.code).toBe(1);
-    expect(broken.stderr).toContain(`the agent of ${BROKEN} does not answer, so ${VERSION} runs again`);
+    expect(broken.stderr).toContain(`the agent of ${TODAY} does not answer, so ${TODAY} runs again`);
     expect(await agentAt(first)).toEqual(agent);
-    expect(ok(await inside(first, 'readlink /opt/shoal/current'))).toBe(VERSION);
+    expect(await programs()).toEqual([`${VERSION}-${BUILD}`, 'current']);
     expect(await happenings(first, since)).toEqual([]);
   }
 
   async function upgradesByTheSameLine(): Promise<void> {
     const since = Date.now();
-    expect(ok(await install(await variant(pack, NEWER, spare), '--start'))).toContain(
-      `agent of ${NEWER} runs`,
+    expect(ok(await install(await variant(pack, spare, NEWER), '--start'))).toContain(
+      `agent of ${VERSION} (${NEWER}) runs`,
     );
-    expect((await agentAt(first)).version).toBe(NEWER);
+    expect((await agentAt(first)).build).toBe(NEWER);
     await untilBothAlive();
-    expect(ok(await inside(first, 'ls /opt/shoal')).split('\n')).toEqual([NEWER, 'current']);
+    await expect
+      .poll(async () => ok(await inside(first, 'shoal version')))
+      .toContain(`agents differ in version: ${VERSION} (${NEWER}): h1; ${TODAY}: h2`);
+    expect(await programs()).toEqual([`${VERSION}-${NEWER}`, 'current']);
     expect(ok(await inside(first, 'shoal host inspect "$(hostname)"'))).toContain('disk: ssd');
     expect(await happenings(first, since), 'no container is touched').toEqual([]);
     await expectMeshSocket(first);
@@ -213,6 +221,40 @@ describe.skipIf(!ready.ok)('a package', () => {
     );
   }
 
+  it.skipIf(!release.ok)('upgrades 0.2 and goes back to it, and touches no container', async () => {
+    ok(await install(RELEASED_PACKAGE, '--init', '--start', '--', '--label', 'disk=ssd'));
+    ok(await inside(first, 'shoal deploy -f - shop', [], WEB));
+    const [old, before, since] = [await agentAt(first), await containersOf(bed), Date.now()];
+    const expectRunning = async (agent: typeof old, folder: string): Promise<void> => {
+      expect(await agentAt(first)).toEqual(agent);
+      expect(await programs()).toEqual([folder, 'current']);
+      expect(ok(await inside(first, 'shoal host inspect "$(hostname)"'))).toContain('disk: ssd');
+      await expect.poll(async () => ok(await inside(first, 'shoal ps'))).toMatch(/shop_web.* running/);
+      await expectMeshSocket(first);
+    };
+    expect(old).toMatchObject({ version: '0.1.0', build: undefined });
+
+    const broken = await variant(pack, spare, NEWER, true);
+    const failure = { code: 1, stderr: expect.stringContaining('does not answer, so 0.1.0 runs again') };
+    expect(await install(broken, '--start', '--', '--flag-of-a-later-version')).toMatchObject(failure);
+    await expectRunning(old, '0.1.0');
+
+    // Without --start no new agent runs yet, so the old program stays although its agent has ended.
+    ok(await inside(first, `${LOAD_INSTALLER}; stop_agent`, [pack]));
+    expect(ok(await install(broken))).toContain('this host has no systemd');
+    expect(await install(broken, '--start')).toMatchObject(failure);
+    await expectRunning(old, '0.1.0');
+
+    for (const wayBack of ['sh /opt/shoal/current/cli/install/install.sh "$@"', LINE]) {
+      expect(ok(await install(pack, '--start'))).toContain(`the agent of ${TODAY} runs`);
+      await expectRunning({ ...old, version: VERSION, build: BUILD }, `${VERSION}-${BUILD}`);
+      ok(await inside(first, wayBack, [RELEASED_PACKAGE, '--start']));
+      await expectRunning(old, '0.1.0');
+    }
+    expect(await containersOf(bed)).toEqual(before);
+    expect(await happenings(first, since)).toEqual([]);
+  });
+
   it('gives the agent to systemd if that runs, which then starts and stops it', async () => {
     ok(await inside(first, FAKE_SYSTEMD));
     ok(await install(pack, '--init', '--', '--label', 'disk=ssd'));
@@ -244,74 +286,26 @@ describe.skipIf(!ready.ok)('a package', () => {
     );
   });
 
-  it.skipIf(!hasRegistry)('can be made by npm from a clone', { timeout: 2 * PACK_MS }, async () => {
-    const [clone, project] = [join(dir, 'clone'), join(dir, 'project')];
-    await must(['git', 'clone', '--quiet', REPO, clone]);
-    await must(['mkdir', project]);
-    ok(await npm(project, 'install', '--prefix', project, `git+file://${clone}`));
-    expect(ok(await inside(first, '"$1/node_modules/.bin/shoal" --version', [project]))).toBe(
-      `shoal ${VERSION}`,
-    );
-    expect(ok(await inside(first, '"$1/node_modules/.bin/shoal" agent --help', [project]))).toContain(
-      '--data-dir',
-    );
-  });
+  it.skipIf(!existsSync(join(REPO, '.git')))(
+    'can be made by npm from a clone',
+    { timeout: 2 * PACK_MS },
+    async () => {
+      const [clone, project] = [join(dir, 'clone'), join(dir, 'project')];
+      await must(['git', 'clone', '--quiet', REPO, clone]);
+      await must(['mkdir', project]);
+      ok(await npm(project, 'install', '--prefix', project, `git+file://${clone}`));
+      expect(ok(await inside(first, '"$1/node_modules/.bin/shoal" --version', [project]))).toBe(
+        `shoal ${VERSION} (${buildOf(clone)})`,
+      );
+      expect(ok(await inside(first, '"$1/node_modules/.bin/shoal" agent --help', [project]))).toContain(
+        '--data-dir',
+      );
+    },
+  );
 });
 
 const npm = (folder: string, ...args: string[]): Promise<Result> =>
   run(['env', '-C', folder, 'npm', ...args], {
-    env: { PATH: process.env.PATH ?? PATH, HOME: process.env.HOME ?? '/root' },
+    env: npmEnv(),
     timeoutMs: PACK_MS,
   });
-
-const UNIT = '/etc/systemd/system/shoal.service';
-
-/** Plays systemctl: notes its calls, and starts what the unit says. */
-const FAKE_SYSTEMD = `
-mkdir -p /run/systemd/system /run/fake
-cat >/usr/local/bin/systemctl <<'END'
-#!/bin/sh
-echo "$*" >>/run/calls
-[ "$*" = 'restart shoal.service' ] || exit 0
-set -a; . /etc/default/shoal; set +a
-eval "exec setsid nohup $(sed -n 's/^ExecStart=//p' ${UNIT})" >/dev/null 2>&1 </dev/null &
-END
-chmod +x /usr/local/bin/systemctl`;
-
-/** Returns the `docker run` line of the README beside the installer. */
-function dockerRun(): string {
-  const readme = readFileSync(join(REPO, 'cli/install/README.md'), 'utf8').replaceAll('\\\n', ' ');
-  const line = /^docker run -d --name shoal .*(?= shoal:[\d.]+$)/m.exec(readme)?.[0];
-  if (line === undefined) throw new Error('cli/install/README.md shows no docker run line');
-  return line;
-}
-
-/** Gives a host its own disks, and hides Node and this project from it. */
-function furnish(host: Host): string {
-  const own = OWN.map(
-    (path) => `mkdir -p ${host.dir}/fs${path} ${path}; mount --bind ${host.dir}/fs${path} ${path}`,
-  );
-  own.unshift(`rm -rf ${host.dir}/fs`);
-  // Give it its own resolv.conf, since the machine's would be changed otherwise.
-  const resolver = `cp /etc/resolv.conf ${host.dir}/fs; mount --bind ${host.dir}/fs/resolv.conf /etc/resolv.conf`;
-  const hidden = HIDDEN.map((path) => `[ ! -e ${path} ] || mount --bind /bin/false ${path}`);
-  // The installer writes a line into root's home.
-  const emptied = [REPO, '~root'].map((path) => `mount -t tmpfs tmpfs ${path}`);
-  return ['set -e', ...own, resolver, ...hidden, ...emptied].join('\n');
-}
-
-/**
- * Makes a light copy of the package with another version. `spoil` runs before the agent starts but not before its
- * help, so the fault shows only when the agent should run.
- */
-async function variant(pack: string, version: string, spare: string, spoil = ''): Promise<string> {
-  const made = pack.replace(VERSION, version);
-  const script = `set -e
-    mkdir "$2.d"; tar -xzf "$1" -C "$2.d" --exclude=package/dist/node_modules; cd "$2.d/package"
-    ln -s "$3/node_modules" dist/node_modules
-    sed -i 's/"version": ".*"/"version": "${version}"/' package.json dist/package.json
-    sed -i '1i if (!process.argv.includes("--help")) { ${spoil} }' dist/agent/main.js
-    tar -czf "$2" -C .. package; rm -r "$2.d"`;
-  await must(['sh', '-c', script, 'sh', pack, made, spare]);
-  return made;
-}
