@@ -1,24 +1,20 @@
 /**
- * The data that users have stored with commit d3e5e5d (version 0.1.0) opens whole: the disk of a host, a backup and an invite.
- * `stored/make.ts` has made them with agents of that version, and noted what their command line answered.
+ * The data that users have stored with each release opens whole: the disk of a host, a backup and an invite.
+ * `stored/make.ts` has made them with agents of that release, and noted what their command line answered.
  */
 import { execFileSync } from 'node:child_process';
-import { globSync, readFileSync } from 'node:fs';
+import { globSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { HostInfo, ServiceDetail, TaskInfo } from '../../protocol/contract/api.ts';
-import { createHost, endAll, type Host, on, startAgent, until } from './hosts.ts';
-
-const STORED = join(import.meta.dirname, 'stored', '0.1.0');
-const BACKUP = join(STORED, 'backup.json');
+import { createHost, endAll, type Host, on, startAgent, until, volumeFolder } from './hosts.ts';
+import { RELEASES } from './stored/releases.ts';
 
 interface Answers {
   invite: string;
   /** documents of `--json` for each command */
   answers: Record<string, { data: unknown }>;
 }
-const { invite, answers }: Answers = JSON.parse(readFileSync(join(STORED, 'answers.json'), 'utf8'));
-const INSPECTIONS = Object.keys(answers).filter((command) => command.startsWith('inspect'));
 
 const json = async (host: Host, command: string): Promise<{ data: unknown }> => {
   const { code, out, err } = await on(host, ...command.split(' '), '--json');
@@ -43,84 +39,164 @@ const settings = ({ data }: { data: unknown }): unknown =>
   (data as HostInfo[]).map(({ id, name, availability, labels }) => ({ id, name, availability, labels }));
 const tasksOf = ({ data }: { data: unknown }): TaskInfo[] => data as TaskInfo[];
 
-let ant: Host;
-/** texts of the files, as they were before today's agent started */
-let stored: { identity: string; root: string };
+/** Returns a service's specification without the ids of its secrets and configs, which a new mesh gives anew. */
+const specOf = ({ data }: { data: unknown }): unknown =>
+  JSON.parse(JSON.stringify((data as { object: ServiceDetail }).object.spec), (key, value) =>
+    key === 'SecretID' || key === 'ConfigID' ? undefined : value,
+  );
 
-beforeAll(async () => {
-  ant = await createHost('ant');
-  execFileSync('tar', ['-xzf', join(STORED, 'data.tar.gz'), '-C', ant.dir]);
-  const textOf = (pattern: string): string =>
-    readFileSync(globSync(join(ant.dir, 'data', pattern))[0] ?? '', 'utf8');
-  stored = { identity: textOf('identity.json'), root: textOf('root-*.key') };
-  // The invite names this address, which no other program has.
-  await startAgent(ant, ['--listen', '127.83.7.1:7946', '--socket', ant.socket]);
+/** Waits until blog_db has the content of its two secrets and two configs. The process engine names files by variables. */
+function untilMounted(host: Host, password: string): Promise<void> {
+  const files =
+    '$MOUNT_RUN_SECRETS_PASSWORD $MOUNT_RUN_SECRETS_TOKEN $MOUNT_GREETING $MOUNT_ETC_CONF_D/site.conf';
+  return until(`blog_db has ${password}`, async () => {
+    const { out } = await on(host, 'exec', 'blog_db', 'sh', '-c', `cat ${files}`);
+    return out === `${password}\nfrom-a-file\ngood-morning\nfrom-a-folder\n`;
+  });
+}
+
+const hostIds: string[] = [];
+afterAll(async () => {
+  await endAll();
+  // The tasks were killed without their agents, so their secrets are left in memory.
+  for (const id of hostIds) rmSync(`/dev/shm/shoal-${id}`, { recursive: true, force: true });
 });
-afterAll(endAll);
 
-describe('the disk of a host', () => {
-  it('has the identity of the host and the root key of the mesh', async () => {
-    const { keys } = JSON.parse((await on(ant, 'backup', '--keys', '-')).out).backup;
-    expect(keys).toEqual(stored);
+describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet }) => {
+  const folder = join(import.meta.dirname, 'stored', release);
+  const { invite, answers }: Answers = JSON.parse(readFileSync(join(folder, 'answers.json'), 'utf8'));
+  const commandsOf = (word: string): string[] => Object.keys(answers).filter((it) => it.startsWith(word));
+  /** The first release has no secrets, configs, volumes or domains. */
+  const isRich = 'secret ls' in answers;
+  const hostNamed = async (name: string, dir = name): Promise<Host> => ({
+    ...(await createHost(`${dir}-${release}`)),
+    name,
   });
 
-  it('has all hosts with their labels, and which ones are drained', async () => {
-    expect(settings(await json(ant, 'hosts'))).toEqual(settings(answers['hosts']!));
+  let ant: Host;
+  /** texts of the files, as they were before today's agent started */
+  let stored: { identity: string; root: string };
+
+  beforeAll(async () => {
+    ant = await hostNamed('ant');
+    execFileSync('tar', ['-xzf', join(folder, 'data.tar.gz'), '-C', ant.dir]);
+    const textOf = (pattern: string): string =>
+      readFileSync(globSync(join(ant.dir, 'data', pattern))[0] ?? '', 'utf8');
+    stored = { identity: textOf('identity.json'), root: textOf('root-*.key') };
+    // The invite names this address, which no other program has.
+    await startAgent(ant, ['--listen', `${subnet}.1:7946`, '--socket', ant.socket]);
+    hostIds.push(...((await json(ant, 'hosts')).data as HostInfo[]).map(({ id }) => id));
   });
 
-  it.each(INSPECTIONS)('has a service with its settings and versions: %s', async (command) => {
-    expect(lasting(await json(ant, command))).toEqual(lasting(answers[command]!));
-  });
+  /** Compares the kinds of data that release 0.2 added with its answers. */
+  async function expectNewerKinds(host: Host): Promise<void> {
+    const kept: Record<string, string[]> = {
+      'secret ls': ['name', 'stack', 'bytes', 'services'],
+      'config ls': ['name', 'stack', 'bytes', 'services'],
+      domains: ['name', 'isPlain', 'routes', 'certificate'],
+      'domains set': ['authority', 'email'],
+    };
+    for (const [command, keys] of Object.entries(kept)) {
+      const pick = ({ data }: { data: unknown }): unknown =>
+        [data].flat().map((item) => keys.map((key) => Reflect.get(item as object, key)));
+      expect(pick(await json(host, command)), command).toEqual(pick(answers[command]!));
+    }
+    await untilMounted(host, 'second-password');
+    const { networks } = JSON.parse((await on(host, 'backup', '-')).out).backup;
+    expect(networks).toMatchObject([{ name: 'shared' }]);
+    expect(await on(host, 'logout', 'registry.example.org')).toMatchObject({ code: 0 });
+  }
 
-  it('has no service that was removed', async () => {
-    const names = tasksOf(await json(ant, 'services')).map(({ name }) => name);
-    expect(names).toEqual(tasksOf(answers['services']!).map(({ name }) => name));
-  });
-
-  it('has the events', async () => {
-    const { out } = await on(ant, 'events', '--since', '9999d');
-    for (const text of ['cat joined the mesh', 'service shop_removed was removed'])
-      expect(out).toContain(text);
-  });
-
-  it('lets the host run again what it ran, but no finished job', async () => {
-    const own = tasksOf(answers['ps']!).filter(({ host }) => host === 'ant');
-    const wanted = own.map(({ name, state }) => [name, state]);
-    expect(wanted).toContainEqual(['shop_job.1', 'finished']);
-    await until('the same runs', async () => {
-      const now = tasksOf(await json(ant, 'ps')).filter(({ host }) => host === 'ant');
-      return JSON.stringify(now.map(({ name, state }) => [name, state])) === JSON.stringify(wanted);
+  describe('the disk of a host', () => {
+    it('has the identity of the host and the root key of the mesh', async () => {
+      const { keys } = JSON.parse((await on(ant, 'backup', '--keys', '-')).out).backup;
+      expect(keys).toEqual(stored);
     });
-    const job = ({ name }: TaskInfo): boolean => name === 'shop_job.1';
-    expect(tasksOf(await json(ant, 'ps')).find(job)?.containerId).toBe(own.find(job)?.containerId);
+
+    it('has all hosts with their labels, and which ones are drained', async () => {
+      expect(settings(await json(ant, 'hosts'))).toEqual(settings(answers['hosts']!));
+    });
+
+    it.each(commandsOf('inspect'))('has a service with its settings and versions: %s', async (command) => {
+      expect(lasting(await json(ant, command))).toEqual(lasting(answers[command]!));
+    });
+
+    it('has no service that was removed', async () => {
+      const names = tasksOf(await json(ant, 'services')).map(({ name }) => name);
+      expect(names).toEqual(tasksOf(answers['services']!).map(({ name }) => name));
+    });
+
+    it('has the events', async () => {
+      const { out } = await on(ant, 'events', '--since', '9999d');
+      for (const text of ['cat joined the mesh', 'service shop_removed was removed'])
+        expect(out).toContain(text);
+    });
+
+    it('lets the host run again what it ran, but no finished job', async () => {
+      const own = tasksOf(answers['ps']!).filter(({ host }) => host === 'ant');
+      const wanted = own.map(({ name, state }) => [name, state]);
+      expect(wanted).toContainEqual(['shop_job.1', 'finished']);
+      await until('the same runs', async () => {
+        const now = tasksOf(await json(ant, 'ps')).filter(({ host }) => host === 'ant');
+        return JSON.stringify(now.map(({ name, state }) => [name, state])) === JSON.stringify(wanted);
+      });
+      const job = ({ name }: TaskInfo): boolean => name === 'shop_job.1';
+      expect(tasksOf(await json(ant, 'ps')).find(job)?.containerId).toBe(own.find(job)?.containerId);
+    });
+
+    it('tells the release of hosts that have not come back', async () => {
+      const old = release === '0.1.0' ? '0.1' : release;
+      expect((await on(ant, 'version')).out).toMatch(
+        new RegExp(`agents differ in version: [\\d.]+ \\(\\S+\\): ant; ${old} \\(prints 0.1.0\\): bee, cat`),
+      );
+    });
+
+    it.runIf(isRich)('has secrets, configs, a network, a registry login, domains and their certificate', () =>
+      expectNewerKinds(ant),
+    );
+
+    it.runIf(isRich)('has a volume with its data', async () => {
+      expect((await on(ant, 'volume', 'ls')).out).toMatch(/blog_data +ant +blog_db/);
+      expect(readFileSync(join(volumeFolder(ant, 'blog_data'), 'rows'), 'utf8')).toBe('three rows');
+    });
+
+    it.runIf(isRich)('has the history of services, with the former content of a secret', async () => {
+      for (const command of commandsOf('history'))
+        expect((await json(ant, command)).data).toMatchObject(answers[command]!.data as object);
+      expect(await on(ant, 'rollback', '-d', 'blog_site', '--to', '1')).toMatchObject({ code: 0 });
+      expect((await on(ant, 'inspect', 'blog_site')).out).toContain('site:1');
+      expect(await on(ant, 'rollback', '-d', 'blog_db')).toMatchObject({ code: 0 });
+      await untilMounted(ant, 'first-password');
+    });
+
+    it('has the version before the last one, to which a service can go back', async () => {
+      expect((await on(ant, 'history', 'shop_changed')).out).toContain('image changed:2 -> changed:3');
+      expect(await on(ant, 'rollback', '-d', 'shop_changed')).toMatchObject({ code: 0 });
+      expect((await on(ant, 'inspect', 'shop_changed')).out).toContain('changed:2');
+    });
   });
 
-  it('has the version before the last one, to which a service can go back', async () => {
-    expect((await on(ant, 'history', 'shop_changed')).out).toContain('image changed:2 -> changed:3');
-    expect(await on(ant, 'rollback', '-d', 'shop_changed')).toMatchObject({ code: 0 });
-    expect((await on(ant, 'inspect', 'shop_changed')).out).toContain('changed:2');
+  it.each(Object.keys(answers))('--json has every key that it had: %s', async (command) => {
+    expect(missingIn(await json(ant, command), answers[command])).toEqual([]);
   });
-});
 
-it.each(Object.keys(answers))('--json has every key that it had: %s', async (command) => {
-  expect(missingIn(await json(ant, command), answers[command])).toEqual([]);
-});
+  it('an invite lets a host in', async () => {
+    const dog = await hostNamed('dog');
+    await startAgent(dog);
+    expect(await on(dog, 'join', invite)).toMatchObject({ code: 0 });
+    await until('it holds the services', async () => (await on(dog, 'services')).out.includes('shop_web'));
+  });
 
-it('an invite lets a host in', async () => {
-  const dog = await createHost('dog');
-  await startAgent(dog);
-  expect(await on(dog, 'join', invite)).toMatchObject({ code: 0 });
-  await until('it holds the services', async () => (await on(dog, 'services')).out.includes('shop_web'));
-});
-
-it('a backup brings everything to a new mesh', async () => {
-  // The backup has settings for hosts of this name.
-  const fresh = { ...(await createHost('fresh')), name: 'ant' };
-  await startAgent(fresh);
-  expect(await on(fresh, 'init')).toMatchObject({ code: 0 });
-  expect(await on(fresh, 'restore', BACKUP)).toMatchObject({ code: 0 });
-  const specOf = ({ data }: { data: unknown }): unknown => (data as { object: ServiceDetail }).object.spec;
-  for (const command of INSPECTIONS)
-    expect(specOf(await json(fresh, command))).toEqual(specOf(answers[command]!));
-  expect((await on(fresh, 'host', 'inspect', 'ant')).out).toContain('rack: a');
+  it('a backup brings everything to a new mesh', async () => {
+    // The backup has settings for hosts of this name.
+    const fresh = await hostNamed('ant', 'fresh');
+    await startAgent(fresh);
+    expect(await on(fresh, 'init')).toMatchObject({ code: 0 });
+    expect(await on(fresh, 'restore', join(folder, 'backup.json'))).toMatchObject({ code: 0 });
+    hostIds.push(...((await json(fresh, 'hosts')).data as HostInfo[]).map(({ id }) => id));
+    for (const command of commandsOf('inspect'))
+      expect(specOf(await json(fresh, command))).toEqual(specOf(answers[command]!));
+    expect((await on(fresh, 'host', 'inspect', 'ant')).out).toContain('rack: a');
+    if (isRich) await expectNewerKinds(fresh);
+  });
 });
