@@ -13,6 +13,8 @@ const FOLDER = join(BEDS_DIR, '.releases', COMMIT);
 export const RELEASED_PACKAGE = join(FOLDER, 'shoal-0.1.0.tgz');
 /** the unpacked program of that file */
 const RELEASED_TREE = join(FOLDER, 'package/dist');
+/** the command line of that program */
+export const RELEASED_SHOAL = join(RELEASED_TREE, 'cli/shoal');
 
 /** npm compresses as hard as it can, which takes half a minute on an idle core. */
 export const PACK_MS = 900_000;

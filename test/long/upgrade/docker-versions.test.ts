@@ -1,13 +1,13 @@
 // Hosts with an old and with a much newer Docker in one mesh. Newer ones protect their containers by their own rules,
 // and forward DNS questions in their own way.
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { type Bed, ok, until } from './bed.ts';
-import { type Container, running } from './containers.ts';
-import { newerAvailable } from './newer-docker.ts';
-import { DNS_ADDRESS } from './power.ts';
-import { fetchFrom, fromOutside, namesFrom, type Placed, placed } from './reach.ts';
-import { restore } from './restore.ts';
-import * as scene from './scenario.ts';
+import { type Bed, ok, until } from '../../hosts/bed.ts';
+import { type Container, running } from '../../hosts/containers.ts';
+import { newerAvailable } from '../../hosts/newer-docker.ts';
+import { DNS_ADDRESS } from '../../hosts/power.ts';
+import { fetchFrom, fromOutside, namesFrom, type Placed, placed } from '../../hosts/reach.ts';
+import { restore } from '../../hosts/restore.ts';
+import * as scene from '../../hosts/scenario.ts';
 
 const ready = await newerAvailable();
 if (!ready.ok) console.warn(`left out: hosts with different versions of Docker, because ${ready.why}`);

@@ -1,0 +1,153 @@
+// Hosts of release 0.2 and today's in one mesh, from the upgrade of the first agent to that of the last.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type Bed, ok, prepareImages, raiseBed, until } from '../../hosts/bed.ts';
+import { containersOf, happeningsOf, running } from '../../hosts/containers.ts';
+import { fetchFrom, namesFrom, placed } from '../../hosts/reach.ts';
+import * as scene from '../../hosts/scenario.ts';
+import { skewAt, OLD as TODAY } from '../../hosts/upgrade.ts';
+import { prepareRelease, RELEASED_SHOAL, startReleasedAgent } from './released.ts';
+
+const ready = await prepareRelease();
+if (!ready.ok) console.warn(`left out: a mesh with hosts of release 0.2, because ${ready.why}`);
+
+const STACK = `
+services:
+  web:
+    image: shoal/web:test
+    stop_grace_period: 1s
+    deploy: { replicas: 3 }
+  client:
+    image: shoal/web:test
+    stop_grace_period: 1s
+    deploy: { mode: global }
+`;
+
+const KEPT = `
+services:
+  db:
+    image: shoal/web:test
+    hostname: db
+    volumes: ["data:/data"]
+    secrets: [password]
+    ports: ["8080:80"]
+    healthcheck: { test: [CMD, "true"], interval: 2s, timeout: 30s }
+    deploy: { placement: { constraints: [node.hostname == h2] } }
+volumes: { data: }
+secrets: { password: { external: true } }
+`;
+
+describe.skipIf(!ready.ok)('a mesh of release 0.2', () => {
+  let bed: Bed;
+  const upgraded = new Set<number>();
+
+  /** Runs the command line of the version that the host's agent has. */
+  const shoal = async (index: number, args: string[], input = ''): Promise<string> =>
+    ok(await bed.exec(index, [upgraded.has(index) ? 'shoal' : RELEASED_SHOAL, ...args], { input }));
+  const deploy = (index: number, stack: string, compose: string): Promise<string> =>
+    shoal(index, ['deploy', '--timeout', '170s', '-f', '-', stack], compose);
+
+  /** Waits until the client on each live host finds three addresses of `web`, and each of them answers it. */
+  const untilConnected = (stack: string): Promise<unknown> =>
+    until(`the clients of ${stack} reach web by its name`, scene.HEAL_MS, async () => {
+      const [clients, webs] = [await running(bed, `${stack}_client`), await running(bed, `${stack}_web`)];
+      if (clients.length !== scene.live(bed).length || webs.length !== 3) return false;
+      const reached = clients.map(async (container) => {
+        const client = await placed(bed, container);
+        const addresses = await namesFrom(bed, container, 'web').catch(() => []);
+        const seen = await Promise.all(addresses.map((address) => fetchFrom(bed, client, address)));
+        return seen.length === 3 && seen.every((address) => address === client.address);
+      });
+      return (await Promise.all(reached)).every(Boolean);
+    });
+
+  /** Gives a host another agent, and checks that no container of any host starts or ends for it. */
+  async function replaceAgent(index: number, by: 'today' | 'release', stacks: string[]): Promise<void> {
+    const [before, since] = [scene.idsOf(await containersOf(bed)), Date.now()];
+    await bed.stopAgent(index);
+    if (by === 'today') upgraded.add(index);
+    else upgraded.delete(index);
+    await (by === 'today' ? bed.startAgent(index) : startReleasedAgent(bed, index));
+    const host = bed.host(index);
+    await until(
+      'it is ready',
+      scene.HEAL_MS,
+      async () => (await scene.api(host).call('GET /ping', {})).data.ready,
+    );
+    await scene.untilAllAlive(bed);
+    for (const stack of stacks) await untilConnected(stack);
+    expect(await deploy(index, 'kept', KEPT)).toContain('unchanged');
+    expect(await happeningsOf(bed, since)).toEqual([]);
+    expect(scene.idsOf(await containersOf(bed))).toEqual(before);
+  }
+
+  beforeAll(async () => {
+    bed = await raiseBed({ name: `e2e-mixed-${process.pid}`, hosts: 3 });
+    await prepareImages(bed);
+    await Promise.all(bed.hosts().map(({ index }) => startReleasedAgent(bed, index)));
+    await shoal(1, ['init']);
+    for (const index of [2, 3]) await shoal(index, ['join', await shoal(1, ['invite'])]);
+    await scene.untilAllAlive(bed);
+    await shoal(1, ['secret', 'set', 'password', '-'], 'opensesame');
+    await deploy(1, 'kept', KEPT);
+    await deploy(1, 'shop', STACK);
+    await untilConnected('shop');
+  });
+
+  afterAll(() => bed?.down());
+
+  it('takes the upgrade of one agent, and both versions say that the hosts differ', async () => {
+    await replaceAgent(1, 'today', ['shop']);
+    expect(await skewAt(bed.host(1))).toBe(
+      `agents differ in version: ${TODAY}: h1; 0.2 (prints 0.1.0): h2, h3`,
+    );
+    expect(await shoal(2, ['version'])).toMatch(/agents differ in version: \S+: h1; 0\.1\.0: h2, h3/);
+  });
+
+  it('runs a stack that either version deploys, and connects its tasks across versions', async () => {
+    for (const [index, stack] of [
+      [1, 'new'],
+      [2, 'old'],
+    ] as const) {
+      await deploy(index, stack, STACK);
+      await untilConnected(stack);
+    }
+  });
+
+  it("updates a service that the other version has deployed, and runs commands in the other's tasks", async () => {
+    for (const [index, stack] of [
+      [2, 'new'],
+      [1, 'old'],
+    ] as const) {
+      await shoal(index, ['update', '--timeout', '170s', `${stack}_web`, '--env', `BY=h${index}`]);
+      await untilConnected(stack);
+      for (const { host, id } of await running(bed, `${stack}_web`))
+        expect(ok(await bed.docker(host, 'exec', id, 'sh', '-c', 'echo $BY'))).toBe(`h${index}`);
+      expect(await shoal(index, ['exec', `${stack}_client.h${3 - index}`, 'echo', 'here'])).toBe('here');
+    }
+    await shoal(1, ['rm', 'old_web', 'old_client']);
+  });
+
+  it.each([
+    { index: 3, version: '0.2' },
+    { index: 1, version: 'today' },
+  ])('replaces the tasks of a lost host of $version, and takes the host back', async ({ index }) => {
+    expect(
+      (await containersOf(bed)).filter(({ host, task }) => host === index && task.includes('_web')),
+    ).not.toEqual([]);
+    await bed.kill(index);
+    for (const stack of ['shop', 'new']) await untilConnected(stack);
+    await bed.raise(index);
+    await scene.untilAllAlive(bed);
+    for (const stack of ['shop', 'new']) await untilConnected(stack);
+  });
+
+  it('replaces no container when one agent goes back to 0.2, or when all are upgraded', async () => {
+    await until('ended containers are removed', scene.HEAL_MS, async () =>
+      (await containersOf(bed)).every((one) => one.running),
+    );
+    await replaceAgent(1, 'release', ['shop', 'new']);
+    for (const index of [2, 3, 1]) await replaceAgent(index, 'today', ['shop', 'new']);
+    expect(await skewAt(bed.host(3))).toBe('all 3 hosts run the same version');
+    expect(await shoal(3, ['exec', 'kept_db', 'cat', '/run/secrets/password'])).toBe('opensesame');
+  });
+});
