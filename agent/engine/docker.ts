@@ -31,7 +31,7 @@ import { reporter } from './reporter.ts';
 export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
   const { owner, log, timing, pausedFile, logins } = setup;
   const connection = connectDocker(target);
-  const observer = dockerObserver(connection, owner, timing.callMs);
+  const observer = dockerObserver(connection, owner, timing.callMs, timing.busyMs);
   const closing = new AbortController();
   const holds = volumeHolds({
     ...{ connection, observer, owner, timing },

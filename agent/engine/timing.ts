@@ -3,9 +3,11 @@ export const TIMING = {
   /** interval of pings; an engine that does not answer one within the deadline is reported as `down` */
   pingEveryMs: 3_000,
   pingDeadlineMs: 10_000,
-  /** for reads: list, inspect, info */
+  /** for reads: inspect, info */
   callMs: 10_000,
-  /** for measuring all volumes: the engine reads every folder */
+  /** for the reads whose failure is an outage: a busy engine that answers pings gets this long for its list and its start id */
+  busyMs: 60_000,
+  /** for measuring all volumes, where the engine reads every folder, and for the calls around the load of an image */
   measureMs: 120_000,
   /** for creating and starting: both copy files and set up networks, which is slow on busy disks */
   createMs: 60_000,

@@ -78,7 +78,12 @@ const LOOKS_AT_ONCE = 16;
 /** Digests are kept this long, because containers of one image often start together. */
 const DIGESTS_MS = 30_000;
 
-export function dockerObserver(connection: Connection, owner: Owner, callMs: number): Observer {
+export function dockerObserver(
+  connection: Connection,
+  owner: Owner,
+  callMs: number,
+  listMs = callMs,
+): Observer {
   const oomKilled = new Set<string>();
   const lastLines = lastLineReader(connection);
   const pauses = pauseBook();
@@ -141,7 +146,7 @@ export function dockerObserver(connection: Connection, owner: Owner, callMs: num
   async function list(): Promise<ObservedContainer[]> {
     const filters = JSON.stringify({ label: [`${HOST_LABEL}=${owner.host}`] });
     const wish = { path: '/containers/json', query: { all: '1', filters } };
-    const listed = await connection.call<Listed[]>('list containers', callMs, wish);
+    const listed = await connection.call<Listed[]>('list containers', listMs, wish);
     const ours = listed.filter((container) => isOurs(owner, container.Labels));
     const found = await Promise.all(ours.map((container) => looks.run(() => inspectListed(container))));
     return found.filter((container) => container !== null);
