@@ -10,8 +10,6 @@ services:
       - data:/prometheus
     networks:
       - shop
-    x-shoal:
-      metrics: true
 
 volumes:
   data:
