@@ -1,19 +1,25 @@
 /** The call `image`: an image that is in no registry, from another host. */
-import { object, text } from '../../protocol/wire/shape.ts';
+import { MOST_CHAINS } from '../../protocol/contract/image-archive.ts';
+import { list, object, optional, text } from '../../protocol/wire/shape.ts';
 import type { Engine, ExecSession } from '../engine/engine.ts';
 import { giveImage } from '../images/give.ts';
 import type { CallStream } from '../mesh/mesh.ts';
 import { remoteSession, serveSession } from './exec.ts';
 import type { Peer } from './opening.ts';
 
-const wanted = object({ image: text(500) });
+/** `chains`: the layers that the caller has. Hosts of 0.2 neither send nor read it, so the whole image travels. */
+const wanted = object({ image: text(500), chains: optional(list(text(16), MOST_CHAINS)) });
 
 /** Hosts that joined as workers run tasks too, so they get images. */
 export function serveImage(engine: Engine, request: unknown, stream: CallStream): Promise<void> {
-  const { image } = wanted(request, 'request');
-  return serveSession(true, () => giveImage(engine, image), stream);
+  const { image, chains } = wanted(request, 'request');
+  return serveSession(true, () => giveImage(engine, image, chains), stream);
 }
 
 /** Throws CallRefused when the other host does not have it. */
-export const remoteImage = (stream: CallStream, image: string, peer: Peer): Promise<ExecSession> =>
-  remoteSession(stream, 'image', { image }, peer);
+export const remoteImage = (
+  stream: CallStream,
+  image: string,
+  chains: string[],
+  peer: Peer,
+): Promise<ExecSession> => remoteSession(stream, 'image', { image, chains }, peer);

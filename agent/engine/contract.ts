@@ -89,7 +89,11 @@ export interface Engine {
   /** An image with its layers, as `loadImage` takes it. Rejects with one line. */
   saveImage(image: string, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
   /** Resolves when the engine has the image. Rejects with one line, also if the data breaks off. */
-  loadImage(data: Readable): Promise<void>;
+  loadImage(image: string, data: Readable): Promise<void>;
+  /** Digests of the uncompressed layers of an image, from the bottom up. Rejects with one line. */
+  imageLayers(image: string): Promise<string[]>;
+  /** Chain keys of the layers that this engine has, see `image-archive.ts`. Empty if the engine does not answer. */
+  layerChains(): Promise<string[]>;
   /** Load of this host, 0 to 1000. */
   usage(): Promise<Usage>;
   /** Load of each of our running containers, measured for a moment. Rejects with one line if the engine is down. */

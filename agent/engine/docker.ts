@@ -9,7 +9,7 @@ import { dockerExec } from './docker/exec.ts';
 import { volumeHolds } from './docker/holds.ts';
 import { hostNames } from './docker/host-names.ts';
 import { makePresent } from './docker/image.ts';
-import { hasImage, loadImage, saveImage } from './docker/image-data.ts';
+import { hasImage, imageLayers, layerChains, loadImage, saveImage } from './docker/image-data.ts';
 import { readTraits } from './docker/info.ts';
 import { expectStaying } from './docker/leaving.ts';
 import { dockerLogs } from './docker/logs.ts';
@@ -106,7 +106,9 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     copy: (name, wish) => dockerCopy(connection, observer, name, wish, timing.callMs),
     hasImage: (image) => hasImage(connection, image, timing.callMs),
     saveImage: (image, signal) => saveImage(connection, image, signal),
-    loadImage: (data) => loadImage(connection, data),
+    loadImage: (image, data) => loadImage(connection, image, data, timing.measureMs),
+    imageLayers: (image) => imageLayers(connection, image, timing.callMs),
+    layerChains: () => layerChains(connection, timing.callMs).catch(() => []),
     usage: usageReader(),
     containerUsage: () => dockerUsage(connection, observer),
     volumes: (names, isMeasured) => listVolumes(connection, names, isMeasured, timing),

@@ -31,6 +31,8 @@ export function openNone(): Engine {
       throw new Error(`there is no container ${name}: ${REASON}`);
     },
     hasImage: async () => false,
+    imageLayers: async () => [],
+    layerChains: async () => [],
     saveImage: async () => {
       throw new Error(REASON);
     },

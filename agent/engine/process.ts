@@ -105,6 +105,8 @@ export function openProcess(dir: string, { owner, log, timing }: EngineSetup): E
     exec: async (name, wish) => processExec(oursOf(name), wish),
     copy: async (name, wish) => processCopy(oursOf(name), wish),
     hasImage: async () => true,
+    imageLayers: async () => [],
+    layerChains: async () => [],
     saveImage: async () => {
       throw new Error('this engine has no images');
     },

@@ -15,16 +15,27 @@ export async function fetchImage(caller: Caller, engine: Engine, image: string):
       .map((host) => ({ host, name: hostName(state, host) })),
   );
   const reasons: string[] = [];
+  const chains = await engine.layerChains();
   for (const { host, name } of hosts) {
-    const over = new AbortController();
+    let hasBegun = false;
+    const fetch = async (offered: string[]): Promise<void> => {
+      const over = new AbortController();
+      try {
+        const stream = await reach(caller, host, over.signal);
+        const source = await remoteImage(stream, image, offered, peerOf(caller, host));
+        hasBegun = true;
+        await carry(source, takeImage(engine, image, true));
+      } finally {
+        over.abort();
+      }
+    };
     try {
-      const stream = await reach(caller, host, over.signal);
-      const source = await remoteImage(stream, image, peerOf(caller, host));
-      return await carry(source, takeImage(engine, image, true));
+      // The engine may have lost a layer meanwhile, or keep it in another form. Then the whole image travels.
+      return await fetch(chains).catch((error) =>
+        hasBegun && chains.length > 0 ? fetch([]) : Promise.reject(error),
+      );
     } catch (error) {
       reasons.push(`${name}: ${firstLineOf(error)}`);
-    } finally {
-      over.abort();
     }
   }
   const why = reasons.length > 0 ? ` (${reasons.join('; ')})` : '';

@@ -1,15 +1,28 @@
+import { layerFilter, sharedLayers } from '../../protocol/contract/image-archive.ts';
 import { OUTPUT_ALONE } from '../engine/copy.ts';
 import type { Engine, ExecOutput, ExecSession } from '../engine/engine.ts';
 import { startSum } from '../volume-data/trailer.ts';
 
-/** Gives an image, as `takeImage` takes it. Rejects with one line if this host does not have it. */
-export async function giveImage(engine: Engine, image: string): Promise<ExecSession> {
+/** Gives an image, as `takeImage` takes it, without the layers in the receiver's `chains`. Rejects with one line if this host does not have it. */
+export async function giveImage(
+  engine: Engine,
+  image: string,
+  chains: readonly string[] = [],
+): Promise<ExecSession> {
   if (!(await engine.hasImage(image))) throw new Error(`this host has no image ${image}`);
   const over = new AbortController();
-  const layers = await engine.saveImage(image, over.signal);
+  const layers = await engine.imageLayers(image);
+  const filter = layerFilter(layers, sharedLayers(layers, chains));
+  const save = () => engine.saveImage(image, over.signal);
+  async function* archive(): AsyncIterable<Uint8Array> {
+    for await (const bytes of await save())
+      for (const piece of filter(bytes))
+        if (piece instanceof Uint8Array) yield piece;
+        else for await (const again of await save()) piece.add(again);
+  }
   async function* output(): AsyncIterable<ExecOutput> {
     const sum = startSum();
-    for await (const bytes of layers) {
+    for await (const bytes of archive()) {
       sum.add(bytes);
       yield { stream: 'stdout', bytes };
     }

@@ -14,10 +14,15 @@ export function takeImage(engine: Engine, image: string, hasTrailer: boolean): E
   // The engine's answer says why it stopped reading.
   layers.on('error', () => undefined);
   const tail = startTail();
-  const failure = engine.loadImage(layers).then(
-    async () => ((await engine.hasImage(image)) ? null : `the data has no image ${image}`),
-    (error) => firstLineOf(layers.errored ?? error),
-  );
+  const failure = engine
+    .loadImage(image, layers)
+    .then(
+      async () => ((await engine.hasImage(image)) ? null : `the data has no image ${image}`),
+      (error) => firstLineOf(layers.errored ?? error),
+    )
+    .catch(firstLineOf);
+  // Otherwise a sender would wait for ever for an engine that has stopped reading.
+  void failure.then(() => layers.destroy());
   return {
     ...OUTPUT_ALONE,
     ...resultOf(failure),

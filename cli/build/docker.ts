@@ -1,6 +1,7 @@
 /** Runs the `docker` program of this machine. */
 import { spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
+import { layerFilter } from '../../protocol/contract/image-archive.ts';
 import type { Io } from '../context.ts';
 import { CommandError } from '../failure.ts';
 import { oneLine } from '../output.ts';
@@ -54,8 +55,21 @@ export const mustDocker = async (io: Io, wish: Wish, subject: string): Promise<s
   throw new CommandError({ code: 'BAD_SPEC', message });
 };
 
-/** The layers of an image, as they come. */
-export async function* savedImage(io: Io, image: string): AsyncGenerator<Buffer> {
+/** The archive of an image as it comes, without the lowest `shared` of its `layers`. */
+export async function* imageArchive(
+  io: Io,
+  image: string,
+  layers: string[],
+  shared: number,
+): AsyncGenerator<Uint8Array> {
+  const filter = layerFilter(layers, shared);
+  for await (const bytes of savedImage(io, image))
+    for (const piece of filter(bytes))
+      if (piece instanceof Uint8Array) yield piece;
+      else for await (const again of savedImage(io, image)) piece.add(again);
+}
+
+async function* savedImage(io: Io, image: string): AsyncGenerator<Buffer> {
   const child = start(io, ['save', image]);
   let err = '';
   child.stderr.on('data', (bytes: Buffer) => {

@@ -3,6 +3,7 @@
  * registry has it.
  */
 import { Readable } from 'node:stream';
+import { sharedLayers } from '../../protocol/contract/image-archive.ts';
 import { familiarImage } from '../../protocol/contract/image-name.ts';
 import { BUILT_ID_LABEL, type ServiceSpec } from '../../protocol/contract/spec.ts';
 import type { ImageBuild } from '../compose/resolve/builds.ts';
@@ -10,13 +11,15 @@ import type { Context, Io } from '../context.ts';
 import { joinCopy } from '../copy/there.ts';
 import { CommandError } from '../failure.ts';
 import { oneLine } from '../output.ts';
-import { mustDocker, NoDocker, runDocker, savedImage } from './docker.ts';
+import { imageArchive, mustDocker, NoDocker, runDocker } from './docker.ts';
 
 /** `missing`: build only images that this machine does not have, as `docker compose up` does. `dry`: change nothing. */
 export type BuildMode = 'missing' | 'always' | 'never' | 'dry';
 
 interface Found {
   id: string;
+  /** digests of its layers, from the bottom up */
+  layers: string[];
   /** a registry has it, so hosts pull it themselves */
   isPublic: boolean;
 }
@@ -28,12 +31,12 @@ const LETTERS = 12;
 const find = async (context: Context, image: string): Promise<Found | null> => {
   const { code, out, err } = await runDocker(context.io, { args: ['image', 'inspect', image] });
   if (code === 0) {
-    const [{ Id, RepoDigests, Config }] = JSON.parse(out);
+    const [{ Id, RepoDigests, Config, RootFS }] = JSON.parse(out);
     const labels: object = Config?.Labels ?? {};
     const isBuilt = Object.keys(labels).some(
       (key) => key === BUILT_LABEL || key === 'com.docker.compose.service',
     );
-    return { id: Id, isPublic: !isBuilt && (RepoDigests?.length ?? 0) > 0 };
+    return { id: Id, layers: RootFS?.Layers ?? [], isPublic: !isBuilt && (RepoDigests?.length ?? 0) > 0 };
   }
   if (/no such (image|object)/i.test(err)) return null;
   throw new NoDocker(err.trim().split('\n')[0]);
@@ -89,14 +92,25 @@ const exactName = (image: string, id: string): string => {
   return tag === 'latest' ? `${name}:${letters}` : `${name}:${tag}-${letters}`;
 };
 
-const give = async (context: Context, image: string): Promise<void> => {
-  const { data } = await context.call('GET /images/:image', { params: { image } });
-  if (data.isHere) return;
-  context.tell(`sending ${image}`);
-  const stdin = Readable.from(savedImage(context.io, image), { objectMode: false });
+const send = async (context: Context, image: string, layers: string[], shared: number): Promise<void> => {
+  context.tell(
+    `sending ${image}${shared > 0 ? ` (${layers.length - shared} of ${layers.length} layers)` : ''}`,
+  );
+  const stdin = Readable.from(imageArchive(context.io, image, layers, shared), { objectMode: false });
   // The agent can only tell that the data broke off.
   stdin.once('error', (error) => context.tell(`docker save: ${oneLine(error.message)}`));
   await joinCopy(context, await context.imageData({ image }), image, { stdin });
+};
+
+/** Sends the layers that the agent's engine lacks, and the whole image if the engine does not accept that. */
+const give = async (context: Context, image: string, layers: string[]): Promise<void> => {
+  const { data } = await context.call('GET /images/:image', { params: { image } });
+  if (data.isHere) return;
+  const shared = sharedLayers(layers, data.chains ?? []);
+  await send(context, image, layers, shared).catch((error) => {
+    if (shared === 0) throw error;
+    return send(context, image, layers, 0);
+  });
 };
 
 /** Writes the exact image into all services that name it, also those without a `build` of their own. */
@@ -159,7 +173,7 @@ export const buildImages = async (
     const exact = found && exactName(image, found.id);
     if (exact && mode !== 'dry') {
       await mustDocker(context.io, { args: ['tag', found.id, exact] }, image);
-      await give(context, exact);
+      await give(context, exact, found.layers);
     }
     const held = found && exact ? { exact, id: found.id } : await presentImage(context, services, image);
     if (!held && mode === 'dry') context.tell(`note: ${image} would be built`);

@@ -185,8 +185,8 @@ export interface Routes extends DomainRoutes {
   'POST /copy': { body: CopyRequest; out: never };
   /** Reads or replaces the files of a volume, as a tar. Only a tar from this route, with its trailer, can be written back. */
   'POST /volume-data': { body: VolumeDataRequest; out: never };
-  /** Tells whether the Docker Engine of this host has the image of this name. */
-  'GET /images/:image': { out: { isHere: boolean } };
+  /** Tells whether the Docker Engine of this host has the image of this name. If not, `chains` names the layers that need not be sent. */
+  'GET /images/:image': { out: { isHere: boolean; chains?: string[] } };
   /** Loads the output of `docker save` into the Docker Engine of this host. Other hosts get the image from there. */
   'POST /image-data': { body: ImageDataRequest; out: never };
   /** Moves a volume to another host. Each line of the output counts the bytes copied. Closing the connection ends the move. */

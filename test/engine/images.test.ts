@@ -4,6 +4,7 @@ import type { Engine, ExecSession } from '../../agent/engine/engine.ts';
 import { giveImage } from '../../agent/images/give.ts';
 import { takeImage } from '../../agent/images/take.ts';
 import { dockerBed } from './beds.ts';
+import { carryImage } from './carry-image.ts';
 import { TEST_IMAGE, whyNoDockerd } from './dockerd.ts';
 import { isInventory, record } from './record.ts';
 
@@ -62,3 +63,19 @@ it.skipIf(without)(
     expect(await idOf()).toBe(id);
   },
 );
+
+it.skipIf(without)('arrives with its id, and without the layers that the engine has', async () => {
+  const { docker } = bed.daemon;
+  const chains = await engine.layerChains();
+  const made = await docker.createContainer({ Image: TEST_IMAGE, Cmd: ['sh', '-c', 'echo changed > /line'] });
+  await made.start();
+  await made.wait();
+  const { Id } = await made.commit({ repo: 'shop-web', tag: 'changed' });
+  await made.remove();
+  const image = docker.getImage('shop-web:changed');
+  const carry = (offered: string[]) =>
+    carryImage(engine, engine, 'shop-web:changed', offered, () => image.remove());
+  expect(await carry(chains)).toBeLessThan(50_000);
+  expect((await image.inspect()).Id).toBe(Id);
+  expect(await carry([])).toBeGreaterThan(500_000);
+});

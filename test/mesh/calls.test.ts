@@ -48,6 +48,8 @@ const desk = (exec: Engine['exec'] = never, isOperator = true): CallDesk => ({
     readTag: async () => null,
     usage: async () => ({ cpuMille: 0, memoryMille: 0 }),
     hasImage: async () => false,
+    imageLayers: async () => [],
+    layerChains: async () => [],
     saveImage: () => Promise.reject(new Error('no images')),
     loadImage: () => Promise.reject(new Error('no images')),
     containerUsage: async () => [],

@@ -12,7 +12,7 @@ export const images = {
     const isHere = await engine.hasImage(request.params['image'] ?? '').catch((error) => {
       throw new ApiError('NOT_RUNNING', firstLineOf(error));
     });
-    return { data: { isHere } };
+    return { data: { isHere, chains: isHere ? [] : await engine.layerChains() } };
   },
 } satisfies Partial<Handlers>;
 

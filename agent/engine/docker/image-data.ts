@@ -1,5 +1,6 @@
 /** Images as files, as `docker save` and `docker load` have them. */
 import type { Readable } from 'node:stream';
+import { chainKeys, MOST_CHAINS, readContents } from '../../../protocol/contract/image-archive.ts';
 import { oneLine } from '../../error-text.ts';
 import { LONGEST_TIMER_MS } from '../pace.ts';
 import { CallFailed, type Connection, field, isStatus, text } from './connection.ts';
@@ -16,6 +17,29 @@ export async function hasImage(connection: Connection, image: string, ms: number
   }
 }
 
+export async function imageLayers(connection: Connection, image: string, ms: number): Promise<string[]> {
+  const found = await connection.call(`show image ${image}`, ms, { path: `/images/${image}/json` });
+  const layers = field(field(found, 'RootFS'), 'Layers');
+  return Array.isArray(layers) ? layers : [];
+}
+
+/** The newest images come first, since the next build most likely shares their layers. */
+const MOST_IMAGES = 200;
+
+export async function layerChains(connection: Connection, ms: number): Promise<string[]> {
+  const listed = await connection.call<{ Id: string; Created: number }[]>('list images', ms, {
+    path: '/images/json',
+  });
+  const chains = new Set<string>();
+  const until = performance.now() + ms;
+  for (const { Id } of listed.sort((a, b) => b.Created - a.Created).slice(0, MOST_IMAGES)) {
+    if (performance.now() > until) break;
+    // The image may have been removed meanwhile.
+    for (const key of chainKeys(await imageLayers(connection, Id, ms).catch(() => []))) chains.add(key);
+  }
+  return [...chains].slice(0, MOST_CHAINS);
+}
+
 export const saveImage = (
   connection: Connection,
   image: string,
@@ -23,9 +47,40 @@ export const saveImage = (
 ): Promise<AsyncIterable<Uint8Array>> =>
   connection.open(`save image ${image}`, LONGEST_TIMER_MS, signal, { path: `/images/${image}/get` });
 
-/** The engine answers with status 200 and reports later what went wrong, one JSON text a line. */
-export async function loadImage(connection: Connection, data: Readable): Promise<void> {
+/** The containerd image store accepts an archive that lacks layers. Such an image is removed again, since it cannot run or be passed on. */
+export async function loadImage(
+  connection: Connection,
+  image: string,
+  data: Readable,
+  ms: number,
+): Promise<void> {
+  const info = await connection.call('tell about itself', ms, { path: '/info' });
+  const said = await loadArchive(connection, data);
+  if (!String(field(info, 'DriverStatus')).includes('io.containerd.snapshotter')) return;
+  if (!(await hasImage(connection, image, ms))) return;
+  try {
+    const unpacking = /Error unpacking image.*?(?=\\n|$)/m.exec(said)?.[0];
+    if (unpacking) throw new CallFailed(oneLine(unpacking));
+    await expectAllLayers(connection, image);
+  } catch (error) {
+    await connection.call(`remove image ${image}`, ms, { method: 'DELETE', path: `/images/${image}` });
+    throw error;
+  }
+}
+
+/** Reads the whole archive, because `docker image inspect` lists no layers of an incomplete image. */
+async function expectAllLayers(connection: Connection, image: string): Promise<void> {
+  const contents = readContents();
+  for await (const bytes of await saveImage(connection, image, new AbortController().signal))
+    contents.add(bytes);
+  if (!contents.has('manifest.json') || !contents.layerFiles().every(contents.has))
+    throw new CallFailed(`the data lacks layers of image ${image}`);
+}
+
+/** The engine answers with status 200 and reports later what went wrong, one JSON text a line. Returns these lines. */
+async function loadArchive(connection: Connection, data: Readable): Promise<string> {
   const over = new AbortController();
+  if (data.errored) throw data.errored;
   data.once('error', () => over.abort());
   const wish = { method: 'POST', path: '/images/load', query: { quiet: '1' }, tar: data } as const;
   const answer = await connection.open('load an image', LONGEST_TIMER_MS, over.signal, wish);
@@ -33,6 +88,7 @@ export async function loadImage(connection: Connection, data: Readable): Promise
   for await (const bytes of answer) said = (said + String(bytes)).slice(-10_000);
   const failed = said.split('\n').map(errorIn).find(Boolean);
   if (failed) throw new CallFailed(oneLine(failed));
+  return said;
 }
 
 function errorIn(line: string): string | undefined {

@@ -1,0 +1,67 @@
+/** Splits a tar archive into its files while it passes, and changes no byte. The command line and the agent share this for images. */
+
+/** A part of one file: all its headers, or some of its content with the padding. The archive's end counts as files without a name. */
+interface TarPiece {
+  name: string;
+  size: number;
+  bytes: Uint8Array;
+  isHeader: boolean;
+}
+
+const BLOCK = 512;
+const MOST_PAX_BYTES = 1024 * 1024;
+
+/** Reads ASCII up to the first zero byte. */
+export function textOf(bytes: Uint8Array): string {
+  const end = bytes.indexOf(0);
+  return Array.from(end < 0 ? bytes : bytes.subarray(0, end), (byte) => String.fromCharCode(byte)).join('');
+}
+
+const padded = (size: number): number => Math.ceil(size / BLOCK) * BLOCK;
+
+/** Sizes from 8 GiB on are binary, or stand in a PAX header. */
+function sizeIn(header: Uint8Array): number {
+  const field = header.subarray(124, 136);
+  return field[0] === 0x80
+    ? field.subarray(1).reduce((sum, byte) => sum * 256 + byte, 0)
+    : Math.max(0, Number.parseInt(textOf(field), 8) || 0);
+}
+
+/** Returns the length of a file's headers. A PAX header has records and the ordinary header behind it. */
+function headersLength(first: Uint8Array): number {
+  if (textOf(first.subarray(156, 157)) !== 'x') return BLOCK;
+  if (sizeIn(first) > MOST_PAX_BYTES) throw new Error('the archive has an oversized header');
+  return padded(sizeIn(first)) + 2 * BLOCK;
+}
+
+function fileOf(headers: Uint8Array): { name: string; size: number } {
+  const header = headers.subarray(-BLOCK);
+  const records = textOf(headers.subarray(BLOCK, -BLOCK));
+  const size = Number(/^\d+ size=(\d+)$/m.exec(records)?.[1] ?? sizeIn(header));
+  return { name: textOf(header.subarray(0, 100)), size };
+}
+
+/** Returns a function that takes the next bytes of the archive. */
+export function tarSplitter(): (bytes: Uint8Array) => Iterable<TarPiece> {
+  let file = { name: '', size: 0 };
+  let left = 0;
+  let headers = new Uint8Array(0);
+  const missing = (): number => (headers.length < BLOCK ? BLOCK : headersLength(headers)) - headers.length;
+  return function* (more) {
+    for (let at = 0; at < more.length; ) {
+      const bytes = more.subarray(at, at + (left || missing()));
+      at += bytes.length;
+      if (left > 0) {
+        left -= bytes.length;
+        yield { ...file, bytes, isHeader: false };
+        continue;
+      }
+      headers = Uint8Array.from([...headers, ...bytes]);
+      if (missing() > 0) continue;
+      file = fileOf(headers);
+      left = padded(file.size);
+      yield { ...file, bytes: headers, isHeader: true };
+      headers = new Uint8Array(0);
+    }
+  };
+}

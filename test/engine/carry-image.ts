@@ -1,0 +1,22 @@
+import { expectDone } from '../../agent/engine/copy.ts';
+import type { Engine } from '../../agent/engine/engine.ts';
+import { giveImage } from '../../agent/images/give.ts';
+import { takeImage } from '../../agent/images/take.ts';
+
+/** Moves an image between engines as agents do, without the layers in `chains`. Returns the bytes that travelled. */
+export async function carryImage(
+  source: Engine,
+  target: Engine,
+  image: string,
+  chains: string[],
+  meanwhile?: () => Promise<unknown>,
+): Promise<number> {
+  const pieces: Uint8Array[] = [];
+  for await (const { bytes } of (await giveImage(source, image, chains)).output) pieces.push(bytes);
+  await meanwhile?.();
+  const session = takeImage(target, image, true);
+  for (const piece of pieces) await session.write(piece);
+  session.endInput();
+  await expectDone(session);
+  return pieces.reduce((sum, { length }) => sum + length, 0);
+}

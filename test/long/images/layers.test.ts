@@ -1,0 +1,180 @@
+// Only the layers that a host lacks travel. Host 1 has the machine's Docker, host 2 a newer one, and host 3 the containerd image store.
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { openEngine } from '../../../agent/engine/engine.ts';
+import { shoal } from '../../cli/run.ts';
+import { carryImage } from '../../engine/carry-image.ts';
+import { REPO } from '../../hosts/agent.ts';
+import { type Bed, ok, until } from '../../hosts/bed.ts';
+import { running } from '../../hosts/containers.ts';
+import { WEB_IMAGE } from '../../hosts/images.ts';
+import { newerAvailable } from '../../hosts/newer-docker.ts';
+import { must, run } from '../../hosts/run.ts';
+import { HEAL_MS, mesh, untilAllAlive } from '../../hosts/scenario.ts';
+
+const ready = await newerAvailable();
+if (!ready.ok) console.warn(`left out: layers on real hosts, because ${ready.why}`);
+const OLD = '3940b113';
+const hasHistory = (await run(['git', '-C', REPO, 'cat-file', '-e', OLD])).code === 0;
+
+const BASE = Number(process.env.SHOAL_TEST_BASE_MB ?? 20) * 1e6;
+const LITTLE = 1e6;
+const HOSTS = [1, 2, 3];
+const CONTAINERD = `mkdir -p /etc/docker && mount -t tmpfs tmpfs /etc/docker &&
+  echo '{"features": {"containerd-snapshotter": true}}' > /etc/docker/daemon.json`;
+
+let bed: Bed;
+let cwd: string;
+
+const engineOf = (host: number) =>
+  openEngine(`unix://${bed.host(host).dockerSocket}`, { mesh: () => 'test', host: 'test' });
+
+async function carry(from: number, to: number, image: string, chains?: string[]): Promise<number> {
+  const [source, target] = [engineOf(from), engineOf(to)];
+  try {
+    return await carryImage(source, target, image, chains ?? (await target.layerChains()));
+  } finally {
+    await Promise.all([source.close(), target.close()]);
+  }
+}
+
+const build = async (host: number, image: string) =>
+  ok(await bed.exec(host, ['docker', 'build', '-t', image, cwd], { env: { DOCKER_BUILDKIT: '0' } }));
+const idOf = async (host: number, image: string) =>
+  ok(await bed.docker(host, 'image', 'inspect', '-f', '{{.Id}}', image));
+
+/** Bytes that the host's network card has received. */
+const received = async (host: number): Promise<number> =>
+  Number(/eth0:\s*(\d+)/.exec((await bed.exec(host, ['cat', '/proc/net/dev'])).stdout)?.[1]);
+
+/** Builds with the engine of `builder`, like a laptop, and deploys through `first`. Returns the bytes that went to it and to each host. */
+async function deploy(
+  builder: number,
+  first: number,
+  text: string,
+): Promise<{ sent: number; hosts: number[] }> {
+  writeFileSync(join(cwd, 'text'), text);
+  const before = await Promise.all(HOSTS.map(received));
+  const socket = join(cwd, '..', 'counted.sock');
+  let sent = 0;
+  const counter = createServer({ allowHalfOpen: true }, (client) => {
+    const agent = connect(bed.host(first).shoalSocket).on('error', () => client.destroy());
+    client
+      .on('error', () => agent.destroy())
+      .pipe(agent)
+      .pipe(client);
+    client.on('data', ({ length }) => {
+      sent += length;
+    });
+  }).listen(socket);
+  await once(counter, 'listening');
+  const DOCKER_HOST = `unix://${bed.host(builder).dockerSocket}`;
+  const env = { PATH: process.env.PATH ?? '', HOME: cwd, DOCKER_HOST, DOCKER_BUILDKIT: '0' };
+  const { code, err } = await shoal(['deploy', '-d', '--build', 'site'], { socket, cwd, env });
+  counter.close();
+  expect(code, err).toBe(0);
+  await until(`all hosts serve "${text}"`, HEAL_MS, async () => {
+    const tasks = await running(bed, 'site_page');
+    const pages = await Promise.all(
+      tasks.map(({ host, id }) => bed.docker(host, 'exec', id, 'cat', '/www/index.html')),
+    );
+    return pages.length === HOSTS.length && pages.every(({ stdout }) => stdout === text);
+  });
+  const hosts = (await Promise.all(HOSTS.map(received))).map((now, at) => now - before[at]!);
+  const peak = /VmHWM:\s*(.*)/.exec(readFileSync(`/proc/${bed.agentPid(first)}/status`, 'utf8'))?.[1];
+  console.log(
+    `measured: ${text}: ${sent} bytes to the first host, ${hosts.join(', ')} between hosts, peak memory ${peak}`,
+  );
+  return { sent, hosts };
+}
+
+describe.skipIf(!ready.ok)('an image with one changed line', () => {
+  beforeAll(async () => {
+    bed = await mesh('layers', 3, { newerDocker: [2, 3] });
+    await bed.stopEngine(3);
+    ok(await bed.exec(3, ['sh', '-c', CONTAINERD]));
+    await bed.startEngine(3);
+    expect((await bed.docker(3, 'info')).stdout).toContain('io.containerd.snapshotter');
+    cwd = join(bed.host(1).dir, 'site');
+    mkdirSync(cwd);
+    const service =
+      '{build: ., stop_grace_period: 0s, deploy: {mode: global, update_config: {parallelism: 0}}}';
+    writeFileSync(join(cwd, 'compose.yaml'), `services:\n  page: ${service}\n`);
+    writeFileSync(join(cwd, 'base'), randomBytes(BASE));
+    writeFileSync(join(cwd, 'Dockerfile'), `FROM ${WEB_IMAGE}\nCOPY base /base\n`);
+    await build(1, 'base:1');
+    writeFileSync(join(cwd, '.dockerignore'), 'base\n');
+    writeFileSync(join(cwd, 'Dockerfile'), 'FROM base:1\nCOPY text /www/index.html\n');
+  });
+  afterAll(() => bed?.down());
+
+  it('is deployed without its base, once the hosts have that', async () => {
+    const first = await deploy(1, 2, 'the first deploy');
+    expect(Math.min(first.sent, first.hosts[2]!)).toBeGreaterThan(BASE);
+    const second = await deploy(1, 2, 'built by the older Docker');
+    expect(second.sent).toBeLessThan(LITTLE);
+    for (const host of [2, 3]) await carry(1, host, 'base:1', []);
+    const third = await deploy(2, 2, 'built by the newer Docker');
+    expect(third.hosts[0]).toBeLessThan(LITTLE + BASE / 100);
+    const fourth = await deploy(2, 3, 'sent to the containerd image store');
+    expect(fourth.sent).toBeLessThan(LITTLE);
+    // This store refuses the older format with layers missing.
+    const fifth = await deploy(1, 3, 'sent again as a whole');
+    expect(fifth.sent).toBeGreaterThan(BASE);
+    expect(fifth.hosts[1]).toBeLessThan(LITTLE + BASE / 100);
+  });
+
+  it.each([
+    [1, 2],
+    [2, 1],
+    [2, 3],
+    [3, 1],
+    [3, 2],
+  ])('goes from host %i to host %i without its base', async (from, to) => {
+    const image = `pair:${from}-${to}`;
+    writeFileSync(join(cwd, 'text'), image);
+    for (const host of [from, to]) await carry(1, host, 'base:1', []);
+    await build(from, image);
+    expect(await carry(from, to, image)).toBeLessThan(LITTLE);
+    const { stdout } = await bed.docker(to, 'run', '--rm', '--entrypoint', 'cat', image, '/www/index.html');
+    expect(stdout).toBe(image);
+    // The containerd image store uses the digest of the manifest as the id.
+    if (from !== 3 && to !== 3) expect(await idOf(to, image)).toBe(await idOf(from, image));
+  });
+
+  it.each([1, 3])('is not kept by host %i if a layer is missing', async (to) => {
+    const image = `lacking:${to}`;
+    writeFileSync(join(cwd, 'text'), randomBytes(200_000));
+    await carry(1, 2, 'base:1', []);
+    await build(2, image);
+    const source = engineOf(2);
+    await expect(carry(2, to, image, await source.layerChains())).rejects.toThrow();
+    await source.close();
+    expect((await bed.docker(to, 'image', 'inspect', image)).code).not.toBe(0);
+    await carry(2, to, image, []);
+    ok(await bed.docker(to, 'run', '--rm', '--entrypoint', 'true', image));
+  });
+
+  it.skipIf(!hasHistory)('travels as a whole to and from a host of 0.2', async () => {
+    const tree = join(cwd, '..', 'old');
+    mkdirSync(tree);
+    await must(['sh', '-c', 'git -C "$0" archive "$1" | tar -x -C "$2"', REPO, OLD, tree]);
+    symlinkSync(join(REPO, 'node_modules'), join(tree, 'node_modules'));
+    await bed.stopAgent(1);
+    await bed.startAgent(1, { tree });
+    await untilAllAlive(bed);
+    expect((await deploy(2, 2, 'fetched by 0.2')).hosts[0]).toBeGreaterThan(BASE);
+    expect((await deploy(2, 1, 'sent to 0.2')).sent).toBeGreaterThan(BASE);
+    const { hosts } = await deploy(1, 1, 'fetched from 0.2');
+    expect(hosts[1]! + hosts[2]!).toBeGreaterThan(BASE);
+  });
+
+  it('leaves no temporary files', async () => {
+    for (const host of HOSTS)
+      await expect.poll(() => readdirSync(join(bed.host(host).dir, 'docker', 'tmp'))).toEqual([]);
+  });
+});
