@@ -46,6 +46,9 @@ describe.skipIf(!ready.ok)('a mesh of release 0.2', () => {
   const deploy = (index: number, stack: string, compose: string): Promise<string> =>
     shoal(index, ['deploy', '--timeout', '170s', '-f', '-', stack], compose);
 
+  const runningIds = async (): Promise<string[]> =>
+    scene.idsOf((await containersOf(bed)).filter((one) => one.running));
+
   /** Waits until the client on each live host finds three addresses of `web`, and each of them answers it. */
   const untilConnected = (stack: string): Promise<unknown> =>
     until(`the clients of ${stack} reach web by its name`, scene.HEAL_MS, async () => {
@@ -62,7 +65,7 @@ describe.skipIf(!ready.ok)('a mesh of release 0.2', () => {
 
   /** Gives a host another agent, and checks that no container of any host starts or ends for it. */
   async function replaceAgent(index: number, by: 'today' | 'release', stacks: string[]): Promise<void> {
-    const [before, since] = [scene.idsOf(await containersOf(bed)), Date.now()];
+    const [before, since] = [await runningIds(), Date.now()];
     await bed.stopAgent(index);
     if (by === 'today') upgraded.add(index);
     else upgraded.delete(index);
@@ -77,7 +80,7 @@ describe.skipIf(!ready.ok)('a mesh of release 0.2', () => {
     for (const stack of stacks) await untilConnected(stack);
     expect(await deploy(index, 'kept', KEPT)).toContain('unchanged');
     expect(await happeningsOf(bed, since)).toEqual([]);
-    expect(scene.idsOf(await containersOf(bed))).toEqual(before);
+    expect(await runningIds()).toEqual(before);
   }
 
   beforeAll(async () => {
@@ -131,9 +134,8 @@ describe.skipIf(!ready.ok)('a mesh of release 0.2', () => {
     { index: 3, version: '0.2' },
     { index: 1, version: 'today' },
   ])('replaces the tasks of a lost host of $version, and takes the host back', async ({ index }) => {
-    expect(
-      (await containersOf(bed)).filter(({ host, task }) => host === index && task.includes('_web')),
-    ).not.toEqual([]);
+    const webs = [...(await running(bed, 'shop_web')), ...(await running(bed, 'new_web'))];
+    expect(webs.map(({ host }) => host)).toContain(index);
     await bed.kill(index);
     for (const stack of ['shop', 'new']) await untilConnected(stack);
     await bed.raise(index);
@@ -142,12 +144,11 @@ describe.skipIf(!ready.ok)('a mesh of release 0.2', () => {
   });
 
   it('replaces no container when one agent goes back to 0.2, or when all are upgraded', async () => {
-    await until('ended containers are removed', scene.HEAL_MS, async () =>
-      (await containersOf(bed)).every((one) => one.running),
-    );
+    const before = await runningIds();
     await replaceAgent(1, 'release', ['shop', 'new']);
     for (const index of [2, 3, 1]) await replaceAgent(index, 'today', ['shop', 'new']);
     expect(await skewAt(bed.host(3))).toBe('all 3 hosts run the same version');
     expect(await shoal(3, ['exec', 'kept_db', 'cat', '/run/secrets/password'])).toBe('opensesame');
+    expect(await runningIds()).toEqual(before);
   });
 });
