@@ -28,8 +28,8 @@ type Presence = 'here' | 'lost' | 'closed';
 interface Newcomer {
   /** the host gets tasks from this time on, for `rebalanceForMs` */
   from: Millis;
-  /** true once it has accepted a task, of whatever host */
-  isServed: boolean;
+  /** true: it is back from a failure and has accepted no task since, so the next one counts as a share of the day */
+  isToCount: boolean;
   /** services that this host could not move there */
   failed: Set<string>;
 }
@@ -41,7 +41,7 @@ export interface Arrivals {
   /** stamp of each host's availability at the last look: a host may be drained and activated between two looks */
   stamps: Map<HostId, Hlc | undefined>;
   newcomers: Map<HostId, Newcomer>;
-  /** when each host last got its share, the latest time first */
+  /** when each host last got its share after a failure, the latest time first */
   shares: Map<HostId, Millis[]>;
 }
 
@@ -90,7 +90,11 @@ export function noteArrivals(state: State, arrivals: Arrivals): void {
     const hasArrived = arrivals.view === null ? before === 'closed' : before !== 'here';
     if (now !== 'here') newcomers.delete(host);
     else if (hasArrived && hasTasks && host !== state.self)
-      newcomers.set(host, { from: dueAt(state, arrivals, host, before), isServed: false, failed: new Set() });
+      newcomers.set(host, {
+        from: dueAt(state, arrivals, host, before),
+        isToCount: before === 'lost',
+        failed: new Set(),
+      });
   }
   arrivals.view = view;
 }
@@ -116,8 +120,8 @@ function dueAt(state: State, { shares }: Arrivals, host: HostId, before: Presenc
 /** Notes that this host has accepted a task. */
 export function noteShare(state: State, { newcomers, shares }: Arrivals, host: HostId): void {
   const newcomer = newcomers.get(host);
-  if (!newcomer || newcomer.isServed) return;
-  newcomer.isServed = true;
+  if (!newcomer?.isToCount) return;
+  newcomer.isToCount = false;
   shares.set(host, [state.now, ...(shares.get(host) ?? [])].slice(0, SHARES_A_DAY));
 }
 
