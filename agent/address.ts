@@ -4,7 +4,7 @@ import { networkInterfaces } from 'node:os';
 import { isForContainers } from './network/names.ts';
 import type { Settings } from './settings.ts';
 
-/** Used when this machine has no address that others reach. */
+/** Fallback for a machine without an address that other hosts can reach. */
 const NOBODYS = '127.0.0.1';
 const ROUTES = '/proc/net/route';
 
@@ -27,8 +27,8 @@ export function ownAddress(
 }
 
 /**
- * Lists every address that others may reach this host at, the likeliest first. The host cannot know which of its
- * networks a newcomer shares.
+ * Lists every address at which other hosts may reach this host, the likeliest first. This host cannot know which of
+ * its networks a joining host is on.
  */
 export function ownAddresses(settings: Pick<Settings, 'advertise' | 'listen'>): string[] {
   const first = currentAddress(settings);
@@ -36,7 +36,7 @@ export function ownAddresses(settings: Pick<Settings, 'advertise' | 'listen'>): 
   return [...new Set([first, ...reachable(networkInterfaces()).map(({ address }) => address)])];
 }
 
-/** Returns the advertised address, or a present one if the machine has lost it since the start. */
+/** Returns the advertised address, or a current address if the machine has lost the advertised one since the start. */
 export function currentAddress({ advertise, listen }: Pick<Settings, 'advertise' | 'listen'>): string {
   const all = Object.values(networkInterfaces()).flatMap((entries) => entries ?? []);
   return all.some(({ address }) => address === advertise) ? advertise : ownAddress(listen.address);

@@ -1,4 +1,4 @@
-/** Tells boots of the machine (rule C4) and starts of the agent apart. */
+/** Identifies each boot of the machine (rule C4) and each start of the agent. */
 import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -29,8 +29,8 @@ export function countStart(dataDir: string, wall: number): number {
 }
 
 /**
- * Raises the count above the one that another host has used with this host's key. False: the file could not be
- * written.
+ * Raises the start count above the count that another host has used with this host's key. False: the file could not
+ * be written.
  */
 export const raiseStarts = (dataDir: string, told: number): boolean =>
   keepStarts(dataDir, startsAbove(storedStarts(dataDir), told));

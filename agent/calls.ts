@@ -29,7 +29,7 @@ import type { FirewallCheck } from './network/firewall-check.ts';
 import type { Network } from './network/network.ts';
 import type { MoveWish } from './volume-data/move.ts';
 
-/** Everything that calls are answered from. */
+/** The context that call handlers work with. */
 export interface CallDesk {
   engine: Engine;
   events: EventRing;
@@ -38,15 +38,15 @@ export interface CallDesk {
   domains(): Domains;
   /** ended containers of a service that this host still has */
   endedOf(service: string): EndedContainer[];
-  /** true: this member may do what operators do */
+  /** true if that host has the operator role */
   isOperator(host: HostId): boolean;
-  /** where a checkup finds a member; null: no member has this id */
+  /** the addresses at which a network check reaches a member; null: no member has this id */
   targetOf(host: HostId, echoPort: number | null): Target | null;
   /** replaces the container of a task on this host; null: the restart has begun */
   restart(slot: string): Promise<Failure | null>;
-  /** deletes a volume of this host; null: it is gone */
+  /** deletes a volume of this host; null: the volume is gone */
   removeVolume(volume: string): Promise<Failure | null>;
-  /** gives a volume of this host away */
+  /** moves a volume of this host to another host */
   moveVolume(wish: MoveWish): Promise<ExecSession>;
   log: Log;
 }

@@ -1,23 +1,23 @@
 /**
- * Claims names that only one process of this machine may hold. They live in the kernel, since files would outlive a
- * crash.
+ * Named locks that only one process of this machine may hold. They are abstract sockets, since lock files would
+ * outlive a crash.
  */
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 
-/** Time to wait for the holder's process id: the holder may be a program that never answers. */
+/** Timeout for the holder's pid: the holder may be a program that never answers. */
 const ANSWER_MS = 1_000;
 
 export interface Claim {
   /**
-   * the process that has the name, ` (process 12)`, or '' if it does not answer; null: the name is ours until
+   * the process that holds the lock, as ` (process 12)`, or '' if it does not answer; null: we hold the lock until
    * `release`
    */
   holder: string | null;
   release(): void;
 }
 
-/** Claims a name within this network namespace. Agents in containers that use the host's network see it too. */
+/** Takes a lock within this network namespace. Agents in containers on the host's network see the lock too. */
 export async function claim(name: string): Promise<Claim> {
   // Every user of this machine can connect, so each connection is closed at once and its errors are ignored.
   const server = createServer((asker) => {

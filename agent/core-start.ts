@@ -27,7 +27,7 @@ export function restoredOf(settings: Settings, identity: Identity, crypto: HostC
       port: settings.listen.port,
       labels: settings.labels,
       boot: readBootId(settings.runDir),
-      // Hosts before 0.3.0 print this text whole, so they tell builds apart too.
+      // Hosts before 0.3.0 print this text unchanged, so they show the build too.
       version: BUILD === undefined ? VERSION : `${VERSION}+${BUILD}`,
       nonce: nonceAt(Date.now(), randomInt(2 ** 32 - 1)),
     },
@@ -37,8 +37,8 @@ export function restoredOf(settings: Settings, identity: Identity, crypto: HostC
 }
 
 function roleOf(identity: Identity, crypto: Parameters<typeof verifyChain>[2]): 'operator' | 'worker' {
-  // Use the certificate's start if the clock is behind it: a host without a clock battery was admitted all the same
-  // (rule R13).
+  // If the clock is behind the certificate's start, verify at that start. A host without a clock battery was still
+  // admitted (rule R13).
   const begun = Math.max(Date.now(), ...identity.chain.map(({ notBefore }) => notBefore));
   const verdict = verifyChain(identity.chain, identity.mesh, crypto, begun);
   if (!verdict.ok) throw new Error(`the certificate of this host is not valid: ${verdict.why}`);

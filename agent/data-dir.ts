@@ -26,18 +26,19 @@ export function checkWritable(flag: string, dir: string, mode: number): void {
     const code = error instanceof Error && 'code' in error ? String(error.code) : '';
     const why = REASONS[code] ?? (error instanceof Error ? error.message : String(error));
     const text = `--${flag} ${dir} cannot be used: ${why}; run as root or give another folder`;
-    // A wrong flag needs an operator, so the service manager must not retry. A full disk may get better.
+    // A wrong flag needs an operator, so the service manager must not retry. A full or failing disk may recover.
     throw ['EROFS', 'ENOSPC', 'EIO'].includes(code) ? new Error(text) : new SettingsError(text);
   }
 }
 
 /**
- * Holds a folder for this process until it ends. The store has its own lock, but a host that is in no mesh yet has no
+ * Locks a folder until this process ends. The store has its own lock, but a host that is in no mesh yet has no
  * store.
  */
 export async function claimDataDir(dir: string): Promise<void> {
   if (process.platform !== 'linux') return;
-  // Containers may see one folder under several paths, or several under one path, so the name is made from its inode.
+  // Name the lock by the inode: containers may see one folder under several paths, or several folders under one
+  // path.
   const { dev, ino } = statSync(dir);
   const { holder } = await claim(`shoal-data-${dev}-${ino}`);
   if (holder !== null)

@@ -35,7 +35,7 @@ export function createDrivers(parts: {
   const { store, mesh, multicast, seeds, engine, dns, beats, events, network, log, quit, turned, dataDir } =
     parts;
   let startsTold: number | undefined;
-  /** One message often goes to several hosts. */
+  /** Caches encoded messages, since one message often goes to several hosts. */
   const encoded = new WeakMap<Message, Uint8Array>();
   return {
     now: () => performance.now(),

@@ -3,7 +3,7 @@ export const textOf = (error: unknown): string => (error instanceof Error ? erro
 
 export const firstLineOf = (error: unknown): string => textOf(error).split('\n')[0] ?? '';
 
-/** Longer texts keep this much of each end, since engines quote a whole command before they name the fault. */
+/** Characters that a long text keeps of each end, since engines quote a whole command before they name the fault. */
 const START = 100;
 const END = 199;
 

@@ -1,6 +1,6 @@
 /**
- * Keeps the newest events of this host in memory and in two files of bounded size, so that they outlive the agent. No
- * decision reads them, so they are not synced, and a full disk only loses some.
+ * Keeps this host's newest events in memory and in two files of bounded size, so that they outlive the agent. No
+ * decision depends on events, so the files are not synced, and a full disk only loses some events.
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { appendFile, rename } from 'node:fs/promises';
@@ -23,7 +23,7 @@ export interface EventRing {
 export interface RingBounds {
   /** events kept in memory and read back at the start */
   events: number;
-  /** a larger file is put aside; one older file is kept */
+  /** the file is rotated above this size; one older file is kept */
   fileBytes: number;
 }
 
@@ -64,7 +64,8 @@ export function openEventRing(dataDir: string, log: Log, bounds: RingBounds = BO
   const older = `${file}.1`;
   const listeners = new Set<(event: MeshEvent) => void>();
   const held = new Map([older, file].flatMap(readEvents).map((event) => [event.id, event]));
-  // Begin with a new line: the last agent may have been cut off within one, and ours would be lost with it.
+  // Begin with a newline: the last agent may have died in the middle of a line, which would corrupt our first
+  // event.
   let unwritten: string[] = ['\n'];
   let writing: Promise<void> | null = null;
   let isComplained = false;
@@ -91,7 +92,8 @@ export function openEventRing(dataDir: string, log: Log, bounds: RingBounds = BO
 
   return {
     add(event) {
-      // Several rows of one change may report one event twice. The second replaces the first if it says more.
+      // Several rows of one change may report the same event. The second report replaces the first if its text
+      // differs.
       if (held.get(event.id)?.text === event.text) return;
       held.delete(event.id);
       held.set(event.id, event);

@@ -1,4 +1,4 @@
-/** Puts one question to many hosts at once. */
+/** Sends the same request to many hosts at once. */
 import type { HostId } from '../../protocol/identity.ts';
 import { hostState, knownHosts } from '../../protocol/membership/view.ts';
 import type { Peer } from '../calls/opening.ts';

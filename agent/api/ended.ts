@@ -1,4 +1,4 @@
-/** Finds the ended containers of a service by asking each host for those that it has kept. */
+/** Finds the ended containers of a service by asking each host which containers it has kept. */
 
 import type { HostId } from '../../protocol/identity.ts';
 import { hostName, hostState, knownHosts } from '../../protocol/membership/view.ts';
@@ -25,11 +25,11 @@ export interface EndedSearch {
 
 const AWAY = new Error('it does not answer');
 
-/** Longest wait for a host. It is asked again after its claims have changed. */
+/** Timeout for a host's answer. The host is asked again once its claims have changed. */
 const ASK_MS = 2_000;
 
 interface Asked {
-  /** the host's claims on the service at that moment: it writes one whenever a task ends */
+  /** the host's claims on the service when it was asked; a host writes a claim whenever a task ends */
   claims: string;
   containers: EndedContainer[];
   error?: unknown;

@@ -1,6 +1,6 @@
 /**
- * Merges the events of several hosts into one story, so that each thing is reported once. Equal ids or equal topics
- * at about the same time are one event.
+ * Merges the events of several hosts into one list without duplicates. Events are duplicates if they have the same
+ * id, or the same topic at about the same time.
  */
 import type { EventInfo } from '../../protocol/contract/api.ts';
 import type { MeshEvent } from '../../protocol/events.ts';
@@ -13,16 +13,19 @@ export interface Story {
   take(heldMs?: number): EventInfo[];
 }
 
-/** Events of one topic within this time are the same: verdicts on a host, and news of its return, spread within seconds. */
+/**
+ * Events with the same topic within this time are duplicates: all hosts learn of a failure or a return within
+ * seconds.
+ */
 const SAME_MS = 30_000;
-/** Events remembered to recognise repetitions. One host keeps far fewer. */
+/** Most events remembered to detect duplicates. A single host keeps far fewer. */
 const MOST_KNOWN = 50_000;
 const MOST_OF_TOPIC = 200;
 
 interface Chapter {
   event: MeshEvent;
   seenBy: Set<string>;
-  /** time when it came, by the reader's monotonic clock */
+  /** arrival time, by this host's monotonic clock */
   heardAt: number;
 }
 
@@ -32,8 +35,8 @@ export function createStory(): Story {
   let untold: Chapter[] = [];
 
   /**
-   * Finds the nearest event of this topic that this host has not reported yet. A second report by the same host means
-   * that it happened again.
+   * Finds the event of this topic that is nearest in time and that `teller` has not reported yet. A second report
+   * by the same host is a new occurrence.
    */
   function ofTopic({ topic, stamp }: MeshEvent, teller: string): Chapter | undefined {
     const apartMs = (chapter: Chapter): number => Math.abs(hlcWall(stamp) - hlcWall(chapter.event.stamp));

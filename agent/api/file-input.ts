@@ -44,7 +44,7 @@ export function contentOf({ kind, name, content: text = '', folder }: FileInput)
 
 const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
 
-/** The content as a request would have it, for a backup. Null stays null: this host cannot read it. */
+/** Converts a file's content to the form of a request, for a backup. Returns null if this host cannot read the file. */
 export function inputOf(
   held: Pick<Content, 'bytes' | 'isFolder'> | null,
 ): Pick<FileInput, 'content' | 'folder'> | null {

@@ -1,11 +1,14 @@
-/** Asks all hosts for volumes that a command needs, before shoal makes empty ones of these names (rule D3). */
+/**
+ * Searches all hosts for the volumes that a command needs, before shoal creates empty volumes of these names (rule
+ * D3).
+ */
 import type { Command } from '../../protocol/input.ts';
 import { type VolumeFindings, volumesToFind } from '../../protocol/volumes/search.ts';
 import { remoteVolumes } from '../calls/volumes.ts';
 import type { Member } from '../member.ts';
 import { askHosts, presentHosts } from './ask-hosts.ts';
 
-/** A deploy waits this long for hosts that do not answer, and names them. */
+/** Timeout for a host's answer. A deploy names the hosts that timed out. */
 const SEARCH_MS = 2_000;
 
 export async function findVolumes(member: Member, wanted: Command): Promise<VolumeFindings> {

@@ -20,8 +20,8 @@ const withoutParts = (chosen: readonly Chosen[]): Chosen[] => {
 };
 
 /**
- * Writes all lines until the logs end. While following, `find` runs again every second; null: nothing has these names
- * any more.
+ * Writes all lines until the logs end. While following, `find` runs again every second. `find` returns null when
+ * the names no longer match anything.
  */
 export async function readSeveral(
   member: Member,

@@ -17,9 +17,9 @@ export interface EventWish {
   matches(event: MeshEvent): boolean;
 }
 
-/** Longest wait for a host's events when not following. */
+/** Timeout for a host's events when not following. */
 const GATHER_MS = 3_000;
-/** While following, an event waits this long for older ones of other hosts. */
+/** While following, an event is delayed this long, so that older events of other hosts can be sorted before it. */
 const HOLD_MS = 300;
 const AGAIN_MS = 1_000;
 
@@ -65,7 +65,7 @@ async function askOnce(gathering: Gathering, host: HostId, signal: AbortSignal):
   }
 }
 
-/** Adds a host's events to the story. */
+/** Reads a host's events into the merged list. */
 async function read(
   { member, wish, story }: Gathering,
   host: HostId,

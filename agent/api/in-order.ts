@@ -1,14 +1,14 @@
 /** Merges the lines of several logs in order of time. */
 import type { LogLine } from '../../protocol/contract/api.ts';
 
-/** Longest time that the others wait for a log that brings no line. Its lines then come out of order. */
+/** Timeout for a log's next line. After that the other logs go on, and this log's lines come out of order. */
 const PATIENCE_MS = 2_000;
 const LOOK_MS = 250;
 
 interface Reader {
   iterator: AsyncIterator<LogLine>;
   head: LogLine | null;
-  /** since when the next line is awaited; null: it is here, or the log has ended */
+  /** when the wait for the next line began; null: the line has arrived, or the log has ended */
   awaitedSince: number | null;
   isOver: boolean;
 }
@@ -55,7 +55,7 @@ async function readNext(reader: Reader): Promise<void> {
   reader.head = done ? null : value;
 }
 
-/** Returns the reader with the earliest line. Null while an earlier one may still come. */
+/** Returns the reader with the earliest line. Null while another log may still deliver an earlier line. */
 function firstOf(readers: Reader[]): Reader | null {
   const now = performance.now();
   let first: Reader | null = null;
@@ -66,7 +66,7 @@ function firstOf(readers: Reader[]): Reader | null {
   return first;
 }
 
-/** Compares times. A line without one goes first. */
+/** Compares the timestamps of two lines. A line without a timestamp goes first. */
 const isEarlier = (line: LogLine, than: LogLine | null): boolean => (line.at ?? '') < (than?.at ?? '');
 
 /** Yields the last lines only. Lines of shoal itself pass at once. */

@@ -1,7 +1,4 @@
-/**
- * Writes an answer as fast as the client reads: a slow client slows its writers down, and nothing
- * piles up here.
- */
+/** Streams an answer with backpressure: a slow client slows the writers down, so nothing is buffered here. */
 import type { ServerResponse } from 'node:http';
 import { roomIn } from '../engine/writing.ts';
 

@@ -34,7 +34,7 @@ export interface LogWish {
 type Origin = Pick<TaskContainer, 'task' | 'host' | 'hostId'> & { taskId?: string };
 
 export interface LogReader {
-  /** Reads on from where the last reading stopped. `tail` replaces the one of the wish. Never throws. */
+  /** Continues where the last read stopped. `tail` overrides the `tail` of the options. Never throws. */
   read(source: TaskContainer, tail?: number): AsyncGenerator<LogLine>;
   /** true if there may be more to read */
   isDue(source: TaskContainer): boolean;
@@ -43,17 +43,20 @@ export interface LogReader {
   trouble(source: Origin, error: unknown): Generator<LogLine>;
 }
 
-/** Remembers how far a container's log was read: up to the stamp `at`, with `ofStamp` lines of that stamp. */
+/**
+ * The read position in a container's log: the last timestamp `at`, and the number of lines read with that
+ * timestamp.
+ */
 interface Progress {
   at: string;
   ofStamp: number;
   isReading: boolean;
-  /** true once it was read to its end */
+  /** true once the log was read to its end */
   isWhole: boolean;
-  /** true if its lines have stamps, so that reading can continue from one */
+  /** true if the lines have timestamps, so that reading can resume from a timestamp */
   resumable: boolean;
   notBefore: number;
-  /** true once its fault was reported */
+  /** true once an error of this log was reported */
   failed: boolean;
 }
 
@@ -63,7 +66,7 @@ const AGAIN_MS = 1_000;
 const STEADY_MS = 2_000;
 /** The clocks of two hosts may differ by this much when a container's age is judged. */
 const CLOCKS_MS = 2_000;
-/** A container found this soon after the start was there before. */
+/** A container that is found this soon after reading began counts as old, so `tail` applies to it. */
 const BEGINNING_MS = 250;
 
 const GOES_ON = new Set<TaskState>(['running', 'unhealthy', 'starting']);
@@ -89,7 +92,7 @@ export function logReader(member: Member, wish: LogWish, signal: AbortSignal): L
   async function* readOn(source: TaskContainer, tail = wish.tail): AsyncGenerator<LogLine> {
     const progress = read.get(source.containerId) ?? newProgress();
     read.set(source.containerId, progress);
-    // Without stamps, reading again would repeat the log from its beginning.
+    // Without timestamps, reading again would repeat the log from its beginning.
     if (!progress.resumable) return;
     progress.isReading = true;
     progress.isWhole = false;
@@ -129,7 +132,8 @@ export function logReader(member: Member, wish: LogWish, signal: AbortSignal): L
       return;
     }
     const stream = await reach(member, source.hostId, signal);
-    // Wait before the host counts as answering: one that closes every call at once would be reported each time.
+    // Wait before the host counts as answering. Otherwise a host that closes every call at once is reported each
+    // time.
     const steady = setTimeout(() => silent.delete(source.hostId), STEADY_MS);
     try {
       yield* remoteLogs(stream, { container: source.container, ...options });
@@ -139,8 +143,8 @@ export function logReader(member: Member, wish: LogWish, signal: AbortSignal): L
   }
 
   /**
-   * Chooses what to read: the rest of a log that broke off, all of a container that started while we follow, else
-   * what was asked for.
+   * Chooses the range to read: the rest of an interrupted log, the whole log of a container that started while
+   * following, else the requested range.
    */
   function rangeOf({ sinceMs: changedMs }: TaskContainer, { at }: Progress, tail: number | undefined): Range {
     if (at !== '') return { tail: undefined, sinceMs: Date.parse(at) };
@@ -199,7 +203,7 @@ const newProgress = (): Progress => ({
   failed: false,
 });
 
-/** Notes the newest stamp that was read, since the two streams of a container may be slightly out of order. */
+/** Records the newest timestamp that was read, since stdout and stderr may be slightly out of order. */
 function note(progress: Progress, at: string): void {
   progress.resumable = at !== '';
   if (at === progress.at) progress.ofStamp += 1;

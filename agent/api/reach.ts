@@ -14,7 +14,10 @@ export interface Caller {
 
 const REACH_MS = 2_000;
 
-/** Opens the call. The deadline covers only the opening; the call itself lasts until `signal` aborts, which may take days. */
+/**
+ * Opens the call. The timeout covers only the opening; the call itself lasts until `signal` aborts, which may take
+ * days.
+ */
 export async function reach(member: Caller, host: HostId, signal: AbortSignal): Promise<CallStream> {
   const late = new AbortController();
   const timer = setTimeout(() => late.abort(), REACH_MS);
@@ -28,7 +31,7 @@ export async function reach(member: Caller, host: HostId, signal: AbortSignal): 
   }
 }
 
-/** Rejects when the signal aborts, since a dial that is under way does not notice it. */
+/** Rejects when the signal aborts. A dial in progress ignores the signal. */
 const rejectedBy = (signal: AbortSignal): Promise<never> =>
   new Promise((_, reject) => {
     signal.addEventListener('abort', () => reject(new Error('too late')), { once: true });

@@ -1,4 +1,4 @@
-/** Reads the body of a request, within a limit of size and of time. */
+/** Reads the body of a request, with a size limit and a timeout. */
 import type { IncomingMessage } from 'node:http';
 import { ApiError } from './handler.ts';
 

@@ -22,20 +22,26 @@ import { matchRoute } from './router.ts';
 import { joinSession } from './session.ts';
 import { readUpgradeBody, refuseUpgrade } from './upgrade.ts';
 
-/** All clients of the socket share these connections. Streams may take only half, which leaves room for commands. */
+/**
+ * Connection limits for all clients of the socket together. Streams may take only half, so that commands still
+ * work.
+ */
 const CONNECTIONS_MAX = 512;
 const STREAMS_MAX = 256;
-/** Connections that may wait to be accepted, so that a command is not refused in a rush. */
+/** Length of the listen queue, so that a command is not refused during a burst of connections. */
 const BACKLOG = 4_096;
 /** `docker build` sends its arguments in the path, and the logins of all registries in a header. */
 const MAX_HEAD_BYTES = 128 * 1024;
 const ROUTES = [...(Object.keys(HANDLERS) as Route[]), ...STREAMS, ...UPGRADES] as const;
 
-/** All other paths are Docker's. Containers get only those. */
+/** True for a path of shoal's own API. All other paths, and all requests from containers, go to the Docker API. */
 const isOwn = ({ isMounted }: Desk, { url = '' }: IncomingMessage): boolean =>
   !isMounted && url.startsWith('/shoal/');
 
-/** Opens the socket, and with a Docker on this machine also the one for containers. Rejects with one line when that fails. */
+/**
+ * Opens the API socket and, if Docker runs on this machine, the socket for containers. Rejects with one line on
+ * failure.
+ */
 export async function startApi({ socket, engine }: Settings, host: Host, log: Log): Promise<Server[]> {
   const parts = { host, log, engine: dialOf(engine) };
   const servers = [await listen(socket, { ...parts, isMounted: false })];
@@ -56,7 +62,7 @@ async function listen(socket: string, parts: Omit<Desk, 'room' | 'countStream'>)
   const room = keepRoom(server, { most: CONNECTIONS_MAX, mostOfOne: CONNECTIONS_MAX });
   const desk: Desk = { ...parts, room, countStream: streamCounter() };
   server.on('upgrade', (request, socket, head) => void upgrade(desk, request, socket, head));
-  // An image on its way to the engine may take any time. Bodies that the agent reads have their own deadline.
+  // Uploading an image to the engine may take any time. Bodies that the agent reads have their own timeout.
   server.requestTimeout = 0;
   // Docker's clients expect idle connections to stay open.
   server.keepAliveTimeout = 0;
@@ -67,13 +73,13 @@ async function listen(socket: string, parts: Omit<Desk, 'room' | 'countStream'>)
     );
     server.listen({ path: socket, backlog: BACKLOG }, resolve);
   });
-  // An error of accepting a connection, as without free descriptors, must not end the agent.
+  // A failed accept, as when file descriptors run out, must not end the agent.
   server.removeAllListeners('error').on('error', (error) => log('warn', `API: ${error.message}`));
   chmodSync(socket, 0o600);
   return server;
 }
 
-/** Deletes a socket file that no agent answers on. Throws if another agent does, or if it is another kind of file. */
+/** Deletes a stale socket file. Throws if another agent answers on the socket, or if the file is not a socket. */
 async function clearSocket(socket: string): Promise<void> {
   mkdirSync(dirname(socket), { recursive: true });
   const there = lstatSync(socket, { throwIfNoEntry: false });
@@ -101,7 +107,7 @@ async function serve(desk: Desk, message: IncomingMessage, response: ServerRespo
       body: parseJson(await readBody(message)),
       host,
     };
-    // The request is complete: protect its connection until it is answered.
+    // The request is complete: protect its connection from eviction until the answer is sent.
     response.once('close', desk.room.occupy(message.socket));
     if (isUpgrade(found.route))
       throw new ApiError('BAD_REQUEST', `${url.pathname} needs an upgraded connection`);
@@ -132,7 +138,7 @@ function streamCounter(): Desk['countStream'] {
   };
 }
 
-/** Runs an answer that may last for ever. Throws when too many are open. */
+/** Runs a streaming answer, which may never end. Throws when too many streams are open. */
 async function streaming(desk: Desk, run: () => Promise<void>): Promise<void> {
   const done = desk.countStream();
   try {
@@ -144,7 +150,7 @@ async function streaming(desk: Desk, run: () => Promise<void>): Promise<void> {
 
 async function upgrade(desk: Desk, message: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
   const { host, log, room } = desk;
-  // A client that is gone has ended its connection. The error must not end the agent.
+  // Ignore socket errors: a client that disconnects must not end the agent.
   socket.on('error', () => undefined);
   try {
     if (!isOwn(desk, message)) return await upgradeDocker(desk, message, head);

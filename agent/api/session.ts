@@ -1,6 +1,6 @@
 /**
- * Connects a client to something that runs in a task's container, on any host. The upgraded connection carries frames
- * both ways (protocol/contract/exec-frames.ts) until the exit code.
+ * Connects a client to a command or file copy in a task's container, on any host. The upgraded connection carries
+ * frames both ways (protocol/contract/exec-frames.ts) until the exit code.
  */
 import type { Duplex } from 'node:stream';
 import {
@@ -44,7 +44,7 @@ export async function beginIn(request: Request, target: string, beginning: Begin
   });
 }
 
-/** A host that has something, and how messages say so. */
+/** The host of a task or volume, with the words that error messages use for it. */
 interface Place {
   hostId: HostId;
   host: string;

@@ -1,10 +1,10 @@
-/** Asks registries what tags mean now, before a command that names them, so that all hosts run one digest. */
+/** Resolves a command's image tags to digests at their registries, so that all hosts run the same image. */
 
 import { type TagFinding, type TagFindings, tagsToRead } from '../../protocol/commands/pin.ts';
 import type { Command } from '../../protocol/input.ts';
 import type { Member } from '../member.ts';
 
-/** Asks for all tags at once, each with a short deadline. */
+/** Resolves all tags in parallel, each with a short timeout. */
 export async function findTags({ engine, loop }: Member, wanted: Command): Promise<TagFindings> {
   const images = loop.read((state) => tagsToRead(state, wanted));
   const findings = await Promise.all(

@@ -1,4 +1,4 @@
-/** Finds the tasks that a command means by several names at once. */
+/** Finds the tasks that a list of service, task, stack and host names refers to. */
 import type { TargetInfo, TaskInfo } from '../../protocol/contract/api.ts';
 import type { Failure } from '../../protocol/contract/errors.ts';
 import type { HostId } from '../../protocol/identity.ts';
@@ -27,7 +27,7 @@ export function findTargets(state: State, names: string): Chosen[] | Failure {
   return found.find(isFailure) ?? found.flatMap((meant) => (isFailure(meant) ? [] : meant.chosen));
 }
 
-/** True if the task is among the chosen ones. */
+/** True if the task is in `chosen`. */
 export const isChosen = (
   chosen: readonly Chosen[],
   { name, serviceId, hostId }: Pick<TaskInfo, 'name' | 'serviceId' | 'hostId'>,

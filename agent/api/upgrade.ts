@@ -1,4 +1,4 @@
-/** Handles connections that leave HTTP. Node does not read the body of a request that asks for an upgrade, so this does. */
+/** Handles HTTP upgrades. Node does not read the body of an upgrade request, so this module reads it. */
 import { type IncomingMessage, STATUS_CODES } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { type Failure, httpStatus } from '../../protocol/contract/errors.ts';

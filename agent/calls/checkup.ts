@@ -30,8 +30,8 @@ const reached = object({
 });
 
 /**
- * Takes part in a check. The caller names hosts, and this host uses the addresses that it knows itself: a caller
- * cannot make it try addresses in networks that only it reaches.
+ * Takes part in a network check. The caller names only hosts, and this host looks up their addresses itself. So a
+ * caller cannot make this host probe other addresses in its private networks.
  */
 export async function serveCheckup(
   { network, firewall, targetOf }: Pick<CallDesk, 'network' | 'firewall' | 'targetOf'>,
@@ -58,7 +58,7 @@ export async function serveCheckup(
   }
 }
 
-/** Makes another host's check look like one of this host. */
+/** Starts the check on another host, and returns the same interface as a local check. */
 export async function remoteCheckup(stream: CallStream, peer: Peer): Promise<Checkup> {
   await begin(stream, 'checkup', {}, peer);
   const next = async (): Promise<unknown> => {

@@ -1,4 +1,7 @@
-/** The call `docker`: a connection to the engine of another host. Its first message names the engine's version; all others are plain bytes. */
+/**
+ * The call `docker`: a connection to the engine of another host. The first message names the engine's API version;
+ * all later messages are plain bytes.
+ */
 import { Duplex } from 'node:stream';
 import { decode, encode } from '../../protocol/wire/codec.ts';
 import { integer, object } from '../../protocol/wire/shape.ts';
@@ -54,7 +57,7 @@ function socketOf(stream: CallStream): Duplex {
     write: (bytes, _encoding, done) => void send(bytes).then(() => done(), done),
     final: (done) => void stream.end().then(() => done()),
     destroy(error, done) {
-      // After a regular end the last bytes may still be on their way.
+      // Do not abort after a regular end: the last bytes may still be in transit.
       if (!socket.readableEnded || !socket.writableFinished) stream.abort('the connection was closed');
       done(error);
     },

@@ -6,7 +6,7 @@ import type { CallStream } from '../mesh/mesh.ts';
 import { accept, begin, type Peer } from './opening.ts';
 
 const request = object({ service: text(200) });
-/** Most containers in one answer, as a message has a size limit. A host keeps one for each slot. */
+/** Most containers in one answer, as a message has a size limit. A host keeps one ended container for each slot. */
 const MOST = 2_000;
 const answer = object({
   containers: list(

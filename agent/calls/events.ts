@@ -1,4 +1,4 @@
-/** The call `events`: what another host recorded. */
+/** The call `events`: the events that another host has recorded. */
 
 import type { MeshEvent } from '../../protocol/events.ts';
 import { decode, encode } from '../../protocol/wire/codec.ts';
@@ -20,7 +20,7 @@ export async function serveEvents(ring: EventRing, request: unknown, stream: Cal
   await stream.end();
 }
 
-/** Yields the recorded events, then, with `follow`, each new one until the signal aborts. */
+/** Yields the recorded events, then, with `follow`, each new event until the signal aborts. */
 export async function* eventsOf(
   ring: EventRing,
   { follow, sinceMs }: EventsRequest,

@@ -37,7 +37,7 @@ export function serveExec(
   return serveSession(isOperator, () => engine.exec(container, wish), stream);
 }
 
-/** Connects a caller on another host to something that runs in a container here. */
+/** Connects a caller on another host to a session on this host, such as a command in a container. */
 export async function serveSession(
   isOperator: boolean,
   begin: () => Promise<ExecSession>,

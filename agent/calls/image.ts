@@ -7,16 +7,19 @@ import type { CallStream } from '../mesh/mesh.ts';
 import { remoteSession, serveSession } from './exec.ts';
 import type { Peer } from './opening.ts';
 
-/** `chains`: the layers that the caller has. Hosts of 0.2 neither send nor read it, so the whole image travels. */
+/**
+ * `chains`: the layers that the caller has. Hosts of 0.2 neither send nor read this field, so the whole image is
+ * sent.
+ */
 const wanted = object({ image: text(500), chains: optional(list(text(16), MOST_CHAINS)) });
 
-/** Hosts that joined as workers run tasks too, so they get images. */
+/** Workers may fetch images too, since they run tasks. */
 export function serveImage(engine: Engine, request: unknown, stream: CallStream): Promise<void> {
   const { image, chains } = wanted(request, 'request');
   return serveSession(true, () => giveImage(engine, image, chains), stream);
 }
 
-/** Throws CallRefused when the other host does not have it. */
+/** Throws CallRefused when the other host does not have the image. */
 export const remoteImage = (
   stream: CallStream,
   image: string,

@@ -1,4 +1,4 @@
-/** The call `moveVolume`: another host gives a volume away, with the tasks that need it. */
+/** The call `moveVolume`: asks the host that has a volume to move it, with the tasks that need it, to another host. */
 import { object, optional, text } from '../../protocol/wire/shape.ts';
 import type { ExecSession } from '../engine/engine.ts';
 import type { CallStream } from '../mesh/mesh.ts';
@@ -19,6 +19,6 @@ export function serveMoveVolume(
   return serveSession(isOperator, () => move(wish), stream);
 }
 
-/** Throws CallRefused when the other host cannot give the volume away. */
+/** Throws CallRefused when the other host cannot move the volume. */
 export const remoteMoveVolume = (stream: CallStream, wish: MoveWish, peer: Peer): Promise<ExecSession> =>
   remoteSession(stream, 'moveVolume', wish, peer);

@@ -4,7 +4,7 @@ import { decode, encode } from '../../protocol/wire/codec.ts';
 import { flag, object, optional, text } from '../../protocol/wire/shape.ts';
 import type { CallStream } from '../mesh/mesh.ts';
 
-/** The called host as operators know it. */
+/** The called host's name and version, for error messages. */
 export interface Peer {
   name: string;
   version: string;

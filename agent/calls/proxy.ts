@@ -1,4 +1,7 @@
-/** The calls `proxy` and `entry`: what the proxy of another host serves, and what that host finds when it tries ports and names. */
+/**
+ * The calls `proxy` and `entry`: the status of another host's proxy, and that host's test of published ports and
+ * domains.
+ */
 import { decode, encode } from '../../protocol/wire/codec.ts';
 import { flag, list, nullable, object, text } from '../../protocol/wire/shape.ts';
 import type { ProxyStatus } from '../domains/proxy/proxy.ts';
@@ -31,7 +34,7 @@ export const serveProxy = (own: ProxyStatus, stream: CallStream): Promise<void> 
 export const remoteProxy = async (stream: CallStream, peer: Peer): Promise<ProxyStatus> =>
   status(await ask(stream, 'proxy', peer), 'proxy');
 
-/** The host takes its targets from its own rows, so a caller cannot make it try other addresses. */
+/** This host takes the targets from its own rows, so a caller cannot make it probe other addresses. */
 export async function serveEntry(
   check: () => Promise<string[]>,
   isOperator: boolean,

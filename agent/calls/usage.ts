@@ -1,4 +1,4 @@
-/** The call `usage`: what the containers of another host use. */
+/** The call `usage`: the CPU and memory usage of another host's containers. */
 import { decode, encode } from '../../protocol/wire/codec.ts';
 import { integer, list, object, text } from '../../protocol/wire/shape.ts';
 import type { ContainerUsage, Engine } from '../engine/engine.ts';

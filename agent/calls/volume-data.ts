@@ -1,4 +1,4 @@
-/** The call `volumeData`: the files of a volume on another host, either way. */
+/** The call `volumeData`: reads or writes the files of a volume on another host. */
 import { flag, object, oneOf, optional, text } from '../../protocol/wire/shape.ts';
 import type { Engine, ExecSession } from '../engine/engine.ts';
 import type { CallStream } from '../mesh/mesh.ts';
@@ -33,6 +33,6 @@ export function serveVolumeData(
   return serveSession(isOperator, () => volumeSession(engine, wish), stream);
 }
 
-/** Throws CallRefused when the other host cannot do it. */
+/** Throws CallRefused when the other host cannot read or write the volume. */
 export const remoteVolumeData = (stream: CallStream, wish: VolumeWish, peer: Peer): Promise<ExecSession> =>
   remoteSession(stream, 'volumeData', wish, peer);

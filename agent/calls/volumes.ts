@@ -1,4 +1,4 @@
-/** The calls `volumes` and `removeVolume`: which volumes another host has, and deleting one. */
+/** The calls `volumes` and `removeVolume`: look up or delete volumes on another host. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Failure, failure } from '../../protocol/contract/errors.ts';
 import { isVolumeName } from '../../protocol/records/volume.ts';
@@ -19,7 +19,7 @@ import type { Loop } from '../loop.ts';
 import type { CallStream } from '../mesh/mesh.ts';
 import { accept, begin, type Peer, refuse } from './opening.ts';
 
-/** Most volumes in one question: a message has a size limit. */
+/** Most volumes in one request: a message has a size limit. */
 export const MOST_VOLUMES = 10_000;
 export const volumeName: Check<string> = (value, path) => {
   const read = text()(value, path);
@@ -32,11 +32,11 @@ const answer = object({
   volumes: list(object({ name: volumeName, bytes: nullable(integer()) }), MOST_VOLUMES),
 });
 
-/** Longer than the time that Docker gives a container to end, unless its service asks for more. */
+/** Longer than Docker's default stop timeout. A service may set a longer stop timeout. */
 const ENDING_MS = 15_000;
 const RETRY_MS = 200;
 
-/** Names of volumes may tell what an operator runs, so workers hear none. */
+/** Volume names may reveal what an operator runs, so workers may not ask for them. */
 const WORKER = 'a host that joined as a worker cannot ask other hosts for their volumes';
 
 export async function serveVolumes(
@@ -84,7 +84,7 @@ async function removeUnused(engine: Engine, volume: string): Promise<void> {
   }
 }
 
-/** Deletes a volume of this host, then records that. Null: it is gone. */
+/** Deletes a volume of this host, then records the deletion. Null: the volume is gone. */
 export async function removeVolumeHere(
   engine: Engine,
   command: Loop['command'] | null,

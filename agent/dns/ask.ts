@@ -1,11 +1,11 @@
-/** Asks the upstreams one question, one after the other, within a time limit. */
+/** Sends one query to the upstreams in turn, within a time limit. */
 import { type Finding, readFinding } from '../../protocol/naming/finding.ts';
 import { ns } from '../../protocol/naming/types/ns.ts';
 import { CLASS_IN, HEADER_BYTES, OPT_BYTES, RCODE, writeOpt } from '../../protocol/naming/wire.ts';
 import { exchangeTcp, exchangeUdp, isTruncated, outgoing, rcodeOf } from './exchange.ts';
 import type { DnsAddress } from './messages.ts';
 
-/** Time for one upstream, and for all of them. Resolvers in containers give up after 5 s. */
+/** Timeouts for one upstream, and for all upstreams together. Resolvers in containers give up after 5 s. */
 const ATTEMPT_MS = 2_000;
 const TOTAL_MS = 3_800;
 /** Attempts for one question. A single upstream is asked twice. */
@@ -16,13 +16,16 @@ const ATTEMPTS_MIN = 2;
 export interface Asked {
   /** name, type and class as sent over the wire */
   question: Buffer;
-  /** recursion desired, and checking disabled if the asker checks signatures itself */
+  /** recursion desired, and checking disabled if the client validates signatures itself */
   flags: number;
-  /** true: the asker wants signatures */
+  /** true: the client wants DNSSEC signatures */
   dnssecOk: boolean;
 }
 
-/** True if the answer is about the name. Other results are about the upstream, and another one may know better. */
+/**
+ * True if the answer is about the name. SERVFAIL, NOTIMP and REFUSED are about the upstream, so another upstream
+ * may succeed.
+ */
 export const isFinal = ({ rcode }: Finding): boolean =>
   rcode !== RCODE.SERVFAIL && rcode !== RCODE.NOTIMP && rcode !== RCODE.REFUSED;
 
@@ -33,7 +36,10 @@ const ROOT: Asked = { question: Buffer.from([0, 0, ns.code, 0, CLASS_IN]), flags
 export const answersAtAll = async (upstream: DnsAddress): Promise<boolean> =>
   (await ask(ROOT, upstream, ATTEMPT_MS)) !== undefined;
 
-/** Asks the upstreams in turn. Undefined: none answered in time. `unanswered` gets each that did not, if there are several. */
+/**
+ * Asks the upstreams in turn. Undefined: none answered in time. With several upstreams, `unanswered` is called for
+ * each that timed out.
+ */
 export async function askInTurn(
   asked: Asked,
   upstreams: DnsAddress[],

@@ -7,9 +7,9 @@ import { UDP_BYTES_MAX } from '../../protocol/naming/wire.ts';
 import { AF_INET, Datagrams, HEADER, nameOf } from './datagrams.ts';
 import type { DnsAddress } from './messages.ts';
 
-/** Datagrams of one call. The thread's other sockets wait until they are answered. */
+/** Most datagrams in one system call. The thread's other sockets wait until the batch is answered. */
 const MOST = 32;
-/** Longest question, far above any real one. Longer ones are cut. */
+/** Longest query, far above any real query. Longer datagrams are truncated. */
 const QUESTION_BYTES_MAX = 4 * 1024;
 
 const SOCK_DGRAM = 2;
@@ -20,7 +20,10 @@ const SO_REUSEADDR = 2;
 /** the number 0 as a C int */
 const OFF = Buffer.alloc(4);
 
-/** Adds a reply to the batch. False: the batch has left or the reply is too long, so it must be sent by itself. */
+/**
+ * Adds a reply to the batch. False: the batch was already sent or the reply is too long, so send the reply
+ * separately.
+ */
 type SendAlong = (reply: Uint8Array) => boolean;
 
 export type Take = (packet: Buffer, from: DnsAddress, sendAlong?: SendAlong) => void;
@@ -28,7 +31,10 @@ export type Take = (packet: Buffer, from: DnsAddress, sendAlong?: SendAlong) => 
 export interface Batch {
   /** Opens an IPv4 socket and returns its descriptor. Throws the system's error with its code. */
   open(at: DnsAddress): number;
-  /** Forbids other programs to bind the same port, which Node allows for a descriptor that it is given. */
+  /**
+   * Clears SO_REUSEADDR, so that no other program can bind the port. Node sets that option on a descriptor that it
+   * is given.
+   */
   keep(descriptor: number): void;
   /**
    * Takes the datagrams that wait at a socket, up to a limit, and sends the replies together. A packet is valid until

@@ -1,10 +1,10 @@
-/** Keeps the upstreams' answers as long as their TTL allows, and a little longer for when no upstream answers. */
+/** Caches the upstreams' answers for their TTL, and a little longer in case no upstream answers. */
 import type { Finding } from '../../protocol/naming/finding.ts';
 
 /** An old answer is better than none, but only for a short time (RFC 8767). */
 const STALE_SECONDS_MAX = 30;
 const BYTES_MAX = 8 * 1024 * 1024;
-/** memory of the objects around a finding */
+/** estimated memory of a cache entry, without its records */
 const OVERHEAD_BYTES = 300;
 
 export interface Kept {

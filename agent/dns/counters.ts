@@ -1,9 +1,12 @@
-/** Counts what the DNS thread does, in memory that it shares with the main thread. The numbers outlive the thread. */
+/**
+ * Counts the DNS thread's queries by outcome, in memory shared with the main thread. The counters outlive the
+ * thread.
+ */
 
 const OUTCOMES = ['reply', 'forward', 'drop'] as const;
 export type Outcome = (typeof OUTCOMES)[number];
 
-/** The shared numbers, one for each outcome. */
+/** The shared counters, one for each outcome. */
 export type DnsWords = Float64Array<SharedArrayBuffer>;
 
 export const createDnsWords = (): DnsWords =>

@@ -9,7 +9,7 @@ const WORD = 4;
 
 export const AF_INET = 2;
 
-/** Addresses kept as text, since most askers come again. */
+/** Most addresses whose text is cached, since most clients ask again. */
 const TEXTS_MAX = 4_096;
 
 /** Makes the sockaddr_in for bind, connect and similar calls. */
@@ -58,7 +58,7 @@ export class Datagrams {
     this.#words[(vector + VECTOR.length) / WORD] = this.#longest;
   }
 
-  /** Returns a received datagram. It is valid until the next ones are received. */
+  /** Returns a received datagram. The buffer is valid until the next batch is received. */
   data(index: number): Buffer {
     const at = this.#dataAt + index * this.#longest;
     return this.#bytes.subarray(at, at + this.#words[(index * HEADER.bytes + HEADER.length) / WORD]!);
@@ -81,7 +81,7 @@ export class Datagrams {
     return text;
   }
 
-  /** Adds a datagram, addressed to the sender of a received one. */
+  /** Adds a reply, addressed to the sender of the received datagram number `of`. */
   put(index: number, data: Uint8Array, received: Datagrams, of: number): void {
     this.#bytes.set(data, this.#dataAt + index * this.#longest);
     this.#words[(this.#vectorsAt + index * VECTOR.bytes + VECTOR.length) / WORD] = data.length;

@@ -17,7 +17,7 @@ export interface Outgoing {
 
 /**
  * Makes a query with a random id, which a forger has to guess together with the random source port (RFC 5452).
- * `flags` are those of the asker that also go upstream; `opt` describes EDNS and is empty for servers without it.
+ * `flags` are the client's flags that also go upstream; `opt` describes EDNS and is empty for servers without EDNS.
  */
 export function outgoing(question: Buffer, flags: number, opt: Uint8Array): Outgoing {
   const head = Buffer.alloc(4);

@@ -8,11 +8,11 @@ import { createCache } from './cache.ts';
 import type { DnsAddress } from './messages.ts';
 import { createSilences } from './silences.ts';
 
-/** Questions under way in all, and for one asker, so that no asker can block the others. */
+/** Limits on outstanding queries, in total and for one client, so that no client can block the other clients. */
 const OUTSTANDING_MAX = 512;
 const OUTSTANDING_PER_ASKER_MAX = 128;
 const DNS_PORT = 53;
-/** Time to wait for a new answer before an old one is used. Resolvers give up after 5 s (RFC 8767 5). */
+/** Timeout for a fresh answer before a stale answer is served. Resolvers give up after 5 s (RFC 8767 5). */
 const PATIENCE_MS = 1_800;
 /** Time until a question that no upstream answered is asked again (RFC 9520). */
 const FAILURE_MS = 1_000;
@@ -21,8 +21,8 @@ export interface Forwarder {
   /** true if there are upstreams */
   available(): boolean;
   /**
-   * Resolves to the reply for the asker, or to SERVFAIL. Never rejects. `refusal` is the reply that `answer`
-   * prepared, `limit` the bytes that the asker takes, `resolvers` those to ask instead of the upstreams.
+   * Resolves to the reply for the client, or to SERVFAIL. Never rejects. `refusal` is the reply that `answer`
+   * prepared, `limit` is the client's size limit in bytes, and `resolvers` replace the upstreams.
    */
   forward(
     refusal: Uint8Array,
@@ -96,8 +96,8 @@ function askedBy(refusal: Uint8Array): Asked {
 }
 
 /**
- * Makes the cache's key. Only the letters of the name become lower case: type and class are numbers. The upstreams
- * are part of it, since a host may change networks.
+ * Makes the cache key. Only the name becomes lower case: type and class are numbers. The key includes the
+ * upstreams, since a host may change networks.
  */
 function keyOf({ question, flags, dnssecOk }: Asked, from: DnsAddress[]): string {
   const text = question.toString('latin1');
@@ -106,7 +106,7 @@ function keyOf({ question, flags, dnssecOk }: Asked, from: DnsAddress[]): string
 }
 
 interface Shares {
-  /** false when the asker has its full share */
+  /** false when the client has reached its limit */
   add(asker: string): boolean;
   remove(asker: string): void;
 }

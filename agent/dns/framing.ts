@@ -10,8 +10,9 @@ export function frame(message: Uint8Array): Buffer {
 }
 
 /**
- * Collects chunks and hands out whole messages. False: the stream is not DNS (a length of 0 or over `longest`), so
- * close the connection. While `isFull`, it keeps what is left; an empty chunk continues then.
+ * Collects chunks and passes whole messages to `take`. False: the stream is not DNS (a length of 0 or over
+ * `longest`), so close the connection. While `isFull`, the remaining bytes are buffered; pass an empty chunk to
+ * resume.
  */
 export function createDeframer(
   take: (message: Buffer) => void,

@@ -1,5 +1,5 @@
 /**
- * The address where containers ask for names. It is the same on every host and for every bridge, as with Kubernetes'
+ * The DNS server's address for containers. It is the same on every host and for every bridge, as with Kubernetes'
  * NodeLocal DNSCache, and belongs to the loopback device.
  */
 import { readFile } from 'node:fs/promises';
@@ -15,7 +15,7 @@ export const LINK_LOCAL = '169.254.20.10';
  */
 export const HOST_ONLY = '127.0.20.10';
 
-/** comment on our firewall rules that let containers ask there */
+/** comment that marks our firewall rules for DNS queries from containers */
 const MARK = 'shoal-names';
 
 const isPresent = (): boolean =>
@@ -36,17 +36,17 @@ export async function ensureLinkLocal(): Promise<string | null> {
 }
 
 /**
- * Adds firewall rules that let containers ask for names. A firewall that drops unknown packets would cut them off
- * from all names, also those of the internet.
+ * Adds firewall rules that allow DNS queries from containers. Otherwise a default-deny firewall would block all
+ * their lookups, also of internet names.
  */
 export async function openNames(): Promise<void> {
   if (isPresent()) await bringOpenings(MARK, openingsOfNames(LINK_LOCAL), false);
 }
 
-/** Matches a socket on port 53 of this address in the list of the kernel, on x64 or arm64. */
+/** Matches a socket on port 53 of the link-local address in /proc/net/udp, on x64 or arm64. */
 const SERVED = /^ *\d+: 0A14FEA9:0035 /m;
 
-/** True if an agent answers there, perhaps another one of this machine. */
+/** True if an agent listens on the link-local address, perhaps another agent of this machine. */
 const isServed = async (): Promise<boolean> =>
   SERVED.test(await readFile('/proc/net/udp', 'utf8').catch(() => ''));
 

@@ -20,7 +20,7 @@ export interface WorkerSettings {
   localSubnets: string[];
   /** undefined: the resolvers of the host's resolv.conf; []: forward nothing */
   upstreams: DnsAddress[] | undefined;
-  /** all of the zone; undefined before the first view */
+  /** the whole zone; undefined before the first view */
   zone: ZoneDelta | undefined;
   words: DnsWords;
   /** true: take many datagrams with one system call, if this machine supports it */

@@ -1,11 +1,14 @@
-/** Raises the priority of the DNS thread: its answers take microseconds, and other threads hardly notice. */
+/** Raises the priority of the DNS thread. Its answers take microseconds, so other threads are hardly delayed. */
 import { readlinkSync } from 'node:fs';
 import { setPriority } from 'node:os';
 import { basename } from 'node:path';
 
 const THREAD_PRIORITY = -10;
 
-/** Raises the priority of this thread alone, which Linux allows. Without the right to do so, answers share the CPU. */
+/**
+ * Raises the priority of this thread alone, which Linux allows. Without permission the thread keeps its normal
+ * priority.
+ */
 export function raisePriority(): void {
   try {
     setPriority(Number(basename(readlinkSync('/proc/thread-self'))), THREAD_PRIORITY);

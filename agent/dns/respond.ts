@@ -10,15 +10,15 @@ import { createUpstreamSource, isAtSite } from './upstreams.ts';
 
 const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1';
 
-/** Sends the reply. True: the reply must not change yet, since it is still being sent. */
+/** Sends the reply. True: the reply is still being sent, so its buffer must not be reused yet. */
 type Send = (reply: Uint8Array) => boolean;
 
 /** Answers one packet. The packet is valid until this returns. */
 export type Respond = (packet: Buffer, transport: Transport, asker: string, send: Send) => void;
 
 /**
- * Makes the responder. `world` asks any upstream, `site` only those that may know private names, and `count` gets the
- * outcome of each packet.
+ * Makes the responder. `world` forwards to any upstream, `site` only to upstreams that may know private names, and
+ * `count` gets the outcome of each packet.
  */
 export function createResponder(
   zone: Zone,

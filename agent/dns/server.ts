@@ -8,7 +8,10 @@ import { createDnsWords, createStaleness, type DnsNumbers, questionsIn } from '.
 import type { DnsAddress, FailedAddress, FromWorker, WorkerSettings } from './messages.ts';
 import { startThread } from './thread.ts';
 
-/** A thread that dies younger than this twice in a row is replaced after growing pauses, others at once. */
+/**
+ * A thread that twice in a row dies within this time of its start is restarted with backoff. Otherwise the restart
+ * is immediate.
+ */
 const YOUNG_MS = 1_000;
 const PAUSE_MAX_MS = 1_000;
 
@@ -17,7 +20,7 @@ export interface DnsOptions {
   listen: DnsAddress[];
   domain: string;
   self: HostId;
-  /** this host's addresses and subnets (CIDR), whose askers get container addresses: 127.0.0.0/8, 172.17.0.0/16 */
+  /** this host's addresses and subnets (CIDR), whose clients get container addresses: 127.0.0.0/8, 172.17.0.0/16 */
   localSubnets: string[];
   /** resolvers for names outside the domain; absent: those of the host's resolv.conf; []: forward nothing */
   upstreams?: DnsAddress[];
@@ -63,9 +66,9 @@ export async function startDns(options: DnsOptions): Promise<Dns> {
   const events = { listened: onListened, ended: onEnd };
   let active = startThread(events);
 
-  /** every address that a thread listened on or should have */
+  /** every address that a thread has listened on, or failed to listen on */
   const places: DnsAddress[] = [];
-  /** answers on the ports of a dead thread; resolves to the function that ends it */
+  /** the main thread's stand-in on the ports of a dead thread; resolves to the function that stops the stand-in */
   let deputy: Promise<() => void> | null = null;
 
   function onEnd(cause: string, ageMs: number): void {

@@ -1,4 +1,7 @@
-/** Remembers upstreams that answer nothing, and asks them last. Otherwise a dead one would delay every new name. */
+/**
+ * Remembers upstreams that do not answer, and asks them last. Otherwise a dead upstream would delay every uncached
+ * name.
+ */
 import type { DnsAddress } from './messages.ts';
 
 /** Time until a silent upstream is checked again, if there are questions at all. */
@@ -8,8 +11,8 @@ export interface Silences {
   /** Returns the upstreams with silent ones last, else in their order. */
   order(upstreams: readonly DnsAddress[]): DnsAddress[];
   /**
-   * Notes that an upstream did not answer a question. The name may be the cause, so the upstream is asked something
-   * else first.
+   * Records that an upstream did not answer. The queried name may be the cause, so a test query decides whether the
+   * upstream is down.
    */
   note(upstream: DnsAddress): void;
 }

@@ -1,6 +1,6 @@
 /**
- * Answers from the main thread until a new DNS thread is ready, over UDP, which nearly all askers use. It is loaded
- * only then, so that the agent does not hold this code twice.
+ * Answers from the main thread until a new DNS thread is ready. Only UDP is served, which nearly all clients use.
+ * This module is loaded on demand, so that the agent does not keep the DNS code in memory twice.
  */
 import type { Zone } from '../../protocol/naming/zone.ts';
 import type { DnsAddress, WorkerSettings } from './messages.ts';

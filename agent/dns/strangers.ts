@@ -3,10 +3,10 @@
  * limit, every second answer is empty and asks for TCP, which cannot be forged; the others are dropped.
  */
 
-/** Answers a second to one /24 or IPv6 address, and how many at once after a pause. */
+/** Answers per second to one /24 or IPv6 address, and the burst size. */
 const PER_SECOND = 100;
 const AT_ONCE = 200;
-/** Networks that are remembered. The oldest is forgotten for a new one. */
+/** Most networks that are tracked. A new network replaces the oldest. */
 const NETWORKS_MAX = 10_000;
 
 export type Admission = 'answer' | 'truncate' | 'drop';

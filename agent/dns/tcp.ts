@@ -8,12 +8,15 @@ import { createDeframer, frame } from './framing.ts';
 import type { DnsAddress } from './messages.ts';
 import type { Respond } from './respond.ts';
 
-/** Limits on connections. At the limit, the oldest connection of the asker with most of them is closed. */
+/** Connection limits. At the limit, the client with the most connections loses its oldest connection. */
 const LIMITS = { most: 256, mostOfOne: 64 };
 const IDLE_MS = 10_000;
-/** Unread answers of one asker. Above this, its questions are neither read nor answered. */
+/**
+ * Most bytes of answers that one client has not read. Above this, the client's queries are neither read nor
+ * answered.
+ */
 const UNREAD_BYTES_MAX = 64 * 1024;
-/** Longest question, far above any real one. */
+/** Longest query, far above any real query. */
 const QUESTION_BYTES_MAX = 4 * 1024;
 
 /** Opens the listener. Rejects with the system's error. */
@@ -24,7 +27,7 @@ export async function openTcp({ address, port }: DnsAddress, respond: Respond): 
   server.once('error', reject);
   server.listen({ host: address, port, exclusive: true }, resolve);
   await promise;
-  // An error of accepting a connection, as without free descriptors, must not end the thread.
+  // A failed accept, as when file descriptors run out, must not end the thread.
   server.removeAllListeners('error').on('error', () => {});
   return server;
 }

@@ -1,4 +1,4 @@
-/** The main thread's handle of a DNS thread, which loads at once and serves when told to. */
+/** The main thread's handle of a DNS thread. The thread loads at once, and listens only after `serve`. */
 import { Worker } from 'node:worker_threads';
 import type { FromWorker, ToWorker, WorkerSettings } from './messages.ts';
 

@@ -5,12 +5,12 @@ import type { Batch, Take } from './batch.ts';
 import type { DnsAddress } from './messages.ts';
 import type { Respond } from './respond.ts';
 
-/** Answers that the kernel has not taken yet. More are dropped, as in any full queue. */
+/** Most answers in the send queue. Further answers are dropped. */
 const QUEUED_MAX = 1_024;
 
 /**
- * Opens the socket, or rejects with the system's error. `batch` (IPv4 only) takes all datagrams that have arrived
- * whenever one is taken.
+ * Opens the socket, or rejects with the system's error. With `batch` (IPv4 only), each received datagram also
+ * drains the socket's other waiting datagrams.
  */
 export async function openUdp(
   { address, port }: DnsAddress,
@@ -32,7 +32,7 @@ export async function openUdp(
     throw error;
   });
   if (descriptor !== undefined) batch?.keep(descriptor);
-  // Ignore errors of single askers that are gone or cannot be reached.
+  // Ignore errors caused by single clients that are gone or unreachable.
   socket.removeAllListeners('error').on('error', () => {});
   const send = createSend(socket);
   const take: Take = (packet, from, sendAlong) => {
@@ -56,9 +56,9 @@ function createSend(socket: Socket): (reply: Uint8Array, to: DnsAddress) => bool
     try {
       if (queued > 0) queued = socket.getSendQueueCount();
       if (queued >= QUEUED_MAX) return false;
-      // Copy only replies that wait behind others. Nearly all are taken at once.
+      // Copy a reply only if it queues behind other replies. The kernel takes nearly all replies at once.
       const isFirst = queued === 0;
-      // A callback would take a turn of the loop.
+      // Send without a callback, which would cost a turn of the event loop.
       socket.send(isFirst ? reply : Buffer.from(reply), to.port, to.address);
       queued = socket.getSendQueueCount();
       return isFirst && queued > 0;

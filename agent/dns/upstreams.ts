@@ -1,4 +1,4 @@
-/** Finds the resolvers for names outside the mesh: those of the host, without ourselves. */
+/** Finds the resolvers for names outside the mesh: the host's resolvers, except this DNS server. */
 import { readFileSync, statSync } from 'node:fs';
 import { BlockList, isIP, isIPv6 } from 'node:net';
 import type { DnsAddress } from './messages.ts';
@@ -22,8 +22,8 @@ SITE.addSubnet('fc00::', 7, 'ipv6');
 SITE.addSubnet('fe80::', 10, 'ipv6');
 
 /**
- * True if the resolver belongs to the site, so that it may be asked for private names. One on this host may forward
- * to a public one.
+ * True if the resolver has a private address, so that it may be asked for private names. A loopback resolver does
+ * not count: it may forward to a public resolver.
  */
 export const isAtSite = ({ address }: DnsAddress): boolean =>
   SITE.check(address.replace(/%.*$/, ''), isIPv6(address) ? 'ipv6' : 'ipv4');

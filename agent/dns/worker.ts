@@ -31,5 +31,5 @@ async function serve(main: MessagePort, settings: WorkerSettings): Promise<void>
 
 const main = parentPort;
 if (main === null) throw new Error('worker.ts runs as a thread of the agent only: see server.ts');
-// The first message contains the settings, all others are changes.
+// The first message contains the settings; all later messages are changes.
 main.once('message', (settings: WorkerSettings) => serve(main, settings));

@@ -11,7 +11,7 @@ import { splice } from '../engine/docker/dial.ts';
 import { oneLine, textOf } from '../error-text.ts';
 import { DockerError, type DockerRequest } from './handler.ts';
 
-/** The parts of a request that say which engine is asked, and for how long. */
+/** The parts of a request that select the engine and the API version, and that cancel the request. */
 export type Asker = Pick<DockerRequest, 'engine' | 'version' | 'gone'>;
 
 async function begin(
@@ -38,7 +38,7 @@ const answerTo = (outgoing: ClientRequest): Promise<IncomingMessage> =>
     );
   });
 
-/** Another host could send an answer without end. */
+/** Size limit for an answer, since another host could send an endless body. */
 const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 
 async function bodyOf(answer: IncomingMessage): Promise<string> {
@@ -51,7 +51,7 @@ async function bodyOf(answer: IncomingMessage): Promise<string> {
   return body;
 }
 
-/** Opens the answer to `GET path`. Throws the engine's own status and words if it refuses. */
+/** Opens the answer to `GET path`. Throws the engine's own status and message if the engine refuses. */
 export async function openAnswer(asker: Asker, path: string): Promise<IncomingMessage> {
   const answer = await answerTo((await begin(asker, 'GET', path, {})).end());
   const { statusCode = 502, headers } = answer;
@@ -65,10 +65,10 @@ export async function openAnswer(asker: Asker, path: string): Promise<IncomingMe
 export const askEngine = async <T>(asker: Asker, path: string): Promise<T> =>
   JSON.parse(await bodyOf(await openAnswer(asker, path)));
 
-/** These headers describe one connection or this socket, so the engine's are not passed on. */
+/** Hop-by-hop headers and the API version: the agent sets these itself, so the engine's values are dropped. */
 const OWN_HEADERS = /^(connection|keep-alive|transfer-encoding|api-version)$/i;
 
-/** Lets the engine answer. Both bodies are streamed, and so is the connection after an upgrade. */
+/** Proxies the request to the engine. Both bodies are streamed, and so is the connection after an upgrade. */
 export async function passToEngine(request: DockerRequest): Promise<undefined> {
   const { message, response, bytes, path, query, isUpgrade } = request;
   request.countAsStream();
@@ -92,9 +92,11 @@ export async function passToEngine(request: DockerRequest): Promise<undefined> {
   }
   for (const [name, value] of lines) if (!OWN_HEADERS.test(name)) response.appendHeader(name, value);
   response.writeHead(answer.statusCode ?? 502).flushHeaders();
-  // A broken answer breaks the client's connection too, so that it does not look complete.
+  // If the engine's answer breaks off, the client's connection is closed too, so that the answer does not look
+  // complete.
   await pipeline(answer, response).catch(() => undefined);
-  // The engine may refuse before it has read the body. Some clients read the answer only after sending all of it.
+  // Discard the rest of the body: the engine may refuse early, and some clients read the answer only after sending
+  // everything.
   message.unpipe().resume();
 }
 

@@ -12,17 +12,17 @@ export interface DockerRequest extends Omit<Request, 'body'> {
   response: ServerResponse;
   /** the body, once it has been read */
   bytes: Buffer | null;
-  /** true: the client asks to leave HTTP after the answer */
+  /** true: the client asks for an HTTP upgrade */
   isUpgrade: boolean;
   /** aborts when the answer is complete or the client is gone */
   gone: AbortSignal;
   /** the engine of this host, or of the host that the client has chosen */
   engine: Dial;
-  /** name of that host if the request sees its containers alone; null: it sees those of all hosts */
+  /** the host's name if the request sees only that host's containers; null: the request sees all hosts */
   onlyHost: string | null;
   /** the request comes from a container that mounts the socket */
   isMounted: boolean;
-  /** Counts the answer among those that may last for ever. Throws when too many are open. */
+  /** Counts the answer towards the limit of open streams. Throws when too many streams are open. */
   countAsStream(): void;
 }
 
@@ -33,7 +33,7 @@ export interface Reply {
   body?: unknown;
 }
 
-/** Returns nothing if it has written the answer itself. */
+/** A handler returns nothing if it has written the answer itself. */
 export type DockerHandler = (request: DockerRequest) => Reply | Promise<Reply | undefined> | Promise<void>;
 
 /** Keys are like `GET /nodes/:id`. A parameter `*name` may contain slashes, and the method `*` is any method. */

@@ -1,4 +1,4 @@
-/** The routes that the agent answers itself. All others pass to the engine. */
+/** The routes that the agent answers itself. All other requests pass to the engine. */
 
 import { FLEET } from './fleet/routes.ts';
 import type { DockerRoutes } from './handler.ts';

@@ -17,7 +17,7 @@ import { routerOf } from './router.ts';
 import { ROUTES } from './routes.ts';
 import { NEWEST, splitVersion } from './version.ts';
 
-/** All that requests are served from. */
+/** The context that request handlers work with. */
 export interface Desk {
   host: Host;
   log: Log;
@@ -43,7 +43,8 @@ export async function serveDocker(
   try {
     const request = requestOf(desk, message, response, bytes);
     const { handler = passToEngine, params = {} } = findRoute(message.method ?? 'GET', request.path) ?? {};
-    // Until other hosts are heard their tasks look lost, and a proxy would drop its routes to them.
+    // Wait for the first news of other hosts. Until then their tasks look lost, and a proxy would drop its routes
+    // to them.
     await desk.host.settled;
     const answer = await handler({ ...request, params });
     if (answer) reply(response, answer);
@@ -56,7 +57,10 @@ export async function serveDocker(
   }
 }
 
-/** Node gives such a request no response and does not read its body. With both, the usual handlers can serve it. */
+/**
+ * Serves an upgrade request. Node creates no response for it and does not read its body, so this function does both
+ * for the usual handlers.
+ */
 export async function upgradeDocker(desk: Desk, message: IncomingMessage, head: Buffer): Promise<void> {
   const { socket } = message;
   const { body, rest } = await readUpgradeBody(message, socket, head, MAX_BODY_BYTES);
@@ -66,7 +70,8 @@ export async function upgradeDocker(desk: Desk, message: IncomingMessage, head: 
   response.assignSocket(socket);
   response.once('finish', () => socket.destroySoon());
   socket.on('drain', () => response.emit('drain'));
-  // A client that is gone looks like one that has only ended its input. An empty write fails for the first kind.
+  // A disconnected client looks like a client that has only closed its input. An empty write fails only if the
+  // client is gone.
   const probe = setInterval(() => {
     if (socket.destroyed) clearInterval(probe);
     else if (socket.readableEnded && socket.writable && socket.writableLength === 0) socket.write('');
@@ -87,7 +92,8 @@ function requestOf(
   const whenGone = (free: () => void): void =>
     gone.signal.aborted ? free() : gone.signal.addEventListener('abort', free);
   const occupy = (): void => whenGone(room.occupy(message.socket));
-  // Only complete requests and streams protect their connection. Otherwise bodies that never end could take all room.
+  // Protect only complete requests and streams from eviction. Otherwise endless bodies could use up the connection
+  // limit.
   if (Number(message.headers['content-length']) > 0 || message.headers['transfer-encoding'])
     message.once('end', occupy);
   else occupy();
@@ -117,7 +123,7 @@ function requestOf(
   return atHost(request, String(chosen));
 }
 
-/** Null: the error is a bug. */
+/** Returns the HTTP status of an error. Null: the error is a bug. */
 function statusOf(error: unknown): number | null {
   if (error instanceof DockerError) return error.status;
   if (error instanceof ApiError) return httpStatus(error.failure.code);

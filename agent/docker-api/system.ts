@@ -1,4 +1,4 @@
-/** The routes with which clients find out what they talk to. */
+/** The routes `/_ping` and `/version`, with which clients identify the server. */
 
 import type { IncomingHttpHeaders } from 'node:http';
 import { release } from 'node:os';
@@ -16,9 +16,12 @@ export const briefly = (request: DockerRequest): DockerRequest => ({
   gone: AbortSignal.timeout(ENGINE_MS),
 });
 
-/** The headers with which each engine has last answered a ping, by the name of its host. */
+/** The headers of each engine's last answer to a ping, by host name. */
 const pinged = new Map<string | null, IncomingHttpHeaders>();
-/** A hung engine would otherwise delay each command twice: here, and where the command needs it. */
+/**
+ * Timeout for later pings, before the cached headers are used. Otherwise a hung engine would delay each command
+ * twice: at the ping, and at the request itself.
+ */
 const AGAIN_MS = 100;
 
 async function engineHeaders(request: DockerRequest): Promise<IncomingHttpHeaders> {

@@ -1,4 +1,4 @@
-/** Reads certificates and keys in PEM, and checks that they belong together and to their name. */
+/** Reads certificates and keys in PEM, and checks that they match each other and their domain. */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { isWildcard } from '../../protocol/contract/route.ts';
 import type { Certificate } from '../../protocol/domains/documents.ts';
@@ -6,14 +6,14 @@ import { minuteText } from '../../protocol/queries/domains.ts';
 
 type Pair = Pick<Certificate, 'chain' | 'key'>;
 
-/** Returns the blocks with this label, written anew: editors and mail programs change their line ends, and add blanks. */
+/** Returns the PEM blocks with this label, normalised: editors and mail programs change line endings and add spaces. */
 const blocksIn = (text: string, label: string): string[] =>
   [...text.matchAll(new RegExp(`-----BEGIN (${label})-----([^-]*)-----END \\1-----`, 'g'))].map(
     ([, found, body = '']) =>
       `-----BEGIN ${found}-----\n${body.replace(/\s/g, '').replace(/.{1,64}/g, '$&\n')}-----END ${found}-----\n`,
   );
 
-/** Throws one line that begins with `what`. */
+/** Parses the certificates in a PEM text. Throws one line that begins with `what`. */
 export function certificatesIn(text: string, what: string): X509Certificate[] {
   const blocks = blocksIn(text, 'CERTIFICATE');
   const begun = text.split('-----BEGIN CERTIFICATE').length - 1;
@@ -40,7 +40,10 @@ function keyIn(text: string): KeyObject {
 const isKnownKey = ({ asymmetricKeyType: type, asymmetricKeyDetails: details }: KeyObject): boolean =>
   ['rsa', 'ed25519', 'prime256v1', 'secp384r1', 'secp521r1'].includes(details?.namedCurve ?? String(type));
 
-/** Makes the document of a certificate. `authority`: null for an operator's own. Throws one line if it cannot serve the name. */
+/**
+ * Makes the stored document of a certificate. `authority` is the CA, or null for a certificate that an operator
+ * supplied. Throws one line if the certificate cannot serve the domain.
+ */
 export function readCertificate(name: string, pair: Pair, authority: string | null): Certificate {
   const all = certificatesIn(pair.chain, 'the chain');
   const key = keyIn(pair.key);
@@ -70,7 +73,10 @@ export function readCertificate(name: string, pair: Pair, authority: string | nu
 
 const usable = new WeakMap<Pair, boolean>();
 
-/** True if the key belongs to the first certificate. A restore stores whatever its backup holds. */
+/**
+ * True if the key matches the first certificate. Needed because a restore stores the backup's certificates
+ * unchecked.
+ */
 export function isUsable(pair: Pair): boolean {
   try {
     if (!usable.has(pair)) usable.set(pair, new X509Certificate(pair.chain).checkPrivateKey(keyIn(pair.key)));

@@ -1,4 +1,4 @@
-/** Tries the ports and public names of services from this host, for `shoal doctor`. No service gets a request. */
+/** Tests the published ports and domains of services from this host, for `shoal doctor`. No service gets a request. */
 import { once } from 'node:events';
 import { connect } from 'node:tls';
 import type { EntryTargets } from '../../protocol/queries/entry.ts';
@@ -46,7 +46,10 @@ async function tryProxy(host: Target, names: EntryTargets['names']): Promise<str
     );
 }
 
-/** The certificate is compared with the mesh's own, so it does not matter whether this host trusts its authority. */
+/**
+ * Returns the serial number of the certificate that a proxy serves. The caller compares it with the mesh's
+ * certificate, so this host need not trust the CA.
+ */
 async function serialAt({ address }: Target, name: string): Promise<string | undefined> {
   const servername = name.replace('*', 'any-name');
   const socket = connect({ host: address, port: 443, servername, rejectUnauthorized: false });
@@ -65,7 +68,7 @@ function probeTask({ endpoint }: Backend, ms: number): Promise<Probe> {
   return probeTcp(address, Number(port), ms);
 }
 
-/** A refusal shows that the way is open. `refusedPorts` reports it. */
+/** A refused connection shows that the task is reachable. `refusedPorts` reports the refusal. */
 const tryBackend = async (backend: Backend): Promise<string[]> =>
   ['open', 'refused'].includes(await probeTask(backend, TRY_MS))
     ? []
@@ -73,7 +76,10 @@ const tryBackend = async (backend: Backend): Promise<string[]> =>
         `the task of ${backend.service} at ${backend.endpoint} does not answer: check the firewall of its host`,
       ];
 
-/** Finds names that lead to a wrong port of their service. This is quick enough for every answer about names. */
+/**
+ * Finds domains that point to a port on which their service does not listen. This is fast enough to run for every
+ * report on domains.
+ */
 export async function refusedPorts({ backends }: EntryTargets): Promise<{ name: string; fault: string }[]> {
   const outcomes = await Promise.all(backends.map((backend) => probeTask(backend, QUICK_MS)));
   return backends

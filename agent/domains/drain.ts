@@ -1,4 +1,7 @@
-/** Wraps an engine so that a task gets its stop signal once no proxy has a request there, or when its grace is over (rule E5). */
+/**
+ * Wraps an engine to drain connections: a task gets its stop signal once no proxy is connected to it, or when its
+ * grace period is over (rule E5).
+ */
 import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { drainOf } from '../../protocol/domains/drain.ts';
@@ -23,7 +26,7 @@ export function withDrain(
       const drain = op.op === 'stop' && core.read?.((state) => drainOf(state, op.name));
       if (!drain) return engine.perform(op);
       void untilIdle(docker, drain, op.graceMs)
-        // Without an answer of the engine nothing is known about requests.
+        // If the engine does not answer, the open connections are unknown, so stop the task now.
         .catch(() => undefined)
         .then(() => engine.perform(op));
     },
@@ -54,7 +57,10 @@ async function untilIdle(
   }
 }
 
-/** A proxy comes with the first address of its host's block. */
+/**
+ * True for an established connection from a proxy. A proxy's source address is the first address of its host's
+ * block.
+ */
 function isFromProxy(line: string, endpoints: readonly string[]): boolean {
   const [, local = '', remote = '', state] = line.trim().split(/\s+/);
   return state === ESTABLISHED && endpoints.includes(endpointOf(local)) && endpointOf(remote).includes('.1:');

@@ -1,4 +1,4 @@
-/** Starts this host's part in public names: its proxy, and the orders of certificates. */
+/** Starts what this host needs for domains: its proxy, and the ordering of certificates. */
 import { resolve } from 'node:path';
 import type { HostId } from '../../protocol/identity.ts';
 import { hasProxy } from '../../protocol/membership/proxies.ts';
@@ -18,7 +18,7 @@ const ASK_MS = 1_500;
 export interface Domains extends HostProxy {
   /** asks all live hosts that are to run a proxy */
   proxies(): Promise<Asked<ProxyStatus>[]>;
-  /** tries ports and names from this host, and returns one line for each fault */
+  /** tests published ports and domains from this host, and returns one line for each fault */
   check(): Promise<string[]>;
 }
 

@@ -1,16 +1,19 @@
-/** Asks DNS where a public name leads, and finds addresses that are not the mesh's. */
+/** Resolves a domain in public DNS, and finds addresses that do not lead to this mesh. */
 import { Resolver } from 'node:dns/promises';
 import { isWildcard } from '../../protocol/contract/route.ts';
 import { MESH_PATH } from './proxy/config.ts';
 import { askHttp } from './request.ts';
 
-/** Time for DNS, and again for an address. Together they stay within the two seconds of an answer. */
+/**
+ * Timeout for the DNS lookup, and again for the request to an address. Together they stay within the two seconds
+ * that an API answer may take.
+ */
 const STEP_MS = 800;
 const MOST_ADDRESSES = 32;
 
 export interface Surroundings {
   mesh: string;
-  /** by the address of each host: why visitors get no answer there, or null */
+  /** by host address: why clients get no answer from that host, or null */
   hosts: ReadonlyMap<string, string | null>;
 }
 
@@ -43,7 +46,10 @@ async function addressesOf(name: string): Promise<string[] | null> {
   return four && [...four.sort(), ...(six ?? []).sort()];
 }
 
-/** An address that no host has may still lead to one, by a router or a load balancer. So it is asked for the id of the mesh. */
+/**
+ * Checks that an address leads to this mesh. An address of no host may belong to a router or load balancer in front
+ * of the mesh, so it is asked for the mesh's id.
+ */
 async function faultAt(address: string, name: string, { mesh, hosts }: Surroundings): Promise<string | null> {
   const known = hosts.get(address);
   if (known !== undefined) return known && `DNS leads to ${address}, but ${known}`;

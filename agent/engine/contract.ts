@@ -8,13 +8,16 @@ import type { Usage } from './host-usage.ts';
 import type { Owner } from './owner.ts';
 import type { Timing } from './timing.ts';
 
-/** A container has the volume that was to be deleted. */
+/** A container uses the volume that was to be deleted. */
 export class VolumeInUse extends Error {}
 
 export interface LogLine {
   stream: 'stdout' | 'stderr';
   line: string;
-  /** time of writing, ISO in UTC, by the host's clock and as exact as the engine reports it; '' if it does not */
+  /**
+   * when the line was written: ISO in UTC, by the host's clock, with the engine's precision; '' if the engine
+   * reports no time
+   */
   at: string;
 }
 
@@ -30,7 +33,7 @@ export interface LogOptions {
 
 export interface ContainerUsage {
   container: string;
-  /** of one core in thousandths: two busy cores are 2000 */
+  /** CPU usage in thousandths of a core: two busy cores are 2000 */
   cpuMille: number;
   memoryBytes: number;
 }
@@ -41,15 +44,18 @@ export interface StoredVolume {
   bytes: number | null;
 }
 
-/** Keeps containers from a volume while its files are copied. Starts with that volume fail meanwhile. */
+/**
+ * Freezes a volume while its files are copied: writing containers are paused, and new containers with the volume
+ * fail to start.
+ */
 export interface VolumeHold {
-  /** containers may go on writing, since they have prepared for the copy */
+  /** containers keep running and writing, since they have prepared the volume for the copy */
   isLoose?: true;
-  /** rejects with one line if a container may have written since the hold began */
+  /** rejects with one line if a container may have written since the freeze began */
   check(): Promise<void>;
-  /** Kills the containers before they could write again. Their tasks start anew after the release. */
+  /** Kills the containers before they can write again. Their tasks restart after the release. */
   end(): Promise<void>;
-  /** lets paused containers go on; resolves once they run */
+  /** unpauses the containers; resolves once they run */
   release(): Promise<void>;
 }
 
@@ -59,7 +65,7 @@ export interface RegistryLogin {
   password: string;
 }
 
-/** `identitytoken`: what the registry wants instead of the password from now on; `unchecked`: why it could not be asked */
+/** `identitytoken`: a token that replaces the password from now on; `unchecked`: why the registry could not be asked */
 export interface LoginCheck {
   identitytoken?: string | undefined;
   unchecked?: string;
@@ -72,19 +78,25 @@ export interface Engine {
    * once, as `down` with a reason in one line.
    */
   start(report: (event: EngineEvent) => void): void;
-  /** Never throws: the result is an event. Starts have a deadline, and a stuck container does not delay others. */
+  /**
+   * Never throws: the result is an event. Starts have a timeout, and a stuck container does not delay other
+   * containers.
+   */
   perform(op: EngineOp): void;
   /** Output of one of our containers, oldest line first. Throws one line if there is no such container. */
   logs(containerName: string, options: LogOptions): AsyncIterable<LogLine>;
   /** Runs a command in one of our running containers. Rejects with one line if it cannot start. */
   exec(containerName: string, wish: ExecWish): Promise<ExecSession>;
-  /** Asks the registry what a tag means now. Never throws, and answers within a few seconds. Null: this engine has no images. */
+  /**
+   * Resolves a tag to its digest at the registry. Never throws, and answers within a few seconds. Null: this engine
+   * has no images.
+   */
   readTag(image: string): Promise<TagFinding | null>;
   /** Asks a registry whether it accepts a login. Rejects with one line if not. */
   checkLogin(login: RegistryLogin): Promise<LoginCheck>;
   /** Reads or writes files of one of our containers, see `copy.ts`. Rejects with one line if that is impossible. */
   copy(containerName: string, wish: CopyWish): Promise<ExecSession>;
-  /** An engine without images has them all. Rejects with one line if the engine is down. */
+  /** Always true for an engine that uses no images. Rejects with one line if the engine is down. */
   hasImage(image: string): Promise<boolean>;
   /** An image with its layers, as `loadImage` takes it. Rejects with one line. */
   saveImage(image: string, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
@@ -99,11 +111,14 @@ export interface Engine {
   /** Load of each of our running containers, measured for a moment. Rejects with one line if the engine is down. */
   containerUsage(): Promise<ContainerUsage[]>;
   /**
-   * Those of these volumes that exist, whoever made them. Measuring them may take minutes. Rejects with one line if the engine is
-   * down.
+   * Lists the named volumes that exist, even if shoal did not create them. Measuring sizes may take minutes.
+   * Rejects with one line if the engine is down.
    */
   volumes(names: readonly string[], isMeasured: boolean): Promise<StoredVolume[]>;
-  /** Deletes a volume if it exists, but no folder of the host. Rejects with VolumeInUse if a container has it. */
+  /**
+   * Deletes a volume if it exists, but never a bind mount's folder. Rejects with VolumeInUse if a container uses
+   * the volume.
+   */
   removeVolume(name: string): Promise<void>;
   /** The folder of this host with the files of a volume, which is created if it does not exist. Rejects with one line. */
   volumeFolder(name: string): Promise<string>;
@@ -118,13 +133,13 @@ export interface Engine {
 export interface EngineOptions {
   /** folder for containers of `process:` without a folder */
   processDir?: string;
-  /** file that lists the containers which are paused now, so that the next agent lets them go on */
+  /** file that lists the paused containers, so that the next agent can unpause them */
   pausedFile?: string;
-  /** the agent's socket, beside which lies the one that containers get in place of Docker's */
+  /** the agent's socket; the socket that containers get in place of Docker's lies beside it */
   agentSocket?: string;
-  /** finds logins of registries that hold for all hosts */
+  /** finds the mesh-wide login for a registry */
   logins?: (registry: string) => string | null;
-  /** writes one line to the agent's log that operators may want to know and that is no event */
+  /** writes a line for operators to the agent's log, without creating an event */
   log?: (line: string) => void;
   timing?: Partial<Timing>;
 }

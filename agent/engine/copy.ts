@@ -1,4 +1,7 @@
-/** Files of a container, as engines provide them: like a command whose input or output is a tar archive. */
+/**
+ * Copying files from and to a container. Engines offer a copy as an exec session whose input or output is a tar
+ * archive.
+ */
 import type { FileInfo } from '../../protocol/contract/api.ts';
 import type { ExecSession } from './exec.ts';
 
@@ -9,7 +12,7 @@ export interface CopyWish {
   path: string;
 }
 
-/** The other parts of a session that has only output. */
+/** Default methods for a session that has only output. */
 export const OUTPUT_ALONE: Omit<ExecSession, 'output'> = {
   exitCode: async () => 0,
   write: async () => undefined,
@@ -27,7 +30,7 @@ export const resultOf = (failure: Promise<string | null>): Pick<ExecSession, 'ou
   exitCode: async () => ((await failure) === null ? 0 : 1),
 });
 
-/** Waits for a session that only takes data. Rejects with the line that says why it failed, behind the name of its host. */
+/** Waits for a session that only takes data. Rejects with the session's error line, prefixed by `host` if given. */
 export async function expectDone(session: ExecSession, host?: string): Promise<void> {
   let why = '';
   for await (const { bytes } of session.output) why += Buffer.from(bytes).toString();

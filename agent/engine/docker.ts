@@ -87,7 +87,8 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     event({ action, id, name }: DockerEvent) {
       if (action === 'oom') observer.sawOom(id);
       if (action === 'destroy') observer.forget(id);
-      // Two names have changed at once. Events for each name would make the container seem gone.
+      // A rename changes two names at once, so list all containers. An event for each name would make the container
+      // seem gone.
       if (action === 'rename') perform({ op: 'inventory' });
       else observe(name, action === 'start' ? id : undefined);
     },

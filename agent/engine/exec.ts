@@ -31,6 +31,6 @@ export interface ExecSession {
   write(bytes: Uint8Array): Promise<void>;
   endInput(): void;
   resize(size: TerminalSize): void;
-  /** the caller stops listening: this host frees everything that belongs to the command */
+  /** the caller stops listening: this host frees all resources of the command */
   close(): void;
 }

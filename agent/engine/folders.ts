@@ -1,10 +1,10 @@
-/** Folders of this host that tasks write to. */
+/** Host folders that tasks write to through bind mounts. */
 import { existsSync, mkdirSync, statSync } from 'node:fs';
 import type { StoredVolume } from './contract.ts';
 import { missingVolume } from './missing-volume.ts';
 import { mendFolder } from './replace-folder.ts';
 
-/** False also for what this agent may not see: the engine may have more rights. */
+/** Also false for a path that this agent may not access: the engine may have more permissions. */
 export function isMissing(path: string): boolean {
   try {
     return statSync(path, { throwIfNoEntry: false }) === undefined;
@@ -14,8 +14,9 @@ export function isMissing(path: string): boolean {
 }
 
 /**
- * Creates a folder at its first use, since Docker refuses to mount a missing one. Later it must exist: an empty one would hide the
- * loss of its data (rule D2). `name`: of the volume that it holds.
+ * Creates a folder at its first use, since Docker refuses to mount a missing folder. Later the folder must exist:
+ * an empty replacement would hide the loss of its data (rule D2). `name` is the volume's name, for the error
+ * message.
  */
 export function ensureFolder(path: string, mayCreate: boolean, name = path): void {
   mendFolder(path);

@@ -1,9 +1,12 @@
-/** Lets `width` tasks run at once. The others wait in order. */
+/** A semaphore: lets `width` tasks run at once. Further tasks wait in order. */
 export interface Gate {
   run<T>(task: () => Promise<T>): Promise<T>;
 }
 
-/** After `holdMs` a task goes on, but gives its place to the next one. So slow and stuck containers do not block others. */
+/**
+ * After `holdMs` a task keeps running but frees its place, so that slow or stuck containers do not block other
+ * containers.
+ */
 export function gate(width: number, holdMs: number): Gate {
   let free = width;
   const waiting: (() => void)[] = [];

@@ -34,7 +34,7 @@ export function usageReader(): () => Promise<Usage> {
 const mille = (part: number, whole: number): number =>
   whole <= 0 ? 0 : Math.min(1000, Math.max(0, Math.round((part / whole) * 1000)));
 
-/** Files in /proc never wait for a disk, and reading them at once saves five turns of the IO threads. */
+/** Reads synchronously: files in /proc never wait for a disk, and this saves five round trips to the thread pool. */
 function readProc(name: string): string {
   try {
     return readFileSync(`/proc/${name}`, 'utf8');

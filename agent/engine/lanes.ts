@@ -3,7 +3,7 @@ import { settledWithin } from './pace.ts';
 /** Runs tasks with the same key one after another, in order. Tasks with different keys do not wait for each other. */
 export interface Lanes {
   run(key: string, task: () => Promise<void>): Promise<void>;
-  /** like `run`, but if the turn does not come within `ms`, it returns false and never runs the task */
+  /** like `run`, but returns false and never runs the task if it is still queued after `ms` */
   runWithin(key: string, ms: number, task: () => Promise<void>): Promise<boolean>;
 }
 

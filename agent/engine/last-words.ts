@@ -1,9 +1,9 @@
-/** Finds the last line that a container or its health check wrote. It tells why a task failed. */
+/** Finds the last line that a container or its health check wrote. That line often says why a task failed. */
 import { stripVTControlCharacters } from 'node:util';
 import { oneLine } from '../error-text.ts';
 import type { LogLine } from './contract.ts';
 
-/** Number of lines to look at, because the last ones may be blank. */
+/** Number of lines to look at, because the last lines may be blank. */
 export const LAST_LINES = 10;
 
 export async function lastLineOf(lines: AsyncIterable<LogLine>): Promise<string | undefined> {

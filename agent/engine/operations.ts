@@ -35,15 +35,16 @@ export interface Driver {
 export interface Operations {
   perform(op: EngineOp): void;
   /**
-   * Looks at a container after the operations on it are done, and reports what changed. `started`: the only news is that the
-   * container with this id has started. If our own start has reported that, no look is needed.
+   * Inspects a container after its queued operations are done, and reports what changed. `started` is the
+   * container's id if its start is the only reason. The inspect is skipped if our own start operation has already
+   * reported that.
    */
   observe(name: string, started?: string): void;
 }
 
-/** More starts at once only make each one slower. A start that hangs frees its place after `holdMs`. */
+/** More parallel starts only make each start slower. A start that hangs frees its place after `holdMs`. */
 const STARTS = { width: 4, holdMs: 15_000 };
-/** Stops mostly wait for the grace of their containers, so they free their places quickly. */
+/** Stops mostly wait for their containers' grace period, so they free their places early. */
 const STOPS = { width: 16, holdMs: 1_000 };
 const PULLS = { width: 3, holdMs: 60_000 };
 
@@ -61,15 +62,15 @@ interface Desk {
   missingOf: ReturnType<typeof thingFinder>;
   /** a list has failed and is being repeated */
   isListingAgain: boolean;
-  /** names of containers that wait for a look; the value is the id if its start is the only reason */
+  /** containers that wait to be inspected, by name; the value is the id if the container's start is the only reason */
   observing: Map<string, string | undefined>;
-  /** the last operation for each name, so that a start gives way to a stop, and the same stop is not queued twice */
+  /** the last operation for each name, so that a stop cancels a pending start, and the same stop is not queued twice */
   latest: Map<string, { stops: ClaimId | null; keeps: boolean }>;
 }
 
 /**
- * Turns operations into events. Operations on one container run in order, others side by side. A stop is repeated until the
- * container is gone. `closing` ends everything without further events.
+ * Turns operations into events. Operations on one container run in order; operations on different containers run in
+ * parallel. A stop is retried until the container is gone. `closing` ends everything without further events.
  */
 export function operations(
   driver: Driver,
@@ -134,13 +135,16 @@ async function pull(desk: Desk, op: Extract<EngineOp, { op: 'pull' }>): Promise<
   }
 }
 
-/** One look at a time: each may hang for as long as a file server does not answer. */
+/**
+ * Checks host requirements, one request at a time: each check may hang for as long as a file server does not
+ * answer.
+ */
 const look = (desk: Desk, things: Thing[]): Promise<void> =>
   desk.byName.run(LOOKS, async () => {
     const traits = await desk.driver.traits().catch(() => null);
     desk.events.tell({ event: 'looked', things, missing: await desk.missingOf(things, traits) });
   });
-/** No container has such a name. */
+/** Queue key for the checks of host requirements. No container can have this name. */
 const LOOKS = '/looks';
 
 async function start(desk: Desk, plan: ContainerPlan): Promise<void> {
@@ -176,7 +180,7 @@ async function stop(desk: Desk, op: StopOp): Promise<void> {
   });
 }
 
-/** Returns the ended container if it was to stay. */
+/** Retries a stop until it succeeds. Returns the ended container if `op.keep` is set. */
 async function stopUntilGone(desk: Desk, op: StopOp): Promise<ObservedContainer | null> {
   const { driver, stops, closing, timing, log } = desk;
   const pause = backOff(timing.stopRetryFirstMs, timing.stopRetryCeilingMs);
@@ -193,7 +197,7 @@ async function stopUntilGone(desk: Desk, op: StopOp): Promise<ObservedContainer 
   return null;
 }
 
-/** Several changes of one container that is busy need only one look. */
+/** Inspects a container and reports its state. Changes that arrive while the container is busy share one inspect. */
 async function observe(desk: Desk, name: string, started?: string): Promise<void> {
   const { driver, events, log, byName, observing } = desk;
   const isQueued = observing.has(name);
@@ -214,7 +218,10 @@ async function observe(desk: Desk, name: string, started?: string): Promise<void
   });
 }
 
-/** Repeats the list until the engine answers. If the engine goes down, the inventory after its next `up` replaces this one. */
+/**
+ * Lists the containers, and retries until the engine answers. If the engine goes down, the retries end: its next
+ * `up` brings a new inventory.
+ */
 async function inventory(desk: Desk): Promise<void> {
   const first = await list(desk);
   if (first === null || desk.isListingAgain) return;

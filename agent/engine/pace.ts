@@ -1,4 +1,4 @@
-/** Node's timers run for at most 24 days. A longer one would fire at once. */
+/** Node's timers run for at most 24 days. A longer timer would fire at once. */
 export const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 /** Resolves after `ms`, or at once if `signal` aborts. The caller must check the signal afterwards. */

@@ -6,12 +6,12 @@ import { basename, dirname, join } from 'node:path';
 const beside = (folder: string, what: string): string =>
   join(dirname(folder), `.${basename(folder)}.shoal-${what}`);
 
-/** The folder in which new files are collected: on the same disk, so that they can take the folder's place. */
+/** The staging folder for new files. It is on the same file system, so that a rename can replace the folder. */
 export const freshFolder = (folder: string): string => beside(folder, 'new');
 
 const formerFolder = (folder: string): string => beside(folder, 'old');
 
-/** The fresh folder takes the place of this one, whose files are deleted. */
+/** Replaces the folder by its staging folder. The old files stay in the former folder until `removeFormer`. */
 export async function replaceFolder(folder: string): Promise<void> {
   const former = formerFolder(folder);
   await rm(former, { recursive: true, force: true });
@@ -29,12 +29,15 @@ export const removeFormer = (folder: string): Promise<void> =>
 
 const spareMark = (folder: string): string => beside(folder, 'spare');
 
-/** Marks a copy of data that is on another host. A later copy may replace it, until a task uses it. */
+/**
+ * Marks the folder as a spare copy of data that lives on another host. A later copy may replace a spare until a
+ * task uses it.
+ */
 export const markSpare = (folder: string): void => writeFileSync(spareMark(folder), '');
 
 export const isSpare = (folder: string): boolean => existsSync(spareMark(folder));
 
-/** A task is about to use the folder. */
+/** Prepares a folder for a task: recovers from an interrupted replacement, and removes the spare mark. */
 export function useFolder(folder: string): void {
   mendFolder(folder);
   if (isSpare(folder)) rmSync(spareMark(folder));

@@ -1,8 +1,8 @@
 import type { ClaimId, EngineEvent, ObservedContainer } from '../../protocol/engine.ts';
 
 /**
- * Puts events in order. While an inventory is made, all other events wait, or a container that starts meanwhile would seem to be
- * gone again. Nothing is reported twice.
+ * Puts events in order and drops duplicates. While an inventory is taken, all other events wait. Otherwise a
+ * container that starts meanwhile would seem to be gone again.
  */
 export interface Reporter {
   /** Lists all containers and reports them. It never uses a list that began before the call. */

@@ -1,4 +1,4 @@
-/** Tells what this host lacks of the things that services need. */
+/** Finds the host requirements of services that this host does not meet: paths, GPUs, runtimes and platforms. */
 import { stat } from 'node:fs/promises';
 import type { Thing } from '../../protocol/engine.ts';
 import { settledWithin } from './pace.ts';
@@ -14,8 +14,8 @@ export interface Traits {
 type Look = (path: string) => Promise<boolean>;
 
 /**
- * Returns a function that tells which things are missing. It looks for one path after the other. A file server that hangs then blocks one
- * thread of Node instead of all, which the agent needs to store rows.
+ * Returns a function that lists the missing host requirements. Paths are checked one at a time, so a hung file
+ * server blocks only one thread of Node's pool. The agent needs the other threads to store rows.
  */
 export function thingFinder(look: Look = isThere) {
   const exists = patient(look);
@@ -31,17 +31,17 @@ async function isHere(thing: Thing, traits: Traits | null, exists: Look): Promis
   const [kind, name] = [thing.slice(0, at), thing.slice(at + 1)];
   if (kind === 'path') return exists(name);
   if (kind === 'gpu') return hasGpu(exists);
-  // Without an engine the host takes no tasks. It looks again once the engine is back.
+  // Without an engine the host takes no tasks. The check runs again once the engine is back.
   if (traits === null) return true;
   return kind === 'runtime' ? traits.runtimes.includes(name) : canRun(name, traits, exists);
 }
 
-/** Longest look at one path. */
+/** Timeout for checking one path. */
 const PATIENCE_MS = 5_000;
 
 /**
- * Looks for paths, and returns false for one that hangs, since no task could use it. Until its answer comes all others count as there, or
- * new services would wait for it.
+ * Adds a timeout to path checks. A path that hangs counts as missing, since no task could use it. While that check
+ * hangs, all other paths count as present. Otherwise new services would wait for the hung path.
  */
 function patient(look: Look): Look {
   let hanging: string | null = null;
@@ -57,7 +57,7 @@ function patient(look: Look): Look {
   };
 }
 
-/** True also for what this agent may not see: the engine may have more rights. */
+/** Also true for a path that this agent may not access: the engine may have more permissions. */
 async function isThere(path: string): Promise<boolean> {
   try {
     await stat(path);
@@ -67,7 +67,7 @@ async function isThere(path: string): Promise<boolean> {
   }
 }
 
-/** Devices that the drivers of NVIDIA and AMD make, and that of Windows' Linux. */
+/** GPU devices of the NVIDIA and AMD drivers, and of WSL. */
 const GPU_DEVICES = ['/dev/nvidiactl', '/dev/kfd', '/dev/dxg'];
 
 async function hasGpu(exists: Look): Promise<boolean> {
@@ -75,7 +75,7 @@ async function hasGpu(exists: Look): Promise<boolean> {
   return false;
 }
 
-/** Names that engines, platforms of images and QEMU have for one processor. */
+/** Names that engines, image platforms and QEMU use for the same architecture. */
 const PROCESSORS = [
   ['amd64', 'x86_64'],
   ['arm64', 'aarch64'],
@@ -83,7 +83,7 @@ const PROCESSORS = [
   ['arm', 'armv7l', 'armv6l', 'armhf'],
 ];
 const namesOf = (arch: string): string[] => PROCESSORS.find((names) => names.includes(arch)) ?? [arch];
-/** Processors that also run programs for an older one. */
+/** Architectures that also run the programs of their 32-bit predecessor. */
 const OLDER: Record<string, string> = { amd64: '386', arm64: 'arm' };
 
 /** `platform`: `linux/arm64`, `linux/arm/v7`, or one part alone. */
@@ -97,7 +97,7 @@ function partsOf(platform: string): [os: string | undefined, arch: string | unde
   return SYSTEMS.includes(first) ? [first, second] : [undefined, first];
 }
 
-/** Other processors count if this one runs their programs, or the kernel emulates them. */
+/** Another architecture counts if this CPU runs its programs natively, or if QEMU emulates it through binfmt_misc. */
 async function canRun(platform: string, traits: Traits, exists: Look): Promise<boolean> {
   const [os, wanted] = partsOf(platform);
   if (isFor(platform, traits)) return true;

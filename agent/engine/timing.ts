@@ -1,6 +1,9 @@
-/** Deadlines and intervals of the engines. They are not among the core's tunables because only this host's IO depends on them. */
+/**
+ * Timeouts and intervals of the engines. They are not among the core's tunables because only this host's IO depends
+ * on them.
+ */
 export const TIMING = {
-  /** interval of pings; an engine that does not answer one within the deadline is reported as `down` */
+  /** interval of pings; an engine that does not answer a ping within the timeout is reported as `down` */
   pingEveryMs: 3_000,
   pingDeadlineMs: 10_000,
   /** for reads: inspect, info */
@@ -16,13 +19,16 @@ export const TIMING = {
   removeMs: 30_000,
   /** a pull may make no progress for this long if its registry does not answer either */
   pullIdleMs: 120_000,
-  /** a pull may make no progress for this long if its registry answers: other pulls may have their turn */
+  /** a pull may make no progress for this long if its registry answers: it may be queued behind other pulls */
   pullStuckMs: 1_800_000,
-  /** for asking a registry what a tag means, since a deploy waits for the answer */
+  /** for resolving a tag at its registry; short, since a deploy waits for the answer */
   tagMs: 2_000,
   /** the same for a registry that did not answer the last time */
   tagAgainMs: 300,
-  /** the engine continues with a question after its deadline; the next one for that registry waits at most this long */
+  /**
+   * the engine keeps working on a tag lookup after the timeout; the next lookup at that registry waits at most this
+   * long
+   */
   tagEndMs: 120_000,
   /** a registry that did not answer is not asked again for this long */
   tagRestMs: 60_000,

@@ -1,4 +1,4 @@
-/** Finds a folder in the memory of this host, where secrets may be in the open. */
+/** Finds a folder on a tmpfs or ramfs of this host, where secrets may be stored in plain text. */
 import { statfsSync } from 'node:fs';
 import { join } from 'node:path';
 

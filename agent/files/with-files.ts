@@ -1,6 +1,6 @@
 /**
- * Wraps an engine so that its containers get their configs and secrets: files in a folder of each container, mounted read-only. Those
- * of secrets are in memory, and go when the container ends.
+ * Wraps an engine so that its containers get their configs and secrets as read-only bind mounts, from a folder per
+ * container. Secret files are kept in memory, and are deleted when the container ends.
  */
 import { existsSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -81,7 +81,10 @@ function withMounts(plan: ContainerPlan, places: FilePlaces): ContainerPlan {
   return { ...plan, options: { ...options, HostConfig } };
 }
 
-/** Makes a folder that is whole or absent. One that exists belongs to a container which may run, and has the same content. */
+/**
+ * Creates and fills a folder atomically. An existing folder is kept: it has the same content, and its container may
+ * be running.
+ */
 function fill(folder: string, write: (into: string) => void): void {
   if (existsSync(folder)) return;
   const aside = `${folder}.new`;
@@ -104,7 +107,10 @@ function foldersOf({ configs, secrets }: FilePlaces): string[] {
   }
 }
 
-/** Also removes the folder of all containers with the last one, so that a host that leaves keeps nothing in memory. */
+/**
+ * Removes a container's files, and the parent folder once it is empty, so that a host that leaves keeps nothing in
+ * memory.
+ */
 function forget(places: FilePlaces, container: string | undefined): void {
   if (container === undefined) return;
   for (const folder of foldersOf(places).filter((path) => existsSync(path))) {

@@ -21,7 +21,7 @@ export function writeFile(
     if (file.content) writeOne(place, file.content, file.uid ?? 0, file.gid ?? 0, file.mode);
     else mkdirSync(place);
   }
-  // A folder that nobody may write to could not have been filled.
+  // Set the modes of folders last, since a read-only folder could not be filled.
   for (const file of unpackFolder(bytes).toReversed())
     if (!file.content) own(join(path, file.path), file.uid ?? 0, file.gid ?? 0, file.mode);
   own(path, uid, gid, FOLDER_MODE);
@@ -34,7 +34,10 @@ function writeOne(path: string, bytes: Uint8Array, uid: number, gid: number, mod
   own(path, uid, gid, mode);
 }
 
-/** Only root can give files away. Processes of another user's agent run as that user, who can read what it writes. */
+/**
+ * Only root can change a file's owner. A non-root agent runs its processes as its own user, who can read the files
+ * anyway.
+ */
 function own(path: string, uid: number, gid: number, mode: number): void {
   if (process.getuid?.() === 0) chownSync(path, uid, gid);
   chmodSync(path, mode);

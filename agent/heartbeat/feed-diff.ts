@@ -1,4 +1,7 @@
-/** Finds what the worker has to be told of a feed. Most feeds bring only a new digest, which it reads from shared memory. */
+/**
+ * Finds the changes of a feed that must be sent to the worker. Most feeds change only the digest, which the worker
+ * reads from shared memory.
+ */
 import type { HeartbeatFeed, HeartbeatPeer } from '../../protocol/heartbeat/types.ts';
 import { sameValue } from '../../protocol/wire/same.ts';
 import type { WorkerFeed } from './messages.ts';

@@ -22,7 +22,7 @@ export interface HeartbeatOptions {
   report(report: HeartbeatReport): void;
   /** gets one line when the thread has died */
   warn?(line: string): void;
-  /** makes the thread; tests use it to end one */
+  /** creates the thread; tests use this hook to kill a thread */
   spawn?(start: WorkerStart): Worker;
 }
 
@@ -77,7 +77,8 @@ export async function startHeartbeat(options: HeartbeatOptions): Promise<Heartbe
     options.warn?.(`the heartbeat thread died and starts again: ${reason}`);
     bound.reject(new Error(`the heartbeat thread died at its start: ${reason}`));
   });
-  // The loop has no turns while it waits for a slow disk, and is alive all the same.
+  // Report liveness every second too: the main loop has no turns while it waits for a slow disk, but is still
+  // alive.
   const stopNoting = everySeconds(1, alive);
   const close = async (): Promise<void> => {
     isClosed = true;

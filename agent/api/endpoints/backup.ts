@@ -1,4 +1,4 @@
-/** Returns the whole state as one document: what operators asked for, and every row that this host holds. Restores networks. */
+/** Returns a backup as one document: the desired state, and every row that this host stores. Also restores networks. */
 import { z } from 'zod';
 import type { Backup, BackupFile } from '../../../protocol/contract/api.ts';
 import { FILE_KINDS } from '../../../protocol/contract/files.ts';
@@ -55,7 +55,10 @@ const contentOf = (state: State): Pick<Backup, 'services' | 'hosts' | 'volumes' 
   ),
 });
 
-/** The newest version of each file. Without keys the backup has no secret in the open. Orders of certificates are made anew. */
+/**
+ * Lists the newest version of each file. A backup without keys has no secret in plain text. Certificate orders are
+ * left out, since they are placed again after a restore.
+ */
 const filesOf = (state: State, isWithKeys: boolean): BackupFile[] =>
   FILE_KINDS.filter((kind) => kind !== 'order' && kind !== 'challenge').flatMap((kind) =>
     listFiles(state, kind).map(({ name, stack, version }) => ({

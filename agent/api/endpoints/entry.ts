@@ -1,4 +1,4 @@
-/** Lets all hosts try the ports and public names of services. A fault that several hosts find is said once. */
+/** Has all hosts test the published ports and domains of services. A fault that several hosts find is reported once. */
 
 import { faultLines } from '../../../protocol/contract/domains.ts';
 import { knowsDomains } from '../../../protocol/membership/proxies.ts';

@@ -53,7 +53,7 @@ function hostTest(request: Request, member: Member): Test {
   return ({ hostId, from }) => hostId === found || from === known;
 }
 
-/** Allows to ask for a service or host that is gone while this host still has events of it. */
+/** Accepts the name of a removed service or host as a filter, as long as this host still has its events. */
 function pastOr(member: Member, miss: Failure, test: Test): Test {
   if (member.events.since(0).some(test)) return test;
   throw new ApiError(miss.code, miss.message);

@@ -1,4 +1,4 @@
-/** Endpoints for configs, secrets and logins. No answer holds their content. */
+/** Endpoints for configs, secrets and logins. No answer contains their content. */
 import { z } from 'zod';
 import { FILE_KINDS, type FileKind, type StoredFile } from '../../../protocol/contract/files.ts';
 import { listFiles } from '../../../protocol/queries/files.ts';

@@ -1,4 +1,4 @@
-/** Images that an operator has built, on their way to the hosts. */
+/** Endpoints that receive locally built images, so that the hosts can run them. */
 import { z } from 'zod';
 import type { ExecSession } from '../../engine/engine.ts';
 import { firstLineOf } from '../../error-text.ts';

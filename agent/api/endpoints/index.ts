@@ -51,7 +51,7 @@ interface Upgraded {
   lost(why: string): string;
 }
 
-/** Endpoints that connect the client to something in a container. */
+/** Endpoints that upgrade the connection to a two-way stream: exec, copy, and transfers of volumes and images. */
 export const UPGRADED = {
   'POST /exec': {
     begin: beginExec,

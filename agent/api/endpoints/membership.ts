@@ -22,7 +22,7 @@ export const membership = {
   'POST /leave': async (request) => {
     const { keep = false, force = false } = readBody(leaveBody, request.body ?? {});
     const farewell = () => command<{ left: true }>(request, { command: 'leave', force });
-    // The host had already left, which is what was asked for.
+    // `leave` returns null if the host has already left. That counts as success.
     return (await request.host.leave(keep, farewell)) ?? { data: { left: true } };
   },
 } satisfies Partial<Handlers>;

@@ -1,4 +1,4 @@
-/** Shows what the agent's DNS answers for a name when this host asks. */
+/** Endpoints that show the status of the agent's DNS server, and its answer to a query from this host. */
 import { explain } from '../../../protocol/naming/lookup.ts';
 import { type Handlers, memberOf } from '../handler.ts';
 

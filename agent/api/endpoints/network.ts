@@ -1,4 +1,4 @@
-/** Checks the network: all hosts open ports for the check, then each tries all others. */
+/** Checks the network: every host opens test ports, then connects to the test ports of all other hosts. */
 
 import { blockText, rangeText } from '../../../protocol/addresses/range.ts';
 import type { NetworkInfo } from '../../../protocol/contract/api.ts';
@@ -16,7 +16,7 @@ import { TUNNEL_PORT } from '../../network/names.ts';
 import { type Handlers, memberOf } from '../handler.ts';
 import { peerOf, reach } from '../reach.ts';
 
-/** Longest wait for each part of a host. The answer names a host that is late. */
+/** Timeout for each step of the check on one host. The answer names the hosts that timed out. */
 const PART_MS = 5_000;
 
 export const network = {

@@ -1,4 +1,4 @@
-/** Endpoints for tasks, for anything by name, and for why a task runs where it does. */
+/** Endpoints for tasks, for `inspect` of any object by name, and for why a task runs where it does. */
 
 import type { Routes } from '../../../protocol/contract/api.ts';
 import type { Failure } from '../../../protocol/contract/errors.ts';

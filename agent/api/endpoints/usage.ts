@@ -1,4 +1,4 @@
-/** Gathers what hosts and tasks use now, from all hosts that answer. */
+/** Collects the current CPU and memory usage of hosts and tasks, from all hosts that answer. */
 import type { UsageInfo } from '../../../protocol/contract/api.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { claimsOfHost } from '../../../protocol/membership/endpoints.ts';
@@ -12,7 +12,7 @@ import type { ContainerUsage } from '../../engine/engine.ts';
 import { type Asked, askHosts, presentHosts } from '../ask-hosts.ts';
 import { type Handlers, memberOf } from '../handler.ts';
 
-/** Longest wait for a host. The answer names hosts that are left out. */
+/** Timeout for a host's answer. The result names the hosts that are left out. */
 const GATHER_MS = 4_000;
 
 export const usage = {

@@ -75,7 +75,10 @@ const moveBody = z.strictObject({
   to: z.string().min(1).optional(),
 });
 
-/** The host with the data moves it, since only that host can tell that nobody writes any more. */
+/**
+ * The host that has the data runs the move, since only that host can tell that no task writes to the volume any
+ * more.
+ */
 export async function beginVolumeMove(request: Request): Promise<ExecSession> {
   const wish = readBody(moveBody, request.body);
   const member = memberOf(request);
@@ -91,7 +94,7 @@ export async function beginVolumeMove(request: Request): Promise<ExecSession> {
   });
 }
 
-/** The host with the data. A new volume is written on this host. */
+/** Finds the host that has the volume's data. A new volume is written on this host. */
 function hostOf(state: State, volume: string, action: VolumeWish['action']): HostId {
   const { hostId, copies } = volumeInfo(state, volume);
   const used = copies.filter(({ isUsed }) => isUsed);

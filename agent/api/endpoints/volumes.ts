@@ -33,7 +33,7 @@ export const volumes = {
   },
   'DELETE /volumes/:volume': async (request) => {
     const volume = knownVolume(request);
-    // A worker could delete its own copy, but not record that.
+    // Refuse on a worker: it could delete its own copy, but may not record the deletion.
     if (read(request, (state) => state.identity.role) !== 'operator')
       throw new ApiError('NOT_ALLOWED', 'this host joined as a worker: give the command on an operator host');
     const copies = copiesToRemove(request, volume);
@@ -67,7 +67,7 @@ export const volumes = {
     }),
 } satisfies Partial<Handlers>;
 
-/** Runs a command about one volume, and answers how the volume stands then. */
+/** Runs a command on one volume, and returns the volume's new state. */
 async function decide(
   request: Request,
   wish: Extract<Command, { command: 'useVolume' | 'forgetVolume' }>,
@@ -100,7 +100,7 @@ const look = (
     there: (stream, peer) => remoteVolumes(stream, peer, names, isMeasured),
   });
 
-/** Adds the sizes of all copies if the client asks for them. Hosts that do not answer leave theirs out. */
+/** Adds the sizes of all copies if the client asks for sizes. Copies on hosts that do not answer have no size. */
 async function withSizes(request: Request, listed: VolumeInfo[]): Promise<VolumeInfo[]> {
   if (request.query.get('sizes') !== 'true') return listed;
   const hosts = new Set(listed.flatMap(({ copies }) => copies.map(({ hostId }) => hostId)));
@@ -122,7 +122,7 @@ async function withSizes(request: Request, listed: VolumeInfo[]): Promise<Volume
 
 type Copies = VolumeInfo['copies'];
 
-/** All copies, or that of the host which the request names. */
+/** Returns all copies of the volume, or only the copy on the host that the request names. */
 function copiesToRemove(request: Request, { name, copies }: VolumeInfo): Copies {
   const host = request.query.get('host');
   if (host === null) return copies;
@@ -131,7 +131,10 @@ function copiesToRemove(request: Request, { name, copies }: VolumeInfo): Copies 
   throw new ApiError('NOT_FOUND', `${name} has no copy on ${host}: run \`shoal volume inspect ${name}\``);
 }
 
-/** Refuses before anything is deleted: if a task has the data, or a host does not answer. A missing volume may be given up. */
+/**
+ * Throws before anything is deleted if a service uses the data or a host does not answer. A volume that is missing
+ * on its host may be removed even while a service names it.
+ */
 async function refuseNeeded(member: Member, { name, usedBy }: VolumeInfo, copies: Copies): Promise<void> {
   const asked = await look(
     member,

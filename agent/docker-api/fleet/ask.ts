@@ -8,17 +8,19 @@ import { DockerError, type DockerRequest } from '../handler.ts';
 import { flagOf } from '../input.ts';
 import { type HostEngine, isLate, LATE, noteLate, PATIENCE_MS } from './engines.ts';
 
-/** Time for an engine that is not left out. It needs much more to measure the sizes of containers. */
+/** Timeouts for an engine that is not skipped as late. Measuring the sizes of containers takes much longer. */
 const ANSWER_MS = 10_000;
 const MEASURE_MS = 120_000;
 
-/** Gives the answer to `GET path`. Its form is checked, since other hosts may send anything. */
+/** Returns the answer to `GET path`. The answer is validated, since other hosts may send anything. */
 export type Ask = <T>(host: HostEngine, path: string, form: z.ZodType<T>) => Promise<T>;
 
 /**
- * A late engine is left out only once another has answered. Otherwise the last host could list nothing while it is busy. One that has
- * answered its ping is awaited until another has found something, since engines hold back a container while they start it.
- * The own engine is then awaited in any case: `docker compose` must not act on a list without its containers.
+ * Makes the function that asks engines and skips the late ones. A late engine is skipped only after another engine
+ * has answered. Otherwise a busy last host could list nothing. An engine that has answered its ping is awaited
+ * until another engine has a result, since engines block requests for a container while they start it. This host's
+ * engine is always awaited once it has answered its ping: `docker compose` must not act on a list without the local
+ * containers.
  */
 export function askerOf(request: DockerRequest): Ask {
   const isMeasuring = flagOf(request, 'size');
@@ -65,7 +67,7 @@ export function askerOf(request: DockerRequest): Ask {
 
 export const isNotFound = (error: unknown): boolean => error instanceof DockerError && error.status === 404;
 
-/** Says why a host's containers are missing. Says nothing of a host without Docker, which has none. */
+/** Says why a host's containers are missing. A host without Docker has no containers, so it gets no warning. */
 export function warningsOf({ name }: HostEngine, error: unknown): string[] {
   if (error instanceof NoDocker) return [];
   const why = oneLineOf(error);

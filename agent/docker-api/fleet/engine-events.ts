@@ -9,9 +9,9 @@ import { warningsOf } from './ask.ts';
 import { enginesOf, type HostEngine } from './engines.ts';
 
 const AGAIN_MS = 1_000;
-/** Engines end their answers at `until` by their own clocks. They get this much longer for it. */
+/** Extra time for engines to end their streams, since each compares `until` with its own clock. */
 export const LAST_MS = 10_000;
-/** An event holds all labels of its container. */
+/** An event contains all labels of its container. */
 const LONGEST_EVENT_BYTES = 1024 * 1024;
 
 export interface Listener {
@@ -62,7 +62,8 @@ async function follow(
   follower: Follower,
   listener: Listener,
 ): Promise<void> {
-  // Each attempt has its own signal. Otherwise the listeners of all attempts would stay on that of the request.
+  // Give each attempt its own signal. Otherwise the listeners of all attempts would pile up on the request's
+  // signal.
   const over = new AbortController();
   const gone = AbortSignal.any([request.gone, over.signal]);
   try {

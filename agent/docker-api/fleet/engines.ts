@@ -1,4 +1,4 @@
-/** The engines of all hosts, as a request reaches them. */
+/** Lists the engines of all hosts, and connects a request to each. */
 import type { HostState } from '../../../protocol/contract/api.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { hostState } from '../../../protocol/membership/view.ts';
@@ -30,13 +30,16 @@ const AWAY: Partial<Record<HostState, string>> = {
   left: 'it has left the mesh',
 };
 
-/** A host and its engine must accept a connection in this time, and answer a question that goes to several. */
+/** Timeout for connecting to a host's engine, and for the engine's answer to a request that goes to several hosts. */
 export const PATIENCE_MS = 1_800;
 export const LATE = `no answer within ${PATIENCE_MS / 1000} s`;
-/** One docker command makes several requests. A host that was late is left out for this long, so that only the first one waits. */
+/**
+ * One docker command makes several requests. A host that timed out is skipped for this long, so that only the first
+ * request waits.
+ */
 const LEFT_OUT_MS = 2_000;
 const lateHosts = new Set<HostId>();
-/** Streams end when their host was away at two looks in a row. A short stall must not end a shell. */
+/** A stream ends when its host is away at two checks in a row. A short stall must not end a shell. */
 const WATCH_MS = 3_000;
 
 export const isLate = (id: HostId): boolean => lateHosts.has(id);
@@ -58,7 +61,7 @@ export function enginesOf({
   return [{ id: self, name, dial: engine }, ...others.map((id) => remoteEngine(member, id))];
 }
 
-/** The request as the host with this name or id would answer it alone. */
+/** Restricts the request to the engine of the host with this name or id. */
 export function atHost(request: DockerRequest, wanted: string): DockerRequest {
   const member = memberOf(request);
   const id = member.loop.read((state) => findHost(state, wanted));
@@ -70,7 +73,10 @@ export function atHost(request: DockerRequest, wanted: string): DockerRequest {
 const whyAway = ({ loop }: Member, id: HostId): string | undefined =>
   AWAY[loop.read((state) => hostState(state, id))];
 
-/** The link to a stalled agent stays open, so a client would wait for ever. */
+/**
+ * Aborts the stream when its host is away. The connection to a stalled agent stays open, so a client would wait for
+ * ever.
+ */
 function endWhenAway(member: Member, id: HostId, stream: CallStream): void {
   let wasAway = false;
   const timer = setInterval(() => {

@@ -9,7 +9,7 @@ import { swarmEvents } from '../swarm/events.ts';
 import { followEngines, LAST_MS } from './engine-events.ts';
 import type { HostEngine } from './engines.ts';
 
-/** Past events are held this long, and at most this many, to sort those of all hosts by time. */
+/** Past events are buffered for this long and up to this number, to sort the events of all hosts by time. */
 const SORT_MS = 500;
 const SORT_MOST = 10_000;
 
@@ -44,7 +44,7 @@ export async function streamEvents(request: DockerRequest): Promise<void> {
   out.end();
 }
 
-/** Holds events until `release`, and passes them on at once from then on. */
+/** Buffers events until `release` writes them in order of time. Later events are written at once. */
 function sorting(out: Paced<string>) {
   let held: { line: string; timeNano: number }[] | null = [];
   async function release(): Promise<void> {

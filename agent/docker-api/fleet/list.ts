@@ -14,7 +14,7 @@ type Container = z.infer<typeof listed>[number];
 interface HostList {
   host: HostEngine;
   shown: Container[];
-  /** also those that the request leaves out, since their names can clash too */
+  /** includes the containers that the request filters out, since their names can clash too */
   all: Container[];
 }
 
@@ -115,7 +115,7 @@ function clashesIn(lists: HostList[]): Set<string> {
 /** Clients refuse answers with too many headers. */
 const MOST_WARNINGS = 20;
 
-/** The list has no place for warnings, so they go into headers. */
+/** Sends warnings as headers, since Docker's container list has no field for them. */
 function warn({ response }: DockerRequest, warnings: string[]): void {
   for (const warning of warnings.slice(0, MOST_WARNINGS))
     response.appendHeader('Warning', `199 shoal ${JSON.stringify(warning.replace(/[^ -~]/g, '?'))}`);

@@ -1,4 +1,4 @@
-/** Finds the host of a container, or of a command in one. */
+/** Finds the host of a container or an exec instance. */
 import { z } from 'zod';
 import { settledWithin } from '../../engine/pace.ts';
 import { DockerError, type DockerRequest } from '../handler.ts';
@@ -10,28 +10,31 @@ export type Kind = keyof typeof NOUNS;
 
 export interface Place {
   host: HostEngine;
-  /** name or id by which that host's engine knows it */
+  /** name or id by which that host's engine knows the object */
   name: string;
 }
 
 /** Ids of this length, which `docker ps` prints, are unique in the mesh. */
 const SHORT_ID = 12;
-/** While hosts are missing, a shorter word is not taken for an id: `db` may be the name of a container there. */
+/**
+ * While hosts do not answer, a shorter word is not taken as an id prefix: `db` may be a container's name on such a
+ * host.
+ */
 const SHORTEST_SAFE_ID = 4;
-/** Other hosts are asked only if this host's engine has not found the container by then. */
+/** Other hosts are asked only if this host's engine has not found the container within this time. */
 const HEAD_START_MS = 100;
 const REMEMBERED = 20_000;
-/** The hosts of short ids that were seen. Containers never move, so no other host needs to be asked for them. */
+/** Caches the host of each short id that was seen. Containers never move, so no other host needs to be asked. */
 const seen = new Map<string, HostEngine>();
 
 export function remember(id: string, host: HostEngine): void {
   const short = id.slice(0, SHORT_ID);
-  // A host that has lost its identity returns as a new one, with the same containers.
+  // Replace a host that is away: a host that has lost its identity returns with a new id and the same containers.
   if (!seen.has(short) || seen.get(short)?.isAway?.()) seen.set(short, host);
   if (seen.size > REMEMBERED) seen.delete(seen.keys().next().value ?? '');
 }
 
-/** `wanted` is `HOST/NAME`, a name, an id or the beginning of one. A name means this host's container if it has one. */
+/** `wanted` is `HOST/NAME`, a name, an id or an id prefix. For a name, a container of this host takes precedence. */
 export async function locate(request: DockerRequest, kind: Kind, wanted: string): Promise<Place> {
   const hosts = enginesOf(request);
   const [, prefix, rest] = /^\/?([^/]+)\/(.+)$/.exec(wanted) ?? [];
@@ -89,7 +92,7 @@ async function search(
   );
 }
 
-/** As in Docker, a name counts before the beginning of an id. */
+/** As in Docker, a name takes precedence over an id prefix. */
 function choose(kind: Kind, name: string, matches: Match[], warnings: string[]): HostEngine {
   const byName = matches.filter(({ Name }) => Name === `/${name}`);
   const mayBeId = byName.length === 0 && (warnings.length === 0 || name.length >= SHORTEST_SAFE_ID);

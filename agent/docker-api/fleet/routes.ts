@@ -1,4 +1,7 @@
-/** The containers of all hosts as those of one engine. A request for a container passes to the engine that has it. */
+/**
+ * Presents the containers of all hosts as if one engine ran them. A request for a container goes to that
+ * container's engine.
+ */
 import { passToEngine } from '../engine.ts';
 import type { DockerHandler, DockerRoutes } from '../handler.ts';
 import { streamEvents } from './events.ts';

@@ -1,4 +1,7 @@
-/** Keeps lists and their JSON between requests. Each docker command that waits asks five times a second, and dashboards ask for ever. */
+/**
+ * Caches lists and their JSON between requests. A waiting docker command polls five times a second, and dashboards
+ * poll for ever.
+ */
 import { viewOf } from '../../../protocol/membership/view.ts';
 import type { State } from '../../../protocol/state.ts';
 import type { Reply } from '../handler.ts';

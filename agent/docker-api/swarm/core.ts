@@ -1,4 +1,4 @@
-/** Asks the core for a handler, and turns its refusals into those of Swarm. */
+/** Gives handlers access to the core, and turns the core's failures into Swarm's errors. */
 import { type Failure, httpStatus } from '../../../protocol/contract/errors.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { isFailure } from '../../../protocol/services/find.ts';

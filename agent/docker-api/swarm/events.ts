@@ -3,7 +3,7 @@ import { type SwarmEvent, swarmEvent } from '../../../protocol/swarm/events.ts';
 import { gatherEvents } from '../../api/gather-events.ts';
 import type { DockerRequest } from '../handler.ts';
 
-/** Longest wait for the past events of a silent host. */
+/** Timeout for a host's past events. */
 const GATHER_MS = 1_500;
 
 interface Span {

@@ -72,7 +72,10 @@ function routesOf(kind: SwarmFileKind): DockerRoutes {
   };
 }
 
-/** A folder that travels with its service has no form in Docker's API, so it is shown without content. */
+/**
+ * Adds a config's content. Docker's API cannot represent a folder that is deployed with a service, so a folder has
+ * no content.
+ */
 function withData(request: DockerRequest, file: SwarmFile): object {
   const content = look(request, (state) =>
     readContent(state, newestOf(state.table, 'config', file.Spec.Name)?.id ?? ''),

@@ -1,4 +1,4 @@
-/** The route of `docker info`: what the engine says, with the mesh in place of its swarm. */
+/** The route of `docker info`: the engine's answer, with the mesh in the `Swarm` field. */
 
 import { freshness } from '../../../protocol/queries/hosts.ts';
 import { idleSettings } from '../../../protocol/swarm/cluster.ts';

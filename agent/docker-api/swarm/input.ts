@@ -1,4 +1,4 @@
-/** Reads what requests about a swarm have in common: bodies, versions, and filters by id, name and label. */
+/** Reads the common parts of Swarm requests: bodies, versions, and filters by id, name and label. */
 import { isObject } from '../../../protocol/services/parts.ts';
 import { unappliedKey } from '../../../protocol/services/unapplied.ts';
 import { fromGoJson } from '../../../protocol/swarm/go-json.ts';

@@ -49,7 +49,10 @@ function wishOf(request: DockerRequest, task: SwarmTask | undefined): LogWish {
   };
 }
 
-/** The docker command stops at a line without a task. So a remark about a silent host gets the slot 0, which no service has. */
+/**
+ * Formats a log line. The docker command stops at a line without a task, so a notice about a silent host gets slot
+ * 0, which no service has.
+ */
 function textOf(request: DockerRequest, { id }: Service, { ids, at, line, stream }: LogLine): string {
   const task = ids?.task ?? taskId(slotOf(id, 0));
   const details = `com.docker.swarm.node.id=${ids?.host},com.docker.swarm.service.id=${id},com.docker.swarm.task.id=${task}`;

@@ -1,4 +1,4 @@
-/** The routes of `docker network`. Overlay networks are those of the mesh, and all others are the engine's. */
+/** The routes of `docker network`. Overlay networks belong to the mesh, and all other networks to the engine. */
 
 import { rangeText } from '../../../protocol/addresses/range.ts';
 import { labelsCheck } from '../../../protocol/files/details.ts';
@@ -42,14 +42,17 @@ async function list(request: DockerRequest): Promise<Reply | undefined> {
   };
 }
 
-/** None while the engine is away, since stacks can be deployed without it. */
+/**
+ * Lists the engine's networks. The list is empty while the engine is down, since stacks can be deployed without the
+ * engine.
+ */
 const localNetworks = (request: DockerRequest, query = new URLSearchParams()): Promise<SwarmNetwork[]> =>
   askEngine<SwarmNetwork[]>(briefly(request), `/networks?${query}`).catch((error) => {
     if (error instanceof DockerError && error.status === 400) throw error;
     return [];
   });
 
-/** The network of the mesh that the path means. A name on the engine counts before the beginning of an id. */
+/** Finds the overlay network that the path names. A network name on the engine takes precedence over an id prefix. */
 async function meshNetwork(request: DockerRequest): Promise<SwarmNetwork | undefined> {
   const wanted = idIn(request);
   const scope = request.query.get('scope');
@@ -87,7 +90,7 @@ const ONE_KIND =
 const SERVICES_ONLY =
   'only services can be on a network of the mesh: `shoal run SERVICE -- COMMAND` runs a single command there';
 
-/** A client may send back the subnet that it has read. */
+/** Refuses any subnet except the mesh's own range, which a client may have read and sent back. */
 function checkSubnets(request: DockerRequest, pools: { Subnet?: string | undefined }[]): void {
   const range = look(request, meshRange);
   const own = range && rangeText(range);
@@ -102,7 +105,7 @@ function checkSubnets(request: DockerRequest, pools: { Subnet?: string | undefin
 async function create(request: DockerRequest): Promise<Reply | undefined> {
   const { Driver, Scope, Options, EnableIPv4 } = await bodyOf(request);
   if (Driver !== 'overlay' && Scope !== 'swarm') return passToEngine(request);
-  // These ask for something although their values are empty, as `--opt encrypted` does.
+  // Refuse these options here: their values are empty or false but still have a meaning, as with `--opt encrypted`.
   const [unapplied] =
     EnableIPv4 === false ? ['EnableIPv4=false'] : Object.keys(Object(Options)).map((key) => `Options.${key}`);
   if (unapplied) throw new DockerError(400, `${unapplied} is not supported: ${ONE_KIND}`);
@@ -123,12 +126,15 @@ async function create(request: DockerRequest): Promise<Reply | undefined> {
   return { status: 201, body: { Id, Warning: Attachable ? SERVICES_ONLY : '' } };
 }
 
-/** The engine does not know the networks of the mesh. It would create the container, and call the network missing when it starts. */
+/**
+ * Refuses a container on an overlay network. The engine does not know these networks: it would create the
+ * container, and report a missing network only at the start.
+ */
 async function createContainer(request: DockerRequest): Promise<undefined> {
   const { HostConfig, NetworkingConfig } = Object(await jsonOf(request));
   const wanted = [HostConfig?.NetworkMode, ...Object.keys(Object(NetworkingConfig?.EndpointsConfig))];
   const all = request.host.member?.loop.read(swarmNetworks) ?? [];
-  // For engines `default` means their bridge.
+  // For an engine, `default` means its own bridge network.
   const named = all.find(
     ({ Id, Name }) => wanted.includes(Id) || (Name !== 'default' && wanted.includes(Name)),
   );

@@ -18,7 +18,10 @@ function parseLogin(header: string): z.infer<typeof loginForm> {
   }
 }
 
-/** The login of the request for the registry of this image, as `shoal login` stores it. Clients without one send `{}`. */
+/**
+ * Returns the request's login for this image's registry, as `shoal login` stores it. Clients without a login send
+ * `{}`.
+ */
 export function loginsIn({ message }: DockerRequest, image: string): Content[] {
   const login = parseLogin(String(message.headers['x-registry-auth'] ?? ''));
   if (!login.password && !login.identitytoken && !login.registrytoken) return [];
@@ -27,7 +30,10 @@ export function loginsIn({ message }: DockerRequest, image: string): Content[] {
 }
 
 export const REGISTRY: DockerRoutes = {
-  /** An engine waits half a minute for a silent registry. So the agent asks first, with its short deadline and the mesh's logins. */
+  /**
+   * An engine waits half a minute for a silent registry. So the agent asks first, with its short timeout and the
+   * mesh's logins.
+   */
   'GET /distribution/*name/json': async (request) => {
     const image = request.params['name'] ?? '';
     const fault = imageFault(image);

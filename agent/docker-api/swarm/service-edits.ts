@@ -42,7 +42,8 @@ async function update(request: DockerRequest): Promise<Reply> {
   const spec = isRollback ? previousSpec(request, held) : changedSpec(request, held, body);
   const edit = { id: held.id, version, isRollback };
   const { changed, notes } = await store(request, spec, edit, !isRollback && dropsDigest(held.spec, spec));
-  // The neighbours have confirmed the change. One of them may have taken a later one meanwhile, and the client must hear that.
+  // The neighbours have confirmed the change. A neighbour may have accepted a later change meanwhile, and the
+  // client must be told.
   if (look(request, (state) => isOverwritten(state, 'service', held.id, changed))) throw refusal(STALE);
   return { body: { Warnings: notes?.length ? notes : null } };
 }
@@ -61,7 +62,10 @@ function changedSpec(request: DockerRequest, held: Service, body: Record<string,
 
 const imageOf = (spec: ServiceSpec): string => spec.TaskTemplate.ContainerSpec.Image;
 
-/** Docker's clients look up digests themselves. One that takes the digest off an image asks for the newest release of its tag. */
+/**
+ * True if the update only removes the image's digest. Docker's clients resolve digests themselves, so a client that
+ * removes the digest asks for the newest image of the tag.
+ */
 const dropsDigest = (held: ServiceSpec, spec: ServiceSpec): boolean =>
   digestOf(imageOf(held)) !== null &&
   familiarImage(withoutDigest(imageOf(held))) === familiarImage(imageOf(spec));

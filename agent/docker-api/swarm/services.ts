@@ -16,7 +16,10 @@ const counted = cached((state, service: Service) => swarmService(state, service,
 export const allServices = (request: DockerRequest): Service[] =>
   look(request, (state) => [...state.services.values()].sort((a, b) => (a.id < b.id ? -1 : 1)));
 
-/** Ids begin with the time, so all begin alike. A short name that is not there must not pass for the beginning of one. */
+/**
+ * Shortest id prefix. Ids begin with the time, so all begin alike, and a short unknown name must not match as a
+ * prefix.
+ */
 const SHORTEST_ID = 4;
 
 export const namedService = (request: DockerRequest, wanted = idIn(request)): Service =>

@@ -24,7 +24,7 @@ import { checkedBody, versionIn } from './input.ts';
 export const NO_SETTINGS = 'a mesh has no such setting; `shoal agent --help` lists those of a host';
 const NOT_LOCKED = 'a mesh is never locked, so it has no unlock key';
 
-/** Reads only this value, so that any other is refused by its name. */
+/** Accepts only this value, so that any other value is refused with the name of its key. */
 export const only =
   (usual: unknown): Check<unknown> =>
   (value) =>
@@ -94,13 +94,17 @@ async function update(request: DockerRequest): Promise<Reply> {
   return {};
 }
 
-/** Tools compare what they read, so a token stays the same for an hour of its 24. */
+/**
+ * Tools compare the tokens that they read, so the same token is returned for an hour. A token is valid for 24
+ * hours.
+ */
 const TOKEN_MS = 60 * 60_000;
 const tokens = new WeakMap<Member, Partial<Record<Role, { at: number; rotation: number; text: string }>>>();
 
 function joinToken(request: DockerRequest, role: Role): string {
   const member = swarmMember(request);
-  // Proxies of the socket let every GET pass, and a host that has joined stays after a rotation.
+  // Containers get no token: socket proxies allow every GET, and rotating a leaked token does not remove a host
+  // that has joined.
   if (request.isMounted) return '';
   const rotation = look(request, (state) => rotationOf(state, role));
   const held = tokens.get(member)?.[role];

@@ -10,7 +10,7 @@ import { beginsWith, COMMON_FILTERS, idIn, isAmong } from './input.ts';
 import { namedNode } from './nodes.ts';
 import { allServices, namedService } from './services.ts';
 
-/** Tasks take longest to list, and hardly any changes without a row or a verdict. */
+/** Tasks are the slowest list to compute, and they rarely change without a new row or verdict. */
 const KEEP_MS = 3_000;
 const listed = cached(swarmTasks, KEEP_MS);
 

@@ -1,9 +1,9 @@
-/** Sorts the errors of a certificate authority by what follows from them. */
+/** Classifies the errors of a CA: a refusal, a rate limit, or a temporary error. */
 
-/** The authority has refused. The next try needs a new order. */
+/** The CA has refused. The next attempt needs a new order. */
 export class Refusal extends Error {}
 
-/** The authority wants no request before `until` (Unix ms). */
+/** The CA accepts no request before `until` (Unix ms). */
 export class RateLimit extends Error {
   readonly until: number;
 
@@ -14,7 +14,7 @@ export class RateLimit extends Error {
 }
 
 const HOUR_MS = 3_600_000;
-/** The longest limit of Let's Encrypt lasts a week. */
+/** Upper bound for `Retry-After`. The longest rate limit of Let's Encrypt lasts a week. */
 const LONGEST_MS = 8 * 24 * HOUR_MS;
 
 interface Answer {
@@ -23,7 +23,7 @@ interface Answer {
   data: unknown;
 }
 
-/** Null for a success, and for a refused nonce, which the library answers with a new one. */
+/** Returns null for a success, and for `badNonce`, which the library retries with a new nonce. */
 export function problemIn({ status, headers, data }: Answer, now = Date.now()): Error | null {
   const { type, detail = `status ${status}` } = Object(data);
   const is = (kind: string): boolean => type === `urn:ietf:params:acme:error:${kind}`;
@@ -34,7 +34,7 @@ export function problemIn({ status, headers, data }: Answer, now = Date.now()): 
   return status >= 500 || is('orderNotReady') ? new Error(detail) : new Refusal(detail);
 }
 
-/** `Retry-After` holds seconds or a date. */
+/** `Retry-After` contains seconds or a date. */
 function pauseIn(header: string, now: number): number {
   const ms = /^\d+$/.test(header) ? Number(header) * 1000 : Date.parse(header) - now;
   return Number.isNaN(ms) ? HOUR_MS : Math.min(LONGEST_MS, Math.max(0, ms));

@@ -1,10 +1,10 @@
-/** Runs one order in a thread of its own. The library for orders takes over 10 MB, which are free again when the thread ends. */
+/** Runs one order in its own thread. The ACME library takes over 10 MB, which are freed when the thread ends. */
 import { on } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import type { Steps, Wish } from './authority.ts';
 import { RateLimit, Refusal } from './problem.ts';
 
-/** The thread waits for an answer to `check` and `ordered`. The others are its last message. */
+/** The thread waits for an answer to `check` and `ordered`. Any other kind is the thread's last message. */
 export type FromWorker =
   | { kind: 'check' }
   | { kind: 'ordered'; url: string }
@@ -12,7 +12,10 @@ export type FromWorker =
   | { kind: 'refused'; text: string }
   | { kind: 'limited'; text: string; until: number };
 
-/** Returns the chain of the new certificate. Throws a Refusal, a RateLimit, an error of `steps`, or why the try broke off. */
+/**
+ * Returns the chain of the new certificate. Throws a Refusal, a RateLimit, an error of `steps`, or the error that
+ * interrupted the attempt.
+ */
 export async function obtainInThread(wish: Wish, steps: Steps, signal: AbortSignal): Promise<string> {
   const worker = new Worker(new URL('./worker.ts', import.meta.url), { workerData: wish, name: 'acme' });
   try {

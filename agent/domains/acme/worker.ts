@@ -1,4 +1,4 @@
-/** The thread of one order, see `thread.ts`. An error that is not the authority's decision ends the thread. */
+/** The thread of one order, see `thread.ts`. Any error other than a refusal or rate limit of the CA ends the thread. */
 import { once } from 'node:events';
 import { parentPort, workerData } from 'node:worker_threads';
 import { obtain } from './authority.ts';

@@ -3,7 +3,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { askHttp } from '../request.ts';
 
-/** place of the folder in the container */
+/** path of that folder inside the container */
 export const FOLDER_INSIDE = '/shoal';
 export const FIRST_CONFIG = 'start.json';
 const SOCKET = 'admin.sock';
@@ -43,7 +43,7 @@ export async function loadedId(folder: string): Promise<string | null> {
   }
 }
 
-/** Throws Caddy's words if it refuses the configuration. It then keeps the one before. */
+/** Throws Caddy's message if Caddy refuses the configuration. Caddy then keeps its previous configuration. */
 export async function load(folder: string, id: string, apps: object): Promise<void> {
   const { status, text } = await ask(folder, '/load', configOf(id, apps));
   if (status !== 200) throw new Error(`Caddy refuses its configuration: ${text}`);

@@ -3,7 +3,7 @@ import { isWildcard } from '../../../protocol/contract/route.ts';
 import type { Destination, ProxyPlan, Site } from '../../../protocol/domains/proxy.ts';
 import { BACKEND_PORTS } from '../../../protocol/network/backends.ts';
 
-/** Every proxy answers this path over HTTP with the id of its mesh, which shows where an address leads. */
+/** Every proxy answers this path over HTTP with its mesh's id, which shows whether an address leads to this mesh. */
 export const MESH_PATH = '/.well-known/shoal-mesh';
 
 export interface Setting {
@@ -40,7 +40,7 @@ export function appsOf({ sites, thumbprint }: ProxyPlan, setting: Setting): obje
     ],
   };
   const load_pem = chains.map(([certificate, key]) => ({ certificate, key, tags: tagOf(certificate) }));
-  // Stapling would let each new configuration wait for servers of the authority.
+  // With OCSP stapling, each new configuration would wait for the CA's servers.
   return {
     http: { servers: { http, https } },
     tls: { certificates: { load_pem }, disable_ocsp_stapling: true },
@@ -107,8 +107,9 @@ const routesOf = ({ routes }: Site, setting: Setting): object[] =>
   });
 
 /**
- * Sets `{second}` to the last digit of the time. Requests go to another local address each second, so Caddy makes new connections, which
- * the kernel leads to the present tasks. Otherwise it would go on using those to a task that is about to stop (rule E5).
+ * Sets `{second}` to the last digit of the Unix time. Requests go to another local address each second, so Caddy
+ * opens new connections, which the kernel routes to the current tasks. Otherwise Caddy would keep using its
+ * connections to a task that is about to stop (rule E5).
  */
 const SECOND = {
   handler: 'map',
@@ -117,19 +118,19 @@ const SECOND = {
   mappings: [{ input_regexp: '^\\d*(\\d)$', outputs: ['$1'] }],
 };
 
-/** Each port of a backend has connections of its own, which spreads even the requests of a single visitor. */
+/** Each port of a backend has its own connection pool, so even a single client's requests are spread over the tasks. */
 const upstreamsOf = (to: Exclude<Destination, { redirect: string }>, digit: string): string[] =>
   'prefix' in to ? BACKEND_PORTS.map((port) => `${to.prefix}${digit}:${port}`) : to.endpoints;
 
 const proxyTo = (upstreams: string[], { keepsStreams }: Setting, transport: object = {}): object => ({
   handler: 'reverse_proxy',
   upstreams: upstreams.map((dial) => ({ dial })),
-  // A request that reaches no task is tried again for as long as the mesh needs to replace one.
+  // A request that reaches no task is retried for as long as the mesh needs to replace a task.
   load_balancing: { selection_policy: { policy: 'round_robin' }, try_duration: '15s', try_interval: '250ms' },
   transport: {
     protocol: 'http',
     dial_timeout: '2s',
-    // Idle connections end soon, since a task is stopped only when it has none.
+    // Close idle connections soon, since a task is stopped only when no proxy is connected to it.
     keep_alive: { idle_timeout: '1s', probe_interval: '5s', max_idle_conns_per_host: 256 },
     ...transport,
   },

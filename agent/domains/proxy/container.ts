@@ -44,7 +44,7 @@ export async function runningImage({ docker, name }: Place): Promise<string | nu
   }
 }
 
-/** Replaces the container by a new one, and waits for its admin API. Throws one line. */
+/** Replaces the Caddy container, and waits for the new container's admin API. Throws one line. */
 export async function startCaddy(place: Place, image: string): Promise<void> {
   const { docker, name, folder } = place;
   await removeCaddy(place);
@@ -71,7 +71,10 @@ export async function removeCaddy({ docker, name, folder }: Place): Promise<void
   rmSync(folder, { recursive: true, force: true });
 }
 
-/** Caddy would share its ports with a program that allows it, such as another Caddy, and take half of that one's visitors (rule E1). */
+/**
+ * Throws if another program uses a proxy port. Caddy would share the port with a program that allows sharing, such
+ * as another Caddy, and take half of that program's clients (rule E1).
+ */
 async function checkPorts(docker: Connection): Promise<void> {
   const held = openHeldPorts(
     () => undefined,

@@ -1,4 +1,7 @@
-/** Gets the image of the proxy, and checks that it has Caddy. Otherwise one mistyped name would end the proxies of all hosts at once. */
+/**
+ * Pulls the proxy's image, and checks that the image runs Caddy. Otherwise one mistyped image name would stop the
+ * proxies of all hosts at once.
+ */
 import { makePresent } from '../../engine/docker/image.ts';
 import { hasImage } from '../../engine/docker/image-data.ts';
 import { puller } from '../../engine/docker/pull.ts';
@@ -13,16 +16,19 @@ const PAUSE_MS = 30_000;
 interface Try {
   image: string;
   isDone: boolean;
-  /** stays while the next try goes on */
+  /** error of the last attempt; kept while the next attempt runs */
   fault: string | null;
   nextAt: number;
 }
 
-/** Returns a function that tells whether an image is ready, and fetches it in the background. It throws why the last try failed. */
+/**
+ * Returns a function that tells whether an image is ready, and pulls the image in the background. That function
+ * throws the error of the last failed attempt.
+ */
 export function imageFetcher(place: Place): (image: string) => Promise<boolean> {
   let last: Try | undefined;
   return async (image) => {
-    // This throws while the engine is away, so that no pause begins for that reason.
+    // `hasImage` throws while the engine is down, so an engine outage does not start the retry delay.
     const isHere = await hasImage(place.docker, image, TIMING.callMs);
     if (last?.image !== image || (last.isDone && !isHere))
       last = { image, isDone: false, fault: null, nextAt: 0 };

@@ -1,9 +1,12 @@
 import { CallFailed, type Connection, field } from './connection.ts';
 
-/** The question what a restart costs gets this long, so that it does not delay the next attempt. */
+/** Timeout for asking Docker whether live restore is on. Kept short, so that the next start attempt is not delayed. */
 const ASK_MS = 2_000;
 
-/** Says that Docker's iptables chains are gone, how to bring them back, and what that costs. */
+/**
+ * Says that Docker's iptables chains are gone, that a restart of Docker restores them, and whether that restarts
+ * containers.
+ */
 export async function chainsGoneText(connection: Connection): Promise<string> {
   const info = await connection.call('tell about itself', ASK_MS, { path: '/info' }).catch(() => null);
   const cost = field(info, 'LiveRestoreEnabled')

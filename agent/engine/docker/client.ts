@@ -1,4 +1,4 @@
-/** Requests to a Docker engine. The caller can end each one. */
+/** Sends requests to a Docker engine. The caller can abort each request. */
 import { Agent, type ClientRequest, type IncomingMessage, request } from 'node:http';
 import type { Duplex, Readable } from 'node:stream';
 
@@ -11,7 +11,7 @@ export interface EngineRequest {
   body?: object;
   /** sent as it is, instead of `body` */
   tar?: Readable;
-  /** use a new connection: an engine that is ending answers on old connections but accepts no new ones */
+  /** use a new connection: an engine that is shutting down answers on old connections but accepts no new connections */
   isFresh?: boolean;
   /** login for the registry that the engine will ask */
   login?: object | null;
@@ -34,7 +34,10 @@ export class Refused extends Error {
   }
 }
 
-/** Gets each request as it is sent, and may end it with `destroy`. That takes less processor time than an abort signal. */
+/**
+ * Receives each request as it is sent, and may abort it with `destroy`. That takes less CPU time than an abort
+ * signal.
+ */
 export type OnSent = (sent: ClientRequest) => void;
 
 export interface Client {
@@ -44,7 +47,7 @@ export interface Client {
   stream(wish: EngineRequest, onSent: OnSent): Promise<IncomingMessage>;
   /** For commands in containers: afterwards the connection carries the command's input and output instead of HTTP. */
   hijack(wish: EngineRequest, onSent: OnSent): Promise<Duplex>;
-  /** Ends all connections except those of `hijack`, which their users end. */
+  /** Closes all connections except hijacked connections, which their users close. */
   close(): void;
 }
 
@@ -138,8 +141,8 @@ const OLDEST = 41;
 const NEWEST = 51;
 
 /**
- * Returns the version for our calls, such as `/v1.47`: the engine's own or the newest tested one, whichever is lower. Throws one
- * line if the engine is too old.
+ * Returns the API version for our calls, such as `/v1.47`: the engine's version or the newest tested version,
+ * whichever is lower. Throws one line if the engine is too old.
  */
 function spokenVersion(told: string | string[] | undefined): string {
   const minor = Number(/^1\.(\d+)$/.exec(String(told))?.[1]);
@@ -173,7 +176,7 @@ function parsed(answer: string): unknown {
   }
 }
 
-/** The engine's own words in the body of a refusal. */
+/** Extracts the engine's error message from the body of a refusal. */
 function wordsIn(body: string): string {
   const { message, error } = Object(parsed(body));
   return String(message || error || body).trim();

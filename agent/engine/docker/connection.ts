@@ -25,9 +25,9 @@ export interface Connection {
    * Returns one parsed answer, or throws CallFailed after `ms`. `what` completes the message "the engine did not ... in 10 s".
    */
   call<T = unknown>(what: string, ms: number, wish: EngineRequest): Promise<T>;
-  /** Like `call`, for long answers: the deadline is only for their beginning, and `signal` ends them. */
+  /** Like `call`, for streamed answers: the timeout covers only the headers, and `signal` ends the stream. */
   open(what: string, ms: number, signal: AbortSignal, wish: EngineRequest): Promise<IncomingMessage>;
-  /** The connection itself, for the input and output of a command. The deadline is only for its beginning. */
+  /** Returns the raw connection, for the input and output of a command. The timeout covers only the upgrade. */
   hijack(what: string, ms: number, wish: EngineRequest): Promise<Duplex>;
   /** Ends all calls and streams. */
   close(): void;
@@ -37,7 +37,7 @@ export function connectDocker(target: DockerTarget): Connection {
   const client = openClient(target);
   let closed = false;
 
-  /** Runs a call of the client until its deadline, or until `signal` aborts. */
+  /** Runs a call of the client until it times out or `signal` aborts. */
   function limited<T>(
     what: string,
     ms: number,
@@ -61,7 +61,8 @@ export function connectDocker(target: DockerTarget): Connection {
       reject(toCallFailed(err, target));
     };
     const cancel = (): void => fail(new CallFailed(`the call to ${what} was cancelled`));
-    // After a pause of this process the answer may wait unread in the socket, so read once more before giving up.
+    // If this process was stalled, the answer may be unread in the socket. Let the event loop read once more before
+    // timing out.
     const giveUp = (): void => void setImmediate(() => setImmediate(() => fail(timeOut(what, ms))));
     const timer = setTimeout(giveUp, Math.min(ms, LONGEST_TIMER_MS));
     signal?.addEventListener('abort', cancel);

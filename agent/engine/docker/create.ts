@@ -55,8 +55,8 @@ function attachment({ attach }: ContainerPlan): Record<string, unknown> | undefi
 type Bindings = Record<string, { HostIp?: string; HostPort: string }[]>;
 
 /**
- * A container port may be published several times. With an empty HostPort the engine chooses the number. `bound` has ports that
- * are open at some addresses only.
+ * A container port may be published several times. With an empty HostPort the engine chooses the number. `bound`
+ * has the ports that are published on specific host addresses only.
  */
 function portBindings({ ports }: ContainerPlan, bound: unknown): Bindings {
   const narrow = Object(bound) as Bindings;

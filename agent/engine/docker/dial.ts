@@ -44,7 +44,10 @@ export const dialNothing: Dial = () =>
     new NoDocker('this host has no Docker: start its agent with --engine unix:///var/run/docker.sock'),
   );
 
-/** Joins a client with an engine. The end of the client's input reaches the engine, and output goes on after it. */
+/**
+ * Pipes a client to an engine and back. A half-close by the client reaches the engine, and output continues after
+ * it.
+ */
 export function splice(client: Duplex, engine: Duplex): void {
   client.pipe(engine).pipe(client);
   engine.once('close', () => client.end().resume());

@@ -12,8 +12,8 @@ export interface DockerEvent {
 const ACTIONS = ['start', 'die', 'destroy', 'health_status', 'oom', 'pause', 'unpause', 'rename'];
 
 /**
- * Opens the engine's event stream. Its end means that events may be missing. Events that arrived since the last read come
- * together; unreadable lines are skipped.
+ * Opens the engine's event stream. After the stream ends, events may be missing. Events that arrived since the last
+ * read are yielded as one batch; unreadable lines are skipped.
  */
 export async function openEvents(
   connection: Connection,

@@ -1,14 +1,14 @@
 import type { ExecOutput } from '../exec.ts';
 
-/** Exit codes of shells. Docker's engines keep them only from version 23.0 on. */
+/** The exit code of a shell for "command not found". Docker reports this code only from version 23.0 on. */
 const NOT_FOUND = 127;
 
 const PREFIX = 'OCI runtime exec failed: ';
 const RUNTIME_WORDS = /^OCI runtime exec failed: (?:exec failed: )?(?:unable to start container process: )?/;
 
 /**
- * If a command cannot start, its only output is the runtime's error text. This throws a plain sentence instead, and passes the
- * matching exit code to `found`.
+ * If a command cannot start, its only output is the runtime's error text. This function replaces that text by a
+ * plain sentence, and passes the matching exit code to `found`.
  */
 export async function* explained(
   output: AsyncIterable<ExecOutput>,

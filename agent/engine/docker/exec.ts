@@ -8,10 +8,10 @@ import { explained } from './exec-fault.ts';
 import { framesOf } from './frames.ts';
 import type { Observer } from './observe.ts';
 
-/** Docker knows the exit code a moment after the output has ended, so ask this often. */
+/** Docker knows the exit code only a moment after the output has ended, so poll up to this many times. */
 const CODE_LOOKS = 40;
 const CODE_PAUSE_MS = 50;
-/** The terminal accepts its size a moment after the command has started, so try this often. */
+/** The terminal accepts its size only a moment after the command has started, so try up to this many times. */
 const SIZE_TRIES = 10;
 const SIZE_PAUSE_MS = 20;
 
@@ -62,7 +62,8 @@ function sessionOf(
   wish: ExecWish,
   timing: Timing,
 ): ExecSession {
-  // Output that breaks off ends the loop below. An error that arrives later, when nobody reads, must not end the agent.
+  // A broken connection already fails the output below. A later error, when nothing reads the output, must not end
+  // the agent.
   socket.on('error', () => undefined);
   let code: number | null = null;
   const output = explained(wish.tty ? plain(socket) : framesOf(socket), wish.tty, (found) => {

@@ -12,9 +12,9 @@ const ENGINE_ERROR = 3;
 type Frame = Pick<ExecOutput, 'stream'> & { bytes: Buffer };
 
 /**
- * Splits a stream into frames: one byte for the stream, three empty ones, four for the length, then the output. Rejects with one
- * line if the engine reports an error of its own, or if the answer ends within a frame. The log of a container with a terminal
- * has no frames: there each line counts as one.
+ * Splits a stream into frames: one byte for the stream, three zero bytes, four for the length, then the output.
+ * Rejects with one line if the engine reports an error of its own, or if the answer ends within a frame. The log of
+ * a container with a terminal has no frames: there each line counts as a frame.
  */
 export async function* framesOf(stream: AsyncIterable<Buffer>): AsyncIterable<Frame> {
   let data: Buffer = Buffer.alloc(0);

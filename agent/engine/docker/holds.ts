@@ -1,4 +1,4 @@
-/** Keeps containers from a volume while its files are copied. */
+/** Freezes a volume while its files are copied, by pausing the containers that write to it. */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import type { VolumePlan } from '../../../protocol/engine.ts';
 import type { VolumeHold } from '../contract.ts';
@@ -21,9 +21,9 @@ export interface Holds {
   hold(volume: string): Promise<VolumeHold>;
   /** throws if one of these volumes is being copied */
   refuse(volumes: readonly VolumePlan[]): void;
-  /** lets containers go on that an agent had paused when it was killed */
+  /** unpauses the containers that a killed agent left paused */
   resume(): Promise<void>;
-  /** ends all holds */
+  /** releases all frozen volumes */
   close(): Promise<void>;
 }
 
@@ -32,7 +32,7 @@ interface Parts {
   observer: Observer;
   owner: Owner;
   timing: Timing;
-  /** lists the containers that are paused now, for the next agent; undefined: nothing is kept */
+  /** file that lists the paused containers, for the next agent; undefined: no list is stored */
   file: string | undefined;
   closing: AbortSignal;
 }
@@ -40,7 +40,7 @@ interface Parts {
 const RETRY_MS = 500;
 
 export function volumeHolds({ connection, observer, owner, timing, file, closing }: Parts): Holds {
-  /** volumes that are being copied, with what ends their hold */
+  /** volumes that are being copied, each with the function that releases it */
   const held = new Map<string, () => Promise<void>>();
   const paused = new Set<string>();
 
@@ -64,7 +64,10 @@ export function volumeHolds({ connection, observer, owner, timing, file, closing
     return listed.filter(({ Mounts }) => Mounts.some((mount) => isOf(mount, volume)));
   }
 
-  /** Containers that could change the files. Those that shoal did not start are not paused, so they must not run. */
+  /**
+   * Lists the containers that mount the volume read-write. Throws if shoal did not start such a container, since
+   * shoal pauses only its own.
+   */
   async function writersOf(volume: string): Promise<Listed[]> {
     const writers = (await usersOf(volume)).filter(({ Mounts }) =>
       Mounts.some((mount) => isOf(mount, volume) && mount.RW),
@@ -96,7 +99,10 @@ export function volumeHolds({ connection, observer, owner, timing, file, closing
     }
   };
 
-  /** Tries until the container runs or is gone. If the agent ends first, the file tells the next one. */
+  /**
+   * Retries until the container runs or is gone. If the agent ends first, the next agent finds the container in the
+   * file.
+   */
   async function unpause(id: string): Promise<void> {
     while (!closing.aborted) {
       await act(id, 'unpause').catch(() => undefined);

@@ -1,8 +1,9 @@
 /**
- * Docker's resolver tells each container the host names of all others on its network, also those of other stacks, and no setting
- * turns that off. So each new container gets links for the names that the mesh knows (`protocol/naming/left-names.ts`), which
- * make Docker's resolver pass them on to the mesh's DNS. Links cannot be added later. So before a container with a new host name
- * starts, the running containers get firewall rules that send questions for that name to the mesh's DNS.
+ * Docker's resolver answers with the hostname of every container on the network, even of other stacks, and no
+ * setting turns that off. So each new container gets links for the names that the mesh knows
+ * (`protocol/naming/left-names.ts`); Docker's resolver forwards linked names to the mesh's DNS. Links cannot be
+ * added later. So before a container with a new hostname starts, the running containers get firewall rules that
+ * redirect queries for that name to the mesh's DNS.
  */
 import type { ContainerPlan } from '../../../protocol/engine.ts';
 import { encodeName, lowerCase } from '../../../protocol/naming/name.ts';
@@ -14,11 +15,14 @@ import type { Connection } from './connection.ts';
 import { NOBODY } from './create.ts';
 
 const CALL_MS = 5_000;
-/** The start of a container waits at most this long for the rules of the others. */
+/** A container's start waits at most this long for the rules in the running containers. */
 const PATIENCE_MS = 5_000;
-/** A start may concern all containers of the host, with one process each. So many run at once. */
+/** Most `nsenter` processes at once. One start may need a process for every container of the host. */
 const AT_ONCE = 4;
-/** Number of remembered pairs of container and name. Beyond it all are forgotten, and the rules are set once more. */
+/**
+ * Most pairs of container and name that are remembered. At the limit the cache is cleared, and the rules are set
+ * again.
+ */
 const MOST_KNOWN = 10_000;
 
 /** The fields that are read here. */
@@ -40,7 +44,7 @@ export function hostNames(connection: Connection): LeaveToMesh {
   async function lead(id: string, name: string, network: string, rules: string): Promise<void> {
     const wish = { path: `/containers/${id}/json` };
     const { NetworkSettings } = await connection.call<Running>('show a container', CALL_MS, wish);
-    // If the agent itself runs in a container, the process number means another process there.
+    // Enter the namespace by its path, not by pid: an agent in a container sees other pids.
     const { SandboxKey: namespace, Networks } = NetworkSettings;
     const key = `${namespace} ${name}`;
     const isLinked = Networks[network]?.Links?.includes(`${NOBODY}:${name}`);
@@ -72,7 +76,7 @@ const LOAD = 'nft -f - && echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet';
 const NAME_AT = 8 + 12;
 const COMPARED_BYTES = 16;
 
-/** Undefined if the text is no DNS name: then nobody can ask for it. */
+/** Returns the nftables rules for a name. Undefined if the text is not a DNS name, since no query can contain it. */
 export function rulesFor(name: string, resolver: string): string | undefined {
   const wire = encodeName(name);
   if (wire === undefined) return undefined;

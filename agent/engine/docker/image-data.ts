@@ -1,4 +1,4 @@
-/** Images as files, as `docker save` and `docker load` have them. */
+/** Saves and loads images as archives, like `docker save` and `docker load`. */
 import type { Readable } from 'node:stream';
 import { chainKeys, MOST_CHAINS, readContents } from '../../../protocol/contract/image-archive.ts';
 import { oneLine } from '../../error-text.ts';
@@ -77,7 +77,10 @@ async function expectAllLayers(connection: Connection, image: string): Promise<v
     throw new CallFailed(`the data lacks layers of image ${image}`);
 }
 
-/** The engine answers with status 200 and reports later what went wrong, one JSON text a line. Returns these lines. */
+/**
+ * Loads an archive and returns the engine's output, one JSON text a line. The engine answers with status 200 and
+ * reports errors only in that output.
+ */
 async function loadArchive(connection: Connection, data: Readable): Promise<string> {
   const over = new AbortController();
   if (data.errored) throw data.errored;

@@ -37,7 +37,7 @@ export async function makePresent(
   throw new CallFailed(`image ${image} was pulled, yet the engine does not know it`);
 }
 
-/** An image for another processor is not the one that is wanted. */
+/** An image for another platform counts as missing. */
 async function isPresent(
   connection: Connection,
   image: string,

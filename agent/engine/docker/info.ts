@@ -34,7 +34,7 @@ const labelsIn = (given: unknown): [name: string, value: string][] =>
     return [name, value.join('=')];
   });
 
-/** Reads what decides which services this engine can run. */
+/** Reads the engine's runtimes, OS and architecture, which decide which services it can run. */
 export async function readTraits(connection: Connection, callMs: number): Promise<Traits> {
   const info = await connection.call('tell about itself', callMs, { path: '/info' });
   return {
@@ -45,8 +45,8 @@ export async function readTraits(connection: Connection, callMs: number): Promis
 }
 
 /**
- * An id that changes with every start of the engine: that of its default network, which each start creates anew. Without such a
- * network the id changes with each boot of the machine.
+ * Returns an id that changes with every start of the engine: the id of the default bridge network, which each start
+ * recreates. Without that network the id changes with each boot of the machine.
  */
 export async function readStartId(connection: Connection, callMs: number): Promise<string> {
   const ask = (what: string, path: string) => connection.call(what, callMs, { path });

@@ -13,7 +13,7 @@ export interface LastLineReader {
 const READ_MS = 1_000;
 
 export function lastLineReader(connection: Connection): LastLineReader {
-  /** one entry per end, because somebody may start a container again by hand */
+  /** cached by container id and exit time, because a user may start an exited container again by hand */
   const known = new Map<string, { endedAt: number | undefined; line: string | undefined }>();
 
   async function read(container: ObservedContainer): Promise<string | undefined> {

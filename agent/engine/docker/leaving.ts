@@ -1,7 +1,7 @@
 /**
- * Finds out whether the engine is ending. An ending engine first ends its containers. Until then it answers on existing
- * connections, and reports each end as if the container had ended by itself. But it accepts no new connections, or systemd holds
- * them for the next engine.
+ * Detects that the engine is shutting down. During shutdown the engine first stops its containers. Meanwhile it
+ * answers on existing connections, and reports each stop as if the container had exited by itself. But it accepts
+ * no new connections, or systemd queues them for the next engine.
  */
 import { settledWithin } from '../pace.ts';
 import type { Timing } from '../timing.ts';
@@ -10,7 +10,10 @@ import { readStartId } from './info.ts';
 
 /** A ping that takes longer is late. */
 const LATE_MS = 250;
-/** An ending engine answers this many pings in a row in time on an old connection, while a new connection gets no answer. */
+/**
+ * The engine counts as shutting down after this many timely pings in a row on an old connection, while a new
+ * connection gets no answer.
+ */
 const PROOFS = 8;
 
 /** Rejects if the engine does not answer a ping on a new connection. */
@@ -18,7 +21,7 @@ export async function expectOpen(connection: Connection, { pingDeadlineMs }: Tim
   const ping = (isFresh: boolean) =>
     connection.call('answer a ping', pingDeadlineMs, { path: '/_ping', isFresh });
   const fresh = ping(true);
-  // One answer proves nothing: a busy engine that catches up serves its old connections before it accepts a new one.
+  // One answer proves nothing: a busy engine serves its old connections before it accepts a new connection.
   for (let proofs = 0; !(await settledWithin(fresh, LATE_MS)); ) {
     const old = ping(false);
     const isInTime = await settledWithin(old, LATE_MS);
@@ -30,7 +33,7 @@ export async function expectOpen(connection: Connection, { pingDeadlineMs }: Tim
   await fresh;
 }
 
-/** Also rejects if another engine answers by now. */
+/** Like `expectOpen`, but also rejects if the engine has restarted since `startId`. */
 export async function expectStaying(connection: Connection, startId: string, timing: Timing): Promise<void> {
   await expectOpen(connection, timing);
   if ((await readStartId(connection, timing.busyMs)) !== startId)

@@ -33,7 +33,7 @@ interface Inspected {
 
 interface Health {
   Status: string;
-  /** results of the last health checks, the newest one last */
+  /** results of the last health checks, oldest first */
   Log?: { Start: string; ExitCode: number; Output: string }[] | null;
 }
 
@@ -88,14 +88,14 @@ export function dockerObserver(
   const lastLines = lastLineReader(connection);
   const pauses = pauseBook();
   const looks = gate(LOOKS_AT_ONCE, callMs);
-  /** digests of images, with the time of the question: a push or a pull may add some */
+  /** digests by image, with the time of the lookup: a push or a pull may add digests */
   const digests = new Map<string, { at: number; told: Promise<string[]> }>();
 
   async function find(name: string): Promise<Holder> {
     try {
       const path = `/containers/${name}/json`;
       const found = await connection.call<Inspected>(`show container ${name}`, callMs, { path });
-      // The engine also accepts the beginning of an id as a name.
+      // The engine also accepts an id prefix as a name.
       if (found.Name !== `/${name}`) return { kind: 'absent' };
       const labels = found.Config.Labels ?? {};
       if (!isOurs(owner, labels)) return { kind: 'foreign' };
@@ -112,7 +112,7 @@ export function dockerObserver(
     }
   }
 
-  /** Returns nothing if the image is gone. Its containers may still exist. */
+  /** Returns an empty object if the image is gone. Containers of a removed image may still exist. */
   async function show(image: string): Promise<Image> {
     try {
       return await connection.call<Image>(`show image ${image}`, callMs, { path: `/images/${image}/json` });
@@ -152,7 +152,10 @@ export function dockerObserver(
     return found.filter((container) => container !== null);
   }
 
-  /** The list has no exit codes, so each container is inspected too. One that does not answer must not hide the others. */
+  /**
+   * The list has no exit codes, so each container is inspected too. A failed inspect must not hide the other
+   * containers.
+   */
   async function inspectListed(listed: Listed): Promise<ObservedContainer | null> {
     try {
       const found = await find(nameOf(listed));
@@ -227,7 +230,7 @@ const nameOf = (listed: Listed): string => (listed.Names[0] ?? '').replace(/^\//
 
 function stateOf(status: string): ObservedContainer['state'] {
   if (status === 'created') return 'created';
-  // Paused and restarting containers have processes; those that are "removing" or "dead" have none.
+  // Paused and restarting containers have processes; "removing" and "dead" containers have none.
   return status === 'running' || status === 'paused' || status === 'restarting' ? 'running' : 'exited';
 }
 
@@ -235,7 +238,7 @@ function healthOf(status: string | undefined): ObservedContainer['health'] {
   return status === 'starting' || status === 'healthy' || status === 'unhealthy' ? status : 'none';
 }
 
-/** The lowest exit code that comes from the system instead of the command. Signals give higher ones. */
+/** The lowest exit code that comes from the system instead of the command. Signals give higher codes. */
 const CANNOT_RUN = 126;
 
 /**
@@ -244,7 +247,8 @@ const CANNOT_RUN = 126;
  */
 function probeOf(health: Health | undefined, hasEnded: boolean): string | undefined {
   const { ExitCode = 0 } = health?.Log?.at(-1) ?? {};
-  // A check that was killed or could not start has most likely met the end of its container, so the one before it counts.
+  // A check that was killed or could not start most likely ran while its container was exiting, so use the previous
+  // check.
   const isCutShort = hasEnded && (ExitCode < 0 || ExitCode >= CANNOT_RUN);
   const last = health?.Log?.at(isCutShort ? -2 : -1);
   return health?.Status === 'unhealthy' && last && last.ExitCode !== 0
@@ -256,13 +260,16 @@ function addressIn(networks: Networks | undefined): string | undefined {
   return Object.values(networks ?? {}).find((network) => network.IPAddress)?.IPAddress;
 }
 
-/** The published ports. A stopped container has none, so the requested ones are shown. */
+/** Returns the published ports. A stopped container has none, so its configured ports are returned. */
 function publishedPorts(found: Inspected): ObservedPort[] {
   const bound = portsIn(found.NetworkSettings.Ports);
   return bound.length > 0 ? bound : portsIn(found.HostConfig.PortBindings);
 }
 
-/** Docker may choose different numbers for several addresses. The first one for IPv4 counts, as Docker changes their order. */
+/**
+ * Docker may choose a different port for each host address, and lists them in changing order. So sort, and take the
+ * first IPv4 binding.
+ */
 function portsIn(bindings: Bindings): ObservedPort[] {
   return Object.entries(bindings ?? {}).flatMap(([key, bound]) => {
     const [target, protocol] = key.split('/');
@@ -274,7 +281,7 @@ function portsIn(bindings: Bindings): ObservedPort[] {
   });
 }
 
-/** Empty for the addresses that stand for all. */
+/** Empty for wildcard addresses. */
 const addressOf = (text = ''): { address?: string } =>
   ['', '0.0.0.0', '::'].includes(text) ? {} : { address: text };
 

@@ -7,12 +7,12 @@ interface Listed {
   Ports: { PublicPort?: number }[];
 }
 
-/** The question who uses a port gets this long, so that it does not delay the next attempt. */
+/** Timeout for looking up the container that uses a port. Kept short, so that the next start attempt is not delayed. */
 const ASK_MS = 2_000;
 
 /**
- * Explains a start that failed because a port is in use. Docker hides the port number in a long line; this names the port first,
- * and then who uses it.
+ * Explains a start that failed because a port is in use. Docker hides the port number in a long line; this message
+ * names the port first, then the container or program that uses it.
  */
 export async function portTaken(connection: Connection, err: unknown, plan: ContainerPlan): Promise<unknown> {
   if (!(err instanceof CallFailed)) return err;

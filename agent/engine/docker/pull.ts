@@ -14,7 +14,10 @@ export function puller(
   timing: Timing,
   logins?: StoredLogins,
 ): (image: string, platform?: string) => Promise<void> {
-  /** progress of all pulls together: the engine loads only a few layers at once, so one pull makes no progress while others do */
+  /**
+   * counts the progress of all pulls together: the engine downloads only a few layers at once, so a pull may wait
+   * for other pulls
+   */
   let moves = 0;
 
   return async (image, platform) => {
@@ -50,14 +53,14 @@ export function puller(
 const CUT_OFF = "the engine's answer broke off in the middle of the pull";
 
 interface Watch {
-  /** the reason for giving up, if it comes to that */
+  /** resolves with the reason if the pull is given up */
   gaveUp: Promise<string>;
   end(): void;
 }
 
 /**
- * Gives up a pull if nothing arrives for a while and the registry does not answer either. If the registry answers, the pull may
- * be waiting for others, and gets more time.
+ * Gives up a pull if no data arrives for a while and the registry does not answer either. If the registry answers,
+ * the pull may be queued behind other pulls, and gets more time.
  */
 function watchSilence(
   image: string,

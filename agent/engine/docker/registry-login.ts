@@ -32,14 +32,14 @@ export const isDenied = (err: unknown): boolean => DENIED.test(textOf(err));
 
 /** The name of Docker's default registry in the file of logins. */
 const HUB = 'https://index.docker.io/v1/';
-/** its name for `shoal login` */
+/** the default registry's name for `shoal login` */
 const HUB_NAME = 'docker.io';
 const HELPER_MS = 10_000;
 
 /** Finds the login that `shoal login` has stored for all hosts, by the name of the registry. */
 export type StoredLogins = (registry: string) => string | null;
 
-/** The login of this host counts, then that of the mesh. */
+/** Finds the login for an image. This host's `docker login` takes precedence over the mesh's `shoal login`. */
 export async function loginFor(image: string, stored: StoredLogins = () => null): Promise<Search> {
   const own = await ownLogin(image);
   if (own.login) return own;
@@ -63,7 +63,7 @@ async function ownLogin(image: string): Promise<Search> {
     if (login) return { login, note: `with the login for ${registry} of ${place}` };
     return { login: null, note: `no login for ${registry} in ${place}` };
   } catch (err) {
-    // The parser's message repeats the text, which has passwords.
+    // Hide the parser's message: it quotes the file, which contains passwords.
     const why = err instanceof SyntaxError ? 'it is no JSON' : oneLineOf(err);
     return { login: null, note: `no login for ${registry} from ${place}: ${why}` };
   }

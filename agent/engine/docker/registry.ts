@@ -1,4 +1,4 @@
-/** Asks registries for the digests of tags. The engine passes the questions on, as for `docker service create`. */
+/** Asks registries for the digests of tags. The engine forwards the requests, as for `docker service create`. */
 
 import type { TagFinding } from '../../../protocol/commands/pin.ts';
 import { familiarImage } from '../../../protocol/contract/image-name.ts';
@@ -28,18 +28,19 @@ export async function askRegistry(
 }
 
 /**
- * Returns a function that reads what tags mean now. A deploy waits for it, so a registry gets little time, and an image that
- * never came from a registry gets none. A late answer is kept for the next deploy. Docker 20.10 looks up registries one after the
- * other. Without DNS each takes 10 s or more, and meanwhile the engine answers nothing, so its agent would take it for dead. So
- * only one question at a time goes to a registry, and a registry that is too slow is not asked again for a while. One that
- * refuses at once is asked each time.
+ * Returns a function that resolves tags to digests. A deploy waits for the result, so the timeout is short, and
+ * zero for a local image whose registry was slow before. A late answer still marks the registry as reachable for
+ * the next deploy. Docker 20.10 looks up registries one after the other. Without DNS each lookup takes 10 s or more
+ * and blocks the engine, so the agent would consider the engine down. So requests to a registry wait for the first
+ * request to end, and a slow registry is not asked again for a while. A registry that refuses at once is asked each
+ * time.
  */
 export function tagReader(
   connection: Connection,
   timing: Timing,
   logins?: StoredLogins,
 ): (image: string) => Promise<TagFinding> {
-  /** by registry: the first question, until the engine has finished it */
+  /** by registry: the first pending request, until the engine has finished it */
   const ahead = new Map<string, Promise<void>>();
   const restsUntil = new Map<string, number>();
   const isResting = (registry: string): boolean => (restsUntil.get(registry) ?? 0) > performance.now();

@@ -37,8 +37,8 @@ const LOOKS = 5;
 const LOOK_PAUSE_MS = 1_000;
 
 /**
- * Creates and starts a container, or adopts a running one with the same name and claim. If it fails, it throws one line and
- * leaves nothing behind. Between the steps it asks `unwanted` whether to stop.
+ * Creates and starts a container, or adopts a running container with the same name and claim. On failure it throws
+ * one line and leaves nothing behind. Between the steps it asks `unwanted` whether to stop.
  */
 export async function startContainer(
   starter: Starter,
@@ -79,7 +79,7 @@ function checkedLabels(owner: Owner, plan: ContainerPlan): Labels {
   return ownLabels(owner, mesh, plan);
 }
 
-/** Removes an ended container that has the name. Returns a running one that can be adopted. */
+/** Frees the name by removing an ended container. Returns a running container that can be adopted. */
 async function clearName(starter: Starter, plan: ContainerPlan): Promise<ObservedContainer | null> {
   const holder = await starter.observer.find(plan.name);
   if (holder.kind === 'absent') return null;

@@ -28,7 +28,7 @@ export async function stopContainer(
   }
 }
 
-/** Calls use the id of a container, because its name could mean another one a moment later. */
+/** Calls use a container's id, because its name could refer to another container a moment later. */
 interface Target {
   id: string;
   name: string;

@@ -4,7 +4,7 @@ import { CallFailed, type Connection, field } from './connection.ts';
 
 type HostConfig = Record<string, unknown>;
 
-/** Options that Docker ignores without a word before this minor version of its API. */
+/** Options that Docker silently ignores before this minor version of its API. */
 const NEWER: { isIn(config: HostConfig): boolean; since: number; why: string }[] = [
   {
     isIn: ({ Mounts = [] }) =>

@@ -3,7 +3,7 @@ import type { ContainerUsage } from '../contract.ts';
 import { type Connection, field } from './connection.ts';
 import type { Observer } from './observe.ts';
 
-/** Deadline for one container: a container that is ending has no figures, and is left out. */
+/** Timeout for one container's stats. A container that is exiting has no stats, and is left out. */
 const STATS_MS = 3_000;
 
 export async function dockerUsage(connection: Connection, observer: Observer): Promise<ContainerUsage[]> {

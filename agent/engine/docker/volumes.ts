@@ -13,8 +13,8 @@ import type { Timing } from '../timing.ts';
 import { CallFailed, type Connection, field, isStatus } from './connection.ts';
 
 /**
- * Makes sure that the container's volumes exist. Docker would create a missing one without a word, and a database would start
- * empty, as when the disk with its data is not mounted (rule D2).
+ * Makes sure that the container's volumes exist. Docker would silently create a missing volume, and a database
+ * would start empty, as when the disk with its data is not mounted (rule D2).
  */
 export async function ensureVolumes(
   connection: Connection,
@@ -62,7 +62,10 @@ function create(connection: Connection, { name, labels, made }: NewVolume, ms: n
   return connection.call(`create volume ${name}`, ms, { method: 'POST', path: '/volumes/create', body });
 }
 
-/** Finds the files of a volume, which is created if it does not exist. Volumes of other drivers have theirs elsewhere. */
+/**
+ * Returns the folder of a volume, and creates the volume if needed. Throws for a volume with its own driver or
+ * options, whose files are elsewhere.
+ */
 export async function volumeFolder(
   connection: Connection,
   name: string,
@@ -82,7 +85,7 @@ export async function volumeFolder(
   throw new CallFailed(`the agent cannot see ${found.Mountpoint}, which has the files of ${name}`);
 }
 
-/** Names the missing path at once: Docker hides it behind its own terms. */
+/** Turns Docker's error about a missing bind mount source into a short message that names the path. */
 export function explainMissing(err: unknown): unknown {
   const path = err instanceof CallFailed && /bind source path does not exist: (\S.*)$/.exec(err.message)?.[1];
   return path ? new CallFailed(missingPath(path), err.status) : err;
@@ -94,7 +97,7 @@ interface Listed {
   UsageData?: { Size: number } | null;
 }
 
-/** Lists those of the names that exist, also volumes that shoal did not make. */
+/** Lists the named volumes that exist, even if shoal did not create them. */
 export async function listVolumes(
   connection: Connection,
   names: readonly string[],
@@ -113,10 +116,10 @@ export async function listVolumes(
   return [...volumes, ...folders];
 }
 
-/** Docker reports -1 for volumes that it cannot measure, as those of plugins. */
+/** Docker reports -1 for volumes that it cannot measure, such as plugin volumes. */
 const sizeIn = (usage: Listed['UsageData']): number | null => (usage && usage.Size >= 0 ? usage.Size : null);
 
-/** Folders of the host stay, as shoal cannot know what else they hold. */
+/** Removes a volume. The folder of a bind mount stays, as shoal cannot know what else it contains. */
 export async function removeVolume(connection: Connection, name: string, ms: number): Promise<void> {
   if (isFolder(name)) return;
   try {

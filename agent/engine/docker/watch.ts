@@ -15,7 +15,7 @@ export interface WatchHooks {
   down(reason: string): void;
   /** reports all containers again; rejects if the engine does not answer */
   inventory(): Promise<void>;
-  /** rejects if the engine that was reported as `up` is ending or has ended */
+  /** rejects if the engine that was reported as `up` is shutting down or has restarted */
   expectStaying(): Promise<void>;
   event(event: DockerEvent): void;
 }
@@ -38,7 +38,8 @@ export async function watchDocker(
   while (!closing.aborted) {
     const reason = await session(connection, owner, { ...hooks, up }, timing, closing);
     if (closing.aborted) return;
-    // A call that broke off gives a poor reason. The next call finds nobody, and gives a better one.
+    // Report each new reason: a broken call gives a vague reason, and the next call finds no engine and gives a
+    // clear reason.
     if (reason !== told) hooks.down(reason);
     told = reason;
     await delay(pause.next(), closing);
@@ -75,7 +76,10 @@ async function session(
   }
 }
 
-/** Follows events until their stream ends. Rejects if the engine is ending, or does not answer a ping or a list. */
+/**
+ * Follows events until their stream ends. Rejects if the engine is shutting down, or does not answer a ping or a
+ * list.
+ */
 async function follow(
   connection: Connection,
   owner: Owner,
@@ -102,8 +106,8 @@ async function follow(
 }
 
 /**
- * If a container has ended or is unwell, the reason may be that the engine is ending. Then the next engine's inventory reports
- * it.
+ * Passes events on. A container may have exited or turned unhealthy only because the engine is shutting down. In
+ * that case the event is dropped, and the next engine's inventory reports the container.
  */
 async function readEvents(events: AsyncIterable<DockerEvent[]>, hooks: WatchHooks): Promise<void> {
   for await (const together of events) {

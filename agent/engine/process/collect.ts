@@ -7,13 +7,13 @@ import { filesOf } from './state.ts';
 type StreamName = 'stdout' | 'stderr';
 const STREAMS: StreamName[] = ['stdout', 'stderr'];
 
-/** A log of this size is cut. One older part is kept. */
+/** A log of this size is rotated. One older file is kept. */
 const LOG_BYTES = 8 * 1024 * 1024;
 /** Raw output of this size is deleted once it is in the log and nothing new has come for a while. */
 const RAW_BYTES = 4 * 1024 * 1024;
-/** Length of that pause. What a process writes while its file is emptied would be lost. */
+/** How long the process must have been idle. Output that it writes while the file is truncated would be lost. */
 const PAUSE_MS = 40;
-/** At this size the raw output is deleted without a pause, and a few lines may be lost. */
+/** At this size the raw output is deleted even if the process is still writing, and a few lines may be lost. */
 const RAW_BYTES_AT_MOST = 256 * 1024 * 1024;
 const CHUNK_BYTES = 256 * 1024;
 const CHUNKS_AT_ONCE = 16;
@@ -21,17 +21,17 @@ const CHUNKS_AT_ONCE = 16;
 const UNWATCHED_MS = 1_000;
 
 /**
- * Turns a container's raw output into its log, with lines `MS o TEXT` or `MS e TEXT`. Processes write into files, so that a dead
- * or slow agent never stops them. The time of a line is that of the file's last change.
+ * Turns a container's raw output into its log, with lines `MS o TEXT` or `MS e TEXT`. Processes write to files, so
+ * that a dead or slow agent never blocks them. A line's timestamp is the file's modification time.
  */
 export interface Collector {
   /** adds to the log what was written so far */
   collect(): Promise<void>;
-  /** the same, with an unfinished last line; call it only at the end */
+  /** like `collect`, but includes an unfinished last line; call it only after the process has ended */
   finish(): Promise<void>;
   /** runs a task while nothing is added to the log */
   exclusive<T>(task: () => Promise<T>): Promise<T>;
-  /** how often the log was cut */
+  /** how often the log was rotated */
   generation(): number;
   finished(): boolean;
   /** resolves when the log grows, or at the end */
@@ -47,7 +47,7 @@ interface Source {
   splitter: LineSplitter;
 }
 
-/** `ended` is called when the process has noted its end. */
+/** `ended` is called when the wrapper shell writes to the status file, as it does when the process exits. */
 export function collectOutput(folder: string, collectMs: number, ended: () => void): Collector {
   const files = filesOf(folder);
   const offsets = readOffsets(files.offsets);
@@ -85,7 +85,7 @@ export function collectOutput(folder: string, collectMs: number, ended: () => vo
       for (const source of sources) rounds.push(await frame(source, files.log, last));
       if (rounds.some(({ any }) => any)) await noteProgress();
       more = rounds.some((round) => round.more);
-      // Others wait for their turn, so the rest comes in a later turn.
+      // Other tasks are waiting in the queue, so collect the rest in a later round.
       if (more && !last) return schedule();
     }
   }

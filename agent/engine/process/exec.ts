@@ -80,8 +80,8 @@ function sessionOf(child: ChildProcessWithoutNullStreams, wish: ExecWish, kill: 
 }
 
 /**
- * Merges both streams. Reading begins at once: Node drops the output of a process that has ended before somebody reads it. Each stream
- * is read again after its last piece was taken.
+ * Merges stdout and stderr. Reading begins at once, since Node drops the unread output of a process that has
+ * exited. Each stream is read again only after its last chunk was consumed.
  */
 function bothOf({ stdout, stderr }: ChildProcessWithoutNullStreams): AsyncIterable<ExecOutput> {
   const sources = [reading('stdout', stdout), reading('stderr', stderr)];

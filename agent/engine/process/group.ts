@@ -3,14 +3,14 @@ import { readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 
 /**
- * Whether the process with this number was started as `instance`. Its command line says so. That is right even if the agent died
- * before it could store number and start time.
+ * Whether the process with this pid was started as `instance`, according to its command line. This works even if
+ * the agent died before it could store the pid and start time.
  */
 export function isAlive(pid: number, instance: string): boolean {
   return commandLine(pid).includes(instance);
 }
 
-/** Empty if the process is gone, or has ended and was not collected yet. */
+/** Empty if the process is gone or a zombie. */
 function commandLine(pid: number): string {
   try {
     if (process.platform === 'linux') return readFileSync(`/proc/${pid}/cmdline`, 'utf8');
@@ -30,8 +30,8 @@ export function signalGroup(pid: number, signal: NodeJS.Signals | number): void 
 }
 
 /**
- * Kills the rest of a group whose leader has ended. While one of them lives, the kernel gives the leader's number to no other
- * process; so if another process has it now, none are left.
+ * Kills the rest of a process group whose leader has exited. The kernel does not reuse the leader's pid while the
+ * group has members. So if another process has that pid now, the group is empty.
  */
 export function killRest(pid: number): void {
   if (commandLine(pid) === '') signalGroup(pid, 'SIGKILL');

@@ -23,8 +23,9 @@ export function probeCommand(check: Healthcheck | undefined): string[] | null {
 }
 
 /**
- * Runs health checks like Docker. The first one comes after one interval. Failures in the start period do not count until one
- * check has succeeded. After `Retries` failures in a row the container is unhealthy. Ends with `over`.
+ * Runs health checks like Docker. The first check runs after one interval. Failures in the start period do not
+ * count until one check has succeeded. After `Retries` failures in a row the container is unhealthy. Ends with
+ * `over`.
  */
 export async function superviseHealth(
   stored: Stored,

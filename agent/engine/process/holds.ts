@@ -1,4 +1,4 @@
-/** Keeps processes from a volume while its files are copied. */
+/** Freezes a volume while its files are copied, by stopping the processes that use it. */
 import type { ContainerPlan } from '../../../protocol/engine.ts';
 import { type VolumeHold, VolumeInUse } from '../contract.ts';
 import { signalGroup } from './group.ts';
@@ -8,15 +8,15 @@ import { folderOf, mountVariables, volumeFolder } from './volumes.ts';
 
 export interface Holds {
   hold(volume: string): Promise<VolumeHold>;
-  /** throws VolumeInUse if a process has the volume */
+  /** throws VolumeInUse if a process uses the volume */
   refuseUsed(volume: string): void;
-  /** throws if one of its volumes is being copied */
+  /** throws if a volume of the plan is being copied */
   refuse(plan: ContainerPlan): void;
-  /** lets all processes go on */
+  /** resumes all stopped processes */
   close(): void;
 }
 
-/** A process may have only a part of the volume. */
+/** True if the path is in the folder. A process may use only a subpath of the volume. */
 const isIn = (path: string, folder: string): boolean => `${path}/`.startsWith(`${folder}/`);
 
 export function processHolds(host: ProcessHost): Holds {
@@ -71,7 +71,7 @@ export function processHolds(host: ProcessHost): Holds {
   };
 }
 
-/** Lets a process go on that an earlier agent had stopped for a copy. Others do not notice. */
+/** Resumes a process that an earlier agent had stopped for a copy. SIGCONT does not affect a running process. */
 export const resumeProcess = (container: Supervised): void => signalAll(container, 'SIGCONT');
 
 function signalAll({ stored, observed }: Supervised, signal: NodeJS.Signals): void {

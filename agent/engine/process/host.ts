@@ -43,7 +43,7 @@ export function adoptAll(host: ProcessHost): void {
   for (const folder of listFolders(host.root)) {
     const stored = readStored(folder);
     if (stored?.labels[HOST_LABEL] !== host.owner.host || host.containers.has(stored.name)) continue;
-    // An agent that died right after the start could not store the number.
+    // An agent that died right after the start could not store the pid.
     const pid = stored.pid ?? readStatus(folder).pid;
     if (pid !== undefined) stored.pid = pid;
     if (stored.exitCode === undefined) host.ports.hold(stored.ports);
@@ -60,8 +60,8 @@ function watch(host: ProcessHost, folder: string, stored: Stored, child: Paramet
 }
 
 /**
- * Starts a process, or adopts a running one with the same name and claim. If it fails, it throws one line and leaves nothing
- * behind.
+ * Starts a process, or adopts a running process with the same name and claim. On failure it throws one line and
+ * leaves nothing behind.
  */
 export async function startProcess(
   host: ProcessHost,
@@ -91,7 +91,7 @@ export async function startProcess(
   }
 }
 
-/** Removes an ended container that has the name. Returns a running one that can be adopted. */
+/** Frees the name by removing an ended container. Returns a running container that can be adopted. */
 async function clearName(host: ProcessHost, plan: ContainerPlan): Promise<ObservedContainer | null> {
   const folder = join(host.root, plan.name);
   const current = host.containers.get(plan.name);
@@ -108,7 +108,7 @@ async function clearName(host: ProcessHost, plan: ContainerPlan): Promise<Observ
 
 async function discard(host: ProcessHost, name: string, folder: string): Promise<void> {
   const container = host.containers.get(name);
-  // Add the last lines for those who follow its log.
+  // Add the last lines for clients that follow the log.
   await container?.output.finish().catch(() => undefined);
   container?.close();
   await rm(folder, { recursive: true, force: true });
@@ -124,7 +124,10 @@ export async function stopProcess(host: ProcessHost, { name, claim, graceMs, kee
   await discard(host, name, container.folder);
 }
 
-/** Sends the stop signal to the whole group, and SIGKILL after the grace. Throws if the process still lives. */
+/**
+ * Sends the stop signal to the whole process group, and SIGKILL after the grace period. Throws if the process still
+ * lives.
+ */
 async function endProcess({ stored, ended, check }: Supervised, graceMs: number): Promise<void> {
   const { pid, name } = stored;
   if (pid === undefined) return;

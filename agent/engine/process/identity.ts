@@ -24,7 +24,10 @@ export function processInfo(dir: string): EngineInfo {
 export const dockerArch = (): string => DOCKER_ARCH[arch()] ?? arch();
 const DOCKER_ARCH: Record<string, string> = { x64: 'x86_64', arm64: 'aarch64' };
 
-/** Changes only if no process can have survived: with the folder, the boot of the machine and the process namespace. */
+/**
+ * Returns an id that changes only if no process can have survived: with a new folder, a reboot, or a new pid
+ * namespace.
+ */
 function startId(dir: string): string {
   const boot = orEmpty(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim());
   const space = orEmpty(() => readlinkSync('/proc/self/ns/pid').replace(/\D/g, ''));

@@ -18,7 +18,7 @@ export async function launch(
   const command = commandOf(plan, stored.env, stored.workingDir);
   try {
     makeFolder(folder);
-    // Store the container before its process exists. If the agent dies now, the next one finds the process.
+    // Store the container before its process exists. If the agent dies now, the next agent finds the process.
     writeStored(folder, stored);
     const child = await spawnContainer(folder, stored, command);
     stored.pid = child.pid;

@@ -5,7 +5,7 @@ import type { Collector } from './collect.ts';
 import { filesOf } from './state.ts';
 
 const CHUNK_BYTES = 256 * 1024;
-/** A line of the log also has a time, and bytes that are no text take three bytes there. */
+/** Longest line of the log file. It includes a timestamp, and each invalid UTF-8 byte takes three bytes there. */
 const FRAME_BYTES = 4 * LONGEST_LINE_BYTES;
 
 interface StampedLine extends Omit<LogLine, 'at'> {

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 
 /** The usual size, for kernels that do not report it. */
 const USUAL = 4_096;
-/** size of an entry in the kernel's list for each process: a key and a value of 64 bits each */
+/** size of an entry in the auxiliary vector: a key and a value of 64 bits each */
 const PAIR_BYTES = 16;
 const PAGE_SIZE_KEY = 6n;
 

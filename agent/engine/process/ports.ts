@@ -13,7 +13,7 @@ export interface PortBook {
   release(ports: PortPlan[]): void;
 }
 
-/** A number that the system offers may be listed here already. Then ask again, this often. */
+/** Attempts to get a free port: a port that the kernel offers may already be reserved here. */
 const TRIES = 20;
 
 export function portBook(): PortBook {

@@ -5,9 +5,10 @@ import type { ContainerPlan, PortPlan } from '../../../protocol/engine.ts';
 import { filesOf, type Stored } from './state.ts';
 
 /**
- * Shell script around the command. It writes its own process number and then the exit code to a file, so that they outlive the
- * agent. A stop signals the whole group, so the shell must survive the signal to write the code. At the end it kills everything
- * that the command has left behind. The shell's own remarks ("Terminated") are kept out of the container's output.
+ * Wrapper script around the command. The shell writes its pid and then the exit code to a file, so that both
+ * outlive the agent. A stop signals the whole process group, so the shell must survive the signal to write the
+ * code. At the end the shell kills all processes that the command has left behind. The shell's own messages
+ * ("Terminated") are kept out of the container's output.
  */
 const WRAPPER = [
   'trap : HUP INT QUIT USR1 USR2 PIPE ALRM TERM',

@@ -7,7 +7,7 @@ import type { Labels } from '../owner.ts';
 /** The data of a container that the next agent needs. It is stored in `state.json` in the container's folder. */
 export interface Stored {
   name: string;
-  /** random text in the process's command line, to recognise the process if its number is used again */
+  /** random text in the process's command line, to recognise the process even if its pid is reused */
   instance: string;
   labels: Labels;
   ports: PortPlan[];
@@ -28,7 +28,7 @@ export interface Stored {
   endedMs?: number;
 }
 
-/** Files of one container. The process itself writes those below `raw`: its output and how it ended. */
+/** Files of one container. The process itself writes the files below `raw`: its output and its exit code. */
 export const filesOf = (folder: string) => ({
   state: join(folder, 'state.json'),
   work: join(folder, 'work'),
@@ -75,7 +75,7 @@ function isStored(value: unknown): value is Stored {
   );
 }
 
-/** The number of the process group and its exit code, as the shell around the command wrote them. */
+/** The process group id and the exit code, as the wrapper shell wrote them. */
 export function readStatus(folder: string): { pid?: number; exitCode?: number } {
   try {
     const [pid, exitCode] = readFileSync(filesOf(folder).status, 'utf8').split('\n').filter(Boolean);

@@ -9,7 +9,10 @@ import { superviseHealth } from './health.ts';
 import { processLogs } from './logs.ts';
 import { readStatus, type Stored, writeStored } from './state.ts';
 
-/** Exit code of processes that left none. Only SIGKILL or the end of the machine can cause that. */
+/**
+ * Exit code for a process that recorded no exit code. Only SIGKILL or a crash or shutdown of the machine can cause
+ * that.
+ */
 const KILLED = 137;
 
 /** A container that this agent started or adopted. */
@@ -22,7 +25,7 @@ export interface Supervised {
   described(): Promise<ObservedContainer>;
   /** settles when the process has ended */
   ended: Promise<void>;
-  /** for adopted processes, whose end is not reported: looks whether the process lives, and returns whether to look again */
+  /** polls an adopted process, which sends no exit event; returns true if the process lives and must be polled again */
   check(): boolean;
   /** stops watching; the process continues */
   close(): void;

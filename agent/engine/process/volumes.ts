@@ -18,7 +18,7 @@ const mountsOf = ({ options }: ContainerPlan): Mount[] => {
   return Array.isArray(mounts) ? mounts : [];
 };
 
-/** Makes sure that the volumes exist, and the files and folders of the host that a Docker container would have mounted. */
+/** Makes sure that the volumes and the sources of bind mounts exist. */
 export function makeVolumes(root: string, plan: ContainerPlan): void {
   for (const { name, mayCreate, made } of plan.volumes ?? []) {
     if (made) throw new Error(`volume ${name} has a driver or options, which only Docker knows`);
@@ -54,7 +54,7 @@ const variableOf = (target: string): string =>
 export const listVolumes = (root: string, names: readonly string[]): StoredVolume[] =>
   names.filter((name) => existsSync(folderOf(root, name))).map((name) => ({ name, bytes: null }));
 
-/** Folders of the host stay, as shoal cannot know what else they hold. */
+/** Removes a volume. The folder of a bind mount stays, as shoal cannot know what else it contains. */
 export function removeVolume(root: string, name: string): void {
   if (!isFolder(name)) rmSync(folderOf(root, name), { recursive: true, force: true });
 }

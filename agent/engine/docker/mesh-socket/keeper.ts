@@ -1,8 +1,8 @@
 /**
- * A program of its own, `keeper.ts SOCKET AGENT`: holds the socket that containers mount, and passes its connections on to the agent. A
- * mount shows one file for good, so a socket that each new agent made anew would be dead in running containers (rule A1).
- *
- * The keeper runs on through upgrades. So it knows nothing of what it passes on, and imports no other file.
+ * A separate program, `keeper.ts SOCKET AGENT`: listens on the socket that containers mount, and relays its
+ * connections to the agent. A bind mount stays tied to one inode, so a socket that each new agent recreated would
+ * be dead in running containers (rule A1). The keeper keeps running through upgrades, so it does not parse what it
+ * relays, and imports no other file.
  */
 import { statSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
@@ -33,7 +33,7 @@ function relay(client: Socket, deadline: number): void {
   });
 }
 
-/** Notices when a client that has ended its input is gone altogether: an empty write fails then. */
+/** Detects that a half-closed client has disconnected: an empty write then fails. */
 function probe(client: Socket): void {
   if (client.writable) client.write('', () => setTimeout(probe, LOOK_MS, client));
 }
@@ -51,5 +51,5 @@ server.listen(socketPath, () => {
   setInterval(() => inode() === own || process.exit(), LOOK_MS);
 });
 process.title = 'shoal-socket';
-// As the first process of a container it would ignore the signal.
+// Without a handler, pid 1 of a container would ignore SIGTERM.
 process.once('SIGTERM', () => process.exit());

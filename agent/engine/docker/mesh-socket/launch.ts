@@ -36,7 +36,10 @@ export async function launchKeeper(
   await connection.call('start a container', ms, { method: 'POST', path: `/containers/${query.name}/start` });
 }
 
-/** The container of this engine that the agent runs in, or null. Docker mounts /etc/hostname from a folder with its id. */
+/**
+ * Returns the container of this engine that the agent runs in, or null. Docker mounts /etc/hostname from a folder
+ * that is named after the container's id.
+ */
 async function ownContainer(
   connection: Connection,
   ms: number,

@@ -21,7 +21,7 @@ export function meshSocket(
   { agentSocket, owner, log, timing }: EngineSetup,
   closing: AbortSignal,
 ): (plan: ContainerPlan) => Promise<ContainerPlan> {
-  // An engine on another machine cannot mount a socket of this one.
+  // An engine on another machine cannot mount a socket of this machine.
   if (engineSocket === undefined || agentSocket === undefined) return async (plan) => plan;
   const paths = socketPaths(agentSocket);
   let last: Promise<unknown> = Promise.resolve();
@@ -31,7 +31,10 @@ export function meshSocket(
     return done;
   };
 
-  /** No new socket can enter a running container. So if the keeper has died, its containers end, and their tasks start anew. */
+  /**
+   * A running container cannot mount a new socket. So if the keeper has died, this kills the containers that mount
+   * its socket, and their tasks restart.
+   */
   async function clearDead(): Promise<void> {
     if ((await faultOf(paths.mounted)) !== 'ECONNREFUSED') return;
     const query = {
@@ -57,7 +60,7 @@ export function meshSocket(
     for (const end = performance.now() + timing.createMs; await faultOf(paths.mounted); await sleep(LOOK_MS))
       if (performance.now() > end)
         throw new CallFailed(`the mesh's socket for containers did not open at ${paths.mounted}`);
-    // The same users get in as at the engine's socket, such as those with `group_add`.
+    // Copy the group and mode of the engine's socket, so that the same users have access, as with `group_add`.
     const { gid, mode } = statSync(engineSocket);
     chownSync(paths.mounted, -1, gid);
     chmodSync(paths.mounted, mode);

@@ -18,7 +18,10 @@ export function socketPaths(agentSocket: string): SocketPaths {
 const LONGEST_ADDRESS = 107;
 const openFolders = new Map<string, number>();
 
-/** The address of a socket file. The kernel takes only short ones, so a long path goes through a descriptor of its folder. */
+/**
+ * Returns the address of a socket file. The kernel limits socket paths to 107 bytes, so a longer path goes through
+ * a file descriptor of its folder.
+ */
 export function addressOf(path: string): string {
   if (Buffer.byteLength(path) <= LONGEST_ADDRESS) return path;
   const folder = dirname(path);
