@@ -1,6 +1,7 @@
 /**
- * The core's entrance: `createAgent` makes its state from what the store held, and `step` handles everything that happens.
- * Both are pure and synchronous. Time, randomness and the results of IO come in as values, and effects go out as values.
+ * The core's entry point: `createAgent` makes its state from the content of the store, and `step` handles
+ * everything that happens. Both are pure and synchronous. Time, randomness and the results of IO come in as
+ * values, and effects go out as values.
  */
 
 import { onAckTimer } from './commands/ack.ts';
@@ -50,9 +51,15 @@ export interface Restored {
   seed: number;
   /** services that the DNS worker knows; given when only the core's memory was thrown away (rule R8) */
   named?: Iterable<string>;
-  /** the core's counter in that case; a smaller one could give the name of a present container again */
+  /**
+   * the counter of the previous core, after such a reload; a smaller value could reuse the name of an
+   * existing container
+   */
   nextToken?: number;
-  /** hosts that were alive for that core; if they were unknown now, names would leave out their tasks for some seconds */
+  /**
+   * hosts that were alive for the previous core; if they were unknown now, DNS would leave out their tasks
+   * for some seconds
+   */
   alive?: readonly HostId[];
 }
 
@@ -116,8 +123,8 @@ function metaOf({ meta, rows, identity }: Restored): Meta {
 }
 
 /**
- * Refuses commands once this host has left the mesh. Its agent is about to end, and whoever waits for an answer still gets
- * one.
+ * Refuses commands once this host has left the mesh. Its agent is about to end, and a waiting client still
+ * gets an answer.
  */
 function refuseAfterLeaving(input: Input): Effect[] {
   if (input.kind !== 'command') return [];
@@ -193,8 +200,9 @@ function onTimer(state: State, timer: string, token: number): void {
 }
 
 /**
- * Returns the effects of this step: first the rows to store, then names, then everything else, and timers last. Names come
- * early, or clients would be led to a lost host for as long as its connections take to close.
+ * Returns the effects of this step: first the rows to store, then DNS updates, then everything else, and
+ * timers last. DNS comes early, or clients would be led to a lost host for as long as its connections take to
+ * close.
  */
 function takeEffects(state: State): Effect[] {
   const { out } = state;

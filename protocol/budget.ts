@@ -1,4 +1,4 @@
-/** Budgets that limit how much one member may cause, at once and in the long run (rule R16). */
+/** Token buckets that limit the load that one member may cause, in a burst and in the long run (rule R16). */
 import type { Millis } from './time.ts';
 
 export interface Budget {
@@ -8,7 +8,7 @@ export interface Budget {
 
 export interface Allowance {
   perSecond: number;
-  /** the most that may come at once, after a pause */
+  /** the burst size: the most that may be spent at once, after a pause */
   atOnce: number;
 }
 

@@ -13,7 +13,7 @@ export const DEFAULTS = {
   silenceFloorMs: 2_200,
   /** upper limit of the learnt silence threshold, however bad the link was before */
   silenceCeilingMs: 5_000,
-  /** a silent host must answer the TCP connect within this */
+  /** timeout of the TCP connect to a silent host */
   confirmMs: 1_000,
   /** after this silence one accusation is enough, and an isolated host may accuse (rules V1, V2) */
   loneVerdictMs: 6_000,
@@ -47,17 +47,17 @@ export const DEFAULTS = {
   collectEveryMs: 60_000,
   /** up to this number of released claims a host takes no new epoch: writing everything again would cost more */
   releasesKept: 50,
-  /** operators' rows stamped further ahead than this are held aside (rule R13) */
+  /** operators' rows stamped further ahead than this are set aside (rule R13) */
   maxClockSkewMs: 60_000,
   /** commands wait at most this long, for neighbours heard within `confirmHeardMs` (rule R9) */
   ackWaitMs: 500,
   confirmHeardMs: 2_000,
-  /** limits of the hold between bid and start (rule C6) */
+  /** limits of the delay between bid and start (rule C6) */
   holdFloorMs: 20,
   holdCeilingMs: 2_000,
-  /** the hold until enough floods were measured */
+  /** the bid delay until enough floods were measured */
   holdFirstMs: 200,
-  /** a hold that ends this late is held once more, since better bids may still be unread */
+  /** a bid delay whose timer fires this late is repeated once, since better bids may still be unread */
   holdLateMs: 100,
   /** pause between the lease of a block and its use: a few rounds of gossip, in which other hosts may object */
   leaseSettleMs: 500,
@@ -70,40 +70,52 @@ export const DEFAULTS = {
   steadyMs: 10_000,
   /** the first new task of an update runs this long before the next one is replaced, since many faults show at once */
   firstTaskMs: 1_000,
-  /** after this many failures within the window, a host leaves the service to other hosts for the rest of it */
+  /**
+   * after this many failures within the window, a host leaves the service to other hosts for the rest of the
+   * window
+   */
   quarantineFailures: 5,
   quarantineWindowMs: 300_000,
   /** a disk this full counts against its host in bids, and more the fuller it is */
   diskTightMille: 800,
   /** a host takes nothing new if its disk is this full and has less than `diskSpareBytes` left */
   diskFullMille: 950,
-  /** five per cent of a large disk are room enough */
+  /** five per cent of a large disk is enough free space */
   diskSpareBytes: 5 * 1024 ** 3,
   /** time between stop signal and kill if the service sets none (Docker's own default) */
   stopGraceMs: 10_000,
   /**
-   * time between leaving all answers and the stop signal: a lost flood takes one repair
-   * (1.5 s), then names expire (1 s)
+   * time between removal from DNS and the stop signal: a lost flood takes one repair (1.5 s), then cached
+   * answers expire (1 s)
    */
   drainMs: 2_500,
   /** time that a returning host has to resume the tasks of its earlier boot (rule C4) */
   adoptMs: 10_000,
   /**
-   * an update that fails does not go back by itself for this long after a host of the service was lost: most partitions are over by
-   * then (rule C24)
+   * an update that fails does not roll back automatically for this long after a host of the service was lost:
+   * most partitions are over by then (rule C24)
    */
   returnWaitMs: 300_000,
   /** a host that reaches nobody waits this long before it resumes its own tasks (rule C3) */
   resumeAloneMs: 2_000,
-  /** a host that has joined or returned gets tasks of others after this time, and only if no host was lost or started in it (rule C42) */
+  /**
+   * rebalancing moves tasks to a host this long after it joined or returned, and only if no host was lost or
+   * started meanwhile (rule C42)
+   */
   rebalanceAfterMs: 20_000,
-  /** it gets them for this long, and as long again after each move: labels, images or the end of an update may come late */
+  /**
+   * such a host gets tasks for this long, and as long again after each move: labels, images or the end of an
+   * update may come late
+   */
   rebalanceForMs: 600_000,
   /** a task that moves is healthy on its new host for this long before the old container ends; Docker watches updates as long */
   movedTaskMs: 5_000,
-  /** a host looks this often whether it has the files and devices that services need, since people plug them in */
+  /**
+   * a host checks this often whether it has the files and devices that services need, since devices get
+   * plugged in
+   */
   lookAgainMs: 10_000,
-  /** interval of the core's clock tick, and the same at rest (rule K4) */
+  /** interval of the core's clock tick, and the interval while the agent is idle (rule K4) */
   tickMs: 200,
   restTickMs: 1_000,
   /** up to this number all hosts bid; above it only the best few by published load and a few by hash (rule C7) */
@@ -113,7 +125,7 @@ export const DEFAULTS = {
   /** limits of untrusted input: a row's body, and a message */
   maxBodyBytes: 64 * 1024,
   maxMessageBytes: 1024 * 1024,
-  /** limits of rows whose origin has no certificate here yet, and of rows held aside */
+  /** limits of rows whose origin has no certificate here yet, and of rows set aside */
   maxOrphans: 10_000,
   maxOrphanBytes: 16 * 1024 * 1024,
   /**
@@ -136,9 +148,12 @@ export interface Config {
   domain: string;
   /** resolver addresses for containers; empty: Docker's default stays */
   containerDns: string[];
-  /** true if the agent was given names at which to find members */
+  /** true if the agent was given seeds: names at which to find members */
   hasSeeds: boolean;
-  /** false: this host neither gives tasks to hosts that come, nor takes any when it comes itself */
+  /**
+   * false: this host takes no part in rebalancing, so it neither gives tasks to new hosts nor takes any as a
+   * new host
+   */
   rebalances: boolean;
   tunables: Tunables;
 }

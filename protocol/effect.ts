@@ -50,12 +50,12 @@ export type Effect =
   | { kind: 'dial'; at: Address }
   | { kind: 'heartbeat'; feed: HeartbeatFeed }
   | { kind: 'zone'; delta: ZoneDelta }
-  /** everything that this host's kernel has to know about the flat network */
+  /** everything that this host's kernel has to know about the overlay network */
   | { kind: 'network'; plan: NetworkPlan }
   /** this host is no longer a member; `why`: one line for operators */
   | { kind: 'quit'; why: string; keepsContainers: boolean }
   | { kind: 'reply'; request: RequestId; result: CommandResult }
-  /** news for people and programs: the shell keeps and shows it, and nothing is decided by it */
+  /** an event for people and programs: the shell stores and shows it, and no decision depends on it */
   | { kind: 'event'; event: MeshEvent }
   | { kind: 'timer'; timer: string; afterMs: Millis; token: number }
   | { kind: 'log'; level: 'debug' | 'info' | 'warn' | 'error'; text: string; data: Record<string, unknown> };

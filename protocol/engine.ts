@@ -1,11 +1,16 @@
-/** The orders of the core to a container engine, and the reports of the engine. Results are events, never promises. */
+/**
+ * The core's requests to a container engine, and the engine's reports. Results are events, never promises.
+ */
 import type { Healthcheck } from './contract/spec.ts';
 import type { Millis } from './time.ts';
 
 /** Names one claim: `${slot}|${generation}`. The container has it in the label `shoal.claim`. */
 export type ClaimId = string;
 
-/** Something that a host must have for a service: `path:/dev/ttyUSB0`, `runtime:nvidia`, `platform:linux/arm64`, `gpu:nvidia`. */
+/**
+ * A host requirement of a service: `path:/dev/ttyUSB0`, `runtime:nvidia`, `platform:linux/arm64`,
+ * `gpu:nvidia`.
+ */
 export type Thing = `${'path' | 'runtime' | 'platform' | 'gpu'}:${string}`;
 
 /** `always`: pull the image even if it is present, since its tag may have moved. `never`: use only a present image. `mesh`: no registry has the image, so another host gives it. */
@@ -14,7 +19,7 @@ export type PullPolicy = 'always' | 'never' | 'mesh';
 export type EngineOp =
   /** make the image present; answers `pulled` or `pullFailed` */
   | { op: 'pull'; image: string; policy?: PullPolicy; platform?: string }
-  /** look whether this host has all this; answers `looked` */
+  /** check whether this host meets these requirements; answers `looked` */
   | { op: 'look'; things: Thing[] }
   /** create and start; answers `started` or `startFailed`; adopts a container of ours that already has the name */
   | { op: 'start'; container: ContainerPlan }
@@ -51,7 +56,7 @@ export interface ContainerPlan {
   dnsSearch: string[];
 }
 
-/** label of a container with the names of those that it has joined */
+/** label of a container that lists the containers whose network, processes or volumes it uses */
 export const JOINED_LABEL = 'shoal.joined';
 
 /** A volume that the container mounts. Without `mayCreate` it must exist: the start fails if it is missing. */
@@ -64,10 +69,13 @@ export interface VolumePlan {
   made?: { driver: string; options: Record<string, string> };
 }
 
-/** A config or secret in a container. `version`: id of its content, so that no order to an engine holds a secret. */
+/**
+ * A config or secret in a container. `version`: id of its content, so that no request to an engine contains a
+ * secret.
+ */
 export interface FilePlan {
   version: string;
-  /** never written to a disk in the open */
+  /** a secret is never written to disk unencrypted */
   isSecret: boolean;
   target: string;
   uid: number;
@@ -84,7 +92,7 @@ export interface ContainerOptions {
   /** seconds between the stop signal and the kill */
   StopTimeout?: number;
   Healthcheck?: Healthcheck;
-  /** Docker takes it beside the body */
+  /** Docker takes the platform as a query parameter, not in the body */
   platform?: string;
   HostConfig?: Record<string, unknown>;
   [key: string]: unknown;
@@ -119,7 +127,9 @@ export interface ObservedContainer {
   image?: { id: string; digests: string[] };
   state: 'created' | 'running' | 'exited';
   health: 'none' | 'starting' | 'healthy' | 'unhealthy';
-  /** as the engine applies it: the plan's values over those of the image; absent: as in the plan */
+  /**
+   * the health check as the engine applies it: the plan's values override the image's; absent: as in the plan
+   */
   healthcheck?: Healthcheck;
   /** as given when the container was created */
   stopGraceMs?: Millis;
@@ -162,7 +172,7 @@ export type EngineEvent =
   | { event: 'inventory'; containers: ObservedContainer[] }
   | { event: 'pulled'; image: string }
   | { event: 'pullFailed'; image: string; reason: string }
-  /** `missing`: those of the things that this host lacks, as far as its engine can tell */
+  /** `missing`: the requirements that this host lacks, as far as its engine can tell */
   | { event: 'looked'; things: Thing[]; missing: Thing[] }
   | { event: 'started'; container: ObservedContainer }
   | { event: 'startFailed'; claim: ClaimId; reason: string }

@@ -13,7 +13,7 @@ interface Subject {
   host: string | null;
   task: string | null;
   service: string | null;
-  /** the host before this one */
+  /** the previous host, such as the one that a task moved from */
   from: string | null;
   /** field groups, an exit code or an image */
   detail: string | null;
@@ -214,7 +214,9 @@ export type EventKind = keyof typeof EVENT_KINDS;
 export interface MeshEvent extends Subject {
   /** the same on every host for events read from the same rows; otherwise unique */
   id: string;
-  /** joins reports of several hosts about one thing within seconds; null: only one host reports it */
+  /**
+   * merges reports of several hosts about the same incident within seconds; null: only one host reports it
+   */
   topic: string | null;
   /** orders the events of all hosts: never before an operator's change that its host had seen */
   stamp: Hlc;

@@ -75,8 +75,8 @@ function onProbed(state: State, probe: number, outcome: ProbeOutcome): void {
 }
 
 /**
- * Notes a new connection. Neighbours compare their rows at once, so that a heal or a join costs one
- * round trip and not a heartbeat.
+ * Notes a new connection. Neighbours compare their rows at once, so that catching up after a partition or a
+ * join takes one round trip, not a heartbeat interval.
  */
 function onPeerUp(state: State, { host, address, port }: Extract<Event, { kind: 'peerUp' }>): void {
   if (address && port) noteLinkedAt(state, host, { address, port });

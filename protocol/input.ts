@@ -25,12 +25,15 @@ export type RequestId = number;
 export type ProbeOutcome = 'open' | 'refused' | 'timeout' | 'unreachable';
 
 /**
- * An order of an operator. The answer is a `reply` effect with the same request id. `tags`: what registries have just
- * answered about the images in the order (see commands/pin.ts). `volumes`:
- * which hosts have the volumes that it needs (see volumes/search.ts).
+ * A command of an operator. The answer is a `reply` effect with the same request id. `tags`: the digests that
+ * registries have just reported for the command's images (see commands/pin.ts). `volumes`: which hosts have
+ * the volumes that it needs (see volumes/search.ts).
  */
 export type Command =
-  /** `prune`: ends the stack's other services; `exact`: also resets what no compose file can express, for a restore */
+  /**
+   * `prune`: removes the stack's other services; `exact`: also resets settings that no compose file can
+   * express, for a restore
+   */
   | {
       command: 'deploy';
       stack: string | null;
@@ -44,7 +47,7 @@ export type Command =
       tags?: TagFindings;
       volumes?: VolumeFindings;
     }
-  /** `stack`: that of the compose file which has it, when a backup is restored */
+  /** `stack`: the stack that the file belongs to, when a backup is restored */
   | { command: 'setFile'; file: Content; stack: string | null }
   | { command: 'removeFile'; kind: FileKind; name: string }
   /** `bytes` null: the content stays. `version`: the one that the client has read; null: the file must be new */
@@ -59,7 +62,7 @@ export type Command =
   | { command: 'createNetwork'; network: Network }
   | { command: 'removeNetwork'; name: string }
   | { command: 'editHost'; host: HostId; spec: NodeSpec; version: number }
-  /** `rotated`: the roles whose invites end */
+  /** `rotated`: the roles whose invites are revoked */
   | { command: 'editCluster'; labels: Record<string, string>; rotated: Role[]; version: number }
   | { command: 'scale'; service: string; replicas: number; volumes?: VolumeFindings }
   | {
@@ -89,7 +92,10 @@ export type Command =
   | { command: 'endVolume'; volume: string; host: HostId }
   /** this host has deleted its copy of a volume */
   | { command: 'volumeGone'; volume: string }
-  /** this agent is about to end, and its containers run on: other hosts keep their names without a check (rule V18) */
+  /**
+   * this agent is about to end, and its containers run on: other hosts keep them in DNS without a probe (rule
+   * V18)
+   */
   | { command: 'goodbye' }
   /** `force`: leave even if no other host is alive */
   | { command: 'leave'; force?: boolean };

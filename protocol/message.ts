@@ -25,7 +25,10 @@ export interface Stored {
   type: 'stored';
   epoch: number;
   seqs: number[];
-  /** those of them that are bids for which the sender knows no rival claim; older agents neither send nor read this */
+  /**
+   * the rows in `seqs` that are bids for which the sender knows no rival claim; older agents neither send nor
+   * read this
+   */
   unopposed?: number[];
 }
 
@@ -33,7 +36,8 @@ export interface Pong {
   type: 'pong';
   token: number;
   /**
-   * the sender's incarnation: it may have restarted since the record that others hold; absent from agents up to 0.1.0
+   * the sender's incarnation: it may have restarted since the record that other hosts have; absent from
+   * agents up to 0.1.0
    */
   incarnation?: number;
 }

@@ -1,4 +1,7 @@
-/** Sets the pace of the core's clock tick: fast while something happens, and once a second at rest (rule K4). */
+/**
+ * Sets the pace of the core's clock tick: fast while something happens, and once a second when idle (rule
+ * K4).
+ */
 import { isFloodTimer } from './gossip/spread.ts';
 import type { HostId } from './identity.ts';
 import type { Input } from './input.ts';
@@ -6,7 +9,10 @@ import { isUnsettled } from './membership/doubtful.ts';
 import { type State, startTimer } from './state.ts';
 import { untilRoundMs } from './time.ts';
 
-/** The core rests after this time without news. Waits that must be exact are shorter, or have timers of their own. */
+/**
+ * The core goes idle after this time without news. Waits that must be exact are shorter, or have timers of
+ * their own.
+ */
 const QUIET_MS = 3_000;
 
 /** Starts the next tick. Called on each tick. */
@@ -18,7 +24,9 @@ export function planTick(state: State): void {
   startTimer(state, 'tick', pace.isResting ? untilRoundMs(state.wall, restTickMs) : tickMs);
 }
 
-/** Ends the rest if this step had an input or an effect that may need ticks. Called after each step. */
+/**
+ * Leaves the idle state if this step had an input or an effect that may need ticks. Called after each step.
+ */
 export function noteNews(state: State, input: Input): void {
   if (isOfTasks(input)) return;
   const hasActed = state.out.effects.some(({ kind }) => kind !== 'timer' && kind !== 'heartbeat');
@@ -27,7 +35,10 @@ export function noteNews(state: State, input: Input): void {
   if (state.pace.isResting) planTick(state);
 }
 
-/** True for pulls, starts, and floods of claims and services. What they wait for has timers of its own. */
+/**
+ * True for pulls, starts, and floods of claims and services. These inputs need no fast ticks, since their
+ * waits have timers of their own.
+ */
 function isOfTasks(input: Input): boolean {
   switch (input.kind) {
     case 'timer':
@@ -58,6 +69,9 @@ function isRoutine(state: State, input: Input): boolean {
   }
 }
 
-/** True if the host's digest differed in its former heartbeat too. Once may only mean that a flood is under way. */
+/**
+ * True if the host's digest differed in its previous heartbeat too. A single difference may only mean that a
+ * flood is in transit.
+ */
 const isRepairNear = ({ gossip, now }: State, host: HostId): boolean =>
   (gossip.peers.get(host)?.differsSince ?? now) < now;

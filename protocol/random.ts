@@ -46,7 +46,7 @@ function mix(absorbed: number): number {
   return (h ^ (h >>> 16)) >>> 0;
 }
 
-/** Hashes text to digits and small letters, for ids. */
+/** Hashes text to digits and lowercase letters, for ids. */
 export function hashText(text: string, length: number): string {
   let letters = '';
   while (letters.length < length)

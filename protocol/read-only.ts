@@ -1,9 +1,8 @@
 /**
- * A host that cannot store acts like one whose agent was stopped: it decides nothing, and its
- * containers run on (rules R8, V19).
- *
- * It still merges rows of others, so that its answers and names stay right. It also removes ended containers, since a
- * full disk is the usual cause. Once the store works, the loop starts the core again.
+ * A host that cannot store acts like one whose agent was stopped: it decides nothing, and its containers run
+ * on (rules R8, V19).  It still merges rows of other hosts, so that its API and DNS answers stay right. It
+ * also removes ended containers, since a full disk is the usual cause. Once the store works, the loop starts
+ * the core again.
  */
 import { readOnlyRefusal } from './commands/state.ts';
 import { learnStoredMembers, releaseAside, retryOrphans } from './gossip/apply.ts';
@@ -50,9 +49,9 @@ export function stepReadOnly(state: State, input: Input): void {
 }
 
 /**
- * Starts a host that cannot store. The same agent keeps its recorded incarnation, since no newer one can
- * be written. After a restart it takes the next one, so that others do not take the old record and its
- * claims for the present state.
+ * Starts a host that cannot store. The same agent keeps its recorded incarnation, since no newer one can be
+ * written. After a restart it takes the next incarnation, so that other hosts do not take the old record and
+ * its claims for the present state.
  */
 function start(state: State): void {
   const record = hostBody(state, state.self);
@@ -69,7 +68,8 @@ function onTimer(state: State, timer: string, token: number): void {
   if (isFloodTimer(timer)) flood(state);
   if (timer !== 'tick') return;
   startTimer(state, 'tick', state.config.tunables.tickMs);
-  // The loop keeps the rows of other hosts, and stores them once it can: these hosts may be gone by then.
+  // The loop buffers the rows of other hosts and stores them once it can, since those hosts may be gone by
+  // then.
   state.out.mustPersist = true;
   state.dirty.view = true;
   releaseAside(state);

@@ -1,6 +1,6 @@
 /**
- * Computes anew, after every input, whatever the input may have changed: hosts, services, claims, containers and names.
- * Repeats this until nothing more changes.
+ * Computes anew, after every input, whatever the input may have changed: hosts, services, claims, containers
+ * and DNS records. Repeats this until nothing more changes.
  */
 import { endUnneeded } from './files/needed.ts';
 import { shareKeys } from './files/readers.ts';
@@ -66,8 +66,8 @@ export function settle(state: State): void {
 }
 
 /**
- * Computes only hosts, services and names anew. A read-only host does no more than that, since it decides and starts nothing
- * (rule V19).
+ * Computes only hosts, services and DNS records anew. A read-only host does no more than that, since it
+ * decides and starts nothing (rule V19).
  */
 export function settleViews(state: State): void {
   if (state.now >= state.membership.nextOpenAt) state.dirty.view = true;
@@ -95,7 +95,8 @@ function publish(state: State, touched: Set<string>): void {
 }
 
 /**
- * Evaluates services for which a wait is over: this host has left their slots to another one (rule C14), or watches their update.
+ * Evaluates services for which a wait is over: this host has left their slots to another host (rule C14), or
+ * monitors their update.
  */
 function endStandby(state: State): void {
   for (const [service, until] of state.standby) {
@@ -106,8 +107,9 @@ function endStandby(state: State): void {
 }
 
 /**
- * Takes a new epoch, together with the claims of what still runs here. The epoch voids all earlier claims of this host, so
- * others would else fill slots that were never empty (rule R5).
+ * Takes a new epoch, and writes the claims of the running tasks again in the same step. The epoch voids all
+ * earlier claims of this host. Without the new claims, other hosts would fill slots that were never empty
+ * (rule R5).
  */
 function takeNextEpoch(state: State): void {
   const { nextEpoch, isReady, hasInventory, engine } = state.local;
@@ -138,7 +140,8 @@ function settleRound(state: State, touched: Set<string>): void {
   refreshServices(state, ids);
   addCompanions(state, ids, slots);
   adoptUnclaimed(state);
-  // All hosts take the services in the same order, since each evaluation counts what the others are expected to place.
+  // All hosts take the services in the same order, since each evaluation counts the expected placements of
+  // the other services as load.
   for (const id of [...ids].sort()) {
     const service = state.services.get(id);
     if (service && isAtRest(state, service)) {
@@ -216,7 +219,10 @@ function refreshServices(state: State, ids: Set<string>): void {
   if (isChanged) state.groups = groupSlots(state.services);
 }
 
-/** Adds the services whose tasks live with those of changed services or slots: they may have to follow. */
+/**
+ * Adds the services whose tasks are co-located with tasks of changed services or slots, since they may have
+ * to move too.
+ */
 function addCompanions(state: State, ids: Set<string>, slots: ReadonlySet<Slot>): void {
   if (state.groups.size === 0) return;
   for (const group of new Set(state.groups.values())) {
@@ -254,7 +260,7 @@ function advanceAll(state: State, touched: Set<string>): void {
   invariant(false, 'works settle');
 }
 
-/** Does what is due from time to time: verdicts, probes, repair, and all that changes only because time passes. */
+/** Runs the periodic work: verdicts, probes, repair and timeouts. */
 export function tick(state: State): void {
   state.out.mustPersist = state.out.put.size > 0 || state.out.remove.size > 0;
   releaseAside(state);
@@ -288,10 +294,10 @@ function review(state: State): void {
   state.nextReviewAt = state.now + REVIEW_MS;
   for (const slot of state.openSlots.keys()) state.dirty.services.add(slotService(slot));
   for (const { phase, slot } of state.local.work.values()) {
-    // The engine reports how a start ends.
+    // Skip `starting`: the engine reports the outcome of a start.
     if (phase !== 'up' && phase !== 'starting') state.dirty.services.add(slotService(slot));
   }
-  // This comes first, since it reads which rivals were reached.
+  // Rebalance first: it reads which rivals were reached, and `retryRivals` clears that.
   rebalance(state);
   retryRivals(state);
   lookAgain(state);

@@ -9,7 +9,7 @@ export type Slot = string;
 export const slotOf = (service: string, index: number | string): Slot => `${service}.${index}`;
 
 /**
- * Returns the service of a slot. Results are kept, since this is called constantly for few slots, and maps
+ * Returns the service of a slot. Results are cached, since this is called constantly for few slots, and maps
  * hash every new string again.
  */
 export function slotService(slot: Slot): string {
@@ -17,7 +17,7 @@ export function slotService(slot: Slot): string {
   if (known !== undefined) return known;
   if (services.size >= MOST) services.clear();
   // A slice only refers to the whole string, and maps compare it three times as slowly. Joining its
-  // letters makes a string of its own.
+  // characters makes a string of its own.
   const service = [...slot.slice(0, slot.indexOf('.'))].join('');
   services.set(slot, service);
   return service;

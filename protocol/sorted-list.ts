@@ -1,6 +1,7 @@
 /**
- * Lists with one entry for each host or slot, sorted by its id. Only the entries that have changed are computed again, since such lists
- * can have thousands. A list itself never changes: whoever holds the same one knows that nothing is new.
+ * Lists with one entry for each host or slot, sorted by its id. Only the entries that have changed are
+ * computed again, since such lists can have thousands. A list is immutable, so a reader that gets the same
+ * list again knows that nothing has changed.
  */
 
 export interface ListKind<T> {

@@ -21,7 +21,9 @@ import type { Slot } from './slot.ts';
 import type { Hlc, Millis } from './time.ts';
 import type { HostCrypto } from './trust/sealing.ts';
 
-/** Facts about this host, known when its agent starts. Facts about the engine follow when that answers. */
+/**
+ * Facts about this host, known when its agent starts. Facts about the engine follow once the engine answers.
+ */
 export interface HostFacts {
   name: string;
   address: string;
@@ -34,7 +36,9 @@ export interface HostFacts {
    * identifies this start of the agent; of two live hosts with one key, the one with the lower nonce keeps it (rule V6)
    */
   nonce: string;
-  /** what services may need and hosts of 0.1.0 lack (`services/needs.ts`); filled in by the core */
+  /**
+   * features that services may need and that hosts of 0.1.0 lack (`services/needs.ts`); filled in by the core
+   */
   meets?: string[] | undefined;
 }
 
@@ -64,7 +68,7 @@ export interface State {
   network: NetworkState;
   /** services by id, read again whenever their rows change */
   services: Map<string, Service>;
-  /** tasks that live together, computed from the services */
+  /** groups of co-located tasks, computed from the services */
   groups: Groups;
   /** services that need no evaluation until something changes */
   atRest: Map<string, Rest>;
@@ -75,7 +79,7 @@ export interface State {
   /** when the last news came, and whether the clock ticks slowly (`pace.ts`) */
   pace: { newsAt: Millis; isResting: boolean };
   nextReviewAt: Millis;
-  /** services that are looked at again though nothing may have changed, and when */
+  /** services to evaluate again even without a change, and when */
   standby: Map<string, Millis>;
   /** updates that this host watches as their steward, by service */
   watches: Map<string, Watch>;
@@ -83,7 +87,7 @@ export interface State {
   dirty: Dirty;
   /** tokens of running timers by name; a timer that fires with another token is ignored (rule K2) */
   timers: Map<string, number>;
-  /** ids of versions of files that nothing needed when this was last looked at */
+  /** ids of the file versions that nothing needed at the last check */
   unneeded: ReadonlySet<string>;
   nextToken: number;
   /** stamp of the last event */
@@ -104,7 +108,7 @@ interface Dirty {
   slots: Set<Slot>;
   /** true if a change of hosts, such as their verdicts or loads, may move any slot */
   all: boolean;
-  /** true if links, the heartbeat machine's data or the hosts in names may have changed */
+  /** true if links, the heartbeat machine's data or the hosts in DNS may have changed */
   view: boolean;
   /** true if containers, or the work on own claims, have changed */
   works: boolean;
@@ -117,7 +121,10 @@ interface Dirty {
 interface Out {
   put: Map<RowKey, Row>;
   remove: Set<RowKey>;
-  /** true if an own row, or one that is confirmed to others, must be on disk before this step's effects leave */
+  /**
+   * true if an own row, or a row that is confirmed to another host, must be on disk before this step's
+   * effects leave
+   */
   mustPersist: boolean;
   /** own rows, from which events are derived */
   written: Written[];
@@ -134,7 +141,7 @@ export function startTimer(state: State, timer: string, afterMs: Millis): void {
   emit(state, { kind: 'timer', timer, afterMs: Math.max(0, afterMs), token });
 }
 
-/** Has a service evaluated at this time, or earlier. */
+/** Schedules an evaluation of the service for this time, unless an earlier one is scheduled. */
 export function lookAgainAt({ standby }: State, service: string, at: Millis): void {
   standby.set(service, Math.min(at, standby.get(service) ?? at));
 }

@@ -1,6 +1,6 @@
 /**
- * Ids of tasks, as Docker's clients know them: 25 characters, of which the first 12 differ for each container. The others name the
- * slot, so that a task is still found after its claim is gone.
+ * Ids of tasks, as Docker's clients know them: 25 characters, of which the first 12 differ for each
+ * container. The last 13 name the slot, so that a task is still found after its claim is gone.
  */
 import { hashText } from './random.ts';
 import { type Slot, slotIndex, slotService } from './slot.ts';
@@ -8,7 +8,7 @@ import { type Slot, slotIndex, slotService } from './slot.ts';
 const [OWN, SERVICE, INDEX] = [12, 7, 6];
 const ID = /^[0-9a-z]{25}$/;
 
-/** `seed` tells the tasks of one slot apart. The task that waits for a container has none. */
+/** `seed` tells the tasks of one slot apart. A task that still waits for a container has no seed. */
 export const taskId = (slot: Slot, seed = ''): string =>
   hashText(`${slot} ${seed}`, OWN) +
   hashText(slotService(slot), SERVICE) +

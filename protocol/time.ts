@@ -31,7 +31,10 @@ type Stamp = string;
 export const stampText = (hlc: Hlc, origin: string): Stamp =>
   hlc.toString(36).padStart(CLOCK_DIGITS, '0') + origin.slice(0, 14).padEnd(14, '0');
 
-/** Returns true if one command has written both. Its rows share a stamp, except that each new service raises that by one. */
+/**
+ * Returns true if one command has written both stamps. A command's rows share a stamp, except that each new
+ * service raises the stamp by one.
+ */
 export const isOfOneCommand = (a: Stamp, b: Stamp): boolean =>
   a.slice(CLOCK_DIGITS, STAMP_LENGTH) === b.slice(CLOCK_DIGITS, STAMP_LENGTH) &&
   Math.abs(stampedAt(a) - stampedAt(b)) < COUNTER_SPAN;
@@ -49,8 +52,9 @@ export const LAST_DATE_MS = 8_640_000_000_000_000;
 const EARLY_MS = 50;
 
 /**
- * Returns the time until the wall clock next shows a multiple of the period. Periodic work is done at these times, on all hosts:
- * an agent at rest then wakes once a second, and waking costs more than the work. Clocks that differ only cost further wake-ups.
+ * Returns the time until the wall clock next shows a multiple of the period. Periodic work is done at these
+ * times, on all hosts: an idle agent then wakes once a second, and waking costs more than the work. Clocks
+ * that differ only cost further wake-ups.
  */
 export const untilRoundMs = (wall: Millis, periodMs: Millis): Millis =>
   periodMs + EARLY_MS - ((wall + EARLY_MS) % periodMs);

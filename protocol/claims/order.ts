@@ -6,9 +6,9 @@ import type { Entry } from '../records/kind.ts';
 export type ClaimEntry = Entry<ClaimBody>;
 
 /**
- * Sorts the best claim first: by generation, run state, lower term, score, hash, host id, and never by a clock
- * (rule C2). So neither a heal nor a late bid moves a running task, and the original wins against its
- * replacement after a partition.
+ * Sorts the best claim first: by generation, run state, lower term, score, hash, host id, and never by a
+ * clock (rule C2). So neither a healed partition nor a late bid moves a running task, and the original wins
+ * against its replacement after a partition.
  */
 export function compareClaims(a: ClaimEntry, b: ClaimEntry): number {
   if (a.row.group !== b.row.group) return a.row.group > b.row.group ? -1 : 1;

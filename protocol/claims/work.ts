@@ -18,12 +18,12 @@ export interface Work {
   generation: Generation;
   phase: Phase;
   container: string;
-  /** a container with a lost address, which serves until this one is healthy */
+  /** the old container, which serves until the new one is healthy, as after a change of address */
   replaces?: string | undefined;
-  /** when the phase ends by itself; infinite if something else must happen first */
+  /** when the phase times out; infinite if something else must happen first */
   dueAt: Millis;
   holdMs: Millis;
-  /** true once the hold was repeated because its timer fired late (rule C6) */
+  /** true once the bid delay was repeated because its timer fired late (rule C6) */
   rearmed: boolean;
   startedAt: Millis;
   reasons: ClaimReasons | null;

@@ -10,8 +10,8 @@ import { emit, type State, startTimer, stopTimer } from '../state.ts';
 const TIMER = 'ack ';
 
 export function awaitStored(state: State, request: RequestId, data: unknown, seqBefore: number): void {
-  // The command changed nothing, since all was so already. Still write to the disk first: the present state may rest on rows
-  // that are not there yet.
+  // The command changed nothing. Still write to the disk first: the present state may rest on rows that are
+  // not saved yet.
   const isUnchanged = state.meta.seq === seqBefore;
   if (isUnchanged) state.out.mustPersist = true;
   // A command may write a row twice. Only the last one is sent, so nobody would confirm the first.
@@ -30,7 +30,7 @@ export function awaitStored(state: State, request: RequestId, data: unknown, seq
   startTimer(state, TIMER + request, state.config.tunables.ackWaitMs);
 }
 
-/** Neighbours to wait for: only those heard lately, since dead ones would delay the answer. */
+/** Neighbours to wait for: only neighbours heard lately, since dead hosts would delay the answer. */
 function heardNeighbours(state: State): HostId[] {
   const { confirmHeardMs } = state.config.tunables;
   return [...state.gossip.peers.keys()].filter((host) => {

@@ -20,7 +20,7 @@ interface Data {
 }
 
 export function refuseApart(state: State, command: Command): Failure | null {
-  // A restore brings back what has run before.
+  // Do not check a restore: its services have run before.
   if (command.command !== 'deploy' || command.exact) return null;
   const found = command.volumes?.found ?? {};
   const specs = specsAfter(state, command).filter((spec) => !isGlobal(spec) && sourcesOf(spec).length > 0);
@@ -38,7 +38,10 @@ export function refuseApart(state: State, command: Command): Failure | null {
   return refuseNowhere(state, specs);
 }
 
-/** Services that share new data run on one host, so it must suit all. One that suits no host at all may wait for a new host. */
+/**
+ * Refuses services that share a new volume if no single host meets the constraints of all of them. A service
+ * that suits no host at all is accepted, since it may wait for a new host.
+ */
 function refuseNowhere(state: State, specs: ServiceSpec[]): Failure | null {
   for (const source of new Set(specs.flatMap(sourcesOf))) {
     const users = specs.filter((spec) => sourcesOf(spec).includes(source));
@@ -58,7 +61,7 @@ function refuseNowhere(state: State, specs: ServiceSpec[]): Failure | null {
   return null;
 }
 
-/** Those of the volumes that exist, each with the host that its task has to run on. */
+/** Returns the volumes in `names` that exist, each with the host that its task has to run on. */
 const dataOf = (state: State, names: string[], found: Record<string, HostId[]>): Data[] =>
   names.flatMap((volume) => {
     const host = isCreated(state, volume)
@@ -74,7 +77,7 @@ function faultOf(state: State, spec: ServiceSpec, [first, ...others]: Data[]): s
   const at = ({ volume, host }: Data): string => `${volume} on ${hostName(state, host)}`;
   const apart = others.find(({ host }) => host !== first.host);
   if (apart) return `one task cannot have both ${at(first)} and ${at(apart)}`;
-  // Nothing is known of the labels of a host that operators have removed.
+  // The labels of a removed host are unknown, so its constraints cannot be checked.
   if (!hostBody(state, first.host)) return null;
   const constraints = spec.TaskTemplate.Placement?.Constraints ?? [];
   const unmet = unmetConstraint(bareCandidate(state, first.host), constraints);

@@ -38,8 +38,8 @@ export function planDeploy(
     else after.services.delete(id);
   }
   after.groups = groupSlots(after.services);
-  // All hosts place services in the order of their ids, since each one counts as load for the next. Tasks that live with others
-  // follow them.
+  // All hosts place services in the order of their ids, since each service counts as load for the next.
+  // Co-located tasks come after their leaders.
   const rank = (id: string): string => `${isFollower(after, id) ? 1 : 0}${id}`;
   const tasks = new Map(
     results
@@ -57,7 +57,7 @@ export function planDeploy(
 const isFollower = (state: State, id: string): boolean =>
   state.services.get(id)?.slots.some((slot) => leaderOf(state, slot) !== slot) ?? false;
 
-/** Copies all that commands and placement change. */
+/** Copies every part of the state that commands and placement change. */
 const copyOf = (state: State): State => ({
   ...state,
   meta: { ...state.meta },

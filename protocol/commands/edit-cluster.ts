@@ -1,4 +1,4 @@
-/** Changes the settings of the mesh for a Docker client, and ends invites. */
+/** Changes the settings of the mesh for a Docker client, and revokes invites. */
 import type { Failure } from '../contract/errors.ts';
 import type { Command } from '../input.ts';
 import { isFailure } from '../services/find.ts';

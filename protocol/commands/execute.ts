@@ -61,7 +61,10 @@ export function carryOut(state: State, command: Command): unknown | Failure {
   return result;
 }
 
-/** Refuses a command if this host is no operator or its clock is wrong. `read-only.ts` refuses those of a broken store. */
+/**
+ * Refuses a command if this host is no operator or its clock is wrong. `read-only.ts` refuses commands while
+ * the store cannot be written.
+ */
 function refuseNow(state: State, { command }: Command): Failure | null {
   if (changesOwnRowsOnly(command)) return null;
   if (state.identity.role !== 'operator') {

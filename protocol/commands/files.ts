@@ -1,4 +1,4 @@
-/** Gives services the versions of their configs and secrets, and ends files. */
+/** Gives services the versions of their configs and secrets, and removes such files. */
 
 import type { DeployResult } from '../contract/api.ts';
 import { type Failure, failure } from '../contract/errors.ts';
@@ -20,8 +20,9 @@ import { restartAfterDeploy } from './followers.ts';
 import { keyOf, type Prepared, prepareFiles } from './new-files.ts';
 
 /**
- * The specification with the ids of versions: new ones, those that the client names, else the newest. A restored service may wait for
- * a secret that its backup does not hold.
+ * Returns the specification with a version id for each config and secret: the new version if the command
+ * brings one, else the version that the client names, else the newest. A restored service may wait for a
+ * secret that its backup does not hold.
  */
 export function chooseVersions(
   { table }: State,
@@ -47,7 +48,7 @@ export function chooseVersions(
   );
 }
 
-/** Returns why a service cannot go back to this specification, or null. */
+/** Returns why a service cannot roll back to this specification, or null. */
 export function refuseLostFiles({ table }: State, spec: ServiceSpec): Failure | null {
   const lost = usesOf(spec).find(({ id }) => !readVersion(table, id));
   return lost
@@ -82,7 +83,10 @@ export function setFile(state: State, { file, stack }: Wish<'setFile'>): unknown
     : failure('INTERNAL', 'not stored');
 }
 
-/** No rollback returns to a document of public names, so only the version before the new one stays. A certificate ends its order. */
+/**
+ * Removes old versions of a domain's document, such as a certificate. No rollback needs them, so only the new
+ * version and the one before it stay. A new certificate also removes its order.
+ */
 function endOutdated(state: State, { kind, name }: Wish<'setFile'>['file']): void {
   const orders = kind === 'certificate' ? versionsOf(state.table, 'order', name) : [];
   for (const { id } of [...versionsOf(state.table, kind, name).slice(2), ...orders]) removeService(state, id);
@@ -92,7 +96,7 @@ function endOutdated(state: State, { kind, name }: Wish<'setFile'>['file']): voi
 const keepsFiles = ({ table }: State, { spec }: Service): boolean =>
   isJob(spec) && usesOf(spec).every(({ id }) => readVersion(table, id) !== undefined);
 
-/** Ends all versions of a file, unless a service uses it. */
+/** Removes all versions of a file, unless a service uses it. */
 export function removeFile(state: State, { kind, name }: Wish<'removeFile'>): { removed: string } | Failure {
   const all = versionsOf(state.table, kind, name);
   const [newest] = all;

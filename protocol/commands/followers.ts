@@ -1,4 +1,7 @@
-/** Restarts services that depend on others with `restart: true`, when an operator has these others replaced (rule C26). */
+/**
+ * Restarts a service when an operator replaces the tasks of a dependency that it lists with `restart: true`
+ * (rule C26).
+ */
 
 import type { DeployResult } from '../contract/api.ts';
 import type { Failure } from '../contract/errors.ts';
@@ -7,7 +10,7 @@ import { GROUPS, readService, type Service } from '../services/read.ts';
 import { writeChanges } from '../services/write.ts';
 import type { State } from '../state.ts';
 
-/** Completes the answer to a deploy, which lists services, with those that restart. */
+/** Restarts the dependants of deployed services, and adds them to the results of the deploy. */
 export function restartAfterDeploy(
   state: State,
   results: DeployResult[] | Failure,
@@ -18,7 +21,10 @@ export function restartAfterDeploy(
   return [...given, ...[...restarted.values()].filter(({ id }) => !results.some((one) => one.id === id))];
 }
 
-/** The same for a command about one service: its notes name the others. */
+/**
+ * Like `restartAfterDeploy`, for a command about one service. A note in the result names the restarted
+ * dependants.
+ */
 export function restartAfterUpdate(state: State, result: DeployResult | Failure): DeployResult | Failure {
   if (isFailure(result)) return result;
   const names = restartFollowers(state, [result]).map(({ service }) => service);
@@ -36,7 +42,7 @@ const merged = (given: DeployResult, restarted: DeployResult | undefined): Parti
       }
     : {};
 
-/** A service that restarts counts as replaced for those that depend on it in their turn. */
+/** Restarts dependants transitively: a restarted service counts as replaced for its own dependants. */
 function restartFollowers(state: State, results: readonly DeployResult[]): DeployResult[] {
   const replaced = new Map(results.filter(isReplaced).map(({ id, service }) => [id, service]));
   if (replaced.size === 0) return [];

@@ -35,8 +35,8 @@ export function chooseHomes(state: State, found: VolumeFindings['found'] = {}): 
   const changed = [...servicesToPlace(state)].flatMap((id) => readService(state.table, id) ?? []);
   const services = changed.filter((service) => hasVolumes(service) && !isGlobal(service.spec));
   if (services.length === 0) return;
-  // Placement reads services from here, and later steps find these unchanged. Services that share a volume or a host must all be
-  // there first.
+  // Placement reads `state.services`, so put all changed services there first: they may share a volume or a
+  // host. Later steps find them unchanged.
   for (const service of changed) learnService(state, service);
   state.groups = groupSlots(state.services);
   for (const service of services)
@@ -50,9 +50,9 @@ export function chooseHomes(state: State, found: VolumeFindings['found'] = {}): 
 }
 
 /**
- * Takes a choice back that the service now rules out, as long as its host has not created the volume. A volume on a file server goes to
- * the host that runs its task, which may be another one since several replicas had it. Its home may also have been removed before this
- * service was there.
+ * Revokes the choice of a home that the service now rules out, unless that host has created the volume. A
+ * volume on a file server gets the host that runs its task as its home, since the two may differ after
+ * several replicas have used it. A home that was removed before this service existed is revoked too.
  */
 function voidHomes(state: State, service: Service, slot: Slot): void {
   const holder = holderOf(state, service, slot);
@@ -97,13 +97,14 @@ function chooseHome(state: State, service: Service, slot: Slot, found: VolumeFin
   if (missing.length === 0) return;
   const host = hostOfOthers(state, slot) ?? suitingHost(state, slot, missing, found);
   if (!host) return;
-  // The choice for a file server stays, also if the host fails before it has told of the volume (rule D7).
+  // The home of a volume on a file server is final at once, even if that host fails before it reports the
+  // volume (rule D7).
   for (const name of missing)
     writeHome(state, name, host, remote.includes(name) || (found[name]?.includes(host) ?? false));
   state.openSlots.set(slot, { since: state.now, expected: host });
 }
 
-/** Tasks that live together go to the host that suits the first of them. */
+/** Returns the best host for the leader of the slot's group, since co-located tasks follow their leader. */
 function suitingHost(
   state: State,
   slot: Slot,
@@ -117,8 +118,8 @@ function suitingHost(
 }
 
 /**
- * A task with a folder goes to a host that has the folder, if possible to this one: files that the operator's compose file names are
- * here.
+ * A task with a bind mount goes to a host that has the folder. This host is preferred, since the files that
+ * the operator's compose file names are here.
  */
 function hostFor(
   { self }: State,

@@ -1,4 +1,4 @@
-/** Writes what operators say about a host: its labels and its availability. */
+/** Writes an operator's settings for a host: its labels and its availability. */
 import { type Failure, failure } from '../contract/errors.ts';
 import { happened } from '../events.ts';
 import type { Command } from '../input.ts';
@@ -70,7 +70,7 @@ export function editHost(
   if (version !== nodeVersion(state, host)) return STALE;
   const fault = roleFault(state, host, spec.Role);
   if (fault) return failure('BAD_REQUEST', `${hostName(state, host)} ${fault}`);
-  // Clients send the role back with every change, which is no demotion of a host that joined as a worker.
+  // Clients send the role back with every change. For a host that joined as a worker, that is no demotion.
   const isDemoted =
     spec.Role === 'worker' &&
     (!hasJoinedAsWorker(state, host) || labelsOf(state, host)[ROLE_LABEL] === 'worker');

@@ -20,7 +20,7 @@ export function leave(state: State, force: boolean): { left: true } | Failure {
   return { left: true };
 }
 
-/** Describes what would be lost with this host; null while another host is alive. */
+/** Describes what would be lost if this host left; null while another host is alive. */
 function lossOf(state: State): string | null {
   if (liveHosts(state).some((host) => host !== state.self)) return null;
   const silent = knownHosts(state).filter((host) => host !== state.self && hostState(state, host) !== 'left');

@@ -9,7 +9,10 @@ import { BUILT_IN, meshNetworksOf } from '../swarm/networks.ts';
 import { inUse, missing } from '../swarm/objects.ts';
 import { stampText } from '../time.ts';
 
-/** Networks share the room of the watermark with services and files (`records/watermark.ts`). */
+/**
+ * The number of networks is limited, since they share the space in the watermark row with services and files
+ * (`records/watermark.ts`).
+ */
 const MOST_NETWORKS = 500;
 const NAME = /^[a-zA-Z0-9][\w.-]{0,199}$/;
 

@@ -12,7 +12,8 @@ import { stampText } from '../time.ts';
 import { sameValue } from '../wire/same.ts';
 
 /**
- * Most bytes of all versions in the mesh. Hosts keep 32 MiB of rows from one host (`config.ts`), so one host could write all files.
+ * Limit on the total size of all file versions in the mesh. Hosts keep 32 MiB of rows from one host
+ * (`config.ts`), so one host could write all files.
  */
 const MOST_MESH_BYTES = 16 * 1024 * 1024;
 
@@ -71,7 +72,10 @@ function faultOf({ kind, name, bytes }: Content): string | null {
   return `${kind} ${name} has ${bytes.length} bytes, at most ${MOST_BYTES[kind]} are possible: ${advice}`;
 }
 
-/** Versions that nothing needs, if the new ones take their room; null if there is no room even then. */
+/**
+ * Returns the unneeded versions that must be removed to make space for the new ones; null if even that is not
+ * enough.
+ */
 function versionsInTheWay({ table }: State, unneeded: ReadonlySet<Version>, added: number): Version[] | null {
   const total = (found: readonly Version[]): number => found.reduce((sum, { bytes }) => sum + bytes, 0);
   const all = total(versions(table)) + added;

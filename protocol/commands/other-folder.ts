@@ -1,6 +1,6 @@
 /**
- * Refuses a deploy that would give a service a new folder in place of the one with its data (rule D6). This happens when `./data` is
- * deployed from a checkout at another path.
+ * Refuses a deploy that would give a service a new bind mount in place of the folder with its data (rule D6).
+ * This happens when `./data` is deployed from a checkout at another path.
  */
 import { type Failure, failure } from '../contract/errors.ts';
 import type { Command } from '../input.ts';
@@ -13,7 +13,7 @@ import { specsAfter } from '../volumes/search.ts';
 import { serviceNamed } from './pin.ts';
 
 export function refuseOtherFolder(state: State, command: Command): Failure | null {
-  // A restore brings back what has run before.
+  // Do not check a restore: its services have run before.
   if (command.command !== 'deploy' || command.exact) return null;
   for (const spec of specsAfter(state, command)) {
     const held = serviceNamed(state, spec.Name);
@@ -24,7 +24,8 @@ export function refuseOtherFolder(state: State, command: Command): Failure | nul
       if (old === undefined || old === Source || !isCreated(state, old) || isCreated(state, Source)) continue;
       const home = homeOf(state, old);
       const found = command.volumes?.found[Source] ?? [];
-      // The operator has moved or copied the folder on its host, and no other host has one of that name.
+      // The operator has moved or copied the folder on its host, and no other host has a folder at the new
+      // path.
       if (home === null || (found.length === 1 && found[0] === home)) continue;
       const host = hostName(state, home);
       return failure(

@@ -107,7 +107,7 @@ function withImage(spec: ServiceSpec, Image: string): ServiceSpec {
   return { ...spec, TaskTemplate: { ...TaskTemplate, ContainerSpec } };
 }
 
-/** True if all containers of the service run this digest; null if some hosts do not report theirs. */
+/** True if all containers of the service run this digest; null if some hosts do not report their image. */
 function runsDigest(state: State, service: Service, digest: string): boolean | null {
   const running = runningClaims(state, service).map(({ body }) => body);
   // An image that was loaded from a file has no digest, but the same id.

@@ -1,4 +1,7 @@
-/** Says at the deploy what the cluster cannot give a service: a host for its tasks, or an update with new tasks first. */
+/**
+ * Returns warnings for a deploy: no host meets a service's constraints, or its update cannot be
+ * `start-first`.
+ */
 import type { ServiceSpec } from '../contract/spec.ts';
 import { knownHosts, liveHosts } from '../membership/view.ts';
 import { bareCandidate } from '../placement/candidates.ts';

@@ -9,8 +9,8 @@ import { portsOf, sharedPortsOf } from '../services/read.ts';
 import type { State } from '../state.ts';
 
 /**
- * Opens ports on the tasks' own hosts if they cannot open on every host: without the flat network, or without a number that is the
- * same everywhere.
+ * Publishes a port only on the hosts of its tasks if it cannot open on every host: without the overlay
+ * network, or without a fixed port number.
  */
 export function settlePorts(state: State, spec: ServiceSpec): ServiceSpec {
   if (sharedPortsOf(spec).length === 0) return spec;
@@ -33,7 +33,10 @@ interface Held {
   spec: ServiceSpec;
 }
 
-/** Two services may only share a port if both open it just where their tasks run: placement then keeps them apart. */
+/**
+ * Refuses a port that another service publishes. Two services may share a port only if both use `mode: host`:
+ * placement then keeps them apart.
+ */
 export function refusePorts(
   state: State,
   specs: readonly ServiceSpec[],

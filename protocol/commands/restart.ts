@@ -15,7 +15,7 @@ export function restartTask(state: State, slot: Slot): { restarting: string } | 
     (work) => work.slot === slot && work.phase === 'up' && ownClaim(state, work)?.body.finished === false,
   );
   if (!service || running.length === 0) return failure('NOT_RUNNING', `${name} does not run here now`);
-  // Skip containers of an older version: its specification is gone, so no other one can be started.
+  // Skip containers of an older version: its specification is gone, so no replacement can be started.
   const work = running.find(({ generation }) => isWantedIn(state, service, slot, generation));
   if (!work || work.replaces !== undefined) return failure('BUSY', `${name} is being replaced already`);
   replaceContainer(state, service, work);

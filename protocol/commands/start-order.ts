@@ -28,7 +28,10 @@ function faultOf({ Labels }: ServiceSpec, all: ReadonlyMap<string, ServiceSpec>)
   return unknown ? ` depends on ${unknown.service}, which does not exist` : null;
 }
 
-/** Services that must run first: those that this one depends on, and those whose network, processes or volumes it uses. */
+/**
+ * Returns the services that must run first: the `depends_on` targets, and the services whose network,
+ * processes or volumes this one uses.
+ */
 const awaitedBy = (spec: ServiceSpec | undefined): string[] =>
   spec
     ? [...(readDependsOn(spec.Labels?.[DEPENDS_ON_LABEL] ?? '') ?? []), ...joinsOf(spec)].map(

@@ -105,7 +105,7 @@ function changedSpec(spec: ServiceSpec, change: ServiceChange): ServiceSpec {
   return { ...spec, TaskTemplate: template, ...(Mode === undefined ? {} : { Mode }) };
 }
 
-/** A new image comes from a registry, also if the one before was built by an operator. */
+/** Sets the image, and drops the label of a built image: a new image comes from a registry. */
 function withImage({ Image, Labels }: ContainerTemplate, image: string): Partial<ContainerTemplate> {
   const { [BUILT_ID_LABEL]: _built, ...labels } = Labels ?? {};
   return image === Image || !Labels ? { Image: image } : { Image: image, Labels: labels };

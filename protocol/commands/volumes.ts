@@ -13,7 +13,7 @@ import { isRemoteVolume } from '../volumes/of-slot.ts';
 
 type Wish<C extends Command['command']> = Extract<Command, { command: C }>;
 
-/** Makes one copy the data of the tasks. Other copies stay as they are. */
+/** Makes one host's copy the volume that tasks use. Other copies stay as they are. */
 export function useVolume(
   state: State,
   { volume, host: name, isThere, isShared }: Wish<'useVolume'>,
@@ -48,13 +48,16 @@ export function forgetVolume(state: State, { volume, host: name }: Wish<'forgetV
   return null;
 }
 
-/** An operator has said that this host is off, so others may write what it had on file servers (rule D7). */
+/**
+ * Frees the volumes on file servers whose home was the removed host. The operator has confirmed that it is
+ * off, so other hosts may write them (rule D7).
+ */
 export function freeRemoteVolumes(state: State, lost: HostId): void {
   for (const name of idsOf(state.table, 'volume').map(volumeOfId))
     if (homeOf(state, name) === lost && isRemoteVolume(state, name)) writeHome(state, name, null, false);
 }
 
-/** Hosts with a copy, those that operators have removed too. */
+/** Hosts that have a copy, including removed hosts. */
 const holders = (state: State, volume: string): HostId[] => {
   const home = filledHome(state, volume);
   const copies = copiesOf(state, volume).map(({ row }) => row.group);

@@ -23,7 +23,10 @@ import { bytes, object } from '../wire/shape.ts';
 import { isWithinLimits, noteForged, payForRow } from './limits.ts';
 import { rowBytes } from './spread.ts';
 
-/** Merges rows from a peer and returns those that were new here. Member rows go first, since they prove the others. */
+/**
+ * Merges rows from a peer and returns the rows that were new here. Member rows go first, since their
+ * certificates verify the other rows.
+ */
 export function applyRows(state: State, from: HostId, rows: Row[]): Row[] {
   const fresh: Row[] = [];
   const ordered = [...rows].sort((a, b) => Number(b.kind === 'member') - Number(a.kind === 'member'));
@@ -55,8 +58,8 @@ function applyRow(state: State, row: Row, from: HostId): boolean {
 }
 
 /**
- * True if the row's stamp is further ahead than two clocks may differ (rule R13). Asked of operators' rows alone: only
- * these are ordered by stamps.
+ * True if the row's stamp is further ahead than two clocks may differ (rule R13). Only operators' rows are
+ * set aside for this, since only they are ordered by stamps.
  */
 const isAhead = (state: State, row: Row): boolean =>
   hlcWall(row.hlc) > agreedWall(state) + state.config.tunables.maxClockSkewMs;
@@ -88,10 +91,10 @@ function logEndedServices(state: State, dropped: Row[]): void {
 }
 
 /**
- * Merges a row that this host itself wrote but does not hold. Either the row was void here or was lost with the agent's
- * memory; then the merge decides again. Or it comes from before this host lost its store. Then the host takes a higher
- * epoch and writes everything about itself again, or others would ignore it for ever (rule R5). Rows of operators and
- * stewards stay valid in both cases.
+ * Merges a row that this host itself wrote but does not hold. Either the row was void here or was lost with
+ * the agent's memory; then the merge decides again. Or it comes from before this host lost its store. Then
+ * the host takes a higher epoch and writes everything about itself again, or other hosts would ignore it for
+ * ever (rule R5). Rows of operators and stewards stay valid in both cases.
  */
 function mergeOwnRow(state: State, row: Row): boolean {
   const { epoch, seq } = state.meta;
@@ -102,7 +105,8 @@ function mergeOwnRow(state: State, row: Row): boolean {
   const next = Math.max(state.local.nextEpoch ?? 0, row.epoch + 1);
   if (isFromLostStore && next !== state.local.nextEpoch) {
     state.local.nextEpoch = next;
-    // Peers that remember this host know what was wanted then. Resume nothing before all their rows are here.
+    // Peers that remember this host have the specifications from before its store was lost. Resume nothing
+    // before all their rows are here.
     if (!state.gossip.hasPast) state.gossip.synced = false;
     state.gossip.hasPast = true;
     notice(state, 'life-lost', { epoch: next });
@@ -197,7 +201,7 @@ function holdAside(state: State, row: Row): false {
   return false;
 }
 
-/** Merges rows held aside whose time has come. Called on ticks. */
+/** Merges rows that were set aside, once their stamps are no longer in the future. Called on ticks. */
 export function releaseAside(state: State): void {
   for (const [key, row] of state.table.aside) {
     if (isAhead(state, row)) continue;

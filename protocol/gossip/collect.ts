@@ -1,9 +1,8 @@
 /**
- * Collects the tombstones of removed services (rule W2).
- *
- * Each host writes down which services and hosts it knows. Once all hosts are there and know the same, one of them
- * lists the services that still exist. Services that are not on the list need no tombstone any more. Rule W2 also
- * proves that no existing service can be lost.
+ * Collects the tombstones of removed services (rule W2).  Each host writes down which services and hosts it
+ * knows. Once all hosts are alive and know the same services, one of them lists the services that still
+ * exist. Services that are not on the list need no tombstone any more. Rule W2 also proves that no existing
+ * service can be lost.
  */
 
 import type { HostId } from '../identity.ts';
@@ -49,8 +48,8 @@ function confirm(state: State, removed: string[]): void {
 }
 
 /**
- * Returns a moment before which this host creates nothing any more. That holds even if it loses its store with all
- * stamps in it, as long as its clock is not further behind than hosts that take commands may be.
+ * Returns a stamp such that this host will create no more services before it. That stays true even if the
+ * host loses its store, unless its clock is so far behind that it would refuse commands.
  */
 const settledUpTo = (state: State): Hlc =>
   Math.min(state.meta.hlc, hlcFromWall(agreedWall(state) - 2 * state.config.tunables.maxClockSkewMs));
@@ -93,7 +92,10 @@ function collect(state: State, removed: string[]): void {
   notice(state, 'tombstones-collected', { services: ended.length });
 }
 
-/** Returns up to when the host knows exactly the same as this one; 0 if it is not alive. */
+/**
+ * Returns the stamp up to which `host` knows exactly the same services as this host; 0 if `host` is not
+ * alive.
+ */
 function confirmedBy(state: State, host: HostId, ownHash: (upTo: Hlc) => Uint8Array): Hlc {
   const held = confirmationOf(state, host);
   if (!held || hostState(state, host) !== 'alive') return 0;
@@ -107,8 +109,9 @@ function confirmationOf({ table }: State, host: HostId): ConfirmationBody | unde
 }
 
 /**
- * Takes a new epoch if this host has more released claims than others (rule W4). Single releases must stay, or an old
- * row could claim that the task runs; a new epoch voids them all, and the host writes again only what still counts.
+ * Takes a new epoch if at least half of this host's claims are released (rule W4). A release cannot be
+ * deleted singly, or an old row could claim that the task runs. A new epoch voids all releases, and the host
+ * writes again only the rows that still count.
  */
 function endReleases(state: State): void {
   if (hasManyReleases(state) && stayingHosts(state).every((host) => hostState(state, host) === 'alive'))

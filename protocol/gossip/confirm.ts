@@ -9,8 +9,9 @@ import { emit, type State } from '../state.ts';
 import { inParts } from './spread.ts';
 
 /**
- * Confirms flooded rows to their origins, if these are connected and wait for it. The rows are on this host's disk before the
- * message leaves. Called at the end of the step that received them, so that own bids of that step count as rivals.
+ * Confirms flooded rows to their origins, if an origin is connected and waits for the confirmation. The rows
+ * are on this host's disk before the message leaves. Called at the end of the step that received them, so
+ * that own bids of that step count as rivals.
  */
 export function confirmStored(state: State, rows: Row[]): void {
   const awaited = rows.filter((row) => isHeld(state, row) && isConfirmationAwaited(state, row));
@@ -26,9 +27,10 @@ export function confirmStored(state: State, rows: Row[]): void {
 }
 
 /**
- * Sends a bidder this host's claims on the slots among these rows that it has taken already. The bidder's hold may end with the
- * confirmation, and the flood of the claims may come later than that. It is only called before a confirmation: these claims get none,
- * so two hosts that have taken one slot never answer each other without end.
+ * Sends a bidder this host's claims on the slots that it bids for and that this host has already won. The bid
+ * delay may end with the confirmation, before the flood of those claims arrives. Called only before a
+ * confirmation. Such claims are never confirmed, so two hosts that have won one slot do not answer each other
+ * for ever.
  */
 function sendTaken(state: State, to: HostId, rows: Row[]): void {
   const taken = rows.flatMap(({ kind, id, group, origin }) => {
@@ -42,13 +44,16 @@ function sendTaken(state: State, to: HostId, rows: Row[]): void {
 
 const epochOf = ({ table }: State, host: HostId): number => table.epochs.get(host) ?? 1;
 
-/** Leaves out rows of an earlier epoch, which operators' rows may have: sequence numbers start again with each epoch. */
+/**
+ * True if the row is the one stored here. Leaves out rows of an earlier epoch, as operators' rows may be:
+ * sequence numbers start again with each epoch.
+ */
 const isHeld = (state: State, row: Row): boolean =>
   row.epoch === epochOf(state, row.origin) && state.table.rows.get(rowKey(row))?.seq === row.seq;
 
 /**
- * True if the origin waits for this row to be stored: commands do (rule R9), and bids measure the hold by it (rule C6).
- * How tasks fare is only news, and accusations are never on disk.
+ * True if the origin waits for this row to be stored: commands do (rule R9), and bids time their delay by it
+ * (rule C6). Nobody waits for other changes of claims, and accusations are never on disk.
  */
 const isConfirmationAwaited = ({ self, gossip, table }: State, { kind, id, group, origin }: Row): boolean =>
   origin !== self &&

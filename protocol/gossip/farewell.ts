@@ -26,8 +26,8 @@ export function leaveIfKeyTaken(state: State): void {
 }
 
 /**
- * Leaves the mesh if operators removed this host while it was away (rule T2). Its agent stops the containers
- * first: they run elsewhere by now.
+ * Leaves the mesh if operators removed this host while it was away (rule T2). The agent stops the containers
+ * first: their tasks run elsewhere by now.
  */
 export function leaveWhenRemoved(state: State): void {
   const { membership, table, self } = state;

@@ -1,4 +1,7 @@
-/** Tells how long a bid must wait for better ones, from the confirmations of own floods (rules C6, C15). */
+/**
+ * Computes the bid delay, in which a bid waits for better bids, from the confirmations of own floods (rules
+ * C6, C15).
+ */
 
 import type { HostId } from '../identity.ts';
 import type { Stored } from '../message.ts';
@@ -8,8 +11,8 @@ import type { Millis } from '../time.ts';
 
 const SAMPLES = 64;
 /**
- * With fewer samples the hold never exceeds its first value: all of them may come from one
- * slow moment, such as joining.
+ * With fewer samples the bid delay never exceeds its initial value: all samples may come from one slow
+ * moment, such as joining.
  */
 const SAMPLES_TRUSTED = 8;
 
@@ -27,8 +30,8 @@ const floodOf = ({ floods }: State['gossip'], row: Row): (typeof floods)[number]
   floods.findLast(({ seqs }) => seqs.has(row.seq));
 
 /**
- * True while one of these neighbours has not confirmed this own row. A bid that it wrote before may then still be on
- * its way (rule C15). Ends after the longest hold.
+ * True while one of `hosts` is a neighbour and has not confirmed this own row. An earlier bid of that
+ * neighbour may then still be in transit (rule C15). Times out after the longest bid delay.
  */
 export function isUnconfirmedBy({ gossip, now, config }: State, row: Row, hosts: HostId[]): boolean {
   const linked = hosts.filter((host) => gossip.peers.has(host));
@@ -39,8 +42,9 @@ export function isUnconfirmedBy({ gossip, now, config }: State, row: Row, hosts:
 }
 
 /**
- * Returns when the hold of this own bid may end; infinite while one of these hosts has not confirmed it. If none of them knows another
- * claim, nothing is left to wait for. Otherwise the hold lasts as long again as the confirmations took, plus one batch (rule C6).
+ * Returns when the delay of this own bid may end; infinite while one of `hosts` has not confirmed the bid. If
+ * none of them knows another claim, nothing is left to wait for. Otherwise the delay lasts as long again as
+ * the confirmations took, plus one batch (rule C6).
  */
 export function answeredBy({ self, gossip, now, config }: State, row: Row, hosts: HostId[]): Millis {
   const sent = floodOf(gossip, row);
@@ -54,9 +58,9 @@ export function answeredBy({ self, gossip, now, config }: State, row: Row, hosts
 export const standbyMs = (state: State): Millis => 2 * (state.config.tunables.batchMs + holdMs(state));
 
 /**
- * Returns the hold between a bid and the start: twice the usual time until neighbours have stored a flood, within
- * limits (rule C6). The median counts, since a few slow samples would delay a host's bids for hours. Slower rivals are
- * waited for one by one (`isUnconfirmedBy`).
+ * Returns the delay between a bid and the start: twice the usual time until neighbours have stored a flood,
+ * within limits (rule C6). The median counts, since a few slow samples would delay a host's bids for hours.
+ * Slower rivals are waited for one by one (`isUnconfirmedBy`).
  */
 export function holdMs(state: State): number {
   const { holdFloorMs, holdCeilingMs, holdFirstMs } = state.config.tunables;

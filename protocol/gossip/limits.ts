@@ -1,6 +1,7 @@
 /**
- * Limits what one member may cause on this host (rule R16): rows of one origin, by rate and in all; forged rows from
- * one sender; and steps of repair, which go through all rows held. Repair offers refused rows again later.
+ * Limits the load that one member may cause on this host (rule R16): the rate and total size of one origin's
+ * rows, forged rows from one sender, and repair steps, which scan all stored rows. Repair offers refused rows
+ * again later.
  */
 import { type Allowance, affords, spend } from '../budget.ts';
 import type { HostId } from '../identity.ts';
@@ -19,8 +20,8 @@ const REPAIRS: Allowance = { perSecond: 10, atOnce: 100 };
 const LOGGED: Allowance = { perSecond: 1 / 60, atOnce: 1 };
 
 /**
- * True if the row may be looked at. Called before the signature is checked, so that a forged row
- * costs its alleged origin nothing.
+ * True if the row is within the limits. Called before the signature is checked, so that a forged row costs
+ * its alleged origin nothing.
  */
 export function isWithinLimits(state: State, row: Row, from: HostId): boolean {
   const { budgets } = state.gossip;
@@ -54,8 +55,8 @@ const rate = ({ config: { tunables } }: State): Allowance => ({
 });
 
 /**
- * True if there is room for the row. A row that replaces another always fits, so that an origin at its limit can
- * still change and end what it has.
+ * True if the row fits into its origin's quota. A row that replaces another always fits, so that an origin at
+ * its limit can still change and remove its objects.
  */
 function hasRoom({ config: { tunables }, table }: State, row: Row): boolean {
   if (table.rows.has(rowKey(row))) return true;

@@ -148,8 +148,8 @@ export function noteRepaired(state: State, from: HostId, fresh: Row[]): void {
 }
 
 /**
- * Above this number repaired rows are not flooded on: a new host gets its whole state by repair,
- * and the others have it already.
+ * Above this number repaired rows are not flooded on: a new host gets its whole state by repair, and the
+ * other hosts have it already.
  */
 const FLOOD_LIMIT = 200;
 

@@ -10,7 +10,10 @@ import { emit, type State, startTimer } from '../state.ts';
 import type { Millis } from '../time.ts';
 
 const FLOOD_TIMER = 'flood';
-/** Floods remembered for measuring. One leaves per batch, so these cover the longest hold and some more. */
+/**
+ * Number of floods remembered for timing. One flood leaves per batch, so this covers more than the longest
+ * bid delay.
+ */
 const FLOODS_REMEMBERED = 64;
 
 /** Floods the waiting rows, or starts the timer of the batch. Called at the end of each step. */
@@ -23,7 +26,7 @@ export function spread(state: State): void {
 }
 
 /**
- * How long a row may have to wait for its flood if it is written now. A bid's hold must outlast this
+ * How long a row may have to wait for its flood if it is written now. The delay of a bid must outlast this
  * wait of its rivals (rule C6).
  */
 export const floodWaitMs = (state: State): Millis => {

@@ -15,13 +15,13 @@ export interface GossipState {
   orphans: Map<RowKey, Row>;
   /** size of the orphans' bodies */
   orphanBytes: number;
-  /** what members may still cause, see limits.ts */
+  /** each member's remaining rate budgets, see limits.ts */
   budgets: Map<string, Budget>;
   /** verified keys and roles by host, from member rows */
   members: Map<HostId, MemberIdentity>;
   /** recent floods of own rows: their sequence numbers, when they left, and for each neighbour that has confirmed them the bids that it called unopposed */
   floods: { seqs: Set<number>; at: Millis; heard: Map<HostId, { unopposed: Set<number> }> }[];
-  /** the last times until a neighbour had stored a flood, for the hold (rule C6) */
+  /** recent times that neighbours took to store a flood, for the bid delay (rule C6) */
   storedMs: number[];
   /** true once this host has had all rows of some live peer since its start (rule C3) */
   synced: boolean;

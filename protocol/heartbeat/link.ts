@@ -9,8 +9,8 @@ import { type Arrivals, createArrivals, feelerEveryMs } from './timing.ts';
 import type { Digest, HeartbeatPeer } from './types.ts';
 
 /**
- * Times named `live` leave out the stalls of this host. Silence is counted in these, and everything else in
- * plain `now`.
+ * Times named `live` leave out the stalls of this host. Silence is measured in live time, and everything else
+ * in plain `now`.
  */
 export interface Link {
   peer: HeartbeatPeer;

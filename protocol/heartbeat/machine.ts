@@ -87,7 +87,8 @@ function tick(state: HeartbeatState, input: InputOf<'tick'>, at: Moment, effects
   state.lastTickAt = at.now;
   // The main loop was frozen together with this worker, and that time does not count as its own stall.
   const stalledMs = Math.max(0, input.mainAgeMs - state.stalledSinceTickMs);
-  // A main loop that cannot store anything gets no more done than a stalled one (rule V19).
+  // A main loop that cannot store anything counts as stalled, since it can do no more than a stalled one
+  // (rule V19).
   state.mainAgeMs = Math.max(stalledMs, at.now - (state.readOnlySince ?? at.now));
   state.stalledSinceTickMs = 0;
   for (const link of state.links.active) {

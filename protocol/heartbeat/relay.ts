@@ -11,7 +11,7 @@ import { idShort, type RelayedLoad } from './packet.ts';
 const RELAYS_PER_BEAT = 3;
 /**
  * each load goes to a peer at most once in RELAY_CYCLE / RELAYS_PER_BEAT heartbeats, since loads hardly
- * change at rest
+ * change on idle hosts
  */
 const RELAY_CYCLE = 15;
 const RELAY_MAX_AGE_MS = 60_000;
@@ -32,7 +32,8 @@ export function pickRelays(links: Links, receiver: Link, now: Millis): RelayedLo
 }
 
 /**
- * Relayed loads of known hosts that this one does not watch, unless it has heard something newer directly.
+ * Returns the relayed loads of known hosts that this host does not watch, unless it has heard a newer load
+ * directly.
  */
 export function readRelays(
   links: Links,

@@ -40,7 +40,7 @@ export interface HeartbeatState {
   lastTickAt: Millis | undefined;
   /** the driver ticks at this time or soon after; any input may change it */
   tickAt: Millis;
-  /** time of all stalls, and of those since the last tick */
+  /** total time of all stalls, and of the stalls since the last tick */
   stalledMs: Millis;
   stalledSinceTickMs: Millis;
   /** the latest stall */

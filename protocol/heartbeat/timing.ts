@@ -43,7 +43,8 @@ export interface Arrivals {
 }
 
 /**
- * weight of a new sample: about the last half minute counts, so a link that loses packets stays known as one
+ * weight of a new sample: about the last half minute counts, so a link that loses packets is remembered as
+ * lossy
  */
 const GAIN = 1 / 32;
 

@@ -8,7 +8,7 @@ export type Digest = [high: number, low: number];
 
 /** The core sends this to the machine whenever it changes. */
 export interface HeartbeatFeed {
-  /** a list and its entries never change: the machine skips those that it has had */
+  /** the list and its entries are immutable, so the machine skips entries that it has seen */
   peers: readonly HeartbeatPeer[];
   digest: Digest;
   /** the host's own incarnation */
@@ -19,8 +19,8 @@ export interface HeartbeatFeed {
    */
   isReadOnly?: boolean;
   /**
-   * above the number of starts of another machine that has this host's key, or may have it: this host's
-   * datagrams must be newer
+   * a start count above that of another machine that has or may have this host's key, so that this host's
+   * datagrams count as newer
    */
   starts?: number;
 }
@@ -52,7 +52,10 @@ export interface HeartbeatIdentity {
   starts: number;
 }
 
-/** The number of starts to go on with, for the machine and for the shell, which keeps it over restarts. */
+/**
+ * Returns the start count to continue with. Both the machine and the shell, which keeps the count across
+ * restarts, use this.
+ */
 export const startsAbove = (counted: number, given: number): number => Math.max(counted + 2, given);
 
 export type HeartbeatInput = { now: Millis; wall: Millis } & (
@@ -97,7 +100,7 @@ export type HeartbeatReport =
     }
   /** a watched peer was silent for longer than its link usually is; repeated each second */
   | { report: 'silent'; host: HostId; forMs: Millis }
-  /** heartbeats have just carried this own load for the first time */
+  /** heartbeats have just carried this load of this host for the first time */
   | { report: 'load-sent'; load: Load }
   | { report: 'unwell'; code: string };
 

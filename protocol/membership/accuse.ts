@@ -1,6 +1,7 @@
 /**
- * The work of an observer. When a host falls silent, it tries a TCP connect and writes an accusation; when the host is
- * heard again, it writes an objection or takes the accusation back (rule V10).
+ * The work of an observer. When a host falls silent, the observer tries a TCP connect and writes an
+ * accusation. When the host is heard again, the observer writes an objection or takes the accusation back
+ * (rule V10).
  */
 
 import type { HostId } from '../identity.ts';
@@ -29,7 +30,7 @@ const FIRST_PAUSE_MS = 1_000;
 const MAX_PAUSE_MS = 8_000;
 export const PING_PAUSE_MS = 1_000;
 const UNKNOWN_PAUSE_MS = 5_000;
-/** A former neighbour is no longer near after this time. Nothing that was heard of a host counts for so long. */
+/** A former neighbour is dropped from `near` after this time. No heartbeat counts for that long. */
 const NEAR_MS = 20_000;
 
 export const isObserver = (state: State, host: HostId): boolean =>
@@ -93,14 +94,14 @@ export function continueHostProbes(state: State): void {
     if (mayAccuse(state, host)) sendHostProbe(state, host, hostProbe);
     else endHostProbe(peer);
   }
-  // A host that has left gets no heartbeats, so all others seem silent to it. It may live on
-  // like that when its disk is full.
+  // Skip this if this host has left: it gets no heartbeats, so all other hosts seem silent. With a full disk
+  // it may stay in that state.
   if (isInDoubt && isIsolated(state) && !hostBody(state, state.self)?.left) pingLinkedHosts(state);
 }
 
 /**
- * Pings all connected hosts while most observed hosts are silent. The others may still be there, and their objections
- * count only as long as they answer.
+ * Pings all connected hosts while most observed hosts are silent. The connected hosts may still be alive, and
+ * their objections count only as long as they answer.
  */
 function pingLinkedHosts(state: State): void {
   for (const host of state.gossip.peers.keys()) {
@@ -142,8 +143,8 @@ const mayAccuse = (state: State, host: HostId): boolean =>
   isObserver(state, host) && hostState(state, host) !== 'left';
 
 /**
- * Stops probing a host that has left, or that other hosts observe since the rings changed:
- * its heartbeats now go to those.
+ * Stops probing a host that has left, or that other hosts observe since the rings changed: its heartbeats now
+ * go to its new observers.
  */
 function endHostProbe(peer: PeerState): void {
   peer.hostProbe = null;
@@ -162,7 +163,7 @@ function sendHostProbe(state: State, host: HostId, hostProbe: HostProbe): void {
   if (!at) return;
   hostProbe.probing = true;
   const { confirmMs } = state.config.tunables;
-  // A kernel repeats a lost connect after one second. A host that answered before gets the time for that.
+  // The kernel retransmits a lost SYN after one second. Allow time for that if the host answered before.
   const timeoutMs = hostProbe.isAnswered ? 1.5 * confirmMs : confirmMs;
   connect(state, at, timeoutMs, { about: 'host', host });
 }
@@ -210,7 +211,8 @@ function conclude(state: State, host: HostId, peer: PeerState, outcome: ProbeOut
   if (outcome === 'open') {
     // The kernel answers. If no heartbeats are missing, only a connection broke.
     if (stillHeard) peer.hostProbe = null;
-    // An agent that has just started answers before its first heartbeat arrives. The silence was that of the agent before it.
+    // An agent that has just started answers before its first heartbeat arrives. The silence then dates from
+    // the previous agent process.
     else if (state.now - peer.agentStart.at >= heartbeatMs)
       writeAlert(state, host, unreachableIfFailed(state, host, 'stalled'));
   } else if (outcome === 'refused') {
@@ -228,9 +230,9 @@ function conclude(state: State, host: HostId, peer: PeerState, outcome: ProbeOut
 }
 
 /**
- * Returns `unreachable` instead of `says` for a host that has failed already, if only its kernel answers and nobody
- * hears it. Observers that start later know of the failure only from such accusations. They would wait for votes on
- * endpoints that nobody probes any more.
+ * Returns `unreachable` instead of `says` for a host that has failed already, if only its kernel answers and
+ * nobody hears it. Observers that start later know of the failure only from such accusations. Otherwise they
+ * would wait for votes on endpoints that nobody probes any more.
  */
 function unreachableIfFailed(state: State, host: HostId, says: 'stalled' | 'agent-down'): AlertBody['says'] {
   const peer = peerOf(state, host);
@@ -262,8 +264,9 @@ function writeAlert(state: State, host: HostId, says: AlertBody['says']): void {
 }
 
 /**
- * Replaces this host's own milder row about a host that it now takes for failed. Otherwise the old row would count
- * again once the rings make this host an observer again, and nobody would correct it: failed hosts are not observed.
+ * Replaces this host's own objection or milder accusation about a host that it now takes for failed.
+ * Otherwise the old row would count again once the rings make this host an observer again, and nobody would
+ * correct it: failed hosts are not observed.
  */
 export function accuseFailed(state: State, host: HostId): void {
   if (alertsAbout(state, host).has(state.self)) writeAlert(state, host, 'unreachable');

@@ -11,8 +11,8 @@ import { nearPeers } from './view.ts';
 const FRESH_MS = 10_000;
 
 /**
- * Returns how far the clocks of live, recently heard hosts are ahead of this one, in ms. Leaves out clocks that are
- * certainly wrong; their hosts go by their neighbours' clocks themselves.
+ * Returns how far the clocks of live, recently heard hosts are ahead of this one, in ms. Leaves out clocks
+ * that are certainly wrong; such hosts use their neighbours' clocks themselves.
  */
 export function clockOffsets(state: State): Millis[] {
   const offsets: Millis[] = [];
@@ -39,9 +39,9 @@ export const clockOffset = ({ now, wall }: State, { clockOriginMs }: PeerState):
   clockOriginMs === null ? null : clockOriginMs + now - wall;
 
 /**
- * Returns the median of this host's clock and its neighbours' clocks, Unix ms. Of two middle values it takes the
- * one nearer to this host's clock. An own clock that is certainly wrong is left out, or it would have half of the
- * votes beside a single neighbour.
+ * Returns the median of this host's clock and its neighbours' clocks, Unix ms. Of two middle values it takes
+ * the one nearer to this host's clock. This host's clock is left out if it is certainly wrong. Otherwise,
+ * with a single neighbour, it would have half of the votes.
  */
 export function agreedWall(state: State): Millis {
   const others = clockOffsets(state);

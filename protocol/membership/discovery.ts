@@ -28,16 +28,22 @@ import {
   viewOf,
 } from './view.ts';
 
-/** Pause between announcements while no host is missing. They show beforehand whether other hosts would hear them. */
+/**
+ * Pause between announcements while no host is missing. Hosts announce even then, to test that multicast
+ * works.
+ */
 export const ANNOUNCE_MS = 10 * 60_000;
 /** Time that a host has after its start to connect to hosts that have not moved. */
 const FIRST_MS = 2_000;
-/** While no host is missing, a host that has heard so many announcements leaves out its own. Otherwise each would hear all others. */
+/**
+ * While no host is missing, a host that has heard this many announcements skips its own. Otherwise every host
+ * would hear every other host.
+ */
 const ENOUGH_HEARD = 16;
 const DIAL = { perSecond: 1 / 3, atOnce: 1 };
 
 /**
- * Announces this host when it is time. Hosts that see each other take turns, since whoever finds one of them finds
+ * Announces this host when it is time. Connected hosts take turns, since a host that finds one of them finds
  * all. Called about once a second.
  */
 export function seekMissing(state: State): void {

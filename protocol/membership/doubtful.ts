@@ -1,6 +1,6 @@
 /**
- * Finds the hosts to judge again although no row has changed: those whose verdict may change with
- * time or with what was heard.
+ * Finds the hosts to judge again although no row has changed: their verdicts may change with time or with new
+ * heartbeats.
  */
 
 import type { HostId } from '../identity.ts';
@@ -15,8 +15,9 @@ import { hostBody, hostState, isKnownHost, nearPeers, viewOf } from './view.ts';
 const AFTER_START_MS = 2_000;
 
 /**
- * Returns hosts whose verdict may have changed, this host included. If rows about hosts have changed, these are the hosts that the
- * rows are about, and all whose verdicts rest on votes. A host that is alive and not accused stays so whatever others do.
+ * Returns hosts whose verdict may have changed, this host included. After a change of rows about hosts, the
+ * list has the subjects of those rows and all hosts whose verdicts rest on votes. A host that is alive and
+ * not accused stays alive whatever other hosts do.
  */
 export function doubtfulHosts(state: State): readonly HostId[] {
   const { membership, table, self } = state;
@@ -38,7 +39,10 @@ export function doubtfulHosts(state: State): readonly HostId[] {
   return membership.doubted;
 }
 
-/** True for a host that stays `unknown` until the start window is over, as most do in a large mesh: nothing at all is known of it. */
+/**
+ * True for a host of which nothing at all has been heard. It stays `unknown` until the start window is over,
+ * as most hosts do in a large mesh.
+ */
 function isUnheardOf(state: State, host: HostId): boolean {
   const peer = state.membership.peers.get(host);
   if (peer?.state !== 'unknown' || peer.heardAt !== null || peer.load !== null) return false;
@@ -69,8 +73,8 @@ const isContradicted = (state: State, host: HostId): boolean =>
   [...alertsAbout(state, host).values()].some(({ says }) => says !== 'unreachable');
 
 /**
- * Returns true if a host is in doubt, or has started lately. Its state, and what its claims are worth, can then change merely
- * because time passes.
+ * Returns true if a host is in doubt, or has started lately. Its state and the status of its claims can then
+ * change by timeout alone.
  */
 export function isUnsettled(state: State): boolean {
   const { engineGone, lastStartAt } = state.membership;

@@ -1,4 +1,7 @@
-/** Events about verdicts on hosts. Every observer writes its own event, and the reader merges those about one thing. */
+/**
+ * Events about verdicts on hosts. Every observer writes its own event, and the reader merges events with the
+ * same topic.
+ */
 import type { HostState } from '../contract/api.ts';
 import { type EventKind, happened } from '../events.ts';
 import type { HostId } from '../identity.ts';

@@ -9,7 +9,10 @@ import { onHeard, onSilent, PING_PAUSE_MS, ping } from './accuse.ts';
 import type { PeerState } from './state.ts';
 import { hostBody, hostState, nearPeers, noteChanged, peerOf } from './view.ts';
 
-/** A pause between inputs longer than these means that the own main loop stood still: ticks are more frequent. */
+/**
+ * A longer gap between inputs means that the event loop was blocked, since ticks come more often. The second
+ * limit applies while the agent is idle.
+ */
 const STALL_MS = 1_000;
 const STALL_AT_REST_MS = 1_200;
 /**
@@ -19,8 +22,8 @@ const STALL_AT_REST_MS = 1_200;
 const MAX_OWN_STALL_MS = 10_000;
 
 /**
- * Moves `heardAt` of all hosts on by the time that this host's own main loop stood still. Their messages still wait in
- * the inbox; without this, every objection by them would be ignored until they are read.
+ * Moves `heardAt` of all hosts forward by the time that this host's event loop was blocked. Their messages
+ * still wait in the inbox. Without this, their objections would be ignored until those messages are read.
  */
 export function noteStall(state: State, now: Millis): void {
   const before = state.now;
@@ -79,8 +82,8 @@ function noteAddress(state: State, host: HostId, heardFrom: PeerState['heardFrom
 }
 
 /**
- * Pings a host that is heard but not connected. The transport dials at once for a message; otherwise a heal
- * would wait for its back-off.
+ * Pings a host that is heard but not connected. The transport dials at once for a message; otherwise a healed
+ * partition would wait for the transport's back-off.
  */
 function pingIfUnlinked(state: State, host: HostId, peer: PeerState): void {
   if (peer.state === 'alive' || peer.state === 'left' || state.gossip.peers.has(host)) return;
@@ -101,8 +104,8 @@ export function answerPing(state: State, from: HostId, token: number): void {
 export function onPong(state: State, from: HostId, { token, incarnation }: Pong): void {
   const peer = peerOf(state, from);
   const record = hostBody(state, from);
-  // The connection leads to the recorded address, yet heartbeats are missing. So the last heartbeat came from a copy of
-  // the host elsewhere, and ours must not go there for ever.
+  // The connection leads to the recorded address, yet heartbeats are missing. So the last heartbeat came from
+  // a copy of the host elsewhere, and our heartbeats must not go there for ever.
   if (peer.silentMs > 0 && record && state.gossip.peers.get(from)?.address === record.address)
     noteAddress(state, from, null);
   if (incarnation !== undefined) peer.heardIncarnation = incarnation;

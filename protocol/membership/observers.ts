@@ -1,5 +1,6 @@
 /**
- * The observers of each host in the present view. They are kept, because they are read constantly and change seldom.
+ * The observers of each host in the present view. They are cached, because they are read constantly and
+ * change seldom.
  */
 import type { HostId } from '../identity.ts';
 import { isListed } from '../sorted-list.ts';

@@ -1,9 +1,9 @@
-/** Tells which hosts serve public names. */
+/** Tells which hosts serve domains. */
 import type { HostId } from '../identity.ts';
 import type { State } from '../state.ts';
 import { hostBody, labelsOf } from './view.ts';
 
-/** Hosts name this among the needs that they meet if their version knows public names. */
+/** A host lists this in `meets` if its version supports domains. */
 export const DOMAINS = 'domains';
 
 export const knowsDomains = (state: State, host: HostId): boolean =>

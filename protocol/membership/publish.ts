@@ -1,6 +1,6 @@
 /**
- * Hands the shell the hosts to stay connected to, and the heartbeat machine the hosts to send to, observe and send
- * feelers to. Sends only changes.
+ * Tells the shell which hosts to stay connected to. Tells the heartbeat machine which hosts to observe, and
+ * which get heartbeats or feelers. Sends only changes.
  */
 
 import type { LinkTarget } from '../effect.ts';
@@ -45,7 +45,7 @@ const PEERS: ListKind<HeartbeatPeer> = {
     sameBytes(a.dh, b.dh),
 };
 
-/** The hosts that this one has to do with. */
+/** The hosts that this host exchanges heartbeats or feelers with, by role. */
 interface Roles {
   observed: readonly HostId[];
   observers: readonly HostId[];
@@ -75,7 +75,10 @@ function deriveLinks(state: State, view: View): void {
   Object.assign(published, { view, hostChanges: state.table.hostChanges, ring, known, peers, active });
 }
 
-/** In a large mesh the feelers are left to the accusers, as long as some are alive and none of them hears the host (rule V20). */
+/**
+ * True if this host sends feelers to the failed host. In a large mesh only its accusers do, as long as some
+ * of them are alive and none hears the host (rule V20).
+ */
 function isToFeel(state: State, { members }: View, host: HostId): boolean {
   const alerts = alertsAbout(state, host);
   if (members.length <= ALL_FEEL_UP_TO || alerts.has(state.self) || isObserver(state, host)) return true;

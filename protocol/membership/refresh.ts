@@ -20,8 +20,8 @@ import {
 } from './view.ts';
 
 /**
- * Limit of rounds per judgement. Chains of verdicts that depend on each other are shorter, so what still changes after
- * that goes round in a circle.
+ * Limit of rounds per judgement. Chains of verdicts that depend on each other are shorter, so a verdict that
+ * still changes after that is part of a cycle.
  */
 const MAX_ROUNDS = 16;
 /**
@@ -63,9 +63,9 @@ export function refreshView(state: State): void {
 }
 
 /**
- * Judges the hosts again and again until no verdict changes, since votes depend on the verdicts about the voters.
- * Meanwhile the rings stay as they are, and nothing acts on a verdict. Returns the hosts whose verdicts go round in a
- * circle; they keep their former state until new rows arrive (rule V17).
+ * Judges the hosts again and again until no verdict changes, since votes depend on the verdicts about the
+ * voters. Meanwhile the rings stay as they are, and nothing acts on a verdict. Returns the hosts whose
+ * verdicts form a cycle; they keep their former state until new rows arrive (rule V17).
  */
 function judgeAll(state: State, judged: Judged[]): ReadonlySet<Judged> {
   // Compute the view now. Later it would mix old and new verdicts.
@@ -96,9 +96,10 @@ function isUndecided({ peer, before }: Judged, hostChanges: number): boolean {
 }
 
 /**
- * Remembers the incarnation at which a host failed, until the host is alive again. A suspect host counts as back too;
- * otherwise the first row of its refutation would fail it again until its record arrives. An `unknown` host does not:
- * an objection about the failed incarnation proves nothing about a later start.
+ * Remembers the incarnation at which a host failed, until the host is alive again. A suspect host counts as
+ * back too; otherwise the first row of its refutation would fail it again until its record arrives. An
+ * `unknown` host does not count as back: an objection about the failed incarnation proves nothing about a
+ * later start.
  */
 function noteFailed(state: State, host: HostId, peer: PeerState): void {
   if (peer.state === 'failed') peer.failedIncarnation = hostBody(state, host)?.incarnation ?? 0;
@@ -119,7 +120,8 @@ function noteAccused(state: State, host: HostId, peer: PeerState): void {
 }
 
 /**
- * Notes when the record of another start arrived. After a new boot or engine start, its host has time to resume its tasks (rule C4).
+ * Notes when the record of a new agent start arrived. After a reboot or an engine restart, the host gets time
+ * to resume its tasks (rule C4).
  */
 function noteStart(state: State, host: HostId, peer: PeerState): void {
   const body = hostBody(state, host);
@@ -131,7 +133,10 @@ function noteStart(state: State, host: HostId, peer: PeerState): void {
   state.dirty.all = true;
 }
 
-/** Acts on a new verdict: writes the event, closes connections to a failed host, and has all slots looked at again. */
+/**
+ * Acts on a new verdict: writes the event, closes connections to a failed host, and marks all slots for
+ * evaluation.
+ */
 function settleState(state: State, host: HostId, peer: PeerState, from: HostState): void {
   const next = peer.state;
   peer.stateSince = state.now;
@@ -155,8 +160,8 @@ function settleState(state: State, host: HostId, peer: PeerState, from: HostStat
 }
 
 /**
- * Takes the own stall out of `heardAt` again. The host may have been silent during that stall, and now that others have
- * failed it, only what is heard from now on counts.
+ * Undoes the shift of `heardAt` by `noteStall`. The host may have been silent during this host's stall. Now
+ * that observers have failed it, only new heartbeats count.
  */
 function dropOwnStall(peer: PeerState): void {
   if (peer.heardAt !== null) peer.heardAt -= peer.ownStallMs;

@@ -38,8 +38,8 @@ export function refute(state: State): void {
 }
 
 /**
- * True while other observers may still object to a single accuser, which may only have lost its own
- * link. They do so within moments.
+ * True while other observers may still object to a single accuser, which may only have lost its own link.
+ * Objections arrive within `OBJECTION_MS`.
  */
 const mayBeContradicted = (state: State, accusers: HostId[], accusedAt: number): boolean =>
   accusers.length === 1 && votersOn(state, state.self).length > 1 && state.now - accusedAt < OBJECTION_MS;

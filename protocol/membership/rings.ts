@@ -5,7 +5,10 @@
 import type { HostId } from '../identity.ts';
 import { hashAfter } from '../random.ts';
 
-/** Hosts in the order of each ring. Those that have failed keep their places and are skipped, so verdicts sort nothing again. */
+/**
+ * Hosts in the order of each ring. Failed hosts keep their places and are skipped, so a new verdict needs no
+ * new sort.
+ */
 export interface Rings {
   readonly hosts: readonly HostId[];
   /** by the number of the ring, sorted when first asked for */
@@ -58,7 +61,10 @@ export function mayBeObservedBy(rings: Rings, observer: HostId, k: number, isMem
   return [...found];
 }
 
-/** Returns up to `count` other members that are nearest before (-1) or after (1) a host in this ring. Its own hash counts as both. */
+/**
+ * Returns up to `count` other members that are nearest before (-1) or after (1) a host in this ring. A member
+ * with the same hash counts in both directions.
+ */
 function nearest(
   rings: Rings,
   ring: number,

@@ -12,8 +12,8 @@ import { boundedWall, nonceOf } from './twin.ts';
 import { knownHosts } from './view.ts';
 
 /**
- * Returns an incarnation above those of all earlier starts; otherwise old accusations would hold for this
- * one. If the host record is lost but other rows are left, the clock's seconds serve: incarnations never
+ * Returns an incarnation above those of all earlier starts; otherwise old accusations would apply to this
+ * start. If the host record is lost but other rows are left, the clock's seconds serve: incarnations never
  * rise faster than once a second.
  */
 export function nextIncarnation({ table, self, meta, wall }: State): number {
@@ -51,8 +51,8 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     engineLabels: engine ? engine.labels : held?.engineLabels,
     memoryBytes: engine?.memoryBytes ?? held?.memoryBytes ?? 0,
     nanoCpus: engine?.nanoCpus ?? held?.nanoCpus ?? 0,
-    // Leaving ends with the agent that began it. An agent that stopped halfway is a member again after its restart,
-    // since nobody got an answer to `leave`.
+    // `left` lasts only as long as the agent process that began to leave. An agent that stopped halfway is a
+    // member again after its restart, since nobody got an answer to `leave`.
     left: held?.left === true && held.nonce === nonceOf(state),
     away: state.membership.isAway || undefined,
     nonce: nonceOf(state),
@@ -64,7 +64,9 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
   };
 }
 
-/** Sorted, so that the record changes only with its content. */
+/**
+ * Returns the requirements that this host lacks. Sorted, so that the record changes only with its content.
+ */
 function lacksOf({ local }: State): HostBody['lacks'] {
   const missing = [...local.things.known].flatMap(([thing, isHere]) => (isHere ? [] : thing)).sort();
   return missing.length > 0 ? shortenLacks(missing) : undefined;

@@ -19,15 +19,18 @@ export interface TwinState {
   heard: string | undefined;
   /** the highest incarnation heard in any record with this host's key */
   incarnation: number;
-  /** added to the nonce when another record has the very same one: a machine was resumed twice from one saved memory */
+  /**
+   * added to the nonce when another record has the very same one: a machine was resumed twice from one memory
+   * snapshot
+   */
   suffix: string;
   /** the other live host, if that one keeps the key: this host has to leave */
   keeper: { epoch: number; at: string } | null;
   /** the other live host, if that one has to leave */
   leaver: { nonce: string; at: string; since: Millis } | null;
   /**
-   * lower limit for this agent's count of starts, in seconds since 1970: above that of the other
-   * host, if there is or was one
+   * lower limit for this agent's count of starts, in seconds since 1970: above the count of any other host
+   * that has or had this key
    */
   starts: number | undefined;
   /** true once this host has left the mesh: no input changes anything any more */
@@ -98,9 +101,9 @@ function noteOther({ membership: { twin }, wall }: State, nonce: string): void {
 }
 
 /**
- * Raises the own count of starts above all that the other host can have reached. Otherwise hosts that heard it
- * would drop our datagrams as old, long after it has left. What its record does not show yet, it has counted by
- * its clock, which may be ahead.
+ * Raises this host's count of starts above any count that the other host can have reached. Otherwise hosts
+ * that heard the other host would drop our datagrams as old, long after it has left. Its record may lag: it
+ * also counts by its clock, which may be ahead.
  */
 function countPast({ membership: { twin }, wall }: State, { starts = 0, nonce = '' }: HostBody): void {
   const counted = Math.max(starts, Math.floor(Math.max(boundedWall(wall), wallOf(nonce)) / 1_000));
@@ -108,9 +111,9 @@ function countPast({ membership: { twin }, wall }: State, { starts = 0, nonce = 
 }
 
 /**
- * Raises the count of starts after an accusation: the other host may have counted further than its record showed, so
- * that our datagrams are still dropped as old.
- * @param isAgain a connected host accuses this one again; it may have heard a copy that was gone before anybody noticed
+ * Raises the count of starts after an accusation: the other host may have counted further than its record
+ * showed, so that our datagrams are still dropped as old. `isAgain`: a connected host accuses this host
+ * again, perhaps because it heard a copy that was gone before anybody noticed.
  */
 export function raiseStarts({ membership: { twin }, wall }: State, isAgain: boolean): void {
   const byClock = isAgain ? 1 + Math.floor(boundedWall(wall) / 1_000) : 0;
@@ -149,7 +152,7 @@ function noteLeaver(state: State, body: HostBody, nonce: string): void {
 
 const SHOWN_FOR_MS = 3_600_000;
 
-/** Returns a warning for operators while it is news; null if no other host has used this host's key lately. */
+/** Returns a warning for operators if another host has used this host's key in the last hour; else null. */
 export function twinText({ membership: { twin }, now }: State): string | null {
   if (!twin.leaver || now - twin.leaver.since > SHOWN_FOR_MS) return null;
   return (

@@ -3,10 +3,10 @@ import type { State } from '../state.ts';
 import { isObserver } from './accuse.ts';
 import { hostName, hostState, knownHosts } from './view.ts';
 
-/** Heartbeats come every second, so after this time they are blocked. */
+/** Heartbeats come every second, so a silence of this length means that they are blocked. */
 const SILENCE_MS = 10_000;
 
-/** Returns one line for people; null if all observed hosts are heard. */
+/** Returns a warning for operators; null if all observed hosts are heard. */
 export function unheardText(state: State): string | null {
   const silent = knownHosts(state).filter((host) => {
     const peer = state.membership.peers.get(host);

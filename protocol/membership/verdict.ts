@@ -1,7 +1,7 @@
 /**
- * The verdict on a host, computed from the accusations and objections held here, the rings and what this host hears
- * itself (rules V1, V2). More than half of the observers must agree. One is enough if few are alive, or after a long
- * silence without any objection.
+ * The verdict on a host, computed from the accusations and objections held here, the rings and what this host
+ * hears itself (rules V1, V2). More than half of the observers must agree. One accuser is enough if few
+ * observers are alive, or after a long silence without any objection.
  */
 import type { HostState } from '../contract/api.ts';
 import type { HostId } from '../identity.ts';
@@ -65,8 +65,8 @@ export function isAccused(state: State, host: HostId): boolean {
 }
 
 /**
- * Returns the observers that have a vote: alive and not accused themselves. If all live ones are accused, all
- * of them have one (rule V12).
+ * Returns the observers that have a vote: alive and not accused themselves. If all live observers are
+ * accused, all of them have a vote (rule V12).
  */
 export function votersOn(state: State, host: HostId): HostId[] {
   const live = observersIn(state, host).filter((o) => isLive(hostState(state, o)));
@@ -75,9 +75,9 @@ export function votersOn(state: State, host: HostId): HostId[] {
 }
 
 /**
- * Returns how many observers must agree: more than half of the observers that a mesh of this size has, or all that may
- * still vote. Accused and unheard observers have no vote but are waited for (rule V12). If this host hears the accused
- * one itself, a single other host cannot fail it either.
+ * Returns how many observers must agree: more than half of the observers that a mesh of this size has, or all
+ * that may still vote. Accused and unheard observers have no vote but are waited for (rule V12). If this host
+ * hears the accused host itself, a single accuser is never enough in a mesh of three or more.
  */
 export function votesNeeded(state: State, host: HostId, peer: PeerState): number {
   const k = Math.min(state.config.tunables.observers, knownHosts(state).length - 1);
@@ -112,7 +112,7 @@ export function judge(state: State, host: HostId, peer: PeerState): HostState {
   const hasFailed =
     peer.failedIncarnation === body.incarnation ||
     (peer.failedIncarnation !== null && isOutdated(body, peer));
-  // A shortcut for most hosts: heard and not accused. The full judgement would give the same.
+  // Fast path for most hosts: heard and not accused. The full judgement would give the same.
   if (!hasFailed && !isAccused(state, host) && peer.heardAt !== null && !reportsStalled(state, peer))
     return body.away ? 'agent-down' : 'alive';
   const alerts = alertsAbout(state, host);
@@ -163,7 +163,8 @@ function verdictOf(
   const isOneEnough = silentMs >= state.config.tunables.loneVerdictMs && isObjectionTimeOver && !isDefended;
   const accusers = voters.filter((o) => accuses(alerts.get(o)));
   if (accusers.length === 0) return null;
-  // Accusers must agree even then. If one lost a connect and the others were refused, only the agent is down.
+  // Even when one accuser is enough, the accusers must agree. If one connect was lost and the other connects
+  // were refused, only the agent is down.
   const enough = isOneEnough ? Math.min(needed, accusers.length) : needed;
   for (const says of WORST_FIRST) {
     const votes = accusers.filter((o) => GRAVITY[alerts.get(o)?.says ?? 'alive'] >= GRAVITY[says]).length;
@@ -190,8 +191,8 @@ export const isHeard = (state: State, peer: PeerState | undefined, withinMs = HE
   peer !== undefined && peer.heardAt !== null && state.now - peer.heardAt < withinMs;
 
 /**
- * True if a chain of live hosts that hear each other connects this host to `writer`. Otherwise a host that is cut off
- * would believe old objections for ever, and keep names of tasks that are gone (rule V14).
+ * True if a chain of live hosts that hear each other connects this host to `writer`. Otherwise a host that is
+ * cut off would believe old objections for ever, and keep DNS records of tasks that are gone (rule V14).
  */
 function hasNewsOf(state: State, writer: HostId): boolean {
   const chain = new Set([writer]);
@@ -211,7 +212,7 @@ function hasNewsOf(state: State, writer: HostId): boolean {
 export const reportsStalled = (state: State, peer: PeerState): boolean =>
   peer.mainAgeMs > STALLED_MAIN_MS && isHeard(state, peer);
 
-/** True if this host hears the other one, and hears that its main loop runs. */
+/** True if this host hears `host`, and does not take it for stalled. */
 const isHeardRunning = (state: State, host: HostId, peer: PeerState): boolean =>
   isHeard(state, peer) && peer.silentMs === 0 && alertsAbout(state, host).get(state.self)?.says !== 'stalled';
 
@@ -226,7 +227,10 @@ export const isStillFailed = (state: State, body: HostBody, peer: PeerState): bo
 export const isOutdated = (body: HostBody, peer: PeerState): boolean =>
   peer.heardIncarnation > body.incarnation;
 
-/** True if the record is not of the start that was last heard. Then the record does not prove that the host is back. */
+/**
+ * True if the record comes from another agent start than the last heartbeat. Then the record does not prove
+ * that the host is back.
+ */
 export const isRecordOfOtherStart = (state: State, body: HostBody, peer: PeerState): boolean =>
   isOutdated(body, peer) || countsBelowRecord(state, body, peer);
 
@@ -238,9 +242,9 @@ const countsBelowRecord = (state: State, body: HostBody, peer: PeerState): boole
   isHeard(state, peer) && peer.heardIncarnation > 0 && peer.heardIncarnation < body.incarnation;
 
 /**
- * True if a host that was `unknown` after this agent's start can be taken for alive (rule C3). Either this host or a
- * neighbour's relay has heard it, or live observers have not accused it during the whole start window. An accusation
- * prevents the latter unless there is an objection: the accusers may be gone by now.
+ * True if a host that was `unknown` after this agent's start can be taken for alive (rule C3). Either this
+ * host or a neighbour's relay has heard it, or live observers have not accused it during the whole start
+ * window. The second case fails on any accusation without an objection, even if the accusers are gone by now.
  */
 function isKnownAlive(
   state: State,

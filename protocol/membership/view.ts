@@ -29,7 +29,7 @@ export function knownHosts({ table, membership }: State): readonly HostId[] {
 
 export const isKnownHost = (state: State, host: HostId): boolean => isListed(knownHosts(state), host);
 
-/** Has the view computed again, since the verdict on this host, its address or its keys have changed. */
+/** Marks the view as outdated, since the verdict on `host`, its address or its keys have changed. */
 export function noteChanged({ membership }: Pick<State, 'membership'>, host: HostId): void {
   membership.changed.add(host);
   membership.isViewOld = true;
@@ -45,13 +45,16 @@ export function peerOf(state: State, host: HostId): PeerState {
   return created;
 }
 
-/** Returns what is known of a host that this one has just heard, missed or probed. */
+/** Returns the state of a host that this host has just heard, missed or probed, and marks it as near. */
 export function nearPeerOf(state: State, host: HostId): PeerState {
   state.membership.near.add(host);
   return peerOf(state, host);
 }
 
-/** Returns the hosts that this one has lately heard itself, or misses or probes. Their number does not grow with the mesh. */
+/**
+ * Returns the hosts that this host has lately heard, missed or probed itself. Their number does not grow with
+ * the mesh.
+ */
 export function nearPeers({ membership: { near, peers } }: State): [HostId, PeerState][] {
   const found: [HostId, PeerState][] = [];
   for (const host of near) {
@@ -77,12 +80,12 @@ export const isOnlyMember = (state: State): boolean =>
     (host) => host === state.self || hostState(state, host) === 'left' || isRemovedHost(state.table, host),
   );
 
-/** Views whose changes are remembered. Whoever has missed more goes through all hosts. */
+/** Number of views whose changes are remembered. A reader that has missed more goes through all hosts. */
 const VIEWS_KEPT = 128;
 
 /**
- * Returns the computed lists. The object stays the same as long as hosts, records, verdicts, addresses and keys do;
- * code that changes one of the last three calls `noteChanged`.
+ * Returns the computed lists. The object stays the same until hosts, records, verdicts, addresses or keys
+ * change. Code that changes a verdict, address or key calls `noteChanged`.
  */
 export function viewOf(state: State): View {
   const { membership } = state;
@@ -96,7 +99,7 @@ export function viewOf(state: State): View {
     );
   const members = listOf(before.members, (seen) => seen !== 'left' && seen !== 'failed');
   const notAlive = listOf(before.notAlive, (seen) => seen !== 'alive');
-  // The rings skip hosts that are no members, which is slow once most of them are none.
+  // The rings skip non-members, which is slow once most hosts are non-members.
   const inRings = members.length * 2 < known.length ? members : known;
   membership.view = {
     serial: before.serial + 1,
@@ -119,7 +122,10 @@ export function viewOf(state: State): View {
   return membership.view;
 }
 
-/** Returns the hosts that may have changed since an earlier view, those that are gone included. Without one, these are all. */
+/**
+ * Returns the hosts that may have changed since an earlier view, removed hosts included. Without an earlier
+ * view, returns all hosts.
+ */
 export function changedSince(view: View, earlier: View | null): readonly HostId[] {
   const steps = view.serial - (earlier?.serial ?? Number.NEGATIVE_INFINITY);
   if (steps > view.changes.length) return [...new Set([...view.known, ...(earlier?.known ?? [])])];
@@ -129,7 +135,10 @@ export function changedSince(view: View, earlier: View | null): readonly HostId[
 /** Returns the hosts in the observer rings: those that have neither left nor failed. */
 export const ringMembers = (state: State): readonly HostId[] => viewOf(state).members;
 
-/** True if no host is `unknown`. All others are unknown to a host that starts, and a new host is unknown to all. */
+/**
+ * True if no host is `unknown`. All other hosts are unknown to a host that starts, and a new host is unknown
+ * to all.
+ */
 export const isEverybodyHeard = (state: State): boolean =>
   viewOf(state).notAlive.every((host) => hostState(state, host) !== 'unknown');
 
@@ -186,9 +195,9 @@ export function addressOf(state: State, host: HostId): { address: string; port: 
 }
 
 /**
- * Returns the address to show in lists, which is the same on every host. For a failed host that is the recorded one,
- * since only some hosts may have heard it elsewhere. The same holds if its agent is down and was last heard in another
- * start than the recorded one: that may have been a copy of the machine.
+ * Returns the address to show in lists, which is the same on every host. A failed host shows the address in
+ * its record, since only some hosts may have heard it elsewhere. So does a host whose agent is down and whose
+ * last heartbeat came from another start than its record: the sender may have been a copy of the machine.
  */
 export function listedAddress(state: State, host: HostId): { address: string; port: number } | undefined {
   const standing = hostState(state, host);

@@ -1,6 +1,7 @@
 /**
- * This host's part in the auction of a service: it finds the open slots, releases own claims that have lost their reason, and
- * bids. There is no auctioneer, since every host computes the same winner from the same rows (rule C14).
+ * This host's part in the auction of a service: it finds the open slots, releases own claims that are no
+ * longer needed, and bids. There is no auctioneer, since every host computes the same winner from the same
+ * rows (rule C14).
  */
 
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
@@ -32,17 +33,17 @@ import { desiredSlots, isDesired, type SlotView, viewSlot } from './slots.ts';
 import { hasThings } from './things.ts';
 import { hasQueue, slotsInQueue } from './turns.ts';
 
-/** After each such time, twice as many hosts may bid for a slot that is still open (rule C7). */
+/** Each time this interval passes, twice as many hosts may bid for a slot that is still open (rule C7). */
 const WIDEN_EVERY_MS = 1_000;
 const MAX_WIDEN = 64;
 const MAX_REASONS = 100;
-/** Every claim carries these bids and their loads to every host, and they are most of its size. */
+/** Limits the bids and loads in a claim: they are most of its size, and every claim goes to every host. */
 const MAX_BIDS = 16;
 const MAX_REASON_LENGTH = 200;
 const MAX_AMOUNT = 1_000;
 const MAX_NAME_PART = 63;
 
-/** Does all that this host now has to do about the slots of a service. Doing it again changes nothing. */
+/** Releases and bids for the slots of a service, as far as this host has to. Idempotent. */
 export function evaluateService(state: State, service: Service): void {
   const desired = new Set(desiredSlots(state, service));
   const open: SlotView[] = [];
@@ -60,7 +61,7 @@ export function evaluateService(state: State, service: Service): void {
     if (!state.openSlots.has(slot)) state.openSlots.set(slot, { since: state.now, expected: null });
   }
   const isAble = hasThings(state, service);
-  // The data of these tasks was to begin on this host.
+  // This host lacks a requirement, so it gives up being the first home of these tasks' volumes.
   if (isAble === false) for (const { slot } of open) declineHomes(state, service, slot);
   if (isAble !== null && canBid(state)) {
     for (const { slot } of open) passOnVolumes(state, service, slot);
@@ -110,8 +111,8 @@ export const canBid = (state: State): boolean =>
   state.local.hasInventory && state.local.isReady && state.local.engine !== null && !state.membership.isAway;
 
 /**
- * Releases own claims on a slot that have lost their reason. A host that has just started waits with this, since its store
- * may lack the rows that say what is wanted.
+ * Releases own claims on a slot that are no longer needed. A host that has just started waits until it is
+ * ready, since its store may lack the latest specification.
  */
 function releaseUnneeded(state: State, service: Service, view: SlotView, desired: boolean): void {
   if (!state.local.isReady) return;
@@ -126,7 +127,7 @@ function releaseUnneeded(state: State, service: Service, view: SlotView, desired
   }
 }
 
-/** Lets the host that waits for the end of this task know of it. */
+/** Notes in a released claim that its container has ended. The next holder waits for that (`stop-first`). */
 function noteEnd(state: State, entry: ClaimEntry): void {
   const { reason } = entry.body;
   if (reason?.kind !== 'gives-way' || reason.hasEnded || !state.local.hasInventory) return;
@@ -137,7 +138,10 @@ function noteEnd(state: State, entry: ClaimEntry): void {
   if (!isRunning) updateClaim(state, entry, { reason: { ...reason, hasEnded: true } });
 }
 
-/** Writes that this host has released the claim. Names then leave out its container, and `reconcile/sweep.ts` stops it. */
+/**
+ * Writes that this host has released the claim. DNS then leaves out its container, and `reconcile/sweep.ts`
+ * stops it.
+ */
 export function release(state: State, entry: ClaimEntry, reason: Reason): void {
   const { row, body } = entry;
   writeClaim(state, row.id, row.group, {
@@ -254,7 +258,10 @@ export function lastFailure(state: State, service: Service, slot: Slot): Failed 
   return latest[0]?.body.lastFailure;
 }
 
-/** Returns how often this task was restarted, on whatever host. Its restart policy counts all of these. */
+/**
+ * Returns how often this task was restarted, on whatever host. The restart policy counts the restarts on all
+ * hosts.
+ */
 function attemptsIn(state: State, service: Service, slot: Slot): number | undefined {
   const counts = wantedClaims(state, service, slot).map(({ body }) => body.attempts ?? 0);
   return Math.max(0, ...counts) || undefined;
@@ -308,6 +315,6 @@ export function containerName(state: State, service: Service, slot: Slot): strin
   const tail = taskId(slot, `${state.self} ${state.facts.nonce} ${state.nextToken++}`);
   const [stack, name] = [service.stack ?? '', shortName(service)].map((part) => part.slice(0, MAX_NAME_PART));
   const full = `${stack ? `${stack}_` : ''}${name}.${place.slice(0, MAX_NAME_PART)}.${tail}`;
-  // The second service of one name is shown as `web~2` (rule R3), and engines refuse a `~`.
+  // A second service with the same name is shown as `web~2` (rule R3), and engines refuse a `~`.
   return full.replace(/[^\w.-]/g, '-');
 }

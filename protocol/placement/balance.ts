@@ -20,7 +20,7 @@ const EVEN = 0.9;
 /** A host whose memory is this full gets no task that runs well elsewhere. */
 const FULL_MILLE = 900;
 
-/** Describes the hosts as they will be once the tasks of these offers have moved. */
+/** Describes the hosts as they will be once the offered tasks have moved. */
 export function hostsAfter(state: State, offers: readonly ClaimEntry[]): Candidate[] {
   const moving = new Set(offers);
   const hosts = candidatesOf(state, (claim) => moving.has(claim));
@@ -32,7 +32,7 @@ export function hostsAfter(state: State, offers: readonly ClaimEntry[]): Candida
   return hosts;
 }
 
-/** Returns how much the move evens out, to compare it with other moves; 0: the task stays. */
+/** Returns how much the move improves the balance, for comparison with other moves; 0: the task stays. */
 export function gainOf(hosts: readonly Candidate[], item: Item, source: HostId, target: HostId): number {
   const [from, to] = [source, target].map((id) => hosts.find(({ host }) => host === id));
   if (!from || !to || !isWelcome(to, item)) return 0;
@@ -45,7 +45,7 @@ export function gainOf(hosts: readonly Candidate[], item: Item, source: HostId, 
       .map((one) => attributeOf(host, one))
       .join()
       .toLowerCase();
-  // Hosts of other zones are no measure, since zones may differ in size.
+  // Compare only with hosts of the two zones involved, since zones may differ in size.
   const places = [from, to].map(placeOf);
   const others = (): Candidate[] =>
     hosts.filter((host) => host === from || (places.includes(placeOf(host)) && isWelcome(host, item)));

@@ -1,4 +1,7 @@
-/** Describes hosts as candidates for tasks. Labels, room, ports and running tasks come from rows, loads from heartbeats. */
+/**
+ * Describes hosts as candidates for tasks. Labels, capacity, ports and running tasks come from rows, loads
+ * from heartbeats.
+ */
 
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus, isLost } from '../claims/status.ts';
@@ -28,12 +31,13 @@ export function candidatesOf(state: State, isLeftOut?: (entry: ClaimEntry) => bo
   return liveHosts(state).map((host) => candidateOf(state, host, isLeftOut));
 }
 
-/** Describes this host alone, for a last check of its room before it starts something (rule C16). */
+/** Describes this host alone, for a last check of its free capacity before it starts something (rule C16). */
 export const ownCandidate = (state: State): Candidate => candidateOf(state, state.self);
 
 /**
- * Describes this host with only those of its claims that count now. A claim of an earlier boot is resumed only if the running
- * tasks leave room for it. `isLeftOut`: claims that must make way for the task which needs the room, or that are this task.
+ * Describes this host with only the claims that count now. A claim of an earlier boot is resumed only if the
+ * running tasks leave capacity for it. `isLeftOut`: claims of the task being placed, or claims that must make
+ * way for that task.
  */
 export function ownCandidateNow(
   state: State,
@@ -61,7 +65,10 @@ function noteCrashLoop(state: State, candidate: Candidate, entry: ClaimEntry): v
   if (failed) candidate.quarantine.set(slotService(entry.row.id), failureText(state, failed));
 }
 
-/** Returns true if a claim takes up room: from the moment when its host has won the slot until the task has finished. */
+/**
+ * Returns true if a claim reserves capacity: from the moment when its host has won the slot until the task
+ * has finished.
+ */
 const takesRoom = (state: State, entry: ClaimEntry): boolean =>
   entry.body.run >= RUN.started && !entry.body.finished && !isLost(state, entry);
 
@@ -102,7 +109,10 @@ export function bareCandidate(state: State, host: HostId): Candidate {
   };
 }
 
-/** A host ranks itself by the load that the others know, or they would expect another winner than it does (rule C14). */
+/**
+ * A host ranks itself by the load that it last sent. Otherwise other hosts would expect a different winner
+ * (rule C14).
+ */
 const sentLoad = (state: State): Load | null =>
   liveHosts(state).length > 1 ? state.membership.sentLoad : null;
 
@@ -116,7 +126,9 @@ function occupy(state: State, candidate: Candidate, entry: ClaimEntry): void {
   });
 }
 
-/** Counts a task as one of this candidate: a task that the host has, or one that the present evaluation places there. */
+/**
+ * Adds a task to the load of a candidate: a task that the host has, or one that this evaluation places there.
+ */
 export function reserve(
   candidate: Candidate,
   item: Pick<Item, 'slot' | 'memoryBytes' | 'nanoCpus' | 'ports'>,
@@ -164,7 +176,7 @@ export function itemOf(service: Service, slot: Slot): Item {
   };
 }
 
-/** Members may have stored anything here. */
+/** Reads `Placement` defensively, since a member may have stored any value in it. */
 const wishesOf = (placement: Placement | undefined): Pick<Item, 'maxReplicas' | 'spreadOver'> => ({
   maxReplicas: Number(placement?.MaxReplicas) || 0,
   spreadOver: Array.isArray(placement?.Preferences)

@@ -28,8 +28,8 @@ const finishedOf = (state: State, service: Service, slot: Slot): ClaimEntry | un
     .sort(compareClaims)[0];
 
 /**
- * Returns true if the job of this open slot has finished, so that nobody may bid for it. Takes over the record if that is
- * this host's part.
+ * Returns true if the job of this open slot has finished, so that nobody may bid for it. Takes over the job's
+ * record if it is this host's turn.
  */
 export function keepFinished(state: State, service: Service, view: SlotView): boolean {
   const finished = finishedOf(state, service, view.slot);
@@ -42,14 +42,20 @@ export function keepFinished(state: State, service: Service, view: SlotView): bo
   return true;
 }
 
-/** Returns true if other services use volumes of this one. On another host its containers have to fill them again. */
+/**
+ * Returns true if other services use this service's volumes. On a new host the job must run again to fill
+ * them.
+ */
 const givesFiles = ({ groups, services }: State, { name }: Service): boolean =>
   groups.size > 0 &&
   [...services.values()].some(({ spec }) =>
     joinsOf(spec).some(({ part, service }) => part === 'volumes' && service === name),
   );
 
-/** Returns the host that is to take over the record. Others follow if it does not, since it may run version 0.1.0. */
+/**
+ * Returns the host that is to take over the record. Other hosts step in after a delay, since the chosen host
+ * may run version 0.1.0.
+ */
 function keeperOf(state: State, slot: Slot): HostId | undefined {
   const weigh = (host: HostId): number => hash32(`${slot}^${host}`);
   const able = liveHosts(state).filter((host) => !isDrained(state, host));

@@ -7,10 +7,13 @@ import type { Millis } from '../time.ts';
 import { fetchImage } from './images.ts';
 
 const COPIES = 2;
-/** The engine may have lost its images, so each host looks again after this time. */
+/** The engine may lose images, so each host checks its copies again after this time. */
 const LOOK_EVERY_MS: Millis = 60_000;
 
-/** Has the engine get images for which this host is a keeper, whether it runs the service or not. Called at intervals. */
+/**
+ * Pulls the built images that this host keeps a spare copy of, whether it runs the service or not. Called at
+ * intervals.
+ */
 export function keepCopies(state: State): void {
   const { isReady, engine, keptImages } = state.local;
   if (!isReady || engine === null || state.membership.load.disk?.isFull) return;
@@ -26,7 +29,10 @@ export function keepCopies(state: State): void {
   }
 }
 
-/** All hosts compute the same keepers. Hosts of older versions cannot get such images. */
+/**
+ * Returns true if this host keeps a spare copy of the image. All hosts compute the same answer. Hosts of
+ * older versions cannot pull built images, and are left out.
+ */
 function isKeeper(state: State, image: string): boolean {
   const weigh = (host: string): number => hash32(`${image}^${host}`);
   const able = liveHosts(state).filter(

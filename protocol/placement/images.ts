@@ -1,4 +1,4 @@
-/** Has images pulled while bids are still held (rule C6), and only once for many tasks that start together. */
+/** Pulls images during the bid delay (rule C6), and only once for many tasks that start together. */
 
 import { PULL_POLICY_LABEL } from '../contract/spec.ts';
 import { isBuilt } from '../services/options/built.ts';
@@ -13,7 +13,7 @@ const SEEN_MS: Millis = 5_000;
 export const isSeen = (state: State, image: string): boolean =>
   state.now - (state.local.images.get(image) ?? Number.NEGATIVE_INFINITY) < SEEN_MS;
 
-/** Has the engine pull the image of a service, unless a pull is under way or the image was seen a moment ago. */
+/** Pulls the image of a service, unless a pull is under way or the image was seen a moment ago. */
 export function fetchImage(state: State, { spec }: Service): void {
   const image = spec.TaskTemplate.ContainerSpec.Image;
   if (state.local.fetching.has(image) || isSeen(state, image)) return;

@@ -1,6 +1,7 @@
 /**
- * Notes which hosts have joined, returned or been activated, since only these get tasks of other hosts (rule C42). Each host keeps its
- * own notes, in memory. An agent that starts takes all hosts in its store for settled, so an upgrade moves nothing.
+ * Notes which hosts have joined, returned or been activated, since rebalancing moves tasks only to such
+ * newcomers (rule C42). Each host keeps its own notes, in memory. An agent that starts takes all hosts in its
+ * store for settled, so an upgrade moves nothing.
  */
 import { isLost } from '../claims/status.ts';
 import type { HostId } from '../identity.ts';
@@ -30,15 +31,18 @@ interface Newcomer {
   from: Millis;
   /** true: it is back from a failure and has accepted no task since, so the next one counts as a share of the day */
   isToCount: boolean;
-  /** services that this host could not move there */
+  /** services that this host failed to move to the newcomer */
   failed: Set<string>;
 }
 
 export interface Arrivals {
-  /** the view in which the hosts were last looked at; null: never */
+  /** the view at the last check of the hosts; null: no check yet */
   view: View | null;
   presence: Map<HostId, Presence>;
-  /** stamp of each host's availability at the last look: a host may be drained and activated between two looks */
+  /**
+   * stamp of each host's availability at the last check: a host may be drained and activated between two
+   * checks
+   */
   stamps: Map<HostId, Hlc | undefined>;
   newcomers: Map<HostId, Newcomer>;
   /** when each host last got its share after a failure, the latest time first */
@@ -53,7 +57,10 @@ export const createArrivals = (): Arrivals => ({
   shares: new Map(),
 });
 
-/** A host that keeps failing gets its share this often in a day. Otherwise tasks would swing to it and back. */
+/**
+ * Rebalancing gives tasks to a host that keeps failing at most this often a day. Otherwise tasks would move
+ * back and forth.
+ */
 const SHARES_A_DAY = 2;
 const DAY_MS = 86_400_000;
 /** In a large mesh hosts begin at different times, so that they do not all offer tasks to one host at once. */
@@ -62,7 +69,9 @@ const STAGGER_MS = { perHost: 50, most: 20_000 };
 const stampOf = (state: State, host: HostId): Hlc | undefined =>
   latest(state.table, 'node', host, 'availability')?.row.hlc;
 
-/** Called at the start, so that the first look finds the activations that this host has learned of since. */
+/**
+ * Records the stored availability of all hosts at start-up, so that the first check finds later activations.
+ */
 export function noteStoredHosts(state: State, { stamps }: Arrivals): void {
   for (const host of knownHosts(state)) stamps.set(host, stampOf(state, host));
 }
@@ -72,7 +81,8 @@ export function noteArrivals(state: State, arrivals: Arrivals): void {
   for (const [host, { from }] of newcomers)
     if (state.now >= from + state.config.tunables.rebalanceForMs) newcomers.delete(host);
   const view = viewOf(state);
-  // The tasks of a host without agent or engine get lost merely because time passes.
+  // Keep checking while a host has no agent or engine: its tasks become lost by timeout, with no change of
+  // the view.
   if (view === arrivals.view && view.withoutVote.size + state.membership.engineGone.size === 0) return;
   // A host without tasks notes no newcomer. The auctions that give it tasks later include the newcomer anyway.
   const hasTasks = claimsOfHost(state, state.self).some(({ body }) => body.run >= RUN.started);
@@ -117,7 +127,7 @@ function dueAt(state: State, { shares }: Arrivals, host: HostId, before: Presenc
   return earlier === undefined ? soon : Math.max(soon, earlier + DAY_MS);
 }
 
-/** Notes that this host has accepted a task. */
+/** Notes that the newcomer `host` has accepted a task. */
 export function noteShare(state: State, { newcomers, shares }: Arrivals, host: HostId): void {
   const newcomer = newcomers.get(host);
   if (!newcomer?.isToCount) return;
@@ -125,7 +135,10 @@ export function noteShare(state: State, { newcomers, shares }: Arrivals, host: H
   shares.set(host, [state.now, ...(shares.get(host) ?? [])].slice(0, SHARES_A_DAY));
 }
 
-/** Returns true if the host gives and takes tasks now. Hosts of older versions do neither, nor do those that were told not to. */
+/**
+ * Returns true if the host takes part in rebalancing now. Hosts of older versions do not, nor do hosts that
+ * have it switched off.
+ */
 export const takesPart = (state: State, host: HostId): boolean =>
   hostState(state, host) === 'alive' &&
   !isUnattended(state, host) &&

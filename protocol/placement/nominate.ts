@@ -1,7 +1,8 @@
 /**
- * Decides which hosts bid for which slots. Every host places the open slots one after the other, each on the host that suits
- * it best, and uses only published records for that. If each host ranked itself by what it alone knows, all could expect
- * somebody else to win, and nobody would bid. Of many able hosts only some bid (rule C7).
+ * Decides which hosts bid for which slots. Every host places the open slots one after the other, each on the
+ * host that suits it best, and uses only published records for that. If each host ranked itself by what it
+ * alone knows, all could expect somebody else to win, and nobody would bid. If many hosts can take a slot,
+ * only some of them bid (rule C7).
  */
 import type { HostId } from '../identity.ts';
 import { slotsWith } from '../services/groups.ts';
@@ -27,7 +28,7 @@ export interface Nomination {
   ranking: { host: HostId; score: number }[];
   /** the host that wins by the published records; null: no host can take the slot */
   expected: HostId | null;
-  /** only one host can take the slot, so it needs no hold */
+  /** only one host can take the slot, so no bid delay is needed */
   alone: boolean;
   refused: { host: string; filter: string; reason: string }[];
   loads: Record<string, [cpuMille: number, tasks: number]>;
@@ -58,7 +59,7 @@ export function nominate(
   });
 }
 
-/** Adds the tasks that live with this one and go where it goes. */
+/** Adds the co-located tasks that must run on the same host as this task. */
 function withFollowers(state: State, item: Item): Item {
   const [leader, ...others] = slotsWith(state, item.slot);
   if (others.length === 0 || leader !== item.slot) return item;
@@ -132,8 +133,8 @@ function isNominated<E extends { hash: number }>(state: State, ranked: E[], own:
 }
 
 /**
- * Counts all other open slots as load of the hosts that are expected to win them (rule C7). If each host counted only its
- * own, it would take the others for idle.
+ * Counts all other open slots as load of the hosts that are expected to win them (rule C7). If each host
+ * counted only its own, it would take the other hosts for idle.
  */
 function reserveExpected(state: State, candidates: Candidate[], slots: ReadonlySet<Slot>): void {
   const byHost = new Map(candidates.map((candidate) => [candidate.host, candidate]));

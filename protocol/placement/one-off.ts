@@ -1,6 +1,6 @@
 /**
- * Commands that somebody waits for (`shoal run`). Each begins only once, whatever happens to its host, since it may be a
- * migration. If it could not even start, each other host tries once (rule D13).
+ * One-off commands (`shoal run`). A command begins only once, whatever happens to its host, since it may be a
+ * migration. If its container could not even start, each other host tries once (rule D13).
  */
 
 import { ONE_OFF_LABEL } from '../contract/spec.ts';
@@ -21,7 +21,10 @@ export const hasBegun = (state: State, service: Service, slot: Slot): boolean =>
     ({ body }) => body.run >= RUN.started || (body.run === RUN.released && body.container !== null),
   );
 
-/** Returns true if this task of a job runs. A drained host runs it to its end, since a second one would do the same work again. */
+/**
+ * Returns true if this task of a job is running. A drained host lets it finish, since a replacement would
+ * repeat the work.
+ */
 export const isAtWork = ({ spec }: Service, { run, finished, container }: ClaimBody): boolean =>
   isJob(spec) && run >= RUN.started && !finished && container !== null;
 

@@ -1,6 +1,7 @@
 /**
- * The start order: a service first starts once the services in its `dependsOn` run, are healthy or have finished (rule C25). What
- * these have reached is kept by name in `standings`, and follows their claims. So a service that waits costs nothing until then.
+ * The start order: a service first starts once the services in its `dependsOn` run, are healthy or have
+ * finished (rule C25). `standings` keeps the state of each dependency by name, and is updated when its claims
+ * change. So a waiting service costs nothing in between.
  */
 
 import type { Condition, Dependency } from '../contract/depends-on.ts';
@@ -16,9 +17,9 @@ import type { Millis } from '../time.ts';
 export type Standing = Record<Condition | 'hasFailed' | 'isUpdating', boolean>;
 
 export interface Order {
-  /** by the name of a service: the ids of those that wait for it when they start */
+  /** by the name of a dependency: the ids of the services that wait for it when they start */
   dependants: Map<string, Set<string>>;
-  /** by the name of a service that others wait for; one that this host has never known has none */
+  /** the state of each dependency, by name; absent if this host has never known that service */
   standings: Map<string, Standing>;
 }
 
@@ -28,8 +29,8 @@ export const createOrder = (): Order => ({ dependants: new Map(), standings: new
 const ARRIVAL_MS: Millis = 60_000;
 
 /**
- * Returns what keeps a new task of this service from starting; null: nothing. Services of one deploy may arrive here one after the
- * other, so a young service also waits for one that does not exist.
+ * Returns the dependency that keeps a new task of this service from starting, or null. Services of one deploy
+ * may arrive one after the other, so a new service also waits for a dependency that does not exist yet.
  */
 function awaitedByNew(state: State, service: Service): ReasonOf<'waits-for'> | null {
   const missing = service.dependsOn.find((one) => one.required && !state.order.standings.has(one.service));
@@ -39,7 +40,10 @@ function awaitedByNew(state: State, service: Service): ReasonOf<'waits-for'> | n
   return { ...waitFor(missing), isMissing: true };
 }
 
-/** The same for a task that ran before its host lost power. It does not wait for services that were removed since. */
+/**
+ * Like `awaitedByNew`, for a task that ran before its host lost power. Does not wait for services that were
+ * removed since.
+ */
 export function awaitedByKnown({ order }: State, service: Service): ReasonOf<'waits-for'> | null {
   const unmet = service.dependsOn.find((one) => {
     const standing = order.standings.get(one.service);
@@ -55,8 +59,9 @@ const waitFor = ({ service, condition }: Dependency): ReasonOf<'waits-for'> => (
 });
 
 /**
- * Returns true if the task has not run before, as this host knows. Any other task was lost or has failed, and its replacement never
- * waits. If its host was not heard since this agent started, both have probably lost power together.
+ * Returns true if the task has not run before, as far as this host knows. The replacement of a lost or failed
+ * task never waits. A task whose host was not heard since this agent started counts as new: both hosts have
+ * probably lost power together.
  */
 const isNewTask = (state: State, slot: Slot): boolean =>
   entriesOf(state.table, 'claim', slot).every(
@@ -66,6 +71,6 @@ const isNewTask = (state: State, slot: Slot): boolean =>
       (row.origin !== state.self && (state.membership.peers.get(row.origin)?.heardAt ?? null) === null),
   );
 
-/** Returns what keeps hosts from bidding for this slot; null: nothing. */
+/** Returns the dependency that keeps hosts from bidding for this slot, or null. */
 export const awaitedInSlot = (state: State, service: Service, slot: Slot): ReasonOf<'waits-for'> | null =>
   service.dependsOn.length > 0 && isNewTask(state, slot) ? awaitedByNew(state, service) : null;

@@ -1,6 +1,6 @@
 /**
- * Passes volumes on a file server to another host, when this one has them and cannot run their task. Only the host that wrote last can
- * tell that nobody writes any more (rule D7).
+ * Hands volumes on a file server to another host when this host is their home and cannot run their task. Only
+ * the host that wrote last knows that the writing has stopped (rule D7).
  */
 import type { Service } from '../services/read.ts';
 import { beginCommand } from '../services/write.ts';
@@ -12,11 +12,17 @@ import { candidatesOf, dataElsewhere, itemOf } from './candidates.ts';
 import { firstRefusal } from './constraints/index.ts';
 import { scoreOf } from './score.ts';
 
-/** This host may pass volumes of the service on, once its last container with them has ended. */
+/**
+ * Returns true if this host may hand over volumes of the service, once its last container that mounts them
+ * has ended.
+ */
 export const mayPassOn = (state: State, service: Service): boolean =>
   state.identity.role === 'operator' && volumesHere(state, service).length > 0;
 
-/** Leaves out volumes that were made before the service named a file server: only their own hosts have that data. */
+/**
+ * Returns the service's volumes on a file server whose home is this host. Leaves out volumes made before the
+ * service named a file server, since their data is on a local disk.
+ */
 const volumesHere = (state: State, service: Service): string[] =>
   remoteVolumesOf(service).filter(
     (name) => homeOf(state, name) === state.self && holdersOf(state, name).length === 0,
@@ -46,7 +52,10 @@ const startsSoon = ({ local, now }: State, slot: Slot): boolean =>
   );
 const PATIENCE_MS = 10_000;
 
-/** A container of this host may still have the volume. Nothing is known of those whose service was removed. */
+/**
+ * Returns true if a container of this host may still mount the volume. The mounts of a removed service's
+ * container are unknown, so it counts too.
+ */
 function mayBeWritten(state: State, volume: string): boolean {
   const users = new Set(usersOf(state, volume).map(({ id }) => id));
   const mayHave = (slot: Slot): boolean =>

@@ -1,6 +1,6 @@
 /**
- * Decides whether this host releases one of its claims, and why. Names then leave out the container, and it is stopped a
- * moment later (rule C13).
+ * Decides whether this host releases one of its claims, and why. DNS then leaves out the container, which is
+ * stopped a moment later (rule C13).
  */
 
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
@@ -84,8 +84,8 @@ function outrankedByOld(state: State, view: SlotView, own: ClaimEntry): Reason |
  * (rule C10). Otherwise a claim that serves nobody could take a service down.
  */
 function yieldedTo(state: State, own: ClaimEntry, rival: ClaimEntry): Reason | null {
-  // Most lost bids are void without this (rule C5), but not those of a higher term, nor those of a host that ran the task
-  // before.
+  // Most lost bids become void without a release (rule C5). Bids of a higher term do not, nor do bids of a
+  // host that ran the task before.
   if (own.body.run === RUN.bidding) return { kind: 'outbid' };
   if (hasNoContainerYet(state, own)) return { kind: 'too-late', to: rival.row.origin };
   if (!claimStatus(state, own).counts) return null;
@@ -129,7 +129,7 @@ function drainedAway(state: State, service: Service, view: SlotView, own: ClaimE
   // A finished job waits until another host takes over its record (rule D11). A command of `shoal run` is run to its end here
   // (rule D13).
   if (own.body.finished || isOneOff(service) || isAtWork(service, own.body)) return null;
-  // The other tasks with which it lives have to move first.
+  // The leader of the task's group is still on this host, and has to move first.
   if (isWithLeader(state, view.slot)) return null;
   // The only host that can take the task may not have been heard yet (rule C3).
   if (!isEverybodyHeard(state)) return null;

@@ -1,7 +1,7 @@
 /**
- * Services at rest, which are not evaluated, to save time. Such a service has no open slot, or no host can take the open
- * ones, and this host keeps what it holds. Nothing follows until its rows or the view of the hosts change, or a deadline
- * passes.
+ * Tracks idle services, which are not evaluated, to save time. An idle service has no open slot that a host
+ * can take, and this host keeps its claims. It stays idle until its rows or the view of the hosts change, or
+ * a deadline passes.
  */
 
 import type { ClaimEntry } from '../claims/order.ts';
@@ -19,11 +19,14 @@ import { canBid } from './auction.ts';
 import { mayPassOn } from './pass-on.ts';
 import { desiredSlots, type SlotView, viewSlot } from './slots.ts';
 
-/** The facts by which the service was found at rest. Once any of them changes, the service is evaluated again. */
+/**
+ * The facts at the time when the service was found idle. Once any of them changes, the service is evaluated
+ * again.
+ */
 export interface Rest {
   service: Service;
   view: View;
-  /** count of changes to its claims; while it waits for room, count of changes to all rows */
+  /** count of changes to the service's claims; while it waits for capacity, count of changes to all rows */
   changedAt: number | undefined;
   /** slots are open, but no host can take them */
   isWaiting: boolean;
@@ -44,7 +47,10 @@ export function isAtRest(state: State, service: Service): boolean {
 const changedAt = ({ table }: State, service: Service, isWaiting: boolean): number | undefined =>
   isWaiting ? table.changes : table.claimsChangedAt.get(service.id);
 
-/** Notes after an evaluation whether the service is at rest. No service is, before this host takes part in auctions. */
+/**
+ * Notes after an evaluation whether the service is idle. No service is idle before this host takes part in
+ * auctions.
+ */
 export function noteRest(state: State, service: Service): void {
   state.atRest.delete(service.id);
   if (!state.local.isReady) return;
@@ -99,8 +105,8 @@ const hasNoTaker = (state: State, service: Service): boolean =>
   ![...state.local.failures.values()].some(({ slot }) => slotService(slot) === service.id);
 
 /**
- * Returns when the status of a claim changes merely because time passes. Everything else that changes it also changes the
- * view.
+ * Returns the time at which the status of a claim changes by timeout. Every other change of the status also
+ * changes the view.
  */
 function statusEndsAt(state: State, entry: ClaimEntry): Millis {
   if (entry.body.run === RUN.released) return Number.POSITIVE_INFINITY;

@@ -1,4 +1,6 @@
-/** Decides whether a service goes back by itself after a failed update, and to which version (rule C24). */
+/**
+ * Decides whether a service rolls back automatically after a failed update, and to which version (rule C24).
+ */
 
 import { hostBody, hostName, hostState, liveHosts } from '../membership/view.ts';
 import { RUN } from '../records/claim.ts';
@@ -12,8 +14,8 @@ import type { State } from '../state.ts';
 import type { Millis } from '../time.ts';
 
 /**
- * Returns the former version that most tasks still run. Otherwise an update that replaces another failed one would return to that.
- * Null: no former version is kept.
+ * Returns the former version that most tasks still run. Otherwise two failed updates in a row would roll back
+ * to the first failed version. Null: no former version is kept.
  */
 export function versionBefore(state: State, service: Service): Generation | null {
   const kept = keptGenerations(state.table, service.id);
@@ -28,13 +30,13 @@ export function versionBefore(state: State, service: Service): Generation | null
 }
 
 interface Obstacle {
-  /** in words */
+  /** the reason, as shown to the user */
   why: string;
-  /** when it is over even if nothing else changes */
+  /** when the obstacle expires, even if nothing else changes */
   until: Millis;
 }
 
-/** Returns why a service does not go back now although its update has failed; null: nothing speaks against that. */
+/** Returns why a service does not roll back now although its update has failed; null: it may roll back. */
 export function obstacleToReturn(state: State, service: Service): Obstacle | null {
   const older = liveHosts(state).find((host) => !hostBody(state, host)?.meets?.includes(UPDATES));
   if (older !== undefined)
@@ -49,8 +51,8 @@ export function obstacleToReturn(state: State, service: Service): Obstacle | nul
 const MISSING = new Set<ReturnType<typeof hostState>>(['failed', 'suspect', 'unknown']);
 
 /**
- * Finds hosts that ran tasks of the service and were lost a short while ago. The mesh may be parted, and the new version may only
- * fail for that.
+ * Finds hosts that ran tasks of the service and were lost a short while ago. The new version may be failing
+ * only because of a network partition.
  */
 function missingHosts(state: State, { id }: Service): Obstacle[] {
   const hosts = entriesOfService(state.table, id)

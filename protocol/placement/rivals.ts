@@ -12,8 +12,8 @@ import type { State } from '../state.ts';
 type Port = ClaimBody['ports'][number];
 
 /**
- * Tries the published port, and on the flat network also the container's own address. One answer is enough, since firewalls
- * between hosts may let only one of the two through.
+ * Tries the published port, and on the overlay network also the container's own address. One answer is
+ * enough, since firewalls between hosts may let only one of the two through.
  */
 export function probeRival(state: State, rival: Entry<ClaimBody>, claim: string, port: Port): void {
   const { origin: host } = rival.row;

@@ -27,8 +27,8 @@ export interface UpdateFailures {
 }
 
 /**
- * The slots whose new task has failed, as stewards have noted. They are forgotten once an operator writes anew how the service is
- * updated.
+ * Returns the slots whose new task has failed, as noted by stewards. The failures are forgotten once an
+ * operator writes the service's update settings again.
  */
 export function updateFailures({ table }: State, service: Service): UpdateFailures {
   const config = configStamp(table, service);
@@ -51,9 +51,9 @@ export function isGivenUp(service: Service, failed: number, tasks: number): bool
 }
 
 /**
- * Returns true if claims of this generation run what the service wants in this slot. An older generation with the same
- * content counts as well (rule C23), until a later update is complete or a steward lets the slot move. Stewards of 0.1.0 do
- * the latter, since they compare no content.
+ * Returns true if claims of this generation run what the service wants in this slot. An older generation with
+ * the same content counts as well (rule C23), until a later update is complete or a steward lets the slot
+ * move. Stewards of 0.1.0 let such slots move, since they do not compare content.
  */
 export function isWantedIn(state: State, service: Service, slot: Slot, generation: Generation): boolean {
   const former = formerInSlot(state, service, slot);
@@ -66,7 +66,7 @@ export function isWantedIn(state: State, service: Service, slot: Slot, generatio
   );
 }
 
-/** The service as this slot runs it: in its former version if the slot has returned to that. */
+/** Returns the service as this slot runs it: in its former version if the slot has rolled back. */
 export function serviceInSlot(state: State, service: Service, slot: Slot): Service {
   const generation = formerInSlot(state, service, slot);
   const spec = generation === null ? null : specOf(state.table, service, generation);
@@ -74,24 +74,30 @@ export function serviceInSlot(state: State, service: Service, slot: Slot): Servi
 }
 
 /**
- * Returns true if a slot has returned to its former version. The update then stops. Otherwise it would interrupt one task after the
- * other (rule D8).
+ * Returns true if a slot has rolled back to its former version. The update then stops. Otherwise it would
+ * interrupt one task after the other (rule D8).
  */
 export const isStopped = (state: State, service: Service): boolean =>
   service.slots.some((slot) => formerInSlot(state, service, slot) !== null);
 
-/** Returns true if the old version made way for a new one that writes the same volumes, and returns if that one fails (rule D8). */
+/**
+ * Returns true if this old version was stopped for a new one that writes the same volumes. It starts again if
+ * the new version fails (rule D8).
+ */
 export const mayReturn = ({ body }: ClaimEntry): boolean =>
   body.run === RUN.released && body.reason?.kind === 'data-needed';
 
-/** Returns true if the holder of the slot may still go back to the old version. */
+/** Returns true if the holder of the slot may still roll back to the old version. */
 export const isUnsure = (
   { table }: State,
   { slot, holder }: { slot: Slot; holder: ClaimEntry | undefined },
 ): boolean =>
   entriesOf(table, 'claim', slot).some((old) => old.row.origin === holder?.row.origin && mayReturn(old));
 
-/** The generation to which this slot has returned because the wanted one did not get healthy; null: none (rule D8). */
+/**
+ * Returns the generation to which this slot has rolled back because the wanted one did not get healthy, or
+ * null (rule D8).
+ */
 export function formerInSlot(state: State, service: Service, slot: Slot): Generation | null {
   if (!writesVolumes(service)) return null;
   for (const { row, body } of entriesOf(state.table, 'claim', slot))

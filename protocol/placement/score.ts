@@ -10,14 +10,14 @@ import type { Candidate, Item, Packing } from './constraints/filter.ts';
 const WEIGHT = { spread: 0.5, tasks: 0.2, memory: 0.15, cpu: 0.15 };
 /** For tasks with reservations. A tight fit adds up to 0.18. */
 const RESERVING_WEIGHT = { spread: 0.4, level: 0.24, measured: 0.12, tasks: 0.05 };
-/** Hosts are filled to this multiple of the mean, and nearly to the brim once the mesh is crowded. */
+/** Hosts are filled to this multiple of the mean share, and almost completely once the mesh is crowded. */
 const ABOVE_MEAN = 1.1;
 const CROWDED = 0.6;
 const FULLEST = 0.97;
 const STEPS = 8;
 /** Lowers the score of a host that must first stop the older container of this slot, since both need the same port. */
 const STOP_FIRST_FACTOR = 0.4;
-/** Lowers the score of all hosts but the one on which the tasks run that would have to follow. */
+/** Lowers the score of a host if the task's followers run elsewhere and would have to move. */
 const MOVES_OTHERS_FACTOR = 0.2;
 
 export function scoreOf(candidate: Candidate, item: Item): number {
@@ -48,7 +48,10 @@ function byLoad(candidate: Candidate, item: Item): number {
   );
 }
 
-/** Of the hosts that stay within the level, the one with least room left is best. If none does, the emptiest is (rule C44). */
+/**
+ * Prefers the host with the least free capacity among the hosts that stay within the packing level. If no
+ * host stays within it, the emptiest is best (rule C44).
+ */
 function byReservations(candidate: Candidate, item: Item): number {
   const { spread, level: levelWeight, measured, tasks } = RESERVING_WEIGHT;
   const own = candidate.tasksOf.get(item.service) ?? 0;
@@ -64,7 +67,7 @@ function byReservations(candidate: Candidate, item: Item): number {
   );
 }
 
-/** Returns 1 if the task fills the host, and a third if as much room is left as a mean host has. */
+/** Returns 1 if the task fills the host, and a third if the capacity of a whole mean host stays free. */
 function tightness(host: Candidate, item: Item, mean: Packing): number {
   const memory = share(
     Math.max(0, host.memoryBytes - host.usedMemoryBytes - item.memoryBytes),

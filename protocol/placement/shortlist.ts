@@ -23,7 +23,7 @@ const byHash = (a: Ranked, b: Ranked): number =>
 interface Field {
   readonly candidates: readonly Candidate[];
   readonly hosts: readonly string[];
-  /** slots that a host has a task of already: their scores differ from those of other slots */
+  /** slots that already have a task on some host: their scores differ from the scores of other slots */
   readonly held: ReadonlySet<Slot>;
   readonly scores: number[];
   /** the number of each host's tasks when its score was computed */
@@ -39,8 +39,8 @@ export const createField = (candidates: readonly Candidate[]): Field => ({
 });
 
 /**
- * Returns the first `count` hosts by rank and by hash of those that can take the task. Null: all hosts must be looked at, since
- * there are few, none of them is fit, or their scores depend on each other.
+ * Among the hosts that can take the task, returns the first `count` by rank and by hash. Null: the caller
+ * must check all hosts, since there are few, none is fit, or their scores depend on each other.
  */
 export function shortlist(field: Field, item: Item, count: number): Candidate[] | null {
   const { candidates, hosts } = field;

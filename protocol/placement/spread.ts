@@ -7,12 +7,15 @@ import type { Candidate, Item } from './constraints/filter.ts';
 export const othersOn = ({ slots }: Candidate, { service, slot }: Item): number =>
   [...slots].filter((other) => other !== slot && slotService(other) === service).length;
 
-/** One task more lowers the score by so much, for the first and the second attribute. That must outweigh the load of hosts. */
+/**
+ * Each extra task in a zone lowers the score by this weight, for the first and the second attribute. The
+ * weights must outweigh the load of hosts.
+ */
 const WEIGHTS = [400, 20];
 
 /**
- * Returns for each host what its score is multiplied by: 1 if no other zone has fewer tasks of the service. Such hosts are preferred, but
- * others may bid too, since these may fail to start the task.
+ * Returns for each host what its score is multiplied by: 1 if no other zone has fewer tasks of the service.
+ * The remaining hosts may still bid, since the preferred hosts may fail to start the task.
  */
 export function spreadFactors(
   candidates: readonly Candidate[],

@@ -1,4 +1,7 @@
-/** Keeps up to date what services have reached that others wait for, and wakes those (rule C25). */
+/**
+ * Tracks the state of the services named in `depends_on`, and wakes the services that wait for them (rule
+ * C25).
+ */
 
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
@@ -16,14 +19,17 @@ import type { Standing } from './order.ts';
 import { wantedClaims } from './rollout-rows.ts';
 import { desiredSlots, publishedClaim, viewSlot } from './slots.ts';
 
-/** Stores a service that was read anew. Without the note on its dependencies, it would wait for these for ever. */
+/**
+ * Stores a service that was read anew, and records its dependencies. Otherwise it would wait for them for
+ * ever.
+ */
 export function learnService(state: State, service: Service): void {
   const before = state.services.get(service.id);
   state.services.set(service.id, service);
   noteDependencies(state, before, service);
 }
 
-/** Notes for which others a service waits. `after` is undefined if it was removed. */
+/** Records the service's `depends_on` targets. `after` is undefined if the service was removed. */
 export function noteDependencies(
   state: State,
   before: Service | undefined,
@@ -43,7 +49,7 @@ export function noteDependencies(
   if (name !== undefined && before?.ownName !== after?.ownName) refreshStanding(state, name);
 }
 
-/** A service that was removed keeps nobody waiting. */
+/** A removed service counts as meeting every condition, so that no service waits for it. */
 const REMOVED: Standing = {
   service_started: true,
   service_healthy: true,
@@ -52,7 +58,10 @@ const REMOVED: Standing = {
   isUpdating: false,
 };
 
-/** Computes anew what the service of this name has reached. If that has changed, the services that wait for it are evaluated. */
+/**
+ * Recomputes which conditions the named service meets. If they have changed, the services that wait for it
+ * are evaluated.
+ */
 export function refreshStanding(state: State, name: string): void {
   const { dependants, standings } = state.order;
   const waiting = dependants.get(name);
@@ -76,9 +85,10 @@ export function refreshStanding(state: State, name: string): void {
 }
 
 /**
- * One task that runs, or is healthy, is enough: names lead to it, and another one may lack a host for long. Jobs are complete when all
- * tasks are. A service without tasks, as when it is scaled to 0, keeps nobody waiting. `asked`: what others want to know. The rest is
- * false, since it takes a look at every task.
+ * Returns the conditions that a service meets. One running or healthy task is enough: DNS answers with it,
+ * and another task may lack a host for long. A job is complete when all its tasks are. A service without
+ * tasks, as when scaled to 0, meets every condition. `asked`: the dependencies on this service. Fields that
+ * need a pass over all tasks stay false unless a dependency asks for them.
  */
 function standingOf(state: State, service: Service, asked: readonly Dependency[]): Standing {
   const slots = desiredSlots(state, service);
@@ -101,8 +111,9 @@ function standingOf(state: State, service: Service, asked: readonly Dependency[]
 }
 
 /**
- * When a host has got its power back, others hear it a moment before they get its new record and claims. Until then its claims may be
- * about containers that have ended with the power.
+ * Returns false if the claim may date from before its host's restart. After a power cut, a host's heartbeats
+ * arrive a moment before its new record and claims. Until then its claims may describe containers that are
+ * gone.
  */
 function isOfPresentStart(state: State, { row: { origin } }: ClaimEntry): boolean {
   const [body, peer] = [hostBody(state, origin), state.membership.peers.get(origin)];
@@ -124,8 +135,8 @@ const isUpdating = (state: State, service: Service): boolean =>
   });
 
 /**
- * Returns the name of the service whose update comes first: this one is to restart after it, and one command has ordered both (rule
- * C26). Null: none, or that update is complete.
+ * Returns the dependency whose update must finish first: it has `restart: true`, and one command has updated
+ * both services (rule C26). Null: there is none, or its update is complete.
  */
 export function updatedBefore(state: State, { dependsOn, generation }: Service): string | null {
   for (const { service, restart } of dependsOn) {

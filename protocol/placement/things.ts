@@ -1,6 +1,7 @@
 /**
- * Finds out which of the things that services need this host lacks: files, devices, runtimes, processors. Other hosts read that in
- * its host record, so the task goes at once to a host that has them (rule C30).
+ * Finds out which host requirements of services this host lacks: files, devices, runtimes, processors. Other
+ * hosts read the result in the host record, so a task goes at once to a host that meets its requirements
+ * (rule C30).
  */
 import type { EngineEvent, Thing } from '../engine.ts';
 import { publishHost } from '../membership/self.ts';
@@ -29,14 +30,17 @@ export function onLooked(state: State, { things, missing }: Extract<EngineEvent,
     const isHere = !missing.includes(thing);
     if (known.get(thing) === isHere) continue;
     known.set(thing, isHere);
-    // Services that waited for this answer may count as at rest.
+    // Services that waited for this answer may count as idle.
     state.atRest.clear();
     state.dirty.all = true;
   }
   publishHost(state);
 }
 
-/** Looks again, since devices are plugged in and files are copied. Forgets what no service needs any more. */
+/**
+ * Checks the requirements again, since devices get plugged in and files get copied. Forgets requirements that
+ * no service has any more.
+ */
 export function lookAgain(state: State): void {
   const { local, now } = state;
   const { known, asked } = local.things;

@@ -1,4 +1,7 @@
-/** Tells where a task has to run because it lives together with others (rule C40). Their leader decides, and they follow it. */
+/**
+ * Tells where a task has to run because it is co-located with other tasks (rule C40). The leader of the group
+ * is placed first, and the other tasks follow it.
+ */
 import { compareClaims } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
 import type { HostId } from '../identity.ts';
@@ -30,7 +33,10 @@ export function leaderElsewhere(state: State, host: HostId, slot: Slot): string 
     : `lives together with ${name} on ${hostName(state, place)}`;
 }
 
-/** Returns true if a task was left behind by its leader. It serves until it has followed. */
+/**
+ * Returns true if the task's leader has moved to another host. The task serves until its replacement runs
+ * there.
+ */
 export function isLeftBehind(state: State, slot: Slot, host: HostId): boolean {
   const leader = leaderOf(state, slot);
   const place = leader === slot ? null : hostOfSlot(state, leader);
@@ -43,7 +49,10 @@ export function isWithLeader(state: State, slot: Slot): boolean {
   return leader !== slot && hostOfSlot(state, leader) === state.self;
 }
 
-/** The host on which tasks run that live with this one. Null: none runs, or the task lives alone. */
+/**
+ * Returns the host on which tasks of this slot's group run. Null: none of them runs, or the slot has no
+ * group.
+ */
 export function hostOfOthers(state: State, slot: Slot): HostId | null {
   for (const one of state.groups.get(slot) ?? []) {
     const host = hostOfSlot(state, one);

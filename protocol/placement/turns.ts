@@ -6,8 +6,9 @@ import type { State } from '../state.ts';
 import { wantedClaims } from './rollout-rows.ts';
 
 /**
- * Returns the slots that wait for their turn. The first slots that have not finished may run, and these are the same on every host that
- * holds the same rows. A host that lacks some sees fewer slots as finished, and lets none run too early.
+ * Returns the slots that wait for their turn. The first slots that have not finished may run, and hosts with
+ * the same rows choose the same slots. A host that lacks rows sees fewer slots as finished, so it starts none
+ * too early.
  */
 export function slotsInQueue(state: State, service: Service): ReadonlySet<Slot> {
   if (!hasQueue(service)) return NONE;

@@ -47,7 +47,10 @@ const RELEASES = {
   'port-needed': {},
   /** the new version must not write the volumes while this task still does */
   'data-needed': {},
-  /** it did not get healthy, and the version before has the volumes again; `to`: its generation */
+  /**
+   * the new version did not get healthy, and the previous version has the volumes again; `to`: the previous
+   * generation
+   */
   'put-back': { to: text(80) },
   /** two hosts ran the task; the other one had it first and was reached */
   yielded: { to: host },
@@ -69,12 +72,15 @@ const RELEASES = {
 };
 
 const WAITS = {
-  /** follows a failure, as above; `isJob`: the container ended well, but the service sets no restart policy */
+  /**
+   * follows a failure, which the claim names in `lastFailure`; `isJob`: the container ended well, but the
+   * service sets no restart policy
+   */
   'starts-again': { pauseMs: integer(), isJob: optional(flag) },
   'given-up': { restarts: integer() },
-  /** `service`: name of another one, which must first run, be healthy or have finished */
+  /** `service`: name of a dependency, which must first run, be healthy or have finished */
   'waits-for': { service: text(80), condition: oneOf(...CONDITIONS), isMissing: optional(flag) },
-  /** its update follows that of another service, which it depends on */
+  /** this service's update waits for the update of a dependency */
   follows: { service: text(80) },
   resumed: {},
   /** the container ended before its successor with a new address was ready */

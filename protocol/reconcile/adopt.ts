@@ -1,7 +1,7 @@
 /**
- * Compares this host's claims with the inventory of its engine. Running containers are taken over, so that a restart of the
- * agent changes nothing. After another boot the host resumes its own slots, but only once it has heard the others (rules C3,
- * C4).
+ * Compares this host's claims with the inventory of its engine. Running containers are taken over, so that a
+ * restart of the agent changes nothing. After another boot the host resumes its own slots, but only once it
+ * has heard the other hosts (rules C3, C4).
  */
 
 import type { ClaimEntry } from '../claims/order.ts';
@@ -32,7 +32,8 @@ import { pull } from './work.ts';
 export function adoptInventory(state: State, containers: ObservedContainer[]): void {
   const before = state.local.containers;
   state.local.containers = new Map(containers.map((container) => [container.name, container]));
-  // No event follows for an end that the inventory has told, and services at rest are evaluated only for slots that are marked.
+  // Mark the slots of changed containers: the engine sends no event for a change that the inventory shows,
+  // and idle services are evaluated only for marked slots.
   for (const { name, claim, state: was } of before.values())
     if (state.local.containers.get(name)?.state !== was) state.dirty.slots.add(splitClaimId(claim).slot);
   for (const name of state.local.ending.keys())
@@ -82,7 +83,7 @@ function matchClaim(state: State, entry: ClaimEntry): void {
 const isOfThisBoot = (state: State, entry: ClaimEntry): boolean =>
   entry.body.boot === state.facts.boot && entry.body.engineStart === state.local.engine?.startId;
 
-/** Returns the work on a claim whose container is there already. */
+/** Returns the work record for a claim whose container already exists. */
 const idleWork = (entry: ClaimEntry, container: string): Work => ({
   slot: entry.row.id,
   generation: entry.row.group,
@@ -104,8 +105,8 @@ export function resumeWhenReady(state: State): void {
 }
 
 /**
- * Returns true once this host has compared its rows with others, or has waited long enough. From then on it takes part in
- * auctions.
+ * Returns true once this host has compared its rows with other hosts, or has waited long enough. From then on
+ * it takes part in auctions.
  */
 export function noteReady(state: State): boolean {
   const isReadyNow = mayResume(state);
@@ -125,14 +126,15 @@ function mayResume(state: State): boolean {
   const aliveMs = state.now - state.membership.startedAt;
   const { resumeAloneMs, loneVerdictMs } = state.config.tunables;
   if (aliveMs >= loneVerdictMs) return true;
-  // After a lost store this host knows no others, but containers of unknown services show that there were some.
+  // After a lost store this host knows no other hosts, but containers of unknown services show that it had
+  // peers.
   if (isOnlyMember(state) && !runsUnknownService(state)) return true;
   if (state.gossip.peers.size === 0) return aliveMs >= resumeAloneMs;
-  // Rows held aside may be the newest specifications. Neighbours soon show whether the clock of this host is behind (rule
-  // R13).
+  // Rows that were set aside for their future stamps may be the newest specifications. Neighbours soon show
+  // whether this host's clock is behind (rule R13).
   if (state.table.aside.size > 0) return false;
-  // A host that ran tasks before its boot waits for all its neighbours. The first one may have returned just now as well,
-  // with rows as old.
+  // A host that ran tasks before its boot waits for all its neighbours. The first neighbour may have just
+  // rebooted too, with equally old rows.
   const hasPast = claimsOfHost(state, state.self).some(
     (e) => e.body.run >= RUN.started && !isOfThisBoot(state, e),
   );
@@ -170,7 +172,7 @@ function matchLateClaim(state: State, entry: ClaimEntry): void {
  * heard yet has replaced the claim.
  */
 function resumeClaim(state: State, service: Service, entry: ClaimEntry): boolean {
-  // Containers that run come first: the store may be older than they are (rule C18).
+  // Adopt running containers first: the store may be older than they are (rule C18).
   adoptUnclaimed(state);
   const view = viewSlot(state, service, entry.row.id);
   const isDesiredHere = isDesired(state, service, entry.row.id);

@@ -45,10 +45,11 @@ export function onEngineEvent(state: State, event: EngineEvent): void {
     case 'started':
     case 'changed':
       state.local.containers.set(event.container.name, event.container);
-      // An ended container may be kept (rule C19), so no `gone` follows. Names and networks must forget its address now.
+      // An ended container may be kept (rule C19), so no `gone` follows. DNS and the network must forget its
+      // address now.
       if (event.container.state === 'exited') state.dirty.slots.add(splitClaimId(event.container.claim).slot);
       if (!isGathered) onContainer(state, event.container);
-      // Its volumes may be folders that other tasks read.
+      // Check the host requirements again: the container's volumes may be folders that other tasks mount.
       state.local.things.lookAt = 0;
       break;
     case 'gone':
@@ -71,8 +72,8 @@ function onDown(state: State, reason: string): void {
 }
 
 /**
- * Keeps the list of containers up to date on a read-only host, so that its names stay right. Nothing else follows there (rule
- * V19).
+ * Keeps the list of containers up to date on a read-only host, so that its DNS answers stay right. Such a
+ * host takes no other action (rule V19).
  */
 export function watchContainers({ local, dirty }: State, event: EngineEvent): void {
   switch (event.event) {

@@ -8,8 +8,8 @@ import type { Millis } from '../time.ts';
 import type { Failures } from './local.ts';
 
 /**
- * `ended well`: the container ended with code 0, but its restart policy wants it to run. It pauses like the others, and does
- * not count towards a crash loop.
+ * `ended well`: the container ended with code 0, but its restart policy wants it to run. The task pauses as
+ * after any failure, but this does not count towards a crash loop.
  */
 export type FailureKind = 'crash' | 'ended well' | 'no start';
 

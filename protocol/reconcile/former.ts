@@ -11,7 +11,7 @@ import { log, type State } from '../state.ts';
 /** Pause before the next move to another address, since the cause of the failure may pass. */
 const PAUSE_MS = 30_000;
 
-/** Gives the work its old container back if that still runs, and returns true then. */
+/** Switches the task back to its old container if that still runs, and returns true in that case. */
 export function keepFormer(state: State, work: Work, reason: Failure): boolean {
   const { replaces } = work;
   work.replaces = undefined;

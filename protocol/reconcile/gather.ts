@@ -1,4 +1,7 @@
-/** Gathers containers of one service that start one after the other, so that their claims are written together (rule C45). */
+/**
+ * Batches containers of one service that start one after the other, so that their claims are written together
+ * (rule C45).
+ */
 
 import type { Work } from '../claims/work.ts';
 import { ownClaim } from '../claims/write.ts';
@@ -17,15 +20,19 @@ export function gather(state: State, container: ObservedContainer): boolean {
   const work = state.local.work.get(container.claim);
   if (work?.container !== container.name || container.state !== 'running' || !mayWait(state, work))
     return false;
-  // Heartbeats leave on the full second. If rows were under way at that moment, digests would differ and start a repair.
+  // Write between two heartbeats, which leave on the full second. Rows in transit at that moment would make
+  // digests differ and start a repair.
   const { gatherMs } = state.config.tunables;
   work.dueAt = state.now + untilRoundMs(state.wall + gatherMs / 2, gatherMs);
-  // The container may ask for names at once, so DNS has to know its address.
+  // The container may send DNS queries at once, so DNS has to know its address.
   state.dirty.slots.add(work.slot);
   return true;
 }
 
-/** True if the task replaces none, names lead to its service already, and more tasks of that service are being started here. */
+/**
+ * True if the task replaces no other task, DNS already answers for its service, and more tasks of that
+ * service are starting here.
+ */
 function mayWait(state: State, work: Work): boolean {
   const service = state.services.get(slotService(work.slot));
   if (!service || !isUnderWay(work) || isUrgent(state, service, work)) return false;
@@ -37,8 +44,8 @@ function mayWait(state: State, work: Work): boolean {
 }
 
 /**
- * True if something depends on the claim's container: a task that may finish would run again if the agent ended meanwhile, the
- * records of volumes are written with the claim, and tasks that live with this one wait for it.
+ * True if the claim must be written at once. A task that may finish would run again if the agent ended
+ * meanwhile. Volume records are written with the claim, and co-located tasks wait for it.
  */
 function isUrgent(state: State, service: Service, { slot }: Work): boolean {
   const mayFinish =
@@ -48,7 +55,7 @@ function isUrgent(state: State, service: Service, { slot }: Work): boolean {
 
 const isUnderWay = (work: Work): boolean => work.phase === 'starting' && !isGathered(work);
 
-/** A start has no time at which it is due until its container is gathered. */
+/** A starting task has a finite `dueAt` only once its container is in a batch. */
 const isGathered = ({ phase, dueAt }: Work): boolean =>
   phase === 'starting' && dueAt < Number.POSITIVE_INFINITY;
 

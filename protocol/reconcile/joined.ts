@@ -13,7 +13,10 @@ export interface Joined {
   container: ObservedContainer;
 }
 
-/** Null: one of the containers does not run yet. `isSteady`: those that still become healthy do not count. */
+/**
+ * Returns the containers that the task joins; null: one of them does not run yet. `isSteady`: count only
+ * healthy containers.
+ */
 export function joinedBy(state: State, service: Service, slot: Slot, isSteady = false): Joined[] | null {
   const joins = joinsOf(service.spec);
   const joined = joins.flatMap((join): Joined[] => {
@@ -54,12 +57,12 @@ function containerHere(
     .sort((a, b) => (a.row.group > b.row.group ? -1 : 1));
   if (!latest || (isSteady && latest.body.run !== RUN.healthy)) return undefined;
   const container = state.local.containers.get(latest.body.container ?? '');
-  // A container that only holds files may have ended well.
+  // A container that only provides volumes may have finished already.
   const isUsable = container?.state === 'running' || (part === 'volumes' && latest.body.finished);
   return isUsable ? container : undefined;
 }
 
-/** Names these containers to Docker. */
+/** Adds the joined containers to Docker's options: `NetworkMode`, `PidMode`, `IpcMode` and `VolumesFrom`. */
 export function withJoined(options: ContainerOptions, joined: readonly Joined[]): ContainerOptions {
   const modeOf = (part: Join['part']): string | undefined => {
     const name = joined.find(({ join }) => join.part === part)?.container.name;

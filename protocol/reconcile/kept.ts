@@ -1,13 +1,17 @@
 /**
- * Ended containers that stay, so that what they wrote can be read: the last one of each slot on this host. A kept container
- * goes when a later one of its slot has ended, when its service is removed, or when the host's disk gets tight (rule C19).
+ * Keeps the last ended container of each slot on this host, so that its logs can be read. A kept container is
+ * removed when a later one of its slot has ended, when its service is removed, or when the host's disk gets
+ * tight (rule C19).
  */
 import type { ObservedContainer } from '../engine.ts';
 import type { Disk } from '../load.ts';
 import { type Slot, slotService, splitClaimId } from '../slot.ts';
 import type { State } from '../state.ts';
 
-/** Names of the ended containers that stay. Slots are read from the containers' labels, so this holds after any restart. */
+/**
+ * Names of the ended containers that stay. Slots are read from the containers' labels, so this works after
+ * any restart.
+ */
 export function keptContainers(state: State): Set<string> {
   const last = new Map<Slot, ObservedContainer>();
   for (const container of state.local.containers.values()) {

@@ -18,7 +18,7 @@ export interface Failures {
   retryAt: Millis;
 }
 
-/** A container that has lost its claim: names leave it out first, then it is stopped (rule C13). */
+/** A container that has lost its claim: DNS leaves it out first, then it is stopped (rule C13). */
 interface Ending {
   claim: ClaimId;
   stopAt: Millis;
@@ -42,7 +42,7 @@ interface Rebalancing {
   offers: Map<ClaimId, Offer>;
   /** this host offers nothing before this time */
   offerAt: Millis;
-  /** count of changes to the table at which no host had an offer; null: look again */
+  /** count of changes to the table at which no host had an offer; null: check again */
   lookedAt: number | null;
 }
 
@@ -56,22 +56,23 @@ export interface LocalState {
   fetching: Set<string>;
   /** images that were present, with the time when that was seen */
   images: Map<string, Millis>;
-  /** images that this host keeps a copy of, with the time when it last looked for it */
+  /** images that this host keeps a copy of, with the time of the last check */
   keptImages: Map<string, Millis>;
   work: Map<ClaimId, Work>;
   ending: Map<string, Ending>;
   /** failures by claim, for pauses and crash loops; a new version of a service begins without any */
   failures: Map<ClaimId, Failures>;
-  /** what services need of this host: whether it is here, which answers are awaited, and when to look again */
+  /** host requirements of services: which are met here, which checks are pending, and when to check again */
   things: { known: Map<Thing, boolean>; asked: Set<Thing>; lookAt: Millis };
   usage: { cpuMille: number; memoryMille: number; disks: DiskSpace[] };
   /**
-   * epoch to take once it is known what runs here, since other hosts hold rows of this host that its store has lost (rule R5)
+   * epoch to begin once the inventory is known, because other hosts have rows of this host that its store has
+   * lost (rule R5)
    */
   nextEpoch: number | null;
-  /** this host may act on its rows: others were heard, or nobody answered for a while (rule C3) */
+  /** this host may act on its rows: other hosts were heard, or nobody answered for a while (rule C3) */
   isReady: boolean;
-  /** count of changes to the table at which no claim was left to resume; null: look again */
+  /** count of changes to the table at which no claim was left to resume; null: check again */
   resumedAt: number | null;
   /** whether this host has reached a rival, which it must before it gives way (rule C10) */
   reached: Map<string, boolean>;

@@ -1,6 +1,6 @@
 /**
- * Stops containers that use what a new one needs alone: a port of the host, or the volumes of its slot. All others run on until
- * their successor serves.
+ * Stops containers that use a resource which a new container needs exclusively: a host port, or the volumes
+ * of its slot. All other containers run on until their successor serves.
  */
 
 import type { Work } from '../claims/work.ts';
@@ -18,7 +18,10 @@ import { writesVolumes } from '../volumes/of-slot.ts';
 import { failWork } from './failed.ts';
 import { stopGraceOf } from './plan.ts';
 
-/** Returns true if the container can start now. Otherwise those in its way are being stopped: ask again later. */
+/**
+ * Returns true if the container can start now. Otherwise the containers that block it are being stopped: call
+ * again later.
+ */
 export function isClear(state: State, service: Service, work: Work, plan: ContainerPlan): boolean {
   const writes = writesVolumes(service);
   if (writes && isAnyStarting(state, work)) return false;
@@ -39,8 +42,8 @@ export function isClear(state: State, service: Service, work: Work, plan: Contai
 const slotOfContainer = ({ claim }: Pick<ObservedContainer, 'claim'>): Slot => splitClaimId(claim).slot;
 
 /**
- * Returns true while another container of the slot may be starting: the engine has not reported it yet, and it could write the same
- * volumes. Has it stopped first.
+ * Returns true while another container of the slot may be starting: the engine has not reported it yet, and
+ * it could write the same volumes. Schedules the stop of such a container.
  */
 function isAnyStarting(state: State, work: Work): boolean {
   const { local, config, now } = state;
@@ -58,7 +61,8 @@ function isAnyStarting(state: State, work: Work): boolean {
 }
 
 /**
- * If one of the containers belongs to another slot, this task fails instead, since the other one was there first.
+ * Stops the blocking containers. If one of them belongs to another slot, this task fails instead, since that
+ * container was there first.
  */
 function makeWay(
   state: State,
@@ -72,7 +76,8 @@ function makeWay(
     failWork(state, work, entry, { kind: 'port-held' }, 'no start');
     return;
   }
-  // The old container stops before the new one starts, so remove it from the claim: no name may lead to it.
+  // The old container stops before the new one starts, so remove it from the claim: DNS must not answer with
+  // it.
   if (entry && work.replaces !== undefined) updateClaim(state, entry, { run: RUN.started, ...NO_CONTAINER });
   work.replaces = undefined;
   for (const older of held) {
@@ -81,8 +86,9 @@ function makeWay(
     const isSound = kind === 'port-needed' || claim?.body.run === RUN.healthy;
     if (claim && older !== work) release(state, claim, { kind: isSound ? kind : 'outdated' });
   }
-  // If the service has other containers that serve, clients get time to forget this one; else every moment counts. A
-  // container of another service is being stopped already, at its own time.
+  // If other containers of the service serve, wait until clients have forgotten this one. Otherwise stop it
+  // now, to keep the downtime short. A container of another service is already being stopped on its own
+  // schedule.
   const service = slotService(work.slot);
   const names = blocking.filter(({ claim }) => slotService(claim) === service).map(({ name }) => name);
   const isServed = isServedWithout(state, service, names);
@@ -90,14 +96,14 @@ function makeWay(
   for (const name of names) stopBy(state, name, stopAt);
 }
 
-/** Returns true if names of the service also lead to containers that are not in the list, such as those of other slots. */
+/** Returns true if DNS also answers for the service with containers outside the list, as of other slots. */
 export const isServedWithout = (state: State, service: string, containers: string[]): boolean =>
   entriesOfService(state.table, service).some(({ row }) => {
     const named = row.kind === 'claim' ? publishedClaim(state, row.id)?.body.container : undefined;
     return typeof named === 'string' && !containers.includes(named);
   });
 
-/** Has a container stopped at the given time, or earlier if that was planned already. */
+/** Schedules the stop of a container for the given time, unless an earlier stop is scheduled. */
 function stopBy(state: State, name: string, stopAt: Millis): void {
   const container = state.local.containers.get(name);
   const ending = state.local.ending.get(name);

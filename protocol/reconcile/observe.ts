@@ -29,7 +29,8 @@ export function onPullFailed(state: State, image: string, reason: string): void 
     const { spec } = serviceOfWork(state, found.service, work);
     return spec.TaskTemplate.ContainerSpec.Image === image ? { work, entry: found.entry } : [];
   });
-  // Images are pulled ahead, so perhaps no task waits for this one. It is pulled again when one does.
+  // Images are pulled ahead, so perhaps no task waits for this image. It is pulled again when a task needs
+  // it.
   if (waiting.length > 0)
     happened(state, { kind: 'image.failed', detail: withoutDigest(image), cause: reason });
   for (const { work, entry } of waiting)
@@ -55,8 +56,8 @@ export function onContainer(state: State, container: ObservedContainer): void {
 }
 
 /**
- * Removes an old container from its claim if it has ended before its successor is healthy. Otherwise names would lead to it
- * for as long as the successor takes.
+ * Removes an old container from its claim if it has ended before its successor is healthy. Otherwise DNS
+ * would answer with it for as long as the successor takes.
  */
 export function dropEndedFormer(state: State, work: Work): void {
   const entry = ownClaim(state, work);
@@ -117,15 +118,18 @@ function onRunning(
 }
 
 /**
- * Notes that this host has the volumes of a container. One of an older version may lack some of the present volumes, and these could
- * not be created any more (rule D2).
+ * Notes that this host has the volumes of a container. Skips containers of older versions: they may lack some
+ * of the present volumes, which could not be created any more once noted (rule D2).
  */
 function noteVolumes(state: State, service: Service, work: Work): void {
   if (isWantedIn(state, service, work.slot, work.generation))
     noteCopies(state, serviceOfWork(state, service, work), work.slot);
 }
 
-/** Ports that are open at another address than the host's own, such as 127.0.0.1, are closed to other hosts. */
+/**
+ * A port that is bound to another address than the host's own, such as 127.0.0.1, is unreachable for other
+ * hosts.
+ */
 function claimPort(state: State, { address, ...port }: ObservedPort): ClaimPort {
   const isOpen = address === undefined || address === listedAddress(state, state.self)?.address;
   return isOpen || port.published === 0
@@ -133,7 +137,10 @@ function claimPort(state: State, { address, ...port }: ObservedPort): ClaimPort 
     : { ...port, published: 0, bound: `${address}:${port.published}` };
 }
 
-/** Ports that every host opens. Other hosts try them while this one's agent is down (rule V3). */
+/**
+ * Returns the ports that are published on every host. Other hosts probe them while this host's agent is down
+ * (rule V3).
+ */
 const entryPorts = ({ spec }: Service): ClaimPort[] =>
   sharedPortsOf(spec).map(({ Protocol = 'tcp', TargetPort, PublishedPort }) => ({
     protocol: Protocol,

@@ -40,7 +40,7 @@ export function containerPlan(
   };
   const fill = filler(state, service, work);
   const options = filledOptions(withVolumes(containerOptions(service.spec), volumes), fill);
-  // Docker refuses resolvers of its own for a container that has the network of another one.
+  // Docker refuses DNS settings for a container that shares the network of another container.
   const hasResolver = !joined.some(({ join }) => join.part === 'network');
   return {
     name: work.container,
@@ -61,7 +61,9 @@ export function containerPlan(
 const filledLabels = (labels: Record<string, string> | undefined, fill: Fill): Record<string, string> =>
   Object.fromEntries(Object.entries(labels ?? {}).map(([key, value]) => [key, fill(value)]));
 
-/** Containers ask the mesh first. Without its DNS on this host they ask the resolvers of their service. */
+/**
+ * Containers use the mesh's DNS first. If this host does not run it, they use the service's `dns` servers.
+ */
 function resolving({ config }: State, service: Service): Pick<ContainerPlan, 'dns' | 'dnsSearch'> {
   const { Nameservers = [], Search = [] } = dnsOf(service.spec);
   const { containerDns, domain } = config;
@@ -129,7 +131,9 @@ const portPlans = (service: Service): PortPlan[] =>
     published: port.PublishedPort ?? 0,
   }));
 
-/** Grace of this container. Its service may be gone by now, or ask for another grace. */
+/**
+ * Returns the container's own stop grace period. Its service may be gone by now, or specify another period.
+ */
 export const stopGraceOf = (state: State, { stopGraceMs }: ObservedContainer): Millis =>
   stopGraceMs ?? state.config.tunables.stopGraceMs;
 

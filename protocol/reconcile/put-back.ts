@@ -1,6 +1,6 @@
 /**
- * Returns to the old version of a task if the new one does not get healthy and both write the same volumes (rule D8). All other
- * tasks still have their old container then, since it only stops once the new one serves.
+ * Rolls a task back to its old version if the new version does not get healthy and both write the same
+ * volumes (rule D8). Other tasks need no such step: their old container runs until the new one serves.
  */
 
 import type { ClaimEntry } from '../claims/order.ts';
@@ -76,7 +76,7 @@ export function keepNew(state: State, work: Work): void {
     updateClaim(state, former, { reason: { kind: 'replaced', by: state.self } });
 }
 
-/** The service as this work runs it: after a failed update, that is its former version. */
+/** Returns the service in the version that this task runs: after a failed update, the former version. */
 export function serviceOfWork(state: State, service: Service, { slot, generation }: Work): Service {
   const inSlot = serviceInSlot(state, service, slot);
   return inSlot.generation === generation ? inSlot : service;

@@ -1,4 +1,7 @@
-/** Moves tasks to hosts that have joined or returned: offers own tasks, accepts those of others, and ends each move (rules C41 to C43). */
+/**
+ * Moves tasks to hosts that have joined or returned: offers own tasks, accepts offers of other hosts, and
+ * ends each move (rules C41 to C43).
+ */
 
 import type { ClaimEntry } from '../claims/order.ts';
 import { updateClaim, writeClaim } from '../claims/write.ts';
@@ -29,7 +32,7 @@ import { pull } from './work.ts';
 const MOST_OFFERS = 8;
 /** The other host has this long to accept an offer, and its healthy container this long to answer this host. */
 const PATIENCE_MS = 10_000;
-/** Pause after a look that found nothing to offer, or after an offer that was not accepted. */
+/** Pause after a check that found nothing to offer, or after an offer that was not accepted. */
 const PAUSE_MS = 5_000;
 
 /** Called once a second. */
@@ -102,7 +105,10 @@ function endOffer(state: State, holder: ClaimEntry, to: HostId, step: Step): voi
   rebalancing.offerAt = state.now + PAUSE_MS;
 }
 
-/** Starts an offered task here if that still evens out the hosts: others may have offered theirs at the same moment. */
+/**
+ * Starts an offered task here if that still evens out the hosts: other hosts may have offered tasks at the
+ * same moment.
+ */
 function accept(state: State, holder: ClaimEntry): void {
   const { id: slot, group: generation, origin: from } = holder.row;
   const service = serviceOf(state, holder);
@@ -120,7 +126,7 @@ function accept(state: State, holder: ClaimEntry): void {
   if (!nomination) return;
   const work = { ...createWork(state, service, view, nomination), generation };
   if (work.reasons) work.reasons.movedFrom = from;
-  // No other host may take the task, so there is no bid and no hold.
+  // No other host may take the task, so there is no bid and no bid delay.
   const body = bidBody(state, service, view, nomination);
   writeClaim(state, slot, generation, {
     ...body,
@@ -179,7 +185,7 @@ function offerTasks(state: State): void {
   if (rebalancing.offers.size === 0) rebalancing.offerAt = state.now + PAUSE_MS;
 }
 
-/** Of many newcomers only the emptiest are tried, which limits the work in a large mesh. */
+/** With many newcomers, only this number of the emptiest are tried. That limits the work in a large mesh. */
 const MOST_TARGETS = 16;
 
 function isOnlyClaim(state: State, service: Service, claim: ClaimEntry): boolean {

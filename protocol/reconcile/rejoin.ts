@@ -1,4 +1,7 @@
-/** Gives a task a new container when one whose network, processes or volumes it uses was replaced (rule C40). */
+/**
+ * Replaces a task's container when the container whose network, processes or volumes it shares was replaced
+ * (rule C40).
+ */
 import type { Work } from '../claims/work.ts';
 import { ownClaim } from '../claims/write.ts';
 import { isWantedIn } from '../placement/rollout-rows.ts';

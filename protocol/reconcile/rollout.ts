@@ -1,6 +1,6 @@
 /**
- * Moves a service to a new generation, by default one slot at a time. The service's steward writes which slots may move, and any
- * other host can take over by these rows (rule C9).
+ * Drives the rolling update of a service, by default one slot at a time. The service's steward writes which
+ * slots may move, and any other host can take over from those rows (rule C9).
  */
 
 import { claimStatus } from '../claims/status.ts';
@@ -47,8 +47,8 @@ export function stewardOf(state: State, service: string): string {
 }
 
 /**
- * Lets the next slots move, if this host is the steward and not too many are still on their way. After the last slot it records that
- * the update is complete.
+ * Lets the next slots move, if this host is the steward and not too many slots are still being replaced.
+ * After the last slot it records that the update is complete.
  */
 export function driveRollout(state: State, service: Service): void {
   if (!state.local.isReady || !hasOldRows(state, service)) return;
@@ -94,7 +94,10 @@ function isBusy(
   return allowed.has(view.slot) && isRecent(state, service, watch, view.slot, pauseMs);
 }
 
-/** The first new task shows for this long whether the version works. If its failure would stop the update, that takes longer. */
+/**
+ * Returns how long the first new task must stay healthy before the update goes on. If a failure would stop
+ * the update, that is at least the `monitor` period.
+ */
 const firstTaskMs = ({ config }: State, { onFailure, monitorMs }: UpdatePolicy): Millis =>
   Math.max(config.tunables.firstTaskMs, onFailure === 'continue' ? 0 : monitorMs);
 
@@ -108,7 +111,7 @@ function noteComplete(state: State, service: Service, { views, policy, watch }: 
   writeUpdate(state, service, { slots: [], floor: service.generation });
 }
 
-/** Writes which new tasks have failed, for services that say what follows then. */
+/** Records which new tasks have failed, for services that set a `failure_action`. */
 function noteFailures(state: State, service: Service, { views, policy, watch }: Watched): UpdateFailures {
   if (policy.onFailure === 'wait') return NO_FAILURES;
   const known = updateFailures(state, service);
@@ -126,7 +129,10 @@ function noteFailures(state: State, service: Service, { views, policy, watch }: 
 
 const NO_FAILURES: UpdateFailures = { slots: new Set(), why: null };
 
-/** Takes the whole service back to its former version, unless something speaks against that now (rule C24). */
+/**
+ * Rolls the whole service back to its former version, unless `obstacleToReturn` finds a reason to wait (rule
+ * C24).
+ */
 function goBack(state: State, service: Service, { why }: UpdateFailures): void {
   const to = versionBefore(state, service);
   const obstacle = obstacleToReturn(state, service);
@@ -145,8 +151,9 @@ export function hasOldRows(state: State, service: Service): boolean {
 }
 
 /**
- * Returns true once the new container of a slot is healthy and the old ones are gone. Old ones on hosts that are stalled or
- * down do not count, since those hosts cannot stop them now (rule C22). An old one that may still return does count (rule D8).
+ * Returns true once the new container of a slot is healthy and the old containers are gone. Old containers on
+ * stalled or down hosts are ignored, since those hosts cannot stop them now (rule C22). An old container that
+ * a rollback may still restart is not gone yet (rule D8).
  */
 const isMoved = (state: State, { slot, holder, older }: SlotView): boolean =>
   holder?.body.run === RUN.healthy &&
@@ -154,11 +161,11 @@ const isMoved = (state: State, { slot, holder, older }: SlotView): boolean =>
   (isUnattended(state, holder.row.origin) || !isUnsure(state, { slot, holder }));
 
 /**
- * Returns true if the update must wait for this slot before it goes on to the next. A slot that no host can take, as without
- * room or a free port, does not hold up the others.
+ * Returns true if the update must wait for this slot before it goes on to the next. A slot that no host can
+ * take, as for lack of capacity or a free port, does not delay the other slots.
  */
 function isOnItsWay(state: State, service: Service, { slot, holder, blocked }: SlotView): boolean {
-  // A host that hangs keeps the slot until others may take it.
+  // A stalled host keeps the slot until other hosts may take it.
   if (holder) return state.now < claimStatus(state, holder).opensAt;
   if (blocked) return true;
   const item = itemOf(service, slot);

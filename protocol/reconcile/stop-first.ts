@@ -1,6 +1,6 @@
 /**
- * Has the old task end before the new one starts, for services that ask for that order. The old one may run on another host, which reads
- * in the new claim that its image is there and all is ready.
+ * Implements the update order `stop-first`: the old task ends before the new one starts. The old task may run
+ * on another host, which stops it once the new claim says that the image is pulled and all is ready.
  */
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
@@ -16,7 +16,10 @@ import { updatePolicyOf } from '../services/update-policy.ts';
 import type { State } from '../state.ts';
 import { writesVolumes } from '../volumes/of-slot.ts';
 
-/** Returns true if the new container can start. Old ones that write volumes are dealt with in `make-way.ts`, since they may return. */
+/**
+ * Returns true if the new container can start. `make-way.ts` handles old containers that write volumes, since
+ * a rollback may restart them.
+ */
 export function isFormerGone(state: State, service: Service, work: Work): boolean {
   if (!updatePolicyOf(service).isStopFirst || writesVolumes(service)) return true;
   const own = ownClaim(state, work);
@@ -29,7 +32,10 @@ export function isFormerGone(state: State, service: Service, work: Work): boolea
   return !isAwaited;
 }
 
-/** Hosts that are stalled or down cannot stop anything now, and those of 0.1.0 do not know this order. */
+/**
+ * Returns true if the new task must wait for this old one. Stalled or down hosts cannot stop anything now,
+ * and hosts of 0.1.0 do not know `stop-first`, so neither is waited for.
+ */
 function isStillThere(state: State, entry: ClaimEntry): boolean {
   const { origin } = entry.row;
   const { run, finished, reason } = entry.body;

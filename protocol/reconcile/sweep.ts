@@ -22,9 +22,9 @@ import { onContainer } from './observe.ts';
 import { stopGraceOf } from './plan.ts';
 
 /**
- * Writes claims for running containers that have lost theirs. This comes before any bid, since these containers have their
- * room already. Containers that are still to be stopped are looked at again: since that decision their slot, or its port, may
- * have become free.
+ * Writes claims for running containers that have no claim. This comes before any bid, since these containers
+ * already use their capacity. Containers that wait to be stopped are checked again: their slot or port may
+ * have become free since.
  */
 export function adoptUnclaimed(state: State): void {
   if (!state.local.hasInventory || !state.local.isReady) return;
@@ -34,7 +34,7 @@ export function adoptUnclaimed(state: State): void {
   }
 }
 
-/** Has containers stopped that no claim needs. Called after each evaluation, and when the work timer fires. */
+/** Stops containers that no claim needs. Called after each evaluation, and when the work timer fires. */
 export function sweepContainers(state: State): void {
   if (!state.local.hasInventory || !state.local.isReady) return;
   const kept = keptContainers(state);
@@ -81,8 +81,8 @@ function isClaimed(state: State, { name, claim }: ObservedContainer): boolean {
 }
 
 /**
- * Returns true if the container is being stopped. That ends once it was stopped but kept for its output: if it is not wanted
- * any more, it has to be removed as well.
+ * Returns true if the container is being stopped. A container that has stopped and is kept for its logs does
+ * not count, so that it can be removed once it is no longer kept.
  */
 function isEnding({ local }: State, { name, state }: ObservedContainer): boolean {
   const ending = local.ending.get(name);
@@ -98,9 +98,9 @@ function isNeeded(state: State, container: ObservedContainer): boolean {
 }
 
 /**
- * Returns true if this host does not know whether the service of a container exists, as after a lost store. The container
- * runs on until the host has compared its rows with one that remembers (rule R14). It also runs on while rows of the service
- * are held aside (rule R13).
+ * Returns true if this host does not know whether the service of a container exists, as after a lost store.
+ * The container runs on until the host has compared its rows with a host that remembers (rule R14). It also
+ * runs on while rows of the service are set aside for their future stamps (rule R13).
  */
 function isOfUnknownService(state: State, container: ObservedContainer): boolean {
   const service = slotService(container.claim);
@@ -132,9 +132,10 @@ function adoptContainer(state: State, container: ObservedContainer): boolean {
   if (!isWantedIn(state, service, slot, generation)) return false;
   const view = viewSlot(state, service, slot);
   if (view.holder || !isDesired(state, service, slot)) return false;
-  // Wait: it will soon be known whether those hosts still run the slot.
+  // Wait: we will soon know whether the hosts that were not heard yet still run the slot.
   if (unheardHolders(state, slot, generation).length > 0) return true;
-  // Later tasks may have taken the room. Do not count tasks that wait to start again, since they check the room once more.
+  // Later tasks may have taken the capacity. Do not count tasks that wait to start again, since they check
+  // the capacity once more.
   const here = ownCandidateNow(state, ({ row }) => isWaiting(state, claimId(row.id, row.group)));
   if (room.refuse(here, itemOf(service, slot)) !== null) return false;
   writeClaim(state, slot, generation, {
@@ -194,7 +195,10 @@ const isOutdated = ({ local }: State, { row, body }: ClaimEntry, { name }: Obser
 const isYetToMatch = (state: State, { row, body }: ClaimEntry): boolean =>
   body.run >= RUN.started && !body.finished && !state.local.work.has(claimId(row.id, row.group));
 
-/** Has a container stopped. If it serves, that happens only after a pause, in which clients forget its address (rule C13). */
+/**
+ * Schedules the stop of a container. A serving container stops only after a pause, in which clients forget
+ * its address (rule C13).
+ */
 function end(state: State, container: ObservedContainer): void {
   const serves = container.state === 'running' && state.services.has(slotService(container.claim));
   const graceMs = stopGraceOf(state, container);

@@ -1,4 +1,4 @@
-/** Fills in the templates of a service for one task, as the host does that creates the container. */
+/** Fills in the templates of a service for one task, on the host that creates the container. */
 import type { Work } from '../claims/work.ts';
 import { fillTemplates, type TaskFacts } from '../contract/templates.ts';
 import type { ContainerOptions } from '../engine.ts';
@@ -21,7 +21,7 @@ export function filler(state: State, service: Service, { slot, container }: Work
   return (text) => fillTemplates(text, facts);
 }
 
-/** Fills the host name, and both ends of mounts. */
+/** Fills in the templates in the hostname and in the source and target of mounts. */
 export function filledOptions({ HostConfig, ...rest }: ContainerOptions, fill: Fill): ContainerOptions {
   const { Hostname } = rest;
   const { Mounts, Tmpfs } = HostConfig ?? {};

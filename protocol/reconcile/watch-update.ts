@@ -1,6 +1,7 @@
 /**
- * The steward's eye on the new tasks of an update whose service says what follows if they fail (Docker's UpdateConfig). Failures are
- * written into the steward's row, so that the next steward knows of them. Times are only remembered: the next one measures anew.
+ * Lets the steward monitor the new tasks of an update whose service sets a failure action (Docker's
+ * UpdateConfig). Failures are written into the steward's row, so that the next steward knows of them. Times
+ * are kept only in memory: the next steward measures anew.
  */
 
 import type { ClaimEntry } from '../claims/order.ts';
@@ -23,7 +24,7 @@ import { lookAgainAt, type State } from '../state.ts';
 import type { Millis } from '../time.ts';
 import { sameValue } from '../wire/same.ts';
 
-/** All that this host has seen of an update since it is the steward. */
+/** This host's observations of an update since it became the steward. */
 export interface Watch {
   generation: Generation;
   /** settings by which the update is judged */
@@ -32,7 +33,7 @@ export interface Watch {
   healthyAt: Map<Slot, Millis>;
   /** when this host last saw the new task of a slot as failed */
   failedAt: Map<Slot, Millis>;
-  /** failures for which the update had stopped before an operator let it go on: only new ones count */
+  /** failures that had paused the update before an operator resumed it: only new failures count */
   before: Map<Slot, Failed | undefined>;
 }
 
@@ -62,7 +63,10 @@ function beginWatch(state: State, service: Service, config: string, views: reado
   return { generation, config, healthyAt: new Map(), failedAt: new Map(), before: new Map(failures) };
 }
 
-/** Returns true if the task became healthy less than `ms` ago, and has the service looked at again when that time is over. */
+/**
+ * Returns true if the task became healthy less than `ms` ago, and schedules an evaluation for the end of that
+ * time.
+ */
 export function isRecent(
   state: State,
   service: Service,
@@ -87,7 +91,10 @@ export function isShaky(state: State, service: Service, { failedAt }: Watch, slo
   return true;
 }
 
-/** Returns why the new task of a slot has failed, or null. Failures do not count once it has been healthy for long enough. */
+/**
+ * Returns why the new task of a slot has failed, or null. Failures do not count once the task has been
+ * healthy for the `monitor` period.
+ */
 export function failureOf(
   state: State,
   service: Service,
@@ -99,7 +106,7 @@ export function failureOf(
   const { hosts, failed } = triesOf(state, service, slot);
   if (!failed || sameValue(failed, watch.before.get(slot))) return null;
   const isLeft = holder === undefined && current.length === 0;
-  // Other hosts may still be able to start what one host could not.
+  // Another host may still be able to start a task that failed on one host.
   if (isLeft && !isTriedEverywhere(state, service, slot, hosts)) return null;
   return `${taskName(state, slot)} on ${lastFailureText(state, failed)}`;
 }

@@ -10,8 +10,8 @@ export function queuePersist(state: State, row: Row): void {
   const key = rowKey(row);
   state.out.remove.delete(key);
   if (isOnDisk(row.kind)) state.out.put.set(key, row);
-  // Other hosts' rows can wait. An own row that came back from them may leave again in this very step, so
-  // it must be on disk (rule R8).
+  // Other hosts' rows can wait. An own row that came back from another host may be sent again in this very
+  // step, so it must be on disk (rule R8).
   if (row.origin === state.self) state.out.mustPersist = true;
 }
 
@@ -41,7 +41,7 @@ export function noteChange(state: State, row: Row): void {
     case 'host':
     case 'node':
       if (row.kind === 'host') useRecordedAddress(state, row.id);
-      // Labels, availability, room or engine may have changed, and with them the best host of any slot.
+      // Labels, availability, capacity or engine may have changed, and with them the best host of any slot.
       state.dirty.all = true;
       state.dirty.view = true;
       break;
@@ -62,7 +62,7 @@ export function noteChange(state: State, row: Row): void {
   }
 }
 
-/** Has all services evaluated, also those at rest, since their tasks may run on other hosts now. */
+/** Marks all services for evaluation, idle ones too, since their tasks may run on other hosts now. */
 function noteAllServices(state: State): void {
   state.dirty.all = true;
   state.atRest.clear();

@@ -32,9 +32,9 @@ export const RUN = { released: -1, bidding: 0, started: 1, healthy: 2 } as const
 type Run = (typeof RUN)[keyof typeof RUN];
 
 export interface ClaimPort extends PortPlan {
-  /** the address and port of the host at which it is open, such as 127.0.0.1:5432; `published` is 0 then */
+  /** the host address and port that the port is bound to, such as 127.0.0.1:5432; `published` is 0 then */
   bound?: string | undefined;
-  /** the port that every host opens for it; `published` is 0 then */
+  /** the port that is published on every host; `published` is 0 then */
   entry?: number | undefined;
 }
 
@@ -46,7 +46,7 @@ const port: Check<ClaimPort> = object({
   entry: optional(integer(1, 65535)),
 });
 
-/** The port of the host that is taken up; 0: none. */
+/** Returns the host port that this port occupies; 0: none. */
 export const takenPort = ({ published, bound }: ClaimPort): number =>
   published || Number(bound?.slice(bound.lastIndexOf(':') + 1) ?? 0);
 
@@ -59,14 +59,15 @@ const why = object({
 });
 
 /**
- * Limit of terms, far above what replacing ever reaches: one above the highest term of any member must still be valid.
+ * Limit of terms, far above any real count of takeovers: one above the highest term of any member must still
+ * be valid.
  */
 export const MAX_TERM = 2 ** 40;
-/** Limit of restarts, which are counted on wherever the task moves. */
+/** Limit of the restart count, which carries over when the task moves to another host. */
 export const MAX_ATTEMPTS = 2 ** 40;
 /** Longest line that hosts of 0.1.0 show to people. */
 export const MAX_LINE = 500;
-/** Limit of digests: an image has one in each registry that has packed it in its own way. */
+/** Limit of digests: an image may have a different digest in each registry. */
 export const MAX_DIGESTS = 20;
 /** Longest slot and generation together, since probe rows are named by both. */
 const MAX_NAME = 200;
@@ -80,7 +81,7 @@ const shape = object({
   ran: flag,
   /** true if the task ended as its restart policy allows: it holds the slot and serves nothing */
   finished: flag,
-  /** of a finished task */
+  /** the exit code of a finished task */
   exitCode: optional(integer(-1, 0x7fffffff)),
   /** name of the host that ran a finished task, if another host has taken over its record (rule D11) */
   ranOn: optional(text(253)),
@@ -90,7 +91,7 @@ const shape = object({
   score: integer(0, 1_000_000),
   boot: text(200),
   engineStart: text(200),
-  /** reserved resources, so that all hosts compute the same free room */
+  /** reserved resources, so that all hosts compute the same free capacity */
   memoryBytes: integer(),
   nanoCpus: integer(),
   image: text(),
@@ -111,7 +112,10 @@ const shape = object({
   lastFailure: optional(failedCheck),
   /** set if the service is in a crash loop on this host (see placement/quarantine.ts) */
   crashLoop: optional(failedCheck),
-  /** The same three as text for hosts of 0.1.0. Only reasons/older.ts reads them. */
+  /**
+   * `reason`, `lastFailure` and `crashLoop` as text, for hosts of 0.1.0. Only reasons/older.ts reads these
+   * three fields.
+   */
   note: text(MAX_LINE),
   failure: optional(text(MAX_LINE)),
   quarantine: optional(text(MAX_LINE)),
@@ -154,7 +158,7 @@ export const claim: RecordKind<ClaimBody> = {
 const hasNeverRun = (body: ClaimBody): boolean => body.run <= RUN.bidding && !body.ran;
 
 /**
- * Returns the highest term in which the claim is known to have run; -1: never. It never sinks,
+ * Returns the highest term in which the claim is known to have run; -1: never. The value never falls,
  * whatever its host writes next.
  */
 export function ranTerm(body: ClaimBody): number {

@@ -13,8 +13,8 @@ export const confirmation: RecordKind<ConfirmationBody> = {
   writer: 'owner',
   retention: 'disk',
   parse,
-  // Older versions cannot read this row but keep it when its host is removed, and all hosts must hold the same.
-  // Readers check its epoch instead.
+  // Older versions cannot read this row but keep it when its host is removed, and all hosts must store the
+  // same rows. Readers check its epoch instead.
   outlivesOrigin: true,
   mayWrite: (id, group, origin) => id === origin && group === 'services',
 };

@@ -4,7 +4,7 @@ import { flag, integer, object } from '../wire/shape.ts';
 import type { RecordKind } from './kind.ts';
 import { isVolumeId } from './volume.ts';
 
-/** id = volume, group = host; `since`: Unix ms; `gone`: an operator has deleted it */
+/** id = volume, group = host; `since`: Unix ms; `gone`: an operator has deleted the copy */
 const parse = object({ since: integer(0, LAST_DATE_MS), gone: flag });
 export type CopyBody = ReturnType<typeof parse>;
 

@@ -1,4 +1,4 @@
-/** The generation of a service: what its containers are made of, as a pair of stamps (rule C1). */
+/** The generation of a service: the version of its container settings, as a pair of stamps (rule C1). */
 
 import { stampText } from '../time.ts';
 import { latest, type Table } from './table.ts';
@@ -26,5 +26,8 @@ export function currentGeneration(table: Table, service: string): Generation {
   return a >= b ? `${a}-${b}` : `${b}-${a}`;
 }
 
-/** The generation of a service that has gone back from this one. It comes after it, and before any later version. */
+/**
+ * The generation of a service that has rolled back from `from`. It sorts after `from`, and before any later
+ * version.
+ */
 export const returnedGeneration = (from: Generation): Generation => `${from}~`;

@@ -9,10 +9,13 @@ import { entriesOf } from './table.ts';
 export const MAX_STARTS = 4_000_000_000;
 
 const MAX_LACKS = 500;
-/** The record has room for this many letters. */
+/** The missing requirements may take up this many characters in the record. */
 const MAX_LACKS_LENGTH = 16_000;
 
-/** As many of these things as the record has room for. A host refuses the others only once it has won their tasks. */
+/**
+ * Cuts the list of missing requirements to what fits into the record. For a requirement that was cut, the
+ * host refuses a task only after it has won the slot.
+ */
 export function shortenLacks(things: Thing[]): Thing[] {
   let length = 0;
   return things.slice(0, MAX_LACKS).filter((one) => {
@@ -21,7 +24,7 @@ export function shortenLacks(things: Thing[]): Thing[] {
   });
 }
 
-/** Kinds that only later versions know stay as they are. */
+/** Requirements of kinds that only later versions know are kept unchanged. */
 const thing = (value: unknown, path: string): Thing => text(4_200)(value, path) as Thing;
 
 const parse = object({
@@ -50,14 +53,14 @@ const parse = object({
   nonce: optional(text(100)),
   twin: optional(text(100)),
   /**
-   * the count of agent starts in this host's datagrams, once it has heard another host with its key; the one that
-   * keeps the key counts on above it
+   * the count of agent starts in this host's datagrams, once it has heard another host with its key; the host
+   * that keeps the key continues above this count
    */
   starts: optional(integer(0, MAX_STARTS)),
-  /** what services may need and hosts of 0.1.0 cannot do (`services/needs.ts`) */
+  /** features of this version that services may need and that hosts of 0.1.0 lack (`services/needs.ts`) */
   meets: optional(list(text(40), 200)),
   engineLabels: optional(dictionary(text(), 200)),
-  /** of the files, devices and other things that services need, those that this host has not (`placement/things.ts`) */
+  /** requirements of services, such as files and devices, that this host lacks (`placement/things.ts`) */
   lacks: optional(list(thing, MAX_LACKS)),
   /** one line for each port of a service that this host cannot open, since another program has it (rule E1) */
   shut: optional(list(text(300), 50)),

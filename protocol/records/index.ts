@@ -50,5 +50,7 @@ export const KINDS: { [K in Kind]: RecordKind<Bodies[K]> } = {
 
 export const isKind = (name: string): name is Kind => Object.hasOwn(KINDS, name);
 
-/** True if rows of this kind are stored on disk, as those of unknown kinds from later versions are. */
+/**
+ * True if rows of this kind are stored on disk. Rows of unknown kinds, from later versions, are stored too.
+ */
 export const isOnDisk = (kind: string): boolean => !isKind(kind) || KINDS[kind].retention === 'disk';

@@ -19,8 +19,8 @@ export interface RecordKind<Body> {
   /** turns an untrusted body into a typed one, or throws ShapeError */
   parse(body: unknown, path: string): Body;
   /**
-   * true for 'owner' rows about the mesh, not about their writer: they count on when that host is
-   * removed or takes a new epoch
+   * true for 'owner' rows about the mesh, not about their writer: they stay valid when that host is removed
+   * or takes a new epoch
    */
   outlivesOrigin?: true;
   /** true if this origin may write this id and group at all; hosts write only their own rows */

@@ -11,7 +11,10 @@ const block = integer(0, 2 ** 24 - 1);
 
 const anyRange = object({ first: block, bits: integer(RANGE_BITS.min, RANGE_BITS.max) });
 
-/** Checks that the range is private. Kernels would refuse another one, which would stop the network of every host. */
+/**
+ * Checks that the range is private. Kernels would refuse any other range, which would stop the network of
+ * every host.
+ */
 const range: Check<Range> = (value, path) => {
   const read = anyRange(value, path);
   if (isPrivate(read)) return read;
@@ -29,9 +32,11 @@ const parse = object({
    * that have not settled give way
    */
   settled: flag,
-  /** how packets for the block may travel: inside datagrams, or unchanged from hosts on the same link */
+  /**
+   * how packets for the block may travel: in a VXLAN tunnel, or routed directly from hosts on the same link
+   */
   path: oneOf('vxlan', 'host-gw'),
-  /** largest packet on the host's own network */
+  /** MTU of the host's own network */
   mtu: integer(576, 65_535),
 });
 export type LeaseBody = ReturnType<typeof parse>;

@@ -1,6 +1,6 @@
 /**
- * The settings of operators for a host: availability, labels and removal. Each is a field group.
- * The rows with the id of the mesh hold its own settings (`swarm/cluster.ts`).
+ * The settings that operators give a host: availability, labels and removal. Each is a field group. The rows
+ * with the id of the mesh hold its own settings (`swarm/cluster.ts`).
  */
 
 import type { HostId } from '../identity.ts';
@@ -11,7 +11,7 @@ import { entriesOf, entriesOfOrigin, type Table } from './table.ts';
 
 export const MAX_LABEL_LENGTH = 1_024;
 
-/** `pause`: the host keeps its tasks and takes no others. */
+/** `pause`: the host keeps its tasks and takes no new ones. */
 export type Availability = 'active' | 'pause' | 'drain';
 
 /** Labels that hold the role and the name which Docker's clients have given to a node. */

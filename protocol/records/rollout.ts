@@ -7,7 +7,7 @@ import type { RecordKind } from './kind.ts';
 import { isRemovedService } from './service.ts';
 import { entriesOf, entriesOfService, type Table } from './table.ts';
 
-/** Limit of returns, which one more must not exceed, whatever a member has written. */
+/** Upper limit of the rollback count. `nextReturn` stays within it, whatever a member has written. */
 const MAX_TIMES = 2 ** 30;
 
 /**
@@ -21,8 +21,8 @@ const parse = object({
   /** slots whose new task has failed; `config`: stamp of the UpdateConfig by which that was judged */
   failed: optional(object({ config: text(80), slots: list(text(80), 10_000), why: text(600) })),
   /**
-   * the service has left version `from`, which failed, and is back at version `to` (rule C24); `times`: how often it has gone back
-   * since it was created; `at`: Unix ms, shown to people
+   * the service has rolled back from the failed version `from` to version `to` (rule C24); `times`: number of
+   * automatic rollbacks since it was created; `at`: Unix ms, shown to people
    */
   back: optional(
     object({
@@ -42,7 +42,8 @@ export const rollout: RecordKind<RolloutBody> = {
   writer: 'owner',
   retention: 'disk',
   parse,
-  // A floor that sank when its steward is removed would bring back the claims that it has ended.
+  // Otherwise the floor would fall when its steward is removed, and the claims that it voided would count
+  // again.
   outlivesOrigin: true,
   mayWrite: (_id, group) => group === 'update',
   isVoid: (entry, table) => isRemovedService(table, entry.row.id),
@@ -50,8 +51,9 @@ export const rollout: RecordKind<RolloutBody> = {
 };
 
 /**
- * Returns the oldest generation of a service whose claims still count; '' if no update was completed. It is never above
- * the generation wanted here: that one's rows may be late or lost, and no steward may end what is wanted (rule C21).
+ * Returns the oldest generation of a service whose claims still count; '' if no update was completed. The
+ * floor is never above the generation wanted here: the rows of a newer generation may be late or lost, and no
+ * steward may void the wanted claims (rule C21).
  */
 export function generationFloor(table: Table, service: string): Generation {
   const known = table.generationFloors.get(service);
@@ -66,8 +68,8 @@ export const isComplete = (table: Table, service: string, generation: Generation
   entriesOf(table, 'rollout', service).some(({ body }) => body.floor >= generation);
 
 /**
- * Returns where a service has gone back to from this version; undefined: it has not. Both sides of a partition may have written it,
- * and all hosts choose the same row.
+ * Returns the automatic rollback from this generation; undefined if there was none. Both sides of a partition
+ * may have written one, and all hosts choose the same row.
  */
 export function returnFrom(table: Table, service: string, generation: Generation): Return | undefined {
   let best: Return | undefined;
@@ -76,11 +78,11 @@ export function returnFrom(table: Table, service: string, generation: Generation
   return best;
 }
 
-/** The count for the next return. */
+/** Returns the count for the next automatic rollback. */
 export const nextReturn = (table: Table, service: string): number =>
   Math.min(MAX_TIMES, timesReturned(table, service) + 1);
 
-/** Counts how often the service has gone back by itself. */
+/** Counts how often the service has rolled back automatically. */
 export const timesReturned = (table: Table, service: string): number =>
   Math.max(0, ...entriesOf(table, 'rollout', service).map(({ body }) => body.back?.times ?? 0));
 

@@ -36,7 +36,7 @@ export function rowKey(row: Readonly<Pick<Row, 'kind' | 'id' | 'group' | 'origin
   return key;
 }
 
-/** Keys by row. Rows never change, and each is asked for its key a dozen times. */
+/** Cache of row keys. Rows never change, and the key of each row is needed a dozen times. */
 const keys = new WeakMap<object, RowKey>();
 
 /** Compares rows of one key that a host wrote about itself, never by clock (rule R5). */

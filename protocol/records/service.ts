@@ -21,8 +21,8 @@ export const isRemovedService = (table: Table, id: string): boolean =>
   hasEntry(table, 'service', id, REMOVED) || isCollected(table, id);
 
 /**
- * Ids are creation stamps of 25 letters (time.ts). They must not contain the marks that separate
- * the parts of slots and claims.
+ * Ids are creation stamps of 25 characters (time.ts). They must not contain the marks that separate the parts
+ * of slots and claims.
  */
 const ID = /^[^.|]{1,30}$/;
 

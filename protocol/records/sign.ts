@@ -1,6 +1,6 @@
 /**
- * Signs and verifies rows. Each has its own signature, so that it can prove itself when the rest of
- * its batch is lost (rule R1).
+ * Signs and verifies rows. Each row has its own signature, so that it can be verified when the rest of its
+ * batch is lost (rule R1).
  */
 import type { MeshId } from '../identity.ts';
 import type { Crypto } from '../trust/crypto.ts';

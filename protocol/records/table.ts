@@ -1,7 +1,6 @@
 /**
- * The replicated state: the newest row of each key, with indexes. merge.ts decides which rows get in.
- *
- * The digest is the XOR of eight signature bytes of every row held, rows held aside included (rule R6).
+ * The replicated state: the newest row of each key, with indexes. merge.ts decides which rows get in.  The
+ * digest is the XOR of eight signature bytes of every row held, including rows set aside (rule R6).
  */
 import type { HostId } from '../identity.ts';
 import { hash32 } from '../random.ts';
@@ -35,13 +34,13 @@ export interface Table {
   hosts: Map<HostId, Entry<Bodies['host']>>;
   /** epoch of each origin's newest certificate: its older rows about itself are void (rule R5) */
   epochs: Map<HostId, number>;
-  /** size of each origin's rows, those held aside included */
+  /** size of each origin's rows, including rows set aside */
   heldBytes: Map<HostId, number>;
   /** rows whose stamp is too far ahead: part of the digest, never read (rule R13) */
   aside: Map<RowKey, Row>;
   digest: Digest;
   buckets: Uint32Array;
-  /** existing hosts, sorted, and those that may have come or gone since (see membership/view.ts) */
+  /** existing hosts, sorted, and hosts that may have been added or removed since (see membership/view.ts) */
   knownHosts: readonly HostId[];
   unlisted: Set<HostId>;
   /** hosts whose rows have changed since hosts were last judged (see membership/doubtful.ts) */
@@ -49,11 +48,11 @@ export interface Table {
   /** hosts that operators removed; null: must be computed again (see merge.ts) */
   removedHosts: ReadonlySet<HostId> | null;
   /**
-   * accusations and objections by accused host, once asked for; dropped when they may have
-   * changed (see membership/verdict.ts)
+   * cache of accusations and objections by accused host; an entry is dropped when they may have changed (see
+   * membership/verdict.ts)
    */
   alertsAbout: Map<HostId, ReadonlyMap<HostId, Bodies['alert']>>;
-  /** counts rows that came or went: whatever was computed at the same count still holds */
+  /** counts added and removed rows: a result computed at the same count is still valid */
   changes: number;
   /** value of `changes` at the last change of any service, and of each service; removed services have none */
   servicesChangedAt: number;
@@ -64,7 +63,9 @@ export interface Table {
    * ids of existing services by name, the holder of the name first; null: must be computed again (see services/read.ts)
    */
   namedServices: ReadonlyMap<string, readonly string[]> | null;
-  /** by service, once asked for; emptied when any may have changed (see records/rollout.ts) */
+  /**
+   * cache of generation floors by service; emptied when any floor may have changed (see records/rollout.ts)
+   */
   generationFloors: Map<string, string>;
   /**
    * counts changes of rows about hosts: host records, accusations, probes and operators'
@@ -135,7 +136,7 @@ export function insertEntry(table: Table, key: RowKey, entry: Entry): void {
   updateDigest(table, row);
 }
 
-/** Adjusts the size of the origin's rows: a row came (1) or went (-1). */
+/** Adjusts the size of the origin's rows: a row was added (1) or removed (-1). */
 export function countBytes({ heldBytes }: Table, row: Row, change: 1 | -1): void {
   heldBytes.set(row.origin, (heldBytes.get(row.origin) ?? 0) + change * (row.body.length + ROW_BYTES));
 }
@@ -194,7 +195,7 @@ const wordAt = (bytes: Uint8Array, at: number): number =>
 
 export const bucketOf = (key: RowKey): number => hash32(key) % BUCKETS;
 
-/** Adds a row to the digest or removes it, and marks what was computed from the rows as old. */
+/** Adds a row to the digest or removes it, and invalidates the caches that depend on the row. */
 export function updateDigest(table: Table, row: Row): void {
   noteChange(table, row);
   const [high, low] = rowFingerprint(row);

@@ -7,11 +7,14 @@ import { escapeSlashes, unescapeSlashes } from './escape.ts';
 import type { RecordKind } from './kind.ts';
 import { MAX_NAME } from './row.ts';
 
-/** Id of the rows about a volume. A folder of a host is a volume too, and its name is its path (rule D6). */
+/** Id of the rows about a volume. A bind mount counts as a volume too, and its name is its path (rule D6). */
 export const volumeId = escapeSlashes;
 export const volumeOfId = unescapeSlashes;
 
-/** Docker's names for volumes, with room for the number of a replica; or the path of a folder, if an id has room for it. */
+/**
+ * True for a Docker volume name, with space for the number of a replica, or for the path of a bind mount that
+ * fits into a row id.
+ */
 export const isVolumeName = (name: string): boolean =>
   isFolder(name)
     ? name === cleanPath(name) && !/\p{Cc}/u.test(name) && volumeId(name).length <= MAX_NAME
@@ -23,13 +26,14 @@ export const isVolumeId = (id: string): boolean => {
   return volumeId(name) === id && isVolumeName(name);
 };
 
-/** The row has room for this many copies. */
+/** The row fits this many forgotten copies. */
 export const MAX_FORGOTTEN = 500;
 
 /**
- * id = volume, group 'home'. `host`: null once its data was deleted; `since`: Unix ms; `filled`: the volume exists there already,
- * so that it is never passed on; `forgotten`: copies that an operator has given up, as host and `since` of the copy;
- * `isShared`: all tasks have this one, else each replica has its own; null: not settled yet
+ * id = volume, group 'home'. `host`: null once its data was deleted; `since`: Unix ms; `filled`: the volume
+ * exists there already, so that it is never passed on; `forgotten`: copies that an operator has given up, as
+ * host and `since` of the copy; `isShared`: all tasks share this volume, else each replica has its own; null:
+ * not settled yet
  */
 const parse = object({
   host: nullable(text(40)),

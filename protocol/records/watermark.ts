@@ -1,7 +1,7 @@
 /**
- * Replaces the tombstones of removed services once all members know of them: a list of the services
- * that exist (rule W1). A service that was created before `upTo` and is not on the list was removed,
- * whichever host still brings it.
+ * Replaces the tombstones of removed services once all members know of them: a list of the services that
+ * exist (rule W1). A service that was created before `upTo` and is not on the list was removed, even if some
+ * host still sends its rows.
  */
 
 import { type Hlc, stampedAt } from '../time.ts';
@@ -38,10 +38,16 @@ const watermarks = (table: Table): readonly Entry<WatermarkBody>[] =>
 const ends = (entry: Entry<WatermarkBody>, service: string): boolean =>
   stampedAt(service) <= endOf(entry) && !entry.body.living.includes(service);
 
-/** The last moment that the watermark covers. No row can end services that were created after the row itself. */
+/**
+ * The last moment that the watermark covers. No row can remove services that were created after the row
+ * itself.
+ */
 const endOf = ({ row, body }: Entry<WatermarkBody>): Hlc => Math.min(row.hlc, body.upTo);
 
-/** True if `entry` ends all services that `other` ends. Of two equal ones the lower key stays. */
+/**
+ * True if `entry` removes all services that `other` removes. If two watermarks are equal, the one with the
+ * lower key stays.
+ */
 const replaces = (entry: Entry<WatermarkBody>, other: Entry<WatermarkBody>): boolean =>
   entry.row !== other.row &&
   includes(entry, other) &&

@@ -15,8 +15,8 @@ import { entriesOf } from './table.ts';
 import { heldBefore } from './written.ts';
 
 /**
- * Writes a row. Returns false if the store is read-only: what is not on disk must not leave this host (rule R8). `body`
- * must fit its kind, since it is parsed like that of any other host.
+ * Writes a row. Returns false if the store is read-only: a row that is not on disk must not leave this host
+ * (rule R8). `body` must fit its kind, since it is parsed like that of any other host.
  */
 export function writeRow<K extends Kind>(
   state: State,
@@ -74,6 +74,6 @@ function misfitOf({ maxBodyBytes }: Tunables, group: string, length: number): st
   return length > maxBodyBytes ? `${group} has ${length} bytes, at most ${maxBodyBytes} fit` : null;
 }
 
-/** Operators had read the rows of this object that others wrote. */
+/** True if this row's stamp is later than the stamps of all rows that other hosts wrote for the object. */
 const isLatest = ({ table, self }: State, { kind, id, hlc }: Row): boolean =>
   entriesOf(table, kind as Kind, id).every((read) => read.row.origin === self || read.row.hlc < hlc);

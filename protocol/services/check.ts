@@ -23,9 +23,9 @@ import { wrongTemplate } from './templates.ts';
 import { unappliedKey } from './unapplied.ts';
 import { rollbackConfig, updateConfig } from './update-policy.ts';
 
-/** An update lists its slots in one row, and a row has room for this many (config.ts: maxBodyBytes). */
+/** An update lists its slots in one row, and a row fits this many (config.ts: maxBodyBytes). */
 export const MAX_REPLICAS = 2_000;
-/** a claim has room for this many */
+/** a claim fits this many ports */
 const MAX_PORTS = 200;
 const NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]{0,62}$/;
 /** Names that DNS uses itself (rule N1). */
@@ -74,8 +74,8 @@ const shape = object({
           list(object({ Spread: optional(object({ SpreadDescriptor: text(200) })) }), 20),
         ),
         MaxReplicas: optional(integer()),
-        // Docker's clients list the platforms of the image here. Engines pull no image for another platform, so this holds by
-        // itself.
+        // Docker's clients list the platforms of the image here. Engines pull no image for another platform,
+        // so nothing has to be enforced.
         Platforms: anything,
       }),
     ),
@@ -114,7 +114,10 @@ const shape = object({
   ),
 });
 
-/** Checks how the service is to be updated. Stored specifications may hold other values, which older versions took. */
+/**
+ * Checks how the service is to be updated. Stored specifications may hold other values, which older versions
+ * accepted.
+ */
 function readUpdatePolicy(value: unknown, known: Record<string, unknown>): void {
   const { UpdateConfig, RollbackConfig } = plain(value, '');
   known['UpdateConfig'] = optional(updateConfig)(UpdateConfig, 'UpdateConfig');

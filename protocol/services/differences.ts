@@ -9,13 +9,16 @@ import { isObject } from './parts.ts';
 
 const MAX_VALUE = 200;
 
-/** Values of variables, labels and options with such names may be secret. The list may stand in the log of a CI job. */
+/**
+ * Values of variables, labels and options with such names may be secret. The list of differences may appear
+ * in the log of a CI job.
+ */
 const SECRET = /pass|pwd|secret|token|key|credential/i;
 /** Values that have a password in them: `--requirepass x`, `password=x`, `postgres://ann:x@db`. */
 const HAS_SECRET = /(pass(word|wd)?|pwd|secret|token|key)["']?[\s=:,]|:[^/:@\s]+@/i;
 const HIDDEN = '(hidden)';
 
-/** An absent specification differs in nothing: the service is new or removed as a whole. */
+/** Returns no differences if a specification is absent: the service is then new or removed as a whole. */
 export function differencesOf(before: ServiceSpec | undefined, after: ServiceSpec | undefined): Difference[] {
   if (!before || !after) return [];
   const [old, now] = [leavesOf(before), leavesOf(after)];

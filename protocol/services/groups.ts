@@ -1,12 +1,15 @@
 /**
- * Finds the tasks that live together on one host, since one uses the network, processes or volumes of another (rule C40). The
- * `placement/` folder keeps them together, and knows nothing of the reasons.
+ * Finds the groups of co-located tasks: tasks that must share a host, since one uses the network, processes
+ * or volumes of another (rule C40). The `placement/` folder keeps a group together without knowing why.
  */
 import { type Slot, slotIndex } from '../slot.ts';
 import { joinsOf } from './options/joins.ts';
 import { isGlobal, type Service } from './read.ts';
 
-/** For each slot that lives with others, all of them. The first one leads: the others go where it is. */
+/**
+ * Maps each co-located slot to all slots of its group. The first slot is the leader, and the rest follow it
+ * to its host.
+ */
 export type Groups = ReadonlyMap<Slot, readonly Slot[]>;
 
 export const NO_GROUPS: Groups = new Map();
@@ -32,7 +35,7 @@ export function groupSlots(services: ReadonlyMap<string, Service>): Groups {
         if (joined !== undefined) unite(groups, slot, joined);
       }
   const followers = new Set(joining.flatMap(({ slots }) => slots));
-  // A task that joins no other leads. Otherwise the failures of its followers would move it.
+  // A task that joins no other task leads. Otherwise the failures of its followers would move it.
   const rank = (slot: Slot): string => `${followers.has(slot) ? 1 : 0}${slot}`;
   for (const group of new Set(groups.values())) group.sort((a, b) => (rank(a) < rank(b) ? -1 : 1));
   return groups;
@@ -43,9 +46,9 @@ function unite(groups: Map<Slot, Slot[]>, one: Slot, other: Slot): void {
   for (const slot of all) groups.set(slot, all);
 }
 
-/** The slot itself, and those that live with it. */
+/** Returns all slots of this slot's group, or only the slot itself if it has no group. */
 export const slotsWith = ({ groups }: { groups: Groups }, slot: Slot): readonly Slot[] =>
   groups.get(slot) ?? [slot];
 
-/** The slot that decides on which host this one runs; itself, if it lives alone or leads. */
+/** Returns the leader of this slot's group, which decides the host; the slot itself if it has no group. */
 export const leaderOf = ({ groups }: { groups: Groups }, slot: Slot): Slot => groups.get(slot)?.[0] ?? slot;

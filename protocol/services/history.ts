@@ -1,6 +1,7 @@
 /**
- * Former versions of a service: what its containers were made of. The last ten are kept, each in its own field group. `rollback
- * --to` returns to one of them, and containers of an equal version need no replacement (rule C23).
+ * Former versions of a service, that is, of its container settings. The last ten are kept, each in its own
+ * field group. `rollback --to` returns to one of them, and containers of an equal version need no replacement
+ * (rule C23).
  */
 import type { VersionInfo } from '../contract/api.ts';
 import type { PortConfig, ServiceSpec } from '../contract/spec.ts';
@@ -28,13 +29,15 @@ import { pinnedTask, sharedPortsOf } from './parts.ts';
 const KEPT = 10;
 const GROUP = 'Former.';
 const GROUPS = Array.from({ length: KEPT }, (_, at) => `${GROUP}${at}`);
-/** what containers were made of before the last change, `{ task, hostPorts }`; hosts of 0.1.0 read only this group */
+/**
+ * the container settings before the last change, `{ task, hostPorts }`; hosts of 0.1.0 read only this group
+ */
 export const PREVIOUS_GROUP = 'Previous';
 
 export const isOfThePast = (group: string): boolean => group === PREVIOUS_GROUP || group.startsWith(GROUP);
 
 const MOST_GENERATIONS = 40;
-/** the service went back by itself */
+/** stands for the author of an automatic rollback */
 const NOBODY = '';
 
 const shape = object({
@@ -54,7 +57,7 @@ interface Version extends Made {
   at: number | null;
   by: string | null;
   generations: Generation[];
-  /** why the service has left this version by itself */
+  /** why the service has rolled back from this version automatically */
   failed?: string;
 }
 
@@ -91,8 +94,8 @@ export interface GoneBack extends Return {
 }
 
 /**
- * Returns the former version at which a service is again because the one that operators wrote has failed; undefined if it has not
- * gone back.
+ * Returns the former version to which a service has rolled back after a failed update; undefined if it has
+ * not rolled back.
  */
 export function goneBack(table: Table, id: string): GoneBack | undefined {
   const back = returnFrom(table, id, currentGeneration(table, id));
@@ -112,7 +115,10 @@ function wantedForms(table: Table, id: string): Made[] {
   return back ? [back.version] : writtenForms(table, id);
 }
 
-/** The version that operators wrote, with the digest that was found later, and as first written. Containers of both are up to date. */
+/**
+ * Returns the version that operators wrote in two forms: with the digest that was pinned later, and as first
+ * written. Containers of both forms are up to date.
+ */
 function writtenForms(table: Table, id: string): Made[] {
   const task = latest(table, 'service', id, TASK_GROUP);
   if (!task) return [];
@@ -136,7 +142,7 @@ export function previousVersion(table: Table, id: string): Made | null {
   return readMade(value.task, value.hostPorts, Object(value)['shared']);
 }
 
-/** Returns what containers were made of in each version that a rollback can return to, oldest first. */
+/** Returns the container settings of each version that a rollback can return to, oldest first. */
 export function keptVersions(table: Table, id: string): Made[] {
   const previous = previousVersion(table, id);
   return [...formerVersions(table, id), ...(previous ? [previous] : [])];
@@ -216,7 +222,8 @@ export function specOf(
 export const withMade = (spec: ServiceSpec, { task, hostPorts, shared }: Made): ServiceSpec => {
   const isOwn = (port: PortConfig): boolean =>
     hostPorts.some((one) => one.PublishedPort === port.PublishedPort && one.Protocol === port.Protocol);
-  // The present ports stay, as they may be newer than this version, but not those that its containers open themselves.
+  // Keep the present ports of every host, since they may be newer than this version. Leave out ports that
+  // this version's containers publish themselves.
   const present = sharedPortsOf(spec).filter((port) => !isOwn(port));
   const others = present.length > 0 ? present : (shared ?? []);
   return {

@@ -1,6 +1,6 @@
 /**
- * Keeps the whole specification from before a Docker client changed it. Docker's rollback takes back replicas and labels too, while
- * the history has only what containers are made of.
+ * Keeps the whole specification from before a Docker client changed it. Docker's rollback takes back replicas
+ * and labels too, while the history has only the container settings.
  */
 
 import type { ServiceSpec } from '../contract/spec.ts';
@@ -21,7 +21,7 @@ interface LastEdit {
   /** the specification that a rollback returns to */
   before: ServiceSpec | undefined;
   isRollback: boolean;
-  /** the service has gone back by itself since this edit */
+  /** the service has rolled back automatically since this edit */
   hasFailed: boolean;
 }
 

@@ -10,7 +10,7 @@ const mountsIn = ({ ContainerSpec }: TaskTemplate): Record<string, unknown>[] =>
 
 const textsOf = (task: TaskTemplate): string[] => {
   const { Env, Hostname, Labels } = task.ContainerSpec;
-  // Members may have stored anything as the host name.
+  // A member may have stored any value as the hostname.
   const name = typeof Hostname === 'string' ? Hostname : '';
   return [...(Env ?? []), name, ...Object.values(Labels ?? {}), ...textsIn(task, 'Target')];
 };

@@ -1,7 +1,13 @@
-/** Finds keys of a new specification that nothing applies. The containers would silently lack what they ask for. */
+/**
+ * Finds keys of a new specification that nothing applies. Otherwise containers would silently run without
+ * these settings.
+ */
 import { isObject } from './parts.ts';
 
-/** Default values that Docker's clients send. `dnsrr` is among them because names always lead to the tasks themselves. */
+/**
+ * Default values that Docker's clients send. `dnsrr` is among them because DNS always answers with the
+ * addresses of tasks.
+ */
 const DEFAULTS: Record<string, readonly unknown[]> = {
   'EndpointSpec.Mode': ['vip', 'dnsrr'],
   'TaskTemplate.Runtime': ['container'],

@@ -1,4 +1,4 @@
-/** Reads how a service is to be updated: Docker's UpdateConfig, or RollbackConfig while it returns to a former version. */
+/** Reads how a service is to be updated: Docker's UpdateConfig, or RollbackConfig during a rollback. */
 
 import { fromNanos, type Millis } from '../time.ts';
 import { type Check, integer, object, oneOf, optional, readStored, ShapeError } from '../wire/shape.ts';
@@ -33,13 +33,13 @@ export interface UpdatePolicy {
   monitorMs: Millis;
   /** `wait`: the update goes on once the task is healthy after all */
   onFailure: 'wait' | 'pause' | 'continue' | 'rollback';
-  /** share of the tasks that may fail before anything follows */
+  /** share of the tasks that may fail before the failure action applies */
   maxFailureRatio: number;
   /** the old task ends before the new one starts */
   isStopFirst: boolean;
 }
 
-/** Updates of services that say nothing about them (rule P8). */
+/** The policy of services that have no update settings (rule P8). */
 const DEFAULT: UpdatePolicy = {
   parallelism: 1,
   delayMs: 0,
@@ -48,10 +48,10 @@ const DEFAULT: UpdatePolicy = {
   maxFailureRatio: 0,
   isStopFirst: false,
 };
-/** Docker's own defaults, for services that set any of these. */
+/** Docker's default for `Monitor`. Docker's defaults apply to services that have any update setting. */
 const MONITOR_NANOS = 5e9;
 
-/** A service whose wanted version is a former one returns to that, whoever asked for it. */
+/** An update to a former version is a rollback, whether an operator or a failed update caused it. */
 export const configGroupOf = ({ alike }: Pick<Service, 'alike'>): 'UpdateConfig' | 'RollbackConfig' =>
   alike.length > 0 ? 'RollbackConfig' : 'UpdateConfig';
 

@@ -62,8 +62,9 @@ export function writeChanges(state: State, id: string, spec: ServiceSpec): strin
 }
 
 /**
- * The rows of a service that has gone back still hold the version that failed. Returns which of them stay as they are, because the former
- * version is wanted, and which must be written anew, or nobody would try the failed version again. Undefined: it depends on the content.
+ * Decides which field groups to write for a service that has rolled back, whose rows still hold the failed
+ * version. The returned function gives true: keep the row, since the former version is wanted. False: write
+ * it anew, or the failed version would never be tried again. Undefined: compare the content.
  */
 function keepsReturn(
   { table }: State,
@@ -85,8 +86,8 @@ function heldIn({ table }: State, id: string, group: string): unknown {
 }
 
 /**
- * Writes the number of replicas even if this host holds the same one: it may not have heard of an order in between, which would win
- * otherwise.
+ * Writes the number of replicas even if this host has the same number. It may have missed a scale command in
+ * between, which would otherwise win.
  */
 export function writeMode(state: State, id: string, mode: ServiceMode): void {
   writeGroup(state, id, GROUPS.mode, mode);
@@ -100,12 +101,15 @@ export function writeLabel(state: State, id: string, key: string, value: string 
 /** Stores which digest the containers already run, without replacing them. */
 export function writePin(state: State, id: string, image: string): void {
   const task = latest(state.table, 'service', id, GROUPS.task);
-  // The task template in the rows is not the one that runs.
+  // After an automatic rollback, the task template in the rows is not the one that runs.
   if (goneBack(state.table, id)) return;
   if (task) writeGroup(state, id, GROUPS.pin, { of: stampOf(task), image });
 }
 
-/** Writes anew how the service is updated. Failures noted before do not count any more, so a stopped update goes on. */
+/**
+ * Writes the service's update settings again. Earlier failures then count no more, so a paused update
+ * resumes.
+ */
 export function resumeUpdate(state: State, service: Service): string {
   const group = configGroupOf(service);
   writeGroup(state, service.id, group, service.spec[group] ?? null);

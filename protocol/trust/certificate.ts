@@ -1,8 +1,8 @@
 /**
- * Certificates, and the chains of them that prove membership without any authority at run time. A chain is
- * [leaf, ..., one signed by the root key], and the id of the mesh is the hash of that root key. A host's
- * certificate carries its signing key and its sealing key. An invite's certificate lets its holder admit
- * hosts offline (rule T5): the key in the invite signs the new host's certificate.
+ * Certificates, and the chains of them that prove membership without an online CA. A chain is [leaf, ..., one
+ * signed by the root key], and the id of the mesh is the hash of that root key. A host's certificate carries
+ * its signing key and its sealing key. An invite's certificate lets its holder admit hosts offline (rule T5):
+ * the key in the invite signs the new host's certificate.
  */
 import type { HostId, MeshId } from '../identity.ts';
 import type { Millis } from '../time.ts';
@@ -23,7 +23,7 @@ export interface Certificate {
   role: Role;
   /** Ed25519 public key of the signer, 32 bytes */
   issuer: Uint8Array;
-  /** random; that of an invite also names the last rotation (`swarm/rotation.ts`) */
+  /** random; the serial of an invite also names the last rotation (`swarm/rotation.ts`) */
   serial: string;
   notBefore: Millis;
   notAfter: Millis;
@@ -47,7 +47,7 @@ type ChainVerdict =
   | { ok: false; why: string };
 
 /**
- * Eight generations of invites. That is enough for any mesh, and limits how many signatures a stranger can
+ * Eight generations of invites. That is enough for any mesh, and limits how many signatures a non-member can
  * make a host verify.
  */
 export const MAX_CHAIN = 16;

@@ -26,8 +26,8 @@ const PREFIX = 'shoal1:';
 const CHECKSUM_BYTES = 4;
 
 /**
- * Writes `shoal1:` and the base64url of MessagePack data with the first bytes of its SHA-256. A copy with a
- * missing letter is recognized by that.
+ * Writes `shoal1:` and the base64url of MessagePack data with the first bytes of its SHA-256. The checksum
+ * reveals a copy with a missing character.
  */
 export function formatInvite(invite: Invite, hash: Crypto['hash']): string {
   const { mesh, chain, seed, addresses } = invite;

@@ -21,7 +21,7 @@ export function memberFromChain(
 ): MemberIdentity | null {
   try {
     const certificates = decodeChain(chain);
-    // A certificate that exists is valid already, even if this host's clock is at 1970.
+    // Ignore `notBefore`: a certificate that exists is valid already, even if this host's clock is at 1970.
     const begun = Math.max(wall, ...certificates.map((certificate) => certificate.notBefore));
     const verdict = verifyChain(certificates, mesh, crypto, begun);
     if (!verdict.ok || verdict.host !== host || !verdict.dh) return null;

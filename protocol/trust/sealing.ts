@@ -4,13 +4,19 @@
 import type { Crypto } from './crypto.ts';
 
 export interface Sealing {
-  /** Makes the key of one text. `about` must name nothing else, and includes the text's hash. Nobody else can make that key. */
+  /**
+   * Derives the key for one plaintext. `about` must be unique to that plaintext, and includes its hash. No
+   * other host can derive that key.
+   */
   textKey(about: Uint8Array): Uint8Array;
-  /** The key that this host shares with the owner of this X25519 key, for one purpose. Null if that key is not sound. */
+  /**
+   * The key that this host shares with the owner of this X25519 key, for one purpose. Null if that key is
+   * invalid.
+   */
   pairKey(dh: Uint8Array, purpose: Uint8Array): Uint8Array | null;
-  /** Each text under one key needs a number of its own. */
+  /** Each plaintext under one key needs a unique `number`. */
   encrypt(key: Uint8Array, number: number, text: Uint8Array): Uint8Array;
-  /** Null if the text was changed, or has another key or number. */
+  /** Returns null if the ciphertext was changed, or was made with another key or number. */
   decrypt(key: Uint8Array, number: number, sealed: Uint8Array): Uint8Array | null;
 }
 

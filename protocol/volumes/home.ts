@@ -1,4 +1,4 @@
-/** On which host the data of a task is. */
+/** Tells on which host the data of a task is: the home of its volumes. */
 import type { HostId } from '../identity.ts';
 import { hostState } from '../membership/view.ts';
 import type { CopyBody } from '../records/copy.ts';
@@ -36,8 +36,9 @@ export function holdersOf(state: State, volume: string): HostId[] {
 }
 
 /**
- * The only host on which tasks with this volume may run; null: any. A host that was chosen and lost before it has created the
- * volume has no data, so its choice is void. If both sides of a partition have created the volume, the older copy counts (rule D4).
+ * Returns the only host on which tasks with this volume may run; null: any host. If the chosen host was lost
+ * before it created the volume, it has no data, and the choice is void. If both sides of a partition have
+ * created the volume, the older copy counts (rule D4).
  */
 export function homeOf(state: State, volume: string): HostId | null {
   const filled = filledHome(state, volume);
@@ -54,14 +55,14 @@ export function filledHome(state: State, volume: string): HostId | null {
   return home?.filled ? home.host : null;
 }
 
-/** Some host has the volume, as far as is known here. */
+/** Returns true if some host has the volume, as far as this host knows. */
 export const isCreated = (state: State, volume: string): boolean =>
   filledHome(state, volume) !== null || holdersOf(state, volume).length > 0;
 
 /** Returns the time at which the home was chosen, in Unix ms. */
 export const homeSince = (state: State, volume: string): Millis => homeRow(state, volume)?.since ?? 0;
 
-/** Chooses where the data of a volume is from now on; null: on any host. `filled`: it is there already. */
+/** Sets the home of a volume; null: any host. `filled`: that host has the data already. */
 export function writeHome(state: State, volume: string, host: HostId | null, filled: boolean): void {
   const forgotten = (homeRow(state, volume)?.forgotten ?? []).filter(([other]) => !filled || other !== host);
   const isShared = homeRow(state, volume)?.isShared ?? null;
@@ -74,13 +75,16 @@ export function writeHome(state: State, volume: string, host: HostId | null, fil
   });
 }
 
-/** Settles whether all tasks have this volume, or each replica its own. */
+/** Records whether all tasks share this volume, or each replica has its own. */
 export function writeSharing(state: State, volume: string, isShared: boolean): void {
   const { host = null, since = state.wall, filled = false, forgotten = [] } = homeRow(state, volume) ?? {};
   writeAt(state, 'volume', volumeId(volume), 'home', { host, since, filled, forgotten, isShared });
 }
 
-/** The copy of this host counts no more. The oldest other one takes its place; without any, tasks begin with an empty volume. */
+/**
+ * Gives up the copy of the host `lost`. The oldest other copy takes its place; if there is none, tasks begin
+ * with an empty volume.
+ */
 export function giveUpCopy(state: State, volume: string, lost: HostId): void {
   const home = homeRow(state, volume);
   const given = copiesOf(state, volume)
@@ -98,7 +102,10 @@ export function giveUpCopy(state: State, volume: string, lost: HostId): void {
   });
 }
 
-/** The host has written, since it was chosen, that it has no such volume. Stamps tell the order, as a row is stamped after all it follows. */
+/**
+ * Returns true if the host has reported, since it was chosen, that it has no such volume. Stamps give the
+ * order, since a row's stamp is later than the stamps of all rows that its writer knew.
+ */
 function hasDeclined({ table }: State, volume: string, host: HostId): boolean {
   const id = volumeId(volume);
   const copy = entryOf(table, 'copy', id, host, host);
@@ -113,8 +120,8 @@ function isGone(state: State, host: HostId): boolean {
 }
 
 /**
- * The other hosts that have data which this slot, or one that lives with it, writes or reads. A global service has its own data on each
- * host. `except`: volumes that do not count.
+ * Returns the hosts other than `host` that have data which this slot or a co-located slot reads or writes. A
+ * global service has its own data on each host. `except`: volumes to ignore.
  */
 export function homesElsewhere(
   state: State,
@@ -136,14 +143,17 @@ const homesOf = (state: State, service: Service, slot: Slot, except: readonly st
   );
 
 /**
- * Returns true if a task runs on a copy that does not count, as after a partition, and the host with the right one is there. The
- * task then serves until that host has taken over.
+ * Returns true if a task runs on a copy that does not count, as after a partition, and the host with the
+ * valid copy is alive. The task then serves until that host has taken over.
  */
 export const isAwayFromData = (state: State, service: Service, slot: Slot, host: HostId): boolean =>
   (hasVolumes(service) || state.groups.has(slot)) &&
   homesElsewhere(state, service, slot, host).some((home) => hostState(state, home) === 'alive');
 
-/** The volume was on this host before, so it must be there: an empty one in its place would hide a fault (rule D2). */
+/**
+ * Returns true if the volume was on this host before, so it must still exist. An empty volume in its place
+ * would hide a fault (rule D2).
+ */
 export function hasData(state: State, volume: string): boolean {
   return isNoted(state, volume) || filledHome(state, volume) === state.self;
 }
@@ -152,8 +162,8 @@ const isNoted = ({ table, self }: State, volume: string): boolean =>
   ownerBody(table, 'copy', volumeId(volume), self, self)?.gone === false;
 
 /**
- * Once a container runs, its volumes exist. A copy that was given up counts again when a task runs on it. Of a volume on a file server
- * no host has a copy of its own.
+ * Records this host's copies of the volumes of a running container. A copy that was given up counts again
+ * when a task runs on it. A volume on a file server has no copy on any host.
  */
 export function noteCopies(state: State, service: Service, slot: Slot): void {
   for (const { name, how } of volumesOf(state, service, slot))
@@ -161,7 +171,7 @@ export function noteCopies(state: State, service: Service, slot: Slot): void {
       writeRow(state, 'copy', volumeId(name), state.self, { since: state.wall, gone: false });
 }
 
-/** This host has deleted its copy, so the next task may begin with an empty volume. */
+/** Records that this host has deleted its copy, so the next task may begin with an empty volume. */
 export function noteGone(state: State, volume: string): null {
   if (isNoted(state, volume))
     writeRow(state, 'copy', volumeId(volume), state.self, { since: state.wall, gone: true });
@@ -169,8 +179,8 @@ export function noteGone(state: State, volume: string): null {
 }
 
 /**
- * This host could not start the task, so it has not created the volumes that it was chosen for. Another host may do so, unless one
- * more task of this host has them.
+ * Gives up being the home of volumes that this host has not created, because it could not start their task.
+ * Another host may then create them. Keeps volumes that another task of this host needs.
  */
 export function declineHomes(state: State, service: Service, slot: Slot): void {
   for (const { name } of volumesOf(state, service, slot)) {

@@ -1,4 +1,7 @@
-/** Says at a deploy what holds for volumes on file servers, and which changes of a volume have no effect. */
+/**
+ * Returns notes for a deploy: which hosts may write volumes on file servers, and which changes of a volume
+ * have no effect.
+ */
 import type { ServiceSpec } from '../contract/spec.ts';
 import { isGlobal } from '../services/read.ts';
 import type { State } from '../state.ts';

@@ -16,20 +16,22 @@ export interface SlotVolume {
   source: string;
   /** name on the host, and id of its records */
   name: string;
-  /** how the engine makes it */
+  /** how the engine creates the volume */
   how: Pick<VolumePlan, 'labels' | 'made'>;
 }
 
 type DataMount = Exclude<Mount, { Type: 'tmpfs' }>;
 
-/** By what specifications hold as `Mounts`, since they are asked for constantly. */
+/** Cache of parsed mounts, keyed by the specification's `Mounts` value, since they are read constantly. */
 const known = new WeakMap<object, readonly DataMount[]>();
 
-/** Returns the mounts whose data belongs to the task: named volumes, and folders that it may write to (rule D6). */
+/** Returns the mounts whose data belongs to the task: named volumes, and writable bind mounts (rule D6). */
 const mountsOf = (spec: ServiceSpec): readonly DataMount[] =>
   allMountsOf(spec).filter((mount) => !isFree(spec, mount));
 
-/** Several hosts may write the volume at once, so it binds no task to one of them (rule D7). */
+/**
+ * Returns true if several hosts may write the volume at once, so that it ties no task to a host (rule D7).
+ */
 const isFree = (spec: ServiceSpec, mount: DataMount): boolean =>
   isRemote(driverOf(mount)) && (replicasOf(spec) > 1 || labelsOf(mount)?.[SHARED_LABEL] === 'true');
 
@@ -69,8 +71,8 @@ export const writesVolumes = ({ spec }: Pick<Service, 'spec'>): boolean =>
   joinsOf(spec).some(({ part, isReadOnly }) => part === 'volumes' && !isReadOnly);
 
 /**
- * A volume that one service names exists once per replica, so that no two tasks write one. Others exist once, and so do folders
- * (rule D9).
+ * Returns the volumes of a slot. A volume that only one service names exists once per replica, so that no two
+ * tasks write the same volume. A shared volume or a bind mount exists once for all tasks (rule D9).
  */
 export function volumesOf(state: State, service: Service, slot: Slot): SlotVolume[] {
   const index = indexOf(service.spec, slot);
@@ -83,11 +85,13 @@ export function volumesOf(state: State, service: Service, slot: Slot): SlotVolum
 
 const indexOf = (spec: ServiceSpec, slot: Slot): number => (isGlobal(spec) ? 1 : Number(slotIndex(slot)));
 
-/** Several hosts may write these volumes of a specification at once. */
+/** Returns the volumes of a specification that several hosts may write at once. */
 export const freeSourcesOf = (spec: ServiceSpec): string[] =>
   allMountsOf(spec).flatMap((mount) => (isFree(spec, mount) ? mount.Source : []));
 
-/** Volumes that a task of this service has on whatever host it runs. */
+/**
+ * Returns the task's volumes that several hosts may write at once, and that the task can mount on any host.
+ */
 export const freeVolumesOf = ({ spec }: Pick<Service, 'spec'>, slot: Slot): SlotVolume[] =>
   allMountsOf(spec)
     .filter((mount) => isFree(spec, mount))
@@ -108,7 +112,9 @@ export const remoteVolumesOf = ({ spec }: Pick<Service, 'spec'>): string[] =>
 export const isRemoteVolume = (state: State, volume: string): boolean =>
   usersOf(state, volume).some((service) => remoteVolumesOf(service).includes(volume));
 
-/** A name with `{{.Task.Slot}}` says where the number is. */
+/**
+ * Returns the volume name of a replica. `{{.Task.Slot}}` in the name marks where the replica's number goes.
+ */
 export const nameOfReplica = (source: string, index: number): string => {
   if (hasTemplate(source)) return withSlot(source, String(index));
   return index === 1 ? source : `${source}.${index}`;
@@ -136,8 +142,9 @@ const isShared = (state: State, source: string): boolean =>
   heldSharing(state, source) ?? mustShare(specsIn(state), source);
 
 /**
- * Several services name the volume, it was made outside of the stack, or it has options: volumes with the same options may hold the same
- * data, as on a file server. One-off commands do not count, since they have the volume of the first replica.
+ * Returns true if the volume must be shared: several services name it, it is external, or it has driver
+ * options. Volumes with the same options may hold the same data, as on a file server. One-off commands do not
+ * count, since they use the volume of the first replica.
  */
 function mustShare(specs: readonly ServiceSpec[], source: string): boolean {
   const users = specs.filter(
@@ -154,8 +161,9 @@ function mustShare(specs: readonly ServiceSpec[], source: string): boolean {
 }
 
 /**
- * Decides whether all tasks of these services share the volume. Replicas keep what they have: otherwise a new service would make three
- * databases write one volume, and the end of a service would leave the replicas of another one with empty volumes.
+ * Decides whether all tasks of these services share the volume. Existing replicas keep their volumes.
+ * Otherwise a new service could make three databases write one volume, and removing a service could leave
+ * another service's replicas with empty volumes.
  */
 export function decideSharing(state: State, source: string, specs = specsIn(state)): boolean {
   if (hasTemplate(source)) return false;
@@ -172,18 +180,21 @@ export const usersOf = ({ services }: State, volume: string): Service[] =>
     allMountsOf(spec).some(({ Source }) => isOfSource(Source, volume)),
   );
 
-/** The volume is the one that a specification names so, or that of a replica. */
+/**
+ * Returns true if `volume` is the volume named `source` in a specification, or a replica's volume of that
+ * name.
+ */
 export const isOfSource = (source: string, volume: string): boolean =>
   volume === source || isOfReplica(volume, source);
 
-/** A task of the service has this volume now. */
+/** Returns true if a task of the service has this volume now. */
 export const isUsedBy = (state: State, service: Service, volume: string): boolean =>
   service.slots.some((slot) =>
     [...volumesOf(state, service, slot), ...freeVolumesOf(service, slot)].some(({ name }) => name === volume),
   ) ||
   (isGlobal(service.spec) && sourcesOf(service.spec).includes(volume));
 
-/** Folders that this service reads, and another one writes on one host. */
+/** Returns the bind mounts that this service reads and that another service writes on a single host. */
 export const foldersReadBy = (state: State, { things }: Service): string[] =>
   things
     .flatMap((thing) => (thing.startsWith(PATH) ? thing.slice(PATH.length) : []))

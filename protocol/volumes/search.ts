@@ -20,7 +20,10 @@ export interface VolumeFindings {
   silent: HostId[];
 }
 
-/** Volumes that the command needs and that no record knows. A global service has volumes on each host, so it needs no search. */
+/**
+ * Returns the volumes that the command needs and that have no home yet. A global service has volumes on each
+ * host, so it needs no search.
+ */
 export function volumesToFind(state: State, command: Command): string[] {
   const changed = specsAfter(state, command);
   const names = new Set(changed.map(({ Name }) => Name));
@@ -47,7 +50,8 @@ export function specsAfter(state: State, command: Command): ServiceSpec[] {
 function volumesIn(state: State, spec: ServiceSpec, all: ServiceSpec[]): string[] {
   const remote = remoteVolumesOf({ spec });
   return sourcesOf(spec).flatMap((source) => {
-    // Each host has the same files, whether its engine has a record of the volume or not.
+    // Do not search for a volume on a file server: every host reaches the same files, whether its engine
+    // lists the volume or not.
     if (remote.includes(nameOfReplica(source, 1))) return [];
     const length = decideSharing(state, source, all) ? Math.min(1, replicasOf(spec)) : replicasOf(spec);
     return Array.from({ length }, (_, at) => nameOfReplica(source, at + 1));
@@ -55,8 +59,8 @@ function volumesIn(state: State, spec: ServiceSpec, all: ServiceSpec[]): string[
 }
 
 /**
- * Refuses a command if several hosts have a volume of one name: only the operator can tell which data counts. Of folders, that of
- * the host which gets the command counts.
+ * Refuses a command if several hosts have a volume of one name: only the operator can tell which data counts.
+ * For a bind mount, the folder on the host that gets the command counts.
  */
 export function refuseSeveral(state: State, { found }: VolumeFindings): Failure | null {
   const [several] = Object.entries(found).filter(

@@ -7,7 +7,7 @@ import type { Slot } from '../../slot.ts';
 
 /** A host by its published records, with the tasks that the present evaluation has already placed on it. */
 export interface Candidate extends Described {
-  /** what its host record says that it lacks, of all that services need */
+  /** requirements of services that the host lacks, according to its host record */
   lacks: readonly Thing[];
   drained: boolean;
   paused: boolean;
@@ -24,11 +24,11 @@ export interface Candidate extends Described {
   dataElsewhere(slot: Slot): string | null;
   /** why the host cannot have the configs and secrets of this service, or null */
   filesMissing(service: string): string | null;
-  /** why the slot has to run elsewhere, with the tasks that it lives with; or null */
+  /** why the slot has to run on another host, with its group of co-located tasks; or null */
   leaderElsewhere(slot: Slot): string | null;
-  /** room that its tasks reserve, by slot */
+  /** capacity that the host's tasks reserve, by slot */
   roomOf: Map<Slot, { memoryBytes: number; nanoCpus: number }>;
-  /** slots of its tasks */
+  /** slots of the host's tasks */
   slots: Set<Slot>;
   /** tasks that run or are about to start, in all and by service */
   tasks: number;
@@ -48,7 +48,7 @@ export interface Candidate extends Described {
 export interface Packing {
   /** the share up to which the reservations of hosts are filled */
   level: number;
-  /** the size of a mean host */
+  /** the mean size of the hosts */
   memoryBytes: number;
   nanoCpus: number;
 }
@@ -65,15 +65,15 @@ export interface Item {
   packing?: Packing;
   /** fixed host ports, as `tcp/8080` */
   ports: string[];
-  /** tasks that go where this one goes */
+  /** tasks that must run on the same host as this task */
   followers?: readonly Item[];
-  /** the host on which they run */
+  /** the host on which the followers run now */
   near?: HostId | null;
   /** constraint expressions as written, `node.labels.disk==ssd` */
   constraints: readonly string[];
-  /** what its host must have */
+  /** requirements for the host: files, devices, runtimes, platform */
   things: readonly Thing[];
-  /** an older container of the slot on the same host ends first, so its room is free by then */
+  /** an older container of the slot on the same host ends first, so its reservations are free by then */
   endsFormer: boolean;
   /** most tasks of the service on one host; 0: any number */
   maxReplicas: number;

@@ -1,7 +1,7 @@
 import { othersOn } from '../spread.ts';
 import type { Filter } from './filter.ts';
 
-/** Refuses a host that runs as many tasks of the service as one host may. */
+/** Refuses a host that has reached the service's `max_replicas_per_node`. */
 export const replicas: Filter = {
   name: 'replicas',
   refuse: (candidate, item) => {

@@ -2,7 +2,9 @@ import type { Filter } from './filter.ts';
 
 const MIB = 1024 * 1024;
 
-/** Refuses a host without room for the reservations of the task. Measured load only lowers the score. */
+/**
+ * Refuses a host without free capacity for the reservations of the task. Measured load only lowers the score.
+ */
 export const room: Filter = {
   name: 'room',
   refuse: (candidate, item) => {

@@ -21,8 +21,8 @@ function inWords(thing: Thing): string {
 }
 
 /**
- * Turns the reason for which `refuse` left out every host into one line, such as `no host has /dev/ttyUSB0`. `isAll`: no host is away
- * that might have it.
+ * Turns the reason for which `refuse` left out every host into one line, such as `no host has /dev/ttyUSB0`.
+ * `isAll`: no host is away that might meet the requirement.
  */
 export function missingEverywhere(
   { things: needed }: Pick<Item, 'things'>,

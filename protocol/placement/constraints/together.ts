@@ -3,7 +3,7 @@ import type { Filter } from './filter.ts';
 import { ports } from './ports.ts';
 import { room } from './room.ts';
 
-/** Refuses all hosts but the one of the task with which this one lives together. */
+/** Refuses every host but the one that runs the leader of this task's group of co-located tasks. */
 export const leader: Filter = {
   name: 'together',
   refuse: (candidate, item) => candidate.leaderElsewhere(item.slot),

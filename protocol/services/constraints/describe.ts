@@ -1,4 +1,4 @@
-/** The facts about a host that constraints can name. */
+/** Returns the facts about a host that constraints can name. */
 
 import type { HostId } from '../../identity.ts';
 import { hostBody, hostName, knownHosts, labelsOf } from '../../membership/view.ts';
@@ -24,8 +24,9 @@ export function describeHost(state: State, host: HostId): Described {
 const ROLES = ['manager', 'worker'];
 
 /**
- * Each host has both roles. But if any host has a role as its label `role`, only such hosts have that role. A host that
- * `docker node demote` has made a worker counts as labelled so, and is no manager.
+ * By default each host has both roles. If any host has the label `role=manager` or `role=worker`, only hosts
+ * with that label have that role. A host demoted by `docker node demote` counts as labelled `worker`, and is
+ * no manager.
  */
 function hasRole(state: State, host: HostId, role: string): boolean {
   if (labelsOf(state, host)[ROLE_LABEL] === 'worker') return role === 'worker';

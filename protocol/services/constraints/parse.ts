@@ -27,10 +27,10 @@ export interface Described {
 
 /** The left side of an expression. */
 export interface Subject {
-  /** how operators write it, for error messages; null: they never do */
+  /** the subject as operators write it, for error messages; null: only shoal writes it */
   form: string | null;
   matches(subject: string): boolean;
-  /** `isWanted`: the host is to have this value, rather than any other */
+  /** `isWanted`: true for `==`, false for `!=` */
   value(host: Described, subject: string, wanted: string, isWanted: boolean): string;
   /** the compared value in words, as something that a host has: `the label disk=ssd` */
   words(subject: string, value: string): string;
@@ -47,11 +47,14 @@ export interface Expression {
 }
 
 const FORM = /^\s*([\w.\-/]+)\s*(==|!=)\s*(.+?)\s*$/;
-/** Capitals do not matter, except in names of labels. */
+/** Lowers the case of a subject, except for the name of a label. */
 const withoutCapitals = (subject: string): string =>
   subject.replace(/^(node\.labels\.|engine\.labels\.|.*$)/i, (attribute) => attribute.toLowerCase());
 
-/** Constraints that hosts of 0.1.0 cannot read are stored behind this, in a form that these hosts never meet (rule D10). */
+/**
+ * Prefix for stored constraints that hosts of 0.1.0 cannot read. Such hosts then see a constraint that they
+ * never meet (rule D10).
+ */
 const NEW_TO_OLDER = 'node.labels.shoal.needs==';
 const READ_BY_OLDER = /^\s*node\.(hostname|id|labels\.[\w.\-/]+)\s*(==|!=)/;
 

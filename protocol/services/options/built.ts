@@ -3,7 +3,8 @@ import { text } from '../../wire/shape.ts';
 import type { Option } from './option.ts';
 
 /**
- * The image was built by an operator and is in no registry, so hosts get it from each other. The value is its id where it was built.
+ * Marks an image that an operator has built and that is in no registry, so hosts get it from each other. The
+ * value is the image id on the host that built it.
  */
 export const built: Option<string> = {
   key: `TaskTemplate.ContainerSpec.Labels.${BUILT_ID_LABEL}`,

@@ -1,6 +1,6 @@
 import type { ContainerOptions } from '../../engine.ts';
 
-/** Those parts of Docker's HostConfig that exclude others. */
+/** The fields of Docker's HostConfig that can conflict with other options. */
 interface Values {
   NanoCpus?: number;
   CpuQuota?: number;
@@ -10,7 +10,10 @@ interface Values {
   UTSMode?: string;
 }
 
-/** Values that Docker refuses together. It would do so only once a host starts the task. */
+/**
+ * Combinations of values that Docker refuses. Docker itself would report them only once a host starts the
+ * task.
+ */
 const CONFLICTS: {
   why: string;
   isIn(options: ContainerOptions, host: Values): boolean;

@@ -5,8 +5,8 @@ import { isObject } from '../parts.ts';
 import type { Option } from './option.ts';
 
 /**
- * An option that Docker's ServiceSpec has no key for. Its value stands in the label `shoal.create`, at the same place as in the body
- * of Docker's create call: `HostConfig.CpuShares`.
+ * An option that Docker's ServiceSpec has no key for. Its value is stored in the label `shoal.create`, at the
+ * same place as in the body of Docker's create call: `HostConfig.CpuShares`.
  */
 export const created = <T>(
   place: string,
@@ -24,7 +24,10 @@ export const created = <T>(
   ...more,
 });
 
-/** Returns the specification with an object in place of the label's JSON, so that the keys of options lead into it. */
+/**
+ * Returns the specification with the JSON of the label `shoal.create` parsed into an object, so that the key
+ * paths of options can reach into it.
+ */
 export function opened(spec: ServiceSpec): ServiceSpec {
   const { TaskTemplate } = spec;
   const { ContainerSpec } = TaskTemplate;

@@ -23,8 +23,8 @@ const check: Check<DnsConfig> = object({
 });
 
 /**
- * Containers ask the mesh, which asks these resolvers for all other names (`naming/publish.ts`). So the names of the mesh go on
- * working. `reconcile/plan.ts` puts the search domains behind those of the mesh.
+ * Containers query the mesh's DNS, which forwards all other names to these resolvers (`naming/publish.ts`).
+ * So service names go on working. `reconcile/plan.ts` puts the search domains after the mesh's own.
  */
 export const dns: Option<DnsConfig> = {
   key: 'TaskTemplate.ContainerSpec.DNSConfig',
@@ -45,5 +45,5 @@ export function dnsOf({ TaskTemplate }: ServiceSpec): DnsConfig {
   return readStored(check, held, dns.key) ?? {};
 }
 
-/** An address that means the container itself, so no agent can ask it. */
+/** True for a loopback address. It means the container itself, so the agent cannot forward queries to it. */
 export const isLoopback = (resolver: string): boolean => resolver.startsWith('127.') || resolver === '::1';

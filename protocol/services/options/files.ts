@@ -49,7 +49,7 @@ const place = object({
   Mode: optional(integer(0, 0o7777)),
 });
 
-/** Most files of one service. */
+/** Maximum number of configs, and of secrets, of one service. */
 const MOST = 200;
 
 export const configs: Option<ConfigUse[]> = {

@@ -164,7 +164,7 @@ export function readOptions(spec: unknown, known: Record<string, unknown>): void
   }
 }
 
-/** All that a host must have before a task of this specification can run there. */
+/** Returns the requirements that a host must meet to run a task of this specification. */
 export function thingsOf(spec: ServiceSpec): Thing[] {
   const whole = stored(spec);
   const things = OPTIONS.flatMap((option) => {

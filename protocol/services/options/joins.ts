@@ -24,7 +24,10 @@ const check: Check<Join[]> = (value, path) =>
       throw new ShapeError(`${path}: expected words such as network=shop_vpn or volumes=shop_app:ro`);
     });
 
-/** `reconcile/joined.ts` names the containers to Docker, since they differ from host to host. */
+/**
+ * This option adds nothing here: `reconcile/joined.ts` gives Docker the container names, since they differ
+ * from host to host.
+ */
 export const joins: Option<Join[]> = {
   key: `TaskTemplate.ContainerSpec.Labels.${LABEL}`,
   check,

@@ -1,10 +1,13 @@
 import { integer } from '../../wire/shape.ts';
 import type { Option } from './option.ts';
 
-/** Docker refuses less. */
+/** Docker's minimum memory reservation. */
 const LEAST = 6 * 1024 * 1024;
 
-/** The host keeps this much free for the task, and takes memory above it back first when it runs short. */
+/**
+ * The host keeps this much memory free for the task. When memory runs short, the kernel first reclaims memory
+ * used above the reservation.
+ */
 export const memoryReservation: Option<number> = {
   key: 'TaskTemplate.Resources.Reservations.MemoryBytes',
   check: integer(),

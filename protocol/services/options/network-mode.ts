@@ -5,7 +5,7 @@ import type { Option } from './option.ts';
 
 export const NETWORK_LABEL = 'shoal.network';
 
-/** Another network than the one that connects the containers of all hosts: that of the host, Docker's default one, or none. */
+/** Selects another network than the overlay network: the host's network, Docker's default bridge, or none. */
 export const networkMode: Option<'host' | 'bridge' | 'none'> = {
   key: `TaskTemplate.ContainerSpec.Labels.${NETWORK_LABEL}`,
   check: oneOf('host', 'bridge', 'none'),
@@ -16,7 +16,7 @@ export const networkMode: Option<'host' | 'bridge' | 'none'> = {
 const modeOf = ({ TaskTemplate }: ServiceSpec): string | undefined =>
   TaskTemplate.ContainerSpec.Labels?.[NETWORK_LABEL];
 
-/** Returns true if containers of the service get an address of their own on the network of the mesh. */
+/** Returns true if containers of the service get an address of their own on the overlay network. */
 export const isOnMeshNetwork = (spec: ServiceSpec): boolean =>
   modeOf(spec) === undefined && !joinsOf(spec).some(({ part }) => part === 'network');
 

@@ -14,6 +14,6 @@ export interface Option<T> {
    * 0.1.0 does not apply needs one.
    */
   needs?: string;
-  /** what the host must have for this value; a host that lacks it does not bid */
+  /** host requirements for this value; a host that does not meet them does not bid */
   things?(value: T): Thing[];
 }

@@ -12,7 +12,7 @@ interface Privileges {
   AppArmor?: { Mode?: 'default' | 'disabled' | undefined } | undefined;
 }
 
-/** The text of a profile, whose letters outside of ASCII are escaped; undefined: this is no base64. */
+/** Decodes a profile, in which non-ASCII characters are escaped; undefined if the text is not base64. */
 const textOf = (base64 = ''): string | undefined => {
   const bytes = fromBase64url(base64.replaceAll('+', '-').replaceAll('/', '_').replace(/=+$/, ''));
   return bytes && Array.from(bytes, (byte) => String.fromCharCode(byte)).join('');

@@ -4,13 +4,13 @@ import type { Option } from './option.ts';
 
 const PATHS = 'systempaths=unconfined';
 
-/** Settings that `Privileges` has no words for, such as the name of a profile for AppArmor. */
+/** Security options that `Privileges` has no field for, such as the name of an AppArmor profile. */
 export const security: Option<string[]> = {
   ...created('HostConfig.SecurityOpt', list(text(4_096)), 'security_opt'),
   toDocker: (all) => ({
     HostConfig: {
       SecurityOpt: all.filter((one) => one !== PATHS),
-      // Docker's client does the same.
+      // Docker's client also turns `systempaths=unconfined` into these two empty lists.
       ...(all.includes(PATHS) && { MaskedPaths: [], ReadonlyPaths: [] }),
     },
   }),
