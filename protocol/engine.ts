@@ -123,7 +123,7 @@ export interface ObservedContainer {
   id: string;
   name: string;
   claim: ClaimId;
-  /** its image: the id on this host, and the digests that registries have for it */
+  /** the container's image: its id on this host, and its digests in registries */
   image?: { id: string; digests: string[] };
   state: 'created' | 'running' | 'exited';
   health: 'none' | 'starting' | 'healthy' | 'unhealthy';

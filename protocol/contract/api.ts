@@ -63,16 +63,17 @@ export interface Routes extends DomainRoutes {
   'GET /hosts': { out: HostInfo[] };
   /** Returns one host, by name or id. */
   'GET /hosts/:host': { out: HostInfo };
-  /** Activates, pauses or drains a host. A paused host keeps its tasks and takes no others. */
+  /** Activates, pauses or drains a host. A paused host keeps its tasks and takes no new ones. */
   'POST /hosts/:host/availability': { body: { availability: 'active' | 'pause' | 'drain' }; out: HostInfo };
   /** Sets and removes labels of a host. */
   'POST /hosts/:host/labels': { body: { set?: Record<string, string>; remove?: string[] }; out: HostInfo };
   /** Removes a host from the mesh for good. `secrets` names the secrets that the host could read. */
   'DELETE /hosts/:host': { out: { removed: string; secrets?: string[] } };
   /**
-   * Creates or updates services, and answers before their tasks run. `prune` removes the stack's other services. `files` has the
-   * content of configs and secrets, which end with their services. `exact` also resets settings that compose files cannot express,
-   * and accepts keys that nothing applies, as older backups hold some.
+   * Creates or updates services, and answers before their tasks run. `prune` removes the stack's other
+   * services. `files` has the content of configs and secrets, which are removed with their services. `exact`
+   * also resets settings that compose files cannot express, and accepts keys that nothing applies, as older
+   * backups hold some.
    */
   'POST /deploy': {
     body: { stack?: string; services: ServiceSpec[]; prune?: boolean; exact?: boolean; files?: FileInput[] };
@@ -149,8 +150,8 @@ export interface Routes extends DomainRoutes {
     out: { type: 'service' | 'host' | 'task'; object: ServiceDetail | HostInfo | TaskInfo };
   };
   /**
-   * Finds out what names stand for, separated by commas. The agent looks for each as SERVICE, SERVICE.SLOT, STACK and HOST,
-   * in this order; `stack:NAME` and `host:NAME` choose one kind.
+   * Resolves a comma-separated list of names. The agent looks for each as SERVICE, SERVICE.SLOT, STACK and
+   * HOST, in this order; `stack:NAME` and `host:NAME` choose one kind.
    */
   'GET /targets/:names': { out: TargetInfo[] };
   /** Explains where tasks run, or why no host takes them. `:target` is SERVICE or SERVICE.SLOT. */
@@ -248,15 +249,15 @@ export interface ServiceInfo {
   ports: string[];
   /** grows with every change, see rule R4 */
   version: number;
-  /** id of an older service with the same name, which holds it; else null (rule R3) */
+  /** id of an older service that has the same name and keeps it; else null (rule R3) */
   conflict: string | null;
   update: 'updating' | 'paused' | null;
   /**
-   * what the update does now, or why it has stopped or gone back, in one line; null if there is nothing to say; absent from older
-   * agents
+   * what the update does now, or why it has paused or rolled back, in one line; null if there is nothing to
+   * say; absent from older agents
    */
   progress?: string | null;
-  /** the service is at its former version again, since the new one has failed */
+  /** the service has rolled back automatically, since the new version has failed */
   wentBack?: boolean;
   /** first task that does not run as wanted, and why; null if all do or nothing is known yet */
   message: string | null;
@@ -307,8 +308,8 @@ export interface TaskInfo {
 }
 
 /**
- * One name and what it stands for. `services`: the service itself, that of the task, those of the stack, or those with
- * tasks on the host.
+ * One name and what it stands for. `services`: the service itself, the task's service, the stack's services,
+ * or the services with tasks on the host.
  */
 export interface TargetInfo {
   name: string;
@@ -342,8 +343,8 @@ export interface UsageInfo {
 }
 
 /**
- * A named volume. Each replica of a service has one of its own: `shop_data`, `shop_data.2` ... A folder that a service writes to
- * counts as a volume too, named by its path.
+ * A named volume. Each replica of a service has one of its own: `shop_data`, `shop_data.2` ... A writable
+ * bind mount counts as a volume too, named by its path.
  */
 export interface VolumeInfo {
   name: string;
@@ -352,9 +353,9 @@ export interface VolumeInfo {
   hostId: HostId | null;
   /** services that name it; the data of a task that was scaled away waits for the next one */
   services: string[];
-  /** those whose tasks have it now */
+  /** services whose tasks use the volume now */
   usedBy: string[];
-  /** it is on a file server, which other hosts reach as well */
+  /** the volume is on a file server, which other hosts reach as well */
   isRemote: boolean;
   /** hosts with data; after a partition there may be several */
   copies: {
@@ -363,7 +364,7 @@ export interface VolumeInfo {
     state: HostState;
     /** ISO time in UTC: since when the mesh knows this copy */
     since: string;
-    /** tasks have this copy */
+    /** tasks use this copy */
     isUsed: boolean;
     /** null: not measured */
     bytes: number | null;

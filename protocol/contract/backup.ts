@@ -15,7 +15,7 @@ export interface Backup {
   volumes?: BackupVolume[];
   /** absent from older agents */
   files?: BackupFile[];
-  /** those that operators have made; absent from older agents */
+  /** networks that operators have created; absent from older agents */
   networks?: NetworkInput[];
   /** all rows of this host as stored, in base64, for finding out what happened; `restore` does not read them */
   rows: string[];
@@ -24,7 +24,8 @@ export interface Backup {
 }
 
 /**
- * A service. `name` differs from that in `spec` if an older service has the same name. `stamp` is that of the last write.
+ * A service. `name` differs from the name in `spec` if an older service has the same name. `stamp` is the
+ * stamp of the last write.
  */
 export interface BackupService {
   name: string;
@@ -67,7 +68,7 @@ export interface BackupVolume {
   name: string;
   host: HostId;
   hostName: string;
-  /** all tasks have this volume, else each replica its own */
+  /** all tasks share this volume, else each replica has its own */
   isShared: boolean;
   stamp: number;
 }

@@ -43,8 +43,8 @@ function readDependency(text: string): Dependency | null {
 }
 
 /**
- * Returns the names of services that wait for each other in a circle, the first one also at the end. Null: nothing that `names` wait for
- * leads to a circle.
+ * Returns the names of services that form a dependency cycle, with the first name repeated at the end. Null:
+ * no cycle can be reached from `names`.
  */
 export function findCircle(
   names: readonly string[],

@@ -1,4 +1,4 @@
-/** The API of public names. */
+/** The API of domains. */
 
 /** Directories of the certificate authorities that have a short name. */
 export const AUTHORITIES = {
@@ -19,7 +19,7 @@ export interface DomainRoutes {
   'POST /domains/:name/retry': { out: { name: string } };
   /** Returns the CA, the e-mail address for it and the image of the proxy. */
   'GET /domain-settings': { out: DomainSettings };
-  /** Changes the given settings, and keeps the others. */
+  /** Changes the given settings, and keeps all other settings. */
   'POST /domain-settings': { body: Partial<DomainSettings>; out: DomainSettings };
   /** Lets each host try the domains and published ports of services. Takes some seconds. */
   'GET /entry': { out: EntryInfo };
@@ -28,9 +28,9 @@ export interface DomainRoutes {
 export interface DomainSettings {
   /** URL of the ACME directory */
   authority: string;
-  /** certificate in PEM by which that server is trusted; null: the usual roots */
+  /** PEM certificate by which the ACME server is trusted; null: the usual root CAs */
   root: string | null;
-  /** address that the authority may write to */
+  /** e-mail address that the CA may write to */
   email: string | null;
   /** image with the program `caddy` */
   image: string;
@@ -59,19 +59,19 @@ export interface DomainInfo {
   hosts: string[];
   /** addresses that DNS has for the name */
   addresses: string[];
-  /** faults and how to mend them, one line each */
+  /** faults and how to fix them, one line each */
   faults: string[];
 }
 
 export interface EntryInfo {
-  /** numbers of the public names and TCP ports that were tried, and of the hosts that tried them */
+  /** numbers of the domains and TCP ports that were tried, and of the hosts that tried them */
   names: number;
   ports: number;
   hosts: number;
   faults: string[];
 }
 
-/** Says each fault once, behind the names of all that have it. */
+/** Returns one line for each fault, prefixed with all names that have this fault. */
 export function faultLines(all: readonly { name: string; faults: readonly string[] }[]): string[] {
   const found = all.flatMap(({ name, faults }) => faults.map((fault) => ({ name, fault })));
   return [...Map.groupBy(found, ({ fault }) => fault)].map(

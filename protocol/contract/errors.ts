@@ -19,7 +19,7 @@ const TABLE = {
 
 export type ErrorCode = keyof typeof TABLE;
 
-/** An error. `message` is one line for the user: what is wrong, where, and how to mend it. */
+/** An error. `message` is one line for the user: what is wrong, where, and how to fix it. */
 export interface Failure {
   code: ErrorCode;
   message: string;

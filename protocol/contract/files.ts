@@ -1,6 +1,6 @@
 /** Configs, secrets and logins of registries, as the command line and the agent share them. */
 
-/** Kinds of the documents behind public names (`domains/documents.ts`). */
+/** Kinds of the documents that domains need (`domains/documents.ts`). */
 const DOMAIN_KINDS = ['settings', 'account', 'challenge', 'order', 'certificate'] as const;
 export type DomainKind = (typeof DOMAIN_KINDS)[number];
 export const isDomainKind = (kind: string): kind is DomainKind => DOMAIN_KINDS.some((one) => one === kind);
@@ -9,18 +9,18 @@ export const FILE_KINDS = ['config', 'secret', 'login', ...DOMAIN_KINDS] as cons
 export type FileKind = (typeof FILE_KINDS)[number];
 
 const SMALL = 64 * 1024;
-/** Most bytes of one version, as with Docker. */
+/** Size limit of one version, as with Docker. */
 export const MOST_BYTES: Record<FileKind, number> = {
   config: 1000 * 1024,
   secret: 500 * 1024,
   login: SMALL,
   ...{ settings: SMALL, account: SMALL, challenge: SMALL, order: SMALL, certificate: SMALL },
 };
-/** Most bytes of the present files of one stack: a request must have room for them. */
+/** Size limit of all present files of one stack: they must fit into one request. */
 export const MOST_STACK_BYTES = 2000 * 1024;
 
 export const FILE_NAME = /^[a-zA-Z0-9][\w.-]{0,99}$/;
-/** Registries have ports. */
+/** A registry name may have a port. */
 export const REGISTRY_NAME = /^[a-zA-Z0-9][\w.-]{0,200}(:\d{1,5})?$/;
 
 /** The content of a file in a request. `folder` stands for several files, which are mounted together. */

@@ -1,14 +1,15 @@
-/** Folders and files of hosts, as services mount them. */
+/** Paths of bind mounts. */
 
 /**
- * The system's own files, and sockets. Each host has its own, so a task that writes there still belongs to no host (rule D6).
+ * Matches system paths and sockets. Each host has its own, so a task that writes there is not tied to a host
+ * (rule D6).
  */
 const SYSTEM =
   /^\/$|^\/(?:proc|sys|dev|run|etc|boot|usr|bin|sbin|lib\w*|var\/run|var\/lib\/(?:docker|containerd))(?:\/|$)|\.sock$/;
 
 export const isSystemPath = (path: string): boolean => SYSTEM.test(path);
 
-/** Writes an absolute path in one way: without `.`, `..` and needless slashes. One folder must not count as two. */
+/** Normalizes an absolute path: without `.`, `..` and needless slashes. One folder must not count as two. */
 export function cleanPath(path: string): string {
   const parts: string[] = [];
   for (const part of path.split('/')) {
@@ -18,12 +19,12 @@ export function cleanPath(path: string): string {
   return `/${parts.join('/')}`;
 }
 
-/** Tells a folder from a named volume, as in `shoal volume ls`. Names of volumes hold no slash. */
+/** Tells a bind mount from a named volume, as in `shoal volume ls`. Volume names contain no slash. */
 export const isFolder = (name: string): boolean => name.startsWith('/');
 
 /** True if a volume of this driver, with this `type` among its options, is the same on every host. Plugins count as file servers. */
 export const isOnServer = (driver: string, type = ''): boolean =>
   driver !== 'local' || /^(nfs4?|cifs|smb3?|9p|ceph|glusterfs|fuse\..+)$/.test(type);
 
-/** Ways in which mounts that are made later below a folder spread between host and container. */
+/** Docker's bind propagation modes: how later mounts below a folder spread between host and container. */
 export const PROPAGATIONS = ['private', 'rprivate', 'shared', 'rshared', 'slave', 'rslave'] as const;

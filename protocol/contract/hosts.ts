@@ -29,24 +29,24 @@ export interface HostInfo {
 }
 
 export interface NetworkInfo {
-  /** addresses of all containers, `10.208.0.0/12`; null if no host is on the flat network */
+  /** addresses of all containers, `10.208.0.0/12`; null if no host is on the overlay network */
   range: string | null;
   hosts: {
     host: string;
     hostId: HostId;
     state: HostState;
-    /** way on which other hosts reach its containers; null: by published ports only */
+    /** how other hosts reach this host's containers; null: by published ports only */
     path: 'vxlan' | 'host-gw' | null;
     /** addresses of its containers */
     addresses: string | null;
-    /** faults and how to mend them, one line each */
+    /** faults and how to fix them, one line each */
     faults: string[];
   }[];
   pairs: {
     from: string;
     to: string;
     underlayMs: number | null;
-    /** null also if one of the two hosts is not on the flat network */
+    /** null also if one of the two hosts is not on the overlay network */
     overlayMs: number | null;
     fault: string | null;
   }[];

@@ -21,7 +21,7 @@ export function chainKeys(layers: readonly string[]): string[] {
 export const sharedLayers = (layers: readonly string[], chains: readonly string[]): number =>
   chainKeys(layers).findLastIndex((key) => chains.includes(key)) + 1;
 
-/** Reads the table of contents of an archive while it passes. */
+/** Reads the table of contents of an archive as it streams through. */
 interface Contents {
   add(bytes: Uint8Array): void;
   /** the files of the layers from the bottom up, as the manifest lists them */

@@ -22,7 +22,9 @@ const distance = (a: string, b: string): number => {
 /** Largest number of edits for a match: a third of the word, but at least one. */
 const tolerance = (word: string): number => Math.max(1, Math.floor(word.length / 3));
 
-/** Shortest part of a name that a mistyped word is compared with. Shorter ones are near to every short word. */
+/**
+ * Shortest part of a name that a mistyped word is compared with. Shorter parts are near to every short word.
+ */
 const SHORTEST_PART = 3;
 
 /**
@@ -35,7 +37,7 @@ export const nearest = (word: string, known: Iterable<string>): string | undefin
   for (const name of known) {
     const candidate = name.toLowerCase();
     const parts = candidate.split(/[_.-]/).filter((part) => part === wanted || part.length >= SHORTEST_PART);
-    // Of two names that are equally near, the whole one wins over the part.
+    // If two names are equally near, a match of the whole name wins over a match of a part.
     const edits = Math.min(distance(wanted, candidate), ...parts.map((part) => distance(wanted, part) + 0.5));
     if (Math.floor(edits) <= tolerance(wanted) && (!best || edits < best.edits)) best = { name, edits };
   }

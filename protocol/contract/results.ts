@@ -29,9 +29,9 @@ export interface Difference {
 export interface PlannedTask {
   task: string;
   action: 'create' | 'replace' | 'keep' | 'end';
-  /** the host that runs it now */
+  /** the host that runs the task now */
   from: string | null;
-  /** the host that suits it best by the present loads; null: none can take it */
+  /** the host that suits the task best by the present loads; null: no host can take it */
   to: string | null;
   /** why no host can take it, in one line */
   why: string | null;
@@ -48,6 +48,6 @@ export interface VersionInfo {
   /** changes since the version before, in words; empty for the oldest version that is kept */
   changes: string[];
   current: boolean;
-  /** why the service went back from this version by itself; absent if it did not */
+  /** why the service rolled back from this version automatically; absent if it did not */
   failed?: string;
 }

@@ -1,7 +1,7 @@
 /** Requests of the API that connect a client to a container. */
 
 export interface ExecRequest {
-  /** SERVICE, SERVICE.SLOT, a task's name or a container's id (12 letters at least) */
+  /** SERVICE, SERVICE.SLOT, a task's name or a container's id (at least 12 characters) */
   target: string;
   command: string[];
   /** NAME=value */
@@ -28,7 +28,10 @@ export interface VolumeDataRequest {
   action: 'read' | 'write';
   /** default: the host with the data; for a new volume, the host that is asked */
   host?: string;
-  /** Shell commands in a task with the volume, around `read`. With one of them the tasks are not paused. */
+  /**
+   * Shell commands that run before and after `read`, in a task with the volume. If either is given, the tasks
+   * are not paused.
+   */
   before?: string;
   after?: string;
 }
@@ -39,7 +42,7 @@ export interface ImageDataRequest {
 
 export interface VolumeMoveRequest {
   volume: string;
-  /** name or id of the host that gets it; default: the one that suits its tasks best */
+  /** name or id of the target host; default: the host that suits the volume's tasks best */
   to?: string;
 }
 

@@ -25,7 +25,7 @@ export interface EventInfo {
   detail: string | null;
   /** reason in words */
   cause: string | null;
-  /** hosts that reported it, among those that answered */
+  /** hosts that reported the event, among the hosts that answered */
   seenBy: string[];
 }
 

@@ -1,4 +1,7 @@
-/** Splits a tar archive into its files while it passes, and changes no byte. The command line and the agent share this for images. */
+/**
+ * Splits a tar archive into its files as it streams through, and changes no byte. The command line and the
+ * agent share this for images.
+ */
 
 /** A part of one file: all its headers, or some of its content with the padding. The archive's end counts as files without a name. */
 interface TarPiece {
@@ -19,7 +22,7 @@ export function textOf(bytes: Uint8Array): string {
 
 const padded = (size: number): number => Math.ceil(size / BLOCK) * BLOCK;
 
-/** Sizes from 8 GiB on are binary, or stand in a PAX header. */
+/** Sizes from 8 GiB on are binary, or are given in a PAX header. */
 function sizeIn(header: Uint8Array): number {
   const field = header.subarray(124, 136);
   return field[0] === 0x80

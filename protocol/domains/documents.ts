@@ -1,4 +1,7 @@
-/** Settings, the ACME account, orders and certificates. Each is a file of its own kind, so `files/` seals it and backups hold it. */
+/**
+ * Settings, the ACME account, orders and certificates. Each is a file of its own kind, so `files/` stores it
+ * and backups contain it.
+ */
 import { AUTHORITIES, type DomainSettings } from '../contract/domains.ts';
 import type { DomainKind } from '../contract/files.ts';
 import { readContent } from '../files/content.ts';
@@ -15,7 +18,7 @@ const pem = text(60_000);
 const url = text(2_000);
 
 const SHAPES = {
-  /** values that operators have set; the others follow the version of shoal */
+  /** values that operators have set; unset values use the defaults of this version of shoal */
   settings: object({
     authority: optional(url),
     root: nullable(pem),
@@ -29,18 +32,18 @@ const SHAPES = {
     authority: url,
     /** thumbprint of the account that can continue the order */
     account: text(100),
-    /** key of the certificate to come */
+    /** private key of the ordered certificate */
     key: pem,
     /** address of the order; null: the next try makes a new one */
     url: nullable(url),
-    /** tries that were begun, tries that the authority refused, and tries that broke off */
+    /** tries that were begun, tries that the CA refused, and tries that were interrupted */
     tries: integer(),
     refusals: integer(),
     breaks: integer(),
     at: moment,
     /** why the last try failed; null: it is still going on */
     fault: nullable(object({ text: text(), isRefusal: flag })),
-    /** the authority has asked for a pause until then */
+    /** the CA has asked for a pause until this time */
     limitedUntil: moment,
   }),
   /** `authority`: null for an operator's own certificate; `at`: when it was stored */
@@ -54,10 +57,10 @@ type Document<K extends DomainKind> = ReturnType<(typeof SHAPES)[K]>;
 export type Order = Document<'order'>;
 export type Certificate = Document<'certificate'>;
 
-/** Name of the documents that a mesh has once. */
+/** Name of the documents that exist only once in a mesh. */
 export const ONLY = 'domains';
 
-/** The last document that was read of each kind and name, since opening a sealed one takes time. */
+/** Cache of the last document read for each kind and name, since decrypting takes time. */
 const opened = new WeakMap<State, Map<string, { id: string; document: unknown }>>();
 
 /** The newest version that this host can read. So a certificate serves on while the rows of its successor arrive. */
@@ -101,7 +104,10 @@ export function settingsOf(state: State): DomainSettings {
   };
 }
 
-/** The certificate of a name. An operator's own comes first, also a valid one for all names of its level. */
+/**
+ * Returns the certificate for a domain. An operator's own certificate comes first, and so does an unexpired
+ * wildcard certificate that covers the domain.
+ */
 export function certificateOf(state: State, name: string): Certificate | null {
   const exact = readDocument(state, 'certificate', name);
   if (exact?.authority === null) return exact;

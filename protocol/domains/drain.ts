@@ -6,7 +6,7 @@ import type { State } from '../state.ts';
 export function drainOf({ local, network }: State, name: string): { id: string; endpoints: string[] } | null {
   const container = local.containers.get(name);
   if (container?.state !== 'running' || !container.address || !local.ending.has(name)) return null;
-  // Without another task the service is down, and its next task may be waiting for the end of this one.
+  // With no other task the service is down anyway, and its next task may be waiting for this one to end.
   const served = (network.backends.get(slotService(container.claim)) ?? []).filter(({ to }) => to.length > 0);
   if (served.length === 0) return null;
   return { id: container.id, endpoints: served.map(({ port }) => `${container.address}:${port}`) };

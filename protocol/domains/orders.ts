@@ -18,9 +18,12 @@ const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 /** Pauses after the first refusals; later ones last an hour. Let's Encrypt allows five failed challenges an hour for a name. */
 const REFUSAL_PAUSES = [2 * MINUTE, 10 * MINUTE, 30 * MINUTE];
-/** The pause after a try that broke off begins with this, and doubles. */
+/** First pause after an interrupted try. It doubles with each further try. */
 const BREAK_PAUSE = 2_000;
-/** An order for a name that no service has is kept this long, since its pauses still hold if the name returns. */
+/**
+ * An order for a domain that no service has is kept this long, since its pauses still apply if the domain
+ * returns.
+ */
 const KEEP_ORDER = 7 * 24 * HOUR;
 
 const ableHosts = (state: State): HostId[] =>
@@ -39,23 +42,23 @@ const orderers = (state: State): HostId[] =>
 /** True if a host is missing that could order on the other side of a partition. */
 const isCut = (state: State): boolean => ableHosts(state).some((host) => !isPresent(state, host));
 
-/** The open order of a name at the present authority. */
+/** Returns the open order for a domain at the configured CA. */
 export function orderOf(state: State, name: string): Order | null {
   const order = readDocument(state, 'order', name);
   return order?.authority === settingsOf(state).authority ? order : null;
 }
 
-/** After each try that broke off the next host takes over, since one host may have no way to the authority. */
+/** After each interrupted try the next host takes over, since one host may be unable to reach the CA. */
 export function ordererOf(state: State, name: string): HostId | undefined {
   const hosts = orderers(state);
   return hosts[(orderOf(state, name)?.breaks ?? 0) % hosts.length];
 }
 
-/** True if the certificates of this name come from the authority. Challenges over HTTP cannot prove a wildcard. */
+/** True if the certificates of this name come from the CA. HTTP challenges cannot prove a wildcard. */
 export const isOrdered = (state: State, { name, isPlain }: Domain): boolean =>
   !isPlain && !isWildcard(name) && certificateOf(state, name)?.authority !== null;
 
-/** Unix time of the next request to the authority for this name. */
+/** Unix time of the next request to the CA for this name. */
 export function dueAt(state: State, name: string): Millis {
   const certificate = certificateOf(state, name);
   const order = orderOf(state, name);
@@ -66,11 +69,15 @@ export function dueAt(state: State, name: string): Millis {
   );
 }
 
-/** Renews when a third of the certificate's time is left. With hosts missing it is a ninth: they may be gone for good. */
+/**
+ * Renews when a third of the certificate's lifetime is left. While hosts are missing, waits until a ninth is
+ * left, but no longer: they may be gone for good.
+ */
 function renewalAt(state: State, certificate: Certificate, isPatient: boolean): Millis {
   const { notBefore, notAfter, at } = certificate;
   const { authority } = settingsOf(state);
-  // Browsers refuse certificates of the staging server, so these replace no others early.
+  // Browsers refuse certificates of the staging CA, so a switch to staging replaces no certificate before it
+  // expires.
   if (certificate.authority !== authority) return authority === AUTHORITIES.staging ? notAfter : 0;
   const third = (notAfter - notBefore) / 3;
   // A clock that is far ahead would find each new certificate old at once.
@@ -82,7 +89,7 @@ function pauseAfter({ fault, tries, refusals }: Order, isPatient: boolean): Mill
   return tries === 0 ? 0 : Math.min(HOUR, BREAK_PAUSE * 2 ** (tries - refusals - 1));
 }
 
-/** True if a document exists, and another host is about to pass its rest or its key on. */
+/** True if a document exists, and another host is about to send its missing pieces or its key. */
 function isOnItsWay(state: State, kind: DomainKind, name: string): boolean {
   const id = newestOf(state.table, kind, name)?.id;
   if (id === undefined || isHere(state, id)) return false;
@@ -94,7 +101,7 @@ function isOnItsWay(state: State, kind: DomainKind, name: string): boolean {
 const mayAct = (state: State): boolean =>
   state.local.isReady && isEverybodyHeard(state) && state.commands.readOnly === null;
 
-/** The names for which this host is to ask the authority now, the one that has waited longest first. */
+/** Returns the domains for which this host is to ask the CA now, the longest overdue first. */
 export function dueNames(state: State): string[] {
   if (!mayAct(state)) return [];
   const isAwaited = (name: string): boolean =>
@@ -110,7 +117,10 @@ export function dueNames(state: State): string[] {
     .map(({ name }) => name);
 }
 
-/** Documents of former names that this host is to remove. A certificate stays while it is valid, in case its name returns. */
+/**
+ * Returns the documents of former domains that this host is to remove. A certificate stays while it is valid,
+ * in case its domain returns.
+ */
 export function spentDocuments(state: State): Version[] {
   const documents = versions(state.table).filter(({ kind }) => isDomainKind(kind));
   if (documents.length === 0 || !mayAct(state) || isCut(state) || orderers(state)[0] !== state.self)

@@ -1,4 +1,4 @@
-/** Derives what the proxy of this host has to serve. */
+/** Derives the configuration of this host's proxy. */
 import { hasProxy } from '../membership/proxies.ts';
 import { backendKey, backendOf, localBackends } from '../network/backends.ts';
 import type { State } from '../state.ts';
@@ -12,7 +12,7 @@ export type Destination = { redirect: string } | { prefix: string } | { endpoint
 export interface Site {
   name: string;
   isPlain: boolean;
-  /** the proxy answers the challenges of the authority for this name */
+  /** the proxy answers the CA's challenges for this domain */
   isOrdered: boolean;
   certificate: Certificate | null;
   /** the longest path first */
@@ -23,11 +23,11 @@ export interface ProxyPlan {
   image: string;
   /** public part of the ACME account; null: the mesh has none yet */
   thumbprint: string | null;
-  /** none: this host runs no proxy */
+  /** empty: this host runs no proxy */
   sites: Site[];
 }
 
-/** Null until this host knows the tasks: a proxy that runs keeps what it has. */
+/** Returns null until this host knows the tasks. A running proxy then keeps its present configuration. */
 export function proxyPlan(state: State): ProxyPlan | null {
   if (state.zone.serial === 0) return null;
   const domains = hasProxy(state, state.self) ? domainsOf(state) : [];
@@ -43,7 +43,7 @@ export function proxyPlan(state: State): ProxyPlan | null {
   const thumbprint = readDocument(state, 'challenge')?.thumbprint ?? '';
   return {
     image: settingsOf(state).image,
-    // Caddy would fill in placeholders in any other text.
+    // Accept only base64url: Caddy would expand placeholders in any other text.
     thumbprint: /^[\w-]+$/.test(thumbprint) ? thumbprint : null,
     sites: domains.map((domain) => ({
       name: domain.name,

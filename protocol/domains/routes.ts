@@ -1,4 +1,7 @@
-/** Collects the public names of all services. Of two services with one name and path the older one keeps it (rule E4). */
+/**
+ * Collects the domains of all services. If two services have the same domain and path, the older service
+ * keeps it (rule E4).
+ */
 import {
   DEFAULT_PORT_LABEL,
   EXPOSED_LABEL,
@@ -18,7 +21,7 @@ export interface ServiceRoute extends Route {
   port: number;
 }
 
-/** A public name. */
+/** A domain with its routes. */
 export interface Domain {
   name: string;
   isPlain: boolean;
@@ -63,7 +66,7 @@ export const routedPorts = (spec: ServiceSpec): number[] => [
   ...new Set(routesOf(spec).flatMap(({ port, redirect }) => (redirect === null ? port : []))),
 ];
 
-/** All public names, sorted. */
+/** All domains, sorted. */
 export function domainsOf({ services }: State): Domain[] {
   const domains = new Map<string, Domain>();
   for (const service of [...services.values()].sort((a, b) => (a.id < b.id ? -1 : 1)))

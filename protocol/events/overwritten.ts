@@ -1,6 +1,7 @@
 /**
- * Reports an edit that arrives at the host whose own edit stays in its place: neither operator had seen the other's. Only this host can be
- * certain of that, so only it reports the loss.
+ * Reports a lost edit: a row arrives, but this host's own edit of the same field group wins, and neither
+ * operator had seen the other's edit. Only this host can be certain of that, so only this host reports the
+ * loss.
  */
 import { type Happening, happened } from '../events.ts';
 import { readContent } from '../files/content.ts';
@@ -46,7 +47,10 @@ function losesToOwn({ table, self }: State, kind: 'service' | 'node', row: Row):
   return !!own && lost?.row === row && own.row.hlc >= row.hlc && !sameValue(own.body.value, lost.body.value);
 }
 
-/** New content is a version of its own, and takes over the labels that its host knew. */
+/**
+ * Finds a lost edit of a config or secret. New content is a version of its own, and inherits the labels that
+ * its host knew.
+ */
 function fileLoss(state: State, row: Row): Happening | undefined {
   const { table, self } = state;
   const version = readVersion(table, row.id);

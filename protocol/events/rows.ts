@@ -1,6 +1,6 @@
 /**
- * Makes events of what operators write and of hosts that join. Every host reads the same rows, so each reports them
- * with the same id and stamp.
+ * Makes events from operators' rows and from the certificates of hosts that join. Every host reads the same
+ * rows, so each reports them with the same id and stamp.
  */
 
 import { happened } from '../events.ts';
@@ -78,7 +78,8 @@ function changeText({ table }: State, id: string, group: string, by: HostId, hlc
   if (isLabelGroup(group)) return groupName(group);
   if (group !== GROUPS.task) return GROUP_WORDS[group] ?? inWords(group);
   const previous = entryOf(table, 'service', id, PREVIOUS_GROUP, by);
-  // Every change writes the former version too, except one: replacing all tasks makes no version.
+  // Every change also writes the former version, except a forced restart of all tasks, which makes no
+  // version.
   if (previous?.row.hlc !== hlc) return 'all tasks replaced';
   const before = readMade(Object(previous.body.value).task, []);
   const after = readMade(entryOf(table, 'service', id, group, by)?.body.value, []);

@@ -57,7 +57,10 @@ const isToldFailed = (state: State, task: string | null | undefined): boolean =>
 
 type Taking = Pick<Happening, 'kind' | 'from' | 'cause'>;
 
-/** Finds the host that ran the task before and why it no longer does. Without one, nothing has moved. */
+/**
+ * Finds the host that ran the task before and why it no longer does. Without such a host, the task has not
+ * moved.
+ */
 function takenFrom(state: State, before: ClaimBody | undefined, own: ClaimEntry): Taking {
   if (own.body.reason?.kind === 'adopted') return { kind: 'task.claimed', cause: 'it already runs there' };
   const others = entriesOf(state.table, 'claim', own.row.id).filter(

@@ -11,7 +11,7 @@ export function tellWritten(state: State): void {
       if (after?.row === row) tellClaim(state, before.claim, after);
     } else if (row.kind === 'rollout') {
       const after = entryOf(state.table, 'rollout', row.id, row.group, state.self);
-      // One step may write the row several times, and the last one has the news of all.
+      // One step may write the row several times, so compare the last write with the state before the first.
       const first = state.out.written.find((one) => one.row.kind === 'rollout' && one.row.id === row.id);
       if (after?.row === row) tellRollout(state, (first ?? { before }).before.rollout, after);
     }

@@ -1,4 +1,4 @@
-/** Writes the content of a version in pieces, and joins them again. Those of secrets are encrypted. */
+/** Writes the content of a version in pieces, and joins them again. The pieces of secrets are encrypted. */
 
 import type { FileKind } from '../contract/files.ts';
 import type { HostId } from '../identity.ts';
@@ -62,7 +62,9 @@ export function readContent(state: State, id: string): { bytes: Uint8Array; isFo
   return length === bytes.length ? { bytes, isFolder: version.isFolder } : null;
 }
 
-/** True if all pieces are here, and the key of a secret. Cheaper than reading them. */
+/**
+ * True if this host has all pieces, and the key if the version is a secret. Cheaper than reading the content.
+ */
 export function isHere(state: State, id: string): boolean {
   const version = readVersion(state.table, id);
   if (!version || (isSecret(version) && !openKey(state, id))) return false;

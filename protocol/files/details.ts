@@ -1,4 +1,7 @@
-/** The labels of a config or secret, and when it was first made. Each new version takes them over from the one before. */
+/**
+ * The labels of a config or secret, and when it was first made. Each new version inherits both from the
+ * previous version.
+ */
 import { FILE_GROUPS } from '../records/file.ts';
 import { latest, type Table } from '../records/table.ts';
 import { writeAt } from '../records/write.ts';

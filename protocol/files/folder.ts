@@ -1,8 +1,8 @@
-/** Packs the files of a small folder into one content, and unpacks them. */
+/** Packs the files of a small folder into one byte string, and unpacks them. */
 import { decode, encode } from '../wire/codec.ts';
 import { bytes, type Check, integer, list, object, optional, ShapeError, text } from '../wire/shape.ts';
 
-/** Most files and folders in one folder. */
+/** Maximum number of files and folders in one packed folder. */
 const MOST_FILES = 500;
 
 const LAST_ID = 2 ** 32 - 2;
@@ -31,5 +31,8 @@ const files = list(file, MOST_FILES);
 export const packFolder = (given: readonly unknown[]): Uint8Array =>
   encode(files([...given], 'folder').toSorted((a, b) => (a.path < b.path ? -1 : 1)));
 
-/** Folders come before what is in them. Throws an Error if the bytes are no packed folder. */
+/**
+ * Unpacks a folder; each subfolder is listed before its content. Throws an Error if the bytes are not a
+ * packed folder.
+ */
 export const unpackFolder = (packed: Uint8Array): PackedFile[] => files(decode(packed), 'folder');

@@ -1,6 +1,6 @@
 /**
- * The key of a secret, locked up for each host that may read it (rule S1). Only operator hosts write such keys, and each may pass
- * them on.
+ * The key of a secret, encrypted for each host that may read it (rule S1). Only operator hosts write such
+ * keys, and each may pass them on.
  */
 import type { HostId } from '../identity.ts';
 import { knownHosts } from '../membership/view.ts';
@@ -14,7 +14,7 @@ import { encode } from '../wire/codec.ts';
 import { sameValue } from '../wire/same.ts';
 import { bytes, dictionary } from '../wire/shape.ts';
 
-/** A row has room for the keys of this many hosts. */
+/** A row fits the keys of this many hosts. */
 const MOST_HOSTS = 600;
 const shape = dictionary(bytes(1, 100), MOST_HOSTS);
 
@@ -23,7 +23,10 @@ interface Locked {
   boxes: Record<HostId, Uint8Array>;
 }
 
-/** Boxes by row, since placement asks for them constantly. Members may write anything, so unreadable ones count as empty. */
+/**
+ * Cache of the encrypted keys by row, since placement reads them constantly. A member may write anything, so
+ * an unreadable row counts as empty.
+ */
 const known = new WeakMap<object, Locked>();
 
 const lockedKeys = ({ table }: State, id: string): Locked[] =>
@@ -58,7 +61,7 @@ export function openKey(state: State, id: string): Uint8Array | null {
   return null;
 }
 
-/** Locks the key up for more hosts, and forgets those that operators have removed. */
+/** Encrypts the key for more hosts, and drops the keys of hosts that operators have removed. */
 export function writeKeys(state: State, id: string, key: Uint8Array, hosts: readonly HostId[]): void {
   const own = lockedKeys(state, id).find(({ by }) => by === state.self)?.boxes ?? {};
   const known = new Set(knownHosts(state));
@@ -67,11 +70,15 @@ export function writeKeys(state: State, id: string, key: Uint8Array, hosts: read
     const lock = lockOf(state, id, state.self, host, host);
     if (lock) boxes[host] = state.crypto.encrypt(lock, 0, key);
   }
-  // No key can be locked up for a host whose certificate has an unsound one. Its row would be written again and again.
+  // Write only a change. No key can be encrypted for a host whose certificate has an invalid X25519 key, so
+  // the row would otherwise be written again and again.
   if (!sameValue(boxes, own)) writeAt(state, 'service', id, FILE_GROUPS.keys, { writes: 1, value: boxes });
 }
 
-/** The key that only both hosts can make, for this version and direction. `peer`: the one of them that is not this host, if any. */
+/**
+ * Derives the key that only `from` and `to` can compute, for this version and direction. `peer`: whichever of
+ * the two is not this host, if any.
+ */
 function lockOf(state: State, id: string, from: HostId, to: HostId, peer: HostId): Uint8Array | null {
   const dh = state.gossip.members.get(peer)?.dh;
   return dh ? state.crypto.pairKey(dh, encode(['secret', id, from, to])) : null;

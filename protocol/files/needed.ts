@@ -1,4 +1,4 @@
-/** Ends versions of files that nothing needs any more (rule D12). */
+/** Removes versions of files that nothing needs any more (rule D12). */
 import { hostState, isOnlyMember, knownHosts } from '../membership/view.ts';
 import { keptVersions } from '../services/history.ts';
 import { beginCommand, removeService } from '../services/write.ts';
@@ -7,11 +7,12 @@ import { keeperOf } from './readers.ts';
 import { usesOf } from './uses.ts';
 import { type Version, versions } from './versions.ts';
 
-/** Most bytes that a stack keeps for rollbacks alone. */
+/** Limit on the bytes that a stack keeps only for rollbacks. */
 const MOST_PAST_BYTES = 4 * 1024 * 1024;
 
 /**
- * Ends them only while all hosts are there: on the other side of a partition a service may use one. Called from time to time.
+ * Removes unneeded versions, but only while all hosts are alive: a service on the other side of a partition
+ * may use a version. Called at intervals.
  */
 export function endUnneeded(state: State): void {
   const { synced } = state.gossip;
@@ -20,14 +21,18 @@ export function endUnneeded(state: State): void {
   if (!knownHosts(state).every((host) => ['alive', 'left'].includes(hostState(state, host)))) return;
   const before = state.unneeded;
   const unneeded = unneededVersions(state).map(({ id }) => id);
-  // The rows of a service may come later than those of its files.
+  // Remove only versions that were unneeded at the last call too: the rows of a service may arrive after the
+  // rows of its files.
   state.unneeded = new Set(unneeded);
   const ended = unneeded.filter((id) => before.has(id));
   if (ended.length > 0) beginCommand(state);
   for (const id of ended) removeService(state, id);
 }
 
-/** Versions that no service uses, and no rollback can return to. What a command has made stays until a command removes it. */
+/**
+ * Versions that no service uses, and no rollback can return to. The newest version of a file without a stack
+ * stays until a command removes it.
+ */
 export function unneededVersions(state: State): Version[] {
   const services = [...state.services.values()];
   const used = new Set(services.flatMap(({ spec }) => usesOf(spec).map(({ id }) => id)));

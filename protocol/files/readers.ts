@@ -1,4 +1,4 @@
-/** Decides which hosts may read a secret, and passes its key on to newcomers (rule S1). */
+/** Decides which hosts may read a secret, and passes its key on to new hosts (rule S1). */
 
 import { isDomainKind, titleOf } from '../contract/files.ts';
 import type { HostId } from '../identity.ts';
@@ -15,7 +15,10 @@ import { hasKey, openKey, writeKeys } from './keys.ts';
 import { usesOf } from './uses.ts';
 import { readVersion, type Version, versions } from './versions.ts';
 
-/** Operator hosts read all secrets, and all hosts the logins of registries. A worker reads what its tasks or its proxy may need. */
+/**
+ * Returns the hosts that may read a version. Operator hosts read all secrets, and all hosts read registry
+ * logins. A worker reads only the secrets that its tasks or its proxy may need.
+ */
 export const readersOf = (state: State, version: Pick<Version, 'id' | 'kind'>): HostId[] =>
   knownHosts(state).filter(
     (host) =>
@@ -42,7 +45,9 @@ function meetsConstraints(state: State, host: HostId, { constraints }: Service):
   });
 }
 
-/** Names of the secrets and logins that this host could read. Whoever has its disk can read them too. */
+/**
+ * Names of the secrets and logins that `host` could read. Anybody with that host's disk can read them too.
+ */
 export const secretsOf = (state: State, host: HostId): string[] =>
   [
     ...new Set(
@@ -61,8 +66,8 @@ export function whyUnreadable(state: State, { spec }: Service, host: HostId): st
 }
 
 /**
- * Passes keys on to hosts that lack them. Of the hosts with a key one does that. A removed host gets none, and a host with a new key is
- * a newcomer. Called often.
+ * Passes keys on to hosts that lack them. Only one of the hosts with the key does that. A removed host gets
+ * no key, and a host with a new identity counts as a new host. Called once a second.
  */
 export function shareKeys(state: State): void {
   if (state.commands.readOnly !== null) return;
@@ -78,7 +83,10 @@ export function shareKeys(state: State): void {
   }
 }
 
-/** The operator host that takes care of a file: one host is enough, and two do no harm. `isAble`: whether a host could do it. */
+/**
+ * Chooses the operator host that maintains a file: one host is enough, and two do no harm. `isAble`: whether
+ * a host could do the work.
+ */
 export function keeperOf(state: State, isAble: (host: HostId) => boolean = () => true): HostId | undefined {
   const weigh = (host: HostId): number => hash32(`files^${host}`);
   return knownHosts(state)

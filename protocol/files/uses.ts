@@ -15,7 +15,7 @@ export interface Use {
 }
 
 const NONE: readonly Use[] = [];
-/** Uses by container specification, since placement asks for them constantly. */
+/** Cache of uses by container specification, since placement reads them constantly. */
 const known = new WeakMap<object, readonly Use[]>();
 
 export function usesOf({
@@ -71,7 +71,7 @@ export function withVersions(spec: ServiceSpec, choose: (use: Use) => string): S
   return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: container } };
 }
 
-/** Folders in which Docker mounts files whose name is no whole path. */
+/** Folders in which Docker mounts files whose name is not an absolute path. */
 const folderOf = (kind: FileKind): string => (kind === 'secret' ? '/run/secrets/' : '/');
 export const READABLE = 0o444;
 

@@ -6,16 +6,16 @@ import { hasEntry, idsOf, latest, type Table } from '../records/table.ts';
 import { stampedAt } from '../time.ts';
 import { flag, integer, nullable, object, oneOf, text } from '../wire/shape.ts';
 
-/** A row has room for one piece. */
+/** Each piece fits into one row. */
 export const PIECE_BYTES = 60 * 1024;
 const MOST_PIECES = 100;
 
 const shape = object({
   kind: oneOf<FileKind>(...FILE_KINDS),
   name: text(300),
-  /** stack whose compose file has it: the file ends with the services that use it */
+  /** the stack whose compose file declares this file; the file is removed with the services that use it */
   stack: nullable(text(100)),
-  // A reader makes room for all bytes at once, so no member may name more than the pieces can hold.
+  // A reader allocates all bytes at once, so no member may declare more than the pieces can hold.
   bytes: integer(0, MOST_PIECES * PIECE_BYTES),
   pieces: integer(0, MOST_PIECES),
   /** the content is a packed folder (`folder.ts`) */
@@ -26,7 +26,10 @@ export interface Version extends ReturnType<typeof shape> {
   id: string;
 }
 
-/** Versions by table, since placement asks for them constantly. `at`: when the table's services last changed. */
+/**
+ * Cache of versions by table, since placement reads them constantly. `at`: when the table's services last
+ * changed.
+ */
 const known = new WeakMap<Table, { at: number; found: readonly Version[] }>();
 
 /** All versions, the newest first. */

@@ -1,9 +1,8 @@
 /**
- * Finds hosts whose addresses nobody knows any more, as after all have moved at once (rule V8).
- *
- * A host that misses others announces its own address by signed multicast and dials its seeds. A host that hears a
- * missing member dials it. Announcements are never answered, and they only cause a dial: whoever answers there
- * still has to prove its identity.
+ * Finds hosts whose addresses nobody knows any more, as when all hosts get new addresses at once (rule V8). A
+ * host that misses other members announces its own address by signed multicast and dials its seeds. A host
+ * that hears a missing member dials it. Announcements are never answered, and they only cause a dial: whoever
+ * answers there still has to prove its identity.
  */
 
 import { spend } from '../budget.ts';

@@ -172,9 +172,9 @@ function bidFor(state: State, service: Service, open: SlotView[]): void {
 }
 
 /**
- * Returns true while this host leaves the slot to the host that is expected to win it (rule C14). The wait is longer while
- * hosts are new to each other: a host that has not heard all others expects to win too often, and the first one to start
- * would take every slot.
+ * Returns true while this host leaves the slot to the host that is expected to win it (rule C14). The wait is
+ * longer while hosts are new to each other: a host that has not heard all other hosts expects to win too
+ * often, and the first one to start would take every slot.
  */
 function leavesToExpected(state: State, service: Service, { slot, expected }: Nomination): boolean {
   const isForming = !isEverybodyHeard(state);

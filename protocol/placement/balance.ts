@@ -79,8 +79,9 @@ function comparePlaces(hosts: readonly Candidate[], item: Item, from: Candidate,
 }
 
 /**
- * Returns 0 to 1. A task goes only from a host above the mean to one below it. Otherwise the first host to offer would give too much, and
- * the others nothing. `after`: the load of the new host with the task.
+ * Returns 0 to 1. A task moves only from a host above the mean to a host below it. Otherwise the first host
+ * to offer would give too many tasks, and the remaining hosts none. `after`: the load of the new host with
+ * the task.
  */
 function gainBy(
   loadOf: (host: Candidate) => number,

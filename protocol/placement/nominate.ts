@@ -102,8 +102,8 @@ function nominateSlot(state: State, candidates: Candidate[], item: Item, factor:
 }
 
 /**
- * Returns the hosts that can take a task, and why the others cannot. A host where the service is in a crash loop is left out
- * as long as any other is left (rule C17).
+ * Returns the hosts that can take a task, and why each other host cannot. A host where the service is in a
+ * crash loop is left out as long as any other host can take the task (rule C17).
  */
 export function takersOf(
   candidates: Candidate[],

@@ -1,4 +1,7 @@
-/** Finds the few hosts of a large mesh that may bid for a slot (rule C7), without filtering and sorting all others. */
+/**
+ * Finds the few hosts of a large mesh that may bid for a slot (rule C7), without filtering and sorting all
+ * hosts.
+ */
 import { hashAfter } from '../random.ts';
 import type { Slot } from '../slot.ts';
 import type { Candidate, Item } from './constraints/filter.ts';

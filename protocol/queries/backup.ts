@@ -1,4 +1,4 @@
-/** Lists what operators asked for, as objects that commands can create again: the main part of a backup. */
+/** Lists the desired state as objects that commands can create again: the main part of a backup. */
 import type { BackupHost, BackupService, BackupVolume, NetworkInput } from '../contract/api.ts';
 import { hostName, knownHosts } from '../membership/view.ts';
 import { declaredNetworks } from '../network/declared.ts';

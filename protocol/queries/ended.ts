@@ -10,7 +10,7 @@ import type { State } from '../state.ts';
 
 export interface EndedContainer {
   slot: Slot;
-  /** its name and id in the engine */
+  /** the container's name and id in the engine */
   container: string;
   containerId: string;
   /** Unix ms by this host's clock; 0: not known */

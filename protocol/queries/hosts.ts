@@ -92,7 +92,7 @@ export const listHosts = (state: State): HostInfo[] =>
     .map((host) => hostInfo(state, host))
     .sort((a, b) => (a.name === b.name ? (a.id < b.id ? -1 : 1) : a.name < b.name ? -1 : 1));
 
-/** Lists what keeps this host from working as it should, one line each. */
+/** Lists the faults of this host, one line each. */
 export function ownTroubles(state: State): string[] {
   const troubles: string[] = [];
   const twin = twinText(state);

@@ -1,6 +1,6 @@
 /**
- * Finds images whose ids differ between hosts, and reports it: a tag that no registry has may mean another image on
- * each (rule N5).
+ * Finds images whose ids differ between hosts, and reports it: a tag that no registry has may mean another
+ * image on each host (rule N5).
  */
 
 import { digestOf } from '../contract/image-name.ts';

@@ -27,7 +27,10 @@ export const forecastAlone =
   (slot) =>
     nominate(state, service, [slot], () => 1)[0];
 
-/** For many slots of a service. Its open slots share one auction, as they do when hosts bid; one for each would take quadratic time. */
+/**
+ * Returns a forecast for many slots of a service. The open slots share one auction, as they do when hosts
+ * bid. One auction for each slot would take quadratic time.
+ */
 export function forecastAll(state: State, service: Service): Forecast {
   let open: Map<Slot, Nomination> | undefined;
   return (slot) => {
@@ -93,7 +96,7 @@ function whyOpen(
   return reasons.length > 0 ? reasons.join('; ') : null;
 }
 
-/** Returns why no host can take the slot. Null: one can, or all only wait after a failure. */
+/** Returns why no host can take the slot. Null: some host can, or all hosts only pause after a failure. */
 export function whyNowhere(state: State, service: Service, nomination: Nomination): string | null {
   if (nomination.expected !== null) return null;
   if (nomination.refused.length === 0) return 'no live host could take it';
@@ -117,7 +120,7 @@ function awaitedHost(
   return home && `waits for ${hostName(state, home)}, which has its data`;
 }
 
-/** Most reasons in one line. `shoal why` shows them all. */
+/** Maximum number of reasons in one line. `shoal why` shows them all. */
 const MOST_REASONS = 4;
 const MOST_HOSTS = 3;
 

@@ -40,7 +40,7 @@ function whyPaused(state: State, service: Service, why: string | null): string {
 const returnText = ({ back }: Service, isOnItsWay: boolean): string =>
   `${isOnItsWay ? 'goes' : 'went'} back to the version before: ${back?.why}`;
 
-/** Tasks are being replaced, or the new ones are still watched for failures. */
+/** True while tasks are being replaced, or the new tasks are still monitored for failures. */
 function isUnderWay(state: State, service: Service, views: readonly SlotView[]): boolean {
   if (isComplete(state.table, service.id, service.generation)) return false;
   if (views.some((view) => view.older.length > 0 || isUnsure(state, view))) return true;

@@ -15,7 +15,10 @@ export const listVolumes = (state: State): VolumeInfo[] =>
     .map((name) => volumeInfo(state, name))
     .filter(({ host, copies }) => host !== null || copies.length > 0);
 
-/** A global service has a volume on each host, and what several hosts may write is the same on all. */
+/**
+ * True if the volume has no single home: a global service has one on each host, and a volume that several
+ * hosts may write is the same on all.
+ */
 export const isOnEachHost = (state: State, name: string): boolean =>
   usersOf(state, name).some(({ spec }) => isGlobal(spec) || freeSourcesOf(spec).includes(name));
 
@@ -49,7 +52,7 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
   };
 }
 
-/** Names of volumes with data that no service would use without these ones. */
+/** Returns the volumes with data that no service would use once `services` are removed. */
 export function volumesLeftBy(state: State, services: readonly { id: string }[]): string[] {
   const removed = new Set(services.map(({ id }) => id));
   return namesOfVolumes(state).filter((name) => {

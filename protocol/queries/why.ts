@@ -23,7 +23,8 @@ export function whyService(state: State, service: Service, index: string | null)
   });
   const tasks = Map.groupBy(tasksOf(state, service), ({ slot }) => slot);
   const forecast = forecastAll(state, service);
-  // Beside the reasons that a claim has kept, only missing things are shown, and these are the same for all replicas.
+  // Besides the reasons stored in a claim, only missing host requirements are shown. They are the same for
+  // all replicas, so one forecast is enough.
   let shared: Nomination | undefined;
   const forKept: Forecast = isGlobal(service.spec) ? forecast : (slot) => (shared ??= forecast(slot));
   return slots.map((slot) =>
@@ -61,7 +62,10 @@ function whySlot(
   };
 }
 
-/** Hosts look for new things while the best one bids already, so its claim may not name those that lack one. */
+/**
+ * Adds the hosts that lack a requirement now. Hosts may still be checking a new requirement when the best
+ * host bids, so its claim may not name them.
+ */
 function refusalsOf(kept: ClaimReasons | undefined, now: Nomination | undefined): ClaimReasons['refused'] {
   const present = now?.refused ?? [];
   if (!kept) return present;

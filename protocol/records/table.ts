@@ -1,5 +1,5 @@
 /**
- * The replicated state: the newest row of each key, with indexes. merge.ts decides which rows get in.  The
+ * The replicated state: the newest row of each key, with indexes. merge.ts decides which rows get in. The
  * digest is the XOR of eight signature bytes of every row held, including rows set aside (rule R6).
  */
 import type { HostId } from '../identity.ts';

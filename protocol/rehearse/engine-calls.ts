@@ -1,4 +1,4 @@
-/** Calls of the driver to the rehearsed engine, with their deadlines. */
+/** Calls of the driver to the rehearsed engine, with their timeouts. */
 import type { Millis } from '../time.ts';
 import type { Driver, EngineModel, Request } from './engine-model.ts';
 
@@ -11,9 +11,9 @@ interface Work {
 
 interface Call<Answer> extends Work {
   deadlineMs: Millis;
-  /** what the engine does, even if the driver no longer waits */
+  /** the engine's action, which happens even if the driver no longer waits */
   act: () => Answer;
-  /** what the driver does with the answer, unless it has ended or the deadline is over */
+  /** handles the answer, unless the driver has ended or the call has timed out */
   next: (answer: Answer) => void;
   lost: (reason: string) => void;
 }

@@ -66,7 +66,7 @@ export function sayDown(driver: Driver, reason: string): void {
   if (isNew) driver.report({ event: 'down', reason });
 }
 
-/** Reports a hanging engine as down, when the deadline of the next ping is over. */
+/** Reports a hanging engine as down, when the next ping times out. */
 export function noticeHang(engine: EngineModel): void {
   const { trouble, timing } = engine;
   const afterMs = timing.callMs + timing.pingEveryMs * nextFraction(engine.world.random);
@@ -123,7 +123,7 @@ function list(engine: EngineModel, driver: Driver, failed: (reason: string) => v
 const remember = (driver: Driver, seen: ObservedContainer): void =>
   void driver.reported.set(seen.name, { claim: seen.claim, text: JSON.stringify(seen) });
 
-/** Looks at a container that has changed, after the operations that are under way on it. */
+/** Inspects a container that has changed, after the operations that are under way on it. */
 export function observe(engine: EngineModel, name: string): void {
   const { driver, trouble } = engine;
   if (trouble.hangs || !engine.isUp) trouble.unseen.push(name);

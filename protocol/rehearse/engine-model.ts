@@ -18,7 +18,7 @@ export interface ImageModel {
   exitCode: number;
   /** whether it ends because it runs out of memory */
   isOutOfMemory: boolean;
-  /** its last line of output; null: it writes nothing */
+  /** the container's last line of output; null: it writes nothing */
   lastLine: string | null;
   /** time from the stop signal until it ends with `stopCode`; a shorter grace kills it with code 137 */
   stopMs: Millis;
@@ -43,7 +43,7 @@ export interface Container {
   seen: ObservedContainer;
   /** changes with every start and end, so that timers of an earlier run do nothing */
   run: number;
-  /** its health check fails, whatever the image says */
+  /** the container's health check fails, whatever the image says */
   isSick: boolean;
   isPaused: boolean;
   /** for checks: it ended or became unhealthy by itself, not because the engine ended */
@@ -62,7 +62,7 @@ export interface Driver {
   lanes: Map<string, (() => void)[]>;
   /** by name, the last stop that was asked for; earlier starts are given up, and the same stop is not done twice */
   stopping: Map<string, { claim: ClaimId; keep: boolean }>;
-  /** names of containers to look at when their turn comes */
+  /** names of containers to inspect when their turn comes */
   observing: Set<string>;
 }
 
@@ -72,7 +72,10 @@ export interface Request {
   breakOff(reason: string): void;
 }
 
-/** Deadlines and intervals of the driver, as in `agent/engine/timing.ts`, but the long ones are a quarter of those. */
+/**
+ * Timeouts and intervals of the driver, as in `agent/engine/timing.ts`, but the long timeouts are cut to a
+ * quarter.
+ */
 interface DriverTiming {
   /** for reads, and for each ping */
   callMs: Millis;
@@ -96,7 +99,7 @@ export interface EngineModel {
   containers: Map<string, Container>;
   /** names of the volumes that exist, with the time at which each was created */
   volumes: Map<string, Millis>;
-  /** what other hosts have and this one lacks */
+  /** host requirements that this host does not meet */
   lacks: Set<Thing>;
   /** names of containers that are being started or stopped */
   busy: Map<string, 'starting' | 'stopping'>;

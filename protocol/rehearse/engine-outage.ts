@@ -4,7 +4,10 @@ import { end, running } from './engine-life.ts';
 import { type EngineModel, imageOf } from './engine-model.ts';
 import { noTrouble } from './trouble.ts';
 
-/** Docker's grace for containers without one of their own, and the exit code it shows if it did not see the end. */
+/**
+ * Docker's default stop grace period, and the exit code that Docker shows if it did not see the container
+ * end.
+ */
 const LAST_GRACE_MS = 10_000;
 const LOST_CODE = 255;
 

@@ -78,7 +78,7 @@ const unfit = ({ name, image }: ContainerPlan): string | null => {
 export const isReference = (image: string): boolean =>
   /^[a-zA-Z0-9][\w.:/@-]*$/.test(image) && !image.includes('..');
 
-/** Looks which container has the name: it is adopted, replaced or left alone. */
+/** Checks which container has the name. That container is adopted, replaced or left alone. */
 function begin(attempt: Attempt): void {
   const { engine, driver, plan, ms } = attempt;
   engine.busy.set(plan.name, 'starting');
@@ -185,7 +185,7 @@ function startAtEngine(engine: EngineModel, made: Container): string | null {
   return null;
 }
 
-/** Removes what a failed start has created. */
+/** Removes the container that a failed start has created. */
 function takeBack(attempt: Attempt, made: Container, reason: string): void {
   const { engine, plan } = attempt;
   if (engine.isUp && engine.containers.get(plan.name) === made) engine.containers.delete(plan.name);
@@ -200,7 +200,9 @@ function findStarted(attempt: Attempt, made: Container): void {
   else takeBack(attempt, made, `the engine did not start container ${plan.name} in time`);
 }
 
-/** The engine answers neither the look after the start nor the removal. The container may be running. */
+/**
+ * The engine answers neither the inspect call after the start nor the removal. The container may be running.
+ */
 function giveUpLater(attempt: Attempt): void {
   const { engine, driver, plan } = attempt;
   const { callMs, slowCallMs } = engine.timing;

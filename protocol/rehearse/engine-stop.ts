@@ -82,7 +82,9 @@ function signal(wanted: Stop, container: Container): void {
   });
 }
 
-/** Removes the container, or keeps it if that was asked for. One that never ran has no output to keep. */
+/**
+ * Removes the container, or keeps it if that was asked for. A container that never ran has no output to keep.
+ */
 const goOn = (wanted: Stop, container: Container): void =>
   wanted.keep && container.seen.state === 'exited' ? finish(wanted) : remove(wanted, container);
 

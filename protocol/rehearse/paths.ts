@@ -9,7 +9,7 @@ export interface Paths {
   jitterMs: Millis;
   /** share of packets lost, 0..1 */
   loss: number;
-  /** share of datagrams that arrive twice, and of those that arrive late, after others */
+  /** share of datagrams that arrive twice, and share of datagrams that arrive late and out of order */
   duplicates: number;
   reordered: number;
   /** `FROM>TO` for links that carry nothing */

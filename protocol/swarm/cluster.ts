@@ -8,12 +8,12 @@ import { decodeChain } from '../trust/certificate.ts';
 import { nodeObject } from './nodes.ts';
 import type { Labels, SwarmObject } from './objects.ts';
 
-/** Labels with this beginning hold the other settings. */
+/** Labels with this prefix hold the swarm's other settings. */
 export const OWN_LABELS = 'shoal.';
 
 /**
- * Numbers that tune parts which the mesh does not have, with Swarm's defaults. They promise nothing to services, so they are stored and
- * shown: tools compare what they read with what they wrote.
+ * Swarm's tuning numbers for parts that the mesh does not have, with Swarm's defaults. They have no effect on
+ * services, but are stored and shown: tools compare what they read with what they wrote.
  */
 const IDLE = {
   Orchestration: { TaskHistoryRetentionLimit: 5 },

@@ -1,4 +1,7 @@
-/** Reads JSON as Docker does, which is written in Go: keys may have any case, and null or an empty text stands for nothing. */
+/**
+ * Reads JSON as Docker does, which is written in Go: keys may have any case, and null or an empty text counts
+ * as absent.
+ */
 import { isObject } from '../services/parts.ts';
 
 /** Keys whose values are maps of the user's own texts. */
@@ -22,7 +25,7 @@ const MOST_LEVELS = 12;
 const spelled = (key: string): string =>
   SPELLINGS.get(key.toLowerCase()) ?? key.charAt(0).toUpperCase() + key.slice(1);
 
-/** Returns a body with the usual spelling of keys, and without those that stand for nothing. */
+/** Returns a body with the usual spelling of keys, and without keys whose value is null or empty. */
 export function fromGoJson(value: unknown, level = 0): unknown {
   if (level > MOST_LEVELS) return '...';
   if (Array.isArray(value)) return value.map((item) => fromGoJson(item, level + 1));
@@ -42,7 +45,7 @@ export function fromGoJson(value: unknown, level = 0): unknown {
 const textsOf = (map: Record<string, unknown>, level: number): object =>
   Object.fromEntries(Object.entries(map).map(([key, text]) => [key, fromGoJson(text ?? '', level)]));
 
-/** Keys of a task template for which zero or false differs from nothing. */
+/** Keys of a task template for which zero or false differs from an absent value. */
 const POINTERS = new Set(['StopGracePeriod', 'Delay', 'Init']);
 /** Lists that clients sort before they send them back. */
 const UNORDERED = new Set(['Mounts', 'Ulimits', 'Ports', 'Networks']);

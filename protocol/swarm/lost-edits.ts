@@ -1,6 +1,6 @@
 /**
- * Tells whether an edit that this host has just stored was lost to one of another host. Neighbours send their own rows before they confirm
- * an edit, so the client can be told with its answer.
+ * Tells whether an edit that this host has just stored was overwritten by another host's edit. Neighbours
+ * send their own rows before they confirm an edit, so the client can be told with its answer.
  */
 import { readContent } from '../files/content.ts';
 import { detailsOf } from '../files/details.ts';
@@ -11,7 +11,7 @@ import { entryOf, latest } from '../records/table.ts';
 import type { State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
 
-/** True if another host has put something else in place of what this host wrote in one of these groups. */
+/** True if another host's different value has replaced this host's value in one of these groups. */
 export const isOverwritten = (
   { table, self }: State,
   kind: 'service' | 'node',

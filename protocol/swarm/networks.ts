@@ -1,4 +1,7 @@
-/** The networks of the mesh as overlay networks: those that operators made, and those that services name. */
+/**
+ * Shows the networks of the mesh as Docker's overlay networks: networks that operators created, and networks
+ * that services name.
+ */
 import { rangeText } from '../addresses/range.ts';
 import type { Failure } from '../contract/errors.ts';
 import { networksOf } from '../network/circles.ts';

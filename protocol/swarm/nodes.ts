@@ -107,7 +107,7 @@ function descriptionOf(state: State, host: HostId): SwarmNode['Description'] {
     Hostname: hostName(state, host),
     Platform: { Architecture: arch, OS: os },
     Resources: { NanoCPUs: nanoCpus, MemoryBytes: memoryBytes },
-    // Hosts do not tell each other their plugins. The mesh has these two on all.
+    // Hosts do not tell each other their plugins. Every host has these two.
     Engine: {
       EngineVersion: engineVersion,
       Labels: engineLabels,

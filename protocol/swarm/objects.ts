@@ -13,7 +13,7 @@ export interface SwarmObject {
   UpdatedAt: string;
 }
 
-/** The end of the year 9999. Docker's clients refuse a whole list for one later date. */
+/** The end of the year 9999. Docker's clients refuse a whole list if one date in it is later. */
 const LAST_MS = 253_402_300_799_000;
 
 export const dateText = (ms: Millis): string => new Date(Math.min(LAST_MS, ms)).toISOString();

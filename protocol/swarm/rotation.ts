@@ -1,6 +1,6 @@
 /**
- * Ends all invites of a role (rule T6). Each invite names in its serial the last rotation that its host had heard of, so no clocks are
- * compared, and hosts that joined earlier stay.
+ * Revokes all invites of a role (rule T6). Each invite names in its serial the last rotation that its host
+ * had heard of, so no clocks are compared, and hosts that joined earlier stay.
  */
 import { labelGroup } from '../records/label.ts';
 import { latest } from '../records/table.ts';
@@ -25,8 +25,8 @@ export const inviteSerial = (rotation: Hlc, random: string): string => `${rotati
 const rotationIn = ({ serial }: Certificate): Hlc => Number(/^(\d+)-/.exec(serial)?.[1] ?? 0);
 
 /**
- * True if an ended invite has signed a host that is no member. The whole chain counts, since the holder of an old invite could make up a
- * host, and let that one sign a new invite.
+ * True if a revoked invite has signed a host that is not a member. The whole chain counts, since the holder
+ * of an old invite could make up a host and let that host sign a new invite.
  */
 export const restsOnEndedInvite = (state: State, chain: readonly Certificate[]): boolean =>
   chain.some(({ subject }, at) => {

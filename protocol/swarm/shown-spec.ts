@@ -1,6 +1,6 @@
 /**
- * A stored specification as Docker's clients read it. They send it back whole, and those written in Go send zero for what is absent.
- * So each value whose default is not zero is written out.
+ * A stored specification as Docker's clients read it. Clients send it back whole, and clients written in Go
+ * send zero for absent values. So each value whose default is not zero is written out.
  */
 
 import {
@@ -97,7 +97,7 @@ export function shownEndpoint(spec: ServiceSpec): NonNullable<ServiceSpec['Endpo
   return { Mode: spec.EndpointSpec?.Mode || 'vip', ...(Ports.length > 0 && { Ports }) };
 }
 
-/** Adds what the mesh does where a specification says nothing, for `docker service inspect`. */
+/** Fills in the mesh's defaults for absent values, for `docker service inspect`. */
 export const withDefaults = (state: State, spec: ServiceSpec): ServiceSpec => ({
   ...spec,
   TaskTemplate: templateWithDefaults(state, spec.TaskTemplate),

@@ -1,4 +1,7 @@
-/** Reads the tasks of many slots of one service. Each slot that waits needs an auction to say why, so alike ones share one. */
+/**
+ * Reads the tasks of many slots of one service. Explaining why a slot is pending takes an auction, so equal
+ * pending slots share one auction.
+ */
 import { claimedTasks } from '../queries/tasks.ts';
 import { entriesOf } from '../records/table.ts';
 import { isGlobal, type Service } from '../services/read.ts';

@@ -149,7 +149,10 @@ function statusOf(
   };
 }
 
-/** A container has one address on all its networks. Without the flat network other hosts do not reach it, so none is shown. */
+/**
+ * A container has one address on all its networks. Without the overlay network other hosts cannot reach that
+ * address, so none is shown.
+ */
 function attachmentsOf(
   state: State,
   { row, body }: ClaimEntry,
@@ -162,8 +165,9 @@ function attachmentsOf(
 }
 
 /**
- * Finds a task by an id that is no longer listed. The id from before a task had its container leads to that task. Any other is of
- * an ended container, whose lines `docker service logs` prints only if it finds their task.
+ * Finds a task by an id that is no longer listed. An id that a task had before its container existed leads to
+ * that task. Any other id belongs to an ended container, whose lines `docker service logs` prints only if it
+ * finds their task.
  */
 export function formerTask(state: State, service: Service, id: string): ListedTask | undefined {
   const index = indexInTaskId(id, service.id);

@@ -1,4 +1,7 @@
-/** The update of a service in Swarm's words. The docker command ends its wait by them. */
+/**
+ * The update status of a service in Swarm's terms. The docker command waits until this status says that the
+ * update is over.
+ */
 
 import { lastFailureText } from '../claims/texts.ts';
 import { versionBefore } from '../placement/return.ts';
@@ -66,7 +69,7 @@ function whyPaused(
   isStopped: boolean,
 ): string | null {
   const { onFailure } = updatePolicyOf(service);
-  // The service is about to go back by itself, and clients are to wait for that.
+  // The service is about to roll back automatically, and clients should wait for that.
   if (onFailure === 'rollback' && versionBefore(state, service) !== null) return null;
   if (!isStopped && onFailure !== 'wait') return null;
   const [failed] = views

@@ -6,7 +6,10 @@ export class ShapeError extends Error {}
 export type Check<T> = (value: unknown, path: string) => T;
 type Checked<C> = C extends Check<infer T> ? T : never;
 
-/** Undefined for what `check` refuses. Hosts of other versions, and hostile members, may have stored it. */
+/**
+ * Returns undefined for a value that `check` refuses. Hosts of other versions, and hostile members, may have
+ * stored such a value.
+ */
 export const readStored = <T>(check: Check<T>, value: unknown, path: string): T | undefined => {
   try {
     return check(value, path);
@@ -79,7 +82,7 @@ export const dictionary =
     return Object.fromEntries(entries.map(([key, entry]) => [key, item(entry, `${path}.${key}`)]));
   };
 
-/** Checks the known fields. Unknown ones are left out of the result, but stay in the signed bytes. */
+/** Checks the known fields. Unknown fields are left out of the result, but stay in the signed bytes. */
 export const object =
   <F extends Record<string, Check<unknown>>>(fields: F): Check<{ [K in keyof F]: Checked<F[K]> }> =>
   (value, path) => {
