@@ -1,25 +1,25 @@
 /**
- * Passes other hosts' messages to the loop. Each sender has its share of a turn, so that one busy sender delays only
- * itself, and what waits is bounded.
+ * Passes other hosts' messages to the loop. Each sender gets a fair share of a turn and a bounded queue, so that a
+ * busy sender delays only itself.
  */
 import type { HostId } from '../protocol/identity.ts';
 
 export interface Inbox {
-  /** Takes a message. If it returns a promise, read no more from this sender until it resolves. */
+  /** Queues a message. If a promise is returned, read no more from this sender until the promise resolves. */
   post(from: HostId, bytes: Uint8Array): Promise<void> | undefined;
   /**
-   * Takes a message of a sender that cannot be made to wait. False: too much waits, the message is dropped, and
-   * repair will bring it.
+   * Queues a message from a sender that cannot be paused. False: the queue is full and the message is dropped;
+   * repair delivers its rows later.
    */
   offer(from: HostId, bytes: Uint8Array): boolean;
-  /** Starts the next turn's shares: the loop has taken the last ones. */
+  /** Starts the next turn's shares, after the loop has processed the previous shares. */
   turned(): void;
 }
 
-/** most that one sender gets into one turn of the loop */
+/** most bytes and messages of one sender in one turn of the loop */
 const SHARE_BYTES = 128 * 1024;
 const SHARE_MESSAGES = 64;
-/** most that may wait of one sender: above the first, stop reading; above the second, drop */
+/** queue limits for one sender: above the first limit, stop reading; above the second, drop messages */
 const WAITING_BYTES = 1024 * 1024;
 const WAITING_BYTES_MAX = 8 * 1024 * 1024;
 /** memory that a waiting message takes besides its bytes */
@@ -28,7 +28,7 @@ const OVERHEAD_BYTES = 200;
 interface Sender {
   waiting: Uint8Array[];
   bytes: number;
-  /** given to the loop in this turn */
+  /** bytes and messages passed to the loop in this turn */
   givenBytes: number;
   givenMessages: number;
   room: PromiseWithResolvers<void> | undefined;

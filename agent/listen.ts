@@ -1,4 +1,7 @@
-/** Checks before the start that the mesh's ports are free, and names the program that has them if not. */
+/**
+ * Checks before the start that the mesh's ports are free. If a port is taken, the error names the program that uses
+ * it.
+ */
 import { createSocket } from 'node:dgram';
 import { createServer, isIPv6 } from 'node:net';
 import type { Address } from '../protocol/identity.ts';

@@ -6,8 +6,8 @@ type Level = 'debug' | 'info' | 'warn' | 'error';
 export type Log = (level: Level, text: string, data?: Record<string, unknown>) => void;
 
 export function createLog(level: string, name: string, out: NodeJS.WriteStream = process.stdout): Log {
-  // A closed terminal or a full disk loses lines, not the agent. Errors of pino's own stream would keep the process
-  // from ending.
+  // Ignore write errors: a closed terminal or a full disk must only lose lines. Errors of pino's own stream would
+  // keep the process from exiting.
   out.on('error', () => undefined);
   if (out.isTTY) return forPeople(level, out);
   const logger = pino({ level, base: { host: name }, timestamp: pino.stdTimeFunctions.isoTime }, out);
@@ -15,7 +15,8 @@ export function createLog(level: string, name: string, out: NodeJS.WriteStream =
 }
 
 /**
- * Removes control characters, as texts from elsewhere must not drive the terminal. Line breaks of a stack trace stay.
+ * Removes control characters, so that text from outside cannot send escape sequences to the terminal. Line breaks
+ * of a stack trace stay.
  */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: these are what is taken out
 const harmless = (text: string): string => text.replace(/[\x00-\x09\x0b-\x1f\x7f-\x9f]+/g, ' ');

@@ -1,7 +1,7 @@
 /**
- * The loop between the core and the world. Each turn steps the core through all queued inputs, then runs the effects:
- * persist (one synced batch), then what leaves, then timers. It decides nothing, and its drivers are arguments, so
- * that the simulator runs this file too (rules R8, V7).
+ * The loop between the pure core and IO. Each turn steps the core through all queued inputs, then runs the effects:
+ * first persist (one synced batch), then all outgoing effects, then timers. The loop decides nothing, and its
+ * drivers are arguments, so that the simulator runs this file too (rules R8, V7).
  */
 import { createAgent, type Restored, step } from '../protocol/agent.ts';
 import type { Config } from '../protocol/config.ts';
@@ -28,10 +28,7 @@ export interface Batch {
   meta: Meta;
 }
 
-/**
- * Everything the loop needs of the world. It takes callbacks, since promises do not run under the simulator's virtual
- * time.
- */
+/** All IO that the loop needs. Drivers take callbacks, since promises do not run under the simulator's virtual time. */
 export interface Drivers {
   now(): Millis;
   wall(): Millis;
@@ -52,11 +49,11 @@ export interface Drivers {
   probe(address: string, port: number, timeoutMs: Millis, done: (outcome: ProbeOutcome) => void): void;
   zone(delta: ZoneDelta): void;
   network(plan: NetworkPlan): void;
-  /** ends the membership: the agent lets go of the mesh */
+  /** ends this host's membership of the mesh */
   quit(why: string, keepsContainers: boolean): void;
   event(event: MeshEvent): void;
   log(level: 'debug' | 'info' | 'warn' | 'error', text: string, data: Record<string, unknown>): void;
-  /** a turn is over and its effects have left: more messages may be posted */
+  /** a turn is over and its effects have run: more messages may be posted */
   turned?(): void;
 }
 
@@ -71,7 +68,7 @@ export interface Loop {
 
 const RETRY_MS = 1_000;
 const MAX_TURN = 512;
-/** Failing steps within a minute that end the agent: so many are more than one bad input. */
+/** The agent exits after this many failed steps within a minute, since a single bad input cannot cause so many. */
 const MAX_CRASHES = 20;
 const CRASH_WINDOW_MS = 60_000;
 
@@ -98,7 +95,7 @@ interface Runner {
   /** whether the engine works, as it was last reported */
   engine: EngineEvent | null;
   network: Event | null;
-  /** services in the zone that DNS has: a reloaded core must take back those that are gone */
+  /** services that the DNS zone has now: a reloaded core must remove the services that are gone */
   named: Set<string>;
   crashes: Millis[];
 }
@@ -223,7 +220,7 @@ function finish(runner: Runner, effects: Effect[]): void {
 
 function run(runner: Runner, effect: Effect): void {
   const { drivers, state } = runner;
-  // Drop answers to probes and timers of a core that was reloaded since: the new one counts from 1 again.
+  // Drop probe results and timers of a core that was reloaded since: the new core numbers its own from 1 again.
   const told = (event: Event): void => {
     if (runner.state === state) post(runner, event);
   };
@@ -316,7 +313,7 @@ function reload(runner: Runner): void {
 /** Inputs that mean nothing to a new core. */
 const OF_OLD_CORE = new Set<Event['kind']>(['start', 'storeFailed', 'timer', 'probed']);
 
-/** Lists the inputs that a reloaded core needs before all others. */
+/** Lists the inputs that a reloaded core needs before any queued input. */
 function toldAgain({ peers, engine, network, refusal }: Runner): Event[] {
   const events: Event[] = [];
   if (refusal !== null) events.push({ kind: 'storeFailed', reason: refusal });
@@ -327,7 +324,7 @@ function toldAgain({ peers, engine, network, refusal }: Runner): Event[] {
   return events;
 }
 
-/** Answers commands whose rows are stored but whose confirmations the dropped state was waiting for. */
+/** After a reload, answers the commands that were stored but still waited for confirmation by other hosts. */
 function answerUnconfirmed(runner: Runner): void {
   const waiting = new Set(runner.queue.flatMap((event) => (event.kind === 'command' ? [event.request] : [])));
   const message =
@@ -371,7 +368,8 @@ function retryStore(runner: Runner): void {
     runner.refusal = null;
     for (const row of batch.put) backlog.put.delete(rowKey(row));
     for (const key of batch.remove) backlog.remove.delete(key);
-    // The read-only core has decided nothing, and much may have happened: the next one starts like that of a new agent.
+    // Reload: the read-only core made no decisions while much may have changed, so start afresh as a new agent
+    // would.
     reload(runner);
   });
 }

@@ -9,7 +9,7 @@ const LOAD_EVERY_S = 5;
 /** Passes this host's load to the loop every few seconds, until the returned function is called. */
 export function measureLoad(engine: Engine, loop: Loop, settings: Settings): () => void {
   let isMeasuring = false;
-  // Measure once at a time: each question to a disk that hangs holds one of Node's few IO threads.
+  // Run only one measurement at a time: each call to a hung disk blocks one of Node's few IO threads.
   const next = async (): Promise<void> => {
     if (isMeasuring) return;
     isMeasuring = true;

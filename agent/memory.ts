@@ -1,19 +1,20 @@
 /**
- * Gives memory back to the system that Node would keep. It is optional: it needs Linux with glibc, and koffi's binary to call
- * the C library. `cli/agent-process.ts` has the settings that keep the heaps small.
+ * Returns memory that Node would keep to the system. This is optional: it needs Linux with glibc, and koffi's
+ * binary to call the C library. `cli/agent-process.ts` has the settings that keep the heaps small.
  */
 import { readFileSync } from 'node:fs';
 
 const EVERY_MS = 20_000;
 const MADV_DONTNEED = 4;
 
-/** Call this when a member has started. The returned function ends it. */
+/** Call this when a member has started. The returned function stops the timers. */
 export async function keepMemorySmall(): Promise<() => void> {
   const libc = await openLibc().catch(() => null);
   if (!libc) return () => undefined;
-  // The C library keeps freed blocks, such as those of compilers and streams, unless it is asked for them.
+  // glibc keeps freed blocks, such as the buffers of compilers and streams, until `malloc_trim` is called.
   const trimming = setInterval(() => libc.trim(0), EVERY_MS).unref();
-  // Half of the pages of Node's program are read only at the start. Those that are needed again come back by themselves.
+  // Drop the pages of the Node binary: half are used only at startup. The kernel pages in again the pages that are
+  // still needed.
   const dropping = setTimeout(() => {
     for (const { start, bytes } of libc.program) libc.advise(start, bytes, MADV_DONTNEED);
   }, EVERY_MS).unref();
@@ -34,8 +35,8 @@ async function openLibc() {
 }
 
 /**
- * Finds the parts of a mapped file that equal the file and cannot be written. A part with anonymous pages was changed by the
- * loader, and dropping it would undo that.
+ * Finds the read-only mappings of a file that are unchanged. A mapping with anonymous pages was changed by the
+ * loader, and dropping its pages would undo that.
  */
 export function constantParts(smaps: string, file: string): { start: bigint; bytes: bigint }[] {
   return smaps.split(/^(?=[0-9a-f]+-)/m).flatMap((part) => {

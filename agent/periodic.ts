@@ -1,4 +1,7 @@
-/** One timer for all of the main thread's periodic looks. At rest, waking up costs more than the looks themselves. */
+/**
+ * One timer for all periodic jobs of the main thread. In an idle agent, waking up costs more than the jobs
+ * themselves.
+ */
 import { untilRoundMs } from '../protocol/time.ts';
 
 const SECOND_MS = 1_000;
@@ -8,8 +11,8 @@ const jobs = new Set<{ seconds: number; ranAt: number; run(): void }>();
 let timer: NodeJS.Timeout | undefined;
 
 /**
- * Runs the job once in so many seconds, until the returned function is called. A run may be up to half a second early. The
- * timer does not keep the process alive.
+ * Runs the job every `seconds` seconds, until the returned function is called. A run may be up to half a second
+ * early. The timer does not keep the process alive.
  */
 export function everySeconds(seconds: number, run: () => void): () => void {
   const job = { seconds, ranAt: performance.now(), run };

@@ -1,4 +1,4 @@
-/** Finds the process that has a port of this machine, from /proc. */
+/** Finds the process that listens on a port of this machine, from /proc. */
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import { basename } from 'node:path';
 
@@ -13,8 +13,8 @@ export interface PortHolder {
 const HOLDING = { tcp: '0A', udp: '07' } as const;
 
 /**
- * Returns null if the port is free, or if its process is not visible: another user's, or one outside of our
- * container.
+ * Returns null if the port is free, or if its process is not visible because it belongs to another user or runs
+ * outside our container.
  */
 export async function portHolder(protocol: Protocol, port: number): Promise<PortHolder | null> {
   const tables = await Promise.all([protocol, `${protocol}6`].map(readTable));

@@ -1,6 +1,6 @@
 /**
- * Wraps the engine so that it can stop starting containers. While a host leaves, its core still runs, takes ended
- * tasks for failures and would start them again.
+ * Wraps the engine so that starts can be disabled. While a host leaves, its core still runs, and would restart the
+ * stopped tasks as if they had failed.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -30,9 +30,9 @@ export function retirable(engine: Engine): RetirableEngine {
   };
 }
 
-/** Longest time for all containers to stop. `shoal leave` waits a little longer. */
+/** Timeout for all containers to stop. `shoal leave` waits a little longer. */
 const STOP_ALL_MS = 120_000;
-/** Longest time to wait for an engine that does not answer: it may be restarting. */
+/** Timeout for an engine that is down: it may only be restarting. */
 const AWAY_MS = 30_000;
 /**
  * Longest `stop_grace_period` that a leaving host honours. The engine must kill and remove containers after it; the
@@ -53,7 +53,7 @@ const beingStarted = ({ local }: State): string[] =>
 /** Stops all containers of this host and waits until they are gone or the time is over. */
 export async function stopOwnContainers({ engine, loop }: Leaving, log: Log): Promise<void> {
   engine.retire();
-  // Starts that the engine has begun still bring their containers.
+  // Starts that are in progress will still create containers, so wait for these containers too.
   let awaited = loop.read(beingStarted);
   const stopped = new Set<string>();
   const stopNew = (state: State): void => {

@@ -1,22 +1,22 @@
 /**
- * Makes room at a full listener by closing idle connections. The address that holds most loses its oldest: if
- * newcomers were refused, one attacker could lock everybody out.
+ * Enforces a listener's connection limit by closing idle connections. The address with the most connections loses
+ * its oldest. If new connections were refused instead, one attacker could lock out all clients.
  */
 import type { Server, Socket } from 'node:net';
 
 export interface RoomLimits {
-  /** connections of all askers */
+  /** most connections of all clients together */
   most: number;
-  /** connections of one address; all clients of a unix socket count as one */
+  /** most connections of one address; all clients of a unix socket count as one address */
   mostOfOne: number;
 }
 
 export interface Room {
-  /** Protects this connection, which is at work, until the returned function is called. */
+  /** Marks this connection as busy, which protects it from eviction, until the returned function is called. */
   occupy(socket: Socket): () => void;
 }
 
-/** Limits open connections to `most`, or to those that are occupied if these are more. */
+/** Limits open connections to `most`. Busy connections are never closed, even above the limit. */
 export function keepRoom(server: Server, { most, mostOfOne }: RoomLimits): Room {
   // Each set is in order of arrival.
   const askers = new Map<string, Set<Socket>>();

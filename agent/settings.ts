@@ -27,9 +27,9 @@ export interface Settings {
   labels: Record<string, string>;
   listen: Address;
   advertise: string;
-  /** no address was given and this host has no default route yet to choose one by */
+  /** true if no address was given, and this host has no default route yet from which to choose an address */
   isAddressAwaited: boolean;
-  /** names or addresses of members, to find them after all have moved */
+  /** names or addresses of members, to find the mesh again after all hosts have changed their addresses */
   seeds: Address[];
   engine: string;
   socket: string;
@@ -38,7 +38,7 @@ export interface Settings {
   domain: string;
   /** auto: vxlan where this host supports it */
   network: 'auto' | 'vxlan' | 'host-gw' | 'none';
-  /** null: choose one that overlaps no route of this host */
+  /** null: choose a range that overlaps no route of this host */
   networkRange: Range | null;
   rebalances: boolean;
   logLevel: string;
@@ -250,7 +250,7 @@ function dnsAddress(text: string): Address {
   throw new SettingsError(`--dns ${text}: give one numeric address, such as 10.0.0.5:53`);
 }
 
-/** UDP ports that heartbeats cannot use: those of multicast and of the flat network's tunnel. */
+/** UDP ports that heartbeats cannot use: the multicast port and the overlay network's VXLAN port. */
 const OTHER_PORTS: readonly number[] = [GROUP.port, TUNNEL_PORT];
 
 /** Requires a numeric address and a real port: heartbeats never ask DNS, and other hosts dial this port. */
@@ -286,7 +286,7 @@ function checkName(name: string): string {
   );
 }
 
-/** Makes a valid host name from the machine's, which may be anything, such as `web1.example.com`. */
+/** Makes a valid host name from the machine's hostname, which may be anything, such as `web1.example.com`. */
 export const nameOfMachine = (called = hostname()): string =>
   called
     .split('.')[0]!

@@ -37,8 +37,8 @@ export interface Store {
 type Database = ClassicLevel<string, Uint8Array>;
 
 /**
- * Opens the store, and repairs it if it is damaged. One that cannot be repaired is set aside, and other hosts refill
- * an empty one.
+ * Opens the store, and repairs it if it is damaged. A store that cannot be repaired is set aside, and other hosts
+ * refill a new, empty store.
  */
 export async function openStore(dataDir: string, log: Log): Promise<Store> {
   const path = join(dataDir, 'store');
@@ -95,7 +95,8 @@ async function openChecked(path: string): Promise<Database> {
 }
 
 /**
- * True if tables lie there without the file CURRENT. LevelDB would take the folder for a new store and delete them.
+ * True if the folder has tables but no file CURRENT. LevelDB would treat the folder as a new store and delete the
+ * tables.
  */
 const hasLostItsIndex = (path: string): boolean =>
   existsSync(path) &&
@@ -166,8 +167,8 @@ const isCorruption = (error: unknown): boolean =>
     /corrupt|missing files|no such file|does not exist/i.test(causeText(error)));
 
 /**
- * Errors that say nothing about the store itself: opening it must write, and cannot for now. A repair on a full disk
- * would lose the newest rows.
+ * Errors of the environment, which do not mean that the store is damaged. They must not start a repair: a repair on
+ * a full disk would lose the newest rows.
  */
 const WAITS =
   /no space left|quota exceeded|read-only file system|too many open files|permission denied|cannot allocate/i;

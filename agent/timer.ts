@@ -1,4 +1,7 @@
-/** Timers for the core. One that fired early would find nothing due, and the core would look again only at its next input. */
+/**
+ * Timers for the core that never fire early. An early timer would find nothing due, and the core would check again
+ * only at its next input.
+ */
 import { LONGEST_TIMER_MS } from './engine/pace.ts';
 
 /** Runs the function once `performance.now` has advanced by `ms`. Node's own timers may fire a millisecond before that. */

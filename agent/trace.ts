@@ -1,6 +1,6 @@
 /**
- * With `--log-level debug`, logs each step of a task's way with the processor time that the agent has used so far.
- * `npm run bench -- stages` makes a profile of these lines.
+ * With `--log-level debug`, logs each stage of a task's start with the CPU time that the agent has used so far.
+ * `npm run bench -- stages` makes a profile from these lines.
  */
 import type { Row } from '../protocol/records/row.ts';
 import { decode } from '../protocol/wire/codec.ts';
@@ -30,7 +30,7 @@ export function traced(drivers: Drivers, log: Log): Drivers {
   };
 }
 
-/** Leaves out the bodies of rows, which may hold the environment of a service. */
+/** Leaves out the bodies of rows, which may contain a service's environment variables. */
 const summaryOf = ({ kind, origin, body }: Row) => ({
   kind,
   origin,

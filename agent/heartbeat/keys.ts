@@ -24,7 +24,7 @@ export interface PairKeys {
 
 interface Known {
   dh: Uint8Array;
-  /** undefined: not derived yet; null: no key can be derived from theirs */
+  /** undefined: not derived yet; null: no key can be derived from the peer's key */
   key: KeyObject | null | undefined;
 }
 

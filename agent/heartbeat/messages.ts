@@ -15,8 +15,8 @@ export interface WorkerStart {
 }
 
 /**
- * A feed without `peers` means that they have not changed: copying thousands between threads takes time. The digest is in the
- * shared words.
+ * A feed without `peers` means that the peers have not changed: copying thousands between threads takes time. The
+ * digest is in shared memory.
  */
 export type WorkerFeed = Omit<HeartbeatFeed, 'peers' | 'digest'> & { peers?: HeartbeatFeed['peers'] };
 

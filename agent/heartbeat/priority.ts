@@ -8,6 +8,6 @@ export function raiseThreadPriority(): void {
     const thread = Number(readlinkSync('/proc/thread-self').split('/').at(-1));
     if (Number.isInteger(thread)) setPriority(thread, constants.priority.PRIORITY_HIGH);
   } catch {
-    // Heartbeats still leave, only later on a busy machine.
+    // Heartbeats are still sent, but may be late on a busy machine.
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Memory that the main thread and the heartbeat worker share. It outlives a worker, and its times are milliseconds of
- * one clock.
+ * Memory shared by the main thread and the heartbeat worker. The memory outlives a worker. All times in it are
+ * milliseconds of the same clock.
  */
 import type { HeartbeatCounters } from '../../protocol/heartbeat/machine.ts';
 import type { Digest } from '../../protocol/heartbeat/types.ts';
@@ -36,26 +36,35 @@ export const noteMainTurn = (words: SharedWords): void => {
 export const mainAgeMs = (words: SharedWords): Millis =>
   Math.max(0, (clockWord() - Atomics.load(words, MAIN_TURN)) | 0);
 
-/** Stores the counter of the last datagram. A new worker continues from it: a counter that was used before counts as a replay. */
+/**
+ * Stores the counter of the last datagram. A new worker continues from this value, since peers reject a reused
+ * counter as a replay.
+ */
 export const storeLastCounter = (words: SharedWords, counter: number): void => {
   Atomics.store(words, LAST_COUNTER, counter | 0);
 };
 
 export const loadLastCounter = (words: SharedWords): number => Atomics.load(words, LAST_COUNTER) >>> 0;
 
-/** Stores the digest of the rows. It changes with each row, and a message would wake the worker each time. */
+/**
+ * Stores the digest of the rows in shared memory. The digest changes with each row, and a message would wake the
+ * worker each time.
+ */
 export function storeDigest(words: SharedWords, [high, low]: Digest): void {
   Atomics.store(words, DIGEST, high | 0);
   Atomics.store(words, DIGEST + 1, low | 0);
 }
 
-/** The halves may be of two digests. That does no harm: a repair starts only when digests differ for a while. */
+/**
+ * The two halves may come from different digests. That is harmless: a repair starts only when digests differ for a
+ * while.
+ */
 export const loadDigest = (words: SharedWords): Digest => [
   Atomics.load(words, DIGEST) >>> 0,
   Atomics.load(words, DIGEST + 1) >>> 0,
 ];
 
-/** Adds this worker's counts since the last call to those of earlier workers. */
+/** Adds this worker's counts since the last call to the shared totals of all workers so far. */
 export function addCounters(words: SharedWords, counters: HeartbeatCounters): void {
   COUNTERS.forEach((name, i) => {
     Atomics.add(words, FIRST_COUNTER + i, counters[name]);

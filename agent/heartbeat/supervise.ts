@@ -1,13 +1,16 @@
-/** Keeps one worker thread running: a dead one is replaced at once. */
+/** Keeps one worker thread running: a dead thread is replaced at once. */
 import type { Worker } from 'node:worker_threads';
 
-/** A thread that dies younger than this is replaced after a growing pause, so that a crash loop does not fill CPU and log. */
+/**
+ * A thread that dies within this time of its start is restarted with backoff, so that a crash loop does not use up
+ * the CPU and fill the log.
+ */
 const YOUNG_MS = 1_000;
 const FIRST_PAUSE_MS = 100;
 const LONGEST_PAUSE_MS = 5_000;
 
 export interface Supervised {
-  /** the running worker, or the dead one until its successor starts */
+  /** the running worker, or the dead worker until its successor starts */
   worker(): Worker;
   close(): Promise<void>;
 }

@@ -38,7 +38,10 @@ function feed(own: WorkerFeed): void {
   step({ ...clocks(), kind: 'feed', feed: { ...own, peers, digest: loadDigest(words) } });
 }
 
-/** Gives the machine the digest from the shared words if it has changed, before an input that may send datagrams. */
+/**
+ * Passes the digest from shared memory to the machine if it has changed. Call this before any input that may send
+ * datagrams.
+ */
 function feedDigest(): void {
   const [high, low] = loadDigest(words);
   if (high !== machine.feed.digest[0] || low !== machine.feed.digest[1]) feed(machine.feed);

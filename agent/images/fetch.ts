@@ -1,4 +1,4 @@
-/** Gets images that are in no registry from other hosts. */
+/** Fetches images that are in no registry from other hosts. */
 import { hostName, liveHosts } from '../../protocol/membership/view.ts';
 import { type Caller, peerOf, reach } from '../api/reach.ts';
 import { remoteImage } from '../calls/image.ts';
@@ -7,7 +7,7 @@ import type { Engine, ExecSession } from '../engine/engine.ts';
 import { firstLineOf } from '../error-text.ts';
 import { takeImage } from './take.ts';
 
-/** Asks one host after the other, and takes the image from the first one that has it. Rejects with one line. */
+/** Asks the live hosts in turn, and loads the image from the first host that has it. Rejects with one line. */
 export async function fetchImage(caller: Caller, engine: Engine, image: string): Promise<void> {
   const hosts = caller.loop.read((state) =>
     liveHosts(state)
@@ -30,7 +30,8 @@ export async function fetchImage(caller: Caller, engine: Engine, image: string):
       }
     };
     try {
-      // The engine may have lost a layer meanwhile, or keep it in another form. Then the whole image travels.
+      // If a partial transfer fails, fetch the whole image: the engine may have lost a layer meanwhile, or store it
+      // in another form.
       return await fetch(chains).catch((error) =>
         hasBegun && chains.length > 0 ? fetch([]) : Promise.reject(error),
       );

@@ -3,7 +3,10 @@ import { OUTPUT_ALONE } from '../engine/copy.ts';
 import type { Engine, ExecOutput, ExecSession } from '../engine/engine.ts';
 import { startSum } from '../volume-data/trailer.ts';
 
-/** Gives an image, as `takeImage` takes it, without the layers in the receiver's `chains`. Rejects with one line if this host does not have it. */
+/**
+ * Streams an image in the format of `takeImage`, without the layers in the receiver's `chains`. Rejects with one
+ * line if this host does not have the image.
+ */
 export async function giveImage(
   engine: Engine,
   image: string,

@@ -3,7 +3,7 @@ import type { EngineEvent } from '../../protocol/engine.ts';
 import type { Engine } from '../engine/engine.ts';
 import { oneLineOf } from '../error-text.ts';
 
-/** `fetch` makes the engine have an image, or rejects with one line. */
+/** `fetch` loads an image into the engine, or rejects with one line. */
 export function withMesh(engine: Engine, fetch: (image: string) => Promise<void>): Engine {
   let report: (event: EngineEvent) => void = () => undefined;
 

@@ -16,7 +16,10 @@ export function toMultiaddr(address: string, port: number, publicKey?: Uint8Arra
 export const peerIdOf = (publicKey: Uint8Array): string =>
   peerIdFromPublicKey(publicKeyFromRaw(publicKey)).toString();
 
-/** Returns the other end of a connection. For an inbound one this is the caller's own port, not one that it listens on. */
+/**
+ * Returns the remote address of a connection. For an inbound connection the port is the peer's source port, not its
+ * listening port.
+ */
 export function remoteEnd(connection: Connection): { address: string; port: number } {
   const parts = connection.remoteAddr.getComponents();
   const value = (...names: string[]): string => parts.find((part) => names.includes(part.name))?.value ?? '';

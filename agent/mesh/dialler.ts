@@ -1,4 +1,4 @@
-/** Keeps connections to the ring neighbours, and opens others when they are needed. */
+/** Keeps connections to the ring neighbours, and connects to other hosts on demand. */
 import type { Connection, Stream } from '@libp2p/interface';
 import type { HostId } from '../../protocol/identity.ts';
 import { activeLink, hostBehind, type Link, type LinkTable, waitForLink } from './links.ts';
@@ -15,7 +15,7 @@ export interface Target {
 export interface Dialler {
   readonly table: LinkTable;
   readonly ownHost: HostId;
-  /** opens a connection; the greeting follows by itself */
+  /** opens a connection; the greeting (certificate handshake) then starts automatically */
   readonly connect: (target: Target, signal: AbortSignal) => Promise<Connection>;
   readonly log: (line: string) => void;
   readonly neighbours: Map<HostId, Neighbour>;
@@ -89,7 +89,7 @@ export function redial(dialler: Dialler, host: HostId): void {
   schedule(dialler, host, Math.random() * FIRST_RETRY_MS + (dialler.ownHost < host ? 0 : POLITENESS_MS));
 }
 
-/** Returns the present link or a new one. Rejects with one line when the host is unknown or does not answer. */
+/** Returns the current link or opens a new link. Rejects with one line when the host is unknown or does not answer. */
 export function linkTo(dialler: Dialler, host: HostId): Promise<Link> {
   const current = activeLink(dialler.table, host);
   if (current) return Promise.resolve(current);
@@ -161,7 +161,10 @@ async function attempt(dialler: Dialler, host: HostId, neighbour: Neighbour): Pr
   if (lost) schedule(dialler, host, retryDelay(neighbour.failures));
 }
 
-/** Returns the pause before the next attempt. It is random, so that not all neighbours of a returning host dial at once. */
+/**
+ * Returns the backoff before the next attempt, with jitter so that not all neighbours of a returning host dial at
+ * once.
+ */
 const retryDelay = (failures: number): number =>
   Math.min(LAST_RETRY_MS, FIRST_RETRY_MS * 2 ** Math.min(failures - 1, 10)) * (0.5 + Math.random() / 2);
 

@@ -1,12 +1,16 @@
 /**
- * Limits what one neighbour may flood. It passes on the rows of many hosts, so the limits are about ten times what a
- * busy mesh needs (rule R16). The excess is neither read nor passed on; repair brings it later.
+ * Rate-limits the flooded messages of one neighbour. A neighbour relays the rows of many hosts, so the limits are
+ * about ten times a busy mesh's needs (rule R16). Excess messages are neither read nor relayed; repair delivers
+ * their rows later.
  */
 import { type Allowance, type Budget, spend } from '../../protocol/budget.ts';
 
 const BYTES: Allowance = { perSecond: 2 * 1024 * 1024, atOnce: 8 * 1024 * 1024 };
 const MESSAGES: Allowance = { perSecond: 400, atOnce: 2_000 };
-/** Messages above the limits. Reading them costs time too, so a neighbour that sends still more is refused for a while. */
+/**
+ * Allowance for messages above the limits. Receiving them costs time too, so a neighbour that sends still more is
+ * refused for a while.
+ */
 const EXCESS: Allowance = { perSecond: 50, atOnce: 1_000 };
 
 export type Verdict = 'take' | 'leave' | 'flooder';

@@ -7,7 +7,7 @@ export const MAX_FRAME_BYTES = 1024 * 1024;
 const HEADER_BYTES = 4;
 /** The sender is paused while more unread bytes than this wait. */
 const READ_AHEAD_BYTES = 64 * 1024;
-/** Pieces of a message are joined above this number, since each takes more memory than its bytes. */
+/** Above this number the chunks of a message are concatenated, since each chunk has a memory overhead. */
 const PIECES_MAX = 1_024;
 /** Writers wait while this much is queued in the stream. */
 const WRITE_AHEAD_BYTES = 256 * 1024;
@@ -15,7 +15,7 @@ const WRITE_AHEAD_BYTES = 256 * 1024;
 export interface CallStream {
   /** Returns the next message, or undefined when the peer has ended its side. Throws one line if the stream broke. */
   read(): Promise<Uint8Array | undefined>;
-  /** Resolves when there is room for more. Throws one line if the stream is closed or the message is over 1 MiB. */
+  /** Resolves when the stream can take more. Throws one line if the stream is closed or the message is over 1 MiB. */
   write(message: Uint8Array): Promise<void>;
   /** Ends this side. Messages already written still arrive. */
   end(): Promise<void>;
@@ -103,7 +103,7 @@ export async function roomFor(stream: Stream): Promise<void> {
   if (stream.writeStatus !== 'writable') throw new Error('connection was lost');
 }
 
-/** `joinedBytes`: small messages leave together up to this size, and a moment later. */
+/** `joinedBytes`: small messages are coalesced up to this size, and sent at the next tick. */
 export function createCallStream(stream: Stream, limits: ReadLimits = {}, joinedBytes = 0): CallStream {
   const unread: Uint8Array[] = [];
   const gone = new AbortController();
@@ -187,9 +187,9 @@ function joinWrites(stream: Stream, mostBytes: number): { add(bytes: Uint8Array)
 const resuming = new WeakMap<Stream, boolean>();
 
 /**
- * Pauses or resumes an open stream; libp2p throws for a closed one. A pause during resume() waits until that has
- * returned: otherwise libp2p would keep granting the sender new windows until the buffer is full and the stream
- * breaks.
+ * Pauses or resumes an open stream; libp2p throws for a closed stream. A pause during resume() is deferred until
+ * resume() has returned. Otherwise libp2p would keep granting the sender new windows until the buffer is full and
+ * the stream breaks.
  */
 function setReading(stream: Stream, reading: boolean): void {
   if (resuming.has(stream)) {

@@ -26,10 +26,10 @@ export const FLOOD_TOPIC = 'shoal/1';
 /** Largest flooded message. gossipsub's own envelope must fit into its limit too. */
 export const MAX_FLOOD_BYTES = MAX_FRAME_BYTES - 1024;
 
-/** A neighbour that does not read this much backlog loses its stream, so that the backlog does not fill our memory. */
+/** A neighbour's stream is closed when this much is unread, so that the backlog does not fill our memory. */
 const MAX_BACKLOG_BYTES = 16 * 1024 * 1024;
 const OPEN_STREAM_MS = 10_000;
-/** Checks (one a second) until a link whose flood does not work is set up again, and until it is closed. */
+/** Failed checks in a row (one a second) before a link's flood is set up again, and before the link is closed. */
 const LOOKS_BEFORE_REBUILD = 3;
 const LOOKS_BEFORE_CLOSING = 15;
 
@@ -72,7 +72,10 @@ export function createGossip(admit: (connection: Connection) => Promise<Link>): 
 /** Replaces libp2p's identify, which gossipsub requires. Here the greeting introduces peers. */
 export const introduction = (): object => ({ [serviceCapabilities]: ['@libp2p/identify'] });
 
-/** Starts the flood. `isTaken` decides once for each new message; false: it is neither reported nor passed on. */
+/**
+ * Starts the flood. `isTaken` decides once for each new message; false: the message is neither reported nor
+ * relayed.
+ */
 export function startFlood(
   gossip: Gossip,
   isTaken: (peerId: string, bytes: number) => boolean,
@@ -118,7 +121,8 @@ export function mendFlood(gossip: Gossip): void {
   const subscribed = new Set(gossip.pubsub?.getSubscribers(FLOOD_TOPIC).map((peer) => peer.toString()));
   for (const link of gossip.attached) {
     const streams = streamsOf(gossip, link);
-    // gossipsub closes its side when it has lost the peer's. Abort the half-closed stream, which is of no use.
+    // gossipsub closes its stream when it has lost the peer's stream. Abort that half-closed stream, which is of no
+    // use.
     if (streams.writing && streams.writing.writeStatus !== 'writable')
       streams.writing.abort(new Error('half closed'));
     const up = streams.outbound !== undefined && streams.inbound.size > 0 && subscribed.has(peerOf(link));
@@ -171,8 +175,8 @@ function dismiss(gossip: Gossip, link: Link): void {
 }
 
 /**
- * Opens the stream to a peer. gossipsub would open the streams of all peers one after the other, so that a frozen
- * neighbour would hold up the others.
+ * Opens the stream to a peer. gossipsub would open the streams of all peers in turn, so a frozen neighbour would
+ * block the other neighbours.
  */
 function openOutbound(gossip: Gossip, link: Link): Promise<Stream> {
   const streams = streamsOf(gossip, link);
@@ -193,7 +197,7 @@ function openOutbound(gossip: Gossip, link: Link): Promise<Stream> {
   return opening;
 }
 
-/** Shows the connection to gossipsub so that a request for a stream gets the one that is already open. */
+/** Wraps the connection for gossipsub, so that `newStream` returns the stream that is already open. */
 function carrying(connection: Connection, stream: Stream): Connection {
   const view: Connection = Object.create(connection, { newStream: { value: () => Promise.resolve(stream) } });
   return view;
@@ -252,14 +256,14 @@ const parts = (components: GossipSubComponents): Omit<GossipSubComponents, 'regi
 });
 
 /**
- * Makes the message id from a hash of the data. With an id from origin and counter, a member could suppress another's
- * message.
+ * Makes the message id from a hash of the data. With an id from origin and counter, a member could suppress another
+ * member's message.
  */
 const digest = (data: Uint8Array | undefined): Buffer =>
   hash('sha256', data ?? new Uint8Array(0), 'buffer').subarray(0, 16);
 
 const OPTIONS: Parameters<typeof gossipsub>[0] = {
-  // Rows carry their origin's signature. Another one for each message and hop would add nothing.
+  // Rows carry their origin's signature. A second signature for each message and hop would add nothing.
   globalSignaturePolicy: 'StrictNoSign',
   msgIdFn: (message) => digest(message.data),
   fastMsgIdFn: (message) => digest(message.data).toString('latin1'),
@@ -278,7 +282,7 @@ const OPTIONS: Parameters<typeof gossipsub>[0] = {
   Dhi: 1,
   Dscore: 0,
   Dout: 0,
-  // gossipsub's heartbeat has no mesh to tend here. It only forgets messages, after two beats.
+  // gossipsub's heartbeat has no mesh to maintain here. It only expires cached messages, after two beats.
   heartbeatInterval: 2_000,
   mcacheLength: 2,
   mcacheGossip: 2,

@@ -1,6 +1,6 @@
 /**
- * Knows which connections belong to members, and which one is in use for each host. `linkOf` holds every stream back
- * until its connection has passed the greeting.
+ * Tracks which connections belong to members, and which connection is in use for each host. `linkOf` blocks every
+ * stream until its connection has passed the greeting (the certificate handshake).
  */
 import type { Connection } from '@libp2p/interface';
 import type { HostId } from '../../protocol/identity.ts';
@@ -24,7 +24,7 @@ export interface Link {
 
 export interface LinkEvents {
   up(link: Link): void;
-  /** a newer connection to the same host is used now; the old one is still open */
+  /** a newer connection to the same host is used now; the old connection is still open */
   replaced(old: Link, link: Link): void;
   down(link: Link): void;
 }
@@ -44,18 +44,21 @@ export interface Guest {
 
 export interface LinkTable {
   readonly guests: Set<Guest>;
-  /** all connections, closed ones too, so that a dial that was refused at once still learns the reason */
+  /** all connections, also closed connections, so that a dial that was refused at once still learns the reason */
   readonly seen: WeakMap<Connection, Guest>;
   readonly active: Map<HostId, Link>;
   readonly waiting: Map<HostId, Set<(link: Link) => void>>;
   readonly events: LinkEvents;
 }
 
-/** A connection that has not passed the greeting by then is closed as a stranger's. */
+/** Timeout for the greeting. A connection that has not passed it by then is closed. */
 export const GREETING_MS = 3_000;
-/** Streams that may wait for the greeting. Each may hold as much as a stream's window. */
+/** Most streams that may wait for the greeting. Each stream may buffer up to one window of data. */
 const MOST_WAITING = 16;
-/** Two connections made within this time crossed each other, and the first stays. A later one replaces it. */
+/**
+ * Two connections made within this time count as simultaneous dials, and the first stays. A later connection
+ * replaces the first.
+ */
 const CROSSING_MS = 1_000;
 
 export const createLinkTable = (events: LinkEvents): LinkTable => ({
@@ -94,7 +97,7 @@ export function guestOf(table: LinkTable, connection: Connection): Guest {
     greeting: false,
     waiting: 0,
   };
-  // Nothing may wait for these promises, so a refusal must not count as an unhandled rejection.
+  // These promises may have no listener, so a refusal must not count as an unhandled rejection.
   guest.link.promise.catch(() => {});
   guest.greeted.promise.catch(() => {});
   table.seen.set(connection, guest);
@@ -109,7 +112,7 @@ export function rejectGuest(guest: Guest, why: Error): void {
   guest.greeted.reject(why);
 }
 
-/** Decides on the host with the lower id whether another connection to the same host replaces the present one. */
+/** Decides, on the host with the lower id, whether a new connection to a host replaces the current connection. */
 export function wantsConnection(table: LinkTable, host: HostId): boolean {
   const current = table.active.get(host);
   return current?.connection.status !== 'open' || performance.now() - current.since > CROSSING_MS;

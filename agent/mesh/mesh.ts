@@ -54,8 +54,8 @@ export type { CallStream } from './frame-stream.ts';
 
 export interface MeshEvents {
   /**
-   * A host is connected: certificates are verified, and the link works both ways. `port` of an inbound link is the
-   * caller's own.
+   * A host is connected: certificates are verified, and the link works both ways. For an inbound link, `port` is
+   * the peer's source port.
    */
   peerUp(host: HostId, link: { chain: Certificate[]; address: string; port: number; inbound: boolean }): void;
   /** The last connection to a host has ended. */
@@ -73,7 +73,7 @@ export interface Mesh {
   start(): Promise<void>;
   /** Sets the ring neighbours. They are dialled until they answer, and carry the flood. */
   setLinks(targets: readonly Target[]): void;
-  /** Sets where every member listens, for links on demand. Those carry no flood and close after 30 s without use. */
+  /** Sets the addresses of all members, for on-demand links, which carry no flood and close after 30 s idle. */
   know(targets: readonly Target[]): void;
   /** Dials a member whose id is not known yet. Rejects with one line. */
   dial(address: string, port: number): Promise<HostId>;
@@ -103,11 +103,11 @@ export interface MeshWish {
   /** port 0: the system chooses */
   listen: Address;
   events: MeshEvents;
-  /** true if this chain of a peer rests on a revoked invite */
+  /** true if a peer's certificate chain contains a revoked invite */
   revoked?: (chain: Certificate[]) => boolean;
   /** Unix ms */
   wall?: () => number;
-  /** links on demand close after this time without use */
+  /** idle timeout of on-demand links */
   idleMs?: number;
   log?: (line: string) => void;
 }
@@ -122,7 +122,7 @@ const MAX_CALLS_PER_LINK = 256;
 const MAX_UNREAD_BYTES = 32 * 1024 * 1024;
 /** Time for which a host that sent far too much is refused. */
 const SHUNNED_MS = 60_000;
-/** Small messages of a call leave together up to this size. */
+/** Small messages of a call are coalesced up to this size. */
 const JOINED_BYTES = 16 * 1024;
 
 interface Parts {
@@ -214,7 +214,7 @@ async function start(parts: Parts): Promise<void> {
   node.addEventListener('connection:open', (event) => welcome(admission, event.detail));
   node.addEventListener('connection:close', ({ detail }) => {
     connectionClosed(table, detail);
-    // Forget strangers at once: they can make any number of keys.
+    // Remove non-members from the peer store at once: they can make any number of keys.
     if (table.seen.get(detail)?.host === undefined) node.peerStore.delete(detail.remotePeer).catch(() => {});
   });
   await node.handle(GREETING_PROTOCOL, (stream, connection) => answerGreeting(admission, stream, connection));
@@ -281,7 +281,7 @@ function linkReplaced(parts: Parts, old: Link, link: Link): void {
   forgetStream(parts.outbox, old);
   void endReplaced(old);
   if (isNeighbour(parts.dialler, link.host)) attach(parts.gossip, link);
-  // Report the host again: it may have moved, or a copy of it may have its key.
+  // Report the host again: it may have a new address, or a cloned machine may be using its key.
   tellUp(parts, link);
 }
 
@@ -289,11 +289,11 @@ function linkDown(parts: Parts, link: Link): void {
   detach(parts.gossip, link);
   forgetStream(parts.outbox, link);
   redial(parts.dialler, link.host);
-  // Report no lost hosts while this one closes the mesh itself.
+  // Do not report lost hosts while this host is closing the mesh itself.
   if (!parts.closed) parts.wish.events.peerDown(link.host);
 }
 
-/** Repairs the flood, and closes links on demand that were unused for a while. */
+/** Repairs the flood, and closes idle on-demand links. */
 function mend(parts: Parts): void {
   mendFlood(parts.gossip);
   const now = performance.now();
@@ -379,7 +379,7 @@ function countedCall(link: Link, stream: Stream, limits: ReadLimits = {}): CallS
 }
 
 /**
- * Limits what this host holds of calls that a member has opened. Calls that this host opened do not count: the logs
+ * Limits the unread bytes of all calls that a member has opened. Calls that this host opened do not count: the logs
  * of a hundred tasks may all wait for one slow reader.
  */
 function boundUnread(link: Link, stream: Stream): ReadLimits {

@@ -1,6 +1,6 @@
 /**
- * Sends announcements to all agents on this host's network, and receives theirs. Where multicast does not work, it
- * does nothing.
+ * Sends and receives multicast announcements among the agents on this host's network. Does nothing if multicast
+ * does not work.
  */
 import { createSocket, type Socket } from 'node:dgram';
 import { type Budget, spend } from '../../protocol/budget.ts';
@@ -10,7 +10,7 @@ import { type Budget, spend } from '../../protocol/budget.ts';
  * can share it.
  */
 export const GROUP = { address: '239.255.79.46', port: 7947 };
-/** Announcements that this host reads; strangers may send any number. */
+/** Rate limit for received announcements, since non-members may send any number. */
 const HEARD = { perSecond: 20, atOnce: 100 };
 const MAX_BYTES = 24 * 1024;
 /** Routers do not pass the announcements on. */

@@ -1,6 +1,7 @@
 /**
- * Limits the lines that libp2p reads before a peer has proved anything. libp2p reads the length of a line without a
- * limit, and some 100 kB of 0xff would stop the agent for seconds. Such a line ends its connection or stream here.
+ * Limits the length of libp2p's protocol negotiation lines, which it reads before a peer is authenticated. libp2p
+ * reads a line's length prefix without a limit, and some 100 kB of 0xff would block the agent for seconds. Here
+ * such a line closes its connection or stream.
  */
 import { noise } from '@chainsafe/libp2p-noise';
 import { yamux } from '@chainsafe/libp2p-yamux';
@@ -16,7 +17,7 @@ type Multiplexing = ReturnType<typeof yamux>;
 const LENGTH_BYTES_MAX = 2;
 const NOISE_LINE = '/noise\n';
 
-/** Checks the lines of every connection up to the one that starts the handshake. */
+/** Checks the negotiation lines of every connection, up to the line that starts the Noise handshake. */
 export const guardConnections = (): ConnectionProtector => ({
   protect: (connection) => {
     guard(connection, (line) => line === NOISE_LINE);
@@ -25,7 +26,10 @@ export const guardConnections = (): ConnectionProtector => ({
   },
 });
 
-/** Noise that also agrees on the multiplexer. A peer that wants to agree on it by lines afterwards is no agent. */
+/**
+ * Wraps Noise so that the handshake must also select the multiplexer. Agents always do that, so a peer that would
+ * negotiate the multiplexer afterwards is refused.
+ */
 export const guardedNoise =
   (...options: Parameters<typeof noise>): ((...parts: Parameters<Encryption>) => ConnectionEncrypter) =>
   (...parts) => {
@@ -88,7 +92,7 @@ function subarrayOf(data: unknown): Uint8Array {
   throw new Error('libp2p has changed: its data are not bytes, so its lines cannot be checked');
 }
 
-/** Follows lines with their lengths as varints through pieces of any size. Returns false once a length has too many bytes. */
+/** Parses varint-prefixed lines from chunks of any size. Returns false once a length prefix has too many bytes. */
 function createLineCheck(isLast: (line: string) => boolean): (bytes: Uint8Array) => boolean {
   let isOver = false;
   let length: number[] = [];

@@ -10,11 +10,14 @@ import { guardConnections, guardedNoise, guardedYamux } from './negotiation.ts';
 
 const HANDSHAKE_MS = 3_000;
 const DIALS_MAX = 100_000;
-/** Limits above which new connections are refused: in all, before the end of the handshake, and a second from one address. */
+/**
+ * Limits above which new connections are refused: open connections, pending handshakes, and new connections per
+ * second from one address.
+ */
 const CONNECTIONS_MAX = 4_096;
 const HANDSHAKES_MAX = 2_048;
 const ADDRESS_PER_SECOND = 64;
-/** Streams of one connection: calls and a few others. */
+/** Most streams on one connection: the calls, plus a few for messages and the flood. */
 const STREAMS_MAX = 320;
 const KEEP_ALIVE_MS = 15_000;
 const RTT_EVERY_MS = 600_000;
@@ -35,7 +38,7 @@ export async function createNode(wish: {
     addresses: { listen: [toMultiaddr(wish.listen.address, wish.listen.port).toString()] },
     transports: [
       tcp({
-        // Keep idle links: at rest nothing is sent, and membership finds dead peers.
+        // Keep idle links open: an idle mesh sends nothing over TCP, and membership detects dead peers.
         inboundSocketInactivityTimeout: 0,
         outboundSocketInactivityTimeout: 0,
         dialOpts: socket,
@@ -61,13 +64,14 @@ export async function createNode(wish: {
       maxConnections: CONNECTIONS_MAX,
       maxDialQueueLength: DIALS_MAX,
       inboundUpgradeTimeout: HANDSHAKE_MS,
-      // Hosts that share an address and return at once will try again. The limit keeps a stranger from using up all
-      // connections.
+      // Rate limit, so that a non-member cannot use up all connections. Refused hosts behind one address simply
+      // retry.
       inboundConnectionThreshold: ADDRESS_PER_SECOND,
       maxIncomingPendingConnections: HANDSHAKES_MAX,
       reconnectRetries: 0,
     },
-    // The monitor aborts healthy connections under load. Here verdicts close links.
+    // libp2p's connection monitor aborts healthy connections under load. Membership verdicts close dead links
+    // instead.
     connectionMonitor: { enabled: false },
     services: { introduction, pubsub: wish.gossip.service },
   });

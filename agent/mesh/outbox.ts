@@ -1,4 +1,7 @@
-/** Sends messages to single hosts, in order. Each host has its own queue and stream, so that none waits for another. */
+/**
+ * Sends messages to single hosts, in order. Each host has its own queue and stream, so that a slow host delays no
+ * other host.
+ */
 import type { Stream } from '@libp2p/interface';
 import type { HostId } from '../../protocol/identity.ts';
 import { frame, MAX_FRAME_BYTES, roomFor } from './frame-stream.ts';
@@ -17,7 +20,7 @@ interface Queue {
   readonly messages: Uint8Array[];
   bytes: number;
   sending: boolean;
-  /** the overflow was logged; false again once there is room */
+  /** the overflow was logged; false again once a message fits into the queue */
   overflowed: boolean;
   /** the stream and its link */
   stream?: Stream;
@@ -57,7 +60,10 @@ export function post(outbox: Outbox, host: HostId, message: Uint8Array): void {
   if (!queue.sending) void drain(outbox, host, queue);
 }
 
-/** Drops the stream of a link that has ended or was replaced. The next message opens one over the present link. */
+/**
+ * Drops the stream of a link that has ended or was replaced. The next message opens a new stream on the current
+ * link.
+ */
 export function forgetStream(outbox: Outbox, link: Link): void {
   const queue = outbox.queues.get(link.host);
   if (queue?.link !== link) return;
@@ -88,7 +94,7 @@ async function drain(outbox: Outbox, host: HostId, queue: Queue): Promise<void> 
   }
 }
 
-/** Sends over a stream. If it breaks, its messages are lost, and the next one gets a new stream. */
+/** Sends over a stream. If the stream breaks, its messages are lost, and the next message gets a new stream. */
 async function sendOver(stream: Stream, message: Uint8Array): Promise<void> {
   try {
     stream.send(frame(message));

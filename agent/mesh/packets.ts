@@ -1,8 +1,11 @@
-/** Joins the pieces of messages into one packet. libp2p writes length, body and tag one by one, and each wakes the other host. */
+/**
+ * Coalesces the parts of messages into one TCP packet. libp2p writes length, body and tag separately, and each
+ * packet wakes the other host.
+ */
 import { Socket } from 'node:net';
 import { before } from './before.ts';
 
-/** Lets all that is written to a TCP connection in one go leave with one system call. */
+/** Corks the socket, so that all writes of one tick are sent with one system call. */
 export function joinPackets(connection: object): void {
   const socket: unknown = Reflect.get(connection, 'socket');
   if (!(socket instanceof Socket)) throw new Error('libp2p has changed: its connection has no socket');
@@ -17,6 +20,6 @@ export function joinPackets(connection: object): void {
     }
     return true;
   });
-  // Last words before a reset may tell the peer why it is refused.
+  // Flush before a reset: the pending data may tell the peer why it is refused.
   before(connection, 'sendReset', flush);
 }

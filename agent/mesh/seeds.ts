@@ -1,9 +1,9 @@
-/** Dials members by the names given with `--seed`, at whatever addresses these have now. */
+/** Resolves the names given with `--seed`, and dials the members at their current addresses. */
 import { lookup } from 'node:dns/promises';
 import type { Address } from '../../protocol/identity.ts';
 
 export interface Seeds {
-  /** dials all addresses of all names except those in `linked`; a name that is still being tried is skipped */
+  /** dials all addresses of all names, except the addresses in `linked`; a name that is still being tried is skipped */
   dial(linked: Address[]): void;
 }
 

@@ -92,8 +92,8 @@ export function readKeyFiles(dataDir: string, mesh: MeshId): KeyFiles {
 const rootKeyPath = (dataDir: string, mesh: MeshId): string => join(dataDir, `root-${mesh}.key`);
 
 /**
- * Writes a file of mode 0600 that is complete or absent after a power cut: it is written aside, synced and renamed,
- * then the folder is synced.
+ * Writes a file of mode 0600 atomically, even across a power cut: writes a temporary file, syncs and renames it,
+ * then syncs the folder.
  */
 export function writePrivateFile(path: string, text: string): void {
   const aside = `${path}.new`;

@@ -1,4 +1,4 @@
-/** Makes a mesh, joins one by an invite without any network, and makes invites. */
+/** Creates a mesh, makes a joining host's identity from an invite (offline), and creates invites. */
 import { randomBytes } from 'node:crypto';
 import type { HostId, MeshId } from '../../protocol/identity.ts';
 import { inviteSerial } from '../../protocol/swarm/rotation.ts';
@@ -22,7 +22,10 @@ import {
 } from './node-crypto.ts';
 
 const DAY_MS = 86_400_000;
-/** Certificates last 20 years. A membership ends by revocation: a nearer date would end the whole mesh in one night. */
+/**
+ * Certificates last 20 years, and a membership ends by revocation. With a shorter lifetime, all hosts of a mesh
+ * could expire in one night.
+ */
 const HOST_LIFETIME_MS = 20 * 365 * DAY_MS;
 
 /** Makes the root key, this host's keys and its operator certificate. Throws one line if the host is already a member. */
@@ -39,8 +42,9 @@ export function initMesh(dataDir: string, wall: number): { identity: Identity; r
 }
 
 /**
- * Makes this host's keys and signs its certificate with the invite's key (rule T5); no network is needed. Nothing is
- * written yet, as a host that was never let in must not count itself a member. `addresses` are HOST:PORT to dial.
+ * Makes this host's keys and signs its certificate with the invite's key (rule T5); no network is needed. Nothing
+ * is written yet, so that a host that is never admitted does not consider itself a member. `addresses` are
+ * HOST:PORT to dial.
  */
 export function joinMesh(
   dataDir: string,
@@ -65,7 +69,7 @@ export function joinMesh(
 export interface InviteWish {
   role: Role;
   lifetimeMs: number;
-  /** how many hosts it may admit; absent: any number until it expires */
+  /** how many hosts the invite may admit; absent: any number until it expires */
   uses?: number;
   /** stamp of the last rotation of this role's invites; absent: there was none */
   rotation?: number;

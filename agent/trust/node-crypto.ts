@@ -10,7 +10,10 @@ import {
 } from 'node:crypto';
 import type { Crypto } from '../../protocol/trust/crypto.ts';
 
-/** Parsed keys that are kept: parsing one takes as long as verifying with it. A larger mesh works too, only slower. */
+/**
+ * Size of the cache of parsed keys: parsing a key takes as long as verifying with it. A larger mesh works too, only
+ * slower.
+ */
 const MAX_PARSED_KEYS = 4096;
 
 /** Start of a PKCS #8 or SubjectPublicKeyInfo key (RFC 8410), up to its 32 raw bytes. */

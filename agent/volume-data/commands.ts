@@ -1,4 +1,7 @@
-/** Commands in a task with a volume that let its files be copied without a pause, such as those of a database for backups. */
+/**
+ * Commands that run in a task before and after its volume is copied, so that the task need not be paused. An
+ * example is a database's backup mode.
+ */
 
 import type { Engine, VolumeHold } from '../engine/engine.ts';
 import { oneLine } from '../error-text.ts';
@@ -12,7 +15,7 @@ export interface Commands {
   after?: string | undefined;
 }
 
-/** Runs the commands in place of a pause. */
+/** Runs the commands instead of pausing the task. */
 export async function holdByCommands(engine: Engine, commands: Commands): Promise<VolumeHold> {
   const { container, before, after } = commands;
   let hasEnded = false;
@@ -30,7 +33,10 @@ export async function holdByCommands(engine: Engine, commands: Commands): Promis
   return { isLoose: true, check: async () => undefined, end: async () => undefined, release };
 }
 
-/** Throws one line if the command fails, with the last words of its output. The command itself may hold a password. */
+/**
+ * Throws one line with the end of the command's output if it fails. The line omits the command, which may contain a
+ * password.
+ */
 async function run(engine: Engine, container: string, command: string, flag: string): Promise<void> {
   const wish = { command: ['sh', '-c', command], env: [], tty: false, input: false };
   const session = await engine.exec(container, wish);

@@ -1,4 +1,4 @@
-/** Moves volumes from this host to another one, with the tasks that need them. */
+/** Moves volumes from this host to another host, with the tasks that need them. */
 import { bestHostFor, planMove } from '../../protocol/commands/move.ts';
 import type { Command } from '../../protocol/input.ts';
 import { hostName } from '../../protocol/membership/view.ts';
@@ -20,15 +20,15 @@ export interface Mover extends Caller {
 
 export interface MoveWish {
   volume: string;
-  /** name or id of the new host; default: the one that suits its tasks best */
+  /** name or id of the new host; default: the host that suits the volume's tasks best */
   to?: string | undefined;
 }
 
 const PROGRESS_MS = 500;
 
 /**
- * The output counts the bytes that were copied, a number a line. The tasks are paused until the other host has all files on its disk.
- * If anything breaks off before, they go on here.
+ * Moves a volume. The output reports the bytes copied so far, one number a line. The tasks are paused until the
+ * other host has all files on its disk. If the move fails before that, the tasks resume on this host.
  */
 export async function moveVolume(mover: Mover, { volume, to }: MoveWish): Promise<ExecSession> {
   const { engine, loop } = mover;
@@ -77,7 +77,8 @@ export async function moveVolume(mover: Mover, { volume, to }: MoveWish): Promis
       for (const hold of holds) await hold.check();
       for (const hold of holds) await hold.end();
       await decide(loop, { command: 'moveVolumes', moved: volumes, host });
-      // Without the mark, only a move back to this host would be refused.
+      // Mark the old copy as spare. Errors are ignored: without the mark, only a move back to this host would be
+      // refused.
       for (const each of filled) await engine.volumeFolder(each).then(markSpare, () => undefined);
     } finally {
       over.abort();

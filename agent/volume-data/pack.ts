@@ -2,7 +2,7 @@ import type { Engine, VolumeHold } from '../engine/engine.ts';
 import { packFolder } from './tar.ts';
 import { startSum } from './trailer.ts';
 
-/** Tasks do not wait longer for a reader that takes nothing, such as a stopped program. */
+/** Timeout for a reader that takes no data, such as a suspended program. After that the paused tasks resume. */
 const PATIENCE_MS = 60_000;
 
 export async function expectVolume(engine: Engine, volume: string): Promise<void> {

@@ -4,8 +4,8 @@ import { type Commands, holdByCommands } from './commands.ts';
 import { expectVolume, packVolume } from './pack.ts';
 
 /**
- * Gives the files of a volume, as `writeVolume` takes them. The tasks that write it are paused meanwhile, unless there are commands to
- * run in place of that.
+ * Streams the files of a volume in the format of `writeVolume`. Tasks that write to the volume are paused
+ * meanwhile, unless `commands` are given instead.
  */
 export async function readVolume(
   engine: Engine,

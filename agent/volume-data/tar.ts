@@ -6,7 +6,7 @@ const KEPT = ['--numeric-owner', '--xattrs', '--xattrs-include=*'];
 
 export interface Running {
   child: ChildProcessWithoutNullStreams;
-  /** rejects with one line unless the program ends well */
+  /** rejects with one line if the program fails */
   done: Promise<void>;
 }
 
@@ -16,7 +16,7 @@ export const packFolder = (folder: string, mayChange = false): Running =>
 
 export const unpackInto = (folder: string): Running => run('tar', ['-C', folder, ...KEPT, '-xpf', '-']);
 
-/** Writes all files of the folder's disk. Otherwise a power cut could take what was reported as saved. */
+/** Syncs the folder's file system. Otherwise a power cut could lose files that were reported as saved. */
 export const syncDisk = (folder: string): Promise<void> => run('sync', ['-f', folder]).done;
 
 function run(program: string, args: string[], highestCode = 0): Running {

@@ -1,6 +1,6 @@
 /**
- * The end of a saved volume: a tar, then 512 bytes with its length and checksum. Programs that read a tar stop before them. A file
- * that was cut has no such end.
+ * The trailer of a saved volume: 512 bytes after the tar, with the tar's length and checksum. Programs that read a
+ * tar stop before the trailer. A truncated file has no trailer.
  */
 import { createHash } from 'node:crypto';
 
@@ -8,7 +8,7 @@ const TRAILER_BYTES = 512;
 
 export interface Sum {
   add(bytes: Uint8Array): void;
-  /** the end that belongs to the bytes which were added */
+  /** the trailer for the bytes that were added */
   trailer(): Buffer;
 }
 
@@ -28,11 +28,11 @@ export function startSum(): Sum {
   };
 }
 
-/** Reads data with such an end as it comes. */
+/** Separates streamed data from its trailer, and verifies the checksum. */
 export interface Tail {
-  /** returns what is certainly no part of the end */
+  /** returns the bytes that are certainly not part of the trailer */
   add(bytes: Uint8Array): Uint8Array;
-  /** all bytes have come, and none is wrong */
+  /** true if the length and checksum match the trailer */
   isWhole(): boolean;
 }
 

@@ -12,8 +12,8 @@ import { startTail } from './trailer.ts';
 const DAMAGED = 'the data is cut or damaged, or `shoal volume backup` did not make it: nothing was replaced';
 
 /**
- * Writes a volume from what `readVolume` gave. The files are unpacked beside the volume, and take its place only when all of them
- * are there. `mayReplace`: the volume may have files that count; its tasks then start anew.
+ * Writes a volume from the output of `readVolume`. The files are unpacked beside the volume, and replace it only
+ * when all have arrived. `mayReplace`: existing files of the volume may be replaced; its tasks then restart.
  */
 export async function writeVolume(engine: Engine, volume: string, mayReplace: boolean): Promise<ExecSession> {
   const isNew = (await engine.volumes([volume], false)).length === 0;
@@ -49,7 +49,7 @@ export async function writeVolume(engine: Engine, volume: string, mayReplace: bo
     await removeFormer(folder);
   }
 
-  /** An empty volume that stayed would be taken for data. */
+  /** Cleans up after a failure. A new volume is removed again, since an empty volume would be mistaken for data. */
   async function undo(): Promise<void> {
     child.kill('SIGKILL');
     await rm(fresh, { recursive: true, force: true });
