@@ -7,15 +7,15 @@ export const NODE_FLAGS = [
   '--max-semi-space-size=1',
   // Otherwise each thread maps its own copy of V8's built-in functions, 2 MB.
   '--no-short-builtin-calls',
-  // Only code that runs very often is compiled, such as that of DNS. For the rest that takes 15 MB and saves no time.
+  // Compile only code that runs very often, such as the DNS server. Compiling the rest takes 15 MB and saves no time.
   '--no-sparkplug',
   '--no-maglev',
   '--invocation-count-for-turbofan=40000',
-  // One helper for compiling and collecting is enough, and each further one keeps memory.
+  // One V8 worker thread for compiling and garbage collection is enough. Each further thread costs memory.
   '--v8-pool-size=1',
 ];
 
-/** TypeScript among the sources and JavaScript in a bundle, as this file is. */
+/** Path of the agent's entry point: TypeScript when this file runs from the sources, JavaScript in a bundle. */
 export const agentProgram = (root: string): string =>
   join(root, `agent/main${extname(import.meta.filename)}`);
 
@@ -23,6 +23,7 @@ export const agentVariables = (env: NodeJS.ProcessEnv): NodeJS.ProcessEnv => ({
   // glibc would keep freed memory apart for each thread.
   MALLOC_ARENA_MAX: '1',
   ...env,
-  // Node holds its cache of compiled code in memory. Only the sources need it: without it each thread loads a compiler.
+  // Node keeps its compile cache in memory, so a bundle turns it off. The sources need the cache: without it each thread
+  // loads a compiler.
   ...(import.meta.filename.endsWith('.js') && { NODE_COMPILE_CACHE: '' }),
 });

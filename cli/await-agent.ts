@@ -16,7 +16,7 @@ export const awaitAgent = async (context: Context): Promise<void> => {
       await context.call('GET /ping', {});
       return;
     } catch (error) {
-      // Any other error comes from the agent itself, so it runs.
+      // Any other error comes from the agent itself, which proves that the agent runs.
       if (!(error instanceof CommandError) || error.code !== 'UNREACHABLE') return;
       if (performance.now() > end) throw error;
       if (!isSaid) context.tell('waiting for an agent ...');

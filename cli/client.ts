@@ -21,11 +21,14 @@ import { CommandError } from './failure.ts';
 import { bySocket, type Way } from './way.ts';
 
 export const DEFAULT_SOCKET = '/run/shoal/shoal.sock';
-/** for a question, which the agent answers from its memory */
+/** timeout of a read request, which the agent answers from memory */
 const DEADLINE_MS = 5_000;
-/** for a change: the agent first waits for engines, registries and other hosts, up to 4.5 s, and then for its disk */
+/**
+ * timeout of a write request: the agent first waits up to 4.5 s for engines, registries and other hosts, and then for
+ * its disk
+ */
 const CHANGE_DEADLINE_MS = 30_000;
-/** pause before another try when too many connections wait at the socket */
+/** pause before a retry when the socket's queue of connections is full */
 const CROWD_MS = 50;
 
 export type Route = keyof Routes;
@@ -42,7 +45,7 @@ export type CallInput<R extends Route> = ([ParamNames<R>] extends [never]
   : { params: Record<ParamNames<R>, string> }) &
   (Routes[R] extends { query: infer Query } ? { query?: Query } : unknown) &
   (Routes[R] extends { body: infer Body } ? { body: Body } : unknown) & {
-    /** by default 5 s for a question and 30 s for a change */
+    /** by default 5 s for a read request and 30 s for a write request */
     deadlineMs?: number;
     /** aborts the call, which then rejects */
     abandon?: AbortSignal;
@@ -241,7 +244,7 @@ interface Deadline {
   ms: number;
   signal: AbortSignal;
   stop(): void;
-  /** starts again with `ms` from now */
+  /** restarts the timeout with `ms` from now */
   extend(ms: number): void;
 }
 
@@ -276,7 +279,8 @@ const createDeadline = (ms: number): Deadline => {
 };
 
 /**
- * Yields lines. `wait` and `heard` frame the time in which the agent owes data, so that a slow reader costs no deadline.
+ * Yields the lines of a response. Calls `wait` before it waits for data and `heard` when data arrives, so that the time
+ * of a slow reader does not count towards the timeout.
  */
 async function* readLines(
   response: IncomingMessage,
@@ -296,7 +300,7 @@ async function* readLines(
   if (rest !== '') yield rest;
 }
 
-/** longest silence of a log. An agent reports an engine that hangs after 10 s, and that line counts as well. */
+/** idle timeout of a log. The agent reports a hanging engine after 10 s, and that report counts as a line too. */
 const SILENCE_MS = 12_000;
 
 async function* streamLines<T>(
@@ -328,7 +332,7 @@ async function* streamLines<T>(
   }
 }
 
-/** covers the way to the task's host and the start of the command by its engine */
+/** timeout for reaching the task's host and for its engine to start the command */
 const EXEC_DEADLINE_MS = 30_000;
 
 const startExec = async (way: Way, route: Route, body: object): Promise<Duplex> => {
@@ -346,7 +350,7 @@ const startExec = async (way: Way, route: Route, body: object): Promise<Duplex> 
   }
 };
 
-/** `agent`: path of its socket on this machine, or another way to it. */
+/** `agent`: path of the agent's socket on this machine, or another transport, such as ssh. */
 export const createClient = (agent: string | Way): Client => {
   const way = typeof agent === 'string' ? bySocket(agent) : agent;
   async function call<R extends Route>(route: R, input: CallInput<R>): Promise<Envelope<Routes[R]['out']>>;

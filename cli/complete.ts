@@ -3,7 +3,7 @@ import { Command, type Option } from 'commander';
 import { COMMANDS } from './commands/index.ts';
 import type { Context } from './context.ts';
 
-/** longest wait for names: somebody has just pressed the Tab key */
+/** timeout for fetching names; short, since the user has just pressed the Tab key */
 const NAMES_MS = 700;
 const GLOBAL_FLAGS = ['--json', '--socket', '-H', '--help'];
 const WITH_VALUE = ['--socket', '-H'];
@@ -106,7 +106,7 @@ const names = (command: Command, given: readonly string[], context: Context): Pr
   return named(argument?.name(), context);
 };
 
-/** Names of the mesh that fit an argument or a flag's value. Without an answer in time there are none. */
+/** Names of the mesh that fit an argument or a flag's value. Empty if the agent does not answer in time. */
 const named = async (word: string | undefined, context: Context): Promise<string[]> => {
   const kinds = KINDS[word ?? ''] ?? [];
   const late = new Promise<string[]>((resolve) => setTimeout(resolve, NAMES_MS, []).unref());

@@ -2,7 +2,7 @@ import { createInterface } from 'node:readline/promises';
 import type { Context } from './context.ts';
 import { UsageError } from './failure.ts';
 
-/** Asks on a terminal before something is deleted. Elsewhere nobody can answer, so `--yes` is needed. */
+/** Asks for confirmation on a terminal before something is deleted. Without a terminal `--yes` is required. */
 export const confirm = async ({ io }: Context, what: string, question: string): Promise<boolean> => {
   if (!io.stdin?.isTTY) throw new UsageError(`this deletes ${what}: add --yes to confirm`);
   io.stderr.write(`${question} [y/N] `);

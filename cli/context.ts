@@ -73,7 +73,7 @@ const wayOf = ({ env }: Io, { host, socket }: GlobalOptions): Way => {
 
 const socketOf = (env: Io['env']): string => env.SHOAL_SOCKET || DEFAULT_SOCKET;
 
-/** `isHere`: the command changes this machine, so SHOAL_HOST does not count and -H is refused. */
+/** `isHere`: the command changes this machine, so SHOAL_HOST is ignored and -H is refused. */
 export const createContext = (io: Io, options: GlobalOptions, isHere = false): Context => {
   const socket = options.socket ?? socketOf(io.env);
   if (isHere && options.host !== undefined)

@@ -28,7 +28,7 @@ export interface Standing {
   update: ServiceInfo['update'];
   /** what the update does now, or why it has failed; null if there is nothing to say */
   progress: string | null;
-  /** the version of this order has failed, and the one before runs again */
+  /** the version that this command deployed has failed, and the service was rolled back */
   wentBack: boolean;
   /** tasks that do not run, or run an old version because the new one failed */
   troubled: TaskInfo[];
@@ -47,7 +47,7 @@ const judge = ({ result, spec }: Wanted, service: ServiceInfo | undefined, tasks
   const desired = service?.desired ?? 0;
   const update = service?.update ?? null;
   const troubled = own.filter((task) => !isSettled(task) || (update === 'paused' && task.message !== null));
-  // A service that went back before this order, which concerned something else, is as ordered.
+  // Ignore an earlier rollback if this command made no new version: the service is then as the command asked.
   const hasFailed = service?.wentBack === true && result.changed.some((group) => NEW_VERSION.has(group));
   const neverRestarts = spec.TaskTemplate.RestartPolicy?.Condition === 'none';
   return {
@@ -90,7 +90,7 @@ export const orLast = async <T>(look: Promise<T>, last: T): Promise<T> => {
   }
 };
 
-/** Ends when all services are done, one is lost, or `timeoutMs` are over. `progress` gets the state after each look. */
+/** Ends when all services are done, one can no longer finish, or after `timeoutMs`. `progress` gets the state after each poll. */
 export const waitForServices = async (
   context: Context,
   wanted: readonly Wanted[],

@@ -44,7 +44,10 @@ export const untilEmpty = async (
   return isDone ? EXIT.done : EXIT.failed;
 };
 
-/** Number of containers on the host. A host that is down or was removed counts as empty, since nobody can look there. */
+/**
+ * Number of containers on the host. A host that is down or was removed counts as empty, since its containers cannot be
+ * listed.
+ */
 const containersOf = async (context: Context, id: string): Promise<number> => {
   try {
     const { data } = await context.call('GET /hosts/:host', { params: { host: id } });

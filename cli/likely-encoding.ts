@@ -19,7 +19,7 @@ const SCRIPTS: readonly [page: CodePage, decoder: string, words: RegExp][] = [
 
 const wordsIn = (text: string): string[] => text.match(/[^\0-\x7f]+/g) ?? [];
 
-/** Keeps only lines that are not UTF-8. Correct lines would hide the encoding of a single wrong letter. */
+/** Keeps only lines that are not UTF-8. Correct lines would hide the encoding of a single wrong character. */
 const strangeLines = (bytes: Uint8Array): Buffer => {
   const lines = Buffer.from(bytes).toString('latin1').split('\n');
   return Buffer.from(lines.filter((line) => !isUtf8(Buffer.from(line, 'latin1'))).join('\n'), 'latin1');

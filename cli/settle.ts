@@ -1,4 +1,4 @@
-/** Waits until services run as ordered and shows the progress. Ctrl-C ends only the wait. */
+/** Waits until services run as specified and shows the progress. Ctrl-C ends only the wait. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { Envelope } from '../protocol/contract/api.ts';
 import { taskTable } from './commands/ps.ts';
@@ -98,8 +98,8 @@ const wait = async (context: Context, wanted: Wanted[], timeoutMs: number) => {
 };
 
 /**
- * Waits as long as `patience` says and returns the exit code. With --json it prints the answer to the order together
- * with the outcome.
+ * Waits as long as `patience` says and returns the exit code. With --json it prints the agent's answer to the command
+ * together with the outcome.
  */
 export const settle = async (
   context: Context,

@@ -1,7 +1,7 @@
 /** Tables for people. Columns are as wide as their widest cell; the last one wraps to fit the terminal. */
 import { oneLine, type Style } from './output.ts';
 
-/** `paint` colours the text after its width is measured, since colour codes would count as letters. */
+/** `paint` colours the text after its width is measured, since colour codes would count as characters. */
 export type Cell = string | { text: string; paint: (text: string) => string };
 
 const GAP = 2;
@@ -15,7 +15,7 @@ const textOf = (cell: Cell | undefined): string =>
 const paintedAs = (cell: Cell | undefined, text: string): string =>
   typeof cell === 'object' ? cell.paint(text) : text;
 
-/** Wraps text into lines of at most `width` letters. A longer word gets its own line. */
+/** Wraps text into lines of at most `width` characters. A longer word gets its own line. */
 export const wrap = (text: string, width: number): string[] => {
   const lines: string[] = [];
   let line = '';

@@ -1,4 +1,4 @@
-/** A way to send requests to an agent: over its socket on this machine, or through ssh to another one (`ssh/way.ts`). */
+/** A transport for requests to an agent: its socket on this machine, or ssh to another machine (`ssh/way.ts`). */
 import type { RequestOptions } from 'node:https';
 
 export interface Way {

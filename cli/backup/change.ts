@@ -14,7 +14,7 @@ export interface Change {
   detail: string | null;
   /** position in the backup's list of its type */
   at: number;
-  /** id in this mesh of the host, or of the one with the volume */
+  /** the host's id in this mesh; for a volume, the id of the host that has its data */
   host?: string;
 }
 
@@ -30,7 +30,7 @@ export interface Present {
   name: string;
 }
 
-/** Finds a host by its id, or by its name if it has a new key and no namesake. */
+/** Finds a host by its id. A host that has a new key is found by its name, if no other host has that name. */
 export const findPresent = (present: readonly Present[], { id, name }: Present): Present | undefined => {
   const namesakes = present.filter((host) => host.name === name);
   return present.find((host) => host.id === id) ?? (namesakes.length === 1 ? namesakes[0] : undefined);

@@ -8,8 +8,8 @@ import { networkChange } from './networks.ts';
 import { volumeChange, volumeOf } from './volumes.ts';
 
 /**
- * Volumes come first: a service that is created before its data is known would begin with an empty volume. Then come the files and
- * networks that services need.
+ * Volumes come first: a service that is created before the host of its data is known would begin with an empty volume.
+ * Then come the files and networks that services need.
  */
 export const differences = (
   stored: StoredBackup,

@@ -53,7 +53,7 @@ const shape = z.object({
         kind: z.enum(FILE_KINDS),
         name: z.string(),
         stack: z.string().nullable(),
-        // The agent checks it.
+        // The agent checks the content.
         content: z.custom<BackupFile['content']>((value) => typeof value === 'object'),
         labels: texts.optional(),
         labelsStamp: stamp.optional(),

@@ -40,7 +40,7 @@ export const fileChange = (
   return { ...change, action: verdict(ofLabels, labelsStamp, heldStamp, policy), differs: ofLabels };
 };
 
-/** The same files have other versions in another mesh. */
+/** Removes the version ids of configs and secrets, since the same files have other ids in another mesh. */
 export const withoutVersions = (spec: ServiceSpec): ServiceSpec =>
   JSON.parse(
     JSON.stringify(spec, (key, value) => (key === 'ConfigID' || key === 'SecretID' ? undefined : value)),

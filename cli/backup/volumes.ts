@@ -31,8 +31,8 @@ const sourcesOf = (spec: ServiceSpec): string[] => {
 };
 
 /**
- * The service at this place, and those that share a volume with it. They are created together: replicas that come alone would get
- * volumes of their own.
+ * Returns the service at position `at`, and the services to create that share a volume with it. They are created
+ * together: otherwise the first service's replicas would each get their own volume.
  */
 export const withSharers = (
   { services }: StoredBackup,
@@ -48,7 +48,7 @@ export const withSharers = (
   return [spec, ...sharers];
 };
 
-/** The first of these volumes that the service has. Each replica has one of its own: `data`, `data.2` ... */
+/** Returns the first of `volumes` that the service mounts. Each replica has its own volume: `data`, `data.2` ... */
 export const volumeOf = (spec: ServiceSpec, volumes: Iterable<string>): string | undefined => {
   const sources = sourcesOf(spec);
   return [...volumes].find((name) =>

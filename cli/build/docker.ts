@@ -6,7 +6,7 @@ import type { Io } from '../context.ts';
 import { CommandError } from '../failure.ts';
 import { oneLine } from '../output.ts';
 
-/** The program is missing, or no engine answers it. */
+/** The `docker` program is missing, or cannot reach an engine. */
 export class NoDocker extends Error {}
 
 interface Wish {
@@ -47,7 +47,7 @@ export const runDocker = async (
   return { code, ...texts };
 };
 
-/** Throws one line if the program does not end well. */
+/** Like `runDocker`, but throws an error of one line if the program fails. */
 export const mustDocker = async (io: Io, wish: Wish, subject: string): Promise<string> => {
   const { code, out, err } = await runDocker(io, wish);
   if (code === 0) return out;
@@ -55,7 +55,7 @@ export const mustDocker = async (io: Io, wish: Wish, subject: string): Promise<s
   throw new CommandError({ code: 'BAD_SPEC', message });
 };
 
-/** The archive of an image as it comes, without the lowest `shared` of its `layers`. */
+/** Streams the archive of an image, without the lowest `shared` of its `layers`. */
 export async function* imageArchive(
   io: Io,
   image: string,

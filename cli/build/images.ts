@@ -1,6 +1,6 @@
 /**
- * Builds the images of a compose file on this machine, and gives them to the agent. Hosts that need one get it from there, since no
- * registry has it.
+ * Builds the images of a compose file on this machine and uploads them to the agent. Other hosts fetch them from that
+ * agent, since no registry has them.
  */
 import { Readable } from 'node:stream';
 import { sharedLayers } from '../../protocol/contract/image-archive.ts';
@@ -20,7 +20,7 @@ interface Found {
   id: string;
   /** digests of its layers, from the bottom up */
   layers: string[];
-  /** a registry has it, so hosts pull it themselves */
+  /** a registry has the image, so hosts pull it themselves */
   isPublic: boolean;
 }
 
@@ -46,8 +46,8 @@ const find = async (context: Context, image: string): Promise<Found | null> => {
 const OF_DOCKER = /^(DOCKER|BUILDX|BUILDKIT)_|_PROXY$/i;
 
 /**
- * Hands the values of build arguments over as variables, since every user of the machine can list the command lines of others. A name
- * that has another value already stays in the flags.
+ * Passes the values of build arguments as environment variables, since every user of the machine can read command
+ * lines. An argument stays in the flags if the environment has another value for its name.
  */
 const hidden = (flags: readonly string[], { env }: Io): { flags: string[]; env: Record<string, string> } => {
   const values: Record<string, string> = {};
@@ -70,7 +70,7 @@ const build = async ({ io }: Context, wanted: ImageBuild): Promise<void> => {
   await mustDocker(io, { args, input: inline, env, isShown: true }, `${image} was not built`);
 };
 
-/** Makes the image present on this machine. Null: a registry has it, or `never` keeps the present one. */
+/** Finds, pulls or builds the image on this machine. Returns null if the image is missing and `mode` forbids a build. */
 const provide = async (context: Context, wanted: ImageBuild, mode: BuildMode): Promise<Found | null> => {
   const { image, isNamed, isAlways } = wanted;
   const isForced = mode === 'always' || (isAlways && mode === 'missing');
@@ -83,7 +83,7 @@ const provide = async (context: Context, wanted: ImageBuild, mode: BuildMode): P
   return find(context, image);
 };
 
-/** The name of exactly this image. The usual one means another image after the next build. */
+/** Returns a tag that contains the image's id. The plain tag would name another image after the next build. */
 const exactName = (image: string, id: string): string => {
   const letters = id.replace(/^sha256:/, '').slice(0, LETTERS);
   const at = image.lastIndexOf(':');
@@ -97,7 +97,7 @@ const send = async (context: Context, image: string, layers: string[], shared: n
     `sending ${image}${shared > 0 ? ` (${layers.length - shared} of ${layers.length} layers)` : ''}`,
   );
   const stdin = Readable.from(imageArchive(context.io, image, layers, shared), { objectMode: false });
-  // The agent can only tell that the data broke off.
+  // Print the cause here: the agent only sees that the upload broke off.
   stdin.once('error', (error) => context.tell(`docker save: ${oneLine(error.message)}`));
   await joinCopy(context, await context.imageData({ image }), image, { stdin });
 };
@@ -113,7 +113,7 @@ const give = async (context: Context, image: string, layers: string[]): Promise<
   });
 };
 
-/** Writes the exact image into all services that name it, also those without a `build` of their own. */
+/** Writes the exact image into all services that name it, also services without a `build` of their own. */
 const withImage = (
   services: readonly ServiceSpec[],
   name: string,

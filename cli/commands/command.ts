@@ -5,7 +5,10 @@ import type { Context } from '../context.ts';
 /** Does the work of a command and returns its exit code; nothing means 0. */
 export type Job = (context: Context) => Promise<number | undefined> | Promise<void>;
 
-/** Runs a job with the agent that the command line names. `isHere` is that of `CommandEntry`, for a single subcommand. */
+/**
+ * Runs a job with the agent that the command line names. `isHere` means the same as in `CommandEntry`, but for one
+ * subcommand.
+ */
 export type Act = (job: Job, isHere?: boolean) => Promise<void>;
 
 export interface CommandModule {
@@ -21,7 +24,7 @@ export interface CommandEntry {
   summary: string;
   /** the command is for programs only: neither the help nor hints name it */
   isHidden?: boolean;
-  /** the command changes this machine: -H is refused, and SHOAL_HOST does not count */
+  /** the command changes this machine: -H is refused, and SHOAL_HOST is ignored */
   isHere?: boolean;
   /** imports the module only when the command runs, so that shoal starts fast */
   load: () => Promise<CommandModule>;

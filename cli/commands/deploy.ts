@@ -45,7 +45,7 @@ const load = async ({ io }: Context, stack: string | undefined, { file, envFile,
   }
 };
 
-/** Prints each note once. Services that share a line by an anchor would repeat it. */
+/** Prints each note once. Services that share a line by a YAML anchor would repeat its note. */
 const tellNotes = (context: Context, notes: readonly Remark[]): void => {
   const lines = notes.map(({ at, key, message }) => `${placeOf(at)}: ${key}: ${message}`);
   for (const line of new Set(lines)) context.tell(`note: ${line}`);

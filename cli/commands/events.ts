@@ -22,7 +22,7 @@ const isGap = (line: EventInfo | EventGap): line is EventGap => line.kind === 'g
 /** `service.rolled-back`, the longest kind so far. */
 const WIDEST = 19;
 
-/** kinds of events in red: somebody should look at them */
+/** kinds of events that need attention and are shown in red */
 const BAD = /\.(failed|suspect|stalled|agent-down|gone|quarantined|conflict|overwritten)$/;
 const GOOD = /\.(back|healthy|done|joined)$/;
 

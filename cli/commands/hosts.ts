@@ -1,4 +1,4 @@
-/** `shoal hosts`: lists hosts with what shows trouble at a glance. `shoal host inspect` has the rest. */
+/** `shoal hosts`: lists hosts with the columns that show trouble at a glance. `shoal host inspect` has the rest. */
 import type { HostInfo } from '../../protocol/contract/api.ts';
 import { type Context, show } from '../context.ts';
 import { bytes, mille, span } from '../output.ts';
@@ -7,9 +7,9 @@ import type { CommandModule } from './command.ts';
 
 const HEAD = ['name', 'state', 'tasks', 'cpu', 'memory', 'disk', 'address', 'heard'];
 
-/** letters of an id that are enough to tell hosts apart */
+/** characters of an id that are enough to tell hosts apart */
 const ID_LETTERS = 12;
-/** the table shows a port only if it is another one */
+/** the table shows a host's port only if it differs from this default */
 const USUAL_PORT = 7946;
 
 /** Adds the id if several hosts share a name, since commands then need the id (rule T4). */

@@ -11,7 +11,7 @@ export const examples: CommandModule['examples'] = [
   ['shoal leave --force', 'leave even as the last host, which ends the mesh'],
 ];
 
-/** Says how to give kept containers another resolver. They asked the agent for names, which is now gone. */
+/** Tells the user how to give kept containers another resolver. Their resolver was the agent, which is now gone. */
 const NAMELESS = `The containers of this host run on, but can no longer resolve names. Give each another resolver:
   echo nameserver ADDRESS > "$(docker inspect -f '{{.ResolvConfPath}}' CONTAINER)"`;
 

@@ -1,4 +1,7 @@
-/** `shoal logs NAME...`: prints the output of tasks, ended ones too. Their standard error goes to ours. */
+/**
+ * `shoal logs NAME...`: prints the output of tasks, ended ones too. A task's standard error goes to this command's
+ * standard error.
+ */
 import { InvalidArgumentError } from 'commander';
 import type { LogLine } from '../../protocol/contract/api.ts';
 import { type Context, writeTo } from '../context.ts';

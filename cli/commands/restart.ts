@@ -1,6 +1,6 @@
 /**
- * `shoal restart NAME...`: gives each task a new container, one after the other. The old one serves until the new one
- * does.
+ * `shoal restart NAME...`: gives each task a new container, one after the other. The old container serves until the new
+ * one is ready.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TaskInfo } from '../../protocol/contract/api.ts';

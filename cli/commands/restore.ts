@@ -71,7 +71,10 @@ const restoreFile = async (
 const restoreNetwork = (context: Context, { networks = [] }: StoredBackup, { at }: Change) =>
   context.call('POST /networks', { body: networks[at]! });
 
-/** Names the host with the data. If that host has lost it, tasks begin with an empty volume. */
+/**
+ * Records which host has the volume's data. Returns null if that host has lost the volume: tasks then begin with an
+ * empty one.
+ */
 const restoreVolume = async (context: Context, { volumes = [] }: StoredBackup, change: Change) => {
   const { name: volume, host = '', at } = change;
   const { isShared } = volumes[at]!;
@@ -94,7 +97,7 @@ const carryOut = async (context: Context, stored: StoredBackup, changes: readonl
   const results: Result[] = [];
   const { volumeOf } = await import('../backup/volumes.ts');
   let kept: Envelope<unknown>['kept'];
-  /** volumes whose host could not be named, and why */
+  /** volumes whose host could not be recorded, with the reason */
   const failed = new Map<string, string>();
   const run = async (change: Change): Promise<Result> => {
     if (change.action !== 'create' && change.action !== 'update') return { ...change, error: null };
@@ -132,7 +135,7 @@ const WOULD = { ...DONE, create: 'would be created', update: 'would be restored'
 
 const textOf = (context: Context, results: readonly Result[], dryRun: boolean): string => {
   const words = dryRun ? WOULD : DONE;
-  // Volumes exist already, and only the record of their host comes back.
+  // Volumes are "located", not "created": they exist already, and only the record of their host is restored.
   const located = dryRun ? 'would be located' : 'located';
   const rows = results.map(({ type, name, action, differs, detail, error }) => [
     type,

@@ -60,7 +60,7 @@ const follow = async (context: Context, { Name }: ServiceSpec): Promise<number> 
 const REMOVAL_TRIES = 5;
 const PAUSE_MS = 500;
 
-/** Removes the one-off service. Tries again when unreachable, since Ctrl-C also ends an ssh on the way to the agent. */
+/** Removes the one-off service. Retries if the agent is unreachable, since Ctrl-C also ends the ssh connection to it. */
 const remove = async (
   context: Context,
   { Name }: Pick<ServiceSpec, 'Name'>,

@@ -25,7 +25,7 @@ const text = (services: readonly ServiceInfo[]): string =>
     .map(({ name, desired }) => `${name}: ${desired} replica${desired === 1 ? '' : 's'} wanted`)
     .join('\n');
 
-/** Scales one service after the other. After a failure it names those that were scaled before. */
+/** Scales one service after the other. After a failure, names the services that were already scaled. */
 const order = async (context: Context, targets: readonly Target[]): Promise<Envelope<Scaled[]>> => {
   const data: Scaled[] = [];
   let last: Envelope<Scaled> | undefined;

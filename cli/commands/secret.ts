@@ -1,4 +1,4 @@
-/** `shoal secret set|ls|rm`: like configs, but never in the open on a disk. */
+/** `shoal secret set|ls|rm`: like configs, but never stored unencrypted on a disk. */
 import { fileCommands } from '../files/commands.ts';
 
 export const { define, examples } = fileCommands('secret');

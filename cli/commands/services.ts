@@ -8,7 +8,7 @@ import type { CommandModule } from './command.ts';
 const HEAD = ['name', 'stack', 'mode', 'running', 'image', 'ports', 'remark'];
 
 const remark = ({ conflict, update, progress, message }: ServiceInfo): string => {
-  // The reason why an update has stopped says enough.
+  // Leave out the word "paused" if `progress` says why the update has stopped.
   const standing = update === 'paused' && progress ? null : update;
   const parts = [standing, progress, conflict === null ? null : `the name belongs to ${conflict}`, message];
   return parts.filter((part) => part).join('; ');

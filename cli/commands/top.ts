@@ -11,7 +11,7 @@ import { type Cell, table } from '../table.ts';
 import type { CommandModule } from './command.ts';
 
 const EVERY_MS = 2_000;
-/** moves home and clears below. Clearing the whole screen first would flicker. */
+/** moves the cursor to the top left and clears the screen below. Clearing the whole screen first would flicker. */
 const REDRAW = '\x1b[H\x1b[J';
 const ENDS = new Set(['q', 'Q', '\x03', '\x04']);
 

@@ -1,4 +1,7 @@
-/** `shoal update NAME...`: changes a running service and replaces its tasks one by one, the new one first. */
+/**
+ * `shoal update NAME...`: changes a running service and replaces its tasks one by one, starting each new task before
+ * the old one stops.
+ */
 import { InvalidArgumentError } from 'commander';
 import type { DeployResult, Envelope } from '../../protocol/contract/api.ts';
 import { type Context, show } from '../context.ts';
@@ -52,7 +55,7 @@ const severalOf = async (context: Context, names: readonly string[]): Promise<st
   return [...new Set(data.flatMap(({ services }) => services.map(({ id }) => id)))];
 };
 
-/** Updates one service after the other. After a failure it lists those that were updated before. */
+/** Updates one service after the other. After a failure, lists the services that were already updated. */
 const replaceAll = async (context: Context, services: readonly string[], patience: Patience) => {
   const results: DeployResult[] = [];
   let last: Envelope<DeployResult> | undefined;

@@ -16,7 +16,10 @@ const REMOVE_MS = 60_000;
 
 type Copy = VolumeInfo['copies'][number];
 
-/** Tells what an operator may want to do about this copy. */
+/**
+ * Describes the state of one copy of a volume: not the copy in use, without a task or service, or on a host that is not
+ * alive.
+ */
 const stateOf = (volume: VolumeInfo, copy: Copy): string => {
   const parts = [
     copy.isUsed ? '' : 'other copy',
@@ -92,7 +95,10 @@ const remove = async (context: Context, volumes: readonly string[], host?: strin
   if (last) show(context, { ...last, data: removed }, textOf);
 };
 
-/** Deletes the volumes that no service names, but no folders. One that cannot be deleted now is left for the next time. */
+/**
+ * Deletes the volumes that no service names, but no bind mounts. A volume that cannot be deleted now is left for the
+ * next prune.
+ */
 const prune = async (context: Context, isSure: boolean): Promise<number> => {
   const { data } = await context.call('GET /volumes', {});
   const free = data.filter(

@@ -18,7 +18,7 @@ const narrower = (style: Style): Style => ({
   columns: style.columns && style.columns - INDENT.length,
 });
 
-/** Formats a score as a part of 1, the best score. */
+/** Formats a score as a fraction of 1, which is the best score. */
 const share = (score: number): string => (score / 1e6).toFixed(3);
 
 const section = (context: Context, head: readonly string[], rows: readonly (readonly Cell[])[]): string[] =>

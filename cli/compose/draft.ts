@@ -13,7 +13,7 @@ import type { Position } from './read/position.ts';
 
 export interface ProjectDraft {
   services: Map<string, ServiceDraft>;
-  /** services that nobody has chosen, with their profiles */
+  /** services whose profiles are not chosen, with those profiles */
   unchosen?: Map<string, string[]>;
   networks?: Map<string, NetworkDraft> | undefined;
   volumes?: Map<string, VolumeDraft>;
@@ -26,16 +26,16 @@ export interface FileDraft {
   at: Position;
   /** folder where relative paths begin */
   folder: string;
-  /** finds the variable that has its content */
+  /** looks up the variable that contains the content */
   lookup: Lookup;
-  /** made outside of this file, so its name has no stack in front */
+  /** created outside of this file, so its name has no stack prefix */
   external?: boolean;
   name?: string;
   file?: string;
   content?: string;
   /** name of a variable of the caller */
   environment?: string;
-  /** what was read beside the compose file already */
+  /** content of a file or folder beside the compose file that was already read */
   taken?: Pick<FileInput, 'content' | 'folder'>;
 }
 
@@ -54,7 +54,7 @@ export interface FileUseDraft {
 export interface VolumeDraft {
   /** folder where relative paths begin */
   folder: string;
-  /** made outside of this file, so its name has no stack in front */
+  /** created outside of this file, so its name has no stack prefix */
   external?: boolean;
   /** tasks on several hosts may write it at the same time */
   isShared?: boolean;
@@ -71,18 +71,18 @@ export interface MountDraft {
   /** folder where relative paths begin */
   folder: string;
   type: 'volume' | 'bind' | 'tmpfs';
-  /** name of the volume, or path of the folder; empty for `tmpfs` */
+  /** name of the volume, or host path of the bind mount; empty for `tmpfs` */
   source: string;
   target: string;
   readOnly: boolean;
-  /** the file asks for a label of SELinux */
+  /** the file asks for an SELinux label */
   isLabelled: boolean;
   /** Docker's options for this type */
   options: object | undefined;
 }
 
 export interface NetworkDraft {
-  /** its containers do not reach out of the mesh */
+  /** containers on this network cannot reach addresses outside of the mesh */
   internal?: boolean;
   /** shared by all stacks that use this name */
   external?: boolean;
@@ -94,24 +94,24 @@ export interface AttachmentDraft {
   at: Position;
   /** more names of the service on this network */
   aliases: string[];
-  /** the address that the file wants; hosts choose others */
+  /** the fixed address that the file asks for; not applied, since hosts choose the addresses */
   address?: string | undefined;
 }
 
-/** A published port, with the only address of the host at which it is open. */
+/** A published port. With `address`, the port is open only at that address of the host. */
 export interface PortDraft extends PortConfig {
   address?: string;
 }
 
-/** A service that another one asks by name. */
+/** An entry of `links`: a service that this service reaches by name. */
 export interface LinkDraft {
   at: Position;
   service: string;
-  /** the name that it is asked by */
+  /** the name under which the linked service is reached */
   alias: string;
 }
 
-/** A part of a container that it shares: with the host, or with a container of another service. */
+/** A namespace or the volumes that a container shares with the host, or with a container of another service. */
 export interface ShareDraft {
   at: Position;
   /** Docker's word, such as `host` */
@@ -140,7 +140,7 @@ export interface CountDraft {
   at: Position;
 }
 
-/** A service that another one waits for. */
+/** An entry of `depends_on`: a service that this service waits for. */
 export interface DependencyDraft {
   at: Position;
   condition?: Condition;
@@ -153,7 +153,7 @@ export interface EnvFileDraft {
   at: Position;
   /** folder where relative paths begin */
   folder: string;
-  /** finds the variables that its values may use */
+  /** looks up the variables that the file's values may use */
   lookup: Lookup;
   /** as the compose file has it */
   path: string;
@@ -191,7 +191,7 @@ export interface ServiceDraft {
   labels?: Map<string, string>;
   restart?: RestartPolicy;
   pullPolicy?: string;
-  /** whether tasks may move to hosts that come */
+  /** whether tasks may move to hosts that join or return */
   rebalance?: boolean;
   /** options that the engine applies: place in Docker's TaskTemplate, such as `ContainerSpec.User` -> value */
   options?: Map<string, unknown> | undefined;

@@ -59,7 +59,7 @@ const writtenName = (trees: readonly Value[], lookup: Lookup): string | undefine
   try {
     return last?.kind === 'scalar' ? interpolate(last.text, lookup).text : undefined;
   } catch {
-    // The reader of the key reports it.
+    // The reader of the key `name` reports this mistake.
     return undefined;
   }
 };

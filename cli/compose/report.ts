@@ -15,7 +15,7 @@ export interface Report {
   problems: Remark[];
   /** things to know about accepted files: keys without effect, empty variables */
   notes: Remark[];
-  /** services, networks and others that the files describe, such as `services.web` */
+  /** services, networks and other definitions that the files describe, such as `services.web` */
   things: Set<string>;
 }
 

@@ -30,7 +30,10 @@ interface Ends {
 export const copyThere = async (context: Context, request: CopyRequest, ends: Ends): Promise<void> =>
   joinCopy(context, await context.copy(request), request.target, ends);
 
-/** Copies until the other side has ended. Throws CommandError with the first line of its error; `subject`: what it is about. */
+/**
+ * Copies until the other side has ended. Throws CommandError with the first line of its error; `subject` names what is
+ * copied.
+ */
 export const joinCopy = async (
   context: Context,
   connection: Duplex,

@@ -38,7 +38,10 @@ export const restoreVolume = async (
   show(context, answer, ({ host: home }) => `restored ${volume} on ${host ?? home ?? 'this host'}`);
 };
 
-/** Moves a volume; without `to` its host chooses the other one. If this process ends earlier, the data stays where it is. */
+/**
+ * Moves a volume; without `to` the volume's host chooses the destination. If this process ends earlier, the data stays
+ * where it is.
+ */
 export const carryVolume = async (context: Context, volume: string, to?: string): Promise<void> => {
   const progress = createProgress(context.io);
   const counter: Sink = {

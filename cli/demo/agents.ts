@@ -58,7 +58,7 @@ const startAgent = (
   const args = ['--dns', 'none', ...Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, value])];
   const child = spawn(join(ROOT, 'cli', 'shoal'), ['agent', ...args], {
     env: agentEnvironment(),
-    // A session of its own keeps Ctrl-C away from the agent. Otherwise its end would look like a crash.
+    // Start the agent in its own session, so that Ctrl-C does not reach it. Otherwise its end would look like a crash.
     detached: true,
     stdio: ['ignore', log, log],
   });

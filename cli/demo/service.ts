@@ -3,7 +3,7 @@ import { Resolver } from 'node:dns/promises';
 import { get } from 'node:http';
 
 export const SERVICE = 'web.demo.shoal.internal';
-/** the one that counts its visits in a volume */
+/** DNS name of the service that counts its visits in a volume */
 export const COUNTER = 'counter.demo.shoal.internal';
 export const portOf = (service: string): string => `_http._tcp.${service}`;
 const DNS_MS = 1_000;

@@ -1,4 +1,4 @@
-/** Shows public names: one row for each route, and their faults below. */
+/** Shows domains: one row for each route, and their faults below. */
 import { type CertificateInfo, type DomainInfo, faultLines } from '../../protocol/contract/domains.ts';
 import { count, oneLine, type Style } from '../output.ts';
 import { type Cell, table } from '../table.ts';

@@ -1,4 +1,4 @@
-/** Waits until public names are served, and shows the progress. Ctrl-C ends only the wait. */
+/** Waits until domains are served, and shows the progress. Ctrl-C ends only the wait. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Envelope } from '../../protocol/contract/api.ts';
 import { type DomainInfo, faultLines } from '../../protocol/contract/domains.ts';

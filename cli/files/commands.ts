@@ -12,7 +12,7 @@ import { readContent } from './read.ts';
 
 type Kind = 'config' | 'secret';
 
-/** A command that fails before a pipe writes nothing, and all services would get that. */
+/** Advice for empty input. A command that fails before a pipe writes nothing, and all services would get an empty file. */
 const EMPTY = 'nothing was changed; look whether the command before the pipe has failed';
 
 const set = async (
@@ -28,7 +28,7 @@ const set = async (
     });
   const body = { kind, name, content: content.toString('base64') };
   const envelope = await context.call('POST /files', { body });
-  // `echo` adds a line break, which is then part of a password.
+  // `echo` adds a line break, which would become part of the password.
   if (kind === 'secret' && (file ?? '-') === '-' && /^[^\n]+\n$/.test(content.toString('latin1')))
     context.tell(`note: ${name} ends with a line break, since the input does; \`printf %s\` writes none`);
   const { updated } = envelope.data;

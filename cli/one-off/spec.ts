@@ -1,6 +1,6 @@
 /**
- * Derives the specification of a one-off command from its service, without the names and labels by which others find the
- * service.
+ * Derives the specification of a one-off command from its service, without the names and labels by which clients and
+ * proxies find the service.
  */
 import {
   ONE_OFF_LABEL,

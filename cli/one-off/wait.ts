@@ -6,7 +6,7 @@ import { CommandError } from '../failure.ts';
 import { oneLine, span } from '../output.ts';
 
 const POLL_MS = 250;
-/** longest wait for an agent that restarts, or for a host with room */
+/** timeout for an agent that restarts, or for a host with free capacity */
 const PATIENCE_MS = 30_000;
 /** a shorter wait is not reported, since another host may take the command at any moment */
 const TELL_AFTER_MS = 2_000;

@@ -10,7 +10,7 @@ const RESOLVERS: readonly Resolver[] = [networkManager, resolved, resolvConf];
 
 export interface Plan {
   resolver: Resolver;
-  /** also removes what earlier resolvers of this host were told */
+  /** includes edits that remove shoal's settings from resolvers that this host used earlier */
   edits: { resolver: Resolver; edit: Edit }[];
   obstacles: string[];
 }

@@ -58,7 +58,7 @@ export const resolvConf: Resolver = {
         code: 'BAD_REQUEST',
         message: `${PATH} cannot name a port, but the agent answers at ${agent.address}:${agent.port} because another program has port 53: limit that program to its own addresses and restart the agent, or let it forward ${agent.domain} to the agent`,
       });
-    // The program that writes the file names the agent already.
+    // The program that writes the file already lists the agent as the first server.
     if (serversIn(theirs)[0] === agent.address) return { path, before, after: theirs };
     const ours = `nameserver ${agent.address}`;
     const made = isMade ? `${MADE}\n` : '';

@@ -30,7 +30,7 @@ const isOnFallback = (files: Files): boolean =>
     files.list(folder)?.some((path) => servers.test(files.read(path) ?? '')),
   );
 
-/** Settings `KEY=VALUE` that others have made, each with its file. */
+/** Lists the values of `key` in all configuration files except shoal's own, each with its file. */
 const settings = (files: Files, key: string): { path: string; value: string }[] =>
   [MAIN, ...FOLDERS.flatMap((folder) => files.list(folder) ?? [])]
     .filter((path) => path !== FILE)

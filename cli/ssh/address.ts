@@ -11,8 +11,8 @@ export interface SshAddress {
 }
 
 /**
- * Allow only letters that names need. ssh passes both names to a shell if its configuration has a ProxyCommand, and reads
- * a leading dash as an option.
+ * Allow only characters that names need. ssh passes both names to a shell if its configuration has a ProxyCommand, and
+ * reads a leading dash as an option.
  */
 const USER = /^\w[\w.+-]*$/;
 const HOST = /^[a-z0-9_][\w.-]*$/i;

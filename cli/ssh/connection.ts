@@ -27,7 +27,7 @@ const argumentsOf = ({ host, user, port }: SshAddress): string[] => [
   ...['--', host, 'shoal __connect'],
 ];
 
-/** longest wait for the last lines of ssh. A shared connection in the background keeps the pipe open for ever. */
+/** timeout for the last lines of ssh. A shared connection in the background keeps the pipe open for ever. */
 const LAST_WORDS_MS = 300;
 
 /** Resolves once the agent is connected; `over` ends ssh at any time. Throws CommandError with the reason in one line. */

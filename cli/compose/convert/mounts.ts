@@ -21,7 +21,7 @@ const volumeOptions = (volume: VolumeDraft | undefined): object => {
 
 const OPTIONS = { volume: 'VolumeOptions', bind: 'BindOptions', tmpfs: 'TmpfsOptions' };
 
-/** Volumes have the name of their stack in front, as with Docker, unless the file gives them a name of their own. */
+/** Prefixes a volume's name with its stack, as Docker does, unless the file sets `name` or `external`. */
 const volumeName = (stack: string, source: string, declared: ProjectDraft['volumes']): string => {
   const { external = false, name } = declared?.get(source) ?? {};
   return name ?? (external ? source : `${stack}_${source}`);

@@ -1,4 +1,7 @@
-/** Translates published ports. Docker's specification has no address for them, so those with one are in a label too. */
+/**
+ * Translates published ports. Docker's specification has no field for a host address, so ports with an address are also
+ * written into a label.
+ */
 import type { PortConfig } from '../../../protocol/contract/spec.ts';
 import type { PortDraft } from '../draft.ts';
 import { byText } from './by-text.ts';
@@ -11,7 +14,7 @@ const byPublished = (a: PortConfig, b: PortConfig): number =>
 /** Place of the label in Docker's TaskTemplate. */
 export const PORT_ADDRESSES = 'ContainerSpec.Labels.shoal.port-addresses';
 
-/** A port at several addresses is listed once. */
+/** Lists a port only once, even if it is published at several addresses. */
 export const convertPorts = (ports: readonly PortDraft[]): PortConfig[] => {
   const plain = ports.map(({ address: _, ...port }): PortConfig => port);
   return [...new Map(plain.map((port) => [JSON.stringify(port), port])).values()].sort(byPublished);

@@ -1,6 +1,6 @@
 /**
- * Translates a service into Docker's ServiceSpec, like `docker stack deploy`. The same file always gives the same bytes: keys
- * have a fixed order, maps are sorted, and missing things stay missing. So a second deploy changes nothing.
+ * Translates a service into Docker's ServiceSpec, like `docker stack deploy`. The same file always gives the same
+ * bytes: keys have a fixed order, maps are sorted, and absent keys stay absent. So a second deploy changes nothing.
  */
 import { DEPENDS_ON_LABEL, dependsOnText } from '../../../protocol/contract/depends-on.ts';
 import { familiarImage } from '../../../protocol/contract/image-name.ts';
@@ -81,7 +81,7 @@ const container = (stack: string, image: string, draft: ServiceDraft): Container
     Healthcheck: healthcheck(draft.healthcheck),
   });
 
-/** A path has one mount. */
+/** Keeps one mount for each target path: the last one wins. */
 const mounts = (
   stack: string,
   { volumes = [], tmpfs = [] }: ServiceDraft,
@@ -91,7 +91,7 @@ const mounts = (
     .toSorted((a, b) => byText(a.target, b.target))
     .map((mount) => convertMount(stack, mount, declared));
 
-/** Uses of one kind in Docker's form. The agent adds the versions. */
+/** Translates the service's configs or secrets into Docker's form. The agent adds their versions. */
 const fileUses = (
   stack: string,
   kind: 'Config' | 'Secret',
@@ -173,7 +173,7 @@ const task = (stack: string, image: string, draft: ServiceDraft, project: Projec
   return template;
 };
 
-/** Sets a value at its place, unless `deploy` has set it already. */
+/** Sets a value at a path in `parent`, unless `deploy` has set that path already. */
 const put = (parent: object, [name = '', ...rest]: string[], value: unknown): void => {
   const held: unknown = Reflect.get(parent, name);
   if (rest.length === 0) Reflect.set(parent, name, held ?? value);
@@ -201,7 +201,7 @@ const attachments = (
     })
     .toSorted((a, b) => byText(a.Target, b.Target));
 
-/** The networks of a service. One that lists none gets `default`, but only if the file describes that network. */
+/** The networks of a service. A service that lists none gets `default`, but only if the file describes that network. */
 const networksOf = (
   { at, networks }: ServiceDraft,
   declared: ProjectDraft['networks'],

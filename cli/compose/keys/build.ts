@@ -14,7 +14,7 @@ import {
 import { readExtraHosts } from './extra-hosts.ts';
 import { field, honoured, type Key, type Keys, needless, readKeys, refused } from './key.ts';
 
-/** Flags for a value; later files replace those of the same key. */
+/** Makes a key that is read as flags of `docker build`. A later file replaces the flags of the same key. */
 const flags = (read: (value: Value, scope: Scope) => string[] | undefined): Key<BuildDraft> =>
   honoured((value, draft, scope) => {
     const name = scope.key.split('.').at(-1) ?? '';
@@ -36,7 +36,7 @@ const isSet = (flag: string): Key<BuildDraft> =>
 const pairs = (flag: string): Key<BuildDraft> =>
   flags((value, scope) =>
     [...(readPairs(value, scope) ?? [])].flatMap(([name, text]) => {
-      // A name alone takes its value from the caller.
+      // A name without a value takes its value from the caller's environment.
       const given = text ?? scope.lookup(name);
       return given === undefined ? [] : [flag, `${name}=${given}`];
     }),

@@ -16,7 +16,7 @@ const HONOURED = [
   'engine.labels.NAME',
 ];
 
-/** Capitals do not matter, as in Docker. */
+/** Attribute names are case-insensitive, as in Docker. */
 const isHonoured = (attribute: string): boolean =>
   /^(node\.(hostname|id|role|platform\.(os|arch)|labels\..+)|engine\.labels\..+)$/i.test(attribute);
 
@@ -34,7 +34,7 @@ export const readConstraint = (value: Value, scope: Scope): string | undefined =
   return reject(value, scope, `'${attribute}' is not known; ${known}`);
 };
 
-/** Reads `spread: node.labels.zone`. Docker takes any attribute, and ignores those that it does not know. */
+/** Reads `spread: node.labels.zone`. Docker takes any attribute, and ignores unknown attributes. */
 export const readPreference = (value: Value, scope: Scope): string | undefined => {
   const spread = value.kind === 'map' ? value.entries.get('spread') : undefined;
   if (value.kind !== 'map' || !spread || value.entries.size > 1)

@@ -10,7 +10,7 @@ interface Device {
   CgroupPermissions: string;
 }
 
-/** Devices that the engine chooses, in Docker's words. */
+/** A request for devices, such as GPUs, in the form of Docker's API. The engine chooses the devices. */
 export interface DeviceRequest {
   Driver: string;
   /** -1: all */
@@ -67,7 +67,7 @@ export const SERVICE_DEVICES: Key<ServiceDraft> = honoured((value, draft, scope)
   addRequests(draft, requests);
 });
 
-/** Both `gpus` and `devices` may ask for some. */
+/** Appends device requests, since both `gpus` and `devices` may add some. */
 function addRequests(draft: Pick<ServiceDraft, 'options'>, requests: DeviceRequest[]): void {
   const held = draft.options?.get(DEVICE_REQUESTS) as DeviceRequest[] | undefined;
   if (requests.length > 0) addOption(draft, DEVICE_REQUESTS, [...(held ?? []), ...requests]);
@@ -100,7 +100,7 @@ const REQUEST_KEYS: Keys<RequestDraft> = {
   options: field('options', readLabels),
 };
 
-/** `always`: a capability that each of these devices has. */
+/** `always`: capabilities that are added to each request. */
 const readRequests = (value: Value, scope: Scope, always: string[]): DeviceRequest[] =>
   readList(value, scope, 'devices', (item, inner): DeviceRequest | undefined => {
     const draft: RequestDraft = {};

@@ -8,7 +8,7 @@ import { type Key, option } from './key.ts';
 
 type Read<T> = (value: Value, scope: Scope) => T | undefined;
 
-/** One value may stand alone. */
+/** Reads a list, or a single value in place of a list. */
 const several =
   (what: string, read: Read<string>): Read<string[]> =>
   (value, scope) => {

@@ -26,7 +26,10 @@ export const honoured = <Draft>(read: (value: Value, draft: Draft, scope: Scope)
 /** `instead` says what to write, in one clause. */
 export const refused = (instead: string): Key<unknown> => ({ verdict: 'refused', instead });
 
-/** The key would change something with Docker, so a note says why it does not here. Values for which `isUsual` holds ask for nothing. */
+/**
+ * Marks a key that has an effect with Docker but none here; a note gives the reason. Values for which `isUsual` is true
+ * get no note.
+ */
 export const noEffect = (
   because: string,
   isUsual = (text: string): boolean => text === '',
@@ -36,7 +39,7 @@ export const noEffect = (
   isUsual,
 });
 
-/** Services are the same with and without the key, so there is no note. `because` is for the list of keys. */
+/** Marks a key that never changes a service, so there is no note. `because` is shown in the reference of keys. */
 export const needless = (because: string): Key<unknown> => ({ verdict: 'needless', because });
 
 /** Reads a value and stores it in the field `name` of the draft. */
@@ -65,7 +68,10 @@ export const addOption = (draft: Pick<ServiceDraft, 'options'>, place: string, v
   draft.options = new Map([...(draft.options ?? []), [place, value]]);
 };
 
-/** Place of what Docker's ServiceSpec has no key for, by its place in the body of Docker's create call: `HostConfig.CpuShares`. */
+/**
+ * Returns the label for an option that Docker's ServiceSpec lacks. `place` is its path in the body of Docker's create
+ * call: `HostConfig.CpuShares`.
+ */
 export const inCreate = (place: string): string => `ContainerSpec.Labels.${CREATE_LABEL}.${place}`;
 
 export const created = (
@@ -80,7 +86,7 @@ const MEANT = new Map([
   ['vars', 'environment'],
 ]);
 
-/** With more names the list would hide the mistake. */
+/** A message lists at most this many keys. A longer list would hide the mistake. */
 const MOST_LISTED = 10;
 
 /** The message for an unknown key. It suggests a similar key of this level, or the level where a key of this name belongs. */

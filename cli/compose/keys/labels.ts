@@ -1,4 +1,4 @@
-/** Reads `labels` and `deploy.labels` of a service, and checks the one with its public names. */
+/** Reads `labels` and `deploy.labels` of a service, and checks the label with the service's domains. */
 import { HOST_LABEL, readRoutes } from '../../../protocol/contract/route.ts';
 import type { Value } from '../read/tree.ts';
 import { readLabels, reject, type Scope, within } from '../read/values.ts';

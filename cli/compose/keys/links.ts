@@ -1,4 +1,7 @@
-/** Reads `links` of a service: other services, perhaps with one more name. `resolve/container-names.ts` gives them these names. */
+/**
+ * Reads `links` of a service: other services, each with an optional alias. `resolve/container-names.ts` adds the
+ * aliases to DNS.
+ */
 import type { LinkDraft, ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, readList, readText, type Scope } from '../read/values.ts';

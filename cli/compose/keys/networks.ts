@@ -33,7 +33,7 @@ export const ATTACHMENT_KEYS: Keys<Attachment> = {
   priority: needless(ONE_ADDRESS),
 };
 
-/** Reads a list of networks, or a map with further names of the service on each. */
+/** Reads a list of networks, or a map with the service's aliases on each network. */
 const readAttachments = (value: Value, scope: Scope): ServiceDraft['networks'] => {
   if (value.kind === 'list') {
     const names = readList(value, scope, 'names of networks', readText) ?? [];

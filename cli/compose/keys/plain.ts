@@ -1,4 +1,4 @@
-/** Reads the single values of options that the engine is handed. */
+/** Reads scalar values of options that are passed on to the engine. */
 import { parseNanos } from '../../duration.ts';
 import { parseBytes } from '../read/amount.ts';
 import type { Value } from '../read/tree.ts';
@@ -9,7 +9,7 @@ export const readTexts = (value: Value, scope: Scope): object | undefined => {
   return pairs && Object.fromEntries(pairs);
 };
 
-/** False is what the engine does anyway. */
+/** Reads a flag and drops `false`, which is the engine's default. */
 export const readTrue = (value: Value, scope: Scope): true | undefined =>
   readFlag(value, scope) ? true : undefined;
 

@@ -31,7 +31,7 @@ interface LongPort {
 const PROTOCOLS = ['tcp', 'udp'] as const;
 const SHORT_FORM = 'a port such as 8080:80, 80/udp or 3000-3002:80-82';
 
-/** An address of the host at which a port opens. Nothing, 0.0.0.0 and :: stand for all of them. */
+/** Reads the host address at which a port opens. An empty address, 0.0.0.0 and :: mean all addresses. */
 const readAddress = (text: string): string | undefined => {
   const address = /^\[(.*)\]$/.exec(text)?.[1] ?? text;
   return address === '' || isIP(address) ? address : undefined;

@@ -6,7 +6,10 @@ import type { Value } from '../read/tree.ts';
 import { expected, readList, readText, reject, type Scope } from '../read/values.ts';
 import { addOption, honoured, inCreate, type Key } from './key.ts';
 
-/** Each text that Docker's ServiceSpec has a word for, with `:` or `=`, and its part of `Privileges`. */
+/**
+ * The security options that Docker's ServiceSpec has a field for, each with its part of `Privileges`. They may be
+ * written with `:` or `=`.
+ */
 const FORMS: Record<string, object> = {
   'no-new-privileges': { NoNewPrivileges: true },
   'no-new-privileges=true': { NoNewPrivileges: true },
@@ -16,11 +19,11 @@ const FORMS: Record<string, object> = {
   'apparmor=unconfined': { AppArmor: { Mode: 'disabled' } },
 };
 
-/** All other forms are handed on as they are. */
+/** The remaining security options, which are passed on to the engine unchanged. */
 const OTHERS =
   /^(label=(user|role|type|level|filetype):.+|apparmor=.+|systempaths=unconfined|seccomp=builtin)$/;
 
-/** Reads a profile for seccomp. Docker's clients send the content of the file too, and hosts need no copy. */
+/** Reads a seccomp profile. As with Docker's clients, the content is sent, so hosts need no copy of the file. */
 const readProfile = (value: Value, scope: Scope, path: string): object | undefined => {
   try {
     const json = JSON.stringify(JSON.parse(readTextFile(resolve(scope.folder, path))));

@@ -111,7 +111,7 @@ export const SERVICE_KEYS: Keys<ServiceDraft> = {
   env_file: SERVICE_ENV_FILE,
   environment: readEnvironment,
   expose: field('expose', readExpose),
-  // `merge/extends.ts` has put the other service below this one already.
+  // `merge/extends.ts` has already merged the base service into this service.
   extends: honoured(() => {}),
   external_links: refused('remove it: services find each other by name'),
   extra_hosts: option('ContainerSpec.Hosts', readExtraHosts),

@@ -12,7 +12,7 @@ const readShare =
   (modes: readonly string[]) =>
   (value: Value, scope: Scope): ShareDraft | undefined => {
     const text = readText(value, scope);
-    // A variable with an empty default asks for nothing.
+    // An empty value, as from a variable with an empty default, shares nothing.
     if (!text) return undefined;
     const [, kind, name] = /^(service|container):(.+)$/.exec(text) ?? [];
     if (kind === 'container') return refuseContainer(value, scope);

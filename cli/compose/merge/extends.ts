@@ -1,4 +1,4 @@
-/** Finds the services that others extend. Each becomes a layer before the one of its file. */
+/** Finds the base services that `extends` names. Each base becomes a layer before the layer of the file that extends it. */
 import { readExtends } from '../keys/extends.ts';
 import { readTree } from '../read/files.ts';
 import type { Position } from '../read/position.ts';
@@ -14,7 +14,7 @@ const only = (key: string, at: Position, value: Value): MapValue => ({
 
 interface Found {
   value: Value;
-  /** the file that has it */
+  /** the file that contains the service */
   tree: Value;
   origin: Origin;
 }
@@ -36,7 +36,7 @@ const baseOf = ({ value, tree, origin }: Found, key: string): Found | undefined 
 
 const placeOf = ({ value: { at } }: Found): string => `${at.file}:${at.line}:${at.column}`;
 
-/** All services that this one is based on, the first one first. */
+/** Follows the chain of `extends` and returns all base services, in the order in which they are merged. */
 const basesOf = (service: Found, key: string): Found[] => {
   const found: Found[] = [];
   const seen = new Set([placeOf(service)]);
@@ -51,7 +51,10 @@ const basesOf = (service: Found, key: string): Found[] => {
   return found;
 };
 
-/** The layers that the services of a file extend. The first of them keeps the order of the services. */
+/**
+ * Returns a layer for each base service of a file. An extra first layer has only the names, to keep the file's order of
+ * services.
+ */
 export const extendedLayers = ({ tree, origin }: Layer): Layer[] => {
   const services = mapAt(tree, 'services');
   const bases = [...(services?.entries ?? [])].flatMap(([name, { keyAt, value }]) =>

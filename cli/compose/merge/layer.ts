@@ -15,7 +15,7 @@ export interface Origin {
   lookup: Lookup;
   /** the caller's folder, for names of files in messages */
   cwd: string;
-  /** files that led to this one, which must not name themselves */
+  /** the chain of files that led to this file, to detect cycles */
   path: readonly string[];
 }
 
@@ -32,7 +32,7 @@ export const scopeOf = ({ report, lookup, folder }: Origin, key = ''): Scope => 
   places: PLACES,
 });
 
-/** A file that another one names, and the origin of what stands in it. */
+/** Resolves a file that another file names. Returns its source, and the origin for the values in it. */
 export const fileFrom = (
   origin: Origin,
   written: string,

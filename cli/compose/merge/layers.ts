@@ -1,4 +1,4 @@
-/** Turns compose files into layers. `extends` and `include` put more of them before that of their file. */
+/** Turns compose files into layers. `extends` and `include` insert further layers before the layer of their file. */
 import { readTree, type Source } from '../read/files.ts';
 import type { Value } from '../read/tree.ts';
 import { extendedLayers } from './extends.ts';

@@ -106,12 +106,12 @@ const mergeOptions = (base: ServiceDraft['options'], over: ServiceDraft['options
   return earlier && later ? merged.set('LogDriver', mergeLogging(earlier, later)) : merged;
 };
 
-/** One folder of the container has one volume: that of the later file. */
+/** Keeps one mount for each target path. The later file wins. */
 const mergeVolumes = (base: MountDraft[] = [], over: MountDraft[] = []): MountDraft[] => [
   ...new Map([...base, ...over].map((mount) => [mount.target, mount])).values(),
 ];
 
-/** A service has each config and secret once. */
+/** Keeps each config and secret of a service once. The later file wins. */
 const mergeFiles = (base: FileUseDraft[] = [], over: FileUseDraft[] = []): FileUseDraft[] => [
   ...new Map([...base, ...over].map((use) => [`${use.kind} ${use.source}`, use])).values(),
 ];

@@ -32,7 +32,7 @@ export interface Choice {
 /** Names in the order in which Docker Compose looks for them. */
 const DEFAULT_FILES = ['compose.yaml', 'compose.yml', 'docker-compose.yaml', 'docker-compose.yml'];
 
-/** The file for changes that belong to one machine. It is merged only if nobody names files. */
+/** The override file, for changes that belong to one machine. It is merged only if the user names no files. */
 const OVERRIDES = DEFAULT_FILES.map((name) => name.replace('.', '.override.'));
 
 const defaultFiles = (cwd: string): string[] => {

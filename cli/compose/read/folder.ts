@@ -3,13 +3,13 @@ import { readdirSync, readFileSync, type Stats, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { FileInput } from '../../../protocol/contract/files.ts';
 
-/** One file, or the files of a folder, as they travel with a service. */
+/** One file, or the files of a folder, packed to be deployed with a service. */
 export interface Packed {
   content: Pick<FileInput, 'content' | 'folder'>;
-  /** of a single file */
+  /** mode and owner, if a single file was packed */
   place: { mode?: number; uid?: string; gid?: string };
   bytes: number;
-  /** only its owner may read some of it, as with private keys */
+  /** some of the files are readable by their owner only, as private keys are */
   isPrivate: boolean;
 }
 
@@ -28,7 +28,10 @@ const permissionsOf = ({ mode, uid, gid }: Stats): { mode: number; uid?: number;
   ...((mode & OTHERS_READ) === 0 && { uid, gid }),
 });
 
-/** Programs do not count: secrets lie where hosts run none. */
+/**
+ * True if some file is not world-readable and none is executable. Executables cannot be secrets, since hosts run no
+ * programs from there.
+ */
 const arePrivate = (files: readonly { mode: number }[]): boolean =>
   files.some(({ mode }) => (mode & OTHERS_READ) === 0) && files.every(({ mode }) => (mode & 0o111) === 0);
 

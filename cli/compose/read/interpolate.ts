@@ -18,7 +18,7 @@ const NAME = /[A-Za-z_][A-Za-z0-9_]*/y;
 const OPERATOR = /:?[-?+]/y;
 const MAX_DEPTH = 20;
 
-/** A message shows this many letters of a wrong variable, because the text around it may be a whole script. */
+/** A message shows this many characters of a wrong variable, because the text around it may be a whole script. */
 const SHOWN = 40;
 
 const matchAt = (pattern: RegExp, text: string, from: number): string | undefined => {

@@ -1,4 +1,4 @@
-/** Finds templates of Docker that stand for nothing, in texts that hosts fill in. */
+/** Rejects invalid Docker templates in texts that hosts fill in. */
 import { templateFault } from '../../../protocol/contract/templates.ts';
 import type { Value } from './tree.ts';
 import { reject, type Scope } from './values.ts';

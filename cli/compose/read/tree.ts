@@ -44,7 +44,10 @@ export interface ScalarValue {
   indent?: number;
 }
 
-/** Position in the file of a letter of a text. It is exact below `|`, else the position of the whole text. */
+/**
+ * Returns the position in the file of one character of a text. It is exact in a block scalar (`|`), else the position
+ * of the whole text.
+ */
 export const placeIn = ({ at, text, indent }: ScalarValue, index: number): Position => {
   if (indent === undefined) return at;
   const { line, column } = placeAfter(text.slice(0, index));

@@ -1,6 +1,7 @@
 /**
- * Lets files beside the compose file travel with their services: what is mounted read-only from a relative path becomes a config, or a
- * secret if only its owner may read it. Larger files stay where they are, and only hosts that have them can run the service.
+ * Deploys files beside the compose file with their services. A read-only bind mount of a relative path becomes a
+ * config, or a secret if only its owner may read it. Larger files stay bind mounts, and only hosts that have them can
+ * run the service.
  */
 import { resolve } from 'node:path';
 import { MOST_BYTES as MOST_OF_KIND } from '../../../protocol/contract/files.ts';
@@ -9,7 +10,7 @@ import type { FileDraft, MountDraft, ProjectDraft } from '../draft.ts';
 import { type Packed, packPath, TooLarge } from '../read/folder.ts';
 import { note, type Report } from '../report.ts';
 
-/** Most bytes of all such files of a stack. The rest of its room is for declared configs and secrets. */
+/** Size limit for all such files of a stack. The rest of the stack's limit is left for declared configs and secrets. */
 const MOST_BYTES = 1000 * 1024;
 
 export const takeFilesAlong = (project: ProjectDraft, report: Report): void => {

@@ -48,7 +48,7 @@ const buildOf = (stack: string, name: string, draft: ServiceDraft): ImageBuild |
   };
 };
 
-/** Services that name one image share the build of the first of them. */
+/** Lists the builds. Services that name the same image share the build of the first such service. */
 export const buildsOf = ({ services }: ProjectDraft, stack: string): ImageBuild[] => {
   const builds = [...services].flatMap(([name, draft]) => buildOf(stack, name, draft) ?? []);
   return builds.filter(({ image }, at) => builds.findIndex((other) => other.image === image) === at);

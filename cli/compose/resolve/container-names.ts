@@ -1,13 +1,10 @@
-/**
- * Gives services more names in DNS: their `container_name`, since shoal names containers itself, and the names by which `links` ask
- * for them.
- */
+/** Adds DNS aliases to services: their `container_name`, since shoal names containers itself, and the aliases in `links`. */
 import type { LinkDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
 import { isReserved } from '../keys/top.ts';
 import { note, problem, type Report } from '../report.ts';
 import { missingService } from './profiles.ts';
 
-/** Adds the name to every network of the service. One that lists none is on `default`. */
+/** Adds the name to every network of the service. A service that lists none is on `default`. */
 const addAlias = (draft: ServiceDraft, name: string): void => {
   const networks = draft.networks?.size
     ? draft.networks

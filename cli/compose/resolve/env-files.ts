@@ -1,4 +1,4 @@
-/** Reads the files that services name by `env_file` and `label_file`. What the compose file itself says wins over them. */
+/** Reads the files that services name by `env_file` and `label_file`. Values in the compose file itself win over these files. */
 import { relative } from 'node:path';
 import { templateFault } from '../../../protocol/contract/templates.ts';
 import { lostLetters, placeAfter, readTextFile, TextFileError } from '../../text-file.ts';

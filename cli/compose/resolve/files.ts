@@ -9,13 +9,13 @@ import { absolutePath, type Caller } from './folders.ts';
 const declaredIn = (project: ProjectDraft, { kind, source }: FileUseDraft): FileDraft | undefined =>
   project[`${kind}s`]?.get(source);
 
-/** Like volumes, files have the name of their stack in front, unless the compose file gives them a name of their own. */
+/** Prefixes the name of a config or secret with its stack, as for volumes, unless the compose file sets another name. */
 export const fileName = (stack: string, use: FileUseDraft, project: ProjectDraft): string => {
   const { external = false, name } = declaredIn(project, use) ?? {};
   return name ?? (external ? use.source : `${stack}_${use.source}`);
 };
 
-/** Returns each file once, however many services use it. External ones are in the mesh already. */
+/** Returns each file once, however many services use it. External files are in the mesh already. */
 export const readFiles = (project: ProjectDraft, stack: string, caller: Caller): FileInput[] => {
   const found = new Map<string, FileInput>();
   for (const [service, { files = [] }] of project.services) {
@@ -62,7 +62,10 @@ const SMALLER = { config: 'put it into the image or a volume', secret: 'keep onl
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
-/** Returns in one clause why the file cannot be read. It is read once, since a pipe such as `/dev/fd/63` is empty after that. */
+/**
+ * Returns the file's content, or one clause that says why it cannot be read. Reads it only once, since a pipe such as
+ * `/dev/fd/63` is empty after that.
+ */
 const readSmall = (path: string, kind: FileUseDraft['kind']): Buffer | string => {
   try {
     const found = statSync(path);

@@ -1,6 +1,6 @@
 /**
- * Some files give a service a fixed address, so that the others can ask it for names (`dns`). Here the host chooses the address, and
- * nobody would answer at the fixed one. So these services ask the resolvers of their hosts.
+ * Some files give a DNS service a fixed address and point other services at it with `dns`. Here hosts choose the
+ * addresses, so nothing would answer at the fixed one. Such services use their host's resolver instead.
  */
 import type { ProjectDraft } from '../draft.ts';
 import { RESOLVERS } from '../keys/dns.ts';

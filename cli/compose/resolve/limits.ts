@@ -13,7 +13,7 @@ const LIMITS = [
   },
 ] as const;
 
-/** Names the keys of the service whose values differ from those of `deploy`. Docker Compose refuses them too. */
+/** Names the keys of the service whose values contradict the values below `deploy`. Docker Compose refuses them too. */
 export const contradictions = ({ options, deploy, scale }: ServiceDraft): string[] => [
   ...(scale && deploy?.replicas && scale.count !== deploy.replicas.count ? ['scale'] : []),
   ...LIMITS.filter(({ group, amount, place }) => {

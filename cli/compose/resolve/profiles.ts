@@ -1,4 +1,4 @@
-/** Leaves out services that belong to profiles, unless one of these is chosen. */
+/** Leaves out services that belong to profiles, unless one of their profiles is chosen. */
 import type { ProjectDraft } from '../draft.ts';
 
 /** `*` chooses all profiles. */
@@ -10,7 +10,7 @@ export const selectProfiles = (project: ProjectDraft, chosen: readonly string[])
   project.unchosen = new Map(others.map(([name, { profiles = [] }]) => [name, profiles]));
 };
 
-/** One line about a service that another one names and that is not deployed. */
+/** Explains in one line why a service that another service names is not deployed. */
 export const missingService = ({ unchosen }: ProjectDraft, name: string): string => {
   const [profile] = unchosen?.get(name) ?? [];
   return profile === undefined

@@ -11,7 +11,7 @@ const sharesOf = (draft: ServiceDraft): { key: string; share: ShareDraft }[] =>
 
 const isGlobal = ({ deploy }: ServiceDraft): boolean => deploy?.mode === 'global';
 
-/** Returns one line about a service that cannot be joined, or undefined. */
+/** Returns one line that says why `name` cannot share a container of `service`, or undefined. */
 const shareFault = (name: string, service: string, { services }: ProjectDraft): string | undefined => {
   const other = services.get(service);
   if (!other) return `no service '${service}' is in the file`;
@@ -21,7 +21,7 @@ const shareFault = (name: string, service: string, { services }: ProjectDraft): 
   return isGlobal(draft) && !isGlobal(other) ? `${service} has to be mode: global too` : undefined;
 };
 
-/** Returns true if containers of `from` need one of `to` before they can start. */
+/** Returns true if containers of `from` need a container of `to` before they can start. */
 const needs = (
   from: string,
   to: string,
@@ -37,7 +37,7 @@ const needs = (
 
 const NOWHERE = { file: '', line: 0, column: 0 };
 
-/** Options that Docker refuses for a container with the network of another one. */
+/** Options that Docker refuses for a container that uses another container's network. */
 const OF_NETWORK = [
   ['ContainerSpec.Hostname', 'hostname'],
   ['ContainerSpec.Hosts', 'extra_hosts'],
@@ -72,7 +72,10 @@ const checkNetwork = (name: string, draft: ServiceDraft, report: Report): void =
     problem(report, share.at, `${key}.${one}`, `write it at ${share.service}, whose network ${name} uses`);
 };
 
-/** Files for Swarm, which has no `network_mode`, name Docker's own network `host` as an external one. */
+/**
+ * Converts an external network named `host` into `network_mode: host`. Files for Swarm, which has no `network_mode`,
+ * write it that way.
+ */
 const useHostNetwork = (draft: ServiceDraft, declared: ProjectDraft['networks']): void => {
   const [[network, { at }] = ['', draft], ...others] = draft.networks ?? [];
   const { external, name = network } = declared?.get(network) ?? {};
@@ -94,7 +97,10 @@ export const resolveShares = (project: ProjectDraft, report: Report): void => {
   }
 };
 
-/** A container that only brings files ends at once, and its volumes stay. It must not start again and again. */
+/**
+ * Restarts the service only on failure, unless the file sets a policy. A container that only provides volumes exits at
+ * once and must not restart for ever.
+ */
 const endWell = (draft: ServiceDraft | undefined): void => {
   if (draft && !draft.restart && !draft.deploy?.restart) draft.restart = { Condition: 'on-failure' };
 };

@@ -1,4 +1,7 @@
-/** Checks that services depend only on others of the project, and in no circle. Those that others wait for to complete run once. */
+/**
+ * Checks that `depends_on` names only services of the project and has no cycle. A service that another waits for with
+ * `service_completed_successfully` runs once.
+ */
 import { findCircle } from '../../../protocol/contract/depends-on.ts';
 import type { DependencyDraft, ProjectDraft } from '../draft.ts';
 import { problem, type Report } from '../report.ts';
@@ -7,7 +10,7 @@ import { missingService } from './profiles.ts';
 export const resolveStartOrder = (project: ProjectDraft, report: Report): void => {
   const { services } = project;
   for (const [service, draft] of services) {
-    // Files with links rely on their order: the other service starts first.
+    // `links` imply a start order: the linked service starts first.
     const linked = (draft.links ?? [])
       .filter((link) => services.has(link.service))
       .map((link) => [link.service, { at: link.at }] as const);

@@ -32,7 +32,7 @@ export const resolveVolumes = (project: ProjectDraft, report: Report): void => {
   note(report, first[1].at, 'volumes', message);
 };
 
-/** The content of such a volume ends with its task, so the task need not stay with one host. */
+/** Turns the mount into a tmpfs mount. Its content ends with the task, so the task need not stay on one host. */
 const keepInMemory = (mount: MountDraft, volume: VolumeDraft): void => {
   const Options = wordsOf(volume).map((word) => word.split('='));
   const options = Options.length > 0 ? { Options } : undefined;
