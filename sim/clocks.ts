@@ -13,7 +13,7 @@ export function wall({ world, clockOffsetMs, clockDrift, driftsSince }: Host): M
   return Math.floor(TRUE_WALL_MS + world.now + clockOffsetMs + clockDrift * (world.now - driftsSince));
 }
 
-/** Makes the clock run too fast by this share from now on. What it has gained so far stays. */
+/** Makes the clock run too fast by this share from now on. The offset that it has gained so far stays. */
 export function setDrift(host: Host, share: number): void {
   host.clockOffsetMs += Math.round(host.clockDrift * (host.world.now - host.driftsSince));
   host.clockDrift = share;

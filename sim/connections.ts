@@ -28,7 +28,7 @@ export interface End {
 export interface Connection {
   isOpen: boolean;
   usedAt: Millis;
-  /** since when messages wait for the path; null: none does */
+  /** since when messages wait for the path; null if no message waits */
   stuckSince: Millis | null;
 }
 

@@ -10,7 +10,7 @@ import { ownerBody } from '../protocol/records/table.ts';
 import type { State } from '../protocol/state.ts';
 import type { World } from './world.ts';
 
-/** Counted by the kind of a log line, or by the reason of a claim. */
+/** Rare states that are counted by the kind of a log line, or by the reason of a claim. */
 const BY_LOG: Partial<Record<string, string>> = {
   'accusation-refuted': 'suspicion refuted',
   'life-lost': 'own rows from before a lost store heard',
@@ -29,7 +29,7 @@ const BY_REASON: Partial<Record<Reason['kind'], string>> = {
 };
 const QUARANTINE = 'quarantine';
 
-/** Counted by rare.ts, which looks at the mesh, and by the faults. */
+/** Rare states that are counted by the faults, and by rare.ts, which inspects the mesh. */
 const BY_LOOK = [
   'orphan adopted',
   'duplicate claim healed',

@@ -21,13 +21,13 @@ export interface Disk {
    * power loss
    */
   lies: boolean;
-  /** what the writes since `lies` was set have replaced, oldest first */
+  /** the data that writes have replaced since `lies` was set, oldest first */
   unsynced: Undo[];
   /** rows that were reported as synced and then lost with the power, the newest of each key */
   lost: Map<RowKey, Row>;
   /** how often the disk went back to an earlier content; its host may then use sequence numbers again */
   setbacks: number;
-  /** services' rows that were lost like that; the host may count these writes again */
+  /** services' rows that were lost in such a setback; the host may count these writes again */
   forgotten: Forgotten[];
   /** a copy made earlier, for `restoreSnapshot` */
   snapshot: Pick<Disk, 'rows' | 'meta'> | null;
@@ -118,7 +118,7 @@ export function loseUnsynced(disk: Disk): number {
   return lost.length;
 }
 
-/** The disk tells the truth again, and everything is synced. */
+/** Ends the fault `lies`: all writes so far count as synced, and later syncs are real. */
 export function syncTruly(disk: Disk): void {
   disk.lies = false;
   disk.unsynced = [];
@@ -136,7 +136,7 @@ export function restoreSnapshot(disk: Disk): void {
   beginAnew(disk, before);
 }
 
-/** Notes that the content is no longer that of the last writes. */
+/** Records that the disk went back to an earlier content, and which rows of services it lost. */
 function beginAnew(disk: Disk, before: ReadonlyMap<RowKey, Row>): void {
   disk.setbacks += 1;
   disk.unsynced = [];

@@ -36,7 +36,7 @@ export interface Recording {
   events: SimEvent[];
 }
 
-/** An event to come, `afterMs` after the draw. */
+/** An event that is planned for `afterMs` after the random draw. */
 export interface Step {
   afterMs: Millis;
   what: string;
@@ -45,9 +45,9 @@ export interface Step {
 
 /** One kind of fault or operation. */
 export interface Action {
-  /** chooses what to do to the mesh as it is now, and what follows later; empty if nothing is possible */
+  /** chooses the events that fit the mesh's present state, and their follow-ups; empty if nothing is possible */
   draw(mesh: Mesh, random: Random): Step[];
-  /** does it, whatever state the mesh is in; returns the text for the timeline */
+  /** carries out one event, whatever state the mesh is in; returns the text for the timeline */
   act(mesh: Mesh, args: Args): string;
 }
 

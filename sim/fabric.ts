@@ -38,8 +38,8 @@ export function hostAt(net: Network, address: string): Host | undefined {
 }
 
 /**
- * Kinds of messages that hosts send even at rest: heartbeats, searches for missing hosts, and tombstones that
- * are collected minutes later.
+ * Kinds of messages that hosts send even when idle: heartbeats, searches for missing hosts, and tombstones that are
+ * collected minutes later.
  */
 export const RESTLESS: ReadonlySet<string> = new Set(['datagram', 'probe', 'announcement', 'collection']);
 

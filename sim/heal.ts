@@ -1,4 +1,4 @@
-/** Ends the faults: repairs a core of hosts and leaves the others broken for good (see rest.ts). */
+/** Ends the faults: repairs a core of hosts and leaves the other hosts broken for good (see rest.ts). */
 
 import { hostBody } from '../protocol/membership/view.ts';
 import { compareRows } from '../protocol/records/merge.ts';
@@ -43,7 +43,8 @@ export function healCore(mesh: Mesh, rest: string[]): void {
   for (const host of mesh.hosts) {
     const how = broken.get(host.name);
     if (!how || (how !== 'lossy' && core.includes(host))) continue;
-    // If the host has just moved, some may have heard its new address and could never tell the others.
+    // If the host has just moved, switch it off instead: only some hosts may have heard its new address, and they could
+    // never tell the rest.
     breakForGood(mesh, host, how === 'frozen' && hasMovedUnheard(core, host) ? 'off' : how);
   }
   endLoneTwins(mesh, core);
@@ -52,7 +53,7 @@ export function healCore(mesh: Mesh, rest: string[]): void {
   forgetLost(mesh, core);
 }
 
-/** Lets the broken version run. Where it was deployed as the first one, no other could take its place. */
+/** Makes the broken image work. A service that was first deployed with that image has no other version to roll back to. */
 function mendImages({ world }: EngineModel): void {
   const { image } = world;
   world.image = (name) => (name === BROKEN ? {} : image(name));
@@ -62,8 +63,8 @@ const hasMovedUnheard = (core: Host[], { id, address }: Host): boolean =>
   core.some((host) => host.agent && hostBody(stateOf(host), id)?.address !== address);
 
 /**
- * Ends copies that could not be found out: those of hosts that stay broken, and those that no third host
- * connects to.
+ * Switches off copies of hosts that could never be detected: copies of hosts that stay broken, and copies that no third
+ * host connects to.
  */
 function endLoneTwins(mesh: Mesh, core: Host[]): void {
   for (const [host, twin] of mesh.twins) {
@@ -74,8 +75,8 @@ function endLoneTwins(mesh: Mesh, core: Host[]): void {
 }
 
 /**
- * All hosts except the broken ones and those that are gone for good. If that leaves none, or only hosts that
- * are about to leave, the broken ones belong to the core too.
+ * Returns the hosts to repair: all except the hosts that stay broken or are gone for good. If that leaves none, or only
+ * hosts that are about to leave, the broken hosts are repaired too.
  */
 function coreOf(mesh: Mesh, broken: Map<string, Broken>): Host[] {
   const there = mesh.hosts.filter((host) => !host.isGone);
@@ -88,7 +89,7 @@ const isLeaving = (host: Host): boolean =>
   host.agent !== null && hostBody(stateOf(host), host.id)?.left === true;
 
 /**
- * True if no other host knows the address of this one, and it knows none of theirs. They find each other only
+ * True if no other host knows this host's address, and this host knows no address of another. They find each other only
  * by multicast.
  */
 const isStranded = (core: Host[], host: Host): boolean =>
@@ -97,7 +98,7 @@ const isStranded = (core: Host[], host: Host): boolean =>
     (other) => other !== host && other.agent && host.agent && (knows(host, other) || knows(other, host)),
   );
 
-/** True if any live host knows that this one has left. The host itself may not know yet. */
+/** True if any live host knows that this host has left. The host itself may not know yet. */
 const hasLeft = (mesh: Mesh, { id }: Host): boolean =>
   alive(mesh).some((host) => hostBody(stateOf(host), id)?.left === true);
 

@@ -1,6 +1,6 @@
 /**
- * The flat network of a simulated host. A new block is ready a moment after the request, and a former one
- * stays as long as containers use it.
+ * The overlay network of a simulated host. A new block is ready a moment after the request, and a former one stays as
+ * long as containers use it.
  */
 
 import { type Block, blockWith } from '../protocol/addresses/range.ts';
@@ -45,12 +45,12 @@ export function programNet(machine: Machine, later: Later, { block, entries, bac
   later(isNew ? MAKE_MS : 0, () => report(machine, later, block, null));
 }
 
-/** Looks again and again, as the agent's driver does, and reports changes. */
+/** Polls the blocks in use, as the agent's driver does, and reports changes. */
 function report(machine: Machine, later: Later, block: Block, reported: string | null): void {
   const { net, engine, agent } = machine;
   if (net.block !== block) return;
   const used = new Set(running(engine).flatMap(({ address }) => blockWith(address ?? '') ?? []));
-  // Only addresses in the mesh's range count; Docker's own networks use others.
+  // Only addresses in the mesh's range count; Docker's own networks use other ranges.
   const former = [...used].filter((other) => other !== block && other >>> 16 === block >>> 16);
   const news = former.join();
   if (news !== reported)

@@ -70,10 +70,7 @@ export interface Host {
   net: HostNet;
   hasPower: boolean;
   boots: number;
-  /**
-   * number of agent starts; it survives a lost store, so that others do not take the host's heartbeats for
-   * replays
-   */
+  /** number of agent starts; it survives a lost store, so that other hosts do not take the host's heartbeats for replays */
   starts: number;
   /** wall clock minus the true time */
   clockOffsetMs: Millis;
@@ -86,14 +83,14 @@ export interface Host {
   isOlder: boolean;
   /** the host has left or was removed: it is never started again */
   isGone: boolean;
-  /** the host was connected to a member once, so its agent knows whom to dial */
+  /** the host was connected to a member once, so its agent knows an address to dial */
   hasJoined: boolean;
   random: Random;
   tap: Tap | null;
   agent: Agent | null;
 }
 
-/** Sees what an agent asks of its machine, for checks. It must change nothing. */
+/** Observes an agent's requests to its machine, for checks. A tap must change nothing. */
 export interface Tap {
   /** called right after the turn that wrote these rows: the agent's state is still the one that decided */
   persist(batch: Batch): void;
@@ -226,7 +223,7 @@ export function killAgent(host: Host): void {
   host.wire.closed(host, agent);
 }
 
-/** Stops the agent as SIGTERM does: it tells the others before it ends. */
+/** Stops the agent as SIGTERM does: it tells the other hosts before it ends. */
 export function stopAgent(host: Host): void {
   const { agent } = host;
   agent?.loop.command({ command: 'goodbye' }, () => {

@@ -52,7 +52,7 @@ export interface MeshOptions {
   image?: (name: string) => Partial<ImageModel>;
   labels?: (index: number) => Record<string, string>;
   memoryBytes?: number;
-  /** the flat network's range; absent: no flat network */
+  /** the overlay network's range; absent: no overlay network */
   range?: Range;
   /** names of hosts that run the previous version */
   older?: string[];
@@ -84,7 +84,7 @@ export function addHost(mesh: Mesh): Host {
   const index = mesh.hosts.length + 1;
   const { image, labels, memoryBytes, range, older = [], workers = [] } = options;
   const isOlder = older.includes(`h${index}`);
-  // The previous version has no flat network.
+  // The previous version has no overlay network.
   const flat = range && !isOlder && ({ path: 'vxlan', range, taken: [], mtu: 1_500 } as const);
   const config: Config = { ...defaultConfig(options.tunables), network: flat || null };
   const host = createHost(mesh.world, createWire(mesh.net), {
@@ -260,7 +260,7 @@ export function split(mesh: Mesh, ...groups: Host[][]): void {
   );
 }
 
-/** The name in `paths` of the way from one host to another. It matches no way if there is no such host. */
+/** The key in `paths` for the direction from `host` to `other`. It matches no path if there is no such host. */
 export const wayTo = (mesh: Mesh, host: Host, other: string): string =>
   `${host.id}>${hostNamed(mesh, other)?.id ?? ''}`;
 

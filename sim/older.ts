@@ -8,7 +8,7 @@ import type { Message } from '../protocol/message.ts';
 import { KINDS } from '../protocol/records/index.ts';
 import type { State } from '../protocol/state.ts';
 
-/** Kinds that simulated older hosts do not know, each with what keeps such a host from writing them. */
+/** Kinds that simulated older hosts do not know, each with a function that keeps such a host from writing them. */
 const NEWER: Record<string, (state: State) => void> = {
   confirmation: (state) => {
     state.gossip.nextCollectAt = Number.POSITIVE_INFINITY;
@@ -16,7 +16,7 @@ const NEWER: Record<string, (state: State) => void> = {
   /** no service of these meshes has volumes (see plan.ts) */
   copy: () => undefined,
   volume: () => undefined,
-  /** only hosts with a flat network write leases, and the previous version has none (see mesh.ts) */
+  /** only hosts with an overlay network write leases, and the previous version has none (see mesh.ts) */
   lease: () => undefined,
   /** an older host holds no readable watermark, so none ends a service there */
   watermark: () => undefined,

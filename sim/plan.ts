@@ -26,7 +26,7 @@ export interface Plan {
   operations: string[];
   /** hosts that stay broken at the end, as `NAME HOW` (see rest.ts) */
   rest: string[];
-  /** containers are on the flat network, which has hardly more blocks than there are hosts */
+  /** containers are on the overlay network, which has hardly more blocks than there are hosts */
   isFlat: boolean;
 }
 
@@ -42,11 +42,11 @@ function possible(faults: string[], older: string[], moves: boolean): string[] {
   return faults.filter((fault) => !not.includes(fault));
 }
 
-/** Drawn apart from the other operations, so that each seed still has the same ones as before there were these. */
+/** These operations use random streams of their own, so that old seeds replay unchanged. */
 const DATA = 'deploy-data';
 const ORDER = 'deploy-order';
 
-/** Chooses a share of the kinds. If each run had all of them, they would hide one another. */
+/** Chooses a random share of the kinds of faults or operations. If each run had all kinds, they would mask one another. */
 const someOf = (random: { seed: number }, names: string[], share: number): string[] =>
   names.filter(() => nextFraction(random) < share);
 

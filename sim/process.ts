@@ -13,16 +13,16 @@ export interface Process {
   stalledSince: Millis;
   /** turns of the main loop that are due, at the latest when the stall ends */
   due: Set<() => void>;
-  /** what waits while the whole process is frozen; null if it is not */
+  /** calls that wait while the whole process is frozen; null if it is not frozen */
   frozen: (() => void)[] | null;
   /** the planned tick of the heartbeat machine */
   nextTick: { at: Millis } | null;
   /** see HeartbeatFeed */
   startsGiven: number | undefined;
   zone: { services: Map<string, ZoneService>; hosts: readonly ZoneHost[]; flat: readonly Block[] };
-  /** where this agent has told the kernel to lead ports and public names */
+  /** the targets of ports and domains that this agent has programmed into the kernel */
   ports: Pick<NetworkPlan, 'entries' | 'backends'>;
-  /** wraps all that runs in this process, for measuring */
+  /** wraps every call that runs in this process, for measuring */
   around: (run: () => void) => void;
   events: MeshEvent[];
   logs: { at: Millis; level: string; text: string; data: Record<string, unknown> }[];

@@ -1,6 +1,6 @@
 /**
- * One run in two phases. Safety: anything may fail at any time. Liveness: a core of hosts is repaired, the
- * others may stay broken. Then all invariants must come to hold in the core, and all work must end.
+ * One run in two phases. Safety: anything may fail at any time. Liveness: a core of hosts is repaired, the other hosts
+ * may stay broken. Then all invariants must come to hold in the core, and all work must end.
  */
 
 import type { Range } from '../protocol/addresses/range.ts';
@@ -50,14 +50,14 @@ export interface Outcome {
 const FEW_BLOCKS: Range = { first: 0x0a_d0_00, bits: 19 };
 const SETTLE_LIMIT_MS = 90_000;
 const START_UP_MS = 4_000;
-/** Time for acknowledged rows of a host that was cut off to reach the others before operators act again. */
+/** Time for acknowledged rows of a host that was cut off to reach the other hosts before operators act again. */
 const SPREAD_MS = 3_000;
 /** Time to notice a frozen host, and to place and start what it ran. */
 const FOUND_MS = 10_000;
 const LOOK_EVERY_MS = 250;
 const LOOK_ENOUGH_EVERY_MS = 1_000;
 const STAYS_MS = 5_000;
-/** a host that is cut off judges all others and starts their tasks, which takes longer than in the core */
+/** a host that is cut off judges all other hosts and starts their tasks, which takes longer than in the core */
 const OUTSIDE_MS = 40_000;
 /**
  * time for the last work to end before messages are counted, as after an engine restart or a released port
@@ -240,8 +240,8 @@ function settle(mesh: Mesh, from: Millis): Millis {
 }
 
 /**
- * How long the claims without a TCP port on a host whose agent does not answer are believed. Only then do
- * these tasks move (rule V3).
+ * How long other hosts trust claims without a TCP port while the holder's agent does not answer. Only then do these
+ * tasks move (rule V3).
  */
 const believedMs = ({ outside }: Mesh): Millis =>
   Math.max(
@@ -288,7 +288,7 @@ const givesUpSoon = (mesh: Mesh): boolean =>
       .some((inMs) => inMs > -QUIET_MS && inMs < 2 * QUIET_MS);
   });
 
-/** True if a host is about to refute an accusation for which it had to pause (rule V15). */
+/** True if a host is about to refute an accusation after its backoff (rule V15). */
 const refutesSoon = (mesh: Mesh): boolean =>
   alive(mesh).some((host) => {
     const { now, membership } = stateOf(host);
@@ -300,7 +300,7 @@ const refutesSoon = (mesh: Mesh): boolean =>
 const hasOffers = (mesh: Mesh): boolean =>
   alive(mesh).some((host) => stateOf(host).local.rebalancing.offers.size > 0);
 
-/** True if tasks move to a host that has come, have just moved, or are about to (rule C42). */
+/** True if tasks are being rebalanced to a new host, have just moved, or are about to move (rule C42). */
 const isRebalancing = (mesh: Mesh): boolean =>
   hasOffers(mesh) ||
   alive(mesh).some((host) => {
@@ -314,8 +314,8 @@ const isRebalancing = (mesh: Mesh): boolean =>
   });
 
 /**
- * Time for two hosts with one key to find each other by multicast. The other hosts may be connected to only
- * one of them, so neither misses anybody.
+ * Time for two hosts with one key to find each other by multicast. The other hosts may be connected to only one of
+ * them, so neither misses a peer.
  */
 const longestSeekMs = ({ twins }: Mesh): Millis => (twins.size > 0 ? ANNOUNCE_MS : 0);
 
@@ -351,8 +351,8 @@ const COMPARING: ReadonlySet<string> = new Set(['buckets', 'held']);
 const REPAIRING: ReadonlySet<string> = new Set(['buckets', 'held', 'want', 'rows']);
 
 /**
- * The most questions that may go to broken hosts in `QUIET_MS`. A host that started later pings them every
- * five seconds, since no observer of theirs is left. One more may arrive late over a slow link.
+ * The most pings that may go to broken hosts in `QUIET_MS`. A host that started later pings them every five seconds,
+ * since no observer of theirs is left. One more may arrive late over a slow link.
  */
 const pingsToUnknown = ({ hosts }: Mesh): number =>
   hosts
@@ -362,15 +362,15 @@ const pingsToUnknown = ({ hosts }: Mesh): number =>
   (1 + QUIET_MS / 5_000);
 
 /**
- * True if a host's agent does not answer while packets are lost. Others probe it over TCP, and now and then
- * it seems to be off.
+ * True if a host's agent does not answer while packets are lost. Other hosts probe it over TCP, and now and then it
+ * seems to be off.
  */
 const isAnyProbedInVain = ({ outside, net }: Mesh): boolean =>
   net.paths.lossy.size > 0 && [...outside.values()].some(isAgentSilent);
 
 /**
- * True if a host has lost its store and has a full disk. It cannot write its new epoch, so it differs from
- * all others, and they compare ever more seldom.
+ * True if a host has lost its store and has a full disk. It cannot write its new epoch, so it differs from all other
+ * hosts, which back off their comparisons.
  */
 const isAnyWithoutEpoch = ({ outside }: Mesh): boolean =>
   [...outside].some(([host, how]) => how === 'full' && host.agent && stateOf(host).local.nextEpoch !== null);

@@ -7,7 +7,7 @@ import { decode } from '../protocol/wire/codec.ts';
 import type { Agent, Host } from './host.ts';
 import type { Timeline } from './timeline.ts';
 
-/** Puts a tap before the host's wire. What passes stays the same. */
+/** Inserts a tap before the host's wire. The tap changes no message. */
 export function tapMessages(
   host: Host,
   startMs: Millis,

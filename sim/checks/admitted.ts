@@ -32,7 +32,7 @@ export const standIns = (state: State, service: Service): ClaimEntry[] =>
     return holder || older.length === 0 || isAdmitted(state, service, slot) ? [] : older;
   });
 
-/** True if some live host could take the slot. Nobody does once an update was stopped and the old version still runs. */
+/** True if some live host could take the slot. No host takes it once an update was stopped and the old version still runs. */
 export const isAdmitted = (state: State, service: Service, slot: Slot): boolean =>
   !(isStopped(state, service) && viewSlot(state, service, slot).older.length > 0) &&
   Object.keys(nominate(state, service, [slot], () => 1)[0]?.loads ?? {}).length > 0;

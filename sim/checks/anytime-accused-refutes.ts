@@ -21,8 +21,7 @@ export const accusedRefutes: Check = {
         const accusers = [...alertsAbout(state, host.id)].filter(
           ([by, { says }]) => says !== 'alive' && hostState(state, by) !== 'failed',
         );
-        // A host that none of its accusers can reach refutes ever more seldom: they would only accuse it
-        // again.
+        // A host backs off its refutations while none of its accusers can reach it: they would only accuse it again.
         const isAnyNear = accusers.some(([by]) => state.gossip.peers.has(by));
         return accusers.length < 2 || !isAnyNear
           ? []

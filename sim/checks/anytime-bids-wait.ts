@@ -84,7 +84,7 @@ function whyWait(mesh: Mesh, memory: Memory, state: State, claim: Claim): string
   return null;
 }
 
-/** True if the claim's container runs, and others could reach its port for some time. */
+/** True if the claim's container runs, and other hosts could reach its port for some time. */
 function answers(mesh: Mesh, memory: Memory, origin: HostId, body: ClaimBody): boolean {
   const machine = mesh.hosts.find((host) => host.id === origin);
   if (!machine?.hasPower || cutsOf(mesh, machine) > 0 || steadyMs(mesh, memory) < STEADY_MS) return false;

@@ -27,9 +27,9 @@ export const claimsHaveContainers: Check = {
         return (
           claimsOfHost(state, host.id)
             .filter(({ body }) => body.run === RUN.healthy && !body.finished)
-            // If the store has lost the rows of a service, the host must wait for others to send them.
+            // If the store has lost the rows of a service, the host must wait for other hosts to send them.
             .filter(({ row }) => state.services.has(slotService(row.id)))
-            // Other hosts ignore claims of an earlier boot (rule C4). These stay until it is known who took
+            // Other hosts ignore claims of an earlier boot (rule C4). Such claims stay until the host knows which host took
             // over.
             .filter(({ body }) => body.boot === state.facts.boot && body.engineStart === engineStart(state))
             .filter(({ body }) => {

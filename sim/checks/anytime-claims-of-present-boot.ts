@@ -17,7 +17,7 @@ import { isWell, overdue } from './steady.ts';
 import { begun } from './truth.ts';
 
 const recall = remembering(() => new Map<string, Millis>());
-/** As long as other hosts wait for this one to resume or release its claims. */
+/** Time for which other hosts wait for this host to resume or release its claims. */
 const WAITED_FOR_MS = 10_000;
 
 /**
@@ -57,7 +57,7 @@ export const claimsOfPresentBoot: Check = {
   // failed.
   wrote: (_mesh, _memory, { host, state, claims }) => {
     const { engine } = state.local;
-    // While the engine does not answer, nobody knows whether it has restarted.
+    // While the engine does not answer, the agent cannot know whether it has restarted.
     if (engine === null) return [];
     return (
       claims

@@ -9,9 +9,9 @@ interface Ticks {
   token: number;
   /** sequence number of the host's rows: floods of new rows use timers as well */
   seq: number;
-  /** the core's last news, if it rests */
+  /** time of the core's last news, if the core is idle */
   restsAfter: Millis | null;
-  /** start of the present calm, and the lowest number of timers started per tick since */
+  /** start of the present idle period, and the lowest number of timers started per tick since */
   calmSince: Millis;
   fewest: number;
 }

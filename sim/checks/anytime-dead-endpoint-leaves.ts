@@ -55,7 +55,7 @@ function deadEndpoints(mesh: Mesh, memory: Memory): { near: string[]; far: strin
 }
 
 /**
- * Services whose newest version was deployed by a host whose clock is minutes ahead. Others hold that version
+ * Services whose newest version was deployed by a host whose clock is minutes ahead. Other hosts hold that version
  * aside until its time comes, so their names may lead to tasks that the deploying host has ended (rule R13).
  */
 function aheadIn({ table }: State): ReadonlySet<string> {

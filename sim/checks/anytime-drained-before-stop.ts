@@ -60,8 +60,8 @@ function namedBy(mesh: Mesh, host: Host, address: string | undefined): string[] 
 }
 
 /**
- * Hosts that a flood from this one reaches. Floods pass only between neighbours of the rings; a host that has
- * lost all of its own learns news by repair, seconds later.
+ * Returns the hosts that a flood from this host reaches. Floods pass only between ring neighbours; a host that has lost
+ * all its neighbours learns news by repair, seconds later.
  */
 function floodedBy({ net, hosts }: Mesh, from: Host): Set<HostId> {
   const reached = new Set([from.id]);

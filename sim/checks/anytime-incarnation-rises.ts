@@ -17,7 +17,7 @@ export const incarnationRises: Check = {
       const now = { incarnation: hostBody(state, host.id)?.incarnation ?? 0, epoch, seq };
       const was = recall(memory).get(state) ?? now;
       recall(memory).set(state, now);
-      // A host that learns of its own removal drops its record, as all others do.
+      // A host that learns of its own removal drops its record, as all other hosts do.
       if (now.incarnation < was.incarnation && !isRemovedHost(state.table, host.id))
         return [`${host.name} went from incarnation ${was.incarnation} to ${now.incarnation}`];
       const sank = epoch < was.epoch || (epoch === was.epoch && seq < was.seq);

@@ -19,8 +19,8 @@ const recallRemoval = remembering(() => new Map<Host, Millis>());
 const REMOVAL_MS = 2_000;
 
 /**
- * A host with mostly silent links waits for the time of a lone verdict before it accuses others. Probably it
- * is cut off itself.
+ * A host with mostly silent links waits for the time of a lone verdict before it accuses other hosts, since it is
+ * probably cut off itself.
  */
 export const isolatedWaits: Check = {
   name: 'an isolated host waits before it accuses others',
@@ -56,7 +56,7 @@ export const isolatedWaits: Check = {
       .flatMap((row) => {
         const said = ownerBody(state.table, 'alert', row.id, row.group, from.id);
         if (said?.says !== 'unreachable' || said.silentMs >= loneVerdictMs - confirmMs) return [];
-        // A host that accepts the others' accusation replaces its objection, whatever it hears itself.
+        // A host that accepts other hosts' accusation replaces its objection, whatever it hears itself.
         const isSaidByOthers = entriesOf(state.table, 'alert', row.id).some(
           (other) => other.row.origin !== from.id && other.body.says === 'unreachable',
         );

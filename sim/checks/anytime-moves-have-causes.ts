@@ -25,7 +25,7 @@ interface Seen {
 
 const recall = remembering(() => new WeakMap<Host, Seen>());
 /**
- * By host, containers that one of its claims called healthy. Others may have started although the host had
+ * By host, containers that one of its claims called healthy. Other containers may have started although the host had
  * given up the start.
  */
 const named = remembering(() => new Map<string, Set<string>>());
@@ -81,14 +81,14 @@ function noteNamed(healthy: Set<string>, host: Host): void {
 
 function hasCause(host: Host, seen: ObservedContainer): boolean {
   const state = stateOf(host);
-  // The store has lost rows, perhaps those that show the cause.
+  // The store has lost rows, perhaps the rows that show the cause.
   if (!state.gossip.synced && !isOnlyMember(state)) return true;
   const { slot, generation } = splitClaimId(seen.claim);
   if (isUnwanted(state, slot, generation)) return true;
   const own = entryOf(state.table, 'claim', slot, generation, host.id);
-  // The host's old store did not list this container, so the host gave its room to others.
+  // The host's old store did not list this container, so the host gave the container's capacity to other tasks.
   if (own?.body.container !== seen.name && !hasRoomFor(state, slot)) return true;
-  // The container failed: the host started another one, or left the slot to others.
+  // The container failed: the host started another container, or left the slot to other hosts.
   return (
     own !== undefined &&
     (own.body.reason !== undefined || (own.body.run >= RUN.started && own.body.container !== seen.name))

@@ -2,7 +2,7 @@ import type { Check } from './check.ts';
 import { inTurn } from './truth.ts';
 
 /**
- * Of several services with one name, the one created first keeps it. The others get other names and are shown
+ * Of several services with one name, the one created first keeps it. The other services get other names and are shown
  * as conflicts.
  */
 export const nameOfOldest: Check = {

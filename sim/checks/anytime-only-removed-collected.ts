@@ -18,7 +18,7 @@ export const onlyRemovedCollected: Check = {
   wrote: (mesh, memory, { host, state, rows, gone }) => {
     const removed = recall(memory);
     for (const { kind, id, group } of rows) if (kind === 'service' && group === REMOVED) removed.add(id);
-    // A service may be removed and collected in one turn. The others know of the service, so its end needs no
+    // A service may be removed and collected in one turn. The other hosts know of the service, so its end needs no
     // tombstone.
     for (const [kind, id = '', group] of gone.map((key) => key.split('/')))
       if (kind === 'service' && group === REMOVED) removed.add(id);

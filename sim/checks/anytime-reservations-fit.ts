@@ -9,8 +9,8 @@ import { type Check, remembering } from './check.ts';
 import { begun } from './truth.ts';
 
 /**
- * `host container` for each container that ran without a claim, because the host's store was lost. The host
- * could not count what these take.
+ * `host container` for each container that ran without a claim, because the host's store was lost. The host could not
+ * count their reservations.
  */
 const recall = remembering(() => new Set<string>());
 
@@ -29,7 +29,7 @@ export const reservationsFit: Check = {
       const started = claimsOfHost(state, host.id).filter(
         ({ body }) => body.run >= RUN.started && !body.finished,
       );
-      // Mostly all claims fit, and nobody needs to know which of them count.
+      // Usually all claims fit together, so there is no need to find out which of them count.
       if (!isOver(roomOf(started))) return [];
       const known = started.filter(({ body }) => !unknown.has(`${host.name} ${body.container}`));
       const promised = roomOf(known.filter((claim) => isTakenUp(state, claim)));
@@ -56,8 +56,8 @@ function roomOf(claims: readonly ClaimEntry[]): Room {
 }
 
 /**
- * True if the claim takes up room now. Claims of an earlier boot, of a copy with the same key or from an old
- * store start again only where there is room.
+ * True if the claim uses capacity now. Claims of an earlier boot, of a copy with the same key or from an old store
+ * start again only where capacity is free.
  */
 const isTakenUp = (state: State, claim: ClaimEntry): boolean =>
   !isAwaited(state, claim) &&

@@ -90,9 +90,7 @@ function judge(
   return served >= least ? [] : [`${service.name} is updated and served by ${served} of ${replicas}`];
 }
 
-/**
- * Everything but an update that may end tasks: ended containers, restarts, and operators' rows about hosts.
- */
+/** Lists all causes other than an update that may end tasks: ended containers, restarts, and operators' rows about hosts. */
 const troubleOf = (mesh: Mesh): string =>
   mesh.hosts
     .map((host) => {

@@ -43,7 +43,7 @@ export const sequenceNeverReused: Check = {
 function signedBy(all: Map<HostId, Signed>, { hosts }: Mesh, { id, disk: { setbacks } }: Host): Signed {
   const known = all.get(id);
   if (known?.setbacks === setbacks) return known;
-  // The watch missed the host's first second, so the rows that others hold count as well.
+  // The watch missed the host's first second, so the rows that other hosts hold count as well.
   const held = hosts.flatMap(({ disk }) => [...disk.rows.values()].filter(({ origin }) => origin === id));
   const heard = setbacks === 0 ? [] : held.map((row) => rowFingerprint(row)[0]);
   const earlier = new Set([...(known?.earlier ?? []), ...(known?.prints.values() ?? []), ...heard]);

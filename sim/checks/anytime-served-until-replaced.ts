@@ -84,8 +84,8 @@ const serves = (host: Host, { body }: Claim): boolean =>
 const isStartedByHand = ({ facts }: State, { body }: Claim): boolean => body.boot !== facts.boot;
 
 /**
- * True if the claim was released before. It is written again only to get a number above those of another
- * machine with the same key.
+ * True if the claim was released before. It is written again only to get a number above the numbers of another machine
+ * with the same key.
  */
 function wasGivenUp({ disk }: Host, { row }: Claim): boolean {
   const old = disk.rows.get(rowKey(row));
@@ -129,8 +129,8 @@ function hadRival({ disk }: Host, state: State, { row: own, body: { reason } }: 
 }
 
 /**
- * True if the host that serves the slot now was heard only in this turn. When the drained host decided,
- * nobody had taken it.
+ * True if the host that serves the slot now was heard only in this turn. When the drained host decided, no host had
+ * taken the slot.
  */
 const isTakenSince = ({ disk }: Host, state: State, own: Claim): boolean =>
   rivalsOf(state, own, (generation) => generation === own.row.group).some(
@@ -212,9 +212,9 @@ function faultOfGivingUp(state: State, service: Service, own: Claim, isReached: 
 }
 
 /**
- * Tells what is wrong with ending an older version, or null. It may end to free a fixed port or a volume, if the service asks for
- * that order, or if a newer
- * version serves. After a partition two old ones may serve, and one of them may end.
+ * Returns why a task of an older version must not end, or null. The task may end to free a fixed port or a volume, if
+ * the service asks for that order, or if a newer version serves. After a partition two old tasks may serve, and one of
+ * them may end.
  */
 function faultOfUpdate(state: State, service: Service, own: Claim, isReached: IsReached): string | null {
   const isAsked = own.body.reason?.kind === 'gives-way';
@@ -235,9 +235,9 @@ const isAdmittedElsewhere = (state: State, service: Service, { row }: Claim): bo
   );
 
 /**
- * True if this host has connected to the rival's endpoint. Also true if nobody can tell: the service has no
- * TCP port, or this host had a copy, whose connects were not watched. If two machines have the rival's key,
- * either may have been reached.
+ * True if this host has connected to the rival's endpoint. Also true if the check cannot tell: the service has no TCP
+ * port, or this host had a copy, whose connects were not watched. If two machines have the rival's key, either may have
+ * been reached.
  */
 function wasReached(mesh: Mesh, state: State, { row, body }: Claim, reached: Set<string>): boolean {
   const port = body.ports.find(({ protocol, published }) => protocol === 'tcp' && published > 0)?.published;

@@ -6,7 +6,7 @@ import { type Check, remembering } from './check.ts';
 /** Ids of services that have started, and of those that have been healthy. */
 const recall = remembering(() => ({ started: new Set<string>(), healthy: new Set<string>() }));
 
-/** Each service first starts after those that it depends on have been healthy. */
+/** Each service starts for the first time only after its `depends_on` targets have been healthy. */
 export const startsInOrder: Check = {
   name: 'a service first starts after those that it depends on',
   when: 'anytime',

@@ -17,12 +17,13 @@ export const storeMatchesMemory: Check = {
   look: (mesh, memory) =>
     inTurn(mesh, memory).flatMap(({ host, state }) => {
       if (!isWell(host) || host.disk.underWay.size > 0 || state.commands.readOnly !== null) return [];
-      // Rows of others wait for the next tick. After a restart the host would fetch them again.
+      // Rows of other hosts wait for the next tick. After a restart the host would fetch them again.
       if (state.out.put.size + state.out.remove.size > 0) return [];
       const difference = differenceOf(host, state);
       const before = recall(memory).get(state);
       recall(memory).set(state, difference);
-      // A difference in one look may be the moment between a failed write and its end.
+      // Report only a difference that lasts for two looks. A single look may fall between a failed write and the agent's
+      // handling of it.
       return difference !== '' && difference === before ? [`${host.name}: ${difference}`] : [];
     }),
 };

@@ -12,8 +12,8 @@ import type { Check } from './check.ts';
 import { serving } from './truth.ts';
 
 /**
- * A host gives up a task that serves only to a claim of the same or a lower term. So a heal never moves the
- * task that stayed.
+ * A host yields a serving task only to a claim of the same or a lower term. So the original task stays where it is when
+ * a partition heals.
  */
 export const yieldKeepsOriginal: Check = {
   name: 'the original task stays, its replacement yields',
@@ -25,7 +25,7 @@ export const yieldKeepsOriginal: Check = {
       .filter((own) => own.body.run === RUN.released && served(host, own))
       .flatMap(({ row, body }) => {
         const service = state.services.get(slotService(row.id));
-        // A task that ran away from its data gives way whenever the right host has taken over.
+        // A task on a host without its data yields whenever the host with the data has taken over.
         const isAway = service !== undefined && isAwayFromData(state, service, row.id, host.id);
         if (body.reason?.kind !== 'yielded' || isAway) return [];
         const { to } = body.reason;

@@ -105,10 +105,7 @@ export function remembering<T>(create: () => T): (memory: Memory) => T {
   };
 }
 
-/**
- * Keeps in `since` when each of these lines began to be true without a break, and drops those that are not
- * any more.
- */
+/** Records in `since` when each line became true without interruption, and drops the lines that are no longer true. */
 export function lasting(
   since: Map<string, Millis>,
   now: Millis,

@@ -6,8 +6,8 @@ import type { Check } from './check.ts';
 import { isHeardOf } from './truth.ts';
 
 /**
- * A host keeps the last ended container of each slot, so that its output can be read, until the service is
- * removed. It removes all others.
+ * A host keeps the last ended container of each slot, so that its output can be read, until the service is removed. It
+ * removes all other ended containers.
  */
 export const noLeftovers: Check = {
   name: 'no ended container is left behind',

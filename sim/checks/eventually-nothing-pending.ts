@@ -14,7 +14,10 @@ export const nothingPending: Check = {
     alive(mesh).flatMap((host) => pendingOf(stateOf(host)).map((what) => `${host.name}: ${what}`)),
 };
 
-/** New containers on the data of old ones. Their update is complete once they have been healthy for a while. */
+/**
+ * Lists new containers that use the volumes of old containers. Their update is complete once they have been healthy for
+ * a while.
+ */
 const unsettled = (state: State): Work[] =>
   [...state.local.work.values()].filter(
     ({ slot, phase, dueAt }) =>

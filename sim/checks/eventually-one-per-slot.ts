@@ -66,7 +66,7 @@ interface Place {
   acts: boolean;
 }
 
-/** True if the host knows the service. After a lost store it stops nothing until it has asked others. */
+/** True if the host knows the service. After a lost store it stops nothing until it has asked other hosts. */
 const knowsOf = (host: Host, claim: ClaimId): boolean =>
   host.agent !== null && isHeardOf(stateOf(host), slotService(splitClaimId(claim).slot));
 

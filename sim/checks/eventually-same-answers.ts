@@ -24,8 +24,8 @@ export const sameAnswers: Check = {
 };
 
 /**
- * All answers of a host as text. What each host measures itself is left out, and so is the reason of a
- * pending task, which may name the host's own loads.
+ * All answers of a host as text. Each host's own measurements are left out, and so is the reason of a pending task,
+ * which may name the host's own loads.
  */
 function answersOf(state: State): string[] {
   const services = listServices(state).map((info) => JSON.stringify(info));

@@ -3,7 +3,7 @@ import { alive, stateOf } from '../mesh.ts';
 import type { Check } from './check.ts';
 import { isHalfBroken, isNear } from './truth.ts';
 
-/** Every live host judges all other live ones alive, and no dead one. */
+/** Every live host judges all other live hosts alive, and no dead host. */
 export const sameView: Check = {
   name: 'all hosts know which hosts are alive',
   when: 'eventually',

@@ -22,7 +22,7 @@ export const sameZone: Check = {
 
 const byId = ([a]: [string, ZoneService], [b]: [string, ZoneService]): number => (a < b ? -1 : 1);
 
-/** Fields that only hosts on the flat network know. Hosts that began with the older version are not on it. */
+/** Fields that only hosts on the overlay network know. Hosts that began with the older version are not on it. */
 const FLAT: readonly string[] = ['networks', 'flat', 'lost'];
 
 /**

@@ -24,7 +24,7 @@ export const mergeLaws: Check = {
   },
 };
 
-/** Rows in the memory of live hosts. Disks of dead hosts may hold others. */
+/** Rows in the memory of live hosts. Disks of dead hosts may have other rows. */
 const everyRow = (mesh: Mesh): Row[] => alive(mesh).flatMap((host) => [...stateOf(host).table.rows.values()]);
 
 function mergeShuffled(rows: Row[], seed: number): Table {

@@ -1,4 +1,4 @@
-/** Tells what is really so, as the simulator knows it and no agent does. */
+/** The ground truth of a run, which the simulator knows and no agent does. */
 
 import type { ObservedContainer } from '../../protocol/engine.ts';
 import type { HostId } from '../../protocol/identity.ts';
@@ -17,7 +17,7 @@ import type { Host } from '../host.ts';
 import { alive, type Mesh, stateOf } from '../mesh.ts';
 import type { Memory } from './check.ts';
 
-/** True if another live machine has this host's key. Then nobody can tell which of the two a row is about. */
+/** True if another live machine has this host's key. A row may then be about either machine. */
 export const isDoubled = (mesh: Mesh, id: HostId): boolean => [...mesh.twins.keys()].some((h) => h.id === id);
 
 /** True if another machine has or had this host's key. */
@@ -39,8 +39,8 @@ export function isHalfBroken(mesh: Mesh, host: Host): boolean {
 }
 
 /**
- * True for the slot of a global service on such a host: it may run there or not, and no other host can take
- * it.
+ * True for the slot of a global service on a half-broken host: the task may run there or not, and no other host can
+ * take the slot.
  */
 export function isBeyondHelp(mesh: Mesh, slot: string): boolean {
   const host = mesh.hosts.find(({ id }) => id === slotIndex(slot));
@@ -52,8 +52,8 @@ export const isHeardOf = ({ gossip, services, table }: State, service: string): 
   gossip.synced || services.has(service) || isRemovedService(table, service);
 
 /**
- * True if a host whose store went back counts its writes to this service a second time. It does so until
- * others send back what it had written.
+ * True if a host whose store went back counts its writes to this service a second time. It does so until other hosts
+ * send back the rows that it had written.
  */
 export const isCountedAnew = (mesh: Mesh, { table }: State, service: string): boolean =>
   entriesOf(table, 'service', service).some((entry) =>
@@ -74,7 +74,7 @@ const isRecount = ({ row, body }: Entry<ServiceBody>, { row: lost, since }: Forg
   since < row.hlc &&
   KINDS.service.parse(decode(lost.body), lost.group).writes >= body.writes;
 
-/** True if the row is written in this turn. A row of an earlier epoch that others send back is not. */
+/** True if the row is written in this turn. A row of an earlier epoch that other hosts send back is not. */
 export function isWrittenNow({ disk }: Host, { meta }: State, { epoch, seq }: Row): boolean {
   const isStored = epoch === disk.meta.epoch && seq <= disk.meta.seq;
   return epoch === meta.epoch && seq <= meta.seq && !isStored;
@@ -110,7 +110,7 @@ export const isSucceeded = ({ hosts }: Mesh, service: string, task: ZoneTask): b
       ports.some((port) => task.ports.some(({ published }) => published === port.published)),
     );
 
-/** One host with its state, another one at each look. For checks that are slow. */
+/** Returns one host with its state, a different host at each look. Slow checks use this. */
 export function inTurn(mesh: Mesh, memory: Memory): { host: Host; state: State }[] {
   const host = mesh.hosts[memory.looks % mesh.hosts.length];
   return host?.agent && isBegun(host) ? [{ host, state: stateOf(host) }] : [];
@@ -165,8 +165,8 @@ export interface Answer {
 }
 
 /**
- * Returns the tasks that this agent's DNS answers: none of masked hosts, and tasks of suspects only where no others are
- * left.
+ * Returns the tasks that this agent's DNS answers: none of masked hosts, and tasks of suspects only where no other
+ * tasks are left.
  */
 export function answered(host: Host): readonly Answer[] {
   const known = found?.answered.get(host) ?? answersOf(host);

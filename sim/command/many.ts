@@ -63,7 +63,7 @@ function summarise(results: SeedResult[], bad: SeedResult[], ms: number): void {
     );
 }
 
-/** Prints how often each rare state was reached. Returns those that never were. */
+/** Prints how often each rare state was reached. Returns the states that were never reached. */
 function tellCounters(results: SeedResult[]): string[] {
   const sums = new Map(RARE.map((name) => [name, 0]));
   for (const { counters } of results)

@@ -4,7 +4,7 @@ import { TRUE_WALL_MS } from '../clocks.ts';
 import { pick } from '../event.ts';
 import { lasting } from './lasting.ts';
 
-/** The last one leads to 1970. */
+/** The last offset sets the clock to 1970. */
 const BEHIND_MS = [3_600_000, 86_400_000, TRUE_WALL_MS];
 
 export const clockBehind = lasting({

@@ -1,6 +1,4 @@
-/**
- * A store goes back to an earlier state while its agent restarts. Only rows that others hold too may be lost.
- */
+/** A store goes back to an earlier state while its agent restarts. Only rows that other hosts hold too may be lost. */
 import { countRare } from '../counters.ts';
 import { keepSnapshot, restoreSnapshot } from '../disk.ts';
 import { type Action, pick } from '../event.ts';
@@ -15,7 +13,7 @@ export const oldSnapshot: Action = {
   draw: (mesh, random) => {
     const host = pick(random, mesh.hosts).name;
     const back = wait(random, 2_000, 300_000);
-    // Try several times: it must wait for a moment at which no row would be lost.
+    // Try several times: the fault must wait for a moment at which no row would be lost.
     const tries = [0, 1, 2, 3, 4].map((i) => ({
       afterMs: back + i * 3_000,
       what,

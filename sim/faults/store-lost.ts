@@ -1,4 +1,4 @@
-/** A store is lost while its agent restarts. Only rows that others hold too may be lost with it. */
+/** A store is lost while its agent restarts. Only rows that other hosts hold too may be lost with it. */
 
 import { countRare } from '../counters.ts';
 import { wipe } from '../disk.ts';

@@ -16,7 +16,7 @@ export const twin: Action = {
   },
   act: (mesh, { host: name = '', text = '' }) => {
     const host = hostNamed(mesh, name);
-    // A host that has met no other one has a mesh of its own, with or without a copy.
+    // A host that has met no other host forms a mesh of its own, with or without a copy.
     if (!host?.hasJoined || host.isGone || mesh.twins.size > 0 || !knowsOthers(host))
       return `${name}: not now`;
     startTwin(mesh, host, text);
@@ -25,8 +25,8 @@ export const twin: Action = {
 };
 
 /**
- * True if the host's disk lists other hosts. Otherwise only the others could find it, and if they find its
- * copy first, the two never meet.
+ * True if the host's disk lists other hosts. Otherwise the host cannot dial anybody, and if other hosts find its copy
+ * first, host and copy never meet.
  */
 const knowsOthers = ({ id, disk }: Host): boolean =>
   [...disk.rows.values()].some((row) => row.kind === 'host' && row.id !== id);

@@ -23,7 +23,7 @@ export interface Attempt {
   caught: Catch | null;
 }
 
-/** Failures without any planted bug: these seeds, and these invariants on any seed. */
+/** The seeds and invariants that fail even without a planted bug. */
 export interface Noise {
   seeds: number[];
   invariants: string[];

@@ -6,7 +6,7 @@ import { alive, type Mesh, stateOf } from '../mesh.ts';
 import { type Cores, createCores } from './cores.ts';
 import type { Args } from './parse.ts';
 
-/** Callbacks of somebody who watches while a script is played. */
+/** Callbacks for a watcher of a script while it is played. */
 export interface Watching {
   /** called when the mesh was made and nothing has happened in it yet */
   onMesh(mesh: Mesh): void;
@@ -42,7 +42,7 @@ export const createSession = (watching?: Watching): Session => ({
   loads: new Map(),
 });
 
-/** The state of one host as it holds it itself. */
+/** One host's name with its own state. */
 export interface View {
   name: string;
   state: State;

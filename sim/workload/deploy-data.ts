@@ -17,7 +17,7 @@ const SERVICES = [
 export const deployData = commanding('deploy-data', (mesh, random) => {
   const { name, volume, most } = pick(random, SERVICES);
   if (nextFraction(random) < 0.2) return { command: 'removeServices', services: [name] };
-  // An update to a version that cannot run: the old one returns (rule D8).
+  // Update to a version that cannot run, so that the service rolls back (rule D8).
   if (nextFraction(random) < 0.2 && isServed(mesh, name))
     return { command: 'update', service: name, change: { image: BROKEN } };
   const task = {

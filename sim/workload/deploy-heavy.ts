@@ -9,7 +9,7 @@ import { commanding } from './command.ts';
 
 const GIB = 2 ** 30;
 /**
- * Only the number of replicas ever changes. A new version starts before the old one stops, and would wait for
+ * Only the number of replicas ever changes. A new version's task starts before the old task stops, and would wait for
  * ever where every host is full.
  */
 const SERVICES = [

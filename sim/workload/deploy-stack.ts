@@ -1,4 +1,7 @@
-/** Deploys two services in one command, so both are accepted or neither. On the flat network one has a port on every host and a public name. */
+/**
+ * Deploys two services in one command, so both are accepted or neither. On the overlay network one has a port on every
+ * host and a domain.
+ */
 import { HOST_LABEL } from '../../protocol/contract/route.ts';
 import { nextBelow } from '../../protocol/random.ts';
 import { pick } from '../event.ts';

@@ -3,7 +3,7 @@ import type { Action } from '../event.ts';
 import { addHost, type Mesh } from '../mesh.ts';
 
 const MOST_HOSTS = 9;
-/** Large meshes take far longer to play, so new hosts only replace those that have left. */
+/** Large meshes take far longer to play, so new hosts only replace hosts that have left. */
 const MOST_AT_ONCE = 6;
 
 const hasRoom = ({ hosts }: Mesh): boolean =>

@@ -7,10 +7,10 @@ import { type Mesh, stateOf } from '../mesh.ts';
 
 export const members = (mesh: Mesh): Host[] => mesh.hosts.filter((host) => host.hasJoined && !host.isGone);
 
-/** True if a host may go now. If too many go, those that are left may never have heard of each other. */
+/** True if a host may go now. If too many go, the remaining hosts may never have heard of each other. */
 export const mayShrink = (mesh: Mesh): boolean => isEnough(mesh, members(mesh));
 
-/** Like `mayShrink`, for choosing a host: those that are about to leave or be removed do not count. */
+/** Like `mayShrink`, for choosing a host: hosts that are about to leave or be removed do not count. */
 export const mayLoseOne = (mesh: Mesh): boolean =>
   isEnough(
     mesh,

@@ -167,7 +167,7 @@ function sign(session: Session, author: Core, draft: Draft, args: Args): Row {
   return signRow(createCrypto(args.options.get('key') ?? author.name), MESH, row);
 }
 
-/** Tells what became of a row that was handed over. */
+/** Tells whether a core has merged a delivered row, holds it aside, or has not kept it. */
 function fate({ state: { table } }: Core, row: Row): string {
   const key = rowKey(row);
   const same = (held: Row | undefined): boolean => held?.epoch === row.epoch && held.seq === row.seq;

@@ -52,7 +52,7 @@ export const serviceCommands: Record<string, Handler> = {
     return agreed(told);
   },
 
-  /** `generation web`: the wanted one of the generations seen so far */
+  /** `generation web`: which of the generations seen so far is wanted */
   generation: (session, args) => {
     const id = serviceId(session, word(args, 0, 'a service'));
     const told = viewsOn(session, args).map((view) => ({
