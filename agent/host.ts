@@ -51,7 +51,7 @@ export interface Host {
   /** resolves when the agent has heard the other hosts after its start, or has waited long enough for them */
   readonly settled: Promise<void>;
   ping(): Ping;
-  /** `networkRange`: in place of that of the settings */
+  /** `networkRange` overrides the range in the settings */
   init(networkRange?: Range): Promise<Membership>;
   join(invite: string): Promise<Membership>;
   invite(wish: {
@@ -71,13 +71,13 @@ export interface Host {
 
 export async function createHost(settings: Settings, log: Log): Promise<Host> {
   let member: Member | null = null;
-  /** true while a membership is made or ended: nothing else may touch it then */
+  /** true while the host joins or leaves: no other change of membership may begin then */
   let changing = true;
   /** why this host is no longer a member, for the API */
   let notice: string | null = null;
   const quit = (why: string, keepsContainers: boolean): void => {
     notice = why;
-    // Wait until the core's last record has left.
+    // Wait until the core's last record has been sent.
     setTimeout(() => void stepAside(keepsContainers), FAREWELL_MS);
   };
 
@@ -135,7 +135,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host> {
     }
   }
 
-  /** Starts the member and meets the others. A join that reaches nobody leaves no identity behind. */
+  /** Starts the member and connects to other hosts. A join that reaches no host leaves no identity behind. */
   async function enter(
     identity: Identity,
     addresses: string[],
@@ -167,7 +167,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host> {
 
   async function end(leaving: Member, keep: boolean): Promise<void> {
     if (!keep) await stopOwnContainers(leaving, log);
-    // This ends the keeper of the socket that containers mount.
+    // Deleting the socket that containers mount ends the process that keeps it open.
     if (!keep) rmSync(socketPaths(settings.socket).mounted, { force: true });
     await new Promise((resolve) => setTimeout(resolve, FAREWELL_MS));
     member = null;
@@ -251,8 +251,8 @@ export async function createHost(settings: Settings, log: Log): Promise<Host> {
 }
 
 /**
- * Writes a last record that the agent stops. Others then keep its containers in DNS at once, with no time to suspect
- * the host.
+ * Writes a last record which says that the agent stops. Other hosts then keep its containers in DNS, and do not
+ * suspect the host first.
  */
 const sayGoodbye = ({ loop }: Member): Promise<void> =>
   new Promise((resolve) => {
@@ -269,7 +269,7 @@ function refusing<T>(run: () => T): T {
   }
 }
 
-/** Lists addresses for an invite: this host's own, then those of a few others. The newcomer dials them all. */
+/** Lists addresses for an invite: this host's own, then those of a few other hosts. The joining host dials them all. */
 function memberAddresses(state: State, settings: Settings): string[] {
   const own = ownAddresses(settings).map((address) => ({ address, port: settings.listen.port }));
   const others = [...state.gossip.peers.keys()].flatMap((host) => addressOf(state, host) ?? []);
@@ -295,13 +295,11 @@ async function firstLook({ loop }: Member, hasJoined: boolean): Promise<void> {
   while (Date.now() < until && !isOver()) await new Promise((resolve) => setTimeout(resolve, 20));
 }
 
-/**
- * Removes the flat network from this machine. A failure is only logged, as the host has left the mesh in any case.
- */
+/** Removes the overlay network from this machine. A failure is only logged, as the host has left the mesh in any case. */
 async function takeNetworkAway(member: Member, log: Log): Promise<void> {
   await member.domains.remove();
   await member.network?.remove().catch((error: Error) => {
-    log('error', `the flat network could not be removed from this host: ${error.message}`);
+    log('error', `the overlay network could not be removed from this host: ${error.message}`);
   });
 }
 
@@ -321,11 +319,11 @@ function setStoreAside(dataDir: string, log: Log): void {
   log('warn', 'set aside the store of an earlier membership', { aside });
 }
 
-/** Lists each address with its fault. A member that was reached but sent nothing has none. */
+/** Lists each address with its error, or with "no answer" if the member was reached but sent nothing. */
 const reasons = (addresses: string[], faults: ReadonlyMap<string, string>): string =>
   addresses.map((address) => faults.get(address) ?? `${address}: no answer`).join('; ');
 
-/** Renames the identity file instead of deleting it, for later questions: another host uses this key now. */
+/** Renames the identity file instead of deleting it, so that an operator can still inspect it. */
 const setIdentityAside = (dataDir: string): void =>
   renameSync(identityPath(dataDir), `${identityPath(dataDir)}.left-${Date.now()}`);
 

@@ -1,4 +1,4 @@
-/** Data on a host that is drained: its tasks can only leave together with it. */
+/** Handles the data on a host that is drained. A task with data can leave the host only together with that data. */
 import type { VolumeInfo } from '../protocol/contract/api.ts';
 import { isFolder } from '../protocol/contract/folder.ts';
 import type { Context } from './context.ts';
@@ -14,11 +14,11 @@ const dataOn = async (context: Context, hostId: string): Promise<VolumeInfo[]> =
 
 /** Names the tasks that wait until the host is active again, and what would move them. */
 export const tellStaying = async (context: Context, host: { id: string; name: string }): Promise<void> => {
-  // The host is drained by now, so an agent that does not answer this changes nothing.
+  // The host is drained by now, so ignore a failure of this request.
   const staying = await dataOn(context, host.id).catch(() => []);
   for (const { name, usedBy } of staying) {
     const advice = isFolder(name)
-      ? 'a folder stays with its host, a named volume could move'
+      ? 'a bind mount stays with its host, a named volume could move'
       : `\`shoal volume move ${name} --to HOST\` moves it`;
     context.tell(`${usedBy.join(', ')} stops, since its data is in ${name} on ${host.name}: ${advice}`);
   }
@@ -26,9 +26,9 @@ export const tellStaying = async (context: Context, host: { id: string; name: st
     context.tell(`\`shoal host drain ${host.name} --with-data\` moves all of them`);
 };
 
-/** Moves the data of all tasks to other hosts, one volume after the other. Throws before the host is drained if one cannot go. */
+/** Moves the data of all tasks to other hosts, one volume after the other. Throws before the host is drained if a volume cannot move. */
 export const moveData = async (context: Context, host: { id: string; name: string }): Promise<void> => {
-  // Volumes of one task move together, so look again after each.
+  // Volumes of one task move together, so list the volumes again after each move.
   for (;;) {
     const [next] = await dataOn(context, host.id);
     if (!next) return;

@@ -50,11 +50,11 @@ const withLines = (text: string): string => (text.includes('\n') ? text : text.r
 
 const SAVE = 'save it as UTF-8';
 
-/** Warns of letters that another program has lost by reading the text in a wrong encoding; undefined if there are none. */
+/** Warns of characters that another program has lost by reading the text in a wrong encoding; undefined if there are none. */
 export const lostLetters = (text: string): string | undefined =>
-  text.includes('\uFFFD') ? 'letters were lost here and replaced by \uFFFD; write them again' : undefined;
+  text.includes('\uFFFD') ? 'characters were lost here and replaced by \uFFFD; write them again' : undefined;
 
-/** Recognises UTF-16 by its mark, or by the zero byte beside the first letter, which is ASCII in every file we read. */
+/** Recognises UTF-16 by its mark, or by the zero byte beside the first character, which is ASCII in every file we read. */
 const markedEncoding = ([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' => {
   if ((first === 0xff && second === 0xfe) || (first && second === 0)) return 'utf-16le';
   return (first === 0xfe && second === 0xff) || (first === 0 && second) ? 'utf-16be' : 'utf-8';
@@ -91,7 +91,7 @@ const readableLength = (bytes: Uint8Array): number => {
   return good;
 };
 
-/** True if `bytes` are the start of valid UTF-8; the last letter may be cut off. */
+/** True if `bytes` are the start of valid UTF-8; the last character may be cut off. */
 const isStart = (bytes: Uint8Array): boolean => {
   try {
     new TextDecoder('utf-8', { fatal: true }).decode(bytes, { stream: true });

@@ -1,4 +1,4 @@
-/** Opens the DNS of this host: where it listens, and which askers are local. */
+/** Opens the DNS of this host: where it listens, and which clients are local. */
 import { readdirSync } from 'node:fs';
 import { BlockList } from 'node:net';
 import { networkInterfaces } from 'node:os';
@@ -30,7 +30,10 @@ export async function openDns(
     log: (line) => log('warn', line),
   });
   if (settings.dns.length > 0 && !resolverOfContainers(dns))
-    log('warn', 'DNS does not have port 53, so containers that start now find no names of the mesh');
+    log(
+      'warn',
+      'DNS is not listening on port 53, so containers that start now cannot resolve names of the mesh',
+    );
   return dns;
 }
 
@@ -58,7 +61,7 @@ function hasOnlyContainers(device: string, kernel: string): boolean {
   }
 }
 
-/** Lists this host's addresses and the subnets of its container bridges. An asker from there runs on this host (rule N2). */
+/** Lists this host's addresses and the subnets of its container bridges. A client from there runs on this host (rule N2). */
 export function localSubnets(devices = networkInterfaces(), kernel = KERNEL_DEVICES): string[] {
   const found = ['127.0.0.0/8'];
   for (const [name, entries] of Object.entries(devices)) {
@@ -75,8 +78,8 @@ export function localSubnets(devices = networkInterfaces(), kernel = KERNEL_DEVI
 const OPEN_EVERY_MS = 60_000;
 
 /**
- * Restores the firewall rules for DNS after a reload of the firewall, on hosts without the flat network, which does
- * it otherwise. The returned function ends it.
+ * Restores the firewall rules for DNS after a reload of the firewall, on hosts without the overlay network.
+ * Elsewhere the overlay's own check restores them. The returned function stops the checks.
  */
 export function keepNamesOpen({ bound }: Dns, everyMs = OPEN_EVERY_MS): () => Promise<void> {
   if (!bound.some(({ address }) => address === LINK_LOCAL)) return async () => undefined;

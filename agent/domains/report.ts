@@ -1,4 +1,4 @@
-/** Describes the public names: joins what the rows, the proxies of all hosts and DNS say. */
+/** Describes the domains: joins what the rows, the proxies of all hosts and DNS say. */
 import type { DomainInfo } from '../../protocol/contract/domains.ts';
 import type { HostId } from '../../protocol/identity.ts';
 import { hasProxy, knowsDomains } from '../../protocol/membership/proxies.ts';
@@ -54,7 +54,7 @@ function surroundingsOf(state: State): Surroundings {
   const hosts = new Map<string, string | null>();
   for (const host of knownHosts(state)) {
     const address = listedAddress(state, host)?.address ?? '';
-    // A new host may have the address of one that is gone.
+    // A new host may have the address of a host that is gone.
     if (hosts.get(address) !== null) hosts.set(address, whyNotServing(state, host));
   }
   return { mesh: state.identity.mesh, hosts };
@@ -64,6 +64,6 @@ function whyNotServing(state: State, host: HostId): string | null {
   const [name, verdict] = [hostName(state, host), hostState(state, host)];
   if (verdict === 'failed' || verdict === 'left')
     return `${name} has ${verdict}: remove that record if it stays away`;
-  if (!knowsDomains(state, host)) return `the agent of ${name} is too old for public names: update it`;
+  if (!knowsDomains(state, host)) return `the agent of ${name} is too old for domains: update it`;
   return hasProxy(state, host) ? null : `${name} has the label shoal.ingress=false: remove that record`;
 }

@@ -16,13 +16,13 @@ export const NAME_LABEL = 'shoal.container';
 
 export type Labels = Record<string, string>;
 
-/** Whether the labels name this agent's mesh and host. Others' containers are never touched (rule C11). */
+/** Whether the labels name this agent's mesh and host. Containers of other owners are never touched (rule C11). */
 export function isOurs(owner: Owner, labels: Labels): boolean {
   const mesh = owner.mesh();
   return mesh !== null && labels[MESH_LABEL] === mesh && labels[HOST_LABEL] === owner.host;
 }
 
-/** The labels of a new container. Ours win, so that no specification can hand a container to another agent. */
+/** The labels of a new container. The agent's labels win, so that no specification can hand a container to another agent. */
 export function ownLabels(owner: Owner, mesh: string, { name, claim, labels }: ContainerPlan): Labels {
   const own = { [MESH_LABEL]: mesh, [HOST_LABEL]: owner.host, [CLAIM_LABEL]: claim, [NAME_LABEL]: name };
   return { ...labels, ...own };
@@ -32,7 +32,7 @@ export function ownLabels(owner: Owner, mesh: string, { name, claim, labels }: C
 export const areInherited = (labels: Labels, ofImage: Labels): boolean =>
   [CLAIM_LABEL, NAME_LABEL].every((label) => labels[label] === ofImage[label]);
 
-/** The containers that this one has joined; nothing if there are none. */
+/** Reads from a container's labels which other containers it has joined. */
 export const joinedOf = ({ [JOINED_LABEL]: joined }: Labels): { joined?: string } =>
   joined === undefined ? {} : { joined };
 

@@ -32,7 +32,7 @@ export function takeImage(engine: Engine, image: string, hasTrailer: boolean): E
     },
     endInput: () => {
       if (!hasTrailer || tail.isWhole()) layers.end();
-      else layers.destroy(new Error('the image was cut or damaged on its way'));
+      else layers.destroy(new Error('the image was cut or damaged in transit'));
     },
     close: () => layers.destroy(new Error('the connection broke')),
   };

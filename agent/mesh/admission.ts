@@ -1,4 +1,4 @@
-/** Greets every new connection and checks the peer's certificate. */
+/** Runs the handshake on every new connection and checks the peer's certificate. */
 import type { Connection, Stream } from '@libp2p/interface';
 import { type Budget, spend } from '../../protocol/budget.ts';
 import type { HostId, MeshId } from '../../protocol/identity.ts';
@@ -38,12 +38,12 @@ export interface Admission {
   budgets: Map<string, Budget>;
 }
 
-/** Log lines about refused peers, so that a stranger that keeps trying does not fill the disk. */
+/** Log lines about refused peers, so that a non-member that keeps trying does not fill the disk. */
 const REPORTS = { perSecond: 0.1, atOnce: 10 };
-/** Bytes that a stranger may send before it is admitted: a certificate chain and a short message. */
+/** Bytes that a peer may send before it is admitted: a certificate chain and a short message. */
 const GREETING_BYTES = 96 * 1024;
 
-/** Handles a new connection. The dialler starts the greeting; the listener closes the connection if none comes in time. */
+/** Handles a new connection. The dialler starts the handshake; the listener closes the connection if none comes in time. */
 export function welcome(admission: Admission, connection: Connection): void {
   const guest = guestOf(admission.table, connection);
   if (connection.direction === 'inbound') return;
@@ -55,7 +55,7 @@ export function welcome(admission: Admission, connection: Connection): void {
   run().catch((error) => refuse(admission, guest, error));
 }
 
-/** Handles the protocol of the greeting. */
+/** Handles the protocol of the handshake. */
 export function answerGreeting(admission: Admission, stream: Stream, connection: Connection): void {
   const guest = guestOf(admission.table, connection);
   greet(admission, guest, stream, greetAsListener).catch((error) => refuse(admission, guest, error));
@@ -67,7 +67,7 @@ async function greet(
   raw: Stream,
   role: typeof greetAsDialer,
 ): Promise<void> {
-  if (guest.greeting) throw new Error('it sent two greetings');
+  if (guest.greeting) throw new Error('it began a second handshake');
   guest.greeting = true;
   const stream = createCallStream(raw, { maxFrameBytes: GREETING_BYTES });
   const greeting: Greeting = {

@@ -1,7 +1,7 @@
 /**
- * The first stream of every connection (rule T1): both hosts show their certificate chain, and the one with the lower
- * id decides whether to use this connection. So two hosts that dial each other at once agree on one connection, and a
- * host that restarts replaces its old one.
+ * The handshake, on the first stream of every connection (rule T1): both hosts show their certificate chain, and the
+ * host with the lower id decides whether to use this connection. So two hosts that dial each other at once agree on one
+ * connection, and a host that restarts replaces its old connection.
  */
 import { decode, encode } from '../../protocol/wire/codec.ts';
 import { bytes, object, oneOf, optional, text } from '../../protocol/wire/shape.ts';
@@ -20,12 +20,12 @@ export interface Greeting {
   choose: (host: string) => boolean;
 }
 
-/** The result of a greeting. `spare`: both are members, but another connection between them is in use. */
+/** The result of a handshake. `spare`: both are members, but another connection between them is in use. */
 export type Outcome = { host: string; use: 'use' | 'spare' };
 
 type Note = { chain?: Uint8Array; refused?: string; step?: 'ok' | 'use' | 'spare' };
 
-/** Greets as the dialling side. Throws one line when either side refuses the other. */
+/** Runs the handshake as the dialling side. Throws if either side refuses the other. */
 export async function greetAsDialer(stream: CallStream, greeting: Greeting): Promise<Outcome> {
   await say(stream, { chain: greeting.ownChain });
   const peer = await judged(stream, greeting);
@@ -55,7 +55,7 @@ async function decide(stream: CallStream, greeting: Greeting, host: string): Pro
     return { host, use };
   }
   const { step } = await hear(stream);
-  if (step !== 'use' && step !== 'spare') throw new Error('the peer did not finish the greeting');
+  if (step !== 'use' && step !== 'spare') throw new Error('the peer did not finish the handshake');
   return { host, use: step };
 }
 
@@ -69,7 +69,7 @@ const noteCheck = object({
 
 async function hear(stream: CallStream): Promise<Note> {
   const message = await stream.read();
-  if (!message) throw new Error('the peer left before the greeting was over');
+  if (!message) throw new Error('the peer disconnected during the handshake');
   const note = noteCheck(decode(message), 'greeting');
   if (note.refused !== undefined) throw new Error(`the peer refused this host: ${note.refused}`);
   return note;

@@ -1,4 +1,4 @@
-/** `shoal domains [ls|set|cert|retry]`: shows the public names, and says where their certificates come from. */
+/** `shoal domains [ls|set|cert|retry]`: shows the domains, and says where their certificates come from. */
 import { resolve } from 'node:path';
 import { AUTHORITIES, type DomainSettings } from '../../protocol/contract/domains.ts';
 import { cleanName } from '../../protocol/contract/route.ts';
@@ -17,7 +17,7 @@ const list = async (context: Context): Promise<void> =>
   show(context, await context.call('GET /domains', {}), (domains) =>
     domains.length > 0
       ? domainTable(domains, context.style)
-      : 'no public names: `shoal expose SERVICE NAME` gives a service one',
+      : 'no domains: `shoal expose SERVICE NAME` gives a service one',
   );
 
 const readPem = ({ io }: Context, file: string): string => {
@@ -81,7 +81,7 @@ const retry = async (context: Context, name: string, patience: Patience): Promis
 };
 
 export const examples: CommandModule['examples'] = [
-  ['shoal domains', 'show each name: where it leads, its certificate, what is wrong'],
+  ['shoal domains', 'show each domain: where it leads, its certificate, what is wrong'],
   ['shoal domains set --authority staging', "practise with Let's Encrypt's test server"],
   ['shoal domains cert example.com chain.pem key.pem', 'use a certificate of your own'],
   ['shoal domains retry example.com', 'order again now that DNS is right'],
@@ -91,20 +91,20 @@ export const define: CommandModule['define'] = (command, act) => {
   command.helpCommand('help [command]', 'show the help of a command');
   command
     .command('ls', { isDefault: true })
-    .description('list the public names')
+    .description('list the domains')
     .action(() => act(list));
   command
     .command('set')
-    .description('change the settings for all names; without flags, show them')
-    .option('--authority <url>', 'letsencrypt, staging, or the directory of another ACME server')
-    .option('--root <file>', 'certificate by which that server is trusted')
-    .option('--email <address>', 'address that the authority may write to')
+    .description('change the settings for all domains; without flags, show them')
+    .option('--authority <url>', 'the CA: letsencrypt, staging, or the URL of an ACME directory')
+    .option('--root <file>', "root certificate for the HTTPS of that CA's server")
+    .option('--email <address>', 'contact address for the CA')
     .option('--image <image>', 'image of the proxy, with Caddy 2.6 or newer')
     .action((flags: Flags) => act((context) => set(context, flags)));
   command
     .command('cert')
-    .description('store a certificate of your own, or remove the certificate of a name')
-    .argument('<domain>', "a public name, or '*.example.com' for all names of that level")
+    .description('store a certificate of your own, or remove the certificate of a domain')
+    .argument('<domain>', "a domain, or '*.example.com' for a wildcard certificate")
     .argument('[chain]', 'file with the certificate and those of its issuers, in PEM')
     .argument('[key]', 'file with its private key (default: the same file)')
     .option('--rm', 'remove the certificate; shoal then orders a new one')
@@ -113,7 +113,7 @@ export const define: CommandModule['define'] = (command, act) => {
         act((context) => cert(context, cleanName(name), [chain, key], rm)),
     );
   withPatience(command.command('retry').description('end the pause after a failed order'))
-    .argument('<domain>', 'a public name')
+    .argument('<domain>', 'the domain whose order has failed')
     .action((name: string, patience: Patience) =>
       act((context) => retry(context, cleanName(name), patience)),
     );

@@ -1,4 +1,4 @@
-/** `shoal expose SERVICE NAME...`: gives a service public names, and waits until they are served. */
+/** `shoal expose SERVICE NAME...`: gives a service domains, and waits until they are served. */
 import { isWildcard, type Route, readRoutes, routeText } from '../../protocol/contract/route.ts';
 import type { Context } from '../context.ts';
 import { untilServed } from '../domains/wait.ts';
@@ -14,7 +14,7 @@ const routesIn = (words: readonly string[]): Route[] => {
   return routes;
 };
 
-/** Flags count for the names that do not say it themselves. */
+/** Applies the flags to a route. A port or path in the route itself wins. */
 const withFlags = (route: Route, { port, path = '', http = false, www }: Options): Route[] => {
   const isPlain = route.isPlain || http;
   if (route.redirect !== null) return [{ ...route, isPlain }];
@@ -22,12 +22,12 @@ const withFlags = (route: Route, { port, path = '', http = false, www }: Options
     `${route.name}${port === undefined ? '' : `:${port}`}/${path.replace(/^\//, '')}`,
   ]);
   if (!flags || more.length > 0)
-    throw new UsageError('--port and --path take one value each, without blanks');
+    throw new UsageError('--port and --path take one value each, without spaces');
   const own = { ...route, isPlain, port: route.port ?? flags.port, path: route.path || flags.path };
   if (!www) return [own];
   if (isWildcard(own.name) || own.name.startsWith('www.'))
     throw new UsageError(
-      `--www puts www. before a name, which does not suit ${own.name}: write 'FROM -> TO' for other redirects`,
+      `--www puts www. before a domain, which does not suit ${own.name}: write 'FROM -> TO' for other redirects`,
     );
   return [own, { name: `www.${own.name}`, path: '', port: null, isPlain, redirect: own.name }];
 };
@@ -51,10 +51,10 @@ const expose = async (
 };
 
 export const examples: CommandModule['examples'] = [
-  ['shoal expose shop_web shop.example.com', 'serve the name with HTTPS on every host'],
+  ['shoal expose shop_web shop.example.com', 'serve the domain with HTTPS on every host'],
   ['shoal expose shop_web example.com --www', 'also send visitors of www.example.com there'],
   ['shoal expose shop_api example.com:3000/api', 'lead one path to port 3000 of the containers'],
-  ['shoal expose wiki_web http://wiki.lan', 'serve a name without HTTPS'],
+  ['shoal expose wiki_web http://wiki.lan', 'serve a domain without HTTPS'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {

@@ -31,9 +31,9 @@ export const COMMANDS = {
   rollback: { summary: "take back a service's last change", load: () => import('./rollback.ts') },
   history: { summary: 'list the versions that a service can go back to', load: () => import('./history.ts') },
   rm: { summary: 'remove services or a whole stack', load: () => import('./rm.ts') },
-  expose: { summary: 'give a service a public name with HTTPS', load: () => import('./expose.ts') },
-  unexpose: { summary: 'take a public name away', load: () => import('./unexpose.ts') },
-  domains: { summary: 'show the public names and their certificates', load: () => import('./domains.ts') },
+  expose: { summary: 'give a service a domain with HTTPS', load: () => import('./expose.ts') },
+  unexpose: { summary: 'remove a domain from its service', load: () => import('./unexpose.ts') },
+  domains: { summary: 'show the domains and their certificates', load: () => import('./domains.ts') },
   volume: {
     summary: 'list, choose or delete the data of services',
     load: () => import('./volume.ts'),
@@ -56,7 +56,7 @@ export const COMMANDS = {
   events: { summary: 'show what happened in the mesh, and why', load: () => import('./events.ts') },
   why: { summary: 'explain where tasks run, or why they do not', load: () => import('./why.ts') },
   dns: { summary: "ask the mesh's DNS", load: () => import('./dns.ts') },
-  doctor: { summary: 'check the network, ports and public names', load: () => import('./doctor.ts') },
+  doctor: { summary: 'check the network, ports and domains', load: () => import('./doctor.ts') },
   backup: {
     heading: 'This host and this program:',
     summary: 'write the state of the mesh to a file',

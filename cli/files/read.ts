@@ -52,7 +52,8 @@ const nextLine = async (lines: Interface): Promise<string> => {
 };
 
 export const ask = async ({ io }: Context, question: string): Promise<string> => {
-  if (!io.stdin?.isTTY) throw new UsageError(`${question}: nobody can answer here; give it as an option`);
+  if (!io.stdin?.isTTY)
+    throw new UsageError(`${question}: cannot prompt without a terminal; give it as an option`);
   io.stderr.write(`${question}: `);
   return (await nextLine(createInterface({ input: io.stdin }))).trim();
 };
@@ -60,7 +61,7 @@ export const ask = async ({ io }: Context, question: string): Promise<string> =>
 /** Asks without showing what is typed. */
 export const askHidden = async ({ io }: Context, question: string): Promise<string> => {
   if (!io.stdin?.isTTY)
-    throw new UsageError(`${question}: nobody can answer here; give it on standard input`);
+    throw new UsageError(`${question}: cannot prompt without a terminal; give it on standard input`);
   const silent = new Writable({ write: (_chunk, _encoding, done) => done() });
   const lines = createInterface({ input: io.stdin, output: silent, terminal: true });
   io.stderr.write(`${question}: `);

@@ -13,7 +13,7 @@ import { nameTaken, STALE } from '../swarm/objects.ts';
 import { deploy } from './deploy.ts';
 import { settlePorts } from './ports.ts';
 
-/** The service that a client has read; `new`: none may have the name. */
+/** The service that a client has read; `new`: no service may have the name. */
 export type Edit = 'new' | { id: string; version: number; isRollback: boolean };
 
 export function editService(
@@ -61,7 +61,7 @@ function withPortNumbers(state: State, spec: ServiceSpec, held: ServiceSpec | un
 
 const portNotes = (state: State, spec: ServiceSpec): string[] =>
   sharedPortsOf(settlePorts(state, spec)).length < sharedPortsOf(spec).length
-    ? [`${spec.Name} is not on the flat network, so its ports open only on the hosts that run its tasks`]
+    ? [`${spec.Name} is not on the overlay network, so its ports open only on the hosts that run its tasks`]
     : [];
 
 const volumeNotes = ({ Name, TaskTemplate }: ServiceSpec): string[] =>

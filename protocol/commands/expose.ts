@@ -1,4 +1,4 @@
-/** Gives services public names and takes them away. Refuses a name that another service has (rule E4). */
+/** Adds domains to services and removes them. Refuses a domain that another service has (rule E4). */
 import { type Failure, failure } from '../contract/errors.ts';
 import {
   DEFAULT_PORT_LABEL,
@@ -34,7 +34,7 @@ const withLabel = (spec: ServiceSpec, label: string): ServiceSpec => ({
   Labels: { ...spec.Labels, [EXPOSED_LABEL]: label },
 });
 
-/** Keeps the names of `shoal expose` in a specification that comes from a file. */
+/** Keeps the domains of `shoal expose` in a specification that comes from a file. */
 export function withExposed(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
   const label = held.Labels?.[EXPOSED_LABEL];
   return label === undefined ? given : withLabel(given, label);
@@ -78,7 +78,7 @@ export function expose(
   if ('why' in checkStored(spec))
     return failure(
       'BAD_REQUEST',
-      `the names of ${service.name} would have over 4096 letters together: use a wildcard`,
+      `the domains of ${service.name} would have over 4096 characters together: use a wildcard`,
     );
   const refusal = refuseNames(state, [spec]);
   if (refusal) return refusal;
@@ -86,7 +86,7 @@ export function expose(
   return { service: service.name, routes: routes.map(routeText) };
 }
 
-/** A name without a path stands for all its paths, and for the redirects to it. */
+/** A domain without a path stands for all its paths, and for the redirects to it. */
 const covers = (named: Route, route: Route): boolean =>
   named.path === '' ? [route.name, route.redirect].includes(named.name) : routeKey(named) === routeKey(route);
 
@@ -98,7 +98,7 @@ export function unexpose(state: State, named: Route[]): { removed: string[] } | 
     const holder = services.find(({ spec }) => writtenRoutes(spec).some(isCovered));
     if (holder) return inFile(one, holder);
     const known = domainsOf(state).flatMap(({ routes }) => routes.map(routeKey));
-    return notFound('public name', routeKey(one), new Set(known));
+    return notFound('domain', routeKey(one), new Set(known));
   }
   const removed = services.flatMap(({ id, spec }) => {
     const { gone = [], kept = [] } = Object.groupBy(exposedRoutes(spec), (route) =>
@@ -110,7 +110,7 @@ export function unexpose(state: State, named: Route[]): { removed: string[] } | 
   return { removed };
 }
 
-/** Returns why these specifications cannot have their names, or null. `pruned`: a stack whose other services are about to end. */
+/** Returns why these specifications cannot have their domains, or null. `pruned`: a stack whose other services are about to end. */
 export function refuseNames(
   state: State,
   specs: readonly ServiceSpec[],
@@ -135,10 +135,10 @@ function labelFault(spec: ServiceSpec): string | null {
     const twice = routes.find((one) =>
       routes.some((other) => routeKey(one) === routeKey(other) && routeText(one) !== routeText(other)),
     );
-    if (twice) return `${routeKey(twice)} is given twice, in different ways: keep one`;
+    if (twice) return `${routeKey(twice)} is given twice, with different settings: keep one`;
   }
   if (!hasNoNetwork(spec) || routesOf(spec).length === 0) return null;
-  return 'no request can reach it with network_mode: none; remove that, or its public names';
+  return 'no request can reach it with network_mode: none; remove that, or its domains';
 }
 
 function takenName(spec: ServiceSpec, all: readonly ServiceSpec[]): string | null {
@@ -149,7 +149,7 @@ function takenName(spec: ServiceSpec, all: readonly ServiceSpec[]): string | nul
       if (!route) continue;
       return routeKey(route) === routeKey(held)
         ? `${routeKey(route)} belongs to service ${holder.Name}: take it away there first, or choose another name or path`
-        : `service ${holder.Name} has ${route.name} ${held.isPlain ? 'without' : 'with'} HTTPS: give all paths of a name in the same way`;
+        : `service ${holder.Name} has ${route.name} ${held.isPlain ? 'without' : 'with'} HTTPS: use HTTPS for all paths of a domain, or for none`;
     }
   return null;
 }
@@ -159,14 +159,14 @@ const proxyPortOf = (spec: ServiceSpec): number | undefined =>
     ({ PublishedPort, Protocol }) => PublishedPort === 443 || (PublishedPort === 80 && Protocol !== 'udp'),
   )?.PublishedPort;
 
-/** The proxies need ports 80 and 443, so no service can have them on every host while there are public names. */
+/** The proxies need ports 80 and 443, so no service can have them on every host while there are domains. */
 function takenPort(spec: ServiceSpec, all: readonly ServiceSpec[]): string | null {
   const port = proxyPortOf(spec);
   const [named] = port === undefined ? [] : all.flatMap(routesOf);
   if (named)
-    return `port ${port} is needed for public names such as ${named.name}: remove it from \`ports\`, since a name needs no published port`;
+    return `port ${port} is needed for domains such as ${named.name}: remove it from \`ports\`, since a domain needs no published port`;
   const holder = routesOf(spec).length > 0 && all.find((one) => proxyPortOf(one) !== undefined);
   return holder
-    ? `public names need port ${proxyPortOf(holder)}, which belongs to service ${holder.Name}: deploy that with another port first`
+    ? `domains need port ${proxyPortOf(holder)}, which belongs to service ${holder.Name}: deploy that with another port first`
     : null;
 }

@@ -18,7 +18,7 @@ import { foldersReadBy, usersOf, volumesOf } from '../volumes/of-slot.ts';
 /** Volumes that move together, since their tasks need all of them. */
 interface Move {
   volumes: string[];
-  /** those with files to copy */
+  /** the volumes that have files to copy */
   filled: string[];
 }
 
@@ -34,7 +34,7 @@ export function planMove(state: State, volume: string, to: HostId): Move | Failu
   const volumes = [...new Set([volume, ...users.flatMap(({ names }) => names)])];
   const folder = volumes.find(isFolder);
   if (folder !== undefined)
-    return failure('BAD_REQUEST', `${volume} cannot move: folder ${folder} belongs to its host`);
+    return failure('BAD_REQUEST', `${volume} cannot move: bind mount ${folder} belongs to its host`);
   const stray = volumes.find((name) => homeOf(state, name) !== self);
   if (stray !== undefined)
     return failure('BAD_REQUEST', `the data of ${stray} is not on ${hostName(state, self)}`);
@@ -67,7 +67,7 @@ interface User {
   names: string[];
 }
 
-/** The tasks that have this volume, or another one of such a task. */
+/** Returns the tasks that use this volume, and all tasks that share volumes with them, directly or not. */
 function usersWith(state: State, volume: string): User[] {
   const found = new Map<Slot, User>();
   const names = new Set([volume]);
@@ -86,8 +86,8 @@ function usersWith(state: State, volume: string): User[] {
 }
 
 /**
- * The host with the data decides this alone, after its tasks have ended and the other host has all files. So one whole copy is the
- * home at any time, whatever breaks off (rule D14).
+ * The host with the data alone decides on the move, after its tasks have ended and the target has all files. So the home is always
+ * a complete copy, even if the move is interrupted (rule D14).
  */
 export function moveVolumes(state: State, volumes: readonly string[], to: HostId): Failure | null {
   const stray = volumes.find((name) => homeOf(state, name) !== state.self);

@@ -1,5 +1,5 @@
 /**
- * Commands that wait until neighbours have confirmed their rows (rule R9), and the reason why a read-only host takes none.
+ * Commands that wait until neighbours have confirmed their rows (rule R9), and the reason why a read-only host refuses commands.
  */
 import { type Failure, failure } from '../contract/errors.ts';
 import type { HostId } from '../identity.ts';
@@ -25,4 +25,4 @@ export interface CommandsState {
 export const createCommands = (): CommandsState => ({ pending: new Map(), readOnly: null });
 
 export const readOnlyRefusal = ({ readOnly }: CommandsState): Failure =>
-  failure('READ_ONLY', `this host cannot store anything: ${readOnly}; it is read-only until that is mended`);
+  failure('READ_ONLY', `this host cannot store anything: ${readOnly}; it is read-only until that is fixed`);

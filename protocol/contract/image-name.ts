@@ -58,7 +58,7 @@ function tagFault(name: string, tag: string): string | null {
   if (tag === '') return `there is no tag behind ':': write '${name}' or '${name}:TAG'`;
   if (tag.includes(':')) return `there is more than one tag: write '${name}:${tag.split(':')[0] || 'TAG'}'`;
   if (TAG.test(tag)) return null;
-  return `'${tag}' is no tag: use at most 128 letters, digits, '_', '.' and '-', the first no '.' or '-'`;
+  return `'${tag}' is no tag: use at most 128 characters (letters, digits, '_', '.' and '-'), and do not begin with '.' or '-'`;
 }
 
 function nameFault(name: string): string | null {
@@ -78,5 +78,5 @@ function nameFault(name: string): string | null {
     const small = path.toLowerCase();
     return `capital letters are not allowed: write '${host === null ? small : `${host}/${small}`}'`;
   }
-  return `'${wrong}' is no name: use small letters and digits, with '.', '_', '__' or '-' between them`;
+  return `'${wrong}' is no name: use lowercase letters and digits, with '.', '_', '__' or '-' between them`;
 }

@@ -1,4 +1,4 @@
-/** Reads and writes routes: the public names of a service, as its labels hold them. */
+/** Reads and writes routes: the domains of a service, as its labels hold them. */
 
 /** label of a service or its containers with routes, separated by commas */
 export const HOST_LABEL = 'shoal.host';
@@ -33,10 +33,10 @@ export const isWildcard = (name: string): boolean => name.startsWith('*.');
 /** The form in which names are compared. */
 export const cleanName = (written: string): string => written.trim().toLowerCase().replace(/\.$/, '');
 
-/** Returns why this is no public name, or null. */
+/** Returns why the name is not a valid domain, or null. */
 export function nameFault(name: string): string | null {
   if (DOMAIN_NAME.test(name)) return null;
-  if (/[^\0-~]/.test(name)) return 'write the name as DNS has it, with xn-- for letters beyond a to z';
+  if (/[^\0-~]/.test(name)) return 'write the name as DNS has it, with xn-- for non-ASCII characters';
   if (/^[\d.]+$/.test(name)) return 'write a name, not an address: `ports` opens a service at addresses';
   return 'write a name such as shop.example.com';
 }
@@ -54,13 +54,16 @@ function readRoute(written: string): Route | { why: string } {
   if (fault !== null) return refused(fault);
   if (port !== undefined && !isPortText(port))
     return refused('after the colon write the port of the container, 1 to 65535');
-  if (!PATH.test(path)) return refused('write a path such as /api/v1, with at most 200 letters and digits');
+  if (!PATH.test(path))
+    return refused(
+      'write a path such as /api/v1, with at most 200 characters: letters, digits and . _ ~ @ + = -',
+    );
   if (redirect !== null && (more.length > 0 || port || path || redirect === name || isWildcard(redirect)))
     return refused('write a redirect with two names, such as www.example.com -> example.com');
   return { name, path, port: port ? Number(port) : null, isPlain: scheme.toLowerCase() === 'http', redirect };
 }
 
-/** Reads routes that commas, blanks or new lines separate. */
+/** Reads routes that commas, spaces or new lines separate. */
 export function readRoutes(text: string): Route[] | { why: string } {
   const words = text
     .replace(/\s+/g, ' ')

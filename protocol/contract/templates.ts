@@ -44,12 +44,12 @@ const templatesIn = (text: string): string[] =>
 
 export const hasTemplate = (text: string): boolean => text.includes('{{') && templatesIn(text).length > 0;
 
-/** Returns one line about a template that stands for nothing; undefined: all can be filled in. */
+/** Returns one line about an unknown template; undefined if all templates can be filled in. */
 export function templateFault(text: string): string | undefined {
   const wrong = templatesIn(text).find((expression) => readForm(expression) === undefined);
   if (wrong === undefined) return undefined;
   const known = [...Object.keys(FORMS), 'index .Service.Labels "NAME"'].map((form) => `{{${form}}}`);
-  return `{{${wrong}}} stands for nothing; write one of ${known.join(', ')}`;
+  return `{{${wrong}}} is not a known template; write one of ${known.join(', ')}`;
 }
 
 export const fillTemplates = (text: string, facts: TaskFacts): string =>
@@ -59,11 +59,11 @@ export const fillTemplates = (text: string, facts: TaskFacts): string =>
 
 const SLOT = /\{\{-?\s*\.Task\.Slot\s*-?\}\}/g;
 
-/** Fills the number of the replica into the name of a volume or folder. */
+/** Fills the number of the replica into the name of a volume or bind mount. */
 export const withSlot = (text: string, slot: string): string => text.replace(SLOT, slot);
 
-/** Names of volumes must not change while the task lives, or it would lose its data. */
+/** Names of volumes must not change while the task lives, or the task would lose its data. */
 export const mountFault = (source: string): string | undefined =>
   hasTemplate(withSlot(source, '1'))
-    ? 'the name of a volume or folder can have {{.Task.Slot}} and no other template: its data would be lost with a new name'
+    ? 'the name of a volume or bind mount can have {{.Task.Slot}} and no other template: its data would be lost with a new name'
     : undefined;

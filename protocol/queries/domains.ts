@@ -1,4 +1,4 @@
-/** Describes the public names as far as the rows tell. The agent adds what proxies and DNS answer. */
+/** Describes the domains as far as the rows tell. The agent adds what proxies and DNS answer. */
 import type { CertificateInfo, DomainInfo } from '../contract/domains.ts';
 import { isWildcard } from '../contract/route.ts';
 import { type Certificate, certificateOf } from '../domains/documents.ts';
@@ -10,11 +10,11 @@ import type { State } from '../state.ts';
 import { LAST_DATE_MS, type Millis } from '../time.ts';
 import { serviceInfo } from './services.ts';
 
-/** An operator's own certificate counts as a fault this long before its end. */
+/** An operator's own certificate counts as a fault this long before it expires. */
 const WARN_MS = 14 * 24 * 3_600_000;
 
 interface KnownDomain extends Omit<DomainInfo, 'state' | 'hosts' | 'addresses'> {
-  /** the name has no valid certificate, and none is to be expected soon */
+  /** the domain has no valid certificate, and none is to be expected soon */
   isStuck: boolean;
 }
 
@@ -67,7 +67,7 @@ function routeFaults(state: State, route: ServiceRoute): string[] {
   const { service, port, redirect } = route;
   if (redirect !== null || tasksOf(state, route) > 0) return [];
   return serviceInfo(state, service).running > 0 && !backendOf(state, service.id, port)?.isFlat
-    ? [`the tasks of ${service.name} are not on the flat network: publish their port ${port}`]
+    ? [`the tasks of ${service.name} are not on the overlay network: publish their port ${port}`]
     : [`no task of ${service.name} takes requests: \`shoal ps ${service.name}\` says why`];
 }
 

@@ -69,7 +69,7 @@ const WORDS: { [K in Reason['kind']]: (reason: ReasonOf<K>, names: Names) => str
   'ended-unsaid': () => 'ended while the disk was full',
   'awaits-end': () => 'waits until the old task has ended',
   'not-healthy-yet': () => 'started, not healthy yet',
-  adopted: () => 'found running, though nothing was known of it',
+  adopted: () => 'adopted: its container was already running, but the agent had no record of it',
   offered: ({ to }, { host }) => `moves to ${host(to)} to even out the hosts`,
 };
 

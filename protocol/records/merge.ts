@@ -19,11 +19,11 @@ import {
 } from './table.ts';
 
 type MergeResult =
-  /** the row is held now; `dropped` rows, which it replaced or voided, no longer are */
+  /** the row is stored now; `dropped` lists the rows that it replaced or voided */
   | { outcome: 'held'; dropped: Row[] }
-  /** an equal or newer row is held already */
+  /** an equal or newer row is stored already */
   | { outcome: 'known' }
-  /** rows held here void it; an older row with its key is dropped too */
+  /** stored rows void the row; an older row with its key is dropped too */
   | { outcome: 'void'; dropped: Row[] }
   | { outcome: 'refused'; why: string };
 
@@ -49,7 +49,7 @@ export function compareRows(a: Row, b: Row): number {
 }
 
 /**
- * Holds a row that must not be read yet. It counts in the digest, so that repair does not fetch
+ * Stores a row that must not be read yet. The row counts in the digest, so that repair does not fetch
  * it again and again (rule R13).
  */
 export function setAside(table: Table, row: Row): boolean {
@@ -75,7 +75,7 @@ export function takeAside(table: Table, key: RowKey): Row | undefined {
 type Parsed = { body: unknown } | { why: string };
 
 /**
- * The body of a row of an unknown kind. It is empty even if this code could read it, as for hosts of
+ * The body of a row of an unknown kind. The body is empty even if this code could read it, as for hosts of
  * older versions in the simulator.
  */
 const UNKNOWN_BODY: Parsed = { body: {} };
@@ -94,7 +94,8 @@ function parseBody(row: Row): Parsed {
 
 function readBody(row: Row, name: Kind): Parsed {
   const kind: RecordKind<unknown> = KINDS[name];
-  if (!kind.mayWrite(row.id, row.group, row.origin)) return { why: 'its origin may not write such rows' };
+  if (!kind.mayWrite(row.id, row.group, row.origin))
+    return { why: 'the host that signed this row has no right to write it' };
   try {
     return { body: kind.parse(decode(row.body), '') };
   } catch (error) {
@@ -104,7 +105,7 @@ function readBody(row: Row, name: Kind): Parsed {
 
 function isVoid(table: Table, entry: Entry): boolean {
   const kind = kindOf(entry.row.kind);
-  // Rows of unknown kinds are only kept and passed on. Whether they end with their host is not known here.
+  // Rows of unknown kinds are only kept and passed on. This version cannot know whether such rows end with their host.
   if (!kind) return false;
   if (kind.writer === 'owner' && !kind.outlivesOrigin && isOfEndedEpoch(table, entry.row)) return true;
   return kind.isVoid?.(entry, table) ?? false;
@@ -142,7 +143,7 @@ function dropVoided(table: Table, entry: Entry): Row[] {
 }
 
 /**
- * Notes a higher epoch, which begins with a new row of the host's certificate and in no other way. That row is held and
+ * Notes a higher epoch, which only a new row of the host's certificate can begin. That row is stored and
  * repaired everywhere, so all hosts void the same older rows.
  */
 function noteEpoch(table: Table, row: Row): boolean {

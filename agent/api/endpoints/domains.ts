@@ -1,4 +1,4 @@
-/** Endpoints for public names, their certificates and settings. No answer holds a key. */
+/** Endpoints for domains, their certificates and settings. No answer contains a key. */
 import { z } from 'zod';
 import { imageFault } from '../../../protocol/contract/image-name.ts';
 import { cleanName, nameFault, type Route, readRoutes } from '../../../protocol/contract/route.ts';
@@ -13,7 +13,7 @@ import { ApiError, command, type Handlers, memberOf, type Request, read } from '
 
 const pem = z
   .string()
-  .max(50_000, 'the file has over 50,000 letters: leave out the certificates that are not needed');
+  .max(50_000, 'the file has over 50,000 characters: leave out the certificates that are not needed');
 const routesBody = z.strictObject({ routes: z.string().max(4_096) });
 const certificateBody = z.strictObject({ chain: pem, key: pem });
 const settingsBody = z.strictObject({
@@ -40,7 +40,7 @@ function nameIn({ params }: Request): string {
   return name;
 }
 
-/** Answers with the line that a check throws. */
+/** Turns the error of a check into a bad request. */
 function checked<T>(check: () => T): T {
   try {
     return check();
@@ -84,7 +84,7 @@ export const domains = {
     if (fault) throw new ApiError('BAD_REQUEST', fault);
     const held = read(request, (state) => readDocument(state, 'settings'));
     const { authority = held?.authority, email = held?.email ?? null, image = held?.image } = given;
-    // The root of one authority would make every other one untrusted.
+    // Drop the stored root certificate when the CA changes: the new CA would not be trusted.
     const { root: text = authority === held?.authority ? (held?.root ?? null) : null } = given;
     const root = text === null ? null : checked(() => certificatesIn(text, 'the root').join(''));
     const answer = await command(request, storing('settings', ONLY, { authority, root, email, image }));

@@ -18,11 +18,11 @@ import { findVolumes } from '../find-volumes.ts';
 import { type Answer, ApiError, command, type Handlers, memberOf, type Request, read } from '../handler.ts';
 import { findTags } from '../tags.ts';
 
-/** The core checks each specification; this only requires at least one. */
+/** The core checks each specification; this schema only requires at least one. */
 const deployBody = z.strictObject({
   stack: z
     .string()
-    .regex(/^[a-z0-9][a-z0-9_-]*$/i, "a stack's name holds letters, digits, '-' and '_'")
+    .regex(/^[a-z0-9][a-z0-9_-]*$/i, "a stack's name may contain letters, digits, '-' and '_'")
     .optional(),
   services: z.array(z.custom<ServiceSpec>((value) => typeof value === 'object' && value !== null)).min(1),
   prune: z.boolean().optional(),

@@ -21,7 +21,7 @@ import { checkedBody } from './input.ts';
 import { availabilityCheck } from './nodes.ts';
 import { clusterOf, clusterSpec, NO_SETTINGS, only, storeSettings } from './settings.ts';
 
-/** Scripts for Swarm name an address of their host, which the agent has found by itself. One behind a router needs its flag. */
+/** Accepts an address of this host, which scripts for Swarm often pass. An address behind NAT needs `shoal agent --advertise`. */
 const ownAddress: Check<string> = (value, path) => {
   const given = text()(value, path);
   const address = isIP(given) ? given : given.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
@@ -89,14 +89,14 @@ async function init(request: DockerRequest): Promise<Reply> {
     initBody,
     NO_SETTINGS,
   );
-  // Swarm needs this to go on without its quorum. The mesh goes on anyway.
+  // Swarm needs `ForceNewCluster` after it has lost its quorum. The mesh has no quorum, so nothing changes.
   if (ForceNewCluster && host.member) return { body: host.member.identity.host };
   const id = await enter(request, () => host.init(DefaultAddrPool), Availability);
   if (Spec) await storeSettings(request, Spec, clusterOf(request).Version.Index, []);
   if (DefaultAddrPool && !look(request, meshRange))
     throw new DockerError(
       503,
-      'this node has made a swarm, but has no flat network for DefaultAddrPool: `shoal doctor` says why',
+      'this node has made a swarm, but has no overlay network for DefaultAddrPool: `shoal doctor` says why',
     );
   return { body: id };
 }

@@ -11,9 +11,9 @@ const POLL_MS = 1_000;
 /** A later try continues an order that takes longer. */
 const MOST_POLLS = 90;
 
-// The library would wait and repeat by itself, where no other host knows of it. Pauses belong into the order's row.
+// Turn off the library's own retries: other hosts would not know of them. The order's row records each pause.
 acme.axios.interceptors.response.clear();
-// The library lets every answer arrive as an error.
+// The library reports every response as an error.
 acme.axios.interceptors.response.use(null, (error) => {
   const problem = error.response ? problemIn(error.response) : new Error(error.message || error.code);
   if (problem) throw problem;
@@ -30,7 +30,7 @@ export interface Wish {
 export interface Steps {
   /** stores the address of a new order */
   onOrdered(url: string): Promise<void>;
-  /** throws if this host is no longer to go on */
+  /** throws if this host must stop working on the order */
   check(): void | Promise<void>;
 }
 
@@ -50,10 +50,10 @@ export async function obtain(wish: Wish, steps: Steps): Promise<string> {
     }
     await sleep(POLL_MS);
   }
-  throw new Error('the authority is still working on it');
+  throw new Error('the CA is still processing the order');
 }
 
-/** Finds the account of the key, or makes it. */
+/** Finds the account of the key, or creates one. */
 async function logIn({ settings: { authority, root, email }, accountKey }: Wish): Promise<acme.Client> {
   const httpsAgent = new Agent(root === null ? {} : { ca: root });
   Object.assign(acme.axios.defaults, {
@@ -80,9 +80,9 @@ async function answerChallenges(client: acme.Client, order: acme.Order): Promise
   for (const { status, challenges } of await client.getAuthorizations(order)) {
     if (status !== 'pending') continue;
     const challenge = challenges.find(({ type }) => type === 'http-01');
-    if (!challenge) throw new Refusal('it offers no challenge over HTTP');
+    if (!challenge) throw new Refusal('the CA offers no HTTP-01 challenge');
     if (challenge.status !== 'pending') continue;
-    // The authority may have finished the challenge since. The order's next status tells the outcome.
+    // The CA may have finished the challenge since. The order's next status tells the outcome.
     await client.completeChallenge(challenge).catch((error) => {
       if (!(error instanceof Refusal)) throw error;
     });

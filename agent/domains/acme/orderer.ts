@@ -30,7 +30,7 @@ export interface Orderer {
   signal: AbortSignal;
 }
 
-/** The order is no longer this host's: another one has taken over, or an operator has changed something. */
+/** The order is no longer this host's: another host has taken over, or an operator has changed something. */
 class Superseded extends Error {}
 
 /** Looks for work each second, until the signal aborts. */
@@ -64,7 +64,7 @@ async function carryOut({ loop }: Orderer, command: Command): Promise<Kept> {
   return result.kept;
 }
 
-/** Writes a document until a neighbour confirms it, if this host has any. */
+/** Writes a document until a neighbour confirms it, if this host has neighbours. */
 async function storeSafely(orderer: Orderer, write: (at: number) => Command): Promise<void> {
   for (let writes = 0; writes < MOST_WRITES; writes++) {
     const { others, of } = await carryOut(orderer, write(Date.now()));
@@ -85,7 +85,7 @@ async function accountKeyOf(orderer: Orderer): Promise<string> {
   return key;
 }
 
-/** Waits until the proxies answer challenges for the name, since the authority may ask any of them. False: none does. */
+/** Waits until the proxies answer challenges for the name, since the CA may ask any proxy. False if no proxy answers. */
 async function areProxiesReady(
   { proxies, loop, signal }: Orderer,
   name: string,
@@ -100,7 +100,7 @@ async function areProxiesReady(
   }
 }
 
-/** The order with one more try. Only the account that made an order can continue it. */
+/** Returns the order with one more try. Only the account that made an order can continue it. */
 function begun(held: Order | null, authority: string, account: string): Order {
   const first = { key: newKey(), url: null, tries: 0, refusals: 0, breaks: 0, at: 0, limitedUntil: 0 };
   const order = held ?? first;
@@ -111,11 +111,11 @@ function begun(held: Order | null, authority: string, account: string): Order {
 function failed(order: Order, error: unknown): Order {
   const words = oneLineOf(error);
   if (error instanceof Refusal) {
-    const fault = { text: `the authority refused: ${words}`, isRefusal: true };
+    const fault = { text: `the CA refused: ${words}`, isRefusal: true };
     return { ...order, url: null, refusals: order.refusals + 1, fault };
   }
   if (error instanceof RateLimit) {
-    const fault = { text: `the authority asks for a pause: ${words}`, isRefusal: false };
+    const fault = { text: `the CA asks to retry later: ${words}`, isRefusal: false };
     return { ...order, limitedUntil: error.until, fault };
   }
   const fault = {

@@ -1,4 +1,4 @@
-/** Keeps the proxy of this host at the core's plan. The proxy runs while the mesh has public names, also when the agent is away. */
+/** Keeps the proxy of this host at the core's plan. The proxy runs while the mesh has domains, also when the agent is away. */
 
 import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -13,11 +13,11 @@ import { appsOf } from './config.ts';
 import { type Place, removeCaddy, runningImage, startCaddy } from './container.ts';
 import { imageFetcher } from './image.ts';
 
-/** A change of the rows arrives at the proxy within this time. The first name of a mesh may take a second. */
+/** A change of the rows arrives at the proxy within this time. The first domain of a mesh may take a second. */
 const LOOK_MS = 250;
 /** Caddy is asked this often whether it still runs. */
 const CHECK_MS = 2_000;
-/** A Caddy that runs is replaced after so many questions without an answer. A single one may fail for reasons of the agent. */
+/** A running Caddy is replaced after this many unanswered requests. A single request may fail because of the agent. */
 const MOST_SILENCES = 5;
 
 export interface ProxyStatus {
@@ -25,7 +25,7 @@ export interface ProxyStatus {
   fault: string | null;
   /** account whose challenges the proxy answers */
   thumbprint: string | null;
-  /** names that Caddy has; `isServed`: false while a name lacks its certificate */
+  /** domains that Caddy has; `isServed`: false while a domain lacks its certificate */
   sites: { name: string; isServed: boolean }[];
 }
 
@@ -44,9 +44,9 @@ interface Keeper {
   loaded: ProxyPlan | null;
   /** image of the container that runs; undefined: not asked yet */
   image: string | null | undefined;
-  /** questions in a row that the admin API has not answered */
+  /** requests in a row that the admin API has not answered */
   silences: number;
-  /** true once an image is on this host; throws why it does not come */
+  /** true once an image is on this host; throws if the pull has failed */
   isReady(image: string): Promise<boolean>;
 }
 
@@ -71,7 +71,7 @@ export function openProxy(read: Loop['read'], place: Place | null, mesh: string,
         throw new Error('a proxy needs a Docker engine on the machine of its agent');
       fault = null;
     } catch (error) {
-      if (oneLineOf(error) !== fault) log('warn', `proxy for public names: ${oneLineOf(error)}`);
+      if (oneLineOf(error) !== fault) log('warn', `proxy for domains: ${oneLineOf(error)}`);
       fault = oneLineOf(error);
     }
   };
@@ -111,7 +111,7 @@ export function openProxy(read: Loop['read'], place: Place | null, mesh: string,
   };
 }
 
-/** Caddy would refuse the configuration of all names for one damaged certificate. */
+/** Caddy would refuse the configuration of all domains for one damaged certificate. */
 const withUsableCertificates = (plan: ProxyPlan): ProxyPlan => ({
   ...plan,
   sites: plan.sites.map((site) =>
@@ -130,7 +130,7 @@ async function bring(keeper: Keeper, plan: ProxyPlan): Promise<void> {
   keeper.silences = id === null ? keeper.silences + 1 : 0;
   if (id === null && keeper.silences < MOST_SILENCES && (await runningImage(place)) !== null) return;
   if (id === null) keeper.loaded = null;
-  // A Caddy that runs gets the plan first: a new image may take long, or never come.
+  // Configure the running Caddy first: the pull of a new image may take long, or fail.
   else await configure(keeper, plan, id);
   keeper.image = id === null ? null : (keeper.image ?? (await runningImage(place)));
   if (keeper.image === plan.image || !(await keeper.isReady(plan.image))) return;

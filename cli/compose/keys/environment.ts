@@ -10,7 +10,7 @@ const refuseBlanks = (value: Value, scope: Scope): void => {
   if (value.kind !== 'list') return;
   for (const [index, item] of value.items.entries()) {
     if (item.kind === 'scalar' && /^[^=]*\s=/.test(item.text))
-      reject(item, within(scope, index), 'expected KEY=VALUE without a blank before the =');
+      reject(item, within(scope, index), 'expected KEY=VALUE without a space before the =');
   }
 };
 

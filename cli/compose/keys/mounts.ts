@@ -1,4 +1,4 @@
-/** Reads `volumes` and `tmpfs` of a service: named volumes, folders and files of the host, and folders in its memory. */
+/** Reads `volumes` and `tmpfs` of a service: named volumes, bind mounts and tmpfs mounts. */
 import { PROPAGATIONS } from '../../../protocol/contract/folder.ts';
 import { VOLUME_NAME } from '../../../protocol/contract/spec.ts';
 import type { MountDraft, ServiceDraft } from '../draft.ts';
@@ -27,7 +27,7 @@ const isPropagation = (word: string): boolean => PROPAGATIONS.some((known) => kn
 
 const isPath = (source: string): boolean => /^[./~]/.test(source);
 
-/** Docker's options for the words after the path, or the first word that is none. */
+/** Returns Docker's options for the words after the path, or the first unknown word. */
 const shortOptions = (type: 'volume' | 'bind', words: string[]): object | string | undefined => {
   const special = words.filter((word) => !FREE.has(word));
   const unknown = special.find((word) => (type === 'bind' ? !isPropagation(word) : word !== 'nocopy'));
@@ -61,7 +61,7 @@ const readShort = (value: Value, scope: Scope): MountDraft | undefined => {
   };
 };
 
-const NOUNS = { volume: 'volume', bind: 'folder' };
+const NOUNS = { volume: 'volume', bind: 'bind mount' };
 
 export const MOUNTED_VOLUME_KEYS: Keys<{ NoCopy?: boolean; Subpath?: string }> = {
   labels: noEffect('write them below volumes of the file'),
@@ -115,13 +115,13 @@ const TYPES = ['volume', 'bind', 'tmpfs'] as const;
 
 /** Returns one line about a wrong source of a mount, or undefined. */
 const sourceFault = (type: MountDraft['type'], source: string | undefined): string | undefined => {
-  if (type === 'tmpfs') return source === undefined ? undefined : 'remove source: memory begins empty';
+  if (type === 'tmpfs') return source === undefined ? undefined : 'remove source: a tmpfs mount has none';
   if (type === 'bind') {
     const isFolder = source !== undefined && isPath(source);
     return isFolder ? undefined : 'expected source, a path that begins with /, ./ or ~/';
   }
   if (source === undefined) return ANONYMOUS;
-  if (isPath(source)) return `'${source}' is a folder: write type: bind`;
+  if (isPath(source)) return `'${source}' is a path on the host: write type: bind`;
   return VOLUME_NAME.test(source) ? undefined : `'${source}' is no name of a volume`;
 };
 
@@ -162,7 +162,7 @@ export const SERVICE_VOLUMES: Key<ServiceDraft> = field('volumes', (value, scope
   });
 });
 
-/** The options that Docker allows for memory. */
+/** The options that Docker allows for a tmpfs mount. */
 const MEMORY_WORD =
   /^(?:defaults|r[ow]|(?:no)?(?:suid|dev|exec|atime|diratime|relatime|strictatime)|a?sync|dirsync|(?:size|mode|uid|gid|nr_inodes|nr_blocks|mpol)=[^=]+)$/;
 

@@ -51,7 +51,7 @@ export const TOP_KEYS: Keys<ProjectDraft> = {
   // `load.ts` has used the name already, since variables may ask for it.
   name: honoured((value, _, scope) => {
     const parse = (text: string): string | undefined => (STACK_NAME.test(text) ? text : undefined);
-    readParsed(value, scope, 'a name of small letters, digits, - and _', parse);
+    readParsed(value, scope, 'a name of lowercase letters, digits, - and _', parse);
   }),
   services: honoured(readServices),
   // `merge/include.ts` has read these files already.

@@ -18,7 +18,7 @@ const take = (reader: Reader, pattern: RegExp): RegExpExecArray | null => {
 
 const BETWEEN = /(?:\s|#.*)*/y;
 const KEY = /(?:export[^\S\n]+)?([^=:\n]*)([=:]?)[^\S\n]*/y;
-const RULES = 'a KEY has no blanks, and a value of several lines needs quotes';
+const RULES = 'a KEY has no spaces, and a value of several lines needs quotes';
 const VALID_NAME = /^[\p{L}\p{N}_.[\]-]+$/u;
 const QUOTED = /"((?:[^"\\]|\\[\s\S])*)"|'((?:[^'\\]|\\[\s\S])*)'/y;
 const REST = /[^\n]*/y;
@@ -113,7 +113,7 @@ export const parseRaw = (file: string, text: string, outer: Lookup, report: Repo
     const value = equals < 0 ? outer(name) : line.slice(equals + 1);
     if (name === '' || /\s/.test(name)) {
       const at = { file, line: index + 1, column: written.length - line.length + 1 };
-      problem(report, at, '', 'expected KEY=VALUE, without blanks in KEY');
+      problem(report, at, '', 'expected KEY=VALUE, without spaces in KEY');
     } else if (value !== undefined) values.set(name, value);
   }
   return values;

@@ -13,7 +13,7 @@ const withoutValue = (text: string): string => text.replace(/([:=]).+$/, '$1…'
 /** The parser's message without the excerpt of the file. */
 const firstLine = (message: string): string => message.split(/ at line \d+|\n/)[0]!;
 
-/** Blanks that YAML takes for letters. They come from text that was copied from web pages. */
+/** Unicode spaces that YAML does not treat as white space. They come from text that was copied from web pages. */
 const OTHER_BLANK = /[\u00a0\u2000-\u200b\u202f\u3000]/;
 
 export const yamlFault = ({ code, pos, message }: YAMLParseError, source: string): string => {
@@ -21,7 +21,7 @@ export const yamlFault = ({ code, pos, message }: YAMLParseError, source: string
   const found = withoutValue(line);
   const blank = OTHER_BLANK.exec(line)?.index;
   if (blank !== undefined)
-    return `after '${withoutValue(line.slice(0, blank))}' stands a blank of a web page, which YAML does not know; type it anew`;
+    return `'${withoutValue(line.slice(0, blank))}' is followed by a non-breaking or other Unicode space; replace it with a plain space`;
   switch (code) {
     case 'DUPLICATE_KEY':
       return `'${found.split(':')[0]}' is written twice here; keep one`;

@@ -41,7 +41,7 @@ export const checkService = (
   const { at, build, pullPolicy } = draft;
   const full = `${stack}_${name}`;
   if (full.length > NAME_MAX)
-    problem(report, at, key, `'${full}' is longer than ${NAME_MAX} letters; shorten it`);
+    problem(report, at, key, `'${full}' is longer than ${NAME_MAX} characters; shorten it`);
   for (const twice of contradictions(draft))
     problem(report, at, `${key}.${twice}`, 'deploy has another value; keep one');
   if (pullPolicy === 'build' && !build)

@@ -1,4 +1,4 @@
-/** Resolves the paths of folders that services mount, and says what binds services to hosts. */
+/** Resolves the paths of bind mounts, and notes which mounts tie services to hosts. */
 import { join, resolve } from 'node:path';
 import { isSystemPath } from '../../../protocol/contract/folder.ts';
 import type { MountDraft, ProjectDraft } from '../draft.ts';
@@ -64,7 +64,7 @@ const listed = (texts: string[]): string => {
 
 const isRelative = ({ written }: Use): boolean => written.startsWith('.');
 
-/** Says once for all services what binds them to hosts. */
+/** Notes, once for all services, which bind mounts tie them to hosts. */
 const noteFolders = (uses: readonly Use[], report: Report): void => {
   const add = (about: readonly Use[], message: (services: string, paths: string) => string): void => {
     const [first] = about;
@@ -81,7 +81,7 @@ const noteFolders = (uses: readonly Use[], report: Report): void => {
   add(
     written,
     (services) =>
-      `folders that ${services} may write to stay with the host that uses them first; a named volume can move${relative && `. Files in ${relative} must be on that host; with :ro small ones travel`}`,
+      `bind mounts that ${services} may write to stay with the host that uses them first; a named volume can move${relative && `. Files in ${relative} must be on that host; with :ro small ones travel`}`,
   );
   add(
     own.filter(({ mount }) => mount.readOnly),

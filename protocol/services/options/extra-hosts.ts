@@ -5,7 +5,7 @@ import type { Option } from './option.ts';
 const line: Check<string> = (value, path) => {
   const checked = text()(value, path);
   if (!/^\S+( +\S+)+$/.test(checked))
-    throw new ShapeError(`${path}: expected an address, a blank and a name`);
+    throw new ShapeError(`${path}: expected an address, a space and a name`);
   return checked;
 };
 

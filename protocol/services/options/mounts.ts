@@ -29,7 +29,7 @@ interface VolumeMount {
 
 interface VolumeOptions {
   NoCopy?: boolean | undefined;
-  /** folder of the volume that is mounted in its place */
+  /** subdirectory to mount instead of the whole volume */
   Subpath?: string | undefined;
   Labels?: Record<string, string> | undefined;
   DriverConfig?: VolumeDriver | undefined;
@@ -41,7 +41,7 @@ interface VolumeDriver {
   Options?: Record<string, string> | undefined;
 }
 
-/** One mount of a folder or file of the host. */
+/** One bind mount. */
 interface BindMount {
   Type: 'bind';
   Source: string;
@@ -50,7 +50,7 @@ interface BindMount {
   BindOptions?: { Propagation?: Propagation | undefined } | undefined;
 }
 
-/** One folder in the memory of the host. */
+/** One tmpfs mount. */
 interface MemoryMount {
   Type: 'tmpfs';
   Target: string;
@@ -83,7 +83,7 @@ const folder: Check<string> = (value, path) => {
 const source: Check<string> = (value, path) => {
   const read = cleanPath(folder(value, path));
   if (isVolumeName(read)) return read;
-  throw new ShapeError(`${path}: expected a path of fewer letters, without control characters`);
+  throw new ShapeError(`${path}: expected a shorter path, without control characters`);
 };
 
 /** The engine refuses a path that leaves the volume, but only once the task starts. */
@@ -174,11 +174,11 @@ export function deviceOf({ driver, options }: VolumePlan['made'] = NO_DRIVER): s
   return isBind && device.startsWith('/') ? cleanPath(device) : undefined;
 }
 
-/** Every host reaches the same files, since a file server or a plugin has them. */
+/** True if every host reaches the same files, since a file server or a plugin has them. */
 export const isRemote = (made: VolumePlan['made']): boolean =>
   made !== undefined && isOnServer(made.driver, made.options['type']);
 
-/** Folders and files that must be there already: those that are only read, those of the system, and what volumes are made of. */
+/** Lists paths that must already exist on the host: read-only bind mounts, system paths, and the `device` of a volume. */
 const pathsNeededBy = (mount: Mount): string[] => {
   if (mount.Type === 'bind')
     return (mount.ReadOnly || isSystemPath(mount.Source)) && !hasTemplate(mount.Source) ? [mount.Source] : [];

@@ -48,7 +48,7 @@ describe.skipIf(!ready.ok)('the certificate of a public name', () => {
     const { code, out } = await expose('late.test');
     expect(code).toBe(1);
     expect(out).toMatch(
-      /late\.test: the authority refused: the challenge failed .*`shoal domains retry late\.test`/,
+      /late\.test: the CA refused: the challenge failed .*`shoal domains retry late\.test`/,
     );
     expect((await visit(world.bed.host(1).address, 'http://late.test/')).status).toBe(503);
     addRecord('late.test');
@@ -64,7 +64,7 @@ describe.skipIf(!ready.ok)('the certificate of a public name', () => {
       response.writeHead(429, { 'retry-after': '7200' }).end(JSON.stringify(problem));
       return true;
     };
-    expect((await expose('limited.test')).out).toContain('the authority asks for a pause: too many orders');
+    expect((await expose('limited.test')).out).toContain('the CA asks to retry later: too many orders');
     authority.disturb = () => false;
     await Promise.all([1, 2, 3].map((index) => bed.stopAgent(index).then(() => bed.startAgent(index))));
     // This name shows that the hosts order again.

@@ -63,18 +63,18 @@ describe('a mistake gives one line with its place', () => {
     ['[app.env, ./no.env]', `a.yaml:4:25: services.web.env_file: no.env: there is no such file; ${required}`],
     [
       'bad.env',
-      'bad.env:2:1: expected KEY=VALUE; a KEY has no blanks, and a value of several lines needs quotes',
+      'bad.env:2:1: expected KEY=VALUE; a KEY has no spaces, and a value of several lines needs quotes',
     ],
     ['open.env', 'open.env:1:1: A: the quote is never closed'],
-    ['lost.env', 'lost.env:2:4: letters were lost here and replaced by \uFFFD; write them again'],
+    ['lost.env', 'lost.env:2:4: characters were lost here and replaced by \uFFFD; write them again'],
     [
       'latin.env',
       'latin.env:2:5: not UTF-8 but probably WINDOWS-1252; save it as UTF-8, for example with iconv -f WINDOWS-1252 -t UTF-8',
     ],
-    ['[{path: bad.env, format: raw}]', 'bad.env:2:1: expected KEY=VALUE, without blanks in KEY'],
+    ['[{path: bad.env, format: raw}]', 'bad.env:2:1: expected KEY=VALUE, without spaces in KEY'],
     [
       'slot.env',
-      'a.yaml:4:15: services.web.env_file: A in slot.env: {{.Task.Age}} stands for nothing; write one of {{.Node.Hostname}}, {{.Node.ID}}, {{.Node.Platform.OS}}, {{.Node.Platform.Architecture}}, {{.Task.Slot}}, {{.Task.Name}}, {{.Task.ID}}, {{.Service.Name}}, {{.Service.ID}}, {{.Service.Labels}}, {{index .Service.Labels "NAME"}}',
+      'a.yaml:4:15: services.web.env_file: A in slot.env: {{.Task.Age}} is not a known template; write one of {{.Node.Hostname}}, {{.Node.ID}}, {{.Node.Platform.OS}}, {{.Node.Platform.Architecture}}, {{.Task.Slot}}, {{.Task.Name}}, {{.Task.ID}}, {{.Service.Name}}, {{.Service.ID}}, {{.Service.Labels}}, {{index .Service.Labels "NAME"}}',
     ],
     ['""', 'a.yaml:4:15: services.web.env_file: expected the path of a file, such as ./app.env'],
     [

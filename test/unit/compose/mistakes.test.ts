@@ -79,7 +79,7 @@ describe('a mistake in a service gives one line (`image:` is on line 3)', () => 
     [['hostname:'], 'a.yaml:4:14: services.web.hostname: expected text, found nothing'],
     [
       ['hostname: "{{.Node.Colour}}"'],
-      'a.yaml:4:15: services.web.hostname: {{.Node.Colour}} stands for nothing; write one of {{.Node.Hostname}}, {{.Node.ID}}, {{.Node.Platform.OS}}, {{.Node.Platform.Architecture}}, {{.Task.Slot}}, {{.Task.Name}}, {{.Task.ID}}, {{.Service.Name}}, {{.Service.ID}}, {{.Service.Labels}}, {{index .Service.Labels "NAME"}}',
+      'a.yaml:4:15: services.web.hostname: {{.Node.Colour}} is not a known template; write one of {{.Node.Hostname}}, {{.Node.ID}}, {{.Node.Platform.OS}}, {{.Node.Platform.Architecture}}, {{.Task.Slot}}, {{.Task.Name}}, {{.Task.ID}}, {{.Service.Name}}, {{.Service.ID}}, {{.Service.Labels}}, {{index .Service.Labels "NAME"}}',
     ],
     [['command: [a, 5]'], 'a.yaml:4:18: services.web.command[1]: expected text, found 5; write "5"'],
     [['command: say "x'], 'a.yaml:4:14: services.web.command: the quote " is never closed'],
@@ -107,7 +107,7 @@ describe('a mistake in a service gives one line (`image:` is on line 3)', () => 
     ],
     [
       ['environment: ["A=b", "C = d"]'],
-      'a.yaml:4:26: services.web.environment[1]: expected KEY=VALUE without a blank before the =',
+      'a.yaml:4:26: services.web.environment[1]: expected KEY=VALUE without a space before the =',
     ],
     [
       ['command: [date, 2026-12-21]'],
@@ -115,7 +115,7 @@ describe('a mistake in a service gives one line (`image:` is on line 3)', () => 
     ],
     [
       ['environment: {A: "Gr\uFFFD\uFFFDe"}'],
-      'a.yaml:4:22: services.web.environment.A: letters were lost here and replaced by \uFFFD; write them again',
+      'a.yaml:4:22: services.web.environment.A: characters were lost here and replaced by \uFFFD; write them again',
     ],
     [
       ['environment: {A: "${B?give it}"}'],
@@ -231,7 +231,7 @@ describe('a mistake in the structure of a file is named', () => {
     ['services:\n  web:\n    image: a\n    image: b', "a.yaml:4:5: 'image' is written twice here; keep one"],
     [
       'services:\r  web:\r    image:\u00a0busybox\r    user: a',
-      "a.yaml:3:5: after 'image:' stands a blank of a web page, which YAML does not know; type it anew",
+      "a.yaml:3:5: 'image:' is followed by a non-breaking or other Unicode space; replace it with a plain space",
     ],
     ['services:\n  web:\n\timage: a', 'a.yaml:3:1: a tab stands here; indent with blanks'],
     [
@@ -240,11 +240,11 @@ describe('a mistake in the structure of a file is named', () => {
     ],
     [
       'name: Big Name\nservices: {a: {image: b}}',
-      "a.yaml:1:7: name: expected a name of small letters, digits, - and _, found 'Big Name'",
+      "a.yaml:1:7: name: expected a name of lowercase letters, digits, - and _, found 'Big Name'",
     ],
     [
       `services: {${'a'.repeat(61)}: {image: b}}`,
-      `a.yaml:1:12: services.${'a'.repeat(61)}: 'st_${'a'.repeat(61)}' is longer than 63 letters; shorten it`,
+      `a.yaml:1:12: services.${'a'.repeat(61)}: 'st_${'a'.repeat(61)}' is longer than 63 characters; shorten it`,
     ],
   ];
   it.each(cases)('%j', (text, message) => {

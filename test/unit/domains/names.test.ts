@@ -36,7 +36,7 @@ const routesOn = (mesh: Mesh, index: number): string[] =>
     routes.map(({ path, service, port }) => `${name}${path} ${service}:${port}`),
   );
 
-describe('a public name', () => {
+describe('a domain', () => {
   it('of `shoal expose` replaces no container, outlasts a deploy, and ends with its redirects', () => {
     const mesh = readyMesh(2);
     const first = hostOf(mesh, 1);
@@ -60,12 +60,12 @@ describe('a public name', () => {
     ['b.test is given twice', deploying(named('other', 'b.test:1, b.test:2'))],
     ["label shoal.host: 'b_c'", deploying(named('other', 'b_c'))],
     [
-      'port 80 is needed for public names',
+      'port 80 is needed for domains',
       deploying(named('other', '', { EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 80 }] } })),
     ],
     ['change it in the compose file', exposing('web', 'a.test:81')],
     ['stands in the label shoal.host of web', unexposing('a.test')],
-    ['no such public name: b.test', unexposing('b.test')],
+    ['no such domain: b.test', unexposing('b.test')],
   ])('is refused with: %s', (words, wanted) => {
     const mesh = readyMesh(1, FLAT);
     deploy(mesh, hostOf(mesh, 1), named('web', 'a.test'));

@@ -72,8 +72,11 @@ it('a volume with the number of its task is found again by that task', () => {
 });
 
 it.each([
-  [{ Env: ['A={{.Task.Colour}}'] }, '{{.Task.Colour}} stands for nothing; write one of {{.Node.Hostname}}'],
-  [{ Hostname: '{{if .Task.Slot}}a{{end}}' }, '{{if .Task.Slot}} stands for nothing'],
+  [
+    { Env: ['A={{.Task.Colour}}'] },
+    '{{.Task.Colour}} is not a known template; write one of {{.Node.Hostname}}',
+  ],
+  [{ Hostname: '{{if .Task.Slot}}a{{end}}' }, '{{if .Task.Slot}} is not a known template'],
   [
     { Mounts: [{ Type: 'bind', Source: '/data/{{.Node.Hostname}}', Target: '/data' }] },
     'can have {{.Task.Slot}} and no other template',
