@@ -23,7 +23,7 @@ export const onlyRemovedCollected: Check = {
     for (const [kind, id = '', group] of gone.map((key) => key.split('/')))
       if (kind === 'service' && group === REMOVED) removed.add(id);
     if (!rows.some(({ kind, origin }) => kind === 'watermark' && origin === host.id)) return [];
-    // Of two hosts with one key, either may have confirmed for both, so rows that only the other holds are
+    // If two hosts share a key, either may have confirmed for both, so rows that only the other holds are
     // lost. Rows that only a removed host holds are lost too.
     const stored = mesh.hosts
       .filter(({ isGone, id }) => !isGone && !isDoubled(mesh, id) && !isRemovedHost(state.table, id))

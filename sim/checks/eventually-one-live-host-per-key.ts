@@ -1,7 +1,7 @@
 import { containersOf } from '../twins.ts';
 import type { Check } from './check.ts';
 
-/** Of two live hosts with one key, one has left the mesh, and its containers run on as they did. */
+/** If two live hosts share a key, one of them has left the mesh, and its containers run on as they did. */
 export const oneLiveHostPerKey: Check = {
   name: 'one live host per key',
   when: 'eventually',

@@ -184,7 +184,7 @@ export function knows(host: Host, { id, address, port }: Host): boolean {
   return at?.address === address && at.port === port;
 }
 
-/** Of the lines that are true now, returns the lines that have been true for more than `limitMs` in an undisturbed mesh. */
+/** Returns the given lines that have been true for more than `limitMs` in an undisturbed mesh. */
 export function overdue(
   mesh: Mesh,
   memory: Memory,
