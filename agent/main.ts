@@ -7,6 +7,7 @@ import { startApi } from './api/server.ts';
 import { checkWritable, claimDataDir } from './data-dir.ts';
 import { textOf } from './error-text.ts';
 import { createHost } from './host.ts';
+import { serveServices } from './http/for-services.ts';
 import { startHttp } from './http/server.ts';
 import { createLog, type Log } from './log.ts';
 import { helpText, readSettings, type Settings, SettingsError } from './settings.ts';
@@ -49,6 +50,7 @@ async function run(settings: Settings): Promise<void> {
   const host = await createHost(settings, log);
   const api = await startApi(settings, host, log);
   const http = settings.http ? startHttp(settings.http, host, log) : null;
+  const stopServing = serveServices(host, log);
   const mesh = host.member?.identity.mesh ?? null;
   const next =
     mesh === null ? ', in no mesh yet: `shoal init` makes one, `shoal join INVITE` enters one' : '';
@@ -56,6 +58,7 @@ async function run(settings: Settings): Promise<void> {
   const stop = async (cause: string): Promise<void> => {
     log('info', 'the agent stops; containers run on', { cause });
     for (const server of [...api, http]) server?.close().closeAllConnections();
+    stopServing();
     await host.close();
     process.exit();
   };

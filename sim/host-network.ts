@@ -20,9 +20,11 @@ export interface HostNet {
   block: Block | null;
   /** blocks that were asked for before their lease was on disk, for checks */
   unleased: Block[];
+  /** blocks of other hosts that the tunnel does not reach */
+  lost: Block[];
 }
 
-export const createHostNet = (): HostNet => ({ block: null, unleased: [] });
+export const createHostNet = (): HostNet => ({ block: null, unleased: [], lost: [] });
 
 /** The parts of a host that this file needs. */
 interface Machine {
@@ -54,6 +56,10 @@ function report(machine: Machine, later: Later, block: Block, reported: string |
   const former = [...used].filter((other) => other !== block && other >>> 16 === block >>> 16);
   const news = former.join();
   if (news !== reported)
-    agent?.loop.post({ kind: 'network', up: { name: 'shoal', block, former, lost: [] }, failure: null });
+    agent?.loop.post({
+      kind: 'network',
+      up: { name: 'shoal', block, former, lost: net.lost },
+      failure: null,
+    });
   if (former.length > 0) later(LOOK_EVERY_MS, () => report(machine, later, block, news));
 }

@@ -2,8 +2,9 @@
 
 import { decodeMessage, encodeMessage } from '../protocol/gossip/validate.ts';
 import type { ProbeOutcome } from '../protocol/input.ts';
+import { ANY_PORT } from '../protocol/membership/endpoints.ts';
 import type { Message } from '../protocol/message.ts';
-import { listens } from '../protocol/rehearse/engine.ts';
+import { listens, running } from '../protocol/rehearse/engine.ts';
 import { createPaths, isOpenBothWays, sendDatagram, sendReliably } from '../protocol/rehearse/paths.ts';
 import type { Millis } from '../protocol/time.ts';
 import { broadcast, closeAll, createLinks, dial, send, setRing, tend } from './connections.ts';
@@ -107,7 +108,7 @@ function probe(
   done: (outcome: ProbeOutcome) => void,
 ): void {
   count(net, 'probe', 'probe');
-  const to = hostAt(net, address);
+  const to = hostAt(net, address) ?? hostOfPortless(net, address, port);
   const ms = to ? sendReliably(net.paths, from.id, to.id) + sendReliably(net.paths, to.id, from.id) : 0;
   if (!to?.hasPower || ms > timeoutMs || !isOpenBothWays(net.paths, from.id, to.id)) {
     after(net.world, timeoutMs, () => done('timeout'));
@@ -115,6 +116,12 @@ function probe(
   }
   after(net.world, ms, () => done(accepts(to, port) ? 'open' : 'refused'));
 }
+
+/** Finds the host of a running container that is tried at its own address, where nothing listens (rule V21). */
+const hostOfPortless = (net: Network, address: string, port: number): Host | undefined =>
+  port === ANY_PORT
+    ? [...net.hosts.values()].find(({ engine }) => running(engine).some((seen) => seen.address === address))
+    : undefined;
 
 const accepts = (host: Host, port: number): boolean =>
   host.hasPower && (port === host.port ? host.agent !== null : listens(host.engine, port));

@@ -3,12 +3,14 @@ import { resolve } from 'node:path';
 import type { HostId } from '../../protocol/identity.ts';
 import { hasProxy } from '../../protocol/membership/proxies.ts';
 import { liveHosts } from '../../protocol/membership/view.ts';
+import { addressTargets } from '../../protocol/queries/addresses.ts';
 import { entryTargets } from '../../protocol/queries/entry.ts';
 import { type Asked, type Asker, askHosts } from '../api/ask-hosts.ts';
 import { remoteProxy } from '../calls/proxy.ts';
 import type { Connection } from '../engine/docker/connection.ts';
 import { loginsFrom } from '../files/from-core.ts';
 import type { Log } from '../log.ts';
+import { tryAddresses } from '../network/try-addresses.ts';
 import { keepOrdering } from './acme/orderer.ts';
 import { tryEntry } from './checkup.ts';
 import { type HostProxy, openProxy, type ProxyStatus } from './proxy/proxy.ts';
@@ -41,7 +43,10 @@ export function openDomains(member: Asker, docker: Connection | null, dataDir: s
   return {
     ...proxy,
     proxies,
-    check: () => tryEntry(loop.read(entryTargets)),
+    async check() {
+      const ofAddresses = docker ? tryAddresses(docker, loop.read(addressTargets)) : [];
+      return (await Promise.all([tryEntry(loop.read(entryTargets)), ofAddresses])).flat();
+    },
     close() {
       closing.abort();
       proxy.close();

@@ -27,8 +27,17 @@ const PAGES: Readonly<Record<string, (host: Host) => Page | Promise<Page>>> = {
   },
 };
 
-export function startHttp(listen: Address, host: Host, log: Log): Server {
+const FORBIDDEN = { status: 403, type: PLAIN, text: 'only for services with x-shoal: {metrics: true}\n' };
+
+/** `isAllowed`: decides by the address of the client. */
+export function startHttp(
+  listen: Address,
+  host: Host,
+  log: Log,
+  isAllowed = (_client: string) => true,
+): Server {
   const server = createServer((request, response) => {
+    if (!isAllowed(request.socket.remoteAddress ?? '')) return write(response, FORBIDDEN);
     answer(host, request, response).catch((error: unknown) => {
       log('error', 'an HTTP page failed', { url: request.url, error: String(error) });
       write(response, { status: 500, type: PLAIN, text: 'internal error: the agent has logged it\n' });

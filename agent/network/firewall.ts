@@ -4,16 +4,18 @@
  */
 
 import { addressIn, blockText } from '../../protocol/addresses/range.ts';
+import { METRICS_PORT } from '../../protocol/contract/names.ts';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
 import { directLinks } from './links.ts';
 import { BRIDGES, DEVICES, PORT_MARK, quoted, TABLE, TUNNEL, TUNNEL_PORT } from './names.ts';
 import { byResident, elementsOf, emptied, setOf } from './nft-text.ts';
+import { clientPorts, routedRepliesOf, strayReplies, TO_SERVICES, translatedOf } from './translated.ts';
 
 /** Deletes the tables of these rules. */
 export const NO_RULES = emptied('ip', TABLE) + emptied('bridge', TABLE);
 
-/** Makes one transaction that replaces all rules, so that no packet meets half of them. */
-export const rulesOf = (plan: NetworkPlan, links = directLinks(plan)): string => `
+/** Makes one transaction that replaces all rules, so that no packet meets half of them. `mac`: of this host's bridge; '': unknown. */
+export const rulesOf = (plan: NetworkPlan, links = directLinks(plan), mac = ''): string => `
 ${NO_RULES}
 table ip ${TABLE} {
   ${setOf(
@@ -30,6 +32,7 @@ table ip ${TABLE} {
   )}
   ${blocksOf(plan)}
   ${circlesOf(plan)}
+  ${translatedOf(plan)}
   chain arriving {
     type filter hook prerouting priority -301; policy accept;
     udp dport ${TUNNEL_PORT} ip saddr @hosts notrack accept
@@ -47,6 +50,8 @@ table ip ${TABLE} {
     type filter hook forward priority -10; policy accept;
     ${ofStrangers} ip daddr @hosts drop
     ct direction reply accept
+    ${TO_SERVICES} goto translated
+    ${strayReplies(plan)} drop
     ip saddr @enclosed ip daddr != @blocks drop
     ${shortWays(plan, links)}
     ct status dnat accept
@@ -54,16 +59,19 @@ table ip ${TABLE} {
     ip daddr @blocks ip saddr != @blocks drop
     ${waysOf(links)}
     ip daddr @resolvers meta l4proto { tcp, udp } th dport 53 accept
+    ${plan.metricsReaders ? `ip daddr @resolvers tcp dport ${METRICS_PORT} accept` : ''}
     ${WITHIN(plan)}
   }
   chain postrouting {
     type nat hook postrouting priority 90; policy accept;
     oifname != { ${quoted(DEVICES)} } ip saddr @blocks ip daddr != @blocks masquerade
+    ${clientPorts(plan)}
   }
 }
 table bridge ${TABLE} {
   ${blocksOf(plan)}
   ${circlesOf(plan)}
+  ${routedRepliesOf(plan, mac)}
   chain forward {
     type filter hook forward priority 0; policy accept;
     ${WITHIN(plan)}

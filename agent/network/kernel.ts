@@ -10,6 +10,7 @@ import type { RuleChanges } from './rule-changes.ts';
 import { openTables } from './tables.ts';
 import { type Touched, watchTouches } from './touched.ts';
 import type { Underlay } from './underlay.ts';
+import { openReflector } from './ways-back.ts';
 
 export interface Kernel {
   /** true if everything is programmed except the list of containers, which changes all the time */
@@ -34,13 +35,16 @@ async function forward(): Promise<void> {
   await writeFile(FORWARDS, '1').catch(() => undefined);
 }
 
-/** Returns everything but the list of containers. */
-const keyOf = ({ circles: _circles, residents: _residents, ...rest }: NetworkPlan): string =>
-  JSON.stringify(rest);
+/** Returns everything but the lists of containers. */
+function keyOf({ circles: _circles, residents: _residents, ...rest }: NetworkPlan): string {
+  return JSON.stringify({ ...rest, translations: undefined, metricsReaders: rest.metricsReaders && [] });
+}
 
-export function openKernel(underlay: Underlay, changes: RuleChanges, log: Log): Kernel {
+/** `again`: asks for another call of `programRules`. */
+export function openKernel(underlay: Underlay, changes: RuleChanges, log: Log, again: () => void): Kernel {
   const touches = watchTouches(changes, underlay);
-  const tables = openTables();
+  const tables = openTables(again);
+  const reflect = openReflector();
   let programmed = '';
   /** the plan whose containers the tables know */
   let ruled: NetworkPlan | null = null;
@@ -56,6 +60,7 @@ export function openKernel(underlay: Underlay, changes: RuleChanges, log: Log): 
     ruled = null;
     await tables.program(plan);
     ruled = plan;
+    await reflect(plan.block, plan.translations ?? []);
   };
   return {
     isProgrammed: (plan) => programmed === keyOf(plan),
@@ -71,11 +76,11 @@ export function openKernel(underlay: Underlay, changes: RuleChanges, log: Log): 
       const isRewired = isNew || touched.links || touched.containers;
       if (isCleared) tables.distrust();
       if (isRewired) await tables.rewire(plan.block);
-      if (isCleared || isRewired || touched.rules || plan !== ruled) await rule(plan);
+      if (isCleared || isRewired || touched.rules || plan !== ruled || tables.isBehind()) await rule(plan);
       // Docker changes its own table with every container. Check the other tables only after somebody has deleted
       // rules.
       if (isCleared) await openNames();
-      const openings = openingsOf(plan.range, underlay.listen.port);
+      const openings = openingsOf(plan.range, underlay.listen.port, plan.metricsReaders !== undefined);
       if (isCleared || touched.rules) await bringOpenings(MARK, openings, isCleared);
       else await bringLegacyOpenings(MARK, openings);
       await forward();

@@ -25,8 +25,15 @@ export const ROUTE_PROTOCOL = '250';
 export const TABLE = 'shoal';
 /** table for ports that are open on every host */
 export const PORTS_TABLE = 'shoal-ports';
+/** table for the addresses of services */
+export const ADDRESSES_TABLE = 'shoal-addresses';
 
-/** Mark of connections to such ports. Its lower 16 bits are the number of the host that has taken the connection, if not this one. */
+/** Linux gives clients ports from this number on. The fast path tells the server's end of a connection by a lower one. */
+export const FIRST_CLIENT_PORT = 32_768;
+/** Mark of packets that a client with a lower port sends to the address of a service. */
+export const LOW_PORT_MARK = 0x5b000000;
+
+/** Mark of connections to ports that are open on every host. Its lower 16 bits are the number of the host that has taken the connection, if not this one. */
 export const PORT_MARK = 0x5a000000;
 /** all these marks, as `ip` and `iptables` write them */
 export const PORT_MARKS = '0x5a000000/0xffff0000';

@@ -100,7 +100,7 @@ export function openNetwork({ docker, underlay, changes, log, report }: NetworkO
     log(news === 'reached' ? 'info' : 'warn', `${where} ${PATH_NEWS[news]}`);
     tell();
   });
-  const kernel = openKernel(underlay, changes, log);
+  const kernel = openKernel(underlay, changes, log, () => next());
   const ports = openPorts(connection, log, () => next());
   const tell = (): void => {
     if (!bridge) return;

@@ -57,7 +57,7 @@ export function openPorts(docker: Connection, log: Log, again: () => void): Open
       await admitClients();
       ways = peers;
     }
-    await reflectOwn(plan);
+    await reflectOwn(plan.block, plan.entries ?? []);
   };
   const bring = async (plan: NetworkPlan, entries: Entry[], isTouched: boolean): Promise<void> => {
     const names = await held.hold(entries);

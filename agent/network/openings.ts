@@ -3,6 +3,7 @@
  * drops, since an accept in a table of our own would not help.
  */
 import { existsSync, readFileSync } from 'node:fs';
+import { METRICS_PORT } from '../../protocol/contract/names.ts';
 import { ECHO_PORTS, PORT_MARKS, TUNNEL, TUNNEL_PORT } from './names.ts';
 import { run, type Tool } from './tools.ts';
 
@@ -22,16 +23,19 @@ const DNS_PORT = 53;
  * firewalls such as ufw drop packets to the host: DNS questions of containers whose own agent is away, and other
  * hosts' checks of the agent's port and of the network.
  */
-export const openingsOf = (range: string, agentPort: number): Opening[] => [
+export const openingsOf = (range: string, agentPort: number, servesMetrics = false): Opening[] => [
   { table: 'raw', chain: 'PREROUTING', match: `-s ${range} -d ${range}` },
   { table: 'filter', chain: 'DOCKER-USER', match: `-s ${range} -d ${range}` },
   // Clients of ports that are open on every host. Our own firewall has checked the marks and the tunnel's packets.
   { table: 'raw', chain: 'PREROUTING', match: `-d ${range} -i ${TUNNEL}` },
   { table: 'filter', chain: 'DOCKER-USER', match: `-m connmark --mark ${PORT_MARKS}` },
   toPort('udp', DNS_PORT, `-s ${range} -d ${range}`),
-  ...[DNS_PORT, agentPort, `${ECHO_PORTS.first}:${ECHO_PORTS.last}`].map((port) =>
-    toPort('tcp', port, `-s ${range} -d ${range}`),
-  ),
+  ...[
+    DNS_PORT,
+    agentPort,
+    `${ECHO_PORTS.first}:${ECHO_PORTS.last}`,
+    ...(servesMetrics ? [METRICS_PORT] : []),
+  ].map((port) => toPort('tcp', port, `-s ${range} -d ${range}`)),
   // The tunnel's rule comes first, since nearly all packets are its own. Our own firewall has checked who sent them.
   { table: 'filter', chain: 'INPUT', match: `-p udp -m udp --dport ${TUNNEL_PORT}` },
 ];

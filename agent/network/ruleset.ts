@@ -1,5 +1,5 @@
 /** Reads the kernel's rules of all programs, except those of the older flavour of iptables. */
-import { PORTS_TABLE, TABLE } from './names.ts';
+import { ADDRESSES_TABLE, PORTS_TABLE, TABLE } from './names.ts';
 import { run } from './tools.ts';
 
 export interface Chain {
@@ -16,7 +16,8 @@ export interface Chain {
 export const readChains = async (): Promise<Chain[]> =>
   chainsIn(await run('nft', ['-s', '-t', 'list', 'ruleset']));
 
-export const isOurs = ({ table }: Chain): boolean => [TABLE, PORTS_TABLE].includes(table.split(' ')[1] ?? '');
+export const isOurs = ({ table }: Chain): boolean =>
+  [TABLE, PORTS_TABLE, ADDRESSES_TABLE].includes(table.split(' ')[1] ?? '');
 
 /** Lists the chains in the output of `nft list ruleset`. */
 export function chainsIn(listed: string): Chain[] {

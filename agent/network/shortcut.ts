@@ -3,11 +3,12 @@
  * skip routing, connection tracking and the firewall, which would take a fifth of the speed.
  *
  * Both directions have the same conditions, so that connection tracking sees all packets of a connection or none. All other
- * packets take the long way, where `firewall.ts` decides on them.
+ * packets take the slow path, where `firewall.ts` decides on them. Only the server's host takes the fast path: the client's host may have
+ * translated the address of a service, and must then change the replies back (rule L7).
  */
 import { blockWith } from '../../protocol/addresses/range.ts';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
-import { quoted, TABLE, TUNNEL, TUNNEL_BYTES } from './names.ts';
+import { FIRST_CLIENT_PORT, LOW_PORT_MARK, quoted, TABLE, TUNNEL, TUNNEL_BYTES } from './names.ts';
 import { byResident, elementsOf, emptied, setOf } from './nft-text.ts';
 import type { Wiring } from './wiring.ts';
 
@@ -47,11 +48,11 @@ table netdev ${TABLE} {
   ${byResident('receivers', residents, deliver)}
   chain departing {
     type filter hook ingress devices = { ${quoted([wiring.bridge, ...wiring.links])} } priority 500; policy accept;
-    ${TCP} ip saddr vmap @senders
+    ${TCP} tcp sport < ${FIRST_CLIENT_PORT} meta mark != ${LOW_PORT_MARK} ip saddr vmap @senders
   }
   chain arriving {
     type filter hook ingress device "${TUNNEL}" priority 500; policy accept;
-    ${TCP} ip daddr vmap @receivers
+    ${TCP} tcp dport < ${FIRST_CLIENT_PORT} ip daddr vmap @receivers
   }
 }
 `;

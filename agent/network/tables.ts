@@ -1,14 +1,17 @@
-/** Keeps the tables of the firewall and of the shortcut. They change in one transaction, so both always know the same containers. */
+/** Keeps the tables of the firewall, the fast path and the addresses of services. They change in one transaction, so all know the same containers. */
 import type { Block } from '../../protocol/addresses/range.ts';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
+import type { Translation } from '../../protocol/network/translations.ts';
+import { sameValue } from '../../protocol/wire/same.ts';
 import { textOf } from '../error-text.ts';
 import { NO_RULES, rulesOf } from './firewall.ts';
-import { TABLE } from './names.ts';
+import { ADDRESSES_TABLE, TABLE } from './names.ts';
 import { hasLegacyTables } from './openings.ts';
 import { readChains } from './ruleset.ts';
 import { NO_SHORTCUT, shortcutOf } from './shortcut.ts';
 import { skippedChain } from './skipped.ts';
 import { run } from './tools.ts';
+import { NO_TRANSLATIONS, onlyAddsTasks, translationRulesOf } from './translations.ts';
 import { containerLinks, readWiring, type Wiring } from './wiring.ts';
 
 export interface Tables {
@@ -23,6 +26,8 @@ export interface Tables {
   survey(range: string): Promise<boolean>;
   /** makes the next `program` write the rules in any case */
   distrust(): void;
+  /** true if `program` has put a change off */
+  isBehind(): boolean;
   /** why this host takes no shortcut; null: nothing is in its way */
   hindrance(): string | null;
 }
@@ -33,15 +38,20 @@ const removeShortcut = (): Promise<unknown> => load(NO_SHORTCUT).catch(() => und
 
 export async function removeTables(): Promise<void> {
   await removeShortcut();
-  await load(NO_RULES);
+  await load(NO_TRANSLATIONS + NO_RULES);
 }
+
+/** Longest wait of a new task at an address that others serve already. A deploy would else replace the rules for each task. */
+const GROW_MS = 1_000;
 
 function withoutGone(wiring: Wiring): Wiring {
   const present = new Set(containerLinks());
   return { ...wiring, links: wiring.links.filter((link) => present.has(link)) };
 }
 
-export function openTables(): Tables {
+/** `again`: asks for another call of `program`, after one that has put a change off. */
+export function openTables(again: () => void): Tables {
+  let mac = '';
   /** null: no shortcut is possible */
   let wiring: Wiring | null = null;
   /** true if the kernel has the shortcut's table, which an earlier agent may have left */
@@ -51,19 +61,35 @@ export function openTables(): Tables {
   /** why the kernel has refused the shortcut, until it takes one */
   let refusal: string | null = null;
   let loaded = '';
+  /** null: an agent before this one may have left others */
+  let translated: { translations: readonly Translation[]; at: number } | null = null;
+  let putOff: NodeJS.Timeout | undefined;
 
   const giveUpShortcut = (error: unknown): void => {
     wiring = null;
     refusal = textOf(error);
   };
+  /** Returns the translations to load. Undefined: the kernel keeps those that it has. */
+  const dueTranslations = ({ translations }: NetworkPlan): readonly Translation[] | undefined => {
+    clearTimeout(putOff);
+    putOff = undefined;
+    if (!translations || !translated) return translations;
+    if (sameValue(translated.translations, translations)) return undefined;
+    const wait = translated.at + GROW_MS - performance.now();
+    if (wait <= 0 || !onlyAddsTasks(translated.translations, translations)) return translations;
+    putOff = setTimeout(again, wait).unref();
+    return undefined;
+  };
   const program = async (plan: NetworkPlan): Promise<void> => {
     const used = wiring && veto === null ? withoutGone(wiring) : null;
-    const rules = rulesOf(plan) + (used ? shortcutOf(plan, used) : '');
+    const rules = rulesOf(plan, undefined, mac) + (used ? shortcutOf(plan, used) : '');
     const wanted = `${used?.indexes}${rules}`;
-    if (wanted === loaded) return;
+    const translations = dueTranslations(plan);
+    if (wanted === loaded && !translations) return;
+    const changed = wanted === loaded ? '' : !used && hasShortcut ? NO_SHORTCUT + rules : rules;
     loaded = '';
     try {
-      await load(!used && hasShortcut ? NO_SHORTCUT + rules : rules);
+      await load(changed + (translations ? translationRulesOf(translations) : ''));
     } catch (error) {
       if (!used) throw error;
       // Older kernels refuse all rules if a container has just taken its link away.
@@ -74,12 +100,14 @@ export function openTables(): Tables {
     hasShortcut = used !== null;
     if (used) refusal = null;
     loaded = wanted;
+    if (translations) translated = { translations, at: performance.now() };
   };
   return {
     program,
     rewire: async (block) => {
       try {
         wiring = await readWiring(block);
+        mac = wiring?.mac ?? mac;
       } catch (error) {
         giveUpShortcut(error);
       }
@@ -98,11 +126,14 @@ export function openTables(): Tables {
       const has = (family: string): boolean => chains.some(({ table }) => table === `${family} ${TABLE}`);
       const hadShortcut = hasShortcut;
       hasShortcut = has('netdev');
-      return has('ip') && has('bridge') && hasShortcut === hadShortcut;
+      const hasTranslations = !translated || chains.some(({ table }) => table === `ip ${ADDRESSES_TABLE}`);
+      return has('ip') && has('bridge') && hasTranslations && hasShortcut === hadShortcut;
     },
+    isBehind: () => putOff !== undefined,
     hindrance: () => veto ?? refusal,
     distrust: () => {
       loaded = '';
+      translated = null;
     },
   };
 }

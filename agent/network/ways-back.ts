@@ -84,14 +84,17 @@ export async function admitClients(): Promise<void> {
 const settingOf = (device: string, name: string): string => `/proc/sys/net/ipv4/conf/${device}/${name}`;
 
 /**
- * Returns a function that lets containers reach themselves by a port of their host. Where bridged packets pass the firewall, the
+ * Returns a function that lets containers reach themselves by a port of their host or an address of their service. Where bridged packets pass the firewall, the
  * bridge would else drop them, since they leave by the link that they came from.
  */
-export function openReflector(): (plan: NetworkPlan) => Promise<void> {
-  /** this host's tasks behind ports, and the links that need no change */
+export function openReflector(): (
+  block: Block,
+  leads: readonly { to: readonly string[] }[],
+) => Promise<void> {
+  /** this host's tasks behind them, and the links that need no change */
   let [served, seen] = [new Set<string>(), new Set<string>()];
-  return async ({ block, entries = [] }) => {
-    const own = entries.flatMap(({ to }) => to.filter((address) => blockWith(address) === block));
+  return async (block, leads) => {
+    const own = leads.flatMap(({ to }) => to.filter((address) => blockWith(address) === block));
     const isNew = own.some((address) => !served.has(address));
     if (isNew && containerLinks().some((link) => !seen.has(link))) seen = await reflectBesides(seen);
     served = new Set(own);

@@ -7,6 +7,8 @@ import { run } from './tools.ts';
 
 export interface Wiring {
   bridge: string;
+  /** hardware address of the bridge */
+  mac: string;
   /** largest packet of its containers */
   mtu: number;
   /** the kernel's numbers of bridge and tunnel; rules keep these, and miss a new device of the same name */
@@ -19,6 +21,7 @@ const devices = z.array(
   z.object({
     ifindex: z.number(),
     ifname: z.string(),
+    address: z.string().default(''),
     mtu: z.number(),
     master: z.string().optional(),
     addr_info: z.array(z.object({ local: z.string().optional() })).default([]),
@@ -35,6 +38,7 @@ export async function readWiring(block: Block): Promise<Wiring | null> {
   const links = all.filter(({ master, ifname }) => master === bridge.ifname && isOfContainer(ifname));
   return {
     bridge: bridge.ifname,
+    mac: bridge.address,
     mtu: bridge.mtu,
     indexes: [bridge.ifindex, tunnel.ifindex],
     links: links.map(({ ifname }) => ifname),

@@ -1,5 +1,5 @@
 /** `shoal dns NAME [--type TYPE]` asks the mesh's DNS and fails if the name does not exist. Also `shoal dns setup`. */
-import type { DnsAnswer } from '../../protocol/contract/api.ts';
+import type { DnsAnswer, ServiceAddresses } from '../../protocol/contract/names.ts';
 import { hint } from '../../protocol/contract/nearest.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT } from '../failure.ts';
@@ -22,7 +22,25 @@ const meant = async (context: Context, name: string): Promise<string> => {
   return hint(label, names ?? []);
 };
 
-const text = ({ name, type, status, answers }: DnsAnswer, context: Context, guess: string): string => {
+/** Says what tasks of other services get for the name, which differs from what this host gets. */
+function addressLines({ name, addresses }: ServiceAddresses, { style }: Context): string {
+  if (addresses.length === 0)
+    return `Tasks get the addresses of ${name}'s containers, which end with them; \`deploy: {endpoint_mode: vip}\` gives one that stays.`;
+  const rows = addresses.map(({ address, replica, tasks }) => [
+    address,
+    replica === null ? name : `${name}.${replica}`,
+    tasks
+      .map((task) => `${task.name} on ${task.host} (${task.address}${task.isStarting ? ', starting' : ''})`)
+      .join(', ') || { text: 'no task: connections are refused', paint: style.bad },
+  ]);
+  return `Addresses that tasks of other services get, and that outlive containers:\n${table(['address', 'of', 'leads to'], rows, style)}`;
+}
+
+const text = (answer: DnsAnswer, context: Context, guess: string): string =>
+  recordLines(answer, context, guess) +
+  (answer.service ? `\n\n${addressLines(answer.service, context)}` : '');
+
+const recordLines = ({ name, type, status, answers }: DnsAnswer, context: Context, guess: string): string => {
   if (status !== 'NOERROR') return `${name} ${type}: ${MISSES[status]}${guess}`;
   if (answers.length === 0) return `${name} ${type}: the name exists, but has no record of this type`;
   const rows = answers.map((answer) => [answer.name, answer.type, `${answer.ttl} s`, answer.data]);
@@ -30,7 +48,8 @@ const text = ({ name, type, status, answers }: DnsAnswer, context: Context, gues
 };
 
 export const examples: CommandModule['examples'] = [
-  ['shoal dns web', 'addresses of a service'],
+  ['shoal dns web', 'addresses of a service, and the tasks that they lead to'],
+  ['shoal dns 245.17.3.2', 'the service and the task behind an address, such as one in the log of nginx'],
   ['shoal dns _80._tcp.web --type SRV', 'addresses and ports of a service'],
   ['shoal dns h1.hosts', 'address of a host'],
   ['shoal dns setup', "let this host's own programs use such names"],
@@ -39,7 +58,7 @@ export const examples: CommandModule['examples'] = [
 export const define: CommandModule['define'] = (command, act) => {
   command
     .usage('[options] <name>')
-    .argument('<name>', 'the name to ask for, such as web.shop.shoal.internal')
+    .argument('<name>', 'the name to ask for, such as web.shop.shoal.internal, or an IP address')
     .option('--type <type>', 'type of the records: A, AAAA, SRV, PTR, TXT ...', 'A')
     .action((name: string, { type }: { type: string }) =>
       act(async (context) => {

@@ -83,9 +83,13 @@ const tryEntry = async (context: Context): Promise<EntryInfo | null> => {
   }
 };
 
-const entryLines = ({ names, ports, hosts, faults }: EntryInfo, { style }: Context): string[] => {
-  if (names + ports === 0) return [];
-  const tried = `${count(names, 'public name')} and ${count(ports, 'port')}, tried from ${count(hosts, 'host')}`;
+const entryLines = (
+  { names, ports, addresses = 0, hosts, faults }: EntryInfo,
+  { style }: Context,
+): string[] => {
+  if (names + ports + addresses === 0) return [];
+  const own = addresses > 0 ? `addresses of ${count(addresses, 'service')}, ` : '';
+  const tried = `${own}${count(names, 'public name')} and ${count(ports, 'port')}, tried from ${count(hosts, 'host')}`;
   const result = faults.length === 0 ? 'ok' : count(faults.length, 'fault');
   return [`${tried}: ${result}`, ...faults.map((fault) => style.bad(oneLine(fault)))];
 };

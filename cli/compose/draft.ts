@@ -193,6 +193,7 @@ export interface ServiceDraft {
   pullPolicy?: string;
   /** whether tasks may move to hosts that join or return */
   rebalance?: boolean;
+  readsMetrics?: boolean;
   /** options that the engine applies: place in Docker's TaskTemplate, such as `ContainerSpec.User` -> value */
   options?: Map<string, unknown> | undefined;
   networks?: Map<string, AttachmentDraft> | undefined;

@@ -221,8 +221,9 @@ roll_back() {
     load_settings
   fi
   start_agent
-  # An older agent may not know this table, which would then go on naming containers that are gone.
+  # An older agent may not know these tables, which would then go on naming containers that are gone.
   nft delete table netdev shoal 2>/dev/null || true
+  case $(label_of "$old") in 0.[12]*) nft delete table ip shoal-addresses 2>/dev/null || true ;; esac
   await_agent "$old" || fail "neither the agent of $label answers nor that of $(label_of "$old"): $log_hint"
   keep_only "$old"
   fail "the agent of $label does not answer, so $(label_of "$old") runs again: $log_hint"
@@ -326,8 +327,8 @@ remove_network() {
 
 # Prints the commands that remove the flat network's firewall rules.
 firewall_removal() {
-  for family in ip bridge netdev; do
-    if nft list table "$family" shoal >/dev/null 2>&1; then echo "nft delete table $family shoal"; fi
+  for table in 'ip shoal' 'bridge shoal' 'netdev shoal' 'ip shoal-ports' 'ip shoal-addresses'; do
+    if nft "list table $table" >/dev/null 2>&1; then echo "nft delete table $table"; fi
   done
   # Ask the older iptables only if it has tables, since asking would create them.
   flavours=iptables-nft

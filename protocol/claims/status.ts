@@ -1,5 +1,11 @@
 /** Decides whether a claim counts in this host's view. Auction, names and updates all ask here, so they agree. */
-import { deadSince, isUnattended, tcpPort, unattendedSince } from '../membership/endpoints.ts';
+import {
+  deadSince,
+  isStillReached,
+  isUnattended,
+  tcpPort,
+  unattendedSince,
+} from '../membership/endpoints.ts';
 import { hostBody, hostState } from '../membership/view.ts';
 import { RUN } from '../records/claim.ts';
 import { isRemovedHost } from '../records/merge.ts';
@@ -41,7 +47,8 @@ export function claimStatus(state: State, entry: ClaimEntry): ClaimStatus {
   if (entry.body.run === RUN.bidding && isUnattended(state, host)) return LOST;
   if (!isOfThisBoot) return awaited((peer?.lastStartAt ?? 0) + state.config.tunables.adoptMs);
   const opensAt = endpointOpensAt(state, entry);
-  return state.now >= opensAt ? awaited(opensAt) : { counts: true, serves: answers(state, entry), opensAt };
+  if (state.now >= opensAt) return { counts: false, serves: isStillReached(state, entry), opensAt };
+  return { counts: true, serves: answers(state, entry), opensAt };
 }
 
 /** The status of an own claim. This host knows what it runs, so the claim counts until it is released. */
@@ -49,7 +56,8 @@ function ownStatus(state: State, entry: ClaimEntry): ClaimStatus {
   const opensAt = endpointOpensAt(state, entry);
   return {
     counts: true,
-    serves: state.now < opensAt && answers(state, entry) && !hasEnded(state, entry),
+    serves:
+      (state.now < opensAt ? answers(state, entry) : isStillReached(state, entry)) && !hasEnded(state, entry),
     opensAt,
   };
 }
@@ -58,6 +66,12 @@ const hasEnded = ({ local }: State, { body }: ClaimEntry): boolean =>
   local.hasInventory && body.container !== null && local.containers.get(body.container)?.state !== 'running';
 
 const answers = (state: State, entry: ClaimEntry): boolean => deadSince(state, entry) === null;
+
+/** True if names lead to the container only because it still answers at its own address, while its slot is open (rule V21). */
+export function isLastResort(state: State, entry: ClaimEntry): boolean {
+  const { serves, opensAt } = claimStatus(state, entry);
+  return serves && state.now >= opensAt;
+}
 
 /** True if others may take the slot: the claim's host is gone, or its endpoint is dead. */
 export function isLost(state: State, entry: ClaimEntry): boolean {

@@ -8,6 +8,7 @@ import { isOneOff } from '../placement/one-off.ts';
 import { isGivenUp, updateFailures } from '../placement/rollout-rows.ts';
 import { desiredSlots } from '../placement/slots.ts';
 import { volumesLeftBy } from '../queries/volumes.ts';
+import { ADDRESSES_GROUP, saysVip, storedBlock } from '../services/addresses.ts';
 import { changesOf } from '../services/changes.ts';
 import { checkImage, checkSpec, checkStored } from '../services/check.ts';
 import { isFailure } from '../services/find.ts';
@@ -25,6 +26,7 @@ import type { State } from '../state.ts';
 import { volumeNotes } from '../volumes/notes.ts';
 import { silenceNotes, type VolumeFindings } from '../volumes/search.ts';
 import { sameValue } from '../wire/same.ts';
+import { addressNotes, giveAddresses, takenBlocks } from './addresses.ts';
 import { refuseNames, routeNotes, withExposed } from './expose.ts';
 import { chooseVersions } from './files.ts';
 import { prepareFiles } from './new-files.ts';
@@ -65,7 +67,32 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
   if (fault) return fault;
   prepared.write();
   const ended = prune ? removeOthers(state, stack, checked) : [];
-  return [...checked.map((wanted) => deployOne(state, wanted, command.volumes)), ...ended];
+  const taken = takenBlocks(state);
+  const results = checked.map((wanted) =>
+    withAddresses(state, deployOne(state, wanted, command.volumes), wanted, command, taken),
+  );
+  const [first] = results;
+  const notes = addressNotes(state, checked);
+  if (first && notes.length > 0) first.notes = [...(first.notes ?? []), ...notes];
+  return [...results, ...ended];
+}
+
+/** Gives addresses to a new service, and to one of an older version that now asks for them (rule L4). */
+function withAddresses(
+  state: State,
+  result: DeployResult,
+  { spec, held }: Checked,
+  { exact, edit }: Deploy,
+  taken: Set<number | null>,
+): DeployResult {
+  if (storedBlock(state.table, result.id) !== null) return result;
+  // A backup, and a Docker client that scales a service, repeat the stored mode.
+  const isAsked = saysVip(spec) && !exact && !(edit && held && saysVip(held.spec));
+  if (held && !isAsked) return result;
+  giveAddresses(state, result.id, spec.Name, taken);
+  if (!held) return result;
+  const changes = [...new Set([...(result.changes ?? []), 'endpoint mode'])];
+  return { ...result, result: 'updated', changed: [...result.changed, ADDRESSES_GROUP], changes };
 }
 
 const inStack = (spec: ServiceSpec, stack: string | null): ServiceSpec =>

@@ -68,6 +68,8 @@ export interface EntryInfo {
   names: number;
   ports: number;
   hosts: number;
+  /** number of services whose addresses were tried; absent in answers of agents before 0.3 */
+  addresses?: number;
   faults: string[];
 }
 

@@ -3,9 +3,10 @@
  *
  * The containers there may still serve, so names and claims stay while their endpoints answer. Observers
  * connect to each published TCP port once a second. When two of them find it dead, names leave it out, and its
- * slot opens a few seconds later.
+ * slot opens a few seconds later. A container without such a port is tried at its own address (rule V21).
  */
 
+import { blockWith } from '../addresses/range.ts';
 import type { Address, HostId } from '../identity.ts';
 import type { ProbeOutcome } from '../input.ts';
 import { type ClaimBody, RUN } from '../records/claim.ts';
@@ -43,10 +44,24 @@ export const tcpPort = (body: ClaimBody): number | undefined => {
   return open.find(({ published }) => published > 0)?.published ?? open.find(({ entry }) => entry)?.entry;
 };
 
+/** The discard port. The kernel of a running container refuses the connection, and that is the answer. */
+export const ANY_PORT = 9;
+
+/** Only addresses on the overlay network are tried: any other one may mean another machine here. */
+const isTriedByAddress = (
+  { up, leases }: State['network'],
+  body: ClaimBody,
+): body is ClaimBody & { address: string } =>
+  up !== null &&
+  body.run === RUN.healthy &&
+  !body.finished &&
+  leases.holders.has(blockWith(body.address ?? '') ?? -1);
+
 /** Returns where a container's port is tried. One that is open on every host says nothing of this container, but its own address does. */
 function endpointAt({ network }: State, body: ClaimBody, host: Address): Address | undefined {
   const port = tcpPort(body);
-  if (port === undefined) return undefined;
+  if (port === undefined)
+    return isTriedByAddress(network, body) ? { address: body.address, port: ANY_PORT } : undefined;
   const shared = body.ports.find(({ entry, protocol }) => entry === port && protocol === 'tcp');
   return shared && network.up && body.address
     ? { address: body.address, port: shared.target }
@@ -87,12 +102,22 @@ export const claimsOfHost = ({ table }: State, host: HostId): readonly Entry<Cla
 export function onEndpointProbed(state: State, host: HostId, claim: string, outcome: ProbeOutcome): void {
   if (!isUnattended(state, host)) return;
   const probe = probeOf(endpointsOf(state, host), claim);
-  probe.misses = outcome === 'open' ? 0 : probe.misses + 1;
-  const dead = probe.misses >= state.config.tunables.endpointMisses;
+  const entry = claimsOfHost(state, host).find((one) => claimName(one) === claim);
+  const isByAddress = entry !== undefined && tcpPort(entry.body) === undefined;
+  const isAnswer = outcome === 'open' || (isByAddress && outcome === 'refused');
+  if (isByAddress && isAnswer) probe.hasAnswered = true;
+  // A container that has never answered may have a firewall of its own, so its silence proves nothing.
+  if (isByAddress && !probe.hasAnswered) return;
+  const { endpointMisses, agentDownAfterMs } = state.config.tunables;
+  probe.misses = isAnswer ? 0 : probe.misses + 1;
+  const dead = probe.misses >= endpointMisses;
   if ((!dead && probe.misses > 0) || host === state.self) return;
+  // Most outages are restarts of an agent, which end long before anybody needs these rows.
+  const reached = isByAddress && !dead && state.now >= unattendedSince(state, host) + agentDownAfterMs / 2;
   const incarnation = hostBody(state, host)?.incarnation ?? 0;
   const ours = ownerBody(state.table, 'probe', host, claim, state.self);
-  if ((ours?.dead ?? false) !== dead) writeRow(state, 'probe', host, claim, { incarnation, dead });
+  if ((ours?.dead ?? false) !== dead || (ours?.reached ?? false) !== reached)
+    writeRow(state, 'probe', host, claim, { incarnation, dead, reached: reached || undefined });
 }
 
 const endpointsOf = (state: State, host: HostId): Map<string, EndpointProbe> =>
@@ -114,14 +139,19 @@ export function noteDeadEndpoints(state: State, host: HostId): void {
   noteEngineGone(state, host);
   const endpoints = endpointsOf(state, host);
   if (!isUnattended(state, host)) {
-    withdrawDeadProbes(state, host);
+    withdrawProbes(state, host);
     return endpoints.clear();
   }
   for (const entry of claimsOfHost(state, host)) {
     const name = claimName(entry);
     const isDead = isAgreedDead(state, host, name, tcpPort(entry.body) !== undefined);
-    if (isDead === ((endpoints.get(name)?.deadSince ?? null) !== null)) continue;
-    probeOf(endpoints, name).deadSince = isDead ? state.now : null;
+    const isReached = !isDead && isReportedReached(state, host, name);
+    const { deadSince = null, isReached: wasReached = false } = endpoints.get(name) ?? {};
+    if (isDead === (deadSince !== null) && isReached === wasReached) continue;
+    Object.assign(probeOf(endpoints, name), {
+      deadSince: isDead ? (deadSince ?? state.now) : null,
+      isReached,
+    });
     state.dirty.all = true;
     state.membership.isViewOld = true;
   }
@@ -144,6 +174,11 @@ function isAgreedDead(state: State, host: HostId, claim: string, hasPort: boolea
   return votes.length + own >= Math.max(1, Math.min(2, voters.length));
 }
 
+const isReportedReached = (state: State, host: HostId, claim: string): boolean =>
+  votersOn(state, host).some(
+    (voter) => ownerBody(state.table, 'probe', host, claim, voter)?.reached === true,
+  );
+
 function noteEngineGone(state: State, host: HostId): void {
   const { engineGone } = state.membership;
   if (isEngineGone(state, host) === engineGone.has(host)) return;
@@ -153,13 +188,13 @@ function noteEngineGone(state: State, host: HostId): void {
 }
 
 /**
- * Takes back this host's reports of dead endpoints. An agent that survived the outage keeps its incarnation, so they
+ * Takes back this host's reports of endpoints. An agent that survived the outage keeps its incarnation, so they
  * would count in the next outage as well.
  */
-function withdrawDeadProbes(state: State, host: HostId): void {
+function withdrawProbes(state: State, host: HostId): void {
   for (const { row, body } of entriesOf(state.table, 'probe', host))
-    if (row.origin === state.self && body.dead)
-      writeRow(state, 'probe', host, row.group, { ...body, dead: false });
+    if (row.origin === state.self && (body.dead || body.reached))
+      writeRow(state, 'probe', host, row.group, { ...body, dead: false, reached: undefined });
 }
 
 /** Returns when the host's agent or its engine was lost, whichever came first. */
@@ -172,3 +207,7 @@ export function unattendedSince(state: State, host: HostId): Millis {
 /** Returns since when the observers agree that the claim's port is dead; null if it answers or the claim has none. */
 export const deadSince = (state: State, entry: Entry<ClaimBody>): Millis | null =>
   endpointsOf(state, entry.row.origin).get(claimName(entry))?.deadSince ?? null;
+
+/** True if an observer of the claim's host reports that the container answers at its own address (rule V21). */
+export const isStillReached = (state: State, entry: Entry<ClaimBody>): boolean =>
+  endpointsOf(state, entry.row.origin).get(claimName(entry))?.isReached === true;

@@ -78,6 +78,10 @@ export interface HostProbe {
 export interface EndpointProbe {
   misses: number;
   deadSince: Millis | null;
+  /** the container's own address has answered this host during the present outage */
+  hasAnswered?: true;
+  /** an observer reports that it still reaches that address (rule V21) */
+  isReached?: boolean;
 }
 
 /** Lists that are read constantly and change seldom. */

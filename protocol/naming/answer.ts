@@ -2,12 +2,13 @@
  * Answers one DNS query with one reply. It has no side effects and a bounded cost, and answers every input; the
  * verdict says whether to send `out`, forward the query or send nothing.
  */
-import { type Asker, askerAt, type Standpoint, standpointBefore } from './asker.ts';
+import { type Asker, askerAt } from './asker.ts';
 import { compose, type Outcome } from './compose.ts';
-import { type Found, find, recordSet } from './lookup.ts';
+import { type Found, find } from './lookup.ts';
 import type { Owner } from './owners.ts';
 import type { RecordSet } from './record.ts';
 import { readPlainQuery, recall, remember } from './replies.ts';
+import { setFor } from './sets.ts';
 import { RECORD_TYPES, typeOfCode } from './types/index.ts';
 import {
   CLASS_IN,
@@ -106,7 +107,7 @@ function resolve(query: Query, zone: Zone, asker: Asker, recursive: boolean): Ou
       return {
         rcode: RCODE.NOERROR,
         ours: found.ours,
-        ...setAt(zone, found.owner, query.type, standpointBefore(asker, found.owner.subject)),
+        ...setAt(zone, found.owner, query.type, asker),
       };
     case 'empty':
       return { rcode: RCODE.NOERROR, ours: found.ours };
@@ -140,11 +141,11 @@ function faultOf(query: Query): Rcode | undefined {
   return undefined;
 }
 
-function setAt(zone: Zone, owner: Owner, code: number, from: Standpoint): { set?: RecordSet; type?: number } {
+function setAt(zone: Zone, owner: Owner, code: number, asker: Asker): { set?: RecordSet; type?: number } {
   if (code === QTYPE.ANY) {
-    const holdsAny = RECORD_TYPES.some((type) => recordSet(zone, owner, type, from).records.length > 0);
+    const holdsAny = RECORD_TYPES.some((type) => setFor(zone, owner, type, asker).records.length > 0);
     return holdsAny ? { set: MINIMAL_ANY, type: HINFO } : {};
   }
   const type = typeOfCode(code);
-  return type === undefined ? {} : { set: recordSet(zone, owner, type, from), type: code };
+  return type === undefined ? {} : { set: setFor(zone, owner, type, asker), type: code };
 }

@@ -5,7 +5,7 @@
 
 import { contains, isOneAddress, parseIpv4, plainAddress } from '../addresses/subnet.ts';
 import type { ServiceEntry, Subject } from './owners.ts';
-import type { Zone } from './zone.ts';
+import type { KnownTask, Zone } from './zone.ts';
 
 /** First byte of `127.x.y.z`. */
 const LOOPBACK = 127;
@@ -19,6 +19,13 @@ const ADDRESSES_MAX = 4_096;
 export const FROM = { outside: 0, bridge: 1, flat: 2, host: 3 } as const;
 export type Standpoint = (typeof FROM)[keyof typeof FROM];
 
+/**
+ * What an asker is to a service: no task on its networks, a task on one of them, such a task whose host translates the service's addresses
+ * (rule L6), or a task of the service itself.
+ */
+export const RELATION = { none: 0, neighbour: 1, translated: 2, member: 3 } as const;
+export type Relation = (typeof RELATION)[keyof typeof RELATION];
+
 export interface Asker {
   readonly from: Standpoint;
   /** true: questions for other names are forwarded; hosts of the mesh forward for each other's containers (rule N3) */
@@ -26,6 +33,8 @@ export interface Asker {
   /** stack of the asking task, if it is a container known here */
   readonly stack: string | undefined;
   readonly networks: readonly string[] | undefined;
+  /** the tasks at the asker's address; several if containers share a network namespace */
+  readonly tasks: readonly KnownTask[];
   /** resolvers that its service names for all names outside the mesh */
   readonly resolvers: readonly string[] | undefined;
   /** replies for all askers like this one: the hash of the question, and where the reply is in `kept` (`replies.ts`) */
@@ -58,18 +67,25 @@ export function forgetAskers(askers: Askers): void {
 /** Finds the asker at an IP address. Any other text counts as a stranger. */
 export function askerAt(zone: Zone, address: string): Asker {
   const { byAddress, byStanding } = zone.askers;
-  const known = byAddress.get(address);
-  if (known !== undefined) return known;
+  const cached = byAddress.get(address);
+  if (cached !== undefined) return cached;
   const plain = plainAddress(address);
   const from = standpointOf(zone, plain);
   const isOfMesh = from !== FROM.outside || zone.hostAddresses.has(plain);
-  const { stack, networks, resolvers } = zone.localTasks.get(plain)?.entry.service ?? {};
-  const standing = JSON.stringify([from, isOfMesh, stack, networks, resolvers]);
+  const known = zone.localTasks.get(plain) ?? [];
+  const { stack, resolvers } = known.at(-1)?.entry.service ?? {};
+  const networks = known.some(({ entry }) => entry.service.networks)
+    ? known.flatMap(({ entry }) => entry.service.networks ?? [])
+    : undefined;
+  const tasks = from === FROM.flat || from === FROM.bridge ? known : [];
+  // A task gets its own address first, so tasks share no replies.
+  const standing = tasks.length > 0 ? plain : JSON.stringify([from, isOfMesh, stack, networks, resolvers]);
   const asker = byStanding.get(standing) ?? {
     from,
     isOfMesh,
     stack,
     networks,
+    tasks,
     resolvers,
     replies: new Map(),
   };
@@ -95,6 +111,14 @@ export const standpointBefore = (asker: Asker, subject: Subject): Standpoint =>
   asker.from === FROM.flat && 'entry' in subject && !sharesNetwork(asker, subject.entry)
     ? FROM.outside
     : asker.from;
+
+export function relationTo(asker: Asker, subject: Subject): Relation {
+  if (asker.tasks.length === 0 || !('entry' in subject)) return RELATION.none;
+  if (asker.tasks.some(({ entry }) => entry === subject.entry)) return RELATION.member;
+  if (!sharesNetwork(asker, subject.entry)) return RELATION.none;
+  const isTranslated = asker.from === FROM.flat && asker.tasks.some(({ isHere }) => isHere);
+  return isTranslated ? RELATION.translated : RELATION.neighbour;
+}
 
 /** True if the asker and the service share a network. Askers that are not tasks, such as hosts, are on all networks. */
 export const sharesNetwork = ({ networks }: Asker, { service }: ServiceEntry): boolean =>

@@ -1,7 +1,7 @@
 /** Writes an outcome as a DNS message: as many records as the asker accepts, with names compressed where that is allowed. */
-import { FROM } from './asker.ts';
-import { recordSet } from './lookup.ts';
+import { FROM, RELATION } from './asker.ts';
 import { RECORDS_MAX, type RecordSet, TTL_SECONDS } from './record.ts';
+import { recordSet } from './sets.ts';
 import { a } from './types/a.ts';
 import { soa } from './types/soa.ts';
 import {
@@ -128,7 +128,7 @@ function lowestCommonMultiple(one: number, other: number): number {
 
 function writeSoa(writer: Writer, zone: Zone): number {
   const apex = zone.nodes.get('')!.owners[0]!;
-  const { parts } = recordSet(zone, apex, soa, FROM.outside).records[0]!;
+  const { parts } = recordSet(zone, apex, soa, FROM.outside, RELATION.none).records[0]!;
   const record = { ownerAt: writer.domainAt, type: soa.code, ttlSeconds: TTL_SECONDS, parts };
   return writeRecord(writer, record) === 0 ? 0 : 1;
 }

@@ -4,9 +4,10 @@
  */
 import type { HostId } from '../identity.ts';
 import { FROM, type Standpoint } from './asker.ts';
+import { givenLeads, isReached, type Lead } from './leads.ts';
 import { DISTANCE, type Distance } from './record.ts';
 import { isMasked, type Zone } from './zone.ts';
-import type { ZonePort, ZoneTask } from './zone-view.ts';
+import type { ZonePort, ZoneService, ZoneTask } from './zone-view.ts';
 
 export interface Endpoint {
   address: string;
@@ -18,8 +19,8 @@ export interface Endpoint {
 /** Docker separates its networks: containers on the flat network do not reach those on other networks of their host. */
 function endpointOf(zone: Zone, task: ZoneTask, from: Standpoint): Endpoint {
   const distance = from === FROM.outside ? DISTANCE.elsewhere : distanceTo(zone, task.host);
-  const isReached = task.flat ? isOpen(zone, task, from) : isNextDoor(zone, task, from);
-  if (isReached && task.containerAddress !== undefined)
+  const isDirect = task.flat ? isOpen(zone, task, from) : isNextDoor(zone, task, from);
+  if (isDirect && task.containerAddress !== undefined)
     return { address: task.containerAddress, distance, portOf: (port) => port.target };
   return { address: task.hostAddress, distance, portOf: (port) => port.published };
 }
@@ -27,7 +28,7 @@ function endpointOf(zone: Zone, task: ZoneTask, from: Standpoint): Endpoint {
 /** Hosts with the same value of this label are near each other, as in one room or site. */
 const ZONE_LABEL = 'zone';
 
-function distanceTo(zone: Zone, host: HostId): Distance {
+export function distanceTo(zone: Zone, host: HostId): Distance {
   if (host === zone.self) return DISTANCE.host;
   const [own, theirs] = [zone.self, host].map((id) => zone.hosts.get(id)?.labels?.[ZONE_LABEL]);
   return own !== undefined && own === theirs ? DISTANCE.zone : DISTANCE.elsewhere;
@@ -60,4 +61,13 @@ export function pickServing<T>(
     (task.suspect ? suspect : usable).push(...pick(endpointOf(zone, task, from), task));
   }
   return usable.length > 0 ? usable : suspect;
+}
+
+/**
+ * Lists the addresses of its own that a service's name gives to this host's tasks. There are none while a task serves at a published port
+ * only, since the kernel leads these addresses to the overlay network alone.
+ */
+export function answeredLeads(zone: Zone, service: ZoneService): Lead[] {
+  const serving = pickServing(zone, service.tasks, FROM.flat, (_, task) => [task]);
+  return zone.flat.size > 0 && serving.every(isReached) ? givenLeads(service) : [];
 }

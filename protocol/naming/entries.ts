@@ -15,7 +15,7 @@ function servingTasks({ tasks }: ZoneService): ZoneTask[] {
 }
 
 /** The text becomes part of commands, and another host may have written it in a form that programs read differently. */
-const plainAddress = (address = ''): string => ipv4Bytes(parseIpv4(address) ?? 0).join('.');
+export const plainAddress = (address = ''): string => ipv4Bytes(parseIpv4(address) ?? 0).join('.');
 
 export function entriesIn({ spec }: Service, zone: ZoneService): Entry[] {
   const ports = sharedPortsOf(spec);

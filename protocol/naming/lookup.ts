@@ -1,15 +1,12 @@
 /** Finds what the zone holds for a question, without any packets. */
 
 import { blockWith } from '../addresses/range.ts';
+import { isServiceBlock } from '../addresses/service-block.ts';
 import { contains, parseIpv4 } from '../addresses/subnet.ts';
-import type { DnsAnswer } from '../contract/api.ts';
-import { type Asker, askerAt, FROM, type Standpoint, sharesNetwork, standpointBefore } from './asker.ts';
+import { type Asker, FROM, sharesNetwork } from './asker.ts';
 import { lowerCase, relativeTo } from './name.ts';
-import { createOwner, type Owner, type Subject, taskName } from './owners.ts';
-import { DISTANCE, type Distance, type RecordSet, TTL_SECONDS, type ZoneRecord } from './record.ts';
+import { createOwner, type Owner, type ServiceEntry, type Subject, serviceName, taskName } from './owners.ts';
 import { isLocalhost, isOfSite, isPrivate, reversedAddress } from './special.ts';
-import { RECORD_TYPES, typeOfName } from './types/index.ts';
-import type { RecordType } from './types/record-type.ts';
 import type { Zone, ZoneNode } from './zone.ts';
 
 /** The result of a search. `ours`: the name is in the mesh's domain, where we are the authority. */
@@ -66,10 +63,11 @@ function findShort(zone: Zone, name: string, asker: Asker): Found | undefined {
   return isHeld || isStack ? { ...findOurs(zone, name, asker), ours: false } : undefined;
 }
 
-/** True for addresses of containers and of this host, which no other resolver knows. */
+/** True for addresses of containers, of services and of this host, which no other resolver knows. */
 function isOwnAddress({ flat, localSubnets }: Zone, text: string): boolean {
   const address = parseIpv4(text) ?? 0;
-  return flat.has(blockWith(text) ?? 0) || localSubnets.some((subnet) => contains(subnet, address));
+  const block = blockWith(text) ?? 0;
+  return flat.has(block) || isServiceBlock(block) || localSubnets.some((subnet) => contains(subnet, address));
 }
 
 function findOurs(zone: Zone, relative: string, asker: Asker): Extract<Found, { ours: boolean }> {
@@ -128,74 +126,16 @@ function rankOf(subject: Subject, askerStack: string | undefined): number {
 function nameOfAddress(zone: Zone, address: string, asker: Asker): string | undefined {
   const host = [...zone.hosts.values()].find((known) => known.alive && known.address === address);
   if (host !== undefined) return `${lowerCase(host.name)}.hosts`;
-  const task = zone.localTasks.get(address);
-  if (task?.slot === undefined || asker.from === FROM.outside) return undefined;
-  return sharesNetwork(asker, task.entry) ? taskName(task.entry.service, task.slot) : undefined;
+  if (asker.from === FROM.outside) return undefined;
+  const task = zone.localTasks.get(address)?.findLast(({ isNamed }) => isNamed);
+  const entry = task?.entry ?? serviceAt(zone, address);
+  if (!entry || !sharesNetwork(asker, entry)) return undefined;
+  return task ? taskName(entry.service, task.slot) : serviceName(entry.service);
 }
 
-const STANDPOINTS = Object.keys(FROM).length;
-
-/** Returns the records of one type at an owner, near ones first and without repetitions. They are kept until the zone changes. */
-export function recordSet(zone: Zone, owner: Owner, type: RecordType, from: Standpoint): RecordSet {
-  if (owner.epoch !== zone.epoch) {
-    owner.sets.clear();
-    owner.epoch = zone.epoch;
-  }
-  const key = type.code * STANDPOINTS + from;
-  let set = owner.sets.get(key);
-  if (set === undefined) {
-    const unique = [
-      ...new Map(type.records(zone, owner.subject, from).map((record) => [record.text, record])).values(),
-    ];
-    set = ringed(unique);
-    owner.sets.set(key, set);
-  }
-  return set;
-}
-
-function ringed(records: readonly ZoneRecord[]): RecordSet {
-  const at = (ring: Distance) => records.filter(({ distance = DISTANCE.elsewhere }) => distance === ring);
-  const [host, zone, elsewhere] = [at(DISTANCE.host), at(DISTANCE.zone), at(DISTANCE.elsewhere)];
-  return {
-    records: [...host, ...zone, ...elsewhere],
-    rings: [host.length, zone.length, elsewhere.length],
-  };
-}
-
-/**
- * Shows an operator what the mesh answers. A name without the domain, a final dot or `.arpa` is taken as relative to
- * the domain. `type` is `A`, `SRV` and so on, or `ANY` for all types.
- */
-export function explain(zone: Zone, name: string, type: string, address: string): DnsAnswer {
-  const asker = askerAt(zone, address);
-  const full = absoluteName(zone, lowerCase(name));
-  const found = find(zone, full, asker);
-  const types =
-    type.toUpperCase() === 'ANY' ? RECORD_TYPES : [typeOfName(type)].filter((known) => known !== undefined);
-  const answers =
-    found.kind !== 'owner'
-      ? []
-      : types.flatMap((known) =>
-          recordSet(zone, found.owner, known, standpointBefore(asker, found.owner.subject)).records.map(
-            (record) => ({
-              name: full,
-              type: known.name,
-              ttl: TTL_SECONDS,
-              data: record.text,
-            }),
-          ),
-        );
-  return { name: full, type: type.toUpperCase(), status: statusOf(found), answers };
-}
-
-function absoluteName(zone: Zone, name: string): string {
-  if (name.endsWith('.')) return name.slice(0, -1);
-  return relativeTo(zone.domain, name) !== undefined || name.endsWith('.arpa')
-    ? name
-    : `${name}.${zone.domain}`;
-}
-
-function statusOf(found: Found): DnsAnswer['status'] {
-  if (found.kind === 'unloaded') return 'SERVFAIL';
-  return ['missing', 'outside', 'site'].includes(found.kind) ? 'NXDOMAIN' : 'NOERROR';
+/** Finds the service that has this address as one of its own. */
+export function serviceAt(zone: Zone, address: string): ServiceEntry | undefined {
+  const block = blockWith(address);
+  if (!isServiceBlock(block)) return undefined;
+  return [...zone.services.values()].find(({ service }) => service.addresses?.block === block);
 }

@@ -1,4 +1,5 @@
 /** Lists the names of a service, and what each of them stands for. */
+import { RELATION, type Relation } from './asker.ts';
 import { lowerCase } from './name.ts';
 import type { RecordSet } from './record.ts';
 import type { ZoneHost, ZonePort, ZoneService, ZoneTask } from './zone-view.ts';
@@ -14,7 +15,8 @@ export interface ServiceEntry {
 type Scope = 'qualified' | 'full' | 'bare';
 
 export type ServiceSubject =
-  | { kind: 'service'; entry: ServiceEntry; scope: Scope }
+  /** `isOfTasks`: the name begins with `tasks.`, and always gives the addresses of containers */
+  | { kind: 'service'; entry: ServiceEntry; scope: Scope; isOfTasks: boolean }
   | { kind: 'slot'; entry: ServiceEntry; scope: Scope; slot: string }
   /** `port`: the port's name or its number in the container */
   | { kind: 'port'; entry: ServiceEntry; scope: Scope; port: string; protocol: string };
@@ -23,6 +25,9 @@ export type ServiceSubject =
 export type Subject =
   | ServiceSubject
   | { kind: 'host'; hosts: readonly ZoneHost[] }
+  /** the agent of a host on the overlay network, and the list of all agents as targets for Prometheus */
+  | { kind: 'agent'; hosts: readonly ZoneHost[] }
+  | { kind: 'metrics' }
   | { kind: 'apex' }
   | { kind: 'nameserver' }
   | { kind: 'version' }
@@ -39,6 +44,10 @@ export interface Owner {
 }
 
 export const createOwner = (subject: Subject): Owner => ({ subject, sets: new Map(), epoch: 0 });
+
+export const METRICS_NAME = '_metrics._tcp.hosts';
+/** `host`: such as `h1.hosts` */
+export const agentName = (host: string): string => `agent.${host}`;
 
 /** True for labels with a fixed meaning, which never name a service or a stack (rule N1). */
 const isReserved = (label: string): boolean =>
@@ -64,6 +73,8 @@ function baseNames(service: ZoneService): [name: string, scope: Scope][] {
   return bases;
 }
 
+export const serviceName = (service: ZoneService): string | undefined => baseNames(service)[0]?.[0];
+
 /** Returns the name of one task, `SLOT.SERVICE.STACK`. Undefined: reserved labels leave it without a name. */
 export function taskName(service: ZoneService, slot: string): string | undefined {
   const base = baseNames(service)[0];
@@ -78,17 +89,19 @@ export const portLabels = (port: ZonePort): string[] =>
 /** Lists every name that the service owns, relative to the domain, with its meaning. */
 export function ownedNames(entry: ServiceEntry): Map<string, ServiceSubject> {
   const owned = new Map<string, ServiceSubject>();
+  const { tasks, starting = [], askers = [] } = entry.service;
   for (const [base, scope] of baseNames(entry.service)) {
-    owned.set(base, { kind: 'service', entry, scope });
-    owned.set(`tasks.${base}`, { kind: 'service', entry, scope });
-    for (const task of entry.service.tasks) addTaskNames(owned, task, entry, base, scope);
+    owned.set(base, { kind: 'service', entry, scope, isOfTasks: false });
+    owned.set(`tasks.${base}`, { kind: 'service', entry, scope, isOfTasks: true });
+    for (const task of [...tasks, ...starting]) addTaskNames(owned, task, entry, base, scope);
+    for (const [, slot] of askers) addTaskNames(owned, { slot, ports: [] }, entry, base, scope);
   }
   return owned;
 }
 
 function addTaskNames(
   owned: Map<string, ServiceSubject>,
-  task: ZoneTask,
+  task: Pick<ZoneTask, 'slot' | 'ports'>,
   entry: ServiceEntry,
   base: string,
   scope: Scope,
@@ -102,8 +115,11 @@ function addTaskNames(
     }
 }
 
-/** Returns the tasks of a subject. For a slot, only those of that slot. */
-export function tasksOf(subject: ServiceSubject): readonly ZoneTask[] {
-  const { tasks } = subject.entry.service;
-  return subject.kind === 'slot' ? tasks.filter((task) => lowerCase(task.slot) === subject.slot) : tasks;
+/** Returns the tasks that a subject stands for. Tasks on the service's networks also find those that are starting (rules N11, N12). */
+export function tasksOf(subject: ServiceSubject, relation: Relation): readonly ZoneTask[] {
+  const { tasks, starting = [] } = subject.entry.service;
+  const known = relation === RELATION.none ? tasks : [...tasks, ...starting];
+  if (subject.kind === 'slot') return known.filter((task) => lowerCase(task.slot) === subject.slot);
+  const isLastResort = subject.kind === 'service' && !subject.isOfTasks && tasks.length === 0;
+  return relation === RELATION.member || isLastResort ? known : tasks;
 }

@@ -1,10 +1,12 @@
 /** Turns live claims and hosts into the zone of the DNS worker, and sends only what has changed. */
 
-import { type Block, blockWith, isInRange } from '../addresses/range.ts';
+import { addressIn, type Block, blockWith, isInRange } from '../addresses/range.ts';
 import type { ClaimEntry } from '../claims/order.ts';
+import { isLastResort } from '../claims/status.ts';
 import { claimsOfHost, isUnattended } from '../membership/endpoints.ts';
 import {
   changedSince,
+  hostBody,
   hostName,
   hostState,
   isEverybodyHeard,
@@ -17,16 +19,19 @@ import { noteBackends } from '../network/backends.ts';
 import { aliasesOf, networksOf } from '../network/circles.ts';
 import { beginEntries, noteEntries } from '../network/entries.ts';
 import { isFlat, isNetworkAwaited, leasedBlocks, leasesOf } from '../network/lease.ts';
-import { isDesired, publishedClaim } from '../placement/slots.ts';
+import { noteTranslation } from '../network/translations.ts';
+import { isDesired, publishedClaim, startingClaim } from '../placement/slots.ts';
 import { RUN } from '../records/claim.ts';
 import { entriesOfService } from '../records/table.ts';
+import { SERVICE_ADDRESSES } from '../services/needs.ts';
 import { dnsOf, isLoopback } from '../services/options/dns.ts';
 import { hasNoNetwork } from '../services/options/network-mode.ts';
 import { isGlobal, portsOf, type Service, shortName } from '../services/read.ts';
-import { slotIndex, slotService } from '../slot.ts';
+import { type Slot, slotIndex, slotService, splitClaimId } from '../slot.ts';
 import { type ListKind, revised } from '../sorted-list.ts';
 import { emit, type State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
+import { addressesOf, translationOf } from './addresses.ts';
 import { backendsIn, entriesIn } from './entries.ts';
 import type { SlotTask } from './state.ts';
 import type { ZoneDelta, ZoneHost, ZonePort, ZoneService, ZoneTask } from './zone-view.ts';
@@ -36,6 +41,8 @@ export function publishZone(state: State, services: Iterable<string>): void {
   const isFirst = state.zone.serial === 0;
   if (isFirst && !isViewLoaded(state)) return;
   beginEntries(state);
+  // Containers have waited for the first answers (rule L6).
+  if (isFirst) state.dirty.works = true;
   const changed: ZoneDelta['services'] = [];
   for (const id of isFirst ? new Set([...state.services.keys(), ...state.zone.services.keys()]) : services) {
     const service = state.services.get(id);
@@ -43,6 +50,7 @@ export function publishZone(state: State, services: Iterable<string>): void {
     if (!service) state.zone.tasks.delete(id);
     noteEntries(state, id, service && next ? entriesIn(service, next) : null);
     noteBackends(state, id, service && next ? backendsIn(state, service, next) : []);
+    noteTranslation(state, id, next && translationOf(next));
     const sent = state.zone.services.get(id);
     if (next ? sameValue(sent, next) : sent === undefined) continue;
     if (next) state.zone.services.set(id, next);
@@ -103,11 +111,18 @@ function changedHosts(state: State): readonly ZoneHost[] | null {
 
 function zoneService(state: State, service: Service): ZoneService {
   const own = claimsOfHost(state, state.self).filter(({ row }) => slotService(row.id) === service.id);
-  const tasks = hasNoNetwork(service.spec) ? [] : tasksOf(state, service, own);
+  const listed = hasNoNetwork(service.spec) ? [] : tasksOf(state, service, own);
+  const tasks = listed.filter(({ isStarting }) => !isStarting).map(({ task }) => task);
+  const starting = listed.filter(({ isStarting }) => isStarting).map(({ task }) => task);
+  const addresses = addressesOf(
+    state,
+    service,
+    tasks.map(({ host }) => host),
+  );
   const { id, name: fullName, stack } = service;
   const aliases = aliasesOf(service);
   const resolvers = (dnsOf(service.spec).Nameservers ?? []).filter((address) => !isLoopback(address));
-  const askers = askersBeside(state, id, own, tasks);
+  const askers = askersBeside(state, service, own, [...tasks, ...starting]);
   return {
     id,
     name: shortName(service),
@@ -117,7 +132,9 @@ function zoneService(state: State, service: Service): ZoneService {
     ...(aliases.length > 0 && { aliases }),
     ...(resolvers.length > 0 && { resolvers }),
     tasks,
+    ...(starting.length > 0 && { starting }),
     ...(askers.length > 0 && { askers }),
+    ...(addresses && { addresses }),
   };
 }
 
@@ -127,7 +144,7 @@ const TASKS: ListKind<SlotTask> = { idOf: ({ slot }) => slot, isSame: sameValue 
  * Returns the tasks that names lead to. If only some claims have changed since the last call, the other slots are not looked at again:
  * while a large service starts, that would happen for each of its rows. `own`: this host's claims, which depend on its containers too.
  */
-function tasksOf(state: State, service: Service, own: readonly ClaimEntry[]): ZoneTask[] {
+function tasksOf(state: State, service: Service, own: readonly ClaimEntry[]): readonly SlotTask[] {
   const view = viewOf(state);
   const last = state.zone.tasks.get(service.id);
   // Claims of unattended hosts end merely because time passes.
@@ -135,13 +152,13 @@ function tasksOf(state: State, service: Service, own: readonly ClaimEntry[]): Zo
   const claims = isValid ? own : entriesOfService(state.table, service.id);
   const slots = [...claims.map(({ row }) => row.id), ...(isValid ? last.changed : [])].sort();
   const list = revised(TASKS, isValid ? last.list : [], slots, (slot) => {
-    const claim = publishedClaim(state, slot);
+    const claim = publishedClaim(state, slot) ?? startingClaim(state, slot);
     return claim && !isLeftOver(state, service, claim)
-      ? { slot, task: zoneTask(state, service, claim) }
+      ? { slot, task: zoneTask(state, service, claim), isStarting: claim.body.run !== RUN.healthy }
       : undefined;
   });
   state.zone.tasks.set(service.id, { view, list, changed: new Set() });
-  return list.map(({ task }) => task);
+  return list;
 }
 
 /**
@@ -157,21 +174,26 @@ const isLeftOver = (state: State, service: Service, { row }: ClaimEntry): boolea
  */
 function askersBeside(
   state: State,
-  id: string,
+  service: Service,
   claims: readonly ClaimEntry[],
   tasks: readonly ZoneTask[],
-): string[] {
-  const own = tasks.filter(({ host }) => host === state.self);
-  const named = new Set(own.map(({ containerAddress }) => containerAddress));
-  const running = [...state.local.containers.values()].filter(
-    (seen) => seen.state === 'running' && seen.claim.startsWith(`${id}.`),
-  );
-  const promised = claims
-    .filter(({ body }) => body.run === RUN.started && !body.container)
-    .map(({ body }) => body);
-  const addresses = new Set([...running, ...promised].flatMap(({ address }) => address ?? []));
-  return [...addresses].filter((address) => !named.has(address)).sort();
+): NonNullable<ZoneService['askers']> {
+  const slots = new Map<string | null | undefined, Slot>();
+  for (const { state: is, claim, address } of state.local.containers.values())
+    if (is === 'running' && claim.startsWith(`${service.id}.`)) slots.set(address, splitClaimId(claim).slot);
+  for (const { row, body } of claims)
+    if (body.run === RUN.started && !body.container) slots.set(body.address, row.id);
+  for (const { host, containerAddress } of tasks) if (host === state.self) slots.delete(containerAddress);
+  return [...slots]
+    .flatMap(([address, slot]): [string, string][] =>
+      address ? [[address, slotName(state, service, slot)]] : [],
+    )
+    .sort();
 }
+
+/** The label of a slot in names: its number, or for a global service the name of its host. */
+const slotName = (state: State, { spec }: Service, slot: Slot): string =>
+  isGlobal(spec) ? hostName(state, slotIndex(slot)) : slotIndex(slot);
 
 function zoneTask(state: State, service: Service, claim: ClaimEntry): ZoneTask {
   const host = claim.row.origin;
@@ -181,7 +203,7 @@ function zoneTask(state: State, service: Service, claim: ClaimEntry): ZoneTask {
     hostName: hostName(state, host),
     hostAddress: listedAddress(state, host)?.address ?? '',
     ports: zonePorts(service, claim),
-    suspect: hostState(state, host) === 'suspect',
+    suspect: hostState(state, host) === 'suspect' || isLastResort(state, claim),
   };
   const { address } = claim.body;
   if (!address) return task;
@@ -214,4 +236,11 @@ const zoneHost = (state: State, host: string): ZoneHost => ({
   address: listedAddress(state, host)?.address ?? '',
   alive: host === state.self || !['failed', 'left', 'unknown'].includes(hostState(state, host)),
   labels: labelsOf(state, host),
+  ...agentOf(state, host),
 });
+
+function agentOf(state: State, host: string): Pick<ZoneHost, 'agentAddress'> {
+  const lease = leasesOf(state).of.get(host);
+  const serves = lease?.settled && hostBody(state, host)?.meets?.includes(SERVICE_ADDRESSES);
+  return serves ? { agentAddress: addressIn(lease.block, 1) } : {};
+}

@@ -23,6 +23,6 @@ export interface ZoneRecord {
 /** Records of one type, the nearest first. */
 export interface RecordSet {
   records: readonly ZoneRecord[];
-  /** number of records at each distance */
-  rings: readonly [host: number, zone: number, elsewhere: number];
+  /** number of records at each distance; the records of one ring take turns */
+  rings: readonly number[];
 }

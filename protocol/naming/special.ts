@@ -19,7 +19,7 @@ const PRIVATE_SUBNETS = [
   '192.168.0.0/16',
   '198.51.100.0/24',
   '203.0.113.0/24',
-  '255.255.255.255',
+  '240.0.0.0/4',
 ].map((text) => parseSubnet(text)!);
 const REVERSE_IPV4 = 'in-addr.arpa';
 /** Unique local, link-local and documentation addresses, and the zero and loopback addresses. */

@@ -27,6 +27,7 @@ interface Tasks {
 export interface SlotTask {
   slot: Slot;
   task: ZoneTask;
+  isStarting: boolean;
 }
 
 /** `named`: services that an earlier core has sent to DNS, which are all sent again. */

@@ -43,11 +43,23 @@ export interface ZoneService {
   /** resolvers that its containers want to be asked for names outside the mesh; absent: those of the host */
   resolvers?: string[];
   tasks: ZoneTask[];
-  /**
-   * addresses of this host's containers that belong to no task in the list, since they start or will end soon; they
-   * ask for names too
-   */
-  askers?: string[];
+  /** tasks that run but are not healthy yet, in slots that have no healthy one (rule N11) */
+  starting?: ZoneTask[];
+  /** this host's containers that are in neither list, since they start or will end soon; they ask for names too */
+  askers?: [address: string, slot: string][];
+  /** absent: the service has no addresses of its own */
+  addresses?: ZoneAddresses;
+}
+
+/** The addresses of a service that outlive its containers (rule L3). */
+export interface ZoneAddresses {
+  block: Block;
+  /** what the name gives to tasks of other services: one address, one for each replica, or those of the containers */
+  gives: 'service' | 'slots' | 'containers';
+  /** the wanted replicas, each with the last byte of its address */
+  slots: [slot: string, number: number][];
+  /** each replica has volumes of its own, so no other replica may answer for it */
+  isSharded: boolean;
 }
 
 export interface ZoneHost {
@@ -58,6 +70,8 @@ export interface ZoneHost {
   alive: boolean;
   /** sorted by key, so that all hosts give the same answer */
   labels?: Record<string, string>;
+  /** address on the overlay network at which its agent serves metrics to services */
+  agentAddress?: string;
 }
 
 /** A change for the DNS worker: whole services by id (null: gone), and the whole host list if it has changed. */

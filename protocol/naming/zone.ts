@@ -8,7 +8,15 @@ import { parseSubnet, type Subnet } from '../addresses/subnet.ts';
 import type { HostId } from '../identity.ts';
 import { type Askers, createAskers, forgetAskers } from './asker.ts';
 import { encodeName, isName, lowerCase, parentName } from './name.ts';
-import { createOwner, type Owner, ownedNames, type ServiceEntry, type Subject } from './owners.ts';
+import {
+  agentName,
+  createOwner,
+  METRICS_NAME,
+  type Owner,
+  ownedNames,
+  type ServiceEntry,
+  type Subject,
+} from './owners.ts';
 import type { ZoneDelta, ZoneHost, ZoneService } from './zone-view.ts';
 
 /** A name exists while it has an owner or a name below it. In the second case it is an empty non-terminal (RFC 8020). */
@@ -16,6 +24,17 @@ export interface ZoneNode {
   owners: Owner[];
   /** number of nodes directly below; the zone's own branches count one more, so that they are never deleted */
   below: number;
+}
+
+/** A container of a service, as an asker or as the owner of a reverse name. */
+export interface KnownTask {
+  entry: ServiceEntry;
+  address: string;
+  slot: string;
+  /** it runs on this host */
+  isHere: boolean;
+  /** false: no answer names it to others, since it has not started yet or will end soon */
+  isNamed: boolean;
 }
 
 export interface Zone {
@@ -39,11 +58,8 @@ export interface Zone {
   hosts: Map<HostId, ZoneHost>;
   hostAddresses: Set<string>;
   hostOwners: [name: string, owner: Owner][];
-  /**
-   * tasks of this host and of the flat network by their container's address, for the stack of an asker and for
-   * reverse names; without a slot the container can only ask
-   */
-  localTasks: Map<string, { entry: ServiceEntry; slot?: string }>;
+  /** tasks of this host and of the overlay network by their container's address */
+  localTasks: Map<string, KnownTask[]>;
   /** askers since the last change, with their replies */
   readonly askers: Askers;
 }
@@ -132,10 +148,21 @@ function setService(zone: Zone, id: string, service: ZoneService | null): void {
   const names = ownedNames(entry);
   removeOwners(zone, entry, (name) => names.has(name));
   for (const [name, subject] of names) addOwner(zone, entry, name, subject);
-  for (const address of service.askers ?? []) zone.localTasks.set(address, { entry });
-  for (const task of service.tasks)
-    if ((task.host === zone.self || task.flat) && task.containerAddress !== undefined)
-      zone.localTasks.set(task.containerAddress, { entry, slot: task.slot });
+  for (const task of knownTasks(zone, entry))
+    zone.localTasks.set(task.address, [...(zone.localTasks.get(task.address) ?? []), task]);
+}
+
+function knownTasks({ self }: Zone, entry: ServiceEntry): KnownTask[] {
+  const { tasks, starting = [], askers = [] } = entry.service;
+  const named = [...tasks, ...starting].flatMap(({ containerAddress: address, slot, host, flat }) =>
+    address !== undefined && (host === self || flat)
+      ? { entry, address, slot, isHere: host === self, isNamed: true }
+      : [],
+  );
+  return [
+    ...askers.map(([address, slot]) => ({ entry, address, slot, isHere: true, isNamed: false })),
+    ...named,
+  ];
 }
 
 const sameNames = (one: ZoneService, other: ZoneService): boolean =>
@@ -145,10 +172,11 @@ const sameNames = (one: ZoneService, other: ZoneService): boolean =>
   one.aliases?.join() === other.aliases?.join();
 
 function forgetLocalTasks(zone: Zone, entry: ServiceEntry): void {
-  const { tasks, askers = [] } = entry.service;
-  for (const address of [...askers, ...tasks.map(({ containerAddress }) => containerAddress)])
-    if (address !== undefined && zone.localTasks.get(address)?.entry === entry)
-      zone.localTasks.delete(address);
+  for (const { address } of knownTasks(zone, entry)) {
+    const others = zone.localTasks.get(address)?.filter((task) => task.entry !== entry) ?? [];
+    if (others.length > 0) zone.localTasks.set(address, others);
+    else zone.localTasks.delete(address);
+  }
 }
 
 function removeOwners(zone: Zone, entry: ServiceEntry, stays: (name: string) => boolean): void {
@@ -175,8 +203,14 @@ function setHosts(zone: Zone, hosts: readonly ZoneHost[]): void {
   zone.hostAddresses = new Set(hosts.map((host) => host.address));
   zone.epoch++;
   const byName = Map.groupBy(hosts, (host) => `${lowerCase(host.name)}.hosts`);
-  zone.hostOwners = [...byName]
-    .map(([name, named]): [string, Owner] => [name, createOwner({ kind: 'host', hosts: named })])
+  const subjects = [...byName].flatMap(([name, named]): [string, Subject][] => {
+    const hasAgent = named.some(({ agentAddress }) => agentAddress !== undefined);
+    const agent: [string, Subject] = [agentName(name), { kind: 'agent', hosts: named }];
+    return [[name, { kind: 'host', hosts: named }], ...(hasAgent ? [agent] : [])];
+  });
+  if (subjects.length > byName.size) subjects.push([METRICS_NAME, { kind: 'metrics' }]);
+  zone.hostOwners = subjects
+    .map(([name, subject]): [string, Owner] => [name, createOwner(subject)])
     .filter(([name, owner]) => link(zone, name, owner));
 }
 

@@ -4,6 +4,7 @@
  */
 
 import { ipv4Bytes, parseIpv4 } from '../addresses/subnet.ts';
+import { METRICS_LABEL } from '../contract/spec.ts';
 import { RUN } from '../records/claim.ts';
 import { entriesOf, entriesOfService } from '../records/table.ts';
 import { attachmentsOf, isEnclosed } from '../services/attachments.ts';
@@ -25,6 +26,8 @@ export interface Resident {
   circles: number[];
   /** all its networks are internal, so it does not reach out of the mesh */
   isEnclosed?: true;
+  /** addresses of its service may lead to it, so this host must see its replies */
+  isAddressed?: true;
 }
 
 /** The part of one service in the circles. */
@@ -36,6 +39,9 @@ export interface Placed {
   /** time that its containers may take to end */
   graceMs: Millis;
   isEnclosed?: true;
+  isAddressed?: true;
+  /** its containers may read the metrics of all agents */
+  readsMetrics?: true;
 }
 
 /** A container that has just lost its name. Until `until` it may still be asked and may finish its work. */
@@ -49,6 +55,9 @@ export function networksOf(service: Pick<Service, 'spec' | 'stack'>): string[] {
   const named = attachmentsOf(service.spec).map(({ network }) => network);
   return named.length > 0 ? named : [service.stack ? `${service.stack}_${DEFAULT}` : DEFAULT];
 }
+
+const readsMetrics = ({ spec }: Pick<Service, 'spec'>): boolean =>
+  spec.Labels?.[METRICS_LABEL] === 'true';
 
 export const aliasesOf = (service: Pick<Service, 'spec'>): string[] => [
   ...new Set(attachmentsOf(service.spec).flatMap(({ aliases }) => aliases)),
@@ -77,6 +86,8 @@ export function placeService(state: State, service: Service): Placed {
     targets: portsOf(service.spec).map(({ TargetPort }) => TargetPort),
     graceMs: StopGracePeriod === undefined ? state.config.tunables.stopGraceMs : fromNanos(StopGracePeriod),
     ...(isEnclosed(service.spec) && { isEnclosed: true }),
+    ...(service.block !== null && { isAddressed: true }),
+    ...(readsMetrics(service) && { readsMetrics: true }),
   };
 }
 
@@ -103,11 +114,13 @@ export function drawCircles(placed: readonly Placed[], isOwn: (address: string) 
     circles.push({ members: [...members], targets: [...targets] });
   }
   const enclosed = new Set(placed.flatMap((one) => (one.isEnclosed ? one.addresses : [])));
+  const addressed = new Set(placed.flatMap((one) => (one.isAddressed ? one.addresses : [])));
   const residents = [...own].map(
     ([address, circles]): Resident => ({
       address,
       circles,
       ...(enclosed.has(address) && { isEnclosed: true }),
+      ...(addressed.has(address) && { isAddressed: true }),
     }),
   );
   return { circles, residents };

@@ -11,6 +11,7 @@ import { type LocalBackend, localBackends } from './backends.ts';
 import { type Circle, drawCircles, type Placed, placeService, type Resident } from './circles.ts';
 import { type Entry, entriesHere } from './entries.ts';
 import { blockOf, isFlat, leasedBlocks, leasesOf } from './lease.ts';
+import { type Translation, translationsFor } from './translations.ts';
 
 /** The plan for the kernel. It becomes part of commands, so its text is made from numbers and never copied from another host. */
 export interface NetworkPlan {
@@ -30,6 +31,10 @@ export interface NetworkPlan {
   backends?: LocalBackend[];
   /** containers that may still answer connections to all these ports, those included that finish their work */
   living?: string[];
+  /** where the addresses of services lead; absent until names are known, as `entries` */
+  translations?: Translation[];
+  /** containers of all hosts that may read the metrics of agents; absent: no service asks for that */
+  metricsReaders?: string[];
 }
 
 export interface NetworkPeer {
@@ -110,7 +115,14 @@ function networkPlan(state: State): NetworkPlan | null {
   );
   const leased = leasedBlocks(state);
   const ports = portsPlan(state, [block, ...peers.map((peer) => peer.block)]);
-  return { range: rangeText(range), leased, block, mac: macOf(state.self), peers, ...drawn, ...ports };
+  const readers = [...placed.values()].filter((one) => one.readsMetrics);
+  return {
+    ...{ range: rangeText(range), leased, block, mac: macOf(state.self), peers },
+    ...drawn,
+    ...ports,
+    ...(ports.entries && { translations: translationsFor(state, block) }),
+    ...(readers.length > 0 && { metricsReaders: readers.flatMap(({ addresses }) => addresses) }),
+  };
 }
 
 /** Returns the ports of every host and of the proxy, and the containers behind them on hosts that have not failed. */

@@ -9,6 +9,7 @@ import type { Millis } from '../time.ts';
 import type { Backend } from './backends.ts';
 import type { Leaving, Placed } from './circles.ts';
 import type { ServiceEntries } from './entries.ts';
+import type { Translation } from './translations.ts';
 
 export interface NetworkConfig {
   path: LeaseBody['path'];
@@ -66,6 +67,8 @@ export interface NetworkState {
   entries: Map<string, ServiceEntries> | null;
   /** ports that public names lead to, by service */
   backends: Map<string, Backend[]>;
+  /** where the addresses of services lead, by service */
+  translations: Map<string, Translation>;
   /** what the last plan was derived from, and its text */
   planned: { view: View; changes: number } | null;
   told: string;
@@ -86,6 +89,7 @@ export const createNetwork = (): NetworkState => ({
   leaving: new Map(),
   entries: null,
   backends: new Map(),
+  translations: new Map(),
   planned: null,
   told: '',
 });

@@ -1,7 +1,7 @@
 /** Lists the slots of a service, and computes for each one who holds it, who serves it and whether hosts may bid for it. */
 
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
-import { claimStatus, isAwaited } from '../claims/status.ts';
+import { claimStatus, isAwaited, isLastResort } from '../claims/status.ts';
 import type { HostId } from '../identity.ts';
 import { isUnattended } from '../membership/endpoints.ts';
 import { availabilityOf, isDrained, liveHosts } from '../membership/view.ts';
@@ -125,11 +125,25 @@ export function publishedClaim(state: State, slot: Slot): ClaimEntry | undefined
   return best;
 }
 
+/** Returns the best claim of the slot whose container runs but is not healthy yet (rule N11). */
+export const startingClaim = (state: State, slot: Slot): ClaimEntry | undefined =>
+  entriesOf(state.table, 'claim', slot)
+    .filter(({ body }) => body.run === RUN.started && body.container !== null && !body.finished)
+    .filter((entry) => claimStatus(state, entry).serves)
+    .sort(compareClaims)[0];
+
+/** Returns the claim of the slot that names lead to although it counts no more (rule V21). */
+export function lastResortIn(state: State, slot: Slot): ClaimEntry | undefined {
+  const claim = publishedClaim(state, slot);
+  return claim && isLastResort(state, claim) ? claim : undefined;
+}
+
 /**
  * Compares two claims as `compareClaims` does, but within a version prefers a host whose agent works. Nobody knows whether
  * the container of the other one still runs, since its host may have restarted.
  */
 function isPreferred(state: State, entry: ClaimEntry, best: ClaimEntry): boolean {
+  if (isLastResort(state, entry) !== isLastResort(state, best)) return isLastResort(state, best);
   const [isHidden, isBestHidden] = [entry, best].map(({ row }) => isUnattended(state, row.origin));
   const isSameVersion = entry.row.group === best.row.group;
   return isSameVersion && isHidden !== isBestHidden ? !isHidden : compareClaims(entry, best) < 0;

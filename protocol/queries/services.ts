@@ -5,7 +5,7 @@ import type { ServiceDetail, ServiceInfo } from '../contract/api.ts';
 import { digestOf, withoutDigest } from '../contract/image-name.ts';
 import { lostPort } from '../network/entries.ts';
 import { formerInSlot } from '../placement/rollout-rows.ts';
-import { desiredSlots, type SlotView, viewSlot } from '../placement/slots.ts';
+import { desiredSlots, lastResortIn, type SlotView, viewSlot } from '../placement/slots.ts';
 import { updatedBefore } from '../placement/standings.ts';
 import { type ClaimBody, RUN } from '../records/claim.ts';
 import { modeOf } from '../services/parts.ts';
@@ -18,7 +18,9 @@ import { updateInfo } from './update.ts';
 export function serviceInfo(state: State, service: Service): ServiceInfo {
   const views = desiredSlots(state, service).map((slot) => viewSlot(state, service, slot));
   const running = views.filter((v) =>
-    [v.holder, ...v.older, ...v.leaving].some((c) => c?.body.run === RUN.healthy && !hasFailed(c.body)),
+    [v.holder ?? lastResortIn(state, v.slot), ...v.older, ...v.leaving].some(
+      (c) => c?.body.run === RUN.healthy && !hasFailed(c.body),
+    ),
   );
   return {
     id: service.id,

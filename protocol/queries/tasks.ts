@@ -1,19 +1,19 @@
 /** Tasks as the API shows them: one for each wanted slot, and one for each other claim that still runs. */
 
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
-import { claimStatus, isLost } from '../claims/status.ts';
+import { claimStatus, isLastResort, isLost } from '../claims/status.ts';
 import { claimText } from '../claims/texts.ts';
 import type { TaskInfo, TaskState } from '../contract/api.ts';
 import { digestOf, withoutDigest } from '../contract/image-name.ts';
 import { isUnattended } from '../membership/endpoints.ts';
 import { hostName, hostState } from '../membership/view.ts';
 import { formerInSlot, isWantedIn } from '../placement/rollout-rows.ts';
-import { desiredSlots, viewSlot } from '../placement/slots.ts';
+import { desiredSlots, lastResortIn, viewSlot } from '../placement/slots.ts';
 import { taskName } from '../placement/task-name.ts';
 import { isFailed } from '../reasons/reason.ts';
 import { type ClaimBody, RUN, takenPort } from '../records/claim.ts';
 import { entriesOf, entriesOfService } from '../records/table.ts';
-import { type Service, sharedPortsOf } from '../services/read.ts';
+import { isGlobal, type Service, sharedPortsOf } from '../services/read.ts';
 import { claimId, type Slot, slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
 import { differingImages } from './image-ids.ts';
@@ -67,7 +67,8 @@ export function claimedTasks(
   forecast = forecastAlone(state, service),
 ): ClaimedTask[] {
   const entries = entriesOf(state.table, 'claim', slot).toSorted(compareClaims);
-  const running = entries.filter((e) => e.body.run >= RUN.started && !isLost(state, e));
+  const lastResort = desired || isGlobal(service.spec) ? lastResortIn(state, slot) : undefined;
+  const running = entries.filter((e) => e.body.run >= RUN.started && (!isLost(state, e) || e === lastResort));
   const shown = all ? entries.filter(wasTask) : running;
   const tasks = shown
     .map((claim): ClaimedTask => ({ info: taskInfo(state, service, claim), claim }))
@@ -78,7 +79,8 @@ export function claimedTasks(
   const isOver = running.some(
     ({ row, body }) => body.finished && isWantedIn(state, service, slot, row.group),
   );
-  if (view && (running.length === 0 || (view.open && !isOver)))
+  const isKept = lastResort !== undefined && !view?.current.length && !forecast(slot)?.expected;
+  if (view && !isKept && (running.length === 0 || (view.open && !isOver)))
     tasks.push({ info: openTask(state, service, view, entries, forecast) });
   return tasks;
 }
@@ -137,6 +139,8 @@ function failedUpdate(state: State, service: Service, { row }: ClaimEntry): stri
 
 /** Says why a claim does not count although its host never released it. Null: it counts. */
 function whyLost(state: State, entry: ClaimEntry): string | null {
+  if (stateOf(state, entry) === 'running' && isLastResort(state, entry))
+    return `answers, but no agent looks after it: see ${hostName(state, entry.row.origin)} in \`shoal hosts\``;
   if (stateOf(state, entry) !== 'lost') return null;
   const host = entry.row.origin;
   switch (hostState(state, host)) {
@@ -156,7 +160,7 @@ function whyLost(state: State, entry: ClaimEntry): string | null {
 function stateOf(state: State, entry: ClaimEntry): TaskState {
   const { body } = entry;
   if (body.run === RUN.released) return isFailed(body.reason) ? 'failed' : 'stopped';
-  if (!claimStatus(state, entry).counts) return 'lost';
+  if (!claimStatus(state, entry).counts && !isLastResort(state, entry)) return 'lost';
   if (body.finished) return body.exitCode === 0 ? 'finished' : 'failed';
   if (body.run === RUN.healthy) return 'running';
   if (body.run === RUN.started && body.container === null && isFailed(body.reason)) return 'failed';

@@ -202,7 +202,8 @@ export function onPulled(state: State, image: string): void {
 
 /** Starts the container once nothing else uses what it needs alone. */
 function startWhenClear(state: State, wanted: Service, work: Work): void {
-  if (isNetworkAwaited(state)) return;
+  // Another host's DNS would give the container addresses of containers, which its program may keep for ever (rule L6).
+  if (isNetworkAwaited(state) || (state.network.up && state.zone.serial === 0)) return;
   const service = serviceOfWork(state, wanted, work);
   const entry = ownClaim(state, work);
   // The volume may have been created elsewhere while the image was pulled.

@@ -52,6 +52,7 @@ export function noteChange(state: State, row: Row): void {
     case 'lease':
       // The addresses of tasks may have changed.
       state.dirty.all = true;
+      state.membership.changed.add(row.id);
       state.membership.isViewOld = true;
       break;
     case 'member':

@@ -1,11 +1,16 @@
 /** The report of one observer about one endpoint of a host whose agent is down or stalled (rule V11). */
 
-import { flag, integer, object } from '../wire/shape.ts';
+import { flag, integer, object, optional } from '../wire/shape.ts';
 import type { RecordKind } from './kind.ts';
 import { hasEntry, ownerBody } from './table.ts';
 
 /** id = host, group = claim (`slot|generation`) */
-const parse = object({ incarnation: integer(), dead: flag });
+const parse = object({
+  incarnation: integer(),
+  dead: flag,
+  /** a container without a published TCP port answers at its own address (rule V21) */
+  reached: optional(flag),
+});
 export type ProbeBody = ReturnType<typeof parse>;
 
 export const probe: RecordKind<ProbeBody> = {

@@ -6,6 +6,7 @@ import {
   CREATE_LABEL,
   EXTERNAL_LABEL,
   IMAGE_LABEL,
+  METRICS_LABEL,
   type PortConfig,
   PULL_POLICY_LABEL,
   REBALANCE_LABEL,
@@ -129,6 +130,7 @@ const LABELS: Record<string, string> = {
   [DEFAULT_PORT_LABEL]: 'exposed port',
   [REBALANCE_LABEL]: 'rebalancing',
   [EXTERNAL_LABEL]: 'external volumes',
+  [METRICS_LABEL]: 'access to metrics',
 };
 
 /** Leaves out the label with the image name if the image has changed: that change is listed already. */
@@ -148,8 +150,8 @@ function portChanges(before: PortConfig[], after: PortConfig[]): string[] {
 }
 
 function rest({ Name, Labels, TaskTemplate, Mode, EndpointSpec, Networks, ...others }: ServiceSpec): object {
-  const { Ports, ...endpoint } = EndpointSpec ?? {};
-  return { ...others, ...endpoint };
+  const { Ports, Mode: EndpointMode, ...endpoint } = EndpointSpec ?? {};
+  return { ...others, ...endpoint, EndpointMode };
 }
 
 /** Keys whose values differ. An empty value counts as absent. */

@@ -33,6 +33,9 @@ export const UPDATES = 'update_config';
 /** Stands for giving and taking tasks when hosts come (rule C41). No service needs it either. */
 export const REBALANCING = 'rebalancing';
 
+/** Stands for translating the addresses of services, and for serving metrics to services (rule L3). No service needs it either. */
+export const SERVICE_ADDRESSES = 'service_addresses';
+
 /** Need of services that must not reach out of the mesh. */
 const INTERNAL = 'internal';
 
@@ -57,6 +60,7 @@ const NEEDS = [
 export const metNeeds = ({ network, rebalances }: Config): string[] => [
   ...NEEDS.filter((need) => network !== null || need !== EVERY_HOST),
   ...(rebalances ? [REBALANCING] : []),
+  ...(network ? [SERVICE_ADDRESSES] : []),
 ];
 
 const constraintFor = (need: string): string => `node.labels.shoal.needs==${need}`;

@@ -1,5 +1,6 @@
 /** Joins the field groups of a service into one object, and derives its name, generation and version. */
 
+import type { Block } from '../addresses/range.ts';
 import { DEPENDS_ON_LABEL, type Dependency, readDependsOn } from '../contract/depends-on.ts';
 import { type PortConfig, type ServiceSpec, STACK_LABEL, type TaskTemplate } from '../contract/spec.ts';
 import type { Thing } from '../engine.ts';
@@ -19,6 +20,7 @@ import { REMOVED, type ServiceBody } from '../records/service.ts';
 import { entriesOf, hasEntry, idsOf, latest, type Table } from '../records/table.ts';
 import { type Slot, slotOf } from '../slot.ts';
 import { hlcWall, type Millis } from '../time.ts';
+import { canHaveAddresses, storedBlock } from './addresses.ts';
 import { isReadable } from './check.ts';
 import { alikeGenerations, type GoneBack, goneBack, withMade } from './history.ts';
 import { withNeeds, withoutNeeds } from './needs.ts';
@@ -77,6 +79,8 @@ export interface Service {
   slots: readonly Slot[];
   /** services that must run, be healthy or have finished before this one starts for the first time */
   dependsOn: readonly Dependency[];
+  /** block of the addresses that outlive its containers; null: it has none (rule L3) */
+  block: Block | null;
   version: number;
   createdAt: Millis;
   updatedAt: Millis;
@@ -104,9 +108,10 @@ export function readService(table: Table, id: string): Service | undefined {
   const written = { ...stored, TaskTemplate: withoutNeeds(stored.TaskTemplate) };
   const spec = back ? withMade(written, back.version) : written;
   const generation = currentGeneration(table, id);
+  const named = namesake(table, id, ownName);
   return {
     id,
-    ...namesake(table, id, ownName),
+    ...named,
     ownName,
     stack: spec.Labels?.[STACK_LABEL] ?? null,
     spec,
@@ -120,6 +125,8 @@ export function readService(table: Table, id: string): Service | undefined {
       ? []
       : Array.from({ length: replicasOf(spec) }, (_, index) => slotOf(id, index + 1)),
     dependsOn: readDependsOn(spec.Labels?.[DEPENDS_ON_LABEL] ?? '') ?? [],
+    // Services of one name have the same block, which the older one keeps together with the name.
+    block: named.conflict === null && canHaveAddresses(spec) ? storedBlock(table, id) : null,
     version: versionOf(entries, timesReturned(table, id)),
     createdAt: hlcWall(Number.parseInt(id.slice(0, 11), 36) || 0),
     updatedAt: hlcWall(Math.max(...entries.map((entry) => entry.row.hlc))),

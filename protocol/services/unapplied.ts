@@ -4,10 +4,7 @@
  */
 import { isObject } from './parts.ts';
 
-/**
- * Default values that Docker's clients send. `dnsrr` is among them because DNS always answers with the
- * addresses of tasks.
- */
+/** Default values that Docker's clients send. Both endpoint modes stand here, since every version stores them as they are. */
 const DEFAULTS: Record<string, readonly unknown[]> = {
   'EndpointSpec.Mode': ['vip', 'dnsrr'],
   'TaskTemplate.Runtime': ['container'],

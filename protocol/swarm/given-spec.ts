@@ -2,6 +2,7 @@
 import { type Failure, failure } from '../contract/errors.ts';
 import { INTERNAL_OPTION, type ServiceSpec } from '../contract/spec.ts';
 import { usesOf, withVersions } from '../files/uses.ts';
+import { saysVip } from '../services/addresses.ts';
 import { attachmentsOf } from '../services/attachments.ts';
 import { checkSpec } from '../services/check.ts';
 import { isFailure } from '../services/find.ts';
@@ -100,7 +101,7 @@ function withNetworkNames(state: State, { Networks: beside, ...spec }: ServiceSp
 const PARTS: Record<string, (state: State, spec: ServiceSpec) => unknown> = {
   TaskTemplate: (state, spec) => templateWithDefaults(state, shownTemplate(state, spec.TaskTemplate)),
   Networks: shownAttachments,
-  EndpointSpec: (_, spec) => shownEndpoint(spec),
+  EndpointSpec: (_, spec) => ({ ...shownEndpoint(spec), isVip: saysVip(spec) }),
   UpdateConfig: (_, { UpdateConfig }) => UpdateConfig && shownPolicy(UpdateConfig),
   RollbackConfig: (_, { RollbackConfig }) => RollbackConfig && shownPolicy(RollbackConfig),
 };
@@ -113,12 +114,23 @@ export function editedSpec(state: State, held: ServiceSpec, given: ServiceSpec, 
   const ContainerSpec = withNewerKeys(given.TaskTemplate.ContainerSpec, held.TaskTemplate.ContainerSpec, api);
   const { ForceUpdate } = held.TaskTemplate;
   const TaskTemplate = { ...(ForceUpdate && { ForceUpdate }), ...given.TaskTemplate, ContainerSpec };
+  const EndpointSpec = editedEndpoint(held, given);
   const spec = withVersions(
-    { ...given, TaskTemplate },
+    { ...given, TaskTemplate, ...(EndpointSpec && { EndpointSpec }) },
     ({ kind, name }) => usesOf(held).find((use) => use.kind === kind && use.name === name)?.id ?? '',
   );
   const same = Object.entries(PARTS).filter(
     ([key, form]) => meaningOf(form(state, spec), key) === meaningOf(form(state, held), key),
   );
   return { ...spec, ...Object.fromEntries(same.map(([key]) => [key, held[key]])) };
+}
+
+/**
+ * A service without an endpoint mode is shown as `vip`. A client that sends back what it has read does not ask for one address by that.
+ * Such a specification has the shown `Runtime`, which `docker stack deploy` does not send.
+ */
+function editedEndpoint(held: ServiceSpec, given: ServiceSpec): ServiceSpec['EndpointSpec'] {
+  const isEcho = saysVip(given) && !held.EndpointSpec?.Mode && given.TaskTemplate['Runtime'] !== undefined;
+  const { Mode: _shown, ...rest } = given.EndpointSpec ?? {};
+  return isEcho ? rest : given.EndpointSpec;
 }

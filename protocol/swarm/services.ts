@@ -1,19 +1,27 @@
 /** Services as objects of a swarm. */
+import { serviceAddressIn } from '../addresses/service-block.ts';
 import type { PortConfig, ServiceSpec } from '../contract/spec.ts';
+import { networksOf } from '../network/circles.ts';
 import { desiredSlots, type SlotView, viewSlot } from '../placement/slots.ts';
 import { RUN } from '../records/claim.ts';
+import { saysDnsrr } from '../services/addresses.ts';
 import { lastEdit } from '../services/last-edit.ts';
 import { concurrencyOf, isJob, type Service } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { hlcWall, stampedAt } from '../time.ts';
-import { dateText, type SwarmObject, swarmObject } from './objects.ts';
+import { meshRange } from './cluster.ts';
+import { dateText, idFromName, type SwarmObject, swarmObject } from './objects.ts';
 import { shownSpec } from './shown-spec.ts';
 import { type UpdateStatus, updateStatus } from './update-status.ts';
 
 interface SwarmService extends SwarmObject {
   Spec: ServiceSpec;
   PreviousSpec: ServiceSpec | undefined;
-  Endpoint: { Spec: ServiceSpec['EndpointSpec']; Ports: PortConfig[] | undefined };
+  Endpoint: {
+    Spec: ServiceSpec['EndpointSpec'];
+    Ports: PortConfig[] | undefined;
+    VirtualIPs: { NetworkID: string; Addr: string }[] | undefined;
+  };
   UpdateStatus: UpdateStatus | undefined;
   JobStatus?: { JobIteration: { Index: number }; LastExecution: string };
   ServiceStatus?: { RunningTasks: number; DesiredTasks: number; CompletedTasks: number };
@@ -32,11 +40,22 @@ export function swarmService(state: State, service: Service, isCounted = false):
     ...swarmObject(id, version, createdAt, updatedAt),
     Spec,
     PreviousSpec: before && shownSpec(state, before),
-    Endpoint: { Spec: Spec.EndpointSpec, Ports: Spec.EndpointSpec?.Ports },
+    Endpoint: {
+      Spec: Spec.EndpointSpec,
+      Ports: Spec.EndpointSpec?.Ports,
+      VirtualIPs: virtualIps(state, service),
+    },
     UpdateStatus: updateStatus(state, service, views),
     ...(isJob(spec) && { JobStatus: { JobIteration: iterationOf(generation), LastExecution } }),
     ...(isCounted && { ServiceStatus: countTasks(spec, views) }),
   };
+}
+
+/** A service has the same address on all its networks. */
+function virtualIps(state: State, service: Service): SwarmService['Endpoint']['VirtualIPs'] {
+  if (service.block === null || saysDnsrr(service.spec) || meshRange(state) === null) return undefined;
+  const Addr = `${serviceAddressIn(service.block)}/32`;
+  return networksOf(service).map((name) => ({ NetworkID: idFromName(state, 'network', name), Addr }));
 }
 
 function countTasks(

@@ -23,7 +23,7 @@ export const sameZone: Check = {
 const byId = ([a]: [string, ZoneService], [b]: [string, ZoneService]): number => (a < b ? -1 : 1);
 
 /** Fields that only hosts on the overlay network know. Hosts that began with the older version are not on it. */
-const FLAT: readonly string[] = ['networks', 'flat', 'lost'];
+const FLAT: readonly string[] = ['networks', 'flat', 'lost', 'addresses', 'agentAddress'];
 
 /**
  * The zone as text. `askers` is left out: these are containers without a name, which only their own host

@@ -331,7 +331,13 @@ test('a service has resolvers of its own for names outside the mesh, and the nam
     },
   };
   const zone = createZone(DOMAIN, 'h1', ['127.0.0.0/8', '172.17.0.0/16']);
-  const web = { id: 's1', name: 'web', fullName: 'web', tasks: [], askers: ['172.17.0.2'] };
+  const web = {
+    id: 's1',
+    name: 'web',
+    fullName: 'web',
+    tasks: [],
+    askers: [['172.17.0.2', '1'] as [string, string]],
+  };
   applyDelta(zone, { serial: 1, services: [['s1', { ...web, resolvers: ['192.0.2.53'] }]] });
   const respond = createResponder(zone, forwarder, forwarder);
   const rcodeOf = (asker: string, name: string) =>

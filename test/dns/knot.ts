@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { vi } from 'vitest';
 import { freePorts } from '../../cli/demo/ports.ts';
-import { explain } from '../../protocol/naming/lookup.ts';
+import { explain } from '../../protocol/naming/explain.ts';
 import type { Zone } from '../../protocol/naming/zone.ts';
 import { HERE, question } from '../unit/naming/mesh.ts';
 import { askUdp } from './client.ts';

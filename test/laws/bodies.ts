@@ -193,7 +193,7 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
         origin,
         fc.tuple(slot, generation).map(([at, of]) => `${at}|${of}`),
       ),
-    body: fc.record({ incarnation: few, dead: fc.boolean() }),
+    body: fc.record({ incarnation: few, dead: fc.boolean(), reached: fc.constantFrom(true, undefined) }),
     follow: risingIncarnation,
   },
   rollout: {

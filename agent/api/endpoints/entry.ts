@@ -3,6 +3,7 @@
 import { faultLines } from '../../../protocol/contract/domains.ts';
 import { knowsDomains } from '../../../protocol/membership/proxies.ts';
 import { hostName, liveHosts } from '../../../protocol/membership/view.ts';
+import { countAddresses } from '../../../protocol/queries/addresses.ts';
 import { entryTargets } from '../../../protocol/queries/entry.ts';
 import { remoteEntry } from '../../calls/proxy.ts';
 import { reportDomains } from '../../domains/report.ts';
@@ -17,7 +18,8 @@ export const entry = {
     const { loop, domains } = member;
     const { names, ports } = loop.read(entryTargets);
     const able = loop.read((state) => liveHosts(state).filter((host) => knowsDomains(state, host)));
-    const hosts = names.length + ports.length > 0 ? able : [];
+    const addresses = loop.read(countAddresses);
+    const hosts = names.length + ports.length + addresses > 0 ? able : [];
     const [reported, asked] = await Promise.all([
       reportDomains(member),
       askHosts(member, hosts, CHECK_MS, { here: domains.check, there: remoteEntry }),
@@ -27,6 +29,6 @@ export const entry = {
       faults: 'answer' in one ? one.answer : [`nothing was tried: ${one.reason}`],
     }));
     const faults = [...faultLines(reported), ...faultLines(tried).map((line) => `from ${line}`)];
-    return { data: { names: names.length, ports: ports.length, hosts: hosts.length, faults } };
+    return { data: { names: names.length, ports: ports.length, addresses, hosts: hosts.length, faults } };
   },
 } satisfies Partial<Handlers>;

@@ -1,5 +1,5 @@
 /** Endpoints that show the status of the agent's DNS server, and its answer to a query from this host. */
-import { explain } from '../../../protocol/naming/lookup.ts';
+import { explain } from '../../../protocol/naming/explain.ts';
 import { type Handlers, memberOf } from '../handler.ts';
 
 export const names = {

@@ -12,6 +12,7 @@ import {
   type Healthcheck,
   IMAGE_LABEL,
   INTERNAL_OPTION,
+  METRICS_LABEL,
   namesIn,
   type Placement,
   PULL_POLICY_LABEL,
@@ -254,6 +255,7 @@ export const convertService = (
     ...(draft.dependsOn?.size
       ? [[DEPENDS_ON_LABEL, startOrder(stack, draft.dependsOn)] as [string, string]]
       : []),
+    ...(draft.readsMetrics ? [[METRICS_LABEL, 'true'] as [string, string]] : []),
     ...(draft.rebalance === undefined
       ? []
       : [[REBALANCE_LABEL, String(draft.rebalance)] as [string, string]]),

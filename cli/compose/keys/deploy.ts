@@ -1,9 +1,7 @@
 /** The keys under `deploy` and the maps in it. */
 import type { ResourceAmount } from '../../../protocol/contract/spec.ts';
 import type { DeployDraft } from '../draft.ts';
-import type { Value } from '../read/tree.ts';
-import { readBytes, readChoice, readCount, readList, readNanoCpus, type Scope } from '../read/values.ts';
-import { note } from '../report.ts';
+import { readBytes, readChoice, readCount, readList, readNanoCpus } from '../read/values.ts';
 import { readConstraint, readPreference } from './constraint.ts';
 import { readReservedDevices } from './devices.ts';
 import { field, honoured, type Keys, readKeys, refused } from './key.ts';
@@ -48,20 +46,8 @@ export const PLACEMENT_KEYS: Keys<Placement> = {
   preferences: field('spreadOver', (value, scope) => readList(value, scope, 'preferences', readPreference)),
 };
 
-const readEndpointMode = (value: Value, scope: Scope): DeployDraft['endpointMode'] => {
-  const mode = readChoice(value, scope, ['vip', 'dnsrr']);
-  if (mode === 'vip')
-    note(
-      scope.report,
-      value.at,
-      scope.key,
-      'names lead to the tasks themselves, as with dnsrr, not to one address',
-    );
-  return mode;
-};
-
 export const DEPLOY_KEYS: Keys<DeployDraft> = {
-  endpoint_mode: field('endpointMode', readEndpointMode),
+  endpoint_mode: field('endpointMode', (value, scope) => readChoice(value, scope, ['vip', 'dnsrr'])),
   labels: field('labels', readServiceLabels),
   mode: field('mode', (value, scope) =>
     readChoice(value, scope, ['replicated', 'global', 'replicated-job', 'global-job']),

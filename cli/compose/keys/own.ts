@@ -21,6 +21,14 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
       'By default it leads to the Docker API of the whole mesh. `x-shoal: engine-socket` is short for this.',
     set: (draft, isOn) => addOption(draft, `ContainerSpec.Labels.${ENGINE_SOCKET_LABEL}`, String(isOn)),
   },
+  metrics: {
+    about:
+      "`true`: the service's tasks may read `/metrics` of every agent. " +
+      'Prometheus finds the agents by the SRV name `_metrics._tcp.hosts.shoal.internal`.',
+    set: (draft, isOn) => {
+      draft.readsMetrics = isOn;
+    },
+  },
   rebalance: {
     about:
       '`false`: running tasks never move to a host that joins or returns. ' +

@@ -1,9 +1,11 @@
 /** A: IPv4 addresses of services, single tasks and hosts. */
 
 import { ipv4Bytes, parseIpv4 } from '../../addresses/subnet.ts';
-import { pickServing } from '../endpoint.ts';
-import { tasksOf } from '../owners.ts';
+import { RELATION, type Relation } from '../asker.ts';
+import { answeredLeads, distanceTo, pickServing } from '../endpoint.ts';
+import { type ServiceSubject, tasksOf } from '../owners.ts';
 import type { Distance, ZoneRecord } from '../record.ts';
+import type { Zone } from '../zone.ts';
 import type { RecordType } from './record-type.ts';
 
 /** Returns the address's bytes, or nothing if the text is not an IPv4 address. */
@@ -12,17 +14,35 @@ export function addressBytes(address: string | undefined): Uint8Array[] {
   return number === undefined ? [] : [ipv4Bytes(number)];
 }
 
-const addressRecords = (address: string | undefined, distance?: Distance): ZoneRecord[] =>
+export const addressRecords = (address: string | undefined, distance?: Distance): ZoneRecord[] =>
   addressBytes(address).map((bytes) => ({ parts: [bytes], text: bytes.join('.'), distance }));
+
+/** Returns the addresses that outlive containers (rule L3). Undefined: this asker gets those of the containers. */
+function lastingRecords(zone: Zone, subject: ServiceSubject, relation: Relation): ZoneRecord[] | undefined {
+  if (relation !== RELATION.translated || subject.kind !== 'service' || subject.isOfTasks) return undefined;
+  const leads = answeredLeads(zone, subject.entry.service);
+  if (leads.length === 0) return undefined;
+  return leads.flatMap(({ address, slot, tasks }) => {
+    const own = tasks.find((task) => task.slot === slot);
+    return addressRecords(address, own && distanceTo(zone, own.host));
+  });
+}
 
 export const a: RecordType = {
   code: 1,
   name: 'A',
-  records(zone, subject, from) {
+  records(zone, subject, from, relation) {
     switch (subject.kind) {
       case 'service':
       case 'slot':
-        return pickServing(zone, tasksOf(subject), from, (at) => addressRecords(at.address, at.distance));
+        return (
+          lastingRecords(zone, subject, relation) ??
+          pickServing(zone, tasksOf(subject, relation), from, (at) => addressRecords(at.address, at.distance))
+        );
+      case 'agent':
+        return subject.hosts
+          .filter((host) => host.alive)
+          .flatMap((host) => addressRecords(host.agentAddress));
       case 'host':
         return subject.hosts.filter((host) => host.alive).flatMap((host) => addressRecords(host.address));
       case 'nameserver':

@@ -1,5 +1,5 @@
 /** The interface of a DNS type. `index.ts` lists all types. */
-import type { Standpoint } from '../asker.ts';
+import type { Relation, Standpoint } from '../asker.ts';
 import type { Subject } from '../owners.ts';
 import type { ZoneRecord } from '../record.ts';
 import type { Zone } from '../zone.ts';
@@ -9,5 +9,5 @@ export interface RecordType {
   readonly code: number;
   readonly name: string;
   /** returns the records of this type at a subject, for an asker at the place `from` */
-  records(zone: Zone, subject: Subject, from: Standpoint): ZoneRecord[];
+  records(zone: Zone, subject: Subject, from: Standpoint, relation: Relation): ZoneRecord[];
 }

@@ -1,10 +1,11 @@
 /** SRV (RFC 2782): port and task, for askers that can use any port. */
+import { METRICS_PORT } from '../../contract/names.ts';
 import { type Endpoint, pickServing } from '../endpoint.ts';
-import { encodeName } from '../name.ts';
-import { portLabels, type ServiceSubject, taskName, tasksOf } from '../owners.ts';
-import type { ZoneRecord } from '../record.ts';
+import { encodeName, lowerCase } from '../name.ts';
+import { agentName, portLabels, type ServiceSubject, taskName, tasksOf } from '../owners.ts';
+import type { Distance, ZoneRecord } from '../record.ts';
 import type { Zone } from '../zone.ts';
-import type { ZoneTask } from '../zone-view.ts';
+import type { ZoneHost, ZoneTask } from '../zone-view.ts';
 import { addressBytes } from './a.ts';
 import type { RecordType } from './record-type.ts';
 
@@ -16,11 +17,20 @@ const TARGET_AT = 6;
 export const srv: RecordType = {
   code: 33,
   name: 'SRV',
-  records: (zone, subject, from) =>
-    subject.kind === 'port'
-      ? pickServing(zone, tasksOf(subject), from, (at, task) => taskRecords(zone, subject, at, task))
-      : [],
+  records(zone, subject, from, relation) {
+    if (subject.kind === 'metrics')
+      return [...zone.hosts.values()].flatMap((host) => agentRecord(zone, host));
+    if (subject.kind !== 'port') return [];
+    return pickServing(zone, tasksOf(subject, relation), from, (at, task) =>
+      taskRecords(zone, subject, at, task),
+    );
+  },
 };
+
+const agentRecord = (zone: Zone, { name, alive, agentAddress }: ZoneHost): ZoneRecord[] =>
+  alive && agentAddress
+    ? record(zone, agentName(`${lowerCase(name)}.hosts`), METRICS_PORT, agentAddress)
+    : [];
 
 /** Makes the records of a task. The target is the task's own name, whose address suits the asker as the port does. */
 function taskRecords(
@@ -30,17 +40,20 @@ function taskRecords(
   task: ZoneTask,
 ): ZoneRecord[] {
   const name = taskName(subject.entry.service, task.slot);
-  const target = name === undefined ? undefined : encodeName(`${name}.${zone.domain}`);
-  if (target === undefined) return [];
+  if (name === undefined) return [];
   return task.ports
     .filter((port) => port.protocol === subject.protocol && portLabels(port).includes(subject.port))
     .map((port) => at.portOf(port))
     .filter((port) => port > 0)
-    .map((port) => ({
-      // RFC 2782 forbids compressing the target, so it is written as bytes.
-      parts: [Uint8Array.of(0, PRIORITY, 0, WEIGHT, port >>> 8, port), target],
-      text: `${PRIORITY} ${WEIGHT} ${port} ${name}.${zone.domain}.`,
-      distance: at.distance,
-      glue: { at: TARGET_AT, addresses: addressBytes(at.address) },
-    }));
+    .flatMap((port) => record(zone, name, port, at.address, at.distance));
+}
+
+/** Makes no record if the name is too long for DNS. */
+function record(zone: Zone, name: string, port: number, address: string, distance?: Distance): ZoneRecord[] {
+  const target = encodeName(`${name}.${zone.domain}`);
+  if (target === undefined) return [];
+  // RFC 2782 forbids compressing the target, so it is written as bytes.
+  const parts = [Uint8Array.of(0, PRIORITY, 0, WEIGHT, port >>> 8, port), target];
+  const text = `${PRIORITY} ${WEIGHT} ${port} ${name}.${zone.domain}.`;
+  return [{ parts, text, distance, glue: { at: TARGET_AT, addresses: addressBytes(address) } }];
 }

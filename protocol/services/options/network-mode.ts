@@ -20,6 +20,9 @@ const modeOf = ({ TaskTemplate }: ServiceSpec): string | undefined =>
 export const isOnMeshNetwork = (spec: ServiceSpec): boolean =>
   modeOf(spec) === undefined && !joinsOf(spec).some(({ part }) => part === 'network');
 
+/** True for the networks `host`, `bridge` and `none`. */
+export const hasOtherNetwork = (spec: ServiceSpec): boolean => modeOf(spec) !== undefined;
+
 export const hasNoNetwork = (spec: ServiceSpec): boolean => modeOf(spec) === 'none';
 
 export const isOnHostNetwork = (spec: ServiceSpec): boolean => modeOf(spec) === 'host';

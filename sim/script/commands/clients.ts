@@ -1,7 +1,7 @@
 /** Commands of outside observers: API clients that have read something, DNS clients, and readers of disks. */
 
 import type { ServiceChange } from '../../../protocol/contract/spec.ts';
-import { explain } from '../../../protocol/naming/lookup.ts';
+import { explain } from '../../../protocol/naming/explain.ts';
 import { applyDelta, createZone, type Zone } from '../../../protocol/naming/zone.ts';
 import { running } from '../../../protocol/rehearse/engine.ts';
 import type { Host } from '../../host.ts';

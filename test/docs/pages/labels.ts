@@ -19,6 +19,7 @@ const OF_HOSTS: Labels = {
 /** Labels under `Labels` of a ServiceSpec. */
 const IN_SERVICE: Labels = {
   'shoal.default-port': '`expose`: the port of domains that name none',
+  'shoal.metrics': '`x-shoal: {metrics: true}`: the tasks may read the metrics of all agents',
   'shoal.rebalance': '`x-shoal: {rebalance: ...}`: `true` or `false`',
   'shoal.depends-on': '`depends_on`: `SERVICE:CONDITION[:restart][:optional]`, separated by commas',
   'shoal.pull-policy': '`pull_policy`: `always`, `missing` or `never`',

@@ -39,12 +39,9 @@ it('placement has constraints of all kinds, preferences and a limit for each hos
   });
 });
 
-it('endpoint_mode is taken, with a note where Docker would give one address', () => {
-  expect(specOf('endpoint_mode: dnsrr').EndpointSpec).toEqual({ Mode: 'dnsrr' });
-  expect(load(withDeploy('endpoint_mode: dnsrr')).notes).toEqual([]);
-  expect(load(withDeploy('endpoint_mode: vip')).notes.map(({ message }) => message)).toEqual([
-    'names lead to the tasks themselves, as with dnsrr, not to one address',
-  ]);
+it.each(['vip', 'dnsrr'])('endpoint_mode %s is taken without a note', (Mode) => {
+  expect(specOf(`endpoint_mode: ${Mode}`).EndpointSpec).toEqual({ Mode });
+  expect(load(withDeploy(`endpoint_mode: ${Mode}`)).notes).toEqual([]);
 });
 
 it.each([

@@ -1,7 +1,7 @@
 /** DNS recognises containers that ask while no answer names them: starting ones, and those about to end. */
 import { expect, it } from 'vitest';
 import { parseRange } from '../../../protocol/addresses/range.ts';
-import { explain } from '../../../protocol/naming/lookup.ts';
+import { explain } from '../../../protocol/naming/explain.ts';
 import { applyDelta, createZone } from '../../../protocol/naming/zone.ts';
 import { running } from '../../../protocol/rehearse/engine.ts';
 import { commandOk, deploy, runUntilTrue, serviceSpec, stateOf } from '../../../sim/mesh.ts';
@@ -33,7 +33,7 @@ it('a container resolves the names of its stack before it is healthy, and until 
   deployTo('shop', 'app', 'slow');
   runUntilTrue(mesh, 5_000, () => at('slow').length === 1);
   const [first = ''] = at('slow');
-  expect(told('app', first)).toEqual([]);
+  expect(told('app', first)).toEqual([first]);
   expect(told('db', first)).toEqual(at('shop'));
 
   atRest(mesh, 10_000);
@@ -41,7 +41,7 @@ it('a container resolves the names of its stack before it is healthy, and until 
   runUntilTrue(
     mesh,
     10_000,
-    () => told('app', first).join() === at('quick').join() && at('quick').length === 1,
+    () => told('app', first).join() === [first, ...at('quick')].join() && at('quick').length === 1,
   );
   expect(at('slow')).toEqual([first]);
   expect(told('db', first)).toEqual(at('shop'));
@@ -56,7 +56,9 @@ it('DNS knows a container by its future address before it runs', () => {
   const mesh = readyMesh(1, { range, image: () => ({ pullMs: 1_000 }) });
   const host = hostOf(mesh, 1);
   const askers = () =>
-    [...(host.agent?.process.zone.services.values() ?? [])].flatMap((one) => one.askers ?? []);
+    [...(host.agent?.process.zone.services.values() ?? [])].flatMap(
+      (one) => one.askers?.map(([address]) => address) ?? [],
+    );
   deploy(mesh, host, serviceSpec('web', 1));
   runUntilTrue(mesh, 1_000, () => askers().length > 0);
   const promised = askers();

@@ -176,7 +176,8 @@ describe('addresses of the flat network', () => {
     atRest(mesh, 10_000);
     runFor(mesh, 15_000);
     const { up } = stateOf(asked).network;
-    asked.agent!.loop.post({ kind: 'network', up: { ...up!, lost: [broken.net.block!] }, failure: null });
+    asked.net.lost = [broken.net.block!];
+    asked.agent!.loop.post({ kind: 'network', up: { ...up!, lost: asked.net.lost }, failure: null });
     runFor(mesh, 100);
     const tasks = [...asked.agent!.process.zone.services.values()].flatMap((service) => service.tasks);
     expect(tasks.filter(({ lost }) => lost).map(({ host }) => host)).toEqual([broken.id]);

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { localSubnets } from '../../../agent/dns/local.ts';
 import { blockWith } from '../../../protocol/addresses/range.ts';
-import { explain } from '../../../protocol/naming/lookup.ts';
+import { explain } from '../../../protocol/naming/explain.ts';
 import { applyDelta, createZone, setLocalSubnets } from '../../../protocol/naming/zone.ts';
 import type { ZoneTask } from '../../../protocol/naming/zone-view.ts';
 import { BLOG, brief, DOMAIN, HERE, hosts, mesh, NEIGHBOUR, SHOP, STRANGER, service, task } from './mesh.ts';

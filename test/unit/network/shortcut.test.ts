@@ -9,7 +9,7 @@ import { skippedChain } from '../../../agent/network/skipped.ts';
 import { openTables } from '../../../agent/network/tables.ts';
 import { blockAt, peer, planWith } from './plan.ts';
 
-const WIRING = { bridge: 'shoal0', mtu: 1_450, indexes: [4, 5], links: ['veth1'] };
+const WIRING = { bridge: 'shoal0', mac: '02:42:00:00:00:01', mtu: 1_450, indexes: [4, 5], links: ['veth1'] };
 const RESIDENTS = [{ address: '10.208.1.2', circles: [0] }];
 
 describe('the shortcut', () => {
@@ -91,7 +91,7 @@ it('a kernel that refuses the shortcut gets the firewall alone, and is not asked
     vi.unstubAllEnvs();
     rmSync(dir, { recursive: true });
   });
-  const tables = openTables();
+  const tables = openTables(() => undefined);
   const plan = planWith([], { circles: [{ members: [], targets: [] }], residents: RESIDENTS });
   await tables.rewire(plan.block);
   for (const next of [planWith([]), plan, { ...plan }]) await tables.program(next);

@@ -88,7 +88,7 @@ const BODIES: [kind: Kind, id: string, group: string, body: Bodies[Kind]][] = [
   ['member', HOST, 'chain', { chain: encodeChain(chain) }],
   ['node', OTHER, 'availability', { value: 'drain' }],
   ['node', OTHER, 'label.disk%2ftype', { value: undefined }],
-  ['probe', OTHER, `${SERVICE}.2|${GENERATION}`, { incarnation: 3, dead: true }],
+  ['probe', OTHER, `${SERVICE}.2|${GENERATION}`, { incarnation: 3, dead: true, reached: undefined }],
   ['rollout', SERVICE, 'update', { generation: GENERATION, slots: [`${SERVICE}.1`], floor: '' }],
   ['service', SERVICE, 'Name', { writes: 1, value: 'shop_web' }],
   [

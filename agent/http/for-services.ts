@@ -1,0 +1,32 @@
+/** Serves the pages on the overlay network too, while a service has `x-shoal: {metrics: true}`, and only to the tasks of such services. */
+import type { Server } from 'node:http';
+import { addressIn } from '../../protocol/addresses/range.ts';
+import { METRICS_PORT } from '../../protocol/contract/names.ts';
+import type { Host } from '../host.ts';
+import type { Log } from '../log.ts';
+import { everySeconds } from '../periodic.ts';
+import { startHttp } from './server.ts';
+
+const LOOK_EVERY_S = 2;
+
+/** Returns the function that ends it. */
+export function serveServices(host: Host, log: Log): () => void {
+  let open: { address: string; server: Server } | null = null;
+  const planNow = () => host.member?.network?.status().plan;
+  const isReader = (client: string): boolean => planNow()?.metricsReaders?.includes(client) ?? false;
+  const close = (): void => {
+    open?.server.close().closeAllConnections();
+    open = null;
+  };
+  const stopLooking = everySeconds(LOOK_EVERY_S, () => {
+    const block = planNow()?.metricsReaders && host.member?.loop.read(({ network }) => network.up?.block);
+    const address = block === undefined ? undefined : addressIn(block, 1);
+    if (address === open?.address) return;
+    close();
+    if (address) open = { address, server: startHttp({ address, port: METRICS_PORT }, host, log, isReader) };
+  });
+  return () => {
+    stopLooking();
+    close();
+  };
+}

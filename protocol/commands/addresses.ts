@@ -1,0 +1,53 @@
+/** Gives deployed services their addresses, and says which clients still get the addresses of containers (rules L3, L4). */
+import { chooseBlock } from '../addresses/service-block.ts';
+import { METRICS_LABEL, type ServiceSpec } from '../contract/spec.ts';
+import { hostBody, hostName, liveHosts } from '../membership/view.ts';
+import { blockOf } from '../network/lease.ts';
+import { ADDRESSES_GROUP, canHaveAddresses, saysDnsrr, storedBlock } from '../services/addresses.ts';
+import { SERVICE_ADDRESSES } from '../services/needs.ts';
+import { liveServices, type Service } from '../services/read.ts';
+import { writeGroup } from '../services/write.ts';
+import type { State } from '../state.ts';
+
+/** Returns the blocks that services have. `giveAddresses` adds to them, so that a deploy reads them only once. */
+export const takenBlocks = ({ table }: State): Set<number | null> =>
+  new Set(liveServices(table).map((id) => storedBlock(table, id)));
+
+export function giveAddresses(state: State, id: string, name: string, taken: Set<number | null>): void {
+  const block = chooseBlock(name, taken);
+  taken.add(block);
+  writeGroup(state, id, ADDRESSES_GROUP, block);
+}
+
+/** One service of a deploy. `held`: the service before the deploy; undefined if it is new. */
+interface Deployed {
+  spec: ServiceSpec;
+  held: Service | undefined;
+}
+
+/** Returns the notes of a whole deploy, after its rows are written. */
+export function addressNotes(state: State, deployed: readonly Deployed[]): string[] {
+  const overlay = liveHosts(state).filter((host) => blockOf(state, host) !== undefined);
+  const readers = deployed.filter(({ spec }) => spec.Labels?.[METRICS_LABEL] === 'true');
+  if (overlay.length === 0)
+    return readers.map(({ spec }) => `${spec.Name} can read no metrics: no host has the overlay network`);
+  const wanting = deployed.filter(({ spec }) => canHaveAddresses(spec) && !saysDnsrr(spec));
+  const without = wanting.filter(({ held }) => held && storedBlock(state.table, held.id) === null);
+  const older = overlay.filter((host) => !hostBody(state, host)?.meets?.includes(SERVICE_ADDRESSES));
+  const hosts = older.map((host) => hostName(state, host)).join(', ');
+  const notes: string[] = [];
+  if (without.length > 0) notes.push(keptAnswers(without.map(({ spec }) => spec.Name)));
+  if (older.length > 0 && wanting.length > without.length)
+    notes.push(
+      `upgrade ${hosts}: until then, names give containers there addresses that end with their tasks`,
+    );
+  if (older.length > 0 && readers.length > 0)
+    notes.push(
+      `upgrade ${hosts}: until then, agents there serve no metrics to services, and tasks there read none`,
+    );
+  return notes;
+}
+
+const keptAnswers = (names: readonly string[]): string =>
+  `${names.join(', ')}: deployed by a version before 0.3, so clients get addresses that end with each container; ` +
+  'add `deploy: {endpoint_mode: vip}` for an address that stays (no container is replaced), or `dnsrr` to keep it so';

@@ -1,0 +1,68 @@
+/** Builds the records that an asker gets at a name, in the order in which they are sent. */
+import {
+  type Asker,
+  FROM,
+  RELATION,
+  type Relation,
+  relationTo,
+  type Standpoint,
+  standpointBefore,
+} from './asker.ts';
+import { lowerCase } from './name.ts';
+import type { Owner } from './owners.ts';
+import { DISTANCE, type Distance, type RecordSet, type ZoneRecord } from './record.ts';
+import { a, addressRecords } from './types/a.ts';
+import type { RecordType } from './types/record-type.ts';
+import type { Zone } from './zone.ts';
+
+/** Returns the records for one asker. A task gets its own address first for its own names, from its first moment (rule N11). */
+export function setFor(zone: Zone, owner: Owner, type: RecordType, asker: Asker): RecordSet {
+  const { subject } = owner;
+  const set = recordSet(zone, owner, type, standpointBefore(asker, subject), relationTo(asker, subject));
+  if (type !== a || (subject.kind !== 'service' && subject.kind !== 'slot')) return set;
+  const task = asker.tasks.find(({ entry }) => entry === subject.entry);
+  if (!task || (subject.kind === 'slot' && subject.slot !== lowerCase(task.slot))) return set;
+  const own = addressRecords(task.address);
+  const others = ringed(
+    subject.kind === 'slot' ? [] : set.records.filter(({ text }) => text !== task.address),
+  );
+  return { records: [...own, ...others.records], rings: [own.length, ...others.rings] };
+}
+
+const STANDPOINTS = Object.keys(FROM).length;
+const RELATIONS = Object.keys(RELATION).length;
+
+/** Returns the records of one type at an owner, near ones first and without repetitions. They are kept until the zone changes. */
+export function recordSet(
+  zone: Zone,
+  owner: Owner,
+  type: RecordType,
+  from: Standpoint,
+  relation: Relation,
+): RecordSet {
+  if (owner.epoch !== zone.epoch) {
+    owner.sets.clear();
+    owner.epoch = zone.epoch;
+  }
+  const key = (type.code * STANDPOINTS + from) * RELATIONS + relation;
+  let set = owner.sets.get(key);
+  if (set === undefined) {
+    const unique = [
+      ...new Map(
+        type.records(zone, owner.subject, from, relation).map((record) => [record.text, record]),
+      ).values(),
+    ];
+    set = ringed(unique);
+    owner.sets.set(key, set);
+  }
+  return set;
+}
+
+function ringed(records: readonly ZoneRecord[]): RecordSet {
+  const at = (ring: Distance) => records.filter(({ distance = DISTANCE.elsewhere }) => distance === ring);
+  const [host, zone, elsewhere] = [at(DISTANCE.host), at(DISTANCE.zone), at(DISTANCE.elsewhere)];
+  return {
+    records: [...host, ...zone, ...elsewhere],
+    rings: [host.length, zone.length, elsewhere.length],
+  };
+}

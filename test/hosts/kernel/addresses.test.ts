@@ -1,0 +1,171 @@
+// The agent's rules in a real kernel: the addresses of a service lead to its tasks, on every path that packets take (rules L5, L7).
+import { existsSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { rulesOf } from '../../../agent/network/firewall.ts';
+import { shortcutOf } from '../../../agent/network/shortcut.ts';
+import { translationRulesOf } from '../../../agent/network/translations.ts';
+import { blockWith } from '../../../protocol/addresses/range.ts';
+import type { NetworkPlan } from '../../../protocol/network/plan.ts';
+import type { Translation } from '../../../protocol/network/translations.ts';
+import { available } from '../setup.ts';
+import {
+  addContainer,
+  BRIDGE_MAC,
+  linkOf,
+  type Namespace,
+  openNamespace,
+  type Place,
+  wireHost,
+} from './namespaces.ts';
+
+const A: Place = { block: blockWith('10.208.1.0')!, address: '192.0.2.1', mac: '02:00:00:00:00:01' };
+const B: Place = { block: blockWith('10.208.2.0')!, address: '192.0.2.2', mac: '02:00:00:00:00:02' };
+const [CLIENT, NEAR, FAR, OUTSIDER] = ['10.208.1.2', '10.208.1.3', '10.208.2.2', '10.208.1.4'];
+const [WHOLE, FIRST, SECOND, THIRD] = ['245.1.2.254', '245.1.2.1', '245.1.2.2', '245.1.2.3'];
+const BOTH: Translation = {
+  block: blockWith(WHOLE)!,
+  slots: [
+    [1, NEAR],
+    [2, FAR],
+  ],
+  to: [NEAR, FAR],
+  isSharded: false,
+};
+const only = (task: string): Translation => ({ ...BOTH, slots: [], to: [task] });
+
+const BRIDGED = '/proc/sys/net/bridge/bridge-nf-call-iptables';
+
+describe.skipIf(!available().ok).each(existsSync(BRIDGED) ? [0, 1] : [0])(
+  'with bridge-nf-call-iptables=%i',
+  (bridged) => {
+    let [a, b, client, near, far, outsider]: Namespace[] = [];
+    afterAll(() => {
+      for (const one of [a, b, client, near, far, outsider]) one?.end();
+    });
+    beforeAll(async () => {
+      [a, b] = await Promise.all([openNamespace(A.address), openNamespace(B.address)]);
+      await a.sh(
+        `ip link add eth0 type veth peer name eth0 netns ${b.pid}; [ ! -e ${BRIDGED} ] || echo ${bridged} >${BRIDGED}`,
+      );
+      await Promise.all([wireHost(a, A, B), wireHost(b, B, A)]);
+      const here = [CLIENT, NEAR, OUTSIDER].map((address) => addContainer(a!, address));
+      [far, client, near, outsider] = await Promise.all([addContainer(b, FAR), ...here]);
+      await load(b, B, A, BOTH, {});
+    });
+
+    function load(
+      host: Namespace,
+      own: Place,
+      other: Place,
+      translation: Translation,
+      over: Partial<NetworkPlan>,
+    ) {
+      const residents = [
+        ...[CLIENT, NEAR, FAR].map((address) => ({
+          address,
+          circles: [0],
+          ...(address !== CLIENT && { isAddressed: true as const }),
+        })),
+        { address: OUTSIDER, circles: [1] },
+      ].filter(({ address }) => blockWith(address) === own.block);
+      const plan: NetworkPlan = {
+        ...{ range: '10.208.0.0/12', leased: [A.block, B.block], block: own.block, mac: own.mac, residents },
+        peers: [{ ...other, port: 7946, path: 'vxlan', mtu: 1_500 }],
+        circles: [[CLIENT, NEAR, FAR], [OUTSIDER]].map((members) => ({ members, targets: [] })),
+        ...over,
+      };
+      const links = residents.map(({ address }) => linkOf(address));
+      const wiring = { bridge: 'shoal0', mac: BRIDGE_MAC, mtu: 1_450, indexes: [], links };
+      return host.sh(
+        'nft -f -',
+        rulesOf(plan, [], BRIDGE_MAC) + shortcutOf(plan, wiring) + translationRulesOf([translation]),
+      );
+    }
+    const lead = (translation: Translation, over: Partial<NetworkPlan> = {}) =>
+      load(a!, A, B, translation, over);
+
+    it("a replica's address leads to its task, which sees the client's own address", async () => {
+      await lead(BOTH);
+      let from = 900;
+      for (const [address, task] of [
+        [FIRST, NEAR],
+        [SECOND, FAR],
+        [NEAR, NEAR],
+        [FAR, FAR],
+      ] as const)
+        for (const request of [
+          {},
+          { port: 50_051 },
+          { from: from++ },
+          { port: 50_051, from: from++ },
+          { protocol: 'udp', port: 53 },
+        ] as const)
+          expect(await client!.ask({ address, ...request }), JSON.stringify([address, request])).toBe(
+            `${task} ${CLIENT}`,
+          );
+    });
+
+    it('the address of the service, and that of a replica without a task, lead to all tasks', async () => {
+      await lead(BOTH);
+      for (const address of [WHOLE, THIRD]) {
+        const answers = new Set<string>();
+        for (let from = 40_000; from < 40_016; from++)
+          answers.add(await client!.ask({ address, from: from + (address === WHOLE ? 0 : 100) }));
+        expect([...answers].sort()).toEqual([`${NEAR} ${CLIENT}`, `${FAR} ${CLIENT}`]);
+      }
+    });
+
+    it('one port of a client serves for several addresses of one task', async () => {
+      await lead(only(FAR));
+      for (let from = 41_000; from < 41_008; from++)
+        for (const address of [FIRST, SECOND, FAR])
+          expect(await client!.ask({ address, from })).toBe(`${FAR} ${CLIENT}`);
+    });
+
+    it('a task reaches itself', async () => {
+      await lead(BOTH);
+      expect(await near!.ask({ address: FIRST })).toBe(`${NEAR} 10.208.1.1`);
+    });
+
+    it('another network, a service without tasks and a replica whose data is away are refused at once', async () => {
+      await lead(BOTH);
+      expect(await outsider!.ask({ address: SECOND })).toBe('ECONNREFUSED');
+      // The reset of a packet that stays on the bridge may not arrive.
+      expect(await outsider!.ask({ address: FIRST, waitMs: 300 })).toMatch(/^(ECONNREFUSED|no answer)$/);
+      await lead({ ...BOTH, isSharded: true });
+      expect(await client!.ask({ address: THIRD })).toBe('ECONNREFUSED');
+      expect(await client!.ask({ address: WHOLE })).toMatch(CLIENT);
+      await lead({ ...BOTH, slots: [], to: [] });
+      expect(await client!.ask({ address: WHOLE })).toBe('ECONNREFUSED');
+      // The kernel sends such an answer only once a second.
+      const byUdp = () => client!.ask({ address: WHOLE, protocol: 'udp', port: 53, waitMs: 300 });
+      await expect.poll(byUdp).toBe('ECONNREFUSED');
+      expect(await client!.ask({ address: WHOLE, port: 9, waitMs: 200 }), 'doctor must not hear a task').toBe(
+        'no answer',
+      );
+    });
+
+    it('a steady UDP client follows the service, and an open connection stays with its task', async () => {
+      const flow = { address: WHOLE, protocol: 'udp', port: 53, keep: 'flow' } as const;
+      const open = { address: WHOLE, keep: 'open' };
+      await lead(only(FAR));
+      for (const request of [flow, open]) expect(await client!.ask(request)).toBe(`${FAR} ${CLIENT}`);
+      await lead(only(NEAR));
+      expect(await client!.ask(flow)).toBe(`${NEAR} ${CLIENT}`);
+      expect(await client!.ask(open)).toBe(`${FAR} ${CLIENT}`);
+    });
+
+    it.each([
+      ['whose host has failed', { peers: [] }],
+      [
+        'that has ended',
+        { circles: [[CLIENT, NEAR], [OUTSIDER]].map((members) => ({ members, targets: [] })) },
+      ],
+    ])('an open connection to a task %s is reset', async (keep, over) => {
+      await lead(only(FAR));
+      expect(await client!.ask({ address: WHOLE, keep })).toBe(`${FAR} ${CLIENT}`);
+      await lead(only(NEAR), over);
+      expect(await client!.ask({ address: WHOLE, keep })).toBe('ECONNRESET');
+    });
+  },
+);

@@ -1,0 +1,38 @@
+// Stands for a container: serves TCP and UDP, and connects as the lines on its input say. Each answer is `SERVER CLIENT`, or an error's code.
+import { createSocket } from 'node:dgram';
+import { connect, createServer } from 'node:net';
+import { createInterface } from 'node:readline';
+
+const [own] = process.argv.slice(2);
+for (const port of [80, 50_051])
+  createServer((socket) => {
+    socket.on('error', () => {}).on('data', () => socket.write(`${own} ${socket.remoteAddress}`));
+  }).listen(port, '0.0.0.0');
+const udp = createSocket('udp4');
+udp.on('message', (_, from) => udp.send(`${own} ${from.address}`, from.port, from.address)).bind(53);
+
+/** connections and UDP flows that stay open, by name */
+const kept = new Map();
+
+function open({ protocol, address, port, from }) {
+  if (protocol === 'tcp') return connect({ host: address, port, localPort: from, localAddress: own });
+  const socket = createSocket('udp4');
+  return new Promise((resolve) => socket.connect(port, address, () => resolve(socket)));
+}
+
+async function ask(request) {
+  const socket = kept.get(request.keep) ?? (await open(request));
+  if (request.keep) kept.set(request.keep, socket);
+  return new Promise((resolve) => {
+    const timer = setTimeout(() => resolve('no answer'), request.waitMs);
+    const end = (answer) => resolve(String(answer), clearTimeout(timer));
+    socket.removeAllListeners('error').on('error', ({ code }) => end(code));
+    socket.once(request.protocol === 'tcp' ? 'data' : 'message', end);
+    if (request.protocol === 'tcp') socket.write('?');
+    else socket.send('?');
+  });
+}
+
+console.log('ready');
+for await (const line of createInterface(process.stdin)) console.log(await ask(JSON.parse(line)));
+process.exit();
