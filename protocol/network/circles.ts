@@ -56,8 +56,7 @@ export function networksOf(service: Pick<Service, 'spec' | 'stack'>): string[] {
   return named.length > 0 ? named : [service.stack ? `${service.stack}_${DEFAULT}` : DEFAULT];
 }
 
-const readsMetrics = ({ spec }: Pick<Service, 'spec'>): boolean =>
-  spec.Labels?.[METRICS_LABEL] === 'true';
+const readsMetrics = ({ spec }: Pick<Service, 'spec'>): boolean => spec.Labels?.[METRICS_LABEL] === 'true';
 
 export const aliasesOf = (service: Pick<Service, 'spec'>): string[] => [
   ...new Set(attachmentsOf(service.spec).flatMap(({ aliases }) => aliases)),
