@@ -1,7 +1,7 @@
 /** Finds rules of other programs that the shortcut would skip. A host with such rules takes no shortcut, so that they still apply. */
 import { type Chain, isOurs } from './ruleset.ts';
 
-/** The hooks that packets pass on the long way between a container and the tunnel, by family. */
+/** Netfilter hooks on the slow path between a container and the tunnel, by nftables family. */
 const HOOKS: Readonly<Record<string, readonly string[]>> = {
   ip: ['prerouting', 'forward', 'postrouting'],
   inet: ['prerouting', 'forward', 'postrouting'],
