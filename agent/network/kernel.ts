@@ -53,7 +53,7 @@ export function openKernel(underlay: Underlay, changes: RuleChanges, log: Log, a
   const explainSpeed = (): void => {
     if (hindrance === tables.hindrance()) return;
     hindrance = tables.hindrance();
-    const news = hindrance === null ? 'the shortcut again' : `no shortcut, so they are slower: ${hindrance}`;
+    const news = hindrance === null ? 'the fast path again' : `the slow path: ${hindrance}`;
     log('info', `packets between containers take ${news}`);
   };
   const rule = async (plan: NetworkPlan): Promise<void> => {

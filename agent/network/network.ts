@@ -112,7 +112,7 @@ export function openNetwork({ docker, underlay, changes, log, report }: NetworkO
     report(up, null);
   };
   const succeed = (found: Bridge, { peers }: NetworkPlan, routed: NetworkPeer[]): void => {
-    if (trouble !== '') log('info', 'the flat network works again');
+    if (trouble !== '') log('info', 'the overlay network works again');
     trouble = '';
     bridge = found;
     paths.follow(peers, routed);
@@ -122,7 +122,7 @@ export function openNetwork({ docker, underlay, changes, log, report }: NetworkO
     const reason = error instanceof Error ? error.message : String(error);
     if (reason === trouble) return;
     trouble = reason;
-    log('warn', `the flat network cannot be checked or repaired: ${reason}`);
+    log('warn', `the overlay network cannot be checked or repaired: ${reason}`);
     // Docker will come back, and containers wait for it anyway. A missing tool needs an operator.
     const isAway = error instanceof CallFailed && error.status === 0;
     if (told === '' && !isAway) report(null, reason);

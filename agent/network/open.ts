@@ -42,7 +42,7 @@ const absent = (why: string): FlatNetwork => ({
   network: {
     program: () => undefined,
     look: () => undefined,
-    status: () => ({ plan: null, trouble: `no flat network: ${why}`, lost: [], shut: [] }),
+    status: () => ({ plan: null, trouble: `no overlay network: ${why}`, lost: [], shut: [] }),
     remove: async () => undefined,
     close: async () => undefined,
   },
@@ -65,7 +65,8 @@ export async function openFlatNetwork(options: FlatNetworkOptions): Promise<Flat
     return await open(options, isAsked ? kind : 'vxlan');
   } catch (error) {
     const why = textOf(error);
-    const without = 'this host has no flat network, so its containers can be reached by published ports only';
+    const without =
+      'this host has no overlay network, so its containers can be reached by published ports only';
     log(isAsked ? 'warn' : 'info', `${without}: ${why}`);
     return !isAsked && error instanceof NeverHere ? null : absent(why);
   }
@@ -86,7 +87,7 @@ async function open(options: FlatNetworkOptions, path: 'vxlan' | 'host-gw'): Pro
   const range = settings.networkRange ?? freeRange(taken);
   if (!range) throw new Error('this host has routes to every private range: choose one with --network-range');
   const { holder, release } = await claim(name);
-  if (holder !== null) throw new Error(`another agent${holder} on this machine has the flat network`);
+  if (holder !== null) throw new Error(`another agent${holder} on this machine has the overlay network`);
   const network = driverOf(options, docker, { mtu, taken });
   const close = async (): Promise<void> => {
     await network.close();
@@ -125,7 +126,7 @@ export async function takeLeftoversAway(settings: Settings, log: Log): Promise<v
     await network.remove();
     await network.close();
   } catch (error) {
-    log('warn', `the flat network could not be removed from this host: ${textOf(error)}`);
+    log('warn', `the overlay network could not be removed from this host: ${textOf(error)}`);
   } finally {
     changes.close();
     release();

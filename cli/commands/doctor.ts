@@ -49,12 +49,12 @@ const describe = (info: NetworkInfo, freshness: Freshness, context: Context): st
   ];
   if (pairs.length > 0)
     lines.push(
-      `between hosts: ${pairs.length - faults.length} of ${pairs.length} ways ok, ${slowest(pairs.map((pair) => pair.underlayMs))}`,
+      `between hosts: ${pairs.length - faults.length} of ${pairs.length} paths ok, ${slowest(pairs.map((pair) => pair.underlayMs))}`,
     );
   else lines.push('between hosts: nothing to check, since no other host answers');
   if (range !== null && flat.length > 0)
     lines.push(
-      `between containers (${range}): ${flat.length} ways, ${slowest(flat.map((pair) => pair.overlayMs))}`,
+      `between containers (${range}): ${flat.length} paths, ${slowest(flat.map((pair) => pair.overlayMs))}`,
     );
   for (const host of hosts)
     for (const fault of host.faults) lines.push(style.bad(`${host.host}: ${oneLine(fault)}`));
@@ -89,7 +89,7 @@ const entryLines = (
 ): string[] => {
   if (names + ports + addresses === 0) return [];
   const own = addresses > 0 ? `addresses of ${count(addresses, 'service')}, ` : '';
-  const tried = `${own}${count(names, 'public name')} and ${count(ports, 'port')}, tried from ${count(hosts, 'host')}`;
+  const tried = `${own}${count(names, 'domain')} and ${count(ports, 'port')}, tried from ${count(hosts, 'host')}`;
   const result = faults.length === 0 ? 'ok' : count(faults.length, 'fault');
   return [`${tried}: ${result}`, ...faults.map((fault) => style.bad(oneLine(fault)))];
 };
@@ -105,7 +105,7 @@ const doctor = async (context: Context, isNetworkOnly: boolean): Promise<number>
 };
 
 export const examples: CommandModule['examples'] = [
-  ['shoal doctor', 'check the network, then try each port and public name from each host'],
+  ['shoal doctor', 'check the network, then try each port and domain from each host'],
   [
     'shoal doctor --network',
     'try every pair of hosts, over their own network and over that of the containers',

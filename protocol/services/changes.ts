@@ -172,7 +172,7 @@ const isEmpty = (value: unknown): boolean =>
 const WORDS: Record<string, string> = {
   Args: 'command',
   Command: 'entrypoint',
-  Dir: 'working folder',
+  Dir: 'working directory',
   Hosts: 'extra hosts',
   UpdateConfig: 'how it is updated',
   RollbackConfig: 'how it is rolled back',

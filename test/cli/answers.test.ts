@@ -92,7 +92,9 @@ describe('changes', () => {
     agent.kept = { others: 3, of: 4 };
     agent.answers['POST /services/:service/scale'] = () => service({ desired: 5 });
     const { code, out } = await ask('scale', '-d', 'shop_web=5');
-    expect(out).toBe(`shop_web: 5 replicas wanted\nsaved on 4 of 5 hosts\n${FRESH}\n`);
+    expect(out).toBe(
+      `shop_web: 5 replicas wanted\nsaved on 4 of 5 hosts; the others get it in the background\n${FRESH}\n`,
+    );
     expect(code).toBe(0);
     expect(agent.asked[0]).toMatchObject({ path: '/services/shop_web/scale', body: { replicas: 5 } });
   });

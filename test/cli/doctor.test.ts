@@ -32,8 +32,8 @@ it('doctor prints ok for hosts without a fault, and counts the ways between them
   const { code, out } = await shoal(['doctor', '--network'], { socket: agent.socket });
   expect(code).toBe(0);
   expect(out).toMatch(/h1 +alive +vxlan +10\.208\.1\.0\/24 +ok/);
-  expect(out).toContain('between hosts: 2 of 2 ways ok, 0.4 ms at most');
-  expect(out).toContain('between containers (10.208.0.0/12): 2 ways, 0.6 ms at most');
+  expect(out).toContain('between hosts: 2 of 2 paths ok, 0.4 ms at most');
+  expect(out).toContain('between containers (10.208.0.0/12): 2 paths, 0.6 ms at most');
 });
 
 it('doctor lists hosts that did not answer as not checked', async () => {

@@ -129,7 +129,7 @@ const CASES: Record<string, Case[]> = {
       1,
       "shoal: syntax.yml:3:5: expected KEY: VALUE, found 'image x'; a colon or an indent is missing",
     ],
-    ['deploy -f tab.yml', 1, 'shoal: tab.yml:2:1: a tab stands here; indent with blanks'],
+    ['deploy -f tab.yml', 1, 'shoal: tab.yml:2:1: YAML allows no tabs here; indent with spaces'],
     [
       'deploy -f two.yml',
       1,

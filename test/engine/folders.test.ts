@@ -37,7 +37,7 @@ it.each(KINDS.filter(({ without }) => !without))('$kind engine', async ({ raise 
     expect(looked).toEqual({ event: 'looked', things, missing: [`path:${Source}`, 'runtime:none-such'] });
     expect(await start([], true)).toBe(lacking);
     expect(await start([{ name: Source, mayCreate: false }], false)).toMatch(
-      /^folder \S+ is missing: is its disk/,
+      /^bind mount \S+ is missing: is its disk/,
     );
     expect(await engine.volumes([Source], false)).toEqual([]);
     expect(existsSync(Source)).toBe(false);

@@ -247,11 +247,11 @@ describe.skipIf(!ready.ok)('the flat network of three hosts', () => {
     ok(await bed.exec(2, ['sh', '-c', STRICT]));
     const [, second] = at['shop_web']!;
     expect(await namesFrom(bed, second!.container, 'web')).toHaveLength(3);
-    expect(ok(await bed.shoal(1, 'doctor', '--network'))).toContain('6 ways');
+    expect(ok(await bed.shoal(1, 'doctor', '--network'))).toContain('6 paths');
   });
 
   it('passes the doctor, which finds a blocked tunnel and one that carries less than its MTU', async () => {
-    expect(ok(await bed.shoal(1, 'doctor', '--network'))).toContain('6 ways');
+    expect(ok(await bed.shoal(1, 'doctor', '--network'))).toContain('6 paths');
     const verdict = async (...dropped: string[]): Promise<string> => {
       const rule = ['INPUT', '-p', 'udp', '--dport', '7948', ...dropped, '-j', 'DROP'];
       ok(await bed.exec(3, ['iptables', '-I', ...rule]));

@@ -148,7 +148,7 @@ describe.skipIf(!ready.ok)('a public name', () => {
     const { bed, dns } = world;
     const doctor = () =>
       expect.poll(async () => (await cli(bed.host(1), 'doctor')).out, { timeout: HEAL_MS });
-    await doctor().toContain('2 public names and 1 port, tried from 3 hosts: ok');
+    await doctor().toContain('2 domains and 1 port, tried from 3 hosts: ok');
     await shoal('host', 'label', 'h3', 'shoal.ingress=false');
     await until('h3 has no proxy', HEAL_MS, async () => (await proxyOf(3)) === '');
     const pid = ok(

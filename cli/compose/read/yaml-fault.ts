@@ -28,7 +28,7 @@ export const yamlFault = ({ code, pos, message }: YAMLParseError, source: string
     case 'MULTILINE_IMPLICIT_KEY':
       return `expected KEY: VALUE, found '${found}'; a colon or an indent is missing`;
     case 'TAB_AS_INDENT':
-      return 'a tab stands here; indent with blanks';
+      return 'YAML allows no tabs here; indent with spaces';
     case 'BAD_INDENT':
       return `'${found}' is not indented like the lines around it`;
     default:

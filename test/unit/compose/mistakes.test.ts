@@ -233,7 +233,7 @@ describe('a mistake in the structure of a file is named', () => {
       'services:\r  web:\r    image:\u00a0busybox\r    user: a',
       "a.yaml:3:5: 'image:' is followed by a non-breaking or other Unicode space; replace it with a plain space",
     ],
-    ['services:\n  web:\n\timage: a', 'a.yaml:3:1: a tab stands here; indent with blanks'],
+    ['services:\n  web:\n\timage: a', 'a.yaml:3:1: YAML allows no tabs here; indent with spaces'],
     [
       'services: {a: {image: b, labels: !!binary aGk=}}',
       'a.yaml:1:43: this tag is not known here; remove it, or quote the value if it is text',
