@@ -10,6 +10,8 @@ services:
       - data:/prometheus
     networks:
       - shop
+    x-shoal:
+      metrics: true
 
 volumes:
   data:
