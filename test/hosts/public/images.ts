@@ -10,8 +10,11 @@ export const CADDY = process.env.SHOAL_TEST_CADDY ?? '/usr/bin/caddy';
 /** Runs `app.mjs`. */
 export const APP_IMAGE = 'shoal/app:test';
 
+export const prepareCaddyImage = (bed: Bed): Promise<void> =>
+  importProgram(bed, CADDY_IMAGE, { '/usr/bin/caddy': CADDY });
+
 export async function preparePublicImages(bed: Bed): Promise<void> {
-  await importProgram(bed, CADDY_IMAGE, { '/usr/bin/caddy': CADDY });
+  await prepareCaddyImage(bed);
   await importProgram(bed, APP_IMAGE, {
     '/node': process.execPath,
     '/app.mjs': join(import.meta.dirname, 'app.mjs'),

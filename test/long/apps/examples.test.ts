@@ -1,0 +1,132 @@
+// The other projects of examples/ start on three hosts, and survive the loss of a host that has none of their data.
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { z } from 'zod';
+import { copyExample } from '../../hosts/apps/examples.ts';
+import { SHOP_APPS, untilRunning } from '../../hosts/apps/shop.ts';
+import { type Bed, type Host, until } from '../../hosts/bed.ts';
+import { running } from '../../hosts/containers.ts';
+import { tell } from '../../hosts/mesh.ts';
+import { CADDY_IMAGE, prepareCaddyImage } from '../../hosts/public/images.ts';
+import { visit } from '../../hosts/public/visitor.ts';
+import { restore } from '../../hosts/restore.ts';
+import { cli, HEAL_MS, live, mesh, untilAllAlive } from '../../hosts/scenario.ts';
+import { available, setUp } from '../../hosts/setup.ts';
+
+const ready = available().ok ? await setUp(console.warn, { caddy: 'caddy' }) : available();
+if (!ready.ok) console.warn(`left out: the examples on real hosts, because ${ready.why}`);
+
+const PATIENCE = { timeout: HEAL_MS, interval: 500 };
+const BLOG = 'http://blog.example.com';
+
+let bed: Bed;
+
+/** Switches off a host that runs none of these services, and waits until the others have noticed. */
+async function loseHostWithout(...services: string[]): Promise<void> {
+  const taken = (await Promise.all(services.map((service) => running(bed, service)))).flat();
+  const free = bed.hosts().find(({ index }) => !taken.some(({ host }) => host === index));
+  await bed.kill(free!.index);
+  await untilAllAlive(bed);
+}
+
+async function untilBlogShows(title: string): Promise<void> {
+  for (const { address } of live(bed))
+    await expect
+      .poll(async () => (await visit(address, `${BLOG}/`)).text, PATIENCE)
+      .toContain(`<title>${title}`);
+}
+
+/** Runs etcdctl in a member until it succeeds, since it fails while the members elect a leader. */
+async function etcdctl(member: number, ...args: string[]): Promise<string> {
+  const { out } = await until(`etcdctl ${args.join(' ')} in etcd${member}`, HEAL_MS, async () => {
+    const ran = await cli(live(bed)[0]!, 'exec', `etcd_etcd${member}`, 'etcdctl', ...args);
+    return ran.code === 0 ? ran : undefined;
+  });
+  return out.trim();
+}
+
+const samples = z.object({
+  data: z.object({ result: z.array(z.object({ metric: z.object({ instance: z.string() }) })) }),
+});
+
+/** Returns the names or addresses of the targets that match a query of Prometheus. */
+async function targets({ address }: Host, query: string): Promise<string[]> {
+  const { text } = await visit(
+    address,
+    `http://prometheus:9090/api/v1/query?query=${encodeURIComponent(query)}`,
+  );
+  return samples
+    .parse(JSON.parse(text))
+    .data.result.map(({ metric }) => metric.instance.split(':')[0]!)
+    .toSorted();
+}
+
+async function untilAllAreScraped(): Promise<void> {
+  const [entry] = live(bed);
+  const replicas = (await untilRunning(bed, 'shop_app', 3)).map(async ({ host, id }) => {
+    const format = '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}';
+    return (await bed.docker(host, 'inspect', '--format', format, id)).stdout.trim();
+  });
+  const addresses = (await Promise.all(replicas)).toSorted();
+  await expect.poll(() => targets(entry!, 'shop_orders_total'), PATIENCE).toEqual(addresses);
+  const agents = () => targets(entry!, `shoal_hosts{state="alive"} == ${live(bed).length}`);
+  await expect.poll(agents, PATIENCE).toEqual(live(bed).map(({ name }) => name));
+}
+
+describe.skipIf(!ready.ok)('the example', () => {
+  beforeAll(async () => {
+    bed = await mesh('long-examples', 3, {
+      apps: [...SHOP_APPS, 'wordpress', 'mariadb', 'etcd', 'prometheus'],
+    });
+  });
+  beforeEach(() => restore(bed));
+  afterAll(() => bed?.down());
+
+  it('etcd takes writes and keeps them while each host is lost in turn', async () => {
+    await copyExample(bed, 'etcd').deploy();
+    const members = [1, 2, 3];
+    const hosts = await Promise.all(
+      members.map(async (member) => (await running(bed, `etcd_etcd${member}`))[0]!.host),
+    );
+    expect(hosts.toSorted()).toEqual([1, 2, 3]);
+    for (const [at, member] of members.entries()) {
+      await bed.kill(hosts[at]!);
+      await etcdctl((member % 3) + 1, 'put', `without/${member}`, 'written');
+      await bed.raise(hosts[at]!);
+      const keys = await etcdctl(member, 'get', '--prefix', 'without/', '--keys-only');
+      expect(keys.split(/\s+/)).toEqual(members.slice(0, member).map((one) => `without/${one}`));
+    }
+  });
+
+  it('wordpress is installed under its domain, and every host that is left shows it', async () => {
+    await prepareCaddyImage(bed);
+    await tell(bed.host(1), 'domains', 'set', '--image', CADDY_IMAGE);
+    await copyExample(bed, 'wordpress').deploy();
+    const { address } = bed.host(1);
+    const redirect = async () => (await visit(address, `${BLOG}/`)).headers.location;
+    await expect.poll(redirect, PATIENCE).toBe(`${BLOG}/wp-admin/install.php`);
+    const { text } = await visit(address, `${BLOG}/wp-admin/install.php?step=2`, {
+      headers: { 'content-type': 'application/x-www-form-urlencoded' },
+      body: 'weblog_title=Fish&user_name=admin&admin_password=pw&admin_password2=pw&admin_email=admin@example.com',
+    });
+    expect(text).toContain('Success!');
+    await untilBlogShows('Fish');
+    await loseHostWithout('wordpress_wordpress', 'wordpress_db');
+    await untilBlogShows('Fish');
+  });
+
+  it("monitoring finds all agents and the shop's replicas, also those that replace lost ones", async () => {
+    const shop = copyExample(bed, 'shop');
+    // PostgreSQL and Redis share a host, so that one host is left without data wherever Prometheus runs.
+    for (const image of ['postgres:15', 'redis:7'])
+      shop.edit(
+        'compose.yml',
+        `image: ${image}`,
+        '$&\n    deploy: {placement: {constraints: [node.hostname == h1]}}',
+      );
+    await shop.deploy();
+    await copyExample(bed, 'monitoring').deploy();
+    await untilAllAreScraped();
+    await loseHostWithout('shop_db', 'monitoring_prometheus');
+    await untilAllAreScraped();
+  });
+});

@@ -1,0 +1,172 @@
+// A week's accidents of examples/shop, while customers order all the time. The tests are the steps of one story, in order.
+import { setTimeout as pause } from 'node:timers/promises';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { type Customers, failuresOf, startCustomers } from '../../hosts/apps/customers.ts';
+import { copyExample, type Example } from '../../hosts/apps/examples.ts';
+import {
+  hostsWithoutData,
+  lostOrders,
+  proxiesOf,
+  release,
+  SHOP_APPS,
+  untilAllReached,
+  untilRunning,
+} from '../../hosts/apps/shop.ts';
+import { type Bed, ok, raiseBed, until } from '../../hosts/bed.ts';
+import { running } from '../../hosts/containers.ts';
+import { tell } from '../../hosts/mesh.ts';
+import { HEAL_MS, untilAllAlive } from '../../hosts/scenario.ts';
+import { available } from '../../hosts/setup.ts';
+
+const ready = available();
+if (!ready.ok) console.warn(`left out: the shop's story, because ${ready.why}`);
+
+const AGENT_AWAY_MS = 120_000;
+
+let bed: Bed;
+let shop: Example;
+let customers: Customers;
+
+const shoal = (...args: string[]): Promise<string> => tell(bed.host(1), ...args);
+const join = async (index: number): Promise<string> => tell(bed.host(index), 'join', await shoal('invite'));
+const reachesAll = (replicas = 3): Promise<void> => untilAllReached(bed, customers, replicas);
+const runsOn = async (index: number, service: string): Promise<boolean> =>
+  (await running(bed, service)).some(({ host }) => host === index);
+const untilThirdHasItsShare = () =>
+  until(
+    'a replica moves to h3',
+    HEAL_MS,
+    async () => (await runsOn(3, 'shop_app')) && untilRunning(bed, 'shop_app', 3),
+  );
+
+async function withoutFailure(action: () => Promise<unknown>): Promise<void> {
+  expect(failuresOf(await customers.during(action))).toEqual([]);
+}
+
+/** Runs an action, and checks that every nginx is still the same process, except on the host `except`. */
+async function withSameProxies(action: () => Promise<unknown>, except?: number): Promise<void> {
+  await untilRunning(bed, 'shop_web', 2);
+  const kept = (await proxiesOf(bed)).filter(({ host }) => host !== except);
+  expect(kept).not.toEqual([]);
+  await action();
+  expect(await proxiesOf(bed)).toEqual(expect.arrayContaining(kept));
+}
+
+/** Runs an action that customers and nginx must not notice. */
+const unnoticed = (action: () => Promise<unknown>, except?: number): Promise<void> =>
+  withSameProxies(() => withoutFailure(action), except);
+
+async function scaleTo(replicas: number): Promise<void> {
+  await shoal('scale', `shop_app=${replicas}`);
+  await untilRunning(bed, 'shop_app', replicas);
+}
+
+async function crash(service: string): Promise<void> {
+  const [victim] = await running(bed, service);
+  ok(await bed.docker(victim!.host, 'kill', victim!.id));
+  await customers.untilServed();
+  await reachesAll();
+}
+
+describe.skipIf(!ready.ok)('the shop', () => {
+  beforeAll(async () => {
+    bed = await raiseBed({
+      name: 'long-shop',
+      hosts: 3,
+      agents: true,
+      flags: ['--rebalance', 'on'],
+      apps: SHOP_APPS,
+    });
+    await shoal('init');
+    await join(2);
+    shop = copyExample(bed, 'shop');
+    await shop.deploy();
+    customers = startCustomers([bed.host(1), bed.host(2)]);
+  });
+  afterEach(async () => expect(await lostOrders(bed.host(1), customers.orders)).toEqual([]));
+  afterAll(async () => {
+    await customers?.stop();
+    await bed?.down();
+  });
+
+  it('serves on two hosts once the deploy has ended, and each nginx reaches all three replicas', async () => {
+    await reachesAll();
+    expect(failuresOf(customers.orders)).toEqual([]);
+  });
+
+  it('fails no order in an update', () =>
+    unnoticed(async () => {
+      await release(shop, '2');
+      await reachesAll();
+      expect(customers.orders.findLast(({ receipt }) => receipt)?.receipt?.version).toBe('2');
+    }));
+
+  it.for(['shop_app', 'shop_db', 'shop_cache'])('serves again after a crash of %s', (service) =>
+    withSameProxies(() => crash(service)),
+  );
+
+  it('fails no order while it scales up and down', () =>
+    unnoticed(async () => {
+      for (const replicas of [5, 1, 3]) await scaleTo(replicas);
+      await reachesAll();
+    }));
+
+  it('fails no order while a third host joins and gets its share', () =>
+    withoutFailure(async () => {
+      await join(3);
+      await untilAllAlive(bed);
+      await untilThirdHasItsShare();
+      customers.entries = bed.hosts();
+      await reachesAll();
+    }));
+
+  it('fails no order while that host is drained', () =>
+    unnoticed(async () => {
+      await shoal('host', 'drain', 'h3');
+      expect(await runsOn(3, 'shop_app')).toBe(false);
+      await reachesAll();
+    }, 3));
+
+  it('fails no order while that host is activated again', () =>
+    withoutFailure(async () => {
+      await shoal('host', 'activate', 'h3');
+      await untilThirdHasItsShare();
+      await reachesAll();
+    }));
+
+  it('serves again after the loss of that host', () =>
+    withSameProxies(async () => {
+      expect(await hostsWithoutData(bed)).toContainEqual(bed.host(3));
+      customers.entries = [bed.host(1), bed.host(2)];
+      await bed.kill(3);
+      await customers.untilServed();
+      await reachesAll();
+    }, 3));
+
+  it('fails no order while that host returns', () =>
+    withoutFailure(async () => {
+      await bed.raise(3);
+      await untilThirdHasItsShare();
+      customers.entries = bed.hosts();
+      await reachesAll();
+    }));
+
+  it("fails no order while the agent of the database's host is stopped for two minutes", async () => {
+    const [database] = await running(bed, 'shop_db');
+    await unnoticed(async () => {
+      await bed.stopAgent(database!.host);
+      await pause(AGENT_AWAY_MS);
+      await bed.startAgent(database!.host);
+      await untilAllAlive(bed);
+      await reachesAll();
+    });
+    expect(await running(bed, 'shop_db')).toEqual([database]);
+  });
+
+  it('serves again after a power loss of all hosts', async () => {
+    await Promise.all(bed.hosts().map(({ index }) => bed.kill(index)));
+    await Promise.all(bed.hosts().map(({ index }) => bed.raise(index)));
+    await customers.untilServed();
+    await reachesAll();
+  });
+});
