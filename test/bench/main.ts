@@ -1,9 +1,12 @@
 /** `npm run bench -- NAME...`: measures shoal on real hosts, and other programs beside it in the same run. */
 
 import { parseArgs } from 'node:util';
+import type { App } from '../hosts/apps/recipes.ts';
+import { SHOP_APPS } from '../hosts/apps/shop.ts';
 import type { Bed } from '../hosts/bed.ts';
 import { prepareImages, raiseBed } from '../hosts/bed.ts';
 import { setUp } from '../hosts/setup.ts';
+import { apps } from './apps.ts';
 import { deploy } from './deploy.ts';
 import { DNS_TOOLS } from './dns/servers.ts';
 import { dns, dnsAlone } from './dns.ts';
@@ -26,7 +29,11 @@ interface Bench {
   runs?: number;
   /** commands that this benchmark needs, with their Debian packages */
   tools?: Readonly<Record<string, string>>;
+  /** real programs whose images its hosts need */
+  images?: readonly App[];
 }
+
+const NETWORK_TOOLS = { haproxy: 'haproxy', iperf3: 'iperf3', wrk: 'wrk' };
 
 const BENCHES: Readonly<Record<string, Bench>> = {
   deploy: { run: deploy, hosts: 5 },
@@ -35,7 +42,8 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   loss: { run: loss, hosts: 5 },
   idle: { run: idle, hosts: 5 },
   soak: { run: soak, hosts: 3, isExtra: true, runs: 180 },
-  network: { run: network, hosts: 5, tools: { haproxy: 'haproxy', iperf3: 'iperf3', wrk: 'wrk' } },
+  network: { run: network, hosts: 5, tools: NETWORK_TOOLS },
+  apps: { run: apps, hosts: 3, runs: 1, tools: NETWORK_TOOLS, images: SHOP_APPS },
   'docker-api': { run: dockerApi, hosts: 3 },
   entry: {
     run: entry,
@@ -87,10 +95,11 @@ async function main(args: string[]): Promise<number> {
 }
 
 /** Runs a benchmark on its own bed, so that it does not inherit dead hosts of another one. */
-async function runBench(name: string, { run, hosts, runs = 3 }: Bench, wanted?: number): Promise<void> {
+async function runBench(name: string, bench: Bench, wanted?: number): Promise<void> {
+  const { run, hosts, runs = 3, images = [] } = bench;
   const figures = createFigures();
   say(`${name}: raising ${hosts} host${hosts === 1 ? '' : 's'}`);
-  const bed = await raiseBed({ name: `bench-${name}`, hosts });
+  const bed = await raiseBed({ name: `bench-${name}`, hosts, apps: images });
   try {
     await prepareImages(bed);
     await run(bed, wanted ?? runs, figures);
