@@ -114,7 +114,7 @@ describe.skipIf(!ready.ok)('a mesh of five hosts', () => {
       const found = await running(bed, 'shop_web');
       const own = await Promise.all(found.map(async (one) => (await placed(bed, one)).address));
       expect(new Set(own).size).toBe(3);
-      for (const name of ['web.shop.shoal.internal', 'web']) {
+      for (const name of ['tasks.web.shop.shoal.internal', 'tasks.web']) {
         const answer = ok(await inside(index, 'nslookup', name));
         for (const address of own) expect(answer).toContain(address);
       }
@@ -126,9 +126,8 @@ describe.skipIf(!ready.ok)('a mesh of five hosts', () => {
       const names = (name: string) => namesFrom(bed, api!, name);
       const webs = await names('web.shop.shoal.internal');
       expect(webs).toHaveLength(3);
-      for (const name of ['web', 'shop_web', 'web.shop', 'tasks.web'])
-        expect(await names(name)).toEqual(webs);
-      expect(webs).toEqual(expect.arrayContaining(await names('1.web')));
+      for (const name of ['web', 'shop_web', 'web.shop']) expect(await names(name)).toEqual(webs);
+      expect(await names('tasks.web')).toContain((await names('1.web'))[0]);
       expect(await names('h4.hosts')).toEqual([host(4).address]);
       expect(await names('nosuch.shop.shoal.internal')).toEqual([]);
     });

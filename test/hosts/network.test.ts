@@ -112,22 +112,23 @@ describe.skipIf(!ready.ok)('the flat network of three hosts', () => {
   });
 
   it("takes a shortcut, except while it would skip a rule of the host's firewall", async () => {
-    const [first, second] = at['shop_web'] ?? [];
+    // Only the server's host takes it.
+    const [server, client] = at['shop_web'] ?? [];
     const untilShortcut = (): Promise<unknown> =>
       until('the firewall of h1 sees no packet of a request', scene.HEAL_MS, async () => {
         ok(await bed.exec(1, ['iptables', '-Z', 'DOCKER-USER']));
-        const asker = await fetchFrom(bed, first!, second!.address);
+        const asker = await fetchFrom(bed, client!, server!.address);
         const counts = ok(await bed.exec(1, ['iptables', '-v', '-S', 'DOCKER-USER']));
-        return asker === first!.address && !/-c [1-9]/.test(counts);
+        return asker === client!.address && !/-c [1-9]/.test(counts);
       });
     await untilShortcut();
-    const rule = ['DOCKER-USER', '-d', second!.address, '-p', 'tcp', '-j', 'REJECT'];
+    const rule = ['DOCKER-USER', '-d', server!.address, '-p', 'tcp', '-j', 'REJECT'];
     onTestFinished(async () => void (await bed.exec(1, ['iptables', '-D', ...rule])));
     ok(await bed.exec(1, ['iptables', '-I', ...rule]));
     await until(
       'the rule applies',
       scene.HEAL_MS,
-      async () => (await fetchFrom(bed, first!, second!.address)) === null,
+      async () => (await fetchFrom(bed, client!, server!.address)) === null,
     );
     ok(await bed.exec(1, ['iptables', '-D', ...rule]));
     await untilShortcut();
@@ -136,10 +137,27 @@ describe.skipIf(!ready.ok)('the flat network of three hosts', () => {
   it('gives names only to containers that may reach the services', async () => {
     const [api, bar] = [at['blog_api']![0]!, at['club_bar']![0]!];
     const gates = at['blog_gate']!.map(({ address }) => address).toSorted();
-    expect(await namesFrom(bed, api.container, 'gate')).toEqual(gates);
+    expect(await namesFrom(bed, api.container, 'tasks.gate')).toEqual(gates);
     expect(await namesFrom(bed, api.container, 'web')).toEqual([]);
-    expect(await namesFrom(bed, bar.container, 'door')).toEqual(gates);
+    expect(await namesFrom(bed, bar.container, 'tasks.door')).toEqual(gates);
     expect(await namesFrom(bed, bar.container, 'api')).toEqual([]);
+  });
+
+  it('leads the addresses of a service to its tasks, for their networks only, and the doctor tries them', async () => {
+    const [api, stranger] = [at['blog_api']![0]!, at['shop_web']![0]!];
+    const addresses = await namesFrom(bed, api.container, 'gate');
+    const ask = (from: Placed) => Promise.all(addresses.map((address) => fetchFrom(bed, from, address)));
+    expect(await ask(api)).toEqual([api.address, api.address, api.address]);
+    expect(await ask(stranger)).toEqual([null, null, null]);
+    expect(ok(await bed.shoal(2, 'dns', addresses[0]!))).toMatch(/blog_gate\.h\d on h\d/);
+    expect(ok(await bed.shoal(2, 'doctor'))).toContain('addresses of 4 services');
+    // The agent restores a table that is missing, but does not look into it.
+    onTestFinished(async () => void (await bed.exec(1, ['nft', 'delete', 'table', 'ip', 'shoal-addresses'])));
+    await until('the doctor finds the fault', scene.HEAL_MS, async () => {
+      await bed.exec(1, ['nft', 'flush', 'chain', 'ip', 'shoal-addresses', 'tasks']);
+      const { code, stdout } = await bed.shoal(2, 'doctor');
+      return code === 1 && /from h1: .* blog_gate, but not by its address/.test(stdout);
+    });
   });
 
   it("leaves Docker's own names to Docker, and gives the mesh's names on other networks too", async () => {
