@@ -38,7 +38,7 @@ const BUSY = 'this host is joining or leaving a mesh: try again in a few seconds
 /** Time for the leave record to reach the neighbours before the links close. */
 const FAREWELL_MS = 500;
 /**
- * An agent that stops waits this long for neighbours to confirm its last record, which takes them milliseconds. The
+ * Timeout for neighbours to confirm the last record of a stopping agent. That normally takes milliseconds, but the
  * store may hang.
  */
 const GOODBYE_MS = 1_000;
@@ -62,8 +62,9 @@ export interface Host {
   /** the files that hold this host's identity */
   keyFiles(): KeyFiles;
   /**
-   * Leaves the mesh. `farewell` writes the leave record and may refuse; `keep` leaves containers running. If the host
-   * has already left, clean up once more and return null: its engine may have been away then.
+   * Leaves the mesh. `farewell` writes the leave record and may refuse; `keep` leaves containers running. If the
+   * host has already left, this cleans up again and returns null, since the engine may have been down the first
+   * time.
    */
   leave<T>(keep: boolean, farewell: () => Promise<T>): Promise<T | null>;
   close(): Promise<void>;
@@ -107,7 +108,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host> {
 
   if (hasIdentity(settings.dataDir))
     member = await startMember(settings, loadIdentity(settings.dataDir), log, quit);
-  // Check the ports now, so that the operator hears of a conflict at the start and not at `join`.
+  // Check the ports now, so that the operator learns of a conflict at the start and not at `join`.
   else await checkListen(settings.listen);
   changing = false;
 
@@ -204,7 +205,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host> {
         log('info', 'move the root key to a safe place: hosts do not need it to run', { path: rootKey });
         return made;
       } catch (error) {
-        // Delete the key of a mesh that was not made: somebody might take it for the key of another mesh.
+        // Delete the root key of a failed `init`: an operator might mistake it for the key of another mesh.
         if (rootKey !== undefined) rmSync(rootKey, { force: true });
         throw error;
       }
@@ -279,8 +280,8 @@ function memberAddresses(state: State, settings: Settings): string[] {
 const FIRST_LOOK_MS = 3_000;
 
 /**
- * Waits until other hosts were heard and the engine has answered or failed, so that the next command gets a whole
- * answer.
+ * Waits until the other hosts were heard and the engine has answered or failed, so that the next command gets a
+ * complete answer.
  */
 async function firstLook({ loop }: Member, hasJoined: boolean): Promise<void> {
   const until = Date.now() + FIRST_LOOK_MS;

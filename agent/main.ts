@@ -71,7 +71,7 @@ const LOOK_EVERY_MS = 5_000;
 
 /**
  * Restarts the agent once this host has its network, since a host may boot before it after a power cut. Its host
- * record and its part of the flat network contain the address.
+ * record and its part of the overlay network contain the address.
  */
 function awaitAddress({ listen, advertise }: Settings, log: Log, restart: () => void): void {
   const timer = setInterval(() => {

@@ -195,7 +195,7 @@ async function assemble(parts: Parts): Promise<Member> {
   });
 }
 
-/** Opens the flat network, and the check whether the host's firewall lets containers use it. */
+/** Opens the overlay network, and the check whether the host's firewall lets containers use it. */
 async function openNetworks({ settings, identity, log, inbox, closers }: Parts, dns: Dns, held: Held) {
   const changes = watchRuleChanges();
   closers.push(async () => changes.close());

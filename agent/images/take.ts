@@ -6,8 +6,8 @@ import { firstLineOf } from '../error-text.ts';
 import { startTail } from '../volume-data/trailer.ts';
 
 /**
- * Loads an image from its layers. If they have a trailer, as from another host, the engine gets the end only if everything has arrived
- * unharmed, and keeps nothing otherwise.
+ * Loads an image from an archive. An archive from another host has a checksum trailer. The engine sees the end of
+ * such an archive only if the checksum matches, and keeps nothing otherwise.
  */
 export function takeImage(engine: Engine, image: string, hasTrailer: boolean): ExecSession {
   const layers = new PassThrough();

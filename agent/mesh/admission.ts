@@ -108,7 +108,7 @@ function judge(admission: Admission, guest: Guest, encoded: Uint8Array): ReturnT
 
 /**
  * Returns the time for checking certificates: this host's clock, unless its own certificate is from the future. A
- * board without a battery starts in 1970, and then the peer's certificate gives the time.
+ * machine without a clock battery starts in 1970, and then the peer's certificate gives the time.
  */
 function judgedAt(admission: Admission, chain: Certificate[]): number {
   const wall = admission.wall();

@@ -10,7 +10,7 @@ export interface BridgeAddress {
   bits: number;
 }
 
-/** The mesh's containers are on the flat network if there is one, else on Docker's own bridge. */
+/** The mesh's containers are on the overlay network if there is one, else on Docker's own bridge. */
 const DEVICES = [...BRIDGES, 'docker0'];
 
 /** Null: this host has none of these bridges. This asks `ip`, since Node does not list bridges without containers. */

@@ -15,7 +15,7 @@ const REACH_MS = 2_000;
 export interface Opened {
   /** one line for each fault, with what to do */
   faults: string[];
-  /** where other hosts can send large packets during the check; null: this host is not on the flat network */
+  /** where other hosts can send large packets during the check; null: this host is not on the overlay network */
   echo: { address: string; port: number } | null;
 }
 

@@ -140,7 +140,7 @@ async function shutFaults({ resolver, network, port }: Options): Promise<string[
   const bridge = await findBridge();
   if (resolver === undefined || !bridge) return [];
   const { plan, lost } = network?.status() ?? { plan: null, lost: [] as Block[] };
-  // Containers of other hosts ask at this host's own address on the flat network.
+  // Containers of other hosts ask at this host's own address on the overlay network.
   const own = plan ? [resolver, addressIn(plan.block, 1)] : [resolver];
   const peers = (plan?.peers ?? []).filter(({ block }) => !lost.includes(block)).slice(0, NEIGHBOURS);
   const others = peers.map(({ block }) => addressIn(block, 1));

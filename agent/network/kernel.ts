@@ -90,7 +90,7 @@ export function openKernel(underlay: Underlay, changes: RuleChanges, log: Log, a
         await rule(plan);
       }
       programmed = key;
-      // Wait until the rules are at rest: Docker's chains forbid the shortcut until our openings are in them.
+      // Wait until the rules are at rest: Docker's chains forbid the fast path until our openings are in them.
       if (!isNew && !touched.rules) explainSpeed();
       return isCleared;
     },

@@ -1,4 +1,4 @@
-/** Reads what the kernel holds of the flat network, in the words of the commands that make it. */
+/** Reads what the kernel holds of the overlay network, in the words of the commands that make it. */
 import { z } from 'zod';
 import { ROUTE_PROTOCOL, TUNNEL } from './names.ts';
 import { run } from './tools.ts';

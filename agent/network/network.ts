@@ -1,5 +1,5 @@
 /**
- * This host's part of the flat network: brings the kernel and Docker to the core's plan. It checks them every few
+ * This host's part of the overlay network: brings the kernel and Docker to the core's plan. It checks them every few
  * seconds, since restarts of Docker and reloads of firewalls undo the changes.
  */
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,5 +1,5 @@
 /**
- * Opens the flat network by the settings, and returns what the core must know of it. A host that cannot have one logs
+ * Opens the overlay network by the settings, and returns what the core must know of it. A host that cannot have one logs
  * the reason.
  */
 import { isIPv4 } from 'node:net';
@@ -17,12 +17,12 @@ import { type RuleChanges, watchRuleChanges } from './rule-changes.ts';
 import { checkTools } from './tools.ts';
 import { readMtu, readRoutedSubnets, type Underlay } from './underlay.ts';
 
-/** Name that one agent of a machine claims for the flat network: rules and devices of two would be the same. */
+/** Name that one agent of a machine claims for the overlay network: rules and devices of two would be the same. */
 const CLAIM = 'shoal-flat-network';
 
 export interface FlatNetwork {
   network: Network;
-  /** null: this host has no flat network, and `network` says why */
+  /** null: this host has no overlay network, and `network` says why */
   config: NetworkConfig | null;
 }
 
@@ -37,7 +37,7 @@ export interface FlatNetworkOptions {
   name?: string;
 }
 
-/** Stands for a flat network that this host cannot have. `shoal doctor --network` shows the reason. */
+/** Stands for an overlay network that this host cannot have. `shoal doctor --network` shows the reason. */
 const absent = (why: string): FlatNetwork => ({
   network: {
     program: () => undefined,
@@ -49,10 +49,10 @@ const absent = (why: string): FlatNetwork => ({
   config: null,
 });
 
-/** This host can never have a flat network. An operator who did not ask for one gets no further message. */
+/** This host can never have an overlay network. An operator who did not ask for one gets no further message. */
 class NeverHere extends Error {}
 
-/** Opens the flat network. Null: the settings want none, or the host can never have one and nobody asked for it. */
+/** Opens the overlay network. Null: the settings want none, or the host can never have one and nobody asked for it. */
 export async function openFlatNetwork(options: FlatNetworkOptions): Promise<FlatNetwork | null> {
   const { settings, log, hadOne } = options;
   const { network: kind } = settings;
@@ -109,12 +109,12 @@ const driverOf = (
     report,
   });
 
-/** Removes the remains of a flat network that this host had. Without root there cannot be any. */
+/** Removes the remains of an overlay network that this host had. Without root there cannot be any. */
 export async function takeLeftoversAway(settings: Settings, log: Log): Promise<void> {
   if (process.getuid?.() !== 0) return;
   const docker = localDocker(settings.engine);
   const { holder, release } = await claim(CLAIM);
-  // Another agent of this machine has a flat network now.
+  // Another agent of this machine has an overlay network now.
   if (!docker || holder !== null) return release();
   const changes = watchRuleChanges();
   try {

@@ -19,7 +19,7 @@ export const MARK = 'shoal';
 const DNS_PORT = 53;
 
 /**
- * Lists the openings for the flat network with this `range`. Docker drops packets between hosts' containers, and
+ * Lists the openings for the overlay network with this `range`. Docker drops packets between hosts' containers, and
  * firewalls such as ufw drop packets to the host: DNS questions of containers whose own agent is away, and other
  * hosts' checks of the agent's port and of the network.
  */

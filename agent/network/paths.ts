@@ -1,6 +1,6 @@
 /**
  * Finds hosts whose containers cannot be reached: a firewall may let agents pass but not the tunnel. It connects to
- * each host's agent at its address on the flat network, where a refusal counts as an answer too.
+ * each host's agent at its address on the overlay network, where a refusal counts as an answer too.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { addressIn, type Block } from '../../protocol/addresses/range.ts';

@@ -1,4 +1,4 @@
-/** Finds rules of other programs that the shortcut would skip. A host with such rules takes no shortcut, so that they still apply. */
+/** Finds rules of other programs that the fast path would skip. A host with such rules takes no fast path, so that they still apply. */
 import { type Chain, isOurs } from './ruleset.ts';
 
 /** Netfilter hooks on the slow path between a container and the tunnel, by nftables family. */

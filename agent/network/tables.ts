@@ -28,7 +28,7 @@ export interface Tables {
   distrust(): void;
   /** true if `program` has put a change off */
   isBehind(): boolean;
-  /** why this host takes no shortcut; null: nothing is in its way */
+  /** why this host takes no fast path; null: nothing is in its way */
   hindrance(): string | null;
 }
 
@@ -52,13 +52,13 @@ function withoutGone(wiring: Wiring): Wiring {
 /** `again`: asks for another call of `program`, after one that has put a change off. */
 export function openTables(again: () => void): Tables {
   let mac = '';
-  /** null: no shortcut is possible */
+  /** null: no fast path is possible */
   let wiring: Wiring | null = null;
-  /** true if the kernel has the shortcut's table, which an earlier agent may have left */
+  /** true if the kernel has the fast path's table, which an earlier agent may have left */
   let hasShortcut = false;
-  /** why rules of other programs forbid a shortcut; null: they do not */
+  /** why rules of other programs forbid a fast path; null: they do not */
   let veto: string | null = null;
-  /** why the kernel has refused the shortcut, until it takes one */
+  /** why the kernel has refused the fast path, until it takes one */
   let refusal: string | null = null;
   let loaded = '';
   /** null: an agent before this one may have left others */

@@ -1,4 +1,4 @@
-/** Describes this host's own networks, without the flat network. */
+/** Describes this host's own networks, without the overlay network. */
 import { z } from 'zod';
 import { parseSubnet, type Subnet } from '../../protocol/addresses/subnet.ts';
 import type { Address } from '../../protocol/identity.ts';

@@ -52,13 +52,13 @@ async function heldRules(): Promise<number[]> {
 
 const BACKEND_ROUTE = ['local', BACKEND_RANGE, 'dev', 'lo'];
 
-/** Lets the proxy's connections to backends begin at this host's address in the flat network, to which all tasks can reply. */
+/** Lets the proxy's connections to backends begin at this host's address in the overlay network, to which all tasks can reply. */
 export async function routeBackends({ block }: NetworkPlan): Promise<void> {
   await run('ip', ['route', 'replace', ...BACKEND_ROUTE, 'src', addressIn(block, 1)]);
 }
 
 export async function removeWaysBack(): Promise<void> {
-  // Only hosts with public names have this route.
+  // Only hosts with domains have this route.
   await run('ip', ['route', 'delete', ...BACKEND_ROUTE]).catch(() => undefined);
   const held = await heldRules();
   const lines = held.map((mark) => `rule delete ${mark === PORT_MARK ? OWN_PACKETS : ruleOf(mark)}`);

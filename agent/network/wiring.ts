@@ -1,4 +1,4 @@
-/** Reads the devices that the shortcut joins: the tunnel, the bridge of this host's block, and the links of its containers. */
+/** Reads the devices that the fast path joins: the tunnel, the bridge of this host's block, and the links of its containers. */
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { addressIn, type Block } from '../../protocol/addresses/range.ts';

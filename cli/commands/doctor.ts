@@ -1,4 +1,4 @@
-/** `shoal doctor [--network]`: checks that hosts and containers reach each other and that ports and public names answer. */
+/** `shoal doctor [--network]`: checks that hosts and containers reach each other and that ports and domains answer. */
 import type { Envelope, Freshness, NetworkInfo } from '../../protocol/contract/api.ts';
 import type { EntryInfo } from '../../protocol/contract/domains.ts';
 import { type Context, show } from '../context.ts';

@@ -1,4 +1,4 @@
-/** `shoal unexpose NAME...`: takes away public names that `shoal expose` has given. */
+/** `shoal unexpose NAME...`: takes away domains that `shoal expose` has given. */
 import { show } from '../context.ts';
 import type { CommandModule } from './command.ts';
 

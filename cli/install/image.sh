@@ -48,7 +48,7 @@ ldd "$root/shoal/node_modules/.bin/node.v24" | grep -o '/[^ ]*' | while read -r 
   cp -L "$library" "$root$library"
 done
 
-# Add the network tools that the flat network needs. Those of busybox can do too little.
+# Add the network tools that the overlay network needs. Those of busybox can do too little.
 mkdir -p "$root/usr/sbin"
 add_tool() {
   path=$(PATH=$PATH:/usr/sbin:/sbin command -v "$1") || fail "this machine has no $1: install the packages iproute2, nftables, iptables and ethtool"

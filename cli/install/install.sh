@@ -307,7 +307,7 @@ leave_mesh() {
   fi
 }
 
-# Removes the flat network, in case the agent could not do so when it left.
+# Removes the overlay network, in case the agent could not do so when it left.
 remove_network() {
   ip address delete 169.254.20.10/32 dev lo 2>/dev/null || true
   ip link delete shoalvx 2>/dev/null || true
@@ -320,12 +320,12 @@ remove_network() {
     firewall_removal | sh || true
     return
   fi
-  say 'containers still use the flat network, so it stays with its firewall; run these commands once they have ended:'
+  say 'containers still use the overlay network, so it stays with its firewall; run these commands once they have ended:'
   echo "docker network rm$stays"
   firewall_removal
 }
 
-# Prints the commands that remove the flat network's firewall rules.
+# Prints the commands that remove the overlay network's firewall rules.
 firewall_removal() {
   for table in 'ip shoal' 'bridge shoal' 'netdev shoal' 'ip shoal-ports' 'ip shoal-addresses'; do
     if nft "list table $table" >/dev/null 2>&1; then echo "nft delete table $table"; fi

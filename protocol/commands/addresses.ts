@@ -50,4 +50,4 @@ export function addressNotes(state: State, deployed: readonly Deployed[]): strin
 
 const keptAnswers = (names: readonly string[]): string =>
   `${names.join(', ')}: deployed by a version before 0.3, so clients get addresses that end with each container; ` +
-  'add `deploy: {endpoint_mode: vip}` for an address that stays (no container is replaced), or `dnsrr` to keep it so';
+  'run `shoal deploy` with `deploy: {endpoint_mode: vip}` for an address that stays (no container is replaced), or `dnsrr` to keep it so';

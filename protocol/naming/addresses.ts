@@ -1,5 +1,6 @@
 /** Derives the addresses of a service from the state, for DNS and for the kernel (rule L3). */
 import { MOST_SLOT_ADDRESSES } from '../addresses/service-block.ts';
+import { claimStatus } from '../claims/status.ts';
 import type { HostId } from '../identity.ts';
 import { hostName } from '../membership/view.ts';
 import { leasesOf } from '../network/lease.ts';
@@ -7,14 +8,16 @@ import type { Leases } from '../network/state.ts';
 import type { Translation } from '../network/translations.ts';
 import { desiredSlots } from '../placement/slots.ts';
 import { hash32 } from '../random.ts';
+import { RUN } from '../records/claim.ts';
+import { entriesOf } from '../records/table.ts';
 import { saysDnsrr, saysVip } from '../services/addresses.ts';
 import { isGlobal, type Service } from '../services/read.ts';
-import { slotIndex } from '../slot.ts';
+import { type Slot, slotIndex, slotOf } from '../slot.ts';
 import type { State } from '../state.ts';
-import { hasVolumes, volumesOf } from '../volumes/of-slot.ts';
+import { volumesOf, writesVolumes } from '../volumes/of-slot.ts';
 import { plainAddress } from './entries.ts';
 import { slotTasks, takingTasks } from './leads.ts';
-import type { ZoneAddresses, ZoneService } from './zone-view.ts';
+import type { ZoneAddresses, ZoneService, ZoneSlot } from './zone-view.ts';
 
 /** `hosts`: those with a task that names lead to. A global service wants no task on a host whose agent is down, but keeps the one there. */
 export function addressesOf(
@@ -25,27 +28,35 @@ export function addressesOf(
   const { block, spec } = service;
   if (block === null || !state.config.network) return undefined;
   const desired = desiredSlots(state, service).map(slotIndex);
-  const wanted = isGlobal(spec) ? [...new Set([...desired, ...hosts])].sort() : desired;
-  const slots = wanted.slice(0, MOST_SLOT_ADDRESSES).flatMap((index): ZoneAddresses['slots'] => {
-    const number = isGlobal(spec) ? hostNumbers(leasesOf(state)).get(index) : Number(index);
-    return number ? [[isGlobal(spec) ? hostName(state, index) : index, number]] : [];
-  });
+  // A service that is scaled to 0 answers as with one replica, so that its clients can start.
+  const wanted = isGlobal(spec)
+    ? [...new Set([...desired, ...hosts])].sort()
+    : desired.length > 0
+      ? desired
+      : ['1'];
   const isLarge = wanted.length > MOST_SLOT_ADDRESSES;
   const isSharded = !isLarge && hasVolumePerReplica(state, service);
-  const isWhole = saysVip(spec) || isLarge || (wanted.length === 1 && !isGlobal(spec) && !isSharded);
-  return {
-    block,
-    gives: saysDnsrr(spec) || wanted.length === 0 ? 'containers' : isWhole ? 'service' : 'slots',
-    slots,
-    isSharded,
-  };
+  const slots = wanted.slice(0, MOST_SLOT_ADDRESSES).flatMap((index): ZoneSlot[] => {
+    const number = isGlobal(spec) ? hostNumbers(leasesOf(state)).get(index) : Number(index);
+    const slot = isGlobal(spec) ? hostName(state, index) : index;
+    const isAway = isSharded && isOnLostHost(state, slotOf(service.id, index));
+    return number ? [{ slot, number, ...(isAway && { isAway }) }] : [];
+  });
+  const isWhole =
+    saysVip(spec) || isLarge || slots.length === 0 || (slots.length === 1 && !isGlobal(spec) && !isSharded);
+  return { block, gives: saysDnsrr(spec) ? 'containers' : isWhole ? 'service' : 'slots', slots, isSharded };
 }
 
 /** The second replica of a service has a volume of its own exactly if that volume has another name than in the specification. */
 const hasVolumePerReplica = (state: State, service: Service): boolean =>
-  isGlobal(service.spec)
-    ? hasVolumes(service)
-    : volumesOf(state, service, `${service.id}.2`).some(({ name, source }) => name !== source);
+  writesVolumes(service) &&
+  (isGlobal(service.spec) ||
+    volumesOf(state, service, slotOf(service.id, 2)).some(({ name, source }) => name !== source));
+
+function isOnLostHost(state: State, slot: Slot): boolean {
+  const started = entriesOf(state.table, 'claim', slot).filter(({ body }) => body.run >= RUN.started);
+  return started.length > 0 && started.every((claim) => !claimStatus(state, claim).counts);
+}
 
 const numbered = new WeakMap<Leases, Map<HostId, number>>();
 
@@ -72,7 +83,7 @@ export function translationOf(service: ZoneService): Translation | null {
   const own = slotTasks(service, taking);
   return {
     block,
-    slots: slots.flatMap(([slot, number]): Translation['slots'] => {
+    slots: slots.flatMap(({ slot, number }): Translation['slots'] => {
       const task = own.get(slot);
       return task ? [[number, plainAddress(task.containerAddress)]] : [];
     }),

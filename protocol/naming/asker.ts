@@ -14,7 +14,7 @@ const ADDRESSES_MAX = 4_096;
 
 /**
  * The place of an asker, which decides how it reaches a task (rule N2): outside, in a container on Docker's own
- * networks, in one on the flat network, or this host itself, which reaches both.
+ * networks, in one on the overlay network, or this host itself, which reaches both.
  */
 export const FROM = { outside: 0, bridge: 1, flat: 2, host: 3 } as const;
 export type Standpoint = (typeof FROM)[keyof typeof FROM];

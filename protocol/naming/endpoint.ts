@@ -16,7 +16,7 @@ export interface Endpoint {
   portOf: (port: ZonePort) => number;
 }
 
-/** Docker separates its networks: containers on the flat network do not reach those on other networks of their host. */
+/** Docker separates its networks: containers on the overlay network do not reach those on other networks of their host. */
 function endpointOf(zone: Zone, task: ZoneTask, from: Standpoint): Endpoint {
   const distance = from === FROM.outside ? DISTANCE.elsewhere : distanceTo(zone, task.host);
   const isDirect = task.flat ? isOpen(zone, task, from) : isNextDoor(zone, task, from);

@@ -1,4 +1,4 @@
-/** Derives where the ports on every host and the public names lead: to the same tasks that DNS answers with. */
+/** Derives where the ports on every host and the domains lead: to the same tasks that DNS answers with. */
 import { ipv4Bytes, parseIpv4 } from '../addresses/subnet.ts';
 import { routedPorts } from '../domains/routes.ts';
 import type { Backend } from '../network/backends.ts';

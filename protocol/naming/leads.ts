@@ -1,7 +1,7 @@
 /** Decides which addresses the name of a service gives, and which tasks are behind each of them (rule L5). */
 import { addressIn } from '../addresses/range.ts';
 import { serviceAddressIn } from '../addresses/service-block.ts';
-import type { ZoneService, ZoneTask } from './zone-view.ts';
+import type { ZoneService, ZoneSlot, ZoneTask } from './zone-view.ts';
 
 /** True if this host's containers reach the task at its own address. */
 export const isReached = (task: ZoneTask): boolean => task.flat === true && !task.lost;
@@ -35,12 +35,16 @@ export function givenLeads(service: ZoneService): Lead[] {
   const taking = takingTasks(service);
   if (gives === 'service') return [{ address: serviceAddressIn(block), slot: null, tasks: taking }];
   const own = slotTasks(service, taking);
-  const leads = slots.map(([slot, number]): Lead => {
+  const leadAt = ({ slot, number }: ZoneSlot): Lead => {
     const task = own.get(slot);
     return { address: addressIn(block, number), slot, tasks: task ? [task] : isSharded ? [] : taking };
+  };
+  // A replica that is still to start is in the answer, since a client may ask only once.
+  const usable = slots.filter(({ slot, isAway }) => {
+    const task = own.get(slot);
+    return task ? taking.includes(task) : !isAway;
   });
-  const usable = isSharded ? leads.filter(({ tasks }) => tasks.some((task) => taking.includes(task))) : leads;
-  return usable.length > 0 ? usable : leads;
+  return (usable.length > 0 ? usable : slots).map(leadAt);
 }
 
 /** Tells where any address in the block of the service leads, also one that its name gave earlier. */
@@ -48,7 +52,7 @@ export function leadOf(service: ZoneService, address: string): Lead {
   const { block = 0, slots = [], isSharded = false } = service.addresses ?? {};
   const taking = takingTasks(service);
   if (address === serviceAddressIn(block)) return { address, slot: null, tasks: taking };
-  const [slot = null] = slots.find(([, number]) => addressIn(block, number) === address) ?? [];
+  const slot = slots.find(({ number }) => addressIn(block, number) === address)?.slot ?? null;
   const task = slot === null ? undefined : slotTasks(service, taking).get(slot);
   return { address, slot, tasks: task ? [task] : isSharded ? [] : taking };
 }

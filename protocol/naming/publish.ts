@@ -74,13 +74,13 @@ function changedFlat(state: State): Block[] | null {
 }
 
 /**
- * Longest wait for the flat network, which a busy host takes some time to set up. Other hosts answer its containers
+ * Longest wait for the overlay network, which a busy host takes some time to set up. Other hosts answer its containers
  * meanwhile.
  */
 const NETWORK_MS = 10_000;
 
 /**
- * True once the zone is complete enough for answers: the other hosts were heard, and the flat network is up.
+ * True once the zone is complete enough for answers: the other hosts were heard, and the overlay network is up.
  * Otherwise askers would believe that missing names do not exist. Both waits have a limit.
  */
 function isViewLoaded(state: State): boolean {

@@ -6,8 +6,8 @@ export const TTL_SECONDS = 1;
 /** Most records in an answer, since resolvers refuse larger ones. Of a larger set, a random part is sent. */
 export const RECORDS_MAX = 100;
 
-/** Distance of a record from the asker: on its host, in its zone (hosts with the same label `zone`), elsewhere. */
-export const DISTANCE = { host: 0, zone: 1, elsewhere: 2 } as const;
+/** Distance of a record from the asker: on its host, in its zone (hosts with the same label `zone`), elsewhere, not running yet. */
+export const DISTANCE = { host: 0, zone: 1, elsewhere: 2, absent: 3 } as const;
 export type Distance = (typeof DISTANCE)[keyof typeof DISTANCE];
 
 export interface ZoneRecord {

@@ -60,9 +60,6 @@ export function recordSet(
 
 function ringed(records: readonly ZoneRecord[]): RecordSet {
   const at = (ring: Distance) => records.filter(({ distance = DISTANCE.elsewhere }) => distance === ring);
-  const [host, zone, elsewhere] = [at(DISTANCE.host), at(DISTANCE.zone), at(DISTANCE.elsewhere)];
-  return {
-    records: [...host, ...zone, ...elsewhere],
-    rings: [host.length, zone.length, elsewhere.length],
-  };
+  const rings = Object.values(DISTANCE).map(at);
+  return { records: rings.flat(), rings: rings.map((ring) => ring.length) };
 }

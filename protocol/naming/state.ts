@@ -9,7 +9,7 @@ export interface ZoneState {
   /** by service; dropped when more than single slots of it may have changed */
   tasks: Map<string, Tasks>;
   hosts: readonly ZoneHost[];
-  /** blocks of the flat network; '': this host is not on it */
+  /** blocks of the overlay network; '': this host is not on it */
   flat: string;
   /** view that the hosts were derived from; null: none yet */
   view: View | null;

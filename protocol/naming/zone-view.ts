@@ -11,7 +11,7 @@ export interface ZoneTask {
   hostAddress: string;
   /** the container's own address; only for askers on the same host (rule N2), unless it is `flat` */
   containerAddress?: string;
-  /** the address belongs to the flat network and means the same container everywhere on it */
+  /** the address belongs to the overlay network and means the same container everywhere on it */
   flat?: true;
   /** this host cannot reach the address, so it counts as if it were not flat */
   lost?: true;
@@ -36,7 +36,7 @@ export interface ZoneService {
   /** full service name, which is answered too */
   fullName: string;
   stack?: string;
-  /** on the flat network, only services that share one of these reach each other; absent: all do */
+  /** on the overlay network, only services that share one of these reach each other; absent: all do */
   networks?: string[];
   /** further names within its stack */
   aliases?: string[];
@@ -56,10 +56,18 @@ export interface ZoneAddresses {
   block: Block;
   /** what the name gives to tasks of other services: one address, one for each replica, or those of the containers */
   gives: 'service' | 'slots' | 'containers';
-  /** the wanted replicas, each with the last byte of its address */
-  slots: [slot: string, number: number][];
+  slots: ZoneSlot[];
   /** each replica has volumes of its own, so no other replica may answer for it */
   isSharded: boolean;
+}
+
+/** A wanted replica. */
+export interface ZoneSlot {
+  slot: string;
+  /** last byte of its address */
+  number: number;
+  /** its volumes are on a host that is lost */
+  isAway?: true;
 }
 
 export interface ZoneHost {
@@ -79,6 +87,6 @@ export interface ZoneDelta {
   serial: number;
   services: [id: string, service: ZoneService | null][];
   hosts?: readonly ZoneHost[];
-  /** blocks of the flat network once this host is on it; []: it is no longer on it */
+  /** blocks of the overlay network once this host is on it; []: it is no longer on it */
   flat?: readonly Block[];
 }

@@ -51,7 +51,7 @@ export interface Zone {
   /** rises when every record set built so far may be wrong */
   epoch: number;
   localSubnets: Subnet[];
-  /** blocks of the flat network; empty: this host is not on it */
+  /** blocks of the overlay network; empty: this host is not on it */
   flat: ReadonlySet<Block>;
   nodes: Map<string, ZoneNode>;
   services: Map<string, ServiceEntry>;

@@ -25,7 +25,7 @@ export function attachmentOf(state: State, { spec }: Service, { body }: ClaimEnt
   return { network: up.name, ...(address !== null && { address }) };
 }
 
-/** Returns an address for a claim that has just been won. Null: none is free, or there is no flat network. */
+/** Returns an address for a claim that has just been won. Null: none is free, or there is no overlay network. */
 export const promisedAddress = (state: State, { spec }: Service): string | null =>
   state.network.up && isOnMeshNetwork(spec) ? freeAddress(state, state.network.up.block) : null;
 

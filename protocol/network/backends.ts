@@ -1,17 +1,17 @@
 /**
- * Keeps the tasks behind public names. The proxy sends the requests for one port of a service to fixed local addresses, and the kernel
+ * Keeps the tasks behind domains. The proxy sends the requests for one port of a service to fixed local addresses, and the kernel
  * leads them to tasks. So tasks come and go without a change of the proxy (rule E5).
  */
 import { hash32 } from '../random.ts';
 import type { State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
 
-/** One port of a service that has public names. */
+/** One port of a service that has domains. */
 export interface Backend {
   port: number;
   /** `address:port` of each task that takes requests */
   to: string[];
-  /** the kernel leads to the tasks; false: the proxy needs the list itself, since some are not on the flat network */
+  /** the kernel leads to the tasks; false: the proxy needs the list itself, since some are not on the overlay network */
   isFlat: boolean;
 }
 

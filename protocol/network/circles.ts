@@ -63,7 +63,7 @@ export const aliasesOf = (service: Pick<Service, 'spec'>): string[] => [
 ];
 
 /**
- * Lists the addresses of a service's tasks on the flat network, including tasks that will start soon and all
+ * Lists the addresses of a service's tasks on the overlay network, including tasks that will start soon and all
  * containers that run here. A new container may need others before it is healthy, and its claim names it only then.
  */
 export function placeService(state: State, service: Service): Placed {

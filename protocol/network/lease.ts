@@ -73,7 +73,7 @@ export const isFlat = (state: State, host: HostId, address: string | null): addr
   address !== null && blockWith(address) === blockOf(state, host);
 
 /**
- * Takes a lease, settles it, or takes another when it was lost; runs after each step. Without a flat network it gives
+ * Takes a lease, settles it, or takes another when it was lost; runs after each step. Without an overlay network it gives
  * the lease up.
  */
 export function keepLease(state: State): void {
@@ -149,7 +149,7 @@ function noteFull(state: State, range: Range): void {
   log(state, 'error', state.network.failure);
 }
 
-/** True while a container that starts now would get no address on the flat network, or one that will be given up. */
+/** True while a container that starts now would get no address on the overlay network, or one that will be given up. */
 export function isNetworkAwaited(state: State): boolean {
   const { up, failure } = state.network;
   if (!state.config.network || failure !== null) return false;

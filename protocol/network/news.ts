@@ -1,4 +1,4 @@
-/** Takes news of this host's part of the flat network from its driver. */
+/** Takes news of this host's part of the overlay network from its driver. */
 import type { Event } from '../input.ts';
 import { publishHost } from '../membership/self.ts';
 import type { State } from '../state.ts';

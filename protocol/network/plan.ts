@@ -1,4 +1,4 @@
-/** Derives from leases and verdicts what this host's kernel must know of the flat network, and sends it when it changes. */
+/** Derives from leases and verdicts what this host's kernel must know of the overlay network, and sends it when it changes. */
 
 import { type Block, blockWith, rangeText } from '../addresses/range.ts';
 import { ipv4Bytes, parseIpv4 } from '../addresses/subnet.ts';
@@ -86,7 +86,7 @@ function noteLeaving(state: State, id: string, next: Placed | undefined): void {
   const before = placed.get(id);
   for (const address of next?.addresses ?? []) leaving.delete(address);
   if (!before) return;
-  // A task behind a public name has its grace twice: before its stop signal, and after it (rule E5).
+  // A task behind a domain has its grace twice: before its stop signal, and after it (rule E5).
   const until = state.now + state.config.tunables.drainMs + before.graceMs * (backends.has(id) ? 2 : 1);
   // Containers of this host stay in the list for as long as they run.
   const gone = before.addresses.filter((address) => !isFlat(state, state.self, address));

@@ -1,4 +1,4 @@
-/** This host's knowledge of its own part of the flat network. None of it is sent to other hosts. */
+/** This host's knowledge of its own part of the overlay network. None of it is sent to other hosts. */
 
 import type { Block, Range } from '../addresses/range.ts';
 import type { Subnet } from '../addresses/subnet.ts';
@@ -65,7 +65,7 @@ export interface NetworkState {
   leaving: Map<string, Leaving>;
   /** ports that are open on every host, by service; null until names are known */
   entries: Map<string, ServiceEntries> | null;
-  /** ports that public names lead to, by service */
+  /** ports that domains lead to, by service */
   backends: Map<string, Backend[]>;
   /** where the addresses of services lead, by service */
   translations: Map<string, Translation>;

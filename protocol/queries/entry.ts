@@ -1,4 +1,4 @@
-/** Lists what this host tries for `shoal doctor`: the ports and public names of services, at itself and at other hosts. */
+/** Lists what this host tries for `shoal doctor`: the ports and domains of services, at itself and at other hosts. */
 import { certificateOf } from '../domains/documents.ts';
 import { domainsOf } from '../domains/routes.ts';
 import { hasProxy } from '../membership/proxies.ts';

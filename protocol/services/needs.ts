@@ -39,7 +39,7 @@ export const SERVICE_ADDRESSES = 'service_addresses';
 /** Need of services that must not reach out of the mesh. */
 const INTERNAL = 'internal';
 
-/** Need of ports that are open on every host. Hosts without the flat network do not meet it either. */
+/** Need of ports that are open on every host. Hosts without the overlay network do not meet it either. */
 export const EVERY_HOST = 'ports_on_every_host';
 
 /** All that services may need and hosts of 0.1.0 cannot do. */
@@ -56,7 +56,7 @@ const NEEDS = [
   ANONYMOUS,
 ];
 
-/** Returns the needs that this host meets. Without the flat network others could not reach its containers for their ports. */
+/** Returns the needs that this host meets. Without the overlay network others could not reach its containers for their ports. */
 export const metNeeds = ({ network, rebalances }: Config): string[] => [
   ...NEEDS.filter((need) => network !== null || need !== EVERY_HOST),
   ...(rebalances ? [REBALANCING] : []),

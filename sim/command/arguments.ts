@@ -11,7 +11,7 @@ npm run sim -- shrink SEED     finds the smallest recording that fails like this
 
   --hosts N        number of hosts, instead of the seed's own
   --minutes M      virtual minutes of faults, instead of the seed's own
-  --flat           puts containers on the flat network
+  --flat           puts containers on the overlay network
   --jobs N         seeds played at the same time (default: 2)
   --html FILE      also writes a page with timeline, hosts, links and slots over time
   --verbose        shows every message in full

@@ -1,5 +1,5 @@
 /**
- * Measures the ways into a service from h1 to a task on h2: its port beside its own address, and its public name beside Caddy and HAProxy
+ * Measures the ways into a service from h1 to a task on h2: its port beside its own address, and its domain beside Caddy and HAProxy
  * set up by hand. All take turns, since a machine's speed drifts. Then counts the requests that changes lose.
  */
 import { writeFileSync } from 'node:fs';

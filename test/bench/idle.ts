@@ -6,7 +6,7 @@ import type { Figures } from './figures.ts';
 import { shoalWith } from './peers/shoal.ts';
 import { swarm } from './peers/swarm.ts';
 
-/** with default settings, so with the flat network */
+/** with default settings, so with the overlay network */
 const shoal = shoalWith();
 /** waits after the start until everything has warmed up, then measures for `WINDOW_MS` */
 const CALM_MS = 30_000;

@@ -1,5 +1,5 @@
 /**
- * Measures the network between containers of two hosts: the flat network beside Swarm's overlay, and beside plain routes.
+ * Measures the network between containers of two hosts: the overlay network beside Swarm's overlay, and beside plain routes.
  * Each has two hosts of its own, so that no packet passes the other's rules. They take turns each second, since a machine's
  * speed drifts. Then measures how soon containers are on either network.
  */
@@ -93,7 +93,7 @@ async function deploys(bed: Bed, figures: Figures, round: number): Promise<void>
   await flat.down(bed);
 }
 
-/** Runs `run` with a container of the flat network on each host. */
+/** Runs `run` with a container of the overlay network on each host. */
 async function besideFlat(bed: Bed, path: 'vxlan' | 'host-gw', run: () => Promise<void>): Promise<void> {
   const peer = shoalWith('--network', path);
   await peer.up(bed);

@@ -1,4 +1,4 @@
-/** The commands for public names with real agents. These have no Docker, so no proxy runs and nothing is ordered. */
+/** The commands for domains with real agents. These have no Docker, so no proxy runs and nothing is ordered. */
 import { X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
 /**
- * The installer's messages and actions about the flat network, where programs are only played: nothing of this machine changes.
+ * The installer's messages and actions about the overlay network, where programs are only played: nothing of this machine changes.
  */
 import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { INSTALLER_FUNCTIONS } from './installer.ts';
 
 const PROGRAMS = ['docker', 'nft', 'iptables-nft', 'iptables-legacy', 'ip', 'rm'];
-/** Fake programs: they show a flat network, whose containers may run on, and print each command that would change it. */
+/** Fake programs: they show an overlay network, whose containers may run on, and print each command that would change it. */
 const PLAYED = `#!/bin/sh
 call="\${0##*/} $*"
 case $call in
@@ -50,7 +50,7 @@ const FIREWALL = [
   'iptables-nft -w -t filter -D INPUT -p udp -m udp --dport 7948 -m comment --comment shoal -j ACCEPT',
 ];
 
-it('uninstall removes the flat network and its firewall', () => {
+it('uninstall removes the overlay network and its firewall', () => {
   expect(uninstall('')).toEqual({
     status: 0,
     said: ['shoal: nothing of shoal is left on this host'],
@@ -62,7 +62,7 @@ it('uninstall keeps them while containers run on, and prints how to remove them'
   expect(uninstall('yes')).toEqual({
     status: 0,
     said: [
-      'shoal: containers still use the flat network, so it stays with its firewall; run these commands once they have ended:',
+      'shoal: containers still use the overlay network, so it stays with its firewall; run these commands once they have ended:',
       'docker network rm shoal',
       ...FIREWALL,
     ],

@@ -1,4 +1,4 @@
-// One flat network: containers of all hosts reach each other at their own addresses, and others cannot reach them.
+// One overlay network: containers of all hosts reach each other at their own addresses, and others cannot reach them.
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { type Bed, ok, until } from './bed.ts';
 import { running } from './containers.ts';
@@ -39,7 +39,7 @@ iptables-legacy -N DOCKER-USER || exit 0
 iptables-legacy -I FORWARD -j DOCKER-USER
 iptables-legacy -P FORWARD DROP`;
 
-describe.skipIf(!ready.ok)('the flat network of three hosts', () => {
+describe.skipIf(!ready.ok)('the overlay network of three hosts', () => {
   let bed: Bed;
   /** containers by service, in the order of their hosts */
   const at: Record<string, Placed[]> = {};

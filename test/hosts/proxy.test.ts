@@ -1,4 +1,4 @@
-// Public names on real hosts with Caddy: what goes through, and that no request is lost while tasks, agents and hosts come and go.
+// Domains on real hosts with Caddy: what goes through, and that no request is lost while tasks, agents and hosts come and go.
 import { hash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect } from 'node:http2';
@@ -31,7 +31,7 @@ services:
 const NAMES = ['shop.test', 'www.shop.test'];
 const PATIENT = ['--timeout', '3m'];
 
-describe.skipIf(!ready.ok)('a public name', () => {
+describe.skipIf(!ready.ok)('a domain', () => {
   const world = useWorld('e2e-proxy', { shop: SHOP }, NAMES);
   const at = (index: number): string => world.bed.host(index).address;
   const trust = () => ({ ca: world.authority.root });

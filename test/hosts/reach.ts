@@ -65,7 +65,7 @@ export async function namesFrom(
   return musl ?? [];
 }
 
-/** Lists everything of the flat network in a host's kernel and engine. */
+/** Lists everything of the overlay network in a host's kernel and engine. */
 export async function traces(bed: Bed, host: number): Promise<string[]> {
   const look = `
     ip -brief link | grep shoal

@@ -1,4 +1,4 @@
-/** Takes one order through its steps at the certificate authority (RFC 8555). Only the thread of an order loads this file. */
+/** Takes one order through its steps at the CA (RFC 8555). Only the thread of an order loads this file. */
 import { Agent } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import acme from 'acme-client';
@@ -34,7 +34,10 @@ export interface Steps {
   check(): void | Promise<void>;
 }
 
-/** Returns the chain of the new certificate. Throws a Refusal, a RateLimit, or why the try broke off. */
+/**
+ * Returns the chain of the new certificate. Throws a Refusal, a RateLimit, or the error that interrupted the
+ * attempt.
+ */
 export async function obtain(wish: Wish, steps: Steps): Promise<string> {
   const client = await logIn(wish);
   const url = wish.order.url ?? (await placeOrder(client, wish.name, steps));

@@ -4,7 +4,7 @@ import { ipv4Bytes, parseIpv4 } from '../../addresses/subnet.ts';
 import { RELATION, type Relation } from '../asker.ts';
 import { answeredLeads, distanceTo, pickServing } from '../endpoint.ts';
 import { type ServiceSubject, tasksOf } from '../owners.ts';
-import type { Distance, ZoneRecord } from '../record.ts';
+import { DISTANCE, type Distance, type ZoneRecord } from '../record.ts';
 import type { Zone } from '../zone.ts';
 import type { RecordType } from './record-type.ts';
 
@@ -24,7 +24,7 @@ function lastingRecords(zone: Zone, subject: ServiceSubject, relation: Relation)
   if (leads.length === 0) return undefined;
   return leads.flatMap(({ address, slot, tasks }) => {
     const own = tasks.find((task) => task.slot === slot);
-    return addressRecords(address, own && distanceTo(zone, own.host));
+    return addressRecords(address, own ? distanceTo(zone, own.host) : DISTANCE.absent);
   });
 }
 

@@ -10,7 +10,7 @@ import { HEAL_MS } from '../run.ts';
 import { outsideOf } from './dns.ts';
 import { visit } from './visitor.ts';
 
-/** Commands for public names, with their Debian packages. */
+/** Commands for domains, with their Debian packages. */
 export const PUBLIC_TOOLS = { caddy: 'caddy', pebble: 'pebble', openssl: 'openssl' };
 
 export type Step = 'order' | 'finalize';

@@ -1,4 +1,4 @@
-// Visitors of public names. Each connects to the address of one host, and checks its certificate.
+// Visitors of domains. Each connects to the address of one host, and checks its certificate.
 import { once } from 'node:events';
 import http, { type IncomingMessage } from 'node:http';
 import https, { type RequestOptions } from 'node:https';

@@ -1,4 +1,4 @@
-// A mesh of real hosts with all that public names need around it: DNS, a certificate authority, and images.
+// A mesh of real hosts with all that domains need around it: DNS, a certificate authority, and images.
 import { afterAll, beforeAll, beforeEach } from 'vitest';
 import type { DomainInfo } from '../../../protocol/contract/domains.ts';
 import { type Bed, type Host, until } from '../bed.ts';

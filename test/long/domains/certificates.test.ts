@@ -1,4 +1,4 @@
-// Certificates of public names on real hosts with a real ACME server: one order for the whole mesh, whichever host dies.
+// Certificates of domains on real hosts with a real ACME server: one order for the whole mesh, whichever host dies.
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { ok, until } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';
@@ -10,7 +10,7 @@ import { selfSigned } from '../../self-signed.ts';
 
 const SHOP = 'services:\n  web: { image: shoal/web:test, deploy: { mode: global } }\n';
 
-describe.skipIf(!ready.ok)('the certificate of a public name', () => {
+describe.skipIf(!ready.ok)('the certificate of a domain', () => {
   const world = useWorld('e2e-certificates', { shop: SHOP }, []);
   const shoal = (...args: string[]) => tell(world.bed.host(1), ...args);
   const steps = (): string[] => world.authority.done.map(({ step }) => step);

@@ -107,7 +107,7 @@ describe('a check does not report', () => {
     expect(found).toHaveLength(isTold ? 1 : 0);
   });
 
-  it('hosts that were upgraded and are not on the flat network yet', () => {
+  it('hosts that were upgraded and are not on the overlay network yet', () => {
     const mesh = createMesh({ hosts: 2, range: { first: 0x0a_d0_00, bits: 21 }, older: ['h2'] });
     runFor(mesh, 4_000);
     deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 2, { EndpointSpec: {} }));

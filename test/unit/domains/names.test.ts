@@ -1,4 +1,4 @@
-/** Public names in whole meshes: which service has a name, and where proxies send its requests. */
+/** Domains in whole meshes: which service has a name, and where proxies send its requests. */
 import { describe, expect, it } from 'vitest';
 import { parseRange } from '../../../protocol/addresses/range.ts';
 import { type Route, readRoutes } from '../../../protocol/contract/route.ts';
@@ -100,7 +100,7 @@ describe('a domain', () => {
     }
   });
 
-  it('leads to the published ports of other hosts without the flat network', () => {
+  it('leads to the published ports of other hosts without the overlay network', () => {
     const mesh = readyMesh(2);
     const Ports = [{ TargetPort: 3000, PublishedPort: 8080 }];
     deploy(mesh, hostOf(mesh, 1), named('web', 'a.test', { EndpointSpec: { Ports } }));

@@ -15,7 +15,7 @@ const plan: ContainerPlan = {
   dnsSearch: ['shop.shoal.internal'],
 };
 
-it("on the flat network Docker's resolver passes plain names on, even if containers have them as host names", () => {
+it("on the overlay network Docker's resolver passes plain names on, even if containers have them as host names", () => {
   const attach = { network: 'shoal', address: '10.208.1.2', leftNames: ['db', 'web'] };
   expect(createOptions({ ...plan, attach }, {})).toMatchObject({
     HostConfig: { NetworkMode: 'shoal', DnsOptions: [] },

@@ -48,7 +48,7 @@ const VIP = { EndpointSpec: { Mode: 'vip' } };
 
 function deploy(mesh: Mesh, ...services: ServiceSpec[]): unknown {
   const { result } = commandOk(mesh, hostOf(mesh, 1), { command: 'deploy', stack: 'shop', services });
-  return result.ok && result.data;
+  return result && 'data' in result ? result.data : result;
 }
 
 const containersOf = (hosts: readonly Host[], image: string): string[] =>
@@ -184,6 +184,25 @@ describe('the addresses that a name has given', () => {
     runFor(mesh, 15_000);
     expect(behind(mesh, given)).toEqual(['refused']);
     expect(behind(mesh, byFront(mesh, 'db'))).toEqual([expect.stringMatching(/^10\./)]);
+  });
+
+  it('of replicas with volumes include those that are still starting, behind the healthy one', () => {
+    const mesh = started(spec('app', 1, 'slow', { hasVolume: true }));
+    const first = containersOf(mesh.hosts, 'slow');
+    deploy(mesh, spec('app', 3, 'slow', { hasVolume: true }));
+    runFor(mesh, 5_000);
+    const given = byFront(mesh, 'app');
+    expect(given.map((address) => behind(mesh, [address]))).toEqual([first, ['refused'], ['refused']]);
+    atRest(mesh, 30_000);
+    expect(behind(mesh, given)).toEqual(containersOf(mesh.hosts, 'slow'));
+  });
+
+  it('include one of a service that is scaled to 0', () => {
+    const mesh = started(spec('app', 0));
+    const given = byFront(mesh, 'app');
+    deploy(mesh, spec('app', 2));
+    atRest(mesh, 20_000);
+    expect(behind(mesh, given)).toEqual(containersOf(mesh.hosts, 'app'));
   });
 
   it('are passed over by a service whose name has the same hash', () => {

@@ -92,7 +92,7 @@ describe('a port on every host', () => {
     expect(behind(mesh).map((to) => to?.length)).toEqual([1, 1]);
   });
 
-  it('opens on the hosts of the tasks if there is no flat network', () => {
+  it('opens on the hosts of the tasks if there is no overlay network', () => {
     const mesh = readyMesh(2);
     deploy(mesh, hostOf(mesh, 1), web('web', 2));
     atRest(mesh, 10_000);

@@ -37,7 +37,7 @@ function isSettled(mesh: Mesh): boolean {
 const addressesOf = (host: Host): (number | undefined)[] =>
   running(host.engine).map(({ address }) => blockWith(address ?? ''));
 
-describe('addresses of the flat network', () => {
+describe('addresses of the overlay network', () => {
   it('come in one block for each host, which all hosts know', () => {
     const mesh = readyMesh(5, { range: RANGE });
     expect(isSettled(mesh)).toBe(true);

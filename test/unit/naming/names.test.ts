@@ -276,7 +276,7 @@ test('a wrong domain is refused with a clear error', () => {
   expect(() => createZone('a..b', 'h1')).toThrow(/"a\.\.b" is not a domain name/);
 });
 
-describe('on the flat network a name leads to the container itself, at its own port', () => {
+describe('on the overlay network a name leads to the container itself, at its own port', () => {
   const flat = mesh();
   const here = task('1', hosts[0]!, { containerAddress: '10.208.1.2', flat: true });
   const there = task('2', hosts[1]!, { containerAddress: '10.208.2.2', flat: true });
@@ -299,7 +299,7 @@ describe('on the flat network a name leads to the container itself, at its own p
     ['app.shop', 'A', STRANGER, published],
     // a client in the same range, but in no block of the mesh
     ['app.shop', 'A', '10.209.1.2', published],
-    // a task that is not on the flat network yet, so only its own host reaches it
+    // a task that is not on the overlay network yet, so only its own host reaches it
     ['web.shop', 'A', '10.0.0.1', 'NOERROR 10.0.0.2 172.17.0.2'],
     ['web.shop', 'A', CONTAINER, published],
     ['_http._tcp.app', 'SRV', CONTAINER, 'NOERROR 80:1.app.shop.shoal.internal 80:2.app.shop.shoal.internal'],

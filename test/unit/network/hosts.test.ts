@@ -1,4 +1,4 @@
-/** The flat network on different hosts: their tools, engines, routes and addresses. */
+/** The overlay network on different hosts: their tools, engines, routes and addresses. */
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
@@ -35,7 +35,7 @@ function onlyTools(scripts: Record<string, string>): string {
   return dir;
 }
 
-describe('the tools for the flat network', () => {
+describe('the tools for the overlay network', () => {
   it('are those in the README', async () => {
     onlyTools({ ip: '', bridge: '', iptables: '', nft: '' });
     await checkTools();
@@ -53,7 +53,7 @@ describe('the tools for the flat network', () => {
 /** watches a firewall that nobody changes */
 const changes = { isTouched: () => true, onOthers: () => undefined, close: () => undefined };
 
-/** Opens the flat network with these flags, and returns it with the log. */
+/** Opens the overlay network with these flags, and returns it with the log. */
 async function opened(...flags: string[]) {
   const said: string[] = [];
   const log = (level: string, line: string): void => void said.push(`${level} ${line}`);
@@ -75,7 +75,7 @@ describe('an agent', () => {
     [['--advertise', '127.0.0.1'], 'and 127.0.0.1 is none'],
     [['--advertise', 'fd00::1'], 'and fd00::1 is none'],
   ])(
-    'with %s works without the flat network, which is a fault only if a flag asks for it',
+    'with %s works without the overlay network, which is a fault only if a flag asks for it',
     async (flags, why) => {
       const { flat, said } = await opened(...flags);
       expect(flat).toBe(null);
@@ -84,7 +84,7 @@ describe('an agent', () => {
     },
   );
 
-  it('leaves the flat network to another agent of its machine that has it', async () => {
+  it('leaves the overlay network to another agent of its machine that has it', async () => {
     onlyTools({ ip: `echo '[]'`, bridge: '', iptables: '', nft: '' });
     const first = await opened('--advertise', '10.0.0.1');
     const second = async () => (await opened('--advertise', '10.0.0.1')).flat?.network.status().trouble;

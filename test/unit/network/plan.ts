@@ -1,4 +1,4 @@
-/** Builds plans of the flat network by hand, as the core gives them to a host. */
+/** Builds plans of the overlay network by hand, as the core gives them to a host. */
 
 import { blockWith } from '../../../protocol/addresses/range.ts';
 import type { NetworkPeer, NetworkPlan } from '../../../protocol/network/plan.ts';
