@@ -15,6 +15,7 @@ import {
   listedAddress,
   viewOf,
 } from '../membership/view.ts';
+import { startingHere } from '../network/address.ts';
 import { noteBackends } from '../network/backends.ts';
 import { aliasesOf, networksOf } from '../network/circles.ts';
 import { beginEntries, noteEntries } from '../network/entries.ts';
@@ -178,7 +179,7 @@ function askersBeside(
   claims: readonly ClaimEntry[],
   tasks: readonly ZoneTask[],
 ): NonNullable<ZoneService['askers']> {
-  const slots = new Map<string | null | undefined, Slot>();
+  const slots = new Map<string | null | undefined, Slot>(startingHere(state, service.id));
   for (const { state: is, claim, address } of state.local.containers.values())
     if (is === 'running' && claim.startsWith(`${service.id}.`)) slots.set(address, splitClaimId(claim).slot);
   for (const { row, body } of claims)

@@ -6,6 +6,7 @@ import type { Attachment } from '../engine.ts';
 import { claimsOfOrigin } from '../records/table.ts';
 import { isOnMeshNetwork } from '../services/options/network-mode.ts';
 import type { Service } from '../services/read.ts';
+import { type Slot, slotService } from '../slot.ts';
 import type { State } from '../state.ts';
 
 /**
@@ -34,6 +35,7 @@ function freeAddress(state: State, block: Block): string | null {
   const used = new Set<string | null | undefined>();
   for (const { address } of state.local.containers.values()) used.add(address);
   for (const { body } of claimsOfOrigin(state.table, state.self)) used.add(body.address);
+  for (const { address } of state.local.work.values()) used.add(address);
   const count = LAST - FIRST + 1;
   for (let tried = 0; tried < count; tried++) {
     state.network.lastAddress = FIRST + ((state.network.lastAddress - FIRST + 1) % count);
@@ -42,3 +44,9 @@ function freeAddress(state: State, block: Block): string | null {
   }
   return null;
 }
+
+/** Lists this host's containers of a service that the engine is starting, each with its slot. */
+export const startingHere = ({ local }: State, service: string): [address: string, slot: Slot][] =>
+  [...local.work.values()].flatMap(({ phase, address, slot }): [string, Slot][] =>
+    phase === 'starting' && address && slotService(slot) === service ? [[address, slot]] : [],
+  );

@@ -11,6 +11,7 @@ import { attachmentsOf, isEnclosed } from '../services/attachments.ts';
 import { portsOf, type Service } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { fromNanos, type Millis } from '../time.ts';
+import { startingHere } from './address.ts';
 import { isFlat } from './lease.ts';
 
 /** The addresses of all containers on one network, in the whole mesh. */
@@ -75,7 +76,8 @@ export function placeService(state: State, service: Service): Placed {
   const here = [...state.local.containers.values()]
     .filter((seen) => seen.state === 'running' && seen.claim.startsWith(`${service.id}.`))
     .map(({ address = null }) => ({ host: state.self, address }));
-  const addresses = [...claimed, ...here].flatMap(({ host, address }) =>
+  const starting = startingHere(state, service.id).map(([address]) => ({ host: state.self, address }));
+  const addresses = [...claimed, ...here, ...starting].flatMap(({ host, address }) =>
     isFlat(state, host, address) ? [plain(address)] : [],
   );
   const { StopGracePeriod } = service.spec.TaskTemplate.ContainerSpec;

@@ -224,6 +224,9 @@ function startWhenClear(state: State, wanted: Service, work: Work): void {
   const attach = entry && attachmentOf(state, service, entry);
   if (attach?.address && entry?.body.container === null)
     updateClaim(state, entry, { address: attach.address });
+  // The container may ask for names and connect in its first moment (rule N11).
+  if (attach?.address && attach.address !== entry?.body.address) state.dirty.slots.add(work.slot);
+  work.address = attach?.address;
   const spare = plan.dns.length > 0 ? spareResolver(state) : [];
   const container = attach
     ? {

@@ -197,6 +197,20 @@ describe('the addresses that a name has given', () => {
     expect(behind(mesh, given)).toEqual(containersOf(mesh.hosts, 'slow'));
   });
 
+  it('are given to a restarted client before the engine reports its container', () => {
+    const mesh = started(spec('app', 1));
+    const [host, given] = [hostOf(mesh, 1), byFront(mesh, 'app')];
+    const { work, containers } = stateOf(host).local;
+    const own = [...work.values()].find(({ slot }) => slot === serviceOf(mesh, 'front').slots[0])!;
+    const former = own.address;
+    host.agent!.loop.command({ command: 'restartTask', slot: own.slot }, () => undefined);
+    while (own.address === former) runFor(mesh, 1);
+    runFor(mesh, 10);
+    expect(containers.get(own.container)?.state).not.toBe('running');
+    expect(resolve(mesh, own.address!, 'app')).toEqual(given);
+    expect(stateOf(host).network.placed.get(serviceOf(mesh, 'front').id)?.addresses).toContain(own.address);
+  });
+
   it('include one of a service that is scaled to 0', () => {
     const mesh = started(spec('app', 0));
     const given = byFront(mesh, 'app');
