@@ -27,7 +27,7 @@ import type { CallStream } from './mesh/mesh.ts';
 import type { Target } from './network/checkup.ts';
 import type { FirewallCheck } from './network/firewall-check.ts';
 import type { Network } from './network/network.ts';
-import type { MoveWish } from './volume-data/move.ts';
+import type { MoveRequest } from './volume-data/move.ts';
 
 /** The context that call handlers work with. */
 export interface CallDesk {
@@ -47,7 +47,7 @@ export interface CallDesk {
   /** deletes a volume of this host; null: the volume is gone */
   removeVolume(volume: string): Promise<Failure | null>;
   /** moves a volume of this host to another host */
-  moveVolume(wish: MoveWish): Promise<ExecSession>;
+  moveVolume(request: MoveRequest): Promise<ExecSession>;
   log: Log;
 }
 

@@ -54,7 +54,7 @@ export interface Host {
   /** `networkRange` overrides the range in the settings */
   init(networkRange?: Range): Promise<Membership>;
   join(invite: string): Promise<Membership>;
-  invite(wish: {
+  invite(options: {
     role?: 'operator' | 'worker' | undefined;
     expiresMs?: number | undefined;
     uses?: number | undefined;
@@ -215,7 +215,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host> {
       if (!member) throw new ApiError('NOT_A_MEMBER', 'this host is not a member of a mesh');
       const { identity } = member;
       const addresses = member.loop.read((state) => memberAddresses(state, settings));
-      const wish = {
+      const options = {
         role,
         lifetimeMs: expiresMs,
         rotation: member.loop.read((state) => rotationOf(state, role)),
@@ -223,7 +223,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host> {
         wall: Date.now(),
         ...(uses === undefined ? {} : { uses }),
       };
-      return refusing(() => makeInvite(identity, createNodeCrypto(identity.signing.seed), wish)).text;
+      return refusing(() => makeInvite(identity, createNodeCrypto(identity.signing.seed), options)).text;
     },
     keyFiles: () => {
       if (!member) throw new ApiError('NOT_A_MEMBER', 'this host is not a member of a mesh');

@@ -9,14 +9,14 @@ import type { Member } from '../member.ts';
 import { containersOf, type TaskContainer } from './containers.ts';
 import { type EndedSearch, searchEnded } from './ended.ts';
 import { inOrder, lastLines } from './in-order.ts';
-import { hasEnded, type LogReader, type LogWish, logReader } from './log-reader.ts';
+import { hasEnded, type LogQuery, type LogReader, logReader } from './log-reader.ts';
 
 const LOOK_MS = 500;
 
 interface Following {
   member: Member;
   serviceId: string;
-  wish: LogWish;
+  query: LogQuery;
   signal: AbortSignal;
   reader: LogReader;
   ended: EndedSearch;
@@ -26,10 +26,10 @@ interface Following {
 export async function* logOf(
   member: Member,
   serviceId: string,
-  wish: LogWish,
+  query: LogQuery,
   signal: AbortSignal,
 ): AsyncGenerator<LogLine> {
-  const following = begin(member, serviceId, wish, signal);
+  const following = begin(member, serviceId, query, signal);
   yield* await troubles(following);
   yield* inOrder(logsOfTasks(following, sourcesOf(following) ?? []));
 }
@@ -38,11 +38,11 @@ export async function* logOf(
 export async function followLogs(
   member: Member,
   serviceId: string,
-  wish: LogWish,
+  query: LogQuery,
   signal: AbortSignal,
   write: (line: LogLine) => Promise<void>,
 ): Promise<void> {
-  const following = begin(member, serviceId, wish, signal);
+  const following = begin(member, serviceId, query, signal);
   const { reader, ended } = following;
   const writeAll = async (lines: AsyncIterable<LogLine> | Iterable<LogLine>): Promise<void> => {
     for await (const line of lines) await write(line);
@@ -50,7 +50,7 @@ export async function followLogs(
   await writeAll(await troubles(following));
   await writeAll(inOrder(await logsOfEnded(following, sourcesOf(following) ?? [])));
   while (!signal.aborted) {
-    if (wish.untilEnd && !reader.isReading() && isAllOver(following)) {
+    if (query.untilEnd && !reader.isReading() && isAllOver(following)) {
       await ended.look();
       // Read each log once more from where it stopped: an engine may end a followed log before its last lines.
       for (const source of sourcesOf(following) ?? []) await writeAll(reader.read(source));
@@ -64,21 +64,21 @@ export async function followLogs(
   }
 }
 
-const begin = (member: Member, serviceId: string, wish: LogWish, signal: AbortSignal): Following => ({
+const begin = (member: Member, serviceId: string, query: LogQuery, signal: AbortSignal): Following => ({
   member,
   serviceId,
-  wish,
+  query,
   signal,
-  reader: logReader(member, wish, signal),
+  reader: logReader(member, query, signal),
   ended: searchEnded(member, serviceId, signal),
 });
 
 /** Looks for ended containers on all hosts, and returns a line for each host that did not answer. */
-async function troubles({ ended, reader, wish }: Following): Promise<LogLine[]> {
+async function troubles({ ended, reader, query }: Following): Promise<LogLine[]> {
   await ended.look();
   return ended
-    .silent(wish.slot)
-    .filter(({ hostId }) => wish.hostId === null || hostId === wish.hostId)
+    .silent(query.slot)
+    .filter(({ hostId }) => query.hostId === null || hostId === query.hostId)
     .flatMap(({ error, ...host }) => [...reader.trouble(host, error)]);
 }
 
@@ -89,17 +89,17 @@ const isAllOver = ({ member, serviceId }: Following): boolean =>
   });
 
 /** Lists each container once, by its id. Null: the service is gone. */
-function sourcesOf({ member, serviceId, wish, ended }: Following): TaskContainer[] | null {
+function sourcesOf({ member, serviceId, query, ended }: Following): TaskContainer[] | null {
   return member.loop.read((state) => {
     const service = state.services.get(serviceId);
     if (!service) return null;
     const all = [...containersOf(state, service), ...ended.found(state)];
     const known = new Map(all.map((source) => [source.containerId, source]));
     return [...known.values()]
-      .filter(({ task }) => wish.slot === null || task === `${service.name}.${wish.slot}`)
-      .filter(({ hostId }) => wish.hostId === null || hostId === wish.hostId)
-      .filter(({ taskId }) => wish.taskId === undefined || taskId === wish.taskId)
-      .filter((source) => !wish.previous || hasEnded(source));
+      .filter(({ task }) => query.slot === null || task === `${service.name}.${query.slot}`)
+      .filter(({ hostId }) => query.hostId === null || hostId === query.hostId)
+      .filter(({ taskId }) => query.taskId === undefined || taskId === query.taskId)
+      .filter((source) => !query.previous || hasEnded(source));
   });
 }
 
@@ -109,7 +109,7 @@ const byTask = (sources: TaskContainer[]): TaskContainer[][] => [
 
 /** Makes one log of each task, since its last lines may come from several containers. */
 function logsOfTasks(
-  { wish: { tail }, reader }: Following,
+  { query: { tail }, reader }: Following,
   sources: TaskContainer[],
 ): AsyncIterable<LogLine>[] {
   return byTask(sources).flatMap((containers) => {
@@ -126,7 +126,7 @@ async function logsOfEnded(
   following: Following,
   sources: TaskContainer[],
 ): Promise<AsyncIterable<LogLine>[]> {
-  const { tail } = following.wish;
+  const { tail } = following.query;
   const logs = byTask(sources).map(async (containers) => {
     const ended = containers.filter(hasEnded);
     if (ended.length === 0) return [];
@@ -137,8 +137,11 @@ async function logsOfEnded(
   return (await Promise.all(logs)).flat();
 }
 
-async function countLines({ member, wish, signal }: Following, containers: TaskContainer[]): Promise<number> {
-  const counter = logReader(member, { ...wish, follow: false, silent: new Set() }, signal);
+async function countLines(
+  { member, query, signal }: Following,
+  containers: TaskContainer[],
+): Promise<number> {
+  const counter = logReader(member, { ...query, follow: false, silent: new Set() }, signal);
   let count = 0;
   for (const source of containers.filter((one) => !hasEnded(one)))
     for await (const { stream } of counter.read(source)) if (stream !== 'shoal') count += 1;

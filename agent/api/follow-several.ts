@@ -5,7 +5,7 @@ import { delay } from '../engine/pace.ts';
 import type { Member } from '../member.ts';
 import { followLogs, logOf } from './follow-logs.ts';
 import { inOrder } from './in-order.ts';
-import type { LogWish } from './log-reader.ts';
+import type { LogQuery } from './log-reader.ts';
 import type { Chosen } from './targets.ts';
 
 const LOOK_MS = 1_000;
@@ -26,14 +26,14 @@ const withoutParts = (chosen: readonly Chosen[]): Chosen[] => {
 export async function readSeveral(
   member: Member,
   find: () => Chosen[] | null,
-  common: Omit<LogWish, 'slot' | 'hostId' | 'silent'>,
+  common: Omit<LogQuery, 'slot' | 'hostId' | 'silent'>,
   signal: AbortSignal,
   write: (line: LogLine) => Promise<void>,
 ): Promise<void> {
-  const wish = { ...common, silent: new Set<HostId>() };
-  if (!wish.follow) {
+  const query = { ...common, silent: new Set<HostId>() };
+  if (!query.follow) {
     const logs = withoutParts(find() ?? []).map(({ service, slot, hostId }) =>
-      logOf(member, service.id, { ...wish, slot, hostId }, signal),
+      logOf(member, service.id, { ...query, slot, hostId }, signal),
     );
     for await (const line of inOrder(logs)) await write(line);
     return;
@@ -42,7 +42,7 @@ export async function readSeveral(
   let reading = 0;
   const begin = async ({ service, slot, hostId }: Chosen): Promise<void> => {
     reading += 1;
-    await followLogs(member, service.id, { ...wish, slot, hostId }, signal, write);
+    await followLogs(member, service.id, { ...query, slot, hostId }, signal, write);
     reading -= 1;
   };
   const look = (): boolean => {
@@ -53,7 +53,7 @@ export async function readSeveral(
     }
     return chosen !== null;
   };
-  const isMore = (): boolean => (look() && !wish.untilEnd) || reading > 0;
+  const isMore = (): boolean => (look() && !query.untilEnd) || reading > 0;
   while (isMore() && !signal.aborted) await delay(LOOK_MS, signal);
   await Promise.all(begun.values());
 }

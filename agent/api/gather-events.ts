@@ -10,7 +10,7 @@ import type { Member } from '../member.ts';
 import { createStory, type Story } from './event-story.ts';
 import { isAnswering, peerOf, reach } from './reach.ts';
 
-export interface EventWish {
+export interface EventQuery {
   follow: boolean;
   sinceMs: number;
   untilMs: number;
@@ -25,7 +25,7 @@ const AGAIN_MS = 1_000;
 
 interface Gathering {
   member: Member;
-  wish: EventWish;
+  query: EventQuery;
   signal: AbortSignal;
   story: Story;
   /** hosts that did not answer, with the reason; while following, only those not reported yet */
@@ -35,12 +35,12 @@ interface Gathering {
 /** Writes the events in order. While following, it runs until the signal aborts. */
 export async function gatherEvents(
   member: Member,
-  wish: EventWish,
+  query: EventQuery,
   signal: AbortSignal,
   write: (line: EventInfo | EventGap) => Promise<void>,
 ): Promise<void> {
-  const gathering: Gathering = { member, wish, signal, story: createStory(), silent: new Map() };
-  if (wish.follow) return follow(gathering, write);
+  const gathering: Gathering = { member, query, signal, story: createStory(), silent: new Map() };
+  if (query.follow) return follow(gathering, write);
   const late = AbortSignal.any([signal, AbortSignal.timeout(GATHER_MS)]);
   const sources = hostsOf(member).map((host) => askOnce(gathering, host, late));
   await Promise.all(sources);
@@ -53,12 +53,12 @@ const hostsOf = (member: Member): HostId[] =>
   member.loop.read((state) => knownHosts(state).filter((host) => hostState(state, host) !== 'left'));
 
 async function askOnce(gathering: Gathering, host: HostId, signal: AbortSignal): Promise<void> {
-  const { member, silent, wish } = gathering;
+  const { member, silent, query } = gathering;
   const { name } = peerOf(member, host);
   const state = member.loop.read((core) => hostState(core, host));
   if (state === 'failed') return void silent.set(name, 'it has failed');
   try {
-    await read(gathering, host, wish.sinceMs, signal);
+    await read(gathering, host, query.sinceMs, signal);
     if (signal.aborted) throw new Error(`no answer within ${GATHER_MS / 1000} s`);
   } catch (error) {
     silent.set(name, error instanceof Error ? error.message : String(error));
@@ -67,13 +67,13 @@ async function askOnce(gathering: Gathering, host: HostId, signal: AbortSignal):
 
 /** Reads a host's events into the merged list. */
 async function read(
-  { member, wish, story }: Gathering,
+  { member, query, story }: Gathering,
   host: HostId,
   sinceMs: number,
   signal: AbortSignal,
   told: (event: MeshEvent) => void = () => undefined,
 ): Promise<void> {
-  const request = { follow: wish.follow, sinceMs };
+  const request = { follow: query.follow, sinceMs };
   const { name } = peerOf(member, host);
   const isSelf = host === member.identity.host;
   const source = isSelf
@@ -81,7 +81,7 @@ async function read(
     : remoteEvents(await reach(member, host, signal), request, peerOf(member, host));
   for await (const event of source) {
     told(event);
-    if (wish.matches(event) && hlcWall(event.stamp) <= wish.untilMs) story.add(event, name);
+    if (query.matches(event) && hlcWall(event.stamp) <= query.untilMs) story.add(event, name);
   }
 }
 
@@ -107,8 +107,8 @@ async function follow(
 
 /** Follows one host's events, and opens the stream again from the last event after it broke. Each outage is reported once. */
 async function followOne(gathering: Gathering, host: HostId): Promise<void> {
-  const { member, wish, signal, silent } = gathering;
-  let fromMs = wish.sinceMs;
+  const { member, query, signal, silent } = gathering;
+  let fromMs = query.sinceMs;
   let isSaid = false;
   while (!signal.aborted) {
     const wait = host !== member.identity.host && !isAnswering(member, host);

@@ -11,7 +11,7 @@ import type { Member } from '../member.ts';
 import type { TaskContainer } from './containers.ts';
 import { isAnswering, reach } from './reach.ts';
 
-export interface LogWish {
+export interface LogQuery {
   /** slot of the task to read; null: all tasks */
   slot: string | null;
   /** host whose tasks to read; null: all hosts */
@@ -72,15 +72,15 @@ const BEGINNING_MS = 250;
 const GOES_ON = new Set<TaskState>(['running', 'unhealthy', 'starting']);
 export const hasEnded = ({ state }: TaskContainer): boolean => state === 'finished' || state === 'failed';
 
-export function logReader(member: Member, wish: LogWish, signal: AbortSignal): LogReader {
+export function logReader(member: Member, query: LogQuery, signal: AbortSignal): LogReader {
   const beganMs = Date.now();
   /** by container id */
   const read = new Map<string, Progress>();
-  const { silent } = wish;
+  const { silent } = query;
   const originOf = ({ task, host, hostId, taskId }: Origin): Pick<LogLine, 'task' | 'host' | 'ids'> => ({
     task,
     host,
-    ...(wish.withIds && { ids: { host: hostId, task: taskId } }),
+    ...(query.withIds && { ids: { host: hostId, task: taskId } }),
   });
   const say = (source: Origin, line: string): LogLine => ({
     ...originOf(source),
@@ -89,7 +89,7 @@ export function logReader(member: Member, wish: LogWish, signal: AbortSignal): L
     at: null,
   });
 
-  async function* readOn(source: TaskContainer, tail = wish.tail): AsyncGenerator<LogLine> {
+  async function* readOn(source: TaskContainer, tail = query.tail): AsyncGenerator<LogLine> {
     const progress = read.get(source.containerId) ?? newProgress();
     read.set(source.containerId, progress);
     // Without timestamps, reading again would repeat the log from its beginning.
@@ -126,7 +126,7 @@ export function logReader(member: Member, wish: LogWish, signal: AbortSignal): L
   }
 
   async function* linesOf(source: TaskContainer, range: Range): AsyncGenerator<EngineLine> {
-    const options = { follow: wish.follow && !hasEnded(source), ...range };
+    const options = { follow: query.follow && !hasEnded(source), ...range };
     if (source.hostId === member.identity.host) {
       yield* member.engine.logs(source.container, { ...options, signal });
       return;
@@ -148,8 +148,8 @@ export function logReader(member: Member, wish: LogWish, signal: AbortSignal): L
    */
   function rangeOf({ sinceMs: changedMs }: TaskContainer, { at }: Progress, tail: number | undefined): Range {
     if (at !== '') return { tail: undefined, sinceMs: Date.parse(at) };
-    const isNew = wish.follow && changedMs > beganMs - CLOCKS_MS && Date.now() - beganMs > BEGINNING_MS;
-    return { tail: isNew ? undefined : tail, sinceMs: wish.sinceMs };
+    const isNew = query.follow && changedMs > beganMs - CLOCKS_MS && Date.now() - beganMs > BEGINNING_MS;
+    return { tail: isNew ? undefined : tail, sinceMs: query.sinceMs };
   }
 
   function* tellTrouble(source: TaskContainer, progress: Progress, error: unknown): Generator<LogLine> {
@@ -157,7 +157,7 @@ export function logReader(member: Member, wish: LogWish, signal: AbortSignal): L
       yield* trouble(source, error);
       return;
     }
-    const broken = wish.follow ? 'broke off and is opened again' : 'is not complete';
+    const broken = query.follow ? 'broke off and is opened again' : 'is not complete';
     const what = progress.at === '' ? 'cannot be read' : broken;
     if (!progress.failed) yield say(source, `its log ${what}: ${textOf(error)}`);
     progress.failed = true;
@@ -166,7 +166,7 @@ export function logReader(member: Member, wish: LogWish, signal: AbortSignal): L
   function* trouble(source: Origin, error: unknown): Generator<LogLine> {
     if (silent.has(source.hostId)) return;
     silent.add(source.hostId);
-    const then = wish.follow ? 'continue when it answers' : 'are not complete';
+    const then = query.follow ? 'continue when it answers' : 'are not complete';
     yield say(source, `${source.host} cannot be read (${textOf(error)}): the logs of its tasks ${then}`);
   }
 

@@ -1,6 +1,6 @@
 /** The call `copy`: files of a container on another host, as a tar archive either way. */
 import { object, oneOf, text } from '../../protocol/wire/shape.ts';
-import type { CopyWish } from '../engine/copy.ts';
+import type { CopyOptions } from '../engine/copy.ts';
 import type { Engine, ExecSession } from '../engine/engine.ts';
 import type { CallStream } from '../mesh/mesh.ts';
 import { remoteSession, serveSession } from './exec.ts';
@@ -18,14 +18,14 @@ export function serveCopy(
   request: unknown,
   stream: CallStream,
 ): Promise<void> {
-  const { container, ...wish } = copyRequest(request, 'request');
-  return serveSession(isOperator, () => engine.copy(container, wish), stream);
+  const { container, ...options } = copyRequest(request, 'request');
+  return serveSession(isOperator, () => engine.copy(container, options), stream);
 }
 
 /** Throws CallRefused when the other host cannot copy. */
 export const remoteCopy = (
   stream: CallStream,
   container: string,
-  wish: CopyWish,
+  options: CopyOptions,
   peer: Peer,
-): Promise<ExecSession> => remoteSession(stream, 'copy', { container, ...wish }, peer);
+): Promise<ExecSession> => remoteSession(stream, 'copy', { container, ...options }, peer);

@@ -17,10 +17,10 @@ const answer = object({
 
 export async function serveEnded(
   endedOf: (service: string) => EndedContainer[],
-  wish: unknown,
+  options: unknown,
   stream: CallStream,
 ): Promise<void> {
-  const { service } = request(wish, 'request');
+  const { service } = request(options, 'request');
   await accept(stream);
   await stream.write(encode({ containers: endedOf(service).slice(0, MOST) }));
   await stream.end();

@@ -14,9 +14,9 @@ export type EventsRequest = ReturnType<typeof eventsRequest>;
 const MOST_BEHIND = 10_000;
 
 export async function serveEvents(ring: EventRing, request: unknown, stream: CallStream): Promise<void> {
-  const wish = eventsRequest(request, 'request');
+  const query = eventsRequest(request, 'request');
   await accept(stream);
-  for await (const event of eventsOf(ring, wish, stream.closed)) await stream.write(encode(event));
+  for await (const event of eventsOf(ring, query, stream.closed)) await stream.write(encode(event));
   await stream.end();
 }
 

@@ -1,7 +1,7 @@
 /** The call `exec`: a command in a container of another host. Input and output go at the pace of the slower side. */
 import { decode, encode } from '../../protocol/wire/codec.ts';
 import { bytes, flag, integer, list, object, oneOf, optional, text } from '../../protocol/wire/shape.ts';
-import type { Engine, ExecOutput, ExecSession, ExecWish, TerminalSize } from '../engine/engine.ts';
+import type { Engine, ExecOptions, ExecOutput, ExecSession, TerminalSize } from '../engine/engine.ts';
 import { firstLineOf } from '../error-text.ts';
 import type { CallStream } from '../mesh/mesh.ts';
 import { accept, begin, type Peer, refuse } from './opening.ts';
@@ -33,8 +33,8 @@ export function serveExec(
   request: unknown,
   stream: CallStream,
 ): Promise<void> {
-  const { container, ...wish } = execRequest(request, 'request');
-  return serveSession(isOperator, () => engine.exec(container, wish), stream);
+  const { container, ...options } = execRequest(request, 'request');
+  return serveSession(isOperator, () => engine.exec(container, options), stream);
 }
 
 /** Connects a caller on another host to a session on this host, such as a command in a container. */
@@ -94,9 +94,9 @@ async function giveOutput(stream: CallStream, session: ExecSession): Promise<voi
 export const remoteExec = (
   stream: CallStream,
   container: string,
-  wish: ExecWish,
+  options: ExecOptions,
   peer: Peer,
-): Promise<ExecSession> => remoteSession(stream, 'exec', { container, ...wish }, peer);
+): Promise<ExecSession> => remoteSession(stream, 'exec', { container, ...options }, peer);
 
 /** The caller's side of `serveSession`, for the call of this name. */
 export async function remoteSession(

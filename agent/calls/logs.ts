@@ -24,9 +24,9 @@ const logLine = object({
 export class LogFailed extends Error {}
 
 export async function serveLogs(engine: Engine, request: unknown, stream: CallStream): Promise<void> {
-  const wish = logsRequest(request, 'request');
+  const query = logsRequest(request, 'request');
   try {
-    for await (const line of engine.logs(wish.container, { ...wish, signal: stream.closed })) {
+    for await (const line of engine.logs(query.container, { ...query, signal: stream.closed })) {
       await stream.write(encode(line));
     }
   } catch (error) {

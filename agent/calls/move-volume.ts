@@ -2,7 +2,7 @@
 import { object, optional, text } from '../../protocol/wire/shape.ts';
 import type { ExecSession } from '../engine/engine.ts';
 import type { CallStream } from '../mesh/mesh.ts';
-import type { MoveWish } from '../volume-data/move.ts';
+import type { MoveRequest } from '../volume-data/move.ts';
 import { remoteSession, serveSession } from './exec.ts';
 import type { Peer } from './opening.ts';
 import { volumeName } from './volumes.ts';
@@ -10,15 +10,18 @@ import { volumeName } from './volumes.ts';
 const wanted = object({ volume: volumeName, to: optional(text(300)) });
 
 export function serveMoveVolume(
-  move: (wish: MoveWish) => Promise<ExecSession>,
+  move: (request: MoveRequest) => Promise<ExecSession>,
   isOperator: boolean,
   request: unknown,
   stream: CallStream,
 ): Promise<void> {
-  const wish = wanted(request, 'request');
-  return serveSession(isOperator, () => move(wish), stream);
+  const options = wanted(request, 'request');
+  return serveSession(isOperator, () => move(options), stream);
 }
 
 /** Throws CallRefused when the other host cannot move the volume. */
-export const remoteMoveVolume = (stream: CallStream, wish: MoveWish, peer: Peer): Promise<ExecSession> =>
-  remoteSession(stream, 'moveVolume', wish, peer);
+export const remoteMoveVolume = (
+  stream: CallStream,
+  request: MoveRequest,
+  peer: Peer,
+): Promise<ExecSession> => remoteSession(stream, 'moveVolume', request, peer);

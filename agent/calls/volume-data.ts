@@ -15,11 +15,11 @@ const wanted = object({
   mayReplace: flag,
   commands: optional(object({ container: text(300), before: command, after: command })),
 });
-export type VolumeWish = ReturnType<typeof wanted>;
+export type VolumeRequest = ReturnType<typeof wanted>;
 
 export const volumeSession = (
   engine: Engine,
-  { volume, action, mayReplace, commands }: VolumeWish,
+  { volume, action, mayReplace, commands }: VolumeRequest,
 ): Promise<ExecSession> =>
   action === 'read' ? readVolume(engine, volume, { commands }) : writeVolume(engine, volume, mayReplace);
 
@@ -29,10 +29,13 @@ export function serveVolumeData(
   request: unknown,
   stream: CallStream,
 ): Promise<void> {
-  const wish = wanted(request, 'request');
-  return serveSession(isOperator, () => volumeSession(engine, wish), stream);
+  const options = wanted(request, 'request');
+  return serveSession(isOperator, () => volumeSession(engine, options), stream);
 }
 
 /** Throws CallRefused when the other host cannot read or write the volume. */
-export const remoteVolumeData = (stream: CallStream, wish: VolumeWish, peer: Peer): Promise<ExecSession> =>
-  remoteSession(stream, 'volumeData', wish, peer);
+export const remoteVolumeData = (
+  stream: CallStream,
+  request: VolumeRequest,
+  peer: Peer,
+): Promise<ExecSession> => remoteSession(stream, 'volumeData', request, peer);

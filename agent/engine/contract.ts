@@ -1,9 +1,9 @@
 import type { Readable } from 'node:stream';
 import type { TagFinding } from '../../protocol/commands/pin.ts';
 import type { EngineEvent, EngineOp } from '../../protocol/engine.ts';
-import type { CopyWish } from './copy.ts';
+import type { CopyOptions } from './copy.ts';
 import type { Dial } from './docker/dial.ts';
-import type { ExecSession, ExecWish } from './exec.ts';
+import type { ExecOptions, ExecSession } from './exec.ts';
 import type { Usage } from './host-usage.ts';
 import type { Owner } from './owner.ts';
 import type { Timing } from './timing.ts';
@@ -86,7 +86,7 @@ export interface Engine {
   /** Output of one of our containers, oldest line first. Throws one line if there is no such container. */
   logs(containerName: string, options: LogOptions): AsyncIterable<LogLine>;
   /** Runs a command in one of our running containers. Rejects with one line if it cannot start. */
-  exec(containerName: string, wish: ExecWish): Promise<ExecSession>;
+  exec(containerName: string, options: ExecOptions): Promise<ExecSession>;
   /**
    * Resolves a tag to its digest at the registry. Never throws, and answers within a few seconds. Null: this engine
    * has no images.
@@ -95,7 +95,7 @@ export interface Engine {
   /** Asks a registry whether it accepts a login. Rejects with one line if not. */
   checkLogin(login: RegistryLogin): Promise<LoginCheck>;
   /** Reads or writes files of one of our containers, see `copy.ts`. Rejects with one line if that is impossible. */
-  copy(containerName: string, wish: CopyWish): Promise<ExecSession>;
+  copy(containerName: string, options: CopyOptions): Promise<ExecSession>;
   /** Always true for an engine that uses no images. Rejects with one line if the engine is down. */
   hasImage(image: string): Promise<boolean>;
   /** An image with its layers, as `loadImage` takes it. Rejects with one line. */

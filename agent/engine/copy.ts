@@ -5,7 +5,7 @@
 import type { FileInfo } from '../../protocol/contract/api.ts';
 import type { ExecSession } from './exec.ts';
 
-export interface CopyWish {
+export interface CopyOptions {
   /** `look`: describe the path as JSON; `read`: the path and everything below it; `write`: unpack into that folder */
   action: 'look' | 'read' | 'write';
   /** absolute */

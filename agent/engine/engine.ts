@@ -18,7 +18,7 @@ export type {
   VolumeHold,
 } from './contract.ts';
 export { VolumeInUse } from './contract.ts';
-export type { ExecOutput, ExecSession, ExecWish, TerminalSize } from './exec.ts';
+export type { ExecOptions, ExecOutput, ExecSession, TerminalSize } from './exec.ts';
 export type { Usage } from './host-usage.ts';
 export type { Owner } from './owner.ts';
 

@@ -1,5 +1,5 @@
 /** A command that runs in a container. All engines, and calls between hosts, use this form. */
-export interface ExecWish {
+export interface ExecOptions {
   command: string[];
   /** `NAME=value`, in addition to the container's environment */
   env: string[];

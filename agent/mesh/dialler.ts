@@ -40,8 +40,8 @@ const LAST_RETRY_MS = 5_000;
 const POLITENESS_MS = 100;
 const ON_DEMAND_PAUSE_MS = 1_000;
 
-export const createDialler = (wish: Pick<Dialler, 'table' | 'ownHost' | 'connect' | 'log'>): Dialler => ({
-  ...wish,
+export const createDialler = (options: Pick<Dialler, 'table' | 'ownHost' | 'connect' | 'log'>): Dialler => ({
+  ...options,
   neighbours: new Map(),
   known: new Map(),
   onDemand: new Map(),

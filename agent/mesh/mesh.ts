@@ -93,7 +93,7 @@ export interface Mesh {
   readonly address: { port: number };
 }
 
-export interface MeshWish {
+export interface MeshOptions {
   /** Ed25519 */
   identity: { host: HostId; signing: { seed: Uint8Array } };
   mesh: MeshId;
@@ -126,7 +126,7 @@ const SHUNNED_MS = 60_000;
 const JOINED_BYTES = 16 * 1024;
 
 interface Parts {
-  wish: MeshWish;
+  options: MeshOptions;
   log: (line: string) => void;
   table: LinkTable;
   admission: Admission;
@@ -141,8 +141,8 @@ interface Parts {
   closed: boolean;
 }
 
-export function createMesh(wish: MeshWish): Mesh {
-  const parts = assemble(wish);
+export function createMesh(options: MeshOptions): Mesh {
+  const parts = assemble(options);
   return {
     start: () => start(parts),
     setLinks: (targets) => setLinks(parts, targets),
@@ -165,9 +165,9 @@ export function createMesh(wish: MeshWish): Mesh {
   };
 }
 
-function assemble(wish: MeshWish): Parts {
-  const log = wish.log ?? (() => {});
-  const ownHost = wish.identity.host;
+function assemble(options: MeshOptions): Parts {
+  const log = options.log ?? (() => {});
+  const ownHost = options.identity.host;
   const table = createLinkTable({
     up: (link) => linkUp(parts, link),
     replaced: (old, link) => linkReplaced(parts, old, link),
@@ -182,17 +182,17 @@ function assemble(wish: MeshWish): Parts {
   const admission: Admission = {
     table,
     ownHost,
-    mesh: wish.mesh,
-    chain: wish.chain,
-    crypto: wish.crypto,
-    revoked: wish.revoked ?? (() => false),
+    mesh: options.mesh,
+    chain: options.chain,
+    crypto: options.crypto,
+    revoked: options.revoked ?? (() => false),
     shunned: (host) => performance.now() < (parts.shunned.get(host) ?? 0),
     budgets: new Map(),
-    wall: wish.wall ?? Date.now,
+    wall: options.wall ?? Date.now,
     log,
   };
   const parts: Parts = {
-    wish,
+    options,
     log,
     table,
     admission,
@@ -200,16 +200,16 @@ function assemble(wish: MeshWish): Parts {
     dialler,
     outbox,
     shunned: new Map(),
-    port: wish.listen.port,
+    port: options.listen.port,
     closed: false,
   };
   return parts;
 }
 
 async function start(parts: Parts): Promise<void> {
-  const { wish, gossip, admission, table } = parts;
-  const { seed } = wish.identity.signing;
-  const node = await createNode({ seed, mesh: wish.mesh, listen: wish.listen, gossip });
+  const { options, gossip, admission, table } = parts;
+  const { seed } = options.identity.signing;
+  const node = await createNode({ seed, mesh: options.mesh, listen: options.listen, gossip });
   parts.node = node;
   node.addEventListener('connection:open', (event) => welcome(admission, event.detail));
   node.addEventListener('connection:close', ({ detail }) => {
@@ -223,7 +223,7 @@ async function start(parts: Parts): Promise<void> {
     maxInboundStreams: MAX_CALLS_PER_LINK,
     maxOutboundStreams: MAX_CALLS_PER_LINK,
   });
-  await startNode(node, wish.listen);
+  await startNode(node, options.listen);
   parts.port = listeningPort(node);
   const linkOfPeer = (peerId: string): Link | undefined =>
     [...gossip.streams.keys()].find((known) => known.connection.remotePeer.toString() === peerId);
@@ -236,7 +236,7 @@ async function start(parts: Parts): Promise<void> {
   };
   startFlood(gossip, isTaken, (peerId, bytes) => {
     const link = linkOfPeer(peerId);
-    if (link) wish.events.flood(link.host, bytes);
+    if (link) options.events.flood(link.host, bytes);
   });
   parts.stopMending = everySeconds(1, () => mend(parts));
 }
@@ -271,9 +271,9 @@ function linkUp(parts: Parts, link: Link): void {
   tellUp(parts, link);
 }
 
-function tellUp({ wish }: Parts, link: Link): void {
+function tellUp({ options }: Parts, link: Link): void {
   const { address, port } = remoteEnd(link.connection);
-  wish.events.peerUp(link.host, { chain: link.chain, address, port, inbound: link.inbound });
+  options.events.peerUp(link.host, { chain: link.chain, address, port, inbound: link.inbound });
 }
 
 function linkReplaced(parts: Parts, old: Link, link: Link): void {
@@ -290,7 +290,7 @@ function linkDown(parts: Parts, link: Link): void {
   forgetStream(parts.outbox, link);
   redial(parts.dialler, link.host);
   // Do not report lost hosts while this host is closing the mesh itself.
-  if (!parts.closed) parts.wish.events.peerDown(link.host);
+  if (!parts.closed) parts.options.events.peerDown(link.host);
 }
 
 /** Repairs the flood, and closes idle on-demand links. */
@@ -300,7 +300,7 @@ function mend(parts: Parts): void {
   for (const link of parts.table.active.values()) {
     const needed =
       isNeighbour(parts.dialler, link.host) || carriesFlood(parts.gossip, link) || link.calls > 0;
-    if (needed || now - link.usedAt < (parts.wish.idleMs ?? IDLE_MS)) continue;
+    if (needed || now - link.usedAt < (parts.options.idleMs ?? IDLE_MS)) continue;
     link.connection.close().catch(() => link.connection.abort(new Error('idle')));
   }
 }
@@ -341,14 +341,14 @@ async function receiveFrames(parts: Parts, stream: Stream, connection: Connectio
   if (!link) return;
   const receive = (message: Uint8Array): Promise<void> | undefined => {
     link.usedAt = performance.now();
-    return parts.wish.events.frame(link.host, message);
+    return parts.options.events.frame(link.host, message);
   };
   readFrames(stream, receive, () => void stream.close().catch(() => {}));
 }
 
 async function receiveCall(parts: Parts, stream: Stream, connection: Connection): Promise<void> {
   const link = await admitted(parts, stream, connection);
-  if (link) parts.wish.events.call(link.host, countedCall(link, stream, boundUnread(link, stream)));
+  if (link) parts.options.events.call(link.host, countedCall(link, stream, boundUnread(link, stream)));
 }
 
 /** Returns the link behind a stream. If the connection belongs to no member, the stream is closed and the result is undefined. */

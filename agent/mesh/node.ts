@@ -25,7 +25,7 @@ const RTT_EVERY_MS = 600_000;
 const WINDOW_BYTES = 512 * 1024;
 
 /** Makes the node without starting it, as protocols must be handled first. */
-export async function createNode(wish: {
+export async function createNode(options: {
   seed: Uint8Array;
   mesh: MeshId;
   listen: Address;
@@ -34,8 +34,8 @@ export async function createNode(wish: {
   const socket = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS };
   return createLibp2p({
     start: false,
-    privateKey: await generateKeyPairFromSeed('Ed25519', wish.seed),
-    addresses: { listen: [toMultiaddr(wish.listen.address, wish.listen.port).toString()] },
+    privateKey: await generateKeyPairFromSeed('Ed25519', options.seed),
+    addresses: { listen: [toMultiaddr(options.listen.address, options.listen.port).toString()] },
     transports: [
       tcp({
         // Keep idle links open: an idle mesh sends nothing over TCP, and membership detects dead peers.
@@ -48,7 +48,7 @@ export async function createNode(wish: {
     // Hosts of another mesh fail in the handshake (rule T1).
     connectionProtector: guardConnections,
     connectionEncrypters: [
-      guardedNoise({ prologueBytes: new TextEncoder().encode(`shoal mesh ${wish.mesh}`) }),
+      guardedNoise({ prologueBytes: new TextEncoder().encode(`shoal mesh ${options.mesh}`) }),
     ],
     streamMuxers: [
       guardedYamux({
@@ -73,7 +73,7 @@ export async function createNode(wish: {
     // libp2p's connection monitor aborts healthy connections under load. Membership verdicts close dead links
     // instead.
     connectionMonitor: { enabled: false },
-    services: { introduction, pubsub: wish.gossip.service },
+    services: { introduction, pubsub: options.gossip.service },
   });
 }
 

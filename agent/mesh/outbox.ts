@@ -30,8 +30,8 @@ interface Queue {
 const MAX_QUEUE_BYTES = 16 * 1024 * 1024;
 const OPEN_STREAM_MS = 10_000;
 
-export const createOutbox = (wish: Pick<Outbox, 'open' | 'log'>): Outbox => ({
-  ...wish,
+export const createOutbox = (options: Pick<Outbox, 'open' | 'log'>): Outbox => ({
+  ...options,
   queues: new Map(),
 });
 

@@ -104,7 +104,7 @@ async function createNetwork(
   return name;
 }
 
-interface Wish {
+interface NetworkRequest {
   Name: string;
   Options: Record<string, string>;
 }
@@ -113,17 +113,17 @@ interface Wish {
  * Creates the network so that other hosts' packets get in: Docker 28 drops them without this mode, and our firewall
  * decides who may reach whom. Docker 27 refuses the mode but does not need it; older ones ignore it.
  */
-async function createOpen(connection: Connection, wish: Wish): Promise<void> {
-  const create = (body: Wish) =>
-    connection.call(`create network ${wish.Name}`, CALL_MS, {
+async function createOpen(connection: Connection, request: NetworkRequest): Promise<void> {
+  const create = (body: NetworkRequest) =>
+    connection.call(`create network ${request.Name}`, CALL_MS, {
       method: 'POST',
       path: '/networks/create',
       body,
     });
   try {
-    await create({ ...wish, Options: { ...wish.Options, [MODE_OPTION]: 'nat-unprotected' } });
+    await create({ ...request, Options: { ...request.Options, [MODE_OPTION]: 'nat-unprotected' } });
   } catch (error) {
     if (!(error instanceof CallFailed && error.message.includes('gateway mode'))) throw error;
-    await create(wish);
+    await create(request);
   }
 }

@@ -66,7 +66,7 @@ export function joinMesh(
   return { identity: identityOf(invite.mesh, keys, chain), addresses: invite.addresses };
 }
 
-export interface InviteWish {
+export interface InviteOptions {
   role: Role;
   lifetimeMs: number;
   /** how many hosts the invite may admit; absent: any number until it expires */
@@ -82,7 +82,7 @@ export interface InviteWish {
 export function makeInvite(
   identity: Pick<Identity, 'mesh' | 'chain'>,
   crypto: Pick<Crypto, 'publicKey' | 'sign' | 'hash'>,
-  wish: InviteWish,
+  options: InviteOptions,
 ): { text: string; serial: string; certificate: Certificate } {
   const own = identity.chain[0];
   if (own?.role !== 'operator')
@@ -93,7 +93,7 @@ export function makeInvite(
       'this host is too many invites away from the first one: make the invite on an older host',
     );
   }
-  if (wish.addresses.length === 0) throw new Error('an invite needs the address of a member to dial');
+  if (options.addresses.length === 0) throw new Error('an invite needs the address of a member to dial');
   const keys = generateKeys('ed25519');
   const certificate = signCertificate(
     {
@@ -101,17 +101,17 @@ export function makeInvite(
       mesh: identity.mesh,
       kind: 'invite',
       subject: keys.publicKey,
-      role: wish.role,
+      role: options.role,
       issuer: crypto.publicKey,
-      serial: inviteSerial(wish.rotation ?? 0, newSerial()),
-      notBefore: Math.max(wish.wall, own.notBefore),
-      notAfter: wish.wall + wish.lifetimeMs,
-      ...(wish.uses !== undefined && { uses: wish.uses }),
+      serial: inviteSerial(options.rotation ?? 0, newSerial()),
+      notBefore: Math.max(options.wall, own.notBefore),
+      notAfter: options.wall + options.lifetimeMs,
+      ...(options.uses !== undefined && { uses: options.uses }),
     },
     crypto.sign,
   );
   const chain = [certificate, ...identity.chain];
-  const invite = { mesh: identity.mesh, chain, seed: keys.seed, addresses: wish.addresses };
+  const invite = { mesh: identity.mesh, chain, seed: keys.seed, addresses: options.addresses };
   return { text: formatInvite(invite, crypto.hash), serial: certificate.serial, certificate };
 }
 
@@ -124,7 +124,7 @@ const hostKeys = (): HostKeys => ({ signing: generateKeys('ed25519'), sealing: g
 
 const newSerial = (): string => randomBytes(12).toString('hex');
 
-function hostCertificate(wish: {
+function hostCertificate(options: {
   mesh: MeshId;
   keys: HostKeys;
   role: Role;
@@ -134,17 +134,17 @@ function hostCertificate(wish: {
   return signCertificate(
     {
       version: 1,
-      mesh: wish.mesh,
+      mesh: options.mesh,
       kind: 'host',
-      subject: wish.keys.signing.publicKey,
-      dh: wish.keys.sealing.publicKey,
-      role: wish.role,
-      issuer: wish.issuer.publicKey,
+      subject: options.keys.signing.publicKey,
+      dh: options.keys.sealing.publicKey,
+      role: options.role,
+      issuer: options.issuer.publicKey,
       serial: newSerial(),
-      notBefore: wish.notBefore,
-      notAfter: wish.notBefore + HOST_LIFETIME_MS,
+      notBefore: options.notBefore,
+      notAfter: options.notBefore + HOST_LIFETIME_MS,
     },
-    signerOf(wish.issuer.seed),
+    signerOf(options.issuer.seed),
   );
 }
 

@@ -38,8 +38,8 @@ export async function holdByCommands(engine: Engine, commands: Commands): Promis
  * password.
  */
 async function run(engine: Engine, container: string, command: string, flag: string): Promise<void> {
-  const wish = { command: ['sh', '-c', command], env: [], tty: false, input: false };
-  const session = await engine.exec(container, wish);
+  const options = { command: ['sh', '-c', command], env: [], tty: false, input: false };
+  const session = await engine.exec(container, options);
   let said = '';
   for await (const { bytes } of session.output) said = (said + Buffer.from(bytes).toString()).slice(-1_000);
   const code = await session.exitCode();

@@ -18,7 +18,7 @@ export interface Mover extends Caller {
   loop: Pick<Loop, 'read' | 'command'>;
 }
 
-export interface MoveWish {
+export interface MoveRequest {
   volume: string;
   /** name or id of the new host; default: the host that suits the volume's tasks best */
   to?: string | undefined;
@@ -30,7 +30,7 @@ const PROGRESS_MS = 500;
  * Moves a volume. The output reports the bytes copied so far, one number a line. The tasks are paused until the
  * other host has all files on its disk. If the move fails before that, the tasks resume on this host.
  */
-export async function moveVolume(mover: Mover, { volume, to }: MoveWish): Promise<ExecSession> {
+export async function moveVolume(mover: Mover, { volume, to }: MoveRequest): Promise<ExecSession> {
   const { engine, loop } = mover;
   const { host, name, plan } = loop.read((state) => {
     const found = to === undefined ? bestHostFor(state, volume) : findHost(state, to);
@@ -46,9 +46,9 @@ export async function moveVolume(mover: Mover, { volume, to }: MoveWish): Promis
   const over = new AbortController();
 
   async function open(wanted: string): Promise<ExecSession> {
-    const wish = { volume: wanted, action: 'write', mayReplace: false, commands: undefined } as const;
+    const request = { volume: wanted, action: 'write', mayReplace: false, commands: undefined } as const;
     const stream = await reach(mover, host, over.signal);
-    const session = await remoteVolumeData(stream, wish, peerOf(mover, host)).catch((error) => {
+    const session = await remoteVolumeData(stream, request, peerOf(mover, host)).catch((error) => {
       throw new Error(`${name}: ${firstLineOf(error)}`);
     });
     over.signal.addEventListener('abort', () => session.close(), { once: true });

@@ -9,7 +9,7 @@ import { oneLine } from '../output.ts';
 /** The `docker` program is missing, or cannot reach an engine. */
 export class NoDocker extends Error {}
 
-interface Wish {
+interface RunOptions {
   args: string[];
   input?: string | undefined;
   /** more variables for the program */
@@ -18,7 +18,7 @@ interface Wish {
   isShown?: boolean;
 }
 
-const start = ({ env, cwd }: Io, args: string[], more: Wish['env'] = {}) =>
+const start = ({ env, cwd }: Io, args: string[], more: RunOptions['env'] = {}) =>
   spawn('docker', args, { cwd, env: { ...env, ...more }, stdio: ['pipe', 'pipe', 'pipe'] });
 
 const lastLine = (text: string): string => oneLine(text.trim().split('\n').at(-1) ?? '');
@@ -26,7 +26,7 @@ const lastLine = (text: string): string => oneLine(text.trim().split('\n').at(-1
 /** Returns the exit code with the output. Throws NoDocker if the program cannot run. */
 export const runDocker = async (
   io: Io,
-  { args, input = '', env, isShown = false }: Wish,
+  { args, input = '', env, isShown = false }: RunOptions,
 ): Promise<{ code: number; out: string; err: string }> => {
   const child = start(io, args, env);
   const texts = { out: '', err: '' };
@@ -48,8 +48,8 @@ export const runDocker = async (
 };
 
 /** Like `runDocker`, but throws an error of one line if the program fails. */
-export const mustDocker = async (io: Io, wish: Wish, subject: string): Promise<string> => {
-  const { code, out, err } = await runDocker(io, wish);
+export const mustDocker = async (io: Io, options: RunOptions, subject: string): Promise<string> => {
+  const { code, out, err } = await runDocker(io, options);
   if (code === 0) return out;
   const message = `${subject}: ${lastLine(err) || lastLine(out) || `docker ended with code ${code}`}`;
   throw new CommandError({ code: 'BAD_SPEC', message });

@@ -16,22 +16,22 @@ export interface Engine {
 }
 
 /**
- * `wish`: value of --engine. Throws one line if that engine cannot be used; without a wish the process engine replaces
+ * `chosen`: value of --engine. Throws one line if that engine cannot be used; without that flag the process engine replaces
  * it.
  */
 export const chooseEngine = async (
-  wish: string | undefined,
+  chosen: string | undefined,
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<Engine> => {
-  if (wish === 'process:') return processEngine('chosen by --engine');
-  const url = wish ?? (env.DOCKER_HOST || DEFAULT_URL);
+  if (chosen === 'process:') return processEngine('chosen by --engine');
+  const url = chosen ?? (env.DOCKER_HOST || DEFAULT_URL);
   const docker = dockerAt(url);
   const obstacle = docker
     ? await obstacleOf(docker)
     : 'it is not on this machine, or its address begins with neither unix:// nor tcp://';
   if (docker && obstacle === null) return { url, docker, note: `the Docker engine at ${url}` };
   const why = `the Docker engine at ${url} cannot be used: ${obstacle}`;
-  if (wish !== undefined) throw new Error(why);
+  if (chosen !== undefined) throw new Error(why);
   return processEngine(why);
 };
 

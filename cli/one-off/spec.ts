@@ -43,12 +43,12 @@ const withoutAliases = (networks: unknown): unknown =>
     : networks;
 
 /** `mark`: end of the name, different for each command of a service. */
-export const oneOffSpec = (service: ServiceSpec, wish: OneOff, mark: string): ServiceSpec => {
+export const oneOffSpec = (service: ServiceSpec, oneOff: OneOff, mark: string): ServiceSpec => {
   // The caller reads the output from the log, so the engine's own log driver must keep it.
   const { ForceUpdate: _, LogDriver: _driver, Networks, ...task } = service.TaskTemplate;
   const { Hostname: _hostname, Labels = {}, ...container } = task.ContainerSpec;
   const options = Object.entries(Labels).filter(([key]) => key.startsWith('shoal.'));
-  const { command, env, workdir, user, host } = wish;
+  const { command, env, workdir, user, host } = oneOff;
   const constraints = task.Placement?.Constraints ?? [];
   return {
     Name: `${oneOffPrefix(service)}${mark}`,

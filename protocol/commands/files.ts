@@ -56,10 +56,10 @@ export function refuseLostFiles({ table }: State, spec: ServiceSpec): Failure | 
     : null;
 }
 
-type Wish<C extends Command['command']> = Extract<Command, { command: C }>;
+type CommandOf<C extends Command['command']> = Extract<Command, { command: C }>;
 
 /** Stores one file. All services that use it get the new version, one task after the other. */
-export function setFile(state: State, { file, stack }: Wish<'setFile'>): unknown | Failure {
+export function setFile(state: State, { file, stack }: CommandOf<'setFile'>): unknown | Failure {
   const prepared = prepareFiles(state, [file], stack);
   if ('code' in prepared) return prepared;
   const before = newestOf(state.table, file.kind, file.name);
@@ -87,7 +87,7 @@ export function setFile(state: State, { file, stack }: Wish<'setFile'>): unknown
  * Removes old versions of a domain's document, such as a certificate. No rollback needs them, so only the new
  * version and the one before it stay. A new certificate also removes its order.
  */
-function endOutdated(state: State, { kind, name }: Wish<'setFile'>['file']): void {
+function endOutdated(state: State, { kind, name }: CommandOf<'setFile'>['file']): void {
   const orders = kind === 'certificate' ? versionsOf(state.table, 'order', name) : [];
   for (const { id } of [...versionsOf(state.table, kind, name).slice(2), ...orders]) removeService(state, id);
 }
@@ -97,7 +97,10 @@ const keepsFiles = ({ table }: State, { spec }: Service): boolean =>
   isJob(spec) && usesOf(spec).every(({ id }) => readVersion(table, id) !== undefined);
 
 /** Removes all versions of a file, unless a service uses it. */
-export function removeFile(state: State, { kind, name }: Wish<'removeFile'>): { removed: string } | Failure {
+export function removeFile(
+  state: State,
+  { kind, name }: CommandOf<'removeFile'>,
+): { removed: string } | Failure {
   const all = versionsOf(state.table, kind, name);
   const [newest] = all;
   if (!newest) return notFound(kind, name, namesOf(state, kind));

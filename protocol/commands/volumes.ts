@@ -11,12 +11,12 @@ import type { State } from '../state.ts';
 import { copiesOf, filledHome, giveUpCopy, homeOf, writeHome, writeSharing } from '../volumes/home.ts';
 import { isRemoteVolume } from '../volumes/of-slot.ts';
 
-type Wish<C extends Command['command']> = Extract<Command, { command: C }>;
+type CommandOf<C extends Command['command']> = Extract<Command, { command: C }>;
 
 /** Makes one host's copy the volume that tasks use. Other copies stay as they are. */
 export function useVolume(
   state: State,
-  { volume, host: name, isThere, isShared }: Wish<'useVolume'>,
+  { volume, host: name, isThere, isShared }: CommandOf<'useVolume'>,
 ): Failure | null {
   const host = findHost(state, name);
   if (isFailure(host)) return host;
@@ -33,7 +33,10 @@ export function useVolume(
 }
 
 /** Gives up the copy of a lost host. Refused while that host is heard: its task may still write. */
-export function forgetVolume(state: State, { volume, host: name }: Wish<'forgetVolume'>): Failure | null {
+export function forgetVolume(
+  state: State,
+  { volume, host: name }: CommandOf<'forgetVolume'>,
+): Failure | null {
   const host = findHolder(state, volume, name);
   if (isFailure(host)) return host;
   const standing = hostState(state, host);

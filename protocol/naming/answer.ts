@@ -100,7 +100,7 @@ function resolve(query: Query, zone: Zone, asker: Asker, recursive: boolean): Ou
   const fault = faultOf(query);
   if (fault !== undefined) return { rcode: fault, ours: false };
   const found: Found = isOfRoot(query) ? { kind: 'outside' } : find(zone, query.name, asker);
-  // Others' names are not cached here, so without the wish for recursion they are refused.
+  // Others' names are not cached here, so without the flag "recursion desired" they are refused.
   const isForwarded = recursive && (query.flags & FLAG.recursionDesired) !== 0;
   switch (found.kind) {
     case 'owner':

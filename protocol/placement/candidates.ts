@@ -172,12 +172,12 @@ export function itemOf(service: Service, slot: Slot): Item {
     endsFormer: updatePolicyOf(service).isStopFirst || isExclusive(service),
     constraints: service.constraints,
     things: service.things,
-    ...wishesOf(service.spec.TaskTemplate.Placement),
+    ...preferencesOf(service.spec.TaskTemplate.Placement),
   };
 }
 
 /** Reads `Placement` defensively, since a member may have stored any value in it. */
-const wishesOf = (placement: Placement | undefined): Pick<Item, 'maxReplicas' | 'spreadOver'> => ({
+const preferencesOf = (placement: Placement | undefined): Pick<Item, 'maxReplicas' | 'spreadOver'> => ({
   maxReplicas: Number(placement?.MaxReplicas) || 0,
   spreadOver: Array.isArray(placement?.Preferences)
     ? placement.Preferences.flatMap((one) => String(Object(Object(one).Spread).SpreadDescriptor ?? []))

@@ -17,8 +17,8 @@ export function isMovable(state: State, service: Service): boolean {
   const hasData = hasVolumes(service) || hasAnonymousVolumes(spec.TaskTemplate);
   if (hasData || isExclusive(service) || slots.some((slot) => state.groups.has(slot))) return false;
   if (spec.UpdateConfig?.Order === 'stop-first' || updatePolicyOf(service).isStopFirst) return false;
-  const wish = spec.Labels?.[REBALANCE_LABEL];
-  if (wish !== undefined) return wish === 'true';
+  const setting = spec.Labels?.[REBALANCE_LABEL];
+  if (setting !== undefined) return setting === 'true';
   // A service with one replica may break if two tasks run at once. A task that is not always restarted is probably a job.
   return slots.length > 1 && (spec.TaskTemplate.RestartPolicy?.Condition ?? 'any') === 'any';
 }

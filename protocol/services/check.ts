@@ -125,10 +125,10 @@ function readUpdatePolicy(value: unknown, known: Record<string, unknown>): void 
 }
 
 function wrongRebalance({ Labels }: ServiceSpec): string | null {
-  const wish = Labels?.[REBALANCE_LABEL] ?? 'true';
-  return wish === 'true' || wish === 'false'
+  const setting = Labels?.[REBALANCE_LABEL] ?? 'true';
+  return setting === 'true' || setting === 'false'
     ? null
-    : `label ${REBALANCE_LABEL}: expected true or false, found '${wish}'`;
+    : `label ${REBALANCE_LABEL}: expected true or false, found '${setting}'`;
 }
 
 type Verdict = { spec: ServiceSpec } | { why: string };

@@ -21,7 +21,7 @@ const ONE_OFF = 'run';
 const JOBS = 'jobs';
 /** Need of templates such as `{{.Task.Slot}}`, which hosts of 0.1.0 pass on to containers as they are. */
 const TEMPLATES = 'templates';
-/** Need of limits and wishes about where the replicas of a service run. */
+/** Need of limits and preferences about where the replicas of a service run. */
 const PLACEMENT = 'placement';
 
 /** Need of volumes without a name. Older hosts would leave out all mounts of such a service. */

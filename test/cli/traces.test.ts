@@ -14,13 +14,13 @@ afterAll(endAll);
 /** An invite to a mesh without any running member. */
 const inviteToNobody = (dir: string): string => {
   const { identity } = initMesh(dir, Date.now());
-  const wish = {
+  const options = {
     role: 'operator' as const,
     lifetimeMs: 60_000,
     addresses: ['127.0.0.1:9'],
     wall: Date.now(),
   };
-  return makeInvite(identity, createNodeCrypto(identity.signing.seed), wish).text;
+  return makeInvite(identity, createNodeCrypto(identity.signing.seed), options).text;
 };
 
 it.skipIf(!canBeAlone)(

@@ -180,8 +180,8 @@ describe.each(KINDS.filter(({ without }) => !without))('$kind engine', ({ kind, 
     const healthcheck = { Test: ['CMD-SHELL', check], Interval: 2e8, Timeout: 6e11, Retries: 1 };
     const container = await start(plan('sick.1', 'sleep 1000', { options: { Healthcheck: healthcheck } }));
     const run = async (script: string): Promise<number> => {
-      const wish = { command: ['sh', '-c', script], env: [], tty: false, input: false };
-      return (await engine.exec('sick.1', wish)).exitCode();
+      const options = { command: ['sh', '-c', script], env: [], tty: false, input: false };
+      return (await engine.exec('sick.1', options)).exitCode();
     };
     expect(container.health).toBe('starting');
     expect(await run('touch ok decided')).toBe(0);

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Engine, ExecSession, ExecWish } from '../../agent/engine/engine.ts';
+import type { Engine, ExecOptions, ExecSession } from '../../agent/engine/engine.ts';
 import { type Bed, KINDS, plan } from './beds.ts';
 import { isInventory, type Recorder, record, started } from './record.ts';
 
@@ -46,7 +46,7 @@ describe.each(KINDS.filter(({ without }) => !without))(
       await bed?.close();
     });
 
-    const run = (script: string, over: Partial<ExecWish> = {}): Promise<ExecSession> =>
+    const run = (script: string, over: Partial<ExecOptions> = {}): Promise<ExecSession> =>
       engine.exec('box.1', { command: ['sh', '-c', script], env: [], tty: false, input: false, ...over });
 
     test('returns its code and both outputs, and has its environment', async () => {
@@ -121,8 +121,8 @@ describe.each(KINDS.filter(({ without }) => !without))(
     });
 
     test('is refused in one line if the container does not run', async () => {
-      const wish: ExecWish = { command: ['true'], env: [], tty: false, input: false };
-      await expect(engine.exec('nothing.1', wish)).rejects.toThrow(
+      const options: ExecOptions = { command: ['true'], env: [], tty: false, input: false };
+      await expect(engine.exec('nothing.1', options)).rejects.toThrow(
         /^there is no container nothing\.1 of this mesh/,
       );
     });

@@ -6,7 +6,7 @@ import { remoteExec } from '../../agent/calls/exec.ts';
 import { CallRefused } from '../../agent/calls/opening.ts';
 import { remoteRestart } from '../../agent/calls/restart.ts';
 import { type CallDesk, serveCall } from '../../agent/calls.ts';
-import type { Engine, ExecOutput, ExecSession, ExecWish } from '../../agent/engine/engine.ts';
+import type { Engine, ExecOptions, ExecOutput, ExecSession } from '../../agent/engine/engine.ts';
 import type { CallStream } from '../../agent/mesh/mesh.ts';
 import { decode, encode } from '../../protocol/wire/codec.ts';
 import { closeAll, fullMesh, newRoot, startNode, type TestNode, until } from './nodes.ts';
@@ -14,7 +14,7 @@ import { closeAll, fullMesh, newRoot, startNode, type TestNode, until } from './
 afterEach(closeAll);
 
 const PEER = { name: 'old-host', version: '0.0.9' };
-const WISH: ExecWish = { command: ['cat'], env: [], tty: false, input: true };
+const EXEC_OPTIONS: ExecOptions = { command: ['cat'], env: [], tty: false, input: true };
 
 /** Opens a call from one node, and returns both ends of it. */
 async function pairOfCalls(): Promise<{ call: CallStream; served: CallStream; nodes: TestNode[] }> {
@@ -121,7 +121,7 @@ async function begun(command: ExecSession) {
   const { call, served, nodes } = await pairOfCalls();
   const answers = desk(async () => command);
   void serveCall(answers, 'caller', served);
-  return { session: await remoteExec(call, 'box', WISH, PEER), nodes };
+  return { session: await remoteExec(call, 'box', EXEC_OPTIONS, PEER), nodes };
 }
 
 describe('a command on another host', () => {
@@ -199,7 +199,7 @@ describe('a peer refuses a call', () => {
   const refusal = async (serve: (served: CallStream) => void): Promise<CallRefused> => {
     const { call, served } = await pairOfCalls();
     serve(served);
-    const error = await remoteExec(call, 'box', WISH, PEER).catch((thrown: unknown) => thrown);
+    const error = await remoteExec(call, 'box', EXEC_OPTIONS, PEER).catch((thrown: unknown) => thrown);
     if (!(error instanceof CallRefused)) throw new Error(`not refused: ${String(error)}`);
     return error;
   };

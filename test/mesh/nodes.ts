@@ -44,7 +44,7 @@ export function newRoot(): Root {
 export const newParty = (root: Root): Party =>
   issue(root.mesh, 'host', root.party, { notBefore: Date.now() - 1000, notAfter: Date.now() + 3_600_000 });
 
-export interface NodeWish {
+export interface NodeOptions {
   party?: Party;
   /** sent instead of the party's own chain */
   chain?: Certificate[];
@@ -53,8 +53,8 @@ export interface NodeWish {
   idleMs?: number;
 }
 
-export async function startNode(root: Root, wish: NodeWish = {}): Promise<TestNode> {
-  const party = wish.party ?? newParty(root);
+export async function startNode(root: Root, options: NodeOptions = {}): Promise<TestNode> {
+  const party = options.party ?? newParty(root);
   const host = keyId(party.keys.publicKey, sha256);
   const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('utf8');
   const record = { up: [], down: [], frames: [], floods: [], calls: [], log: [] } satisfies Partial<TestNode>;
@@ -62,11 +62,11 @@ export async function startNode(root: Root, wish: NodeWish = {}): Promise<TestNo
   const mesh = createMesh({
     identity: { host, signing: party.keys },
     mesh: root.mesh,
-    chain: wish.chain ?? party.chain,
+    chain: options.chain ?? party.chain,
     crypto,
-    listen: { address: '127.0.0.1', port: wish.port ?? 0 },
-    ...(wish.revoked && { revoked: wish.revoked }),
-    ...(wish.idleMs !== undefined && { idleMs: wish.idleMs }),
+    listen: { address: '127.0.0.1', port: options.port ?? 0 },
+    ...(options.revoked && { revoked: options.revoked }),
+    ...(options.idleMs !== undefined && { idleMs: options.idleMs }),
     log: (line) => seen.log.push(line),
     events: {
       peerUp: (peer) => seen.up.push(peer),

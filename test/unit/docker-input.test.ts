@@ -42,8 +42,8 @@ it('any filter, time or version is read or refused as a bad request', () => {
 });
 
 it('a label filter needs each key, and the whole value if it has one', () => {
-  const wishes = [['a'], ['a=b=c', 'e='], ['a=b'], ['a', 'constructor']];
-  expect(wishes.map((wanted) => hasLabels({ a: 'b=c', e: '' }, wanted))).toEqual([true, true, false, false]);
+  const filters = [['a'], ['a=b=c', 'e='], ['a=b'], ['a', 'constructor']];
+  expect(filters.map((wanted) => hasLabels({ a: 'b=c', e: '' }, wanted))).toEqual([true, true, false, false]);
 });
 
 it('a name in a path reaches its handler unchanged, also with slashes', () => {

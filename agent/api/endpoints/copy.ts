@@ -13,9 +13,9 @@ const copyBody = z.strictObject({
 });
 
 export function beginCopy(request: Request): Promise<ExecSession> {
-  const { target, ...wish } = readBody(copyBody, request.body);
+  const { target, ...options } = readBody(copyBody, request.body);
   return beginIn(request, target, {
-    here: (engine, container) => engine.copy(container, wish),
-    there: (stream, container, peer) => remoteCopy(stream, container, wish, peer),
+    here: (engine, container) => engine.copy(container, options),
+    there: (stream, container, peer) => remoteCopy(stream, container, options, peer),
   });
 }

@@ -18,7 +18,7 @@ export async function streamEvents(request: Request, response: ServerResponse): 
   const isFollowing = query.get('follow') === 'true';
   const untilMs = wholeNumber(query, 'untilMs') ?? Number.POSITIVE_INFINITY;
   const tests = [serviceTest(request, member), hostTest(request, member)];
-  const wish = {
+  const options = {
     follow: isFollowing,
     sinceMs: wholeNumber(query, 'sinceMs') ?? (isFollowing ? Date.now() : 0),
     untilMs,
@@ -29,7 +29,7 @@ export async function streamEvents(request: Request, response: ServerResponse): 
   const leftMs = untilMs - Date.now();
   const timer = leftMs < LONGEST_MS ? setTimeout(() => over.abort(), Math.max(0, leftMs)) : undefined;
   const signal = isFollowing ? AbortSignal.any([lines.gone, over.signal]) : lines.gone;
-  await gatherEvents(member, wish, signal, lines.write);
+  await gatherEvents(member, options, signal, lines.write);
   clearTimeout(timer);
   lines.end();
 }

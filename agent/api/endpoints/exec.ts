@@ -22,9 +22,9 @@ const execBody = z.strictObject({
 });
 
 export function beginExec(request: Request): Promise<ExecSession> {
-  const { target, ...wish } = readBody(execBody, request.body);
+  const { target, ...options } = readBody(execBody, request.body);
   return beginIn(request, target, {
-    here: (engine, container) => engine.exec(container, wish),
-    there: (stream, container, peer) => remoteExec(stream, container, wish, peer),
+    here: (engine, container) => engine.exec(container, options),
+    there: (stream, container, peer) => remoteExec(stream, container, options, peer),
   });
 }

@@ -13,7 +13,7 @@ export async function streamLogs(request: Request, response: ServerResponse): Pr
   const member = memberOf(request);
   const { query, params } = request;
   const find = () => member.loop.read((state) => chosenOn(state, params['service'] ?? '', query.get('host')));
-  const wish = {
+  const options = {
     follow: query.get('follow') === 'true',
     untilEnd: query.get('untilEnd') === 'true',
     previous: query.get('previous') === 'true',
@@ -27,7 +27,7 @@ export async function streamLogs(request: Request, response: ServerResponse): Pr
     const chosen = find();
     return isFailure(chosen) ? null : chosen;
   };
-  await readSeveral(member, findAgain, wish, lines.gone, lines.write);
+  await readSeveral(member, findAgain, options, lines.gone, lines.write);
   lines.end();
 }
 

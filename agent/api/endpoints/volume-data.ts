@@ -10,7 +10,7 @@ import type { State } from '../../../protocol/state.ts';
 import { usersOf, volumesOf } from '../../../protocol/volumes/of-slot.ts';
 import { remoteMoveVolume } from '../../calls/move-volume.ts';
 import { CallRefused } from '../../calls/opening.ts';
-import { remoteVolumeData, type VolumeWish, volumeSession } from '../../calls/volume-data.ts';
+import { remoteVolumeData, type VolumeRequest, volumeSession } from '../../calls/volume-data.ts';
 import type { ExecSession } from '../../engine/engine.ts';
 import { firstLineOf } from '../../error-text.ts';
 import { moveVolume } from '../../volume-data/move.ts';
@@ -80,22 +80,22 @@ const moveBody = z.strictObject({
  * more.
  */
 export async function beginVolumeMove(request: Request): Promise<ExecSession> {
-  const wish = readBody(moveBody, request.body);
+  const options = readBody(moveBody, request.body);
   const member = memberOf(request);
   const { hostId, name } = read(request, (state) => {
-    const found = hostOf(state, wish.volume, 'read');
+    const found = hostOf(state, options.volume, 'read');
     return { hostId: found, name: hostName(state, found) };
   });
-  const place = { hostId, host: name, subject: wish.volume, where: 'which has it' };
+  const place = { hostId, host: name, subject: options.volume, where: 'which has it' };
   if (hostId !== member.identity.host)
-    return beginThere(member, place, (stream, peer) => remoteMoveVolume(stream, wish, peer));
-  return moveVolume(member, wish).catch((error) => {
+    return beginThere(member, place, (stream, peer) => remoteMoveVolume(stream, options, peer));
+  return moveVolume(member, options).catch((error) => {
     throw new ApiError(error instanceof CallRefused ? error.code : 'NOT_RUNNING', firstLineOf(error));
   });
 }
 
 /** Finds the host that has the volume's data. A new volume is written on this host. */
-function hostOf(state: State, volume: string, action: VolumeWish['action']): HostId {
+function hostOf(state: State, volume: string, action: VolumeRequest['action']): HostId {
   const { hostId, copies } = volumeInfo(state, volume);
   const used = copies.filter(({ isUsed }) => isUsed);
   if (used.length > 1) {
@@ -114,16 +114,16 @@ function hostOf(state: State, volume: string, action: VolumeWish['action']): Hos
 function beginAt(
   request: Request,
   { hostId, name }: { hostId: HostId; name: string },
-  wish: VolumeWish,
+  options: VolumeRequest,
 ): Promise<ExecSession> {
   const member = memberOf(request);
   if (hostId !== member.identity.host)
     return beginThere(
       member,
-      { hostId, host: name, subject: wish.volume, where: 'which has it' },
-      (stream, peer) => remoteVolumeData(stream, wish, peer),
+      { hostId, host: name, subject: options.volume, where: 'which has it' },
+      (stream, peer) => remoteVolumeData(stream, options, peer),
     );
-  return volumeSession(member.engine, wish).catch((error) => {
-    throw new ApiError('NOT_RUNNING', `${wish.volume} on ${name}: ${firstLineOf(error)}`);
+  return volumeSession(member.engine, options).catch((error) => {
+    throw new ApiError('NOT_RUNNING', `${options.volume} on ${name}: ${firstLineOf(error)}`);
   });
 }

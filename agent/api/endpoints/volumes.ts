@@ -70,10 +70,10 @@ export const volumes = {
 /** Runs a command on one volume, and returns the volume's new state. */
 async function decide(
   request: Request,
-  wish: Extract<Command, { command: 'useVolume' | 'forgetVolume' }>,
+  options: Extract<Command, { command: 'useVolume' | 'forgetVolume' }>,
 ): Promise<Answer<VolumeInfo>> {
-  const answer = await command<null>(request, wish);
-  return { ...answer, data: read(request, (state) => volumeInfo(state, wish.volume)) };
+  const answer = await command<null>(request, options);
+  return { ...answer, data: read(request, (state) => volumeInfo(state, options.volume)) };
 }
 
 function knownVolume(request: Request): VolumeInfo {

@@ -21,8 +21,8 @@ export async function swarmEvents(
 ): Promise<void> {
   if (!member) return;
   const follow = untilMs > Date.now();
-  const wish = { follow, sinceMs: Math.max(0, Math.floor(sinceMs)), untilMs, matches: () => true };
-  await gatherEvents(member, wish, follow ? signal : AbortSignal.timeout(GATHER_MS), async (line) => {
+  const query = { follow, sinceMs: Math.max(0, Math.floor(sinceMs)), untilMs, matches: () => true };
+  await gatherEvents(member, query, follow ? signal : AbortSignal.timeout(GATHER_MS), async (line) => {
     const event = 'id' in line && member.loop.read((state) => swarmEvent(state, line));
     if (event) await write(event);
   });

@@ -5,7 +5,7 @@ import { slotOf } from '../../../protocol/slot.ts';
 import type { SwarmTask } from '../../../protocol/swarm/tasks.ts';
 import { taskId } from '../../../protocol/task-id.ts';
 import { followLogs, logOf } from '../../api/follow-logs.ts';
-import type { LogWish } from '../../api/log-reader.ts';
+import type { LogQuery } from '../../api/log-reader.ts';
 import { DockerError, type DockerRequest, type DockerRoutes } from '../handler.ts';
 import { flagOf, timeOf } from '../input.ts';
 import { frameOf, openStream, outputType } from '../streams.ts';
@@ -17,7 +17,7 @@ async function stream(request: DockerRequest, service: Service, task?: SwarmTask
   if (!flagOf(request, 'stdout') && !flagOf(request, 'stderr'))
     throw new DockerError(400, 'Bad parameters: you must choose at least one stream');
   const member = swarmMember(request);
-  const wish = wishOf(request, task);
+  const query = logQueryOf(request, task);
   const hasTerminal = service.spec.TaskTemplate.ContainerSpec['TTY'] === true;
   const out = openStream(request, outputType(request, hasTerminal));
   const write = async (line: LogLine): Promise<void> => {
@@ -25,12 +25,12 @@ async function stream(request: DockerRequest, service: Service, task?: SwarmTask
     const text = textOf(request, service, line);
     if (flagOf(request, kind)) await out.write(hasTerminal ? text : frameOf(kind, text));
   };
-  if (wish.follow) await followLogs(member, service.id, wish, request.gone, write);
-  else for await (const line of logOf(member, service.id, wish, request.gone)) await write(line);
+  if (query.follow) await followLogs(member, service.id, query, request.gone, write);
+  else for await (const line of logOf(member, service.id, query, request.gone)) await write(line);
   out.end();
 }
 
-function wishOf(request: DockerRequest, task: SwarmTask | undefined): LogWish {
+function logQueryOf(request: DockerRequest, task: SwarmTask | undefined): LogQuery {
   const tail = request.query.get('tail') || 'all';
   if (!/^(all|-?\d{1,9})$/.test(tail))
     throw new DockerError(400, 'tail value must be a positive integer or "all"');

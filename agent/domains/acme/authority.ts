@@ -20,7 +20,7 @@ acme.axios.interceptors.response.use(null, (error) => {
   return error.response;
 });
 
-export interface Wish {
+export interface OrderRequest {
   name: string;
   settings: DomainSettings;
   accountKey: string;
@@ -38,9 +38,9 @@ export interface Steps {
  * Returns the chain of the new certificate. Throws a Refusal, a RateLimit, or the error that interrupted the
  * attempt.
  */
-export async function obtain(wish: Wish, steps: Steps): Promise<string> {
-  const client = await logIn(wish);
-  const url = wish.order.url ?? (await placeOrder(client, wish.name, steps));
+export async function obtain(orderRequest: OrderRequest, steps: Steps): Promise<string> {
+  const client = await logIn(orderRequest);
+  const url = orderRequest.order.url ?? (await placeOrder(client, orderRequest.name, steps));
   for (let polls = 0; polls < MOST_POLLS; polls++) {
     const order = await client.getOrder({ url } as acme.Order);
     await steps.check();
@@ -48,7 +48,10 @@ export async function obtain(wish: Wish, steps: Steps): Promise<string> {
     if (order.status === 'invalid') throw new Refusal(await reasonOf(client, order));
     if (order.status === 'pending') await answerChallenges(client, order);
     if (order.status === 'ready') {
-      const [, request] = await acme.crypto.createCsr({ altNames: [wish.name] }, wish.order.key);
+      const [, request] = await acme.crypto.createCsr(
+        { altNames: [orderRequest.name] },
+        orderRequest.order.key,
+      );
       await client.finalizeOrder(order, request);
     }
     await sleep(POLL_MS);
@@ -57,7 +60,10 @@ export async function obtain(wish: Wish, steps: Steps): Promise<string> {
 }
 
 /** Finds the account of the key, or creates one. */
-async function logIn({ settings: { authority, root, email }, accountKey }: Wish): Promise<acme.Client> {
+async function logIn({
+  settings: { authority, root, email },
+  accountKey,
+}: OrderRequest): Promise<acme.Client> {
   const httpsAgent = new Agent(root === null ? {} : { ca: root });
   Object.assign(acme.axios.defaults, {
     httpsAgent,

@@ -1,7 +1,7 @@
 /** Runs one order in its own thread. The ACME library takes over 10 MB, which are freed when the thread ends. */
 import { on } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import type { Steps, Wish } from './authority.ts';
+import type { OrderRequest, Steps } from './authority.ts';
 import { RateLimit, Refusal } from './problem.ts';
 
 /** The thread waits for an answer to `check` and `ordered`. Any other kind is the thread's last message. */
@@ -16,8 +16,12 @@ export type FromWorker =
  * Returns the chain of the new certificate. Throws a Refusal, a RateLimit, an error of `steps`, or the error that
  * interrupted the attempt.
  */
-export async function obtainInThread(wish: Wish, steps: Steps, signal: AbortSignal): Promise<string> {
-  const worker = new Worker(new URL('./worker.ts', import.meta.url), { workerData: wish, name: 'acme' });
+export async function obtainInThread(
+  request: OrderRequest,
+  steps: Steps,
+  signal: AbortSignal,
+): Promise<string> {
+  const worker = new Worker(new URL('./worker.ts', import.meta.url), { workerData: request, name: 'acme' });
   try {
     for await (const [said] of on(worker, 'message', { signal, close: ['exit'] })) {
       const message: FromWorker = said;

@@ -42,11 +42,11 @@ export type OnSent = (sent: ClientRequest) => void;
 
 export interface Client {
   /** The parsed answer if it is JSON, else its text; null if it is empty. */
-  ask(wish: EngineRequest, onSent: OnSent): Promise<unknown>;
+  ask(request: EngineRequest, onSent: OnSent): Promise<unknown>;
   /** The answer as a stream. */
-  stream(wish: EngineRequest, onSent: OnSent): Promise<IncomingMessage>;
+  stream(request: EngineRequest, onSent: OnSent): Promise<IncomingMessage>;
   /** For commands in containers: afterwards the connection carries the command's input and output instead of HTTP. */
-  hijack(wish: EngineRequest, onSent: OnSent): Promise<Duplex>;
+  hijack(request: EngineRequest, onSent: OnSent): Promise<Duplex>;
   /** Closes all connections except hijacked connections, which their users close. */
   close(): void;
 }
@@ -57,11 +57,11 @@ export function openClient({ socketPath, host, port }: Endpoint): Client {
   /** version of the API for our calls; read again after each failed call, since the engine may have been replaced */
   let version: string | undefined;
 
-  async function dial(wish: EngineRequest, onSent: OnSent, headers = {}): Promise<Answer> {
-    if (wish.path === PING) return send(wish, onSent, headers);
+  async function dial(request: EngineRequest, onSent: OnSent, headers = {}): Promise<Answer> {
+    if (request.path === PING) return send(request, onSent, headers);
     try {
       version ??= await askVersion(onSent);
-      return await send({ ...wish, path: version + wish.path }, onSent, headers);
+      return await send({ ...request, path: version + request.path }, onSent, headers);
     } catch (error) {
       if (!(error instanceof Refused) || error.status === 400) version = undefined;
       throw error;
@@ -73,8 +73,8 @@ export function openClient({ socketPath, host, port }: Endpoint): Client {
     return answer ? spokenVersion(answer.response.resume().headers['api-version']) : '';
   }
 
-  async function send(wish: EngineRequest, onSent: OnSent, more: object): Promise<Answer> {
-    const { method = 'GET', body, tar, isFresh, login } = wish;
+  async function send(engineRequest: EngineRequest, onSent: OnSent, more: object): Promise<Answer> {
+    const { method = 'GET', body, tar, isFresh, login } = engineRequest;
     const json = body && JSON.stringify(body);
     const headers = {
       ...(json && { 'Content-Type': 'application/json' }),
@@ -83,7 +83,7 @@ export function openClient({ socketPath, host, port }: Endpoint): Client {
       ...more,
     };
     const agent = isFresh ? single : kept;
-    const sent = request({ socketPath, host, port, agent, method, path: pathOf(wish), headers });
+    const sent = request({ socketPath, host, port, agent, method, path: pathOf(engineRequest), headers });
     if (tar) tar.on('error', (error) => sent.destroy(error)).pipe(sent);
     else sent.end(json);
     onSent(sent);
@@ -94,10 +94,10 @@ export function openClient({ socketPath, host, port }: Endpoint): Client {
   }
 
   return {
-    ask: async (wish, onSent) => parsed(await textOf((await dial(wish, onSent)).response)),
-    stream: async (wish, onSent) => (await dial(wish, onSent)).response,
-    async hijack(wish, onSent) {
-      const { response, upgraded } = await dial(wish, onSent, { Connection: 'Upgrade', Upgrade: 'tcp' });
+    ask: async (request, onSent) => parsed(await textOf((await dial(request, onSent)).response)),
+    stream: async (request, onSent) => (await dial(request, onSent)).response,
+    async hijack(request, onSent) {
+      const { response, upgraded } = await dial(request, onSent, { Connection: 'Upgrade', Upgrade: 'tcp' });
       if (upgraded) return upgraded;
       response.destroy();
       throw new Error('the engine did not open the connection');

@@ -24,11 +24,11 @@ export interface Connection {
   /**
    * Returns one parsed answer, or throws CallFailed after `ms`. `what` completes the message "the engine did not ... in 10 s".
    */
-  call<T = unknown>(what: string, ms: number, wish: EngineRequest): Promise<T>;
+  call<T = unknown>(what: string, ms: number, request: EngineRequest): Promise<T>;
   /** Like `call`, for streamed answers: the timeout covers only the headers, and `signal` ends the stream. */
-  open(what: string, ms: number, signal: AbortSignal, wish: EngineRequest): Promise<IncomingMessage>;
+  open(what: string, ms: number, signal: AbortSignal, request: EngineRequest): Promise<IncomingMessage>;
   /** Returns the raw connection, for the input and output of a command. The timeout covers only the upgrade. */
-  hijack(what: string, ms: number, wish: EngineRequest): Promise<Duplex>;
+  hijack(what: string, ms: number, request: EngineRequest): Promise<Duplex>;
   /** Ends all calls and streams. */
   close(): void;
 }
@@ -76,11 +76,11 @@ export function connectDocker(target: DockerTarget): Connection {
 
   return {
     // The engine's answers are trusted to have the form that its API describes.
-    call: <T>(what: string, ms: number, wish: EngineRequest) =>
-      limited(what, ms, (onSent) => client.ask(wish, onSent)) as Promise<T>,
-    open: async (what, ms, signal, wish) =>
-      addAbortSignal(signal, await limited(what, ms, (onSent) => client.stream(wish, onSent), signal)),
-    hijack: (what, ms, wish) => limited(what, ms, (onSent) => client.hijack(wish, onSent)),
+    call: <T>(what: string, ms: number, request: EngineRequest) =>
+      limited(what, ms, (onSent) => client.ask(request, onSent)) as Promise<T>,
+    open: async (what, ms, signal, request) =>
+      addAbortSignal(signal, await limited(what, ms, (onSent) => client.stream(request, onSent), signal)),
+    hijack: (what, ms, request) => limited(what, ms, (onSent) => client.hijack(request, onSent)),
     close() {
       closed = true;
       client.close();

@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import { PassThrough } from 'node:stream';
 import type { FileInfo } from '../../../protocol/contract/api.ts';
 import { firstLineOf } from '../../error-text.ts';
-import { type CopyWish, foundFile, OUTPUT_ALONE } from '../copy.ts';
+import { type CopyOptions, foundFile, OUTPUT_ALONE } from '../copy.ts';
 import type { ExecOutput, ExecSession } from '../exec.ts';
 import { LONGEST_TIMER_MS } from '../pace.ts';
 import { roomIn } from '../writing.ts';
@@ -15,7 +15,7 @@ export async function dockerCopy(
   connection: Connection,
   observer: Observer,
   name: string,
-  { action, path }: CopyWish,
+  { action, path }: CopyOptions,
   callMs: number,
 ): Promise<ExecSession> {
   const { id } = await observer.ours(name);
@@ -40,10 +40,10 @@ async function look(
   path: string,
   callMs: number,
 ): Promise<FileInfo | null> {
-  const wish = { method: 'HEAD' as const, path: archive, query: { path } };
+  const request = { method: 'HEAD' as const, path: archive, query: { path } };
   let answer: IncomingMessage;
   try {
-    answer = await connection.open(`look at ${path}`, callMs, new AbortController().signal, wish);
+    answer = await connection.open(`look at ${path}`, callMs, new AbortController().signal, request);
   } catch (error) {
     if (isStatus(error, 404)) return null;
     throw error;

@@ -22,8 +22,8 @@ export async function openEvents(
   signal: AbortSignal,
 ): Promise<AsyncIterable<DockerEvent[]>> {
   const filters = { type: ['container'], label: [`${HOST_LABEL}=${owner.host}`], event: ACTIONS };
-  const wish = { path: '/events', query: { filters: JSON.stringify(filters) } };
-  return parsed(await connection.open('open its event stream', callMs, signal, wish));
+  const request = { path: '/events', query: { filters: JSON.stringify(filters) } };
+  return parsed(await connection.open('open its event stream', callMs, signal, request));
 }
 
 async function* parsed(stream: AsyncIterable<unknown>): AsyncIterable<DockerEvent[]> {

@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream';
-import type { ExecOutput, ExecSession, ExecWish, TerminalSize } from '../exec.ts';
+import type { ExecOptions, ExecOutput, ExecSession, TerminalSize } from '../exec.ts';
 import { delay } from '../pace.ts';
 import type { Timing } from '../timing.ts';
 import { roomIn } from '../writing.ts';
@@ -20,7 +20,7 @@ export async function dockerExec(
   connection: Connection,
   observer: Observer,
   name: string,
-  wish: ExecWish,
+  options: ExecOptions,
   timing: Timing,
 ): Promise<ExecSession> {
   const { id, state } = await observer.ours(name);
@@ -28,30 +28,30 @@ export async function dockerExec(
   const exec = await connection.call<{ Id: string }>('prepare the command', timing.callMs, {
     method: 'POST',
     path: `/containers/${id}/exec`,
-    body: optionsOf(wish),
+    body: optionsOf(options),
   });
   const path = `/exec/${exec.Id}`;
   const socket = await connection.hijack('begin the command', timing.startMs, {
     method: 'POST',
     path: `${path}/start`,
-    body: { Detach: false, Tty: wish.tty },
+    body: { Detach: false, Tty: options.tty },
   });
-  const session = sessionOf(connection, path, socket, wish, timing);
-  if (wish.size) session.resize(wish.size);
+  const session = sessionOf(connection, path, socket, options, timing);
+  if (options.size) session.resize(options.size);
   return session;
 }
 
-const optionsOf = (wish: ExecWish): Record<string, unknown> => ({
-  Cmd: wish.command,
-  Env: wish.env,
-  Tty: wish.tty,
-  AttachStdin: wish.input,
+const optionsOf = (options: ExecOptions): Record<string, unknown> => ({
+  Cmd: options.command,
+  Env: options.env,
+  Tty: options.tty,
+  AttachStdin: options.input,
   AttachStdout: true,
   AttachStderr: true,
-  User: wish.user,
-  WorkingDir: wish.workingDir,
+  User: options.user,
+  WorkingDir: options.workingDir,
   // Engines before 23.0 ignore this field. They get the size a moment after the command has started.
-  ...(wish.tty && wish.size ? { ConsoleSize: [wish.size.rows, wish.size.columns] } : {}),
+  ...(options.tty && options.size ? { ConsoleSize: [options.size.rows, options.size.columns] } : {}),
 });
 
 function sessionOf(
@@ -59,14 +59,14 @@ function sessionOf(
   /** path of the command in the engine's API */
   path: string,
   socket: Duplex,
-  wish: ExecWish,
+  options: ExecOptions,
   timing: Timing,
 ): ExecSession {
   // A broken connection already fails the output below. A later error, when nothing reads the output, must not end
   // the agent.
   socket.on('error', () => undefined);
   let code: number | null = null;
-  const output = explained(wish.tty ? plain(socket) : framesOf(socket), wish.tty, (found) => {
+  const output = explained(options.tty ? plain(socket) : framesOf(socket), options.tty, (found) => {
     code = found;
   });
   return {
@@ -93,8 +93,8 @@ interface Ended {
 async function exitCode(connection: Connection, path: string, callMs: number): Promise<number> {
   for (let look = 0; look < CODE_LOOKS; look += 1) {
     if (look > 0) await delay(CODE_PAUSE_MS);
-    const wish = { path: `${path}/json` };
-    const { Running, ExitCode } = await connection.call<Ended>('tell the exit code', callMs, wish);
+    const options = { path: `${path}/json` };
+    const { Running, ExitCode } = await connection.call<Ended>('tell the exit code', callMs, options);
     if (!Running && ExitCode !== null) return ExitCode;
   }
   throw new CallFailed('its output has ended, but the engine says that it still runs');

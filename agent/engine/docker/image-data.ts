@@ -85,8 +85,8 @@ async function loadArchive(connection: Connection, data: Readable): Promise<stri
   const over = new AbortController();
   if (data.errored) throw data.errored;
   data.once('error', () => over.abort());
-  const wish = { method: 'POST', path: '/images/load', query: { quiet: '1' }, tar: data } as const;
-  const answer = await connection.open('load an image', LONGEST_TIMER_MS, over.signal, wish);
+  const request = { method: 'POST', path: '/images/load', query: { quiet: '1' }, tar: data } as const;
+  const answer = await connection.open('load an image', LONGEST_TIMER_MS, over.signal, request);
   let said = '';
   for await (const bytes of answer) said = (said + String(bytes)).slice(-10_000);
   const failed = said.split('\n').map(errorIn).find(Boolean);

@@ -145,8 +145,8 @@ export function dockerObserver(
 
   async function list(): Promise<ObservedContainer[]> {
     const filters = JSON.stringify({ label: [`${HOST_LABEL}=${owner.host}`] });
-    const wish = { path: '/containers/json', query: { all: '1', filters } };
-    const listed = await connection.call<Listed[]>('list containers', listMs, wish);
+    const request = { path: '/containers/json', query: { all: '1', filters } };
+    const listed = await connection.call<Listed[]>('list containers', listMs, request);
     const ours = listed.filter((container) => isOurs(owner, container.Labels));
     const found = await Promise.all(ours.map((container) => looks.run(() => inspectListed(container))));
     return found.filter((container) => container !== null);

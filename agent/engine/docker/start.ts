@@ -116,8 +116,8 @@ async function create(starter: Starter, plan: ContainerPlan, labels: Labels): Pr
 async function startCreated(starter: Starter, plan: ContainerPlan, id: string): Promise<void> {
   const { connection, observer, timing } = starter;
   try {
-    const wish = { method: 'POST', path: `/containers/${id}/start` } as const;
-    await connection.call(`start container ${plan.name}`, timing.startMs, wish);
+    const request = { method: 'POST', path: `/containers/${id}/start` } as const;
+    await connection.call(`start container ${plan.name}`, timing.startMs, request);
   } catch (err) {
     // Status 304: the container already runs.
     if (isStatus(err, 304)) return;

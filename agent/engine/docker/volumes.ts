@@ -106,8 +106,8 @@ export async function listVolumes(
 ): Promise<StoredVolume[]> {
   const folders = listFolders(names.filter(isFolder));
   if (folders.length === names.length) return folders;
-  const wish = isMeasured ? { path: '/system/df', query: { type: 'volume' } } : { path: '/volumes' };
-  const answer = await connection.call('list volumes', isMeasured ? measureMs : callMs, wish);
+  const request = isMeasured ? { path: '/system/df', query: { type: 'volume' } } : { path: '/volumes' };
+  const answer = await connection.call('list volumes', isMeasured ? measureMs : callMs, request);
   const listed = field(answer, 'Volumes') as Listed[] | null | undefined;
   const wanted = new Set(names);
   const volumes = (listed ?? [])

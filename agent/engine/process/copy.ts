@@ -1,13 +1,16 @@
 import { lstat, readlink } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
 import type { FileInfo } from '../../../protocol/contract/api.ts';
-import { type CopyWish, foundFile } from '../copy.ts';
+import { type CopyOptions, foundFile } from '../copy.ts';
 import type { ExecSession } from '../exec.ts';
 import { processExec } from './exec.ts';
 import type { Supervised } from './supervise.ts';
 
 /** Copies files with `tar`, with the rights of the container's user. Processes share the files of the host. */
-export async function processCopy(container: Supervised, { action, path }: CopyWish): Promise<ExecSession> {
+export async function processCopy(
+  container: Supervised,
+  { action, path }: CopyOptions,
+): Promise<ExecSession> {
   if (action === 'look') return foundFile(await look(path));
   const command =
     action === 'read'

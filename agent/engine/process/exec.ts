@@ -1,6 +1,6 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
-import type { ExecOutput, ExecSession, ExecWish } from '../exec.ts';
+import type { ExecOptions, ExecOutput, ExecSession } from '../exec.ts';
 import { roomIn } from '../writing.ts';
 import { signalExitCode, signalGroup } from './group.ts';
 import { identityOf } from './spawn.ts';
@@ -13,28 +13,28 @@ const BEGIN = ['-c', 'exec "$@"', 'sh'];
  * Runs a command with the environment, folder and user of a container's process. The command and its children are killed when
  * that process ends or the caller closes the session. Throws one line if it cannot start.
  */
-export async function processExec(container: Supervised, wish: ExecWish): Promise<ExecSession> {
+export async function processExec(container: Supervised, options: ExecOptions): Promise<ExecSession> {
   const { stored, ended, observed } = container;
-  if (wish.tty) {
+  if (options.tty) {
     throw new Error(
       'the process engine has no terminals: leave out -t (containers of a Docker engine have them)',
     );
   }
   if (observed().state !== 'running') throw new Error(`${stored.name} does not run`);
-  const { uid = stored.uid, gid = stored.gid } = identityOf(wish.user);
-  const child = spawn('/bin/sh', [...BEGIN, ...wish.command], {
-    cwd: wish.workingDir ?? stored.workingDir,
-    env: { ...stored.env, ...environment(wish.env) },
+  const { uid = stored.uid, gid = stored.gid } = identityOf(options.user);
+  const child = spawn('/bin/sh', [...BEGIN, ...options.command], {
+    cwd: options.workingDir ?? stored.workingDir,
+    env: { ...stored.env, ...environment(options.env) },
     detached: true,
     ...(uid === undefined ? {} : { uid }),
     ...(gid === undefined ? {} : { gid }),
   });
-  await begun(child, wish);
+  await begun(child, options);
   const kill = (): void => {
     if (child.pid !== undefined && child.exitCode === null) signalGroup(child.pid, 'SIGKILL');
   };
   void ended.then(kill);
-  return sessionOf(child, wish, kill);
+  return sessionOf(child, options, kill);
 }
 
 function environment(entries: string[]): Record<string, string> {
@@ -46,7 +46,7 @@ function environment(entries: string[]): Record<string, string> {
   );
 }
 
-function begun(child: ChildProcessWithoutNullStreams, { workingDir }: ExecWish): Promise<void> {
+function begun(child: ChildProcessWithoutNullStreams, { workingDir }: ExecOptions): Promise<void> {
   return new Promise((resolve, reject) => {
     child.once('spawn', resolve);
     child.once('error', (error) => {
@@ -56,13 +56,17 @@ function begun(child: ChildProcessWithoutNullStreams, { workingDir }: ExecWish):
   });
 }
 
-function sessionOf(child: ChildProcessWithoutNullStreams, wish: ExecWish, kill: () => void): ExecSession {
+function sessionOf(
+  child: ChildProcessWithoutNullStreams,
+  options: ExecOptions,
+  kill: () => void,
+): ExecSession {
   const exited = new Promise<number>((resolve) => {
     child.once('exit', (code, signal) => resolve(code ?? signalExitCode(signal ?? 'SIGKILL')));
   });
   // A command may stop reading its input. What is written afterwards is dropped.
   child.stdin.on('error', () => undefined);
-  if (!wish.input) child.stdin.end();
+  if (!options.input) child.stdin.end();
   return {
     output: bothOf(child),
     exitCode: () => exited,

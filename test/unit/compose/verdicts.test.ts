@@ -176,10 +176,13 @@ describe('a key that begins with x- is ignored on every level', () => {
     expect(JSON.stringify(services)).not.toContain('mine');
   });
 
-  it.each(['true', 'false'])('except x-shoal: {rebalance: %s}, which is a label of the service', (wish) => {
-    const { services, notes } = load(`services: {web: {image: b, x-shoal: {rebalance: ${wish}}}}`);
-    expect([services[0]?.Labels?.['shoal.rebalance'], notes]).toEqual([wish, []]);
-  });
+  it.each(['true', 'false'])(
+    'except x-shoal: {rebalance: %s}, which is a label of the service',
+    (setting) => {
+      const { services, notes } = load(`services: {web: {image: b, x-shoal: {rebalance: ${setting}}}}`);
+      expect([services[0]?.Labels?.['shoal.rebalance'], notes]).toEqual([setting, []]);
+    },
+  );
 
   it('x-shoal without a known setting gives a note that it has no effect', () => {
     expect(load(LEVELS.service!.file('x-shoal')).notes[0]?.message).toContain('no effect here');

@@ -180,7 +180,7 @@ describe('an error of the authority', () => {
 
 it('an authority that cannot be reached fails with the words of the network', async () => {
   const settings = { authority: 'https://127.0.0.1:9/dir', root: null, email: null, image: '' };
-  const wish = { name: NAME, settings, accountKey: newKey(), order: { key: newKey(), url: null } };
+  const request = { name: NAME, settings, accountKey: newKey(), order: { key: newKey(), url: null } };
   const steps = { onOrdered: async () => undefined, check: () => undefined };
-  await expect(obtainInThread(wish, steps, new AbortController().signal)).rejects.toThrow('ECONNREFUSED');
+  await expect(obtainInThread(request, steps, new AbortController().signal)).rejects.toThrow('ECONNREFUSED');
 });

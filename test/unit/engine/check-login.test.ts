@@ -7,8 +7,8 @@ import { loginFor } from '../../../agent/engine/docker/registry-login.ts';
 const login = { registry: 'a.test:5000', username: 'ann', password: 'pass' };
 
 const checked = (answer: unknown, asked: unknown[] = []): Promise<unknown> => {
-  const call = async (_what: string, _ms: number, wish: unknown): Promise<unknown> => {
-    asked.push(wish);
+  const call = async (_what: string, _ms: number, request: unknown): Promise<unknown> => {
+    asked.push(request);
     if (answer instanceof Error) throw answer;
     return answer;
   };

@@ -23,7 +23,7 @@ const events = (host: Host): string[] => host.agent?.process.events.map(({ text 
 const task = (more: Partial<TaskTemplate>): Partial<ServiceSpec> => ({
   TaskTemplate: { ContainerSpec: { Image: 'web:1' }, ...more },
 });
-const asked = (wish: string): Partial<ServiceSpec> => ({ Labels: { [REBALANCE_LABEL]: wish } });
+const asked = (setting: string): Partial<ServiceSpec> => ({ Labels: { [REBALANCE_LABEL]: setting } });
 
 /** Makes a mesh whose services run, and lets one more host join it. */
 function joined(

@@ -101,14 +101,14 @@ describe('an engine', () => {
   /** Refuses networks whose options contain this word, as Docker 27 does. */
   function engine(unknown: string): { connection: Connection; made: unknown[] } {
     const made: unknown[] = [];
-    const ask = async (wish: EngineRequest): Promise<unknown> => {
-      if (wish.method !== 'POST') return [];
-      if (JSON.stringify(wish.body).includes(unknown))
+    const ask = async (request: EngineRequest): Promise<unknown> => {
+      if (request.method !== 'POST') return [];
+      if (JSON.stringify(request.body).includes(unknown))
         throw new CallFailed(`failed to parse value: ${unknown} (unknown gateway mode ${unknown})`, 400);
-      return made.push(wish.body);
+      return made.push(request.body);
     };
     const never = async (): Promise<never> => Promise.reject(new Error('not asked for'));
-    const call = async <T>(_what: string, _ms: number, wish: EngineRequest) => (await ask(wish)) as T;
+    const call = async <T>(_what: string, _ms: number, request: EngineRequest) => (await ask(request)) as T;
     return { connection: { call, open: never, hijack: never, close: () => undefined }, made };
   }
 

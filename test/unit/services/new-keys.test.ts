@@ -25,7 +25,7 @@ const web = (container: object = {}, task: object = {}, service: object = {}): u
 });
 const whyNot = (spec: unknown): string | undefined => (checkSpec(spec) as { why?: string }).why;
 
-/** Specifications that several clients send for a service without special wishes. */
+/** Specifications that several clients send for a service without special options. */
 const FORMS: Record<string, unknown> = {
   'docker service create': web(
     { Init: false, DNSConfig: {} },

@@ -23,8 +23,8 @@ function meshWithInvite(role: Role = 'operator') {
   const dataDir = folder();
   const { identity, rootKeyPath } = initMesh(dataDir, WALL);
   const node = createNodeCrypto(identity.signing.seed);
-  const wish = { role, lifetimeMs: HOUR_MS, uses: 3, addresses: ['10.0.0.1:7946'], wall: WALL };
-  return { dataDir, identity, rootKeyPath, node, ...makeInvite(identity, node, wish) };
+  const options = { role, lifetimeMs: HOUR_MS, uses: 3, addresses: ['10.0.0.1:7946'], wall: WALL };
+  return { dataDir, identity, rootKeyPath, node, ...makeInvite(identity, node, options) };
 }
 
 test('`init` makes an operator host whose files only root can read', () => {
@@ -58,8 +58,8 @@ test('a second `init`, a second `join` and invites of workers are refused in one
   saveIdentity(joiner, identity);
   expect(() => initMesh(dataDir, WALL)).toThrow(/already belongs to mesh/);
   expect(() => joinMesh(joiner, text, WALL)).toThrow(/already belongs to mesh/);
-  const wish = { role: 'worker' as const, lifetimeMs: HOUR_MS, addresses: ['a:1'], wall: WALL };
-  expect(() => makeInvite(identity, createNodeCrypto(identity.signing.seed), wish)).toThrow(
+  const options = { role: 'worker' as const, lifetimeMs: HOUR_MS, addresses: ['a:1'], wall: WALL };
+  expect(() => makeInvite(identity, createNodeCrypto(identity.signing.seed), options)).toThrow(
     /joined as a worker/,
   );
 });
@@ -69,8 +69,8 @@ test('a chain of too many invites is refused in one line', () => {
   const deepest = (): void => {
     for (let i = 0; i < 20; i++) {
       identity = joinMesh(folder(), text, WALL).identity;
-      const wish = { role: 'operator' as const, lifetimeMs: HOUR_MS, addresses: ['a:1'], wall: WALL };
-      text = makeInvite(identity, createNodeCrypto(identity.signing.seed), wish).text;
+      const options = { role: 'operator' as const, lifetimeMs: HOUR_MS, addresses: ['a:1'], wall: WALL };
+      text = makeInvite(identity, createNodeCrypto(identity.signing.seed), options).text;
     }
   };
   expect(deepest).toThrow(/too many invites away/);
