@@ -30,7 +30,7 @@ import type { Network } from './network/network.ts';
 import type { MoveRequest } from './volume-data/move.ts';
 
 /** The context that call handlers work with. */
-export interface CallDesk {
+export interface CallContext {
   engine: Engine;
   events: EventRing;
   network: Network | null;
@@ -51,26 +51,31 @@ export interface CallDesk {
   log: Log;
 }
 
-type Serve = (desk: CallDesk, from: HostId, request: unknown, stream: CallStream) => Promise<void>;
+type Serve = (context: CallContext, from: HostId, request: unknown, stream: CallStream) => Promise<void>;
 
 const CALLS: Record<string, Serve> = {
   logs: ({ engine }, _from, request, stream) => serveLogs(engine, request, stream),
-  exec: (desk, from, request, stream) => serveExec(desk.engine, desk.isOperator(from), request, stream),
-  copy: (desk, from, request, stream) => serveCopy(desk.engine, desk.isOperator(from), request, stream),
-  docker: (desk, from, _request, stream) => serveDockerLine(desk.engine, desk.isOperator(from), stream),
-  checkup: (desk, from, _request, stream) => serveCheckup(desk, desk.isOperator(from), stream),
-  restart: (desk, from, request, stream) =>
-    serveRestart(desk.restart, desk.isOperator(from), request, stream),
+  exec: (context, from, request, stream) =>
+    serveExec(context.engine, context.isOperator(from), request, stream),
+  copy: (context, from, request, stream) =>
+    serveCopy(context.engine, context.isOperator(from), request, stream),
+  docker: (context, from, _request, stream) =>
+    serveDockerLine(context.engine, context.isOperator(from), stream),
+  checkup: (context, from, _request, stream) => serveCheckup(context, context.isOperator(from), stream),
+  restart: (context, from, request, stream) =>
+    serveRestart(context.restart, context.isOperator(from), request, stream),
   proxy: ({ domains }, _from, _request, stream) => serveProxy(domains().status(), stream),
-  entry: (desk, from, _request, stream) => serveEntry(desk.domains().check, desk.isOperator(from), stream),
+  entry: (context, from, _request, stream) =>
+    serveEntry(context.domains().check, context.isOperator(from), stream),
   usage: ({ engine }, _from, _request, stream) => serveUsage(engine, stream),
-  volumes: (desk, from, request, stream) => serveVolumes(desk.engine, desk.isOperator(from), request, stream),
-  removeVolume: (desk, from, request, stream) =>
-    serveRemoveVolume(desk.removeVolume, desk.isOperator(from), request, stream),
-  volumeData: (desk, from, request, stream) =>
-    serveVolumeData(desk.engine, desk.isOperator(from), request, stream),
-  moveVolume: (desk, from, request, stream) =>
-    serveMoveVolume(desk.moveVolume, desk.isOperator(from), request, stream),
+  volumes: (context, from, request, stream) =>
+    serveVolumes(context.engine, context.isOperator(from), request, stream),
+  removeVolume: (context, from, request, stream) =>
+    serveRemoveVolume(context.removeVolume, context.isOperator(from), request, stream),
+  volumeData: (context, from, request, stream) =>
+    serveVolumeData(context.engine, context.isOperator(from), request, stream),
+  moveVolume: (context, from, request, stream) =>
+    serveMoveVolume(context.moveVolume, context.isOperator(from), request, stream),
   image: ({ engine }, _from, request, stream) => serveImage(engine, request, stream),
   ended: ({ endedOf }, _from, request, stream) => serveEnded(endedOf, request, stream),
   events: ({ events }, _from, request, stream) => serveEvents(events, request, stream),
@@ -82,7 +87,7 @@ const named = object({ call: text(40) });
 const FIRST_MS = 10_000;
 
 /** Answers one request stream of a peer. Never throws. */
-export async function serveCall(desk: CallDesk, from: HostId, stream: CallStream): Promise<void> {
+export async function serveCall(context: CallContext, from: HostId, stream: CallStream): Promise<void> {
   const late = setTimeout(() => stream.abort('no request came'), FIRST_MS);
   try {
     const first = await stream.read();
@@ -91,11 +96,11 @@ export async function serveCall(desk: CallDesk, from: HostId, stream: CallStream
     const request = decode(first);
     const { call } = named(request, 'request');
     const serve = Object.hasOwn(CALLS, call) ? CALLS[call] : undefined;
-    if (serve) await serve(desk, from, request, stream);
+    if (serve) await serve(context, from, request, stream);
     else await refuse(stream, 'BAD_REQUEST', `this agent does not know the call ${call}: update it`);
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    desk.log('debug', 'a call of another host failed', { from, reason: why });
+    context.log('debug', 'a call of another host failed', { from, reason: why });
     stream.abort(why);
   } finally {
     clearTimeout(late);

@@ -13,7 +13,7 @@ import { currentAddress } from './address.ts';
 import { countStart } from './boot.ts';
 import { restartHere } from './calls/restart.ts';
 import { removeVolumeHere } from './calls/volumes.ts';
-import { type CallDesk, serveCall } from './calls.ts';
+import { type CallContext, serveCall } from './calls.ts';
 import { configOf, restoredOf } from './core-start.ts';
 import { keepNamesOpen, openDns, resolverOfContainers, subnetFollower } from './dns/local.ts';
 import type { Dns } from './dns/server.ts';
@@ -272,11 +272,11 @@ function openOwnEngine({ settings, identity, inbox, log }: Parts): Engine {
 
 function openMesh(
   { settings, identity, crypto, log, inbox }: Parts,
-  sources: Pick<CallDesk, 'engine' | 'events' | 'network' | 'firewall' | 'domains'>,
+  sources: Pick<CallContext, 'engine' | 'events' | 'network' | 'firewall' | 'domains'>,
 ): Mesh {
   const isOperator = (host: string): boolean =>
     inbox.read?.((state) => state.gossip.members.get(host)?.role === 'operator') ?? false;
-  const desk: CallDesk = {
+  const context: CallContext = {
     ...sources,
     isOperator,
     endedOf: (service) => inbox.read?.((state) => endedContainers(state, service)) ?? [],
@@ -312,7 +312,7 @@ function openMesh(
       peerDown: (host) => inbox.post({ kind: 'peerDown', host }),
       frame: incoming.post,
       flood: incoming.offer,
-      call: (from, stream) => void serveCall(desk, from, stream),
+      call: (from, stream) => void serveCall(context, from, stream),
     },
     log: (line) => log('info', line),
   });

@@ -8,7 +8,7 @@ import { API_PREFIX, type Envelope } from '../../protocol/contract/api.ts';
 import { type Failure, failure, httpStatus } from '../../protocol/contract/errors.ts';
 import { EXEC_PROTOCOL } from '../../protocol/contract/exec-frames.ts';
 import { freshness } from '../../protocol/queries/hosts.ts';
-import { type Desk, serveDocker, upgradeDocker } from '../docker-api/serve.ts';
+import { type ServerContext, serveDocker, upgradeDocker } from '../docker-api/serve.ts';
 import { addressOf, socketPaths } from '../engine/docker/mesh-socket/paths.ts';
 import { dialOf, localDocker } from '../engine/engine.ts';
 import type { Host } from '../host.ts';
@@ -35,7 +35,7 @@ const MAX_HEAD_BYTES = 128 * 1024;
 const ROUTES = [...(Object.keys(HANDLERS) as Route[]), ...STREAMS, ...UPGRADES] as const;
 
 /** True for a path of shoal's own API. All other paths, and all requests from containers, go to the Docker API. */
-const isOwn = ({ isMounted }: Desk, { url = '' }: IncomingMessage): boolean =>
+const isOwn = ({ isMounted }: ServerContext, { url = '' }: IncomingMessage): boolean =>
   !isMounted && url.startsWith('/shoal/');
 
 /**
@@ -52,16 +52,16 @@ export async function startApi({ socket, engine }: Settings, host: Host, log: Lo
 }
 
 /** Each socket has its own limits, so that containers cannot lock operators out. */
-async function listen(socket: string, parts: Omit<Desk, 'room' | 'countStream'>): Promise<Server> {
+async function listen(socket: string, parts: Omit<ServerContext, 'room' | 'countStream'>): Promise<Server> {
   const { log } = parts;
   await clearSocket(socket);
   const server = createServer(
     { maxHeaderSize: MAX_HEAD_BYTES },
-    (request, response) => void serve(desk, request, response),
+    (request, response) => void serve(context, request, response),
   );
   const room = keepRoom(server, { most: CONNECTIONS_MAX, mostOfOne: CONNECTIONS_MAX });
-  const desk: Desk = { ...parts, room, countStream: streamCounter() };
-  server.on('upgrade', (request, socket, head) => void upgrade(desk, request, socket, head));
+  const context: ServerContext = { ...parts, room, countStream: streamCounter() };
+  server.on('upgrade', (request, socket, head) => void upgrade(context, request, socket, head));
   // Uploading an image to the engine may take any time. Bodies that the agent reads have their own timeout.
   server.requestTimeout = 0;
   // Docker's clients expect idle connections to stay open.
@@ -94,9 +94,13 @@ async function clearSocket(socket: string): Promise<void> {
   unlinkSync(socket);
 }
 
-async function serve(desk: Desk, message: IncomingMessage, response: ServerResponse): Promise<void> {
-  const { host, log } = desk;
-  if (!isOwn(desk, message)) return serveDocker(desk, message, response);
+async function serve(
+  context: ServerContext,
+  message: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  const { host, log } = context;
+  if (!isOwn(context, message)) return serveDocker(context, message, response);
   try {
     const url = URL.parse(message.url ?? '/', 'http://agent');
     if (!url) throw new ApiError('BAD_REQUEST', `${message.url} is not a path`);
@@ -108,12 +112,12 @@ async function serve(desk: Desk, message: IncomingMessage, response: ServerRespo
       host,
     };
     // The request is complete: protect its connection from eviction until the answer is sent.
-    response.once('close', desk.room.occupy(message.socket));
+    response.once('close', context.room.occupy(message.socket));
     if (isUpgrade(found.route))
       throw new ApiError('BAD_REQUEST', `${url.pathname} needs an upgraded connection`);
     if (found.route === 'GET /events' || found.route === 'GET /services/:service/logs') {
       const answer = STREAMED[found.route];
-      return await streaming(desk, () => answer(request, response));
+      return await streaming(context, () => answer(request, response));
     }
     const answer = await HANDLERS[found.route](request);
     const envelope: Envelope<unknown> = { ...answer, freshness: freshnessOf(host) };
@@ -123,7 +127,7 @@ async function serve(desk: Desk, message: IncomingMessage, response: ServerRespo
   }
 }
 
-function streamCounter(): Desk['countStream'] {
+function streamCounter(): ServerContext['countStream'] {
   let open = 0;
   return () => {
     if (open >= STREAMS_MAX)
@@ -139,8 +143,8 @@ function streamCounter(): Desk['countStream'] {
 }
 
 /** Runs a streaming answer, which may never end. Throws when too many streams are open. */
-async function streaming(desk: Desk, run: () => Promise<void>): Promise<void> {
-  const done = desk.countStream();
+async function streaming(context: ServerContext, run: () => Promise<void>): Promise<void> {
+  const done = context.countStream();
   try {
     await run();
   } finally {
@@ -148,12 +152,17 @@ async function streaming(desk: Desk, run: () => Promise<void>): Promise<void> {
   }
 }
 
-async function upgrade(desk: Desk, message: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
-  const { host, log, room } = desk;
+async function upgrade(
+  context: ServerContext,
+  message: IncomingMessage,
+  socket: Duplex,
+  head: Buffer,
+): Promise<void> {
+  const { host, log, room } = context;
   // Ignore socket errors: a client that disconnects must not end the agent.
   socket.on('error', () => undefined);
   try {
-    if (!isOwn(desk, message)) return await upgradeDocker(desk, message, head);
+    if (!isOwn(context, message)) return await upgradeDocker(context, message, head);
     const { pathname } = new URL(message.url ?? '/', 'http://agent');
     const { route, params } = findRoute(message.method ?? 'GET', pathname);
     if (!isUpgrade(route)) throw new ApiError('BAD_REQUEST', `${pathname} takes no upgrade`);
@@ -163,7 +172,7 @@ async function upgrade(desk: Desk, message: IncomingMessage, socket: Duplex, hea
     const request: Request = { params, query: new URLSearchParams(), body: parseJson(body), host };
     socket.once('close', room.occupy(message.socket));
     const { begin, lost } = UPGRADED[route];
-    await streaming(desk, async () => joinSession(socket, await begin(request), rest, lost));
+    await streaming(context, async () => joinSession(socket, await begin(request), rest, lost));
   } catch (error) {
     refuseUpgrade(socket, failureOf(error, message, log));
   }

@@ -1,7 +1,7 @@
 /** The call `checkup`: another host takes part in a check of the network until the stream ends. */
 import { decode, encode } from '../../protocol/wire/codec.ts';
 import { integer, list, nullable, object, oneOf, optional, text } from '../../protocol/wire/shape.ts';
-import type { CallDesk } from '../calls.ts';
+import type { CallContext } from '../calls.ts';
 import { oneLine } from '../error-text.ts';
 import type { CallStream } from '../mesh/mesh.ts';
 import { type Checkup, openCheckup } from '../network/checkup.ts';
@@ -34,7 +34,7 @@ const reached = object({
  * caller cannot make this host probe other addresses in its private networks.
  */
 export async function serveCheckup(
-  { network, firewall, targetOf }: Pick<CallDesk, 'network' | 'firewall' | 'targetOf'>,
+  { network, firewall, targetOf }: Pick<CallContext, 'network' | 'firewall' | 'targetOf'>,
   isOperator: boolean,
   stream: CallStream,
 ): Promise<void> {

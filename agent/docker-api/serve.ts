@@ -18,7 +18,7 @@ import { ROUTES } from './routes.ts';
 import { NEWEST, splitVersion } from './version.ts';
 
 /** The context that request handlers work with. */
-export interface Desk {
+export interface ServerContext {
   host: Host;
   log: Log;
   room: Room;
@@ -34,24 +34,27 @@ const findRoute = routerOf(ROUTES);
 
 /** `bytes`: the body of a request that asks for an upgrade. */
 export async function serveDocker(
-  desk: Desk,
+  context: ServerContext,
   message: IncomingMessage,
   response: ServerResponse,
   bytes: Buffer | null = null,
 ): Promise<void> {
   response.setHeader('Api-Version', `1.${NEWEST}`);
   try {
-    const request = requestOf(desk, message, response, bytes);
+    const request = requestOf(context, message, response, bytes);
     const { handler = passToEngine, params = {} } = findRoute(message.method ?? 'GET', request.path) ?? {};
     // Wait for the first news of other hosts. Until then their tasks look lost, and a proxy would drop its routes
     // to them.
-    await desk.host.settled;
+    await context.host.settled;
     const answer = await handler({ ...request, params });
     if (answer) reply(response, answer);
   } catch (error) {
     const status = statusOf(error);
     if (status === null && !response.destroyed)
-      desk.log('error', 'an API request failed', { url: message.url?.split('?')[0], error: String(error) });
+      context.log('error', 'an API request failed', {
+        url: message.url?.split('?')[0],
+        error: String(error),
+      });
     if (response.headersSent) response.destroy();
     else reply(response, { status: status ?? 500, body: { message: firstLineOf(error) } });
   }
@@ -61,7 +64,11 @@ export async function serveDocker(
  * Serves an upgrade request. Node creates no response for it and does not read its body, so this function does both
  * for the usual handlers.
  */
-export async function upgradeDocker(desk: Desk, message: IncomingMessage, head: Buffer): Promise<void> {
+export async function upgradeDocker(
+  context: ServerContext,
+  message: IncomingMessage,
+  head: Buffer,
+): Promise<void> {
   const { socket } = message;
   const { body, rest } = await readUpgradeBody(message, socket, head, MAX_BODY_BYTES);
   socket.unshift(rest);
@@ -76,11 +83,11 @@ export async function upgradeDocker(desk: Desk, message: IncomingMessage, head: 
     if (socket.destroyed) clearInterval(probe);
     else if (socket.readableEnded && socket.writable && socket.writableLength === 0) socket.write('');
   }, PROBE_MS);
-  await serveDocker(desk, message, response, body);
+  await serveDocker(context, message, response, body);
 }
 
 function requestOf(
-  { host, room, engine, isMounted, countStream }: Desk,
+  { host, room, engine, isMounted, countStream }: ServerContext,
   message: IncomingMessage,
   response: ServerResponse,
   bytes: Buffer | null,

@@ -48,7 +48,7 @@ const STARTS = { width: 4, holdMs: 15_000 };
 const STOPS = { width: 16, holdMs: 1_000 };
 const PULLS = { width: 3, holdMs: 60_000 };
 
-interface Desk {
+interface OperationContext {
   driver: Driver;
   events: Reporter;
   log: (line: string) => void;
@@ -79,7 +79,7 @@ export function operations(
   timing: Timing,
   closing: AbortSignal,
 ): Operations {
-  const desk: Desk = {
+  const context: OperationContext = {
     driver,
     events,
     log,
@@ -96,36 +96,36 @@ export function operations(
     latest: new Map(),
   };
   return {
-    perform: (op) => void performOne(desk, op),
-    observe: (name, started) => void observe(desk, name, started),
+    perform: (op) => void performOne(context, op),
+    observe: (name, started) => void observe(context, name, started),
   };
 }
 
-function performOne(desk: Desk, op: EngineOp): Promise<void> {
+function performOne(context: OperationContext, op: EngineOp): Promise<void> {
   switch (op.op) {
     case 'pull':
-      return pull(desk, op);
+      return pull(context, op);
     case 'look':
-      return look(desk, op.things);
+      return look(context, op.things);
     case 'start':
-      return start(desk, op.container);
+      return start(context, op.container);
     case 'stop':
-      return stop(desk, op);
+      return stop(context, op);
     case 'inventory':
-      return inventory(desk);
+      return inventory(context);
   }
 }
 
-function expectUp({ driver }: Desk): void {
+function expectUp({ driver }: OperationContext): void {
   const outage = driver.outage();
   if (outage !== null) throw new Error(`the container engine is down: ${outage}`);
 }
 
-async function pull(desk: Desk, op: Extract<EngineOp, { op: 'pull' }>): Promise<void> {
+async function pull(context: OperationContext, op: Extract<EngineOp, { op: 'pull' }>): Promise<void> {
   const { image, policy, platform } = op;
-  const { driver, events, pulls, pulling } = desk;
+  const { driver, events, pulls, pulling } = context;
   try {
-    expectUp(desk);
+    expectUp(context);
     const shared = pulling.get(image) ?? pulls.run(() => driver.pull(image, policy, platform));
     pulling.set(image, shared);
     await shared.finally(() => pulling.delete(image));
@@ -139,24 +139,24 @@ async function pull(desk: Desk, op: Extract<EngineOp, { op: 'pull' }>): Promise<
  * Checks host requirements, one request at a time: each check may hang for as long as a file server does not
  * answer.
  */
-const look = (desk: Desk, things: Thing[]): Promise<void> =>
-  desk.byName.run(LOOKS, async () => {
-    const traits = await desk.driver.traits().catch(() => null);
-    desk.events.tell({ event: 'looked', things, missing: await desk.missingOf(things, traits) });
+const look = (context: OperationContext, things: Thing[]): Promise<void> =>
+  context.byName.run(LOOKS, async () => {
+    const traits = await context.driver.traits().catch(() => null);
+    context.events.tell({ event: 'looked', things, missing: await context.missingOf(things, traits) });
   });
 /** Queue key for the checks of host requirements. No container can have this name. */
 const LOOKS = '/looks';
 
-async function start(desk: Desk, plan: ContainerPlan): Promise<void> {
-  const { driver, events, latest, closing, timing } = desk;
+async function start(context: OperationContext, plan: ContainerPlan): Promise<void> {
+  const { driver, events, latest, closing, timing } = context;
   const fail = (reason: string) => events.tell({ event: 'startFailed', claim: plan.claim, reason });
   const intent = { stops: null, keeps: false };
   latest.set(plan.name, intent);
   const unwanted = () => closing.aborted || (latest.get(plan.name)?.stops ?? null) !== null;
-  const inTurn = await desk.byName.runWithin(plan.name, timing.turnMs, async () => {
+  const inTurn = await context.byName.runWithin(plan.name, timing.turnMs, async () => {
     try {
-      expectUp(desk);
-      events.started(await desk.starts.run(() => driver.start(plan, unwanted)));
+      expectUp(context);
+      events.started(await context.starts.run(() => driver.start(plan, unwanted)));
     } catch (err) {
       fail(oneLineOf(err));
     }
@@ -165,14 +165,14 @@ async function start(desk: Desk, plan: ContainerPlan): Promise<void> {
   if (latest.get(plan.name) === intent) latest.delete(plan.name);
 }
 
-async function stop(desk: Desk, op: StopOp): Promise<void> {
-  const { latest, events, closing } = desk;
+async function stop(context: OperationContext, op: StopOp): Promise<void> {
+  const { latest, events, closing } = context;
   const last = latest.get(op.name);
   const intent = { stops: op.claim, keeps: op.keep ?? false };
   if (last?.stops === op.claim && (intent.keeps || !last.keeps)) return;
   latest.set(op.name, intent);
-  await desk.byName.run(op.name, async () => {
-    const left = await stopUntilGone(desk, op);
+  await context.byName.run(op.name, async () => {
+    const left = await stopUntilGone(context, op);
     if (latest.get(op.name) === intent) latest.delete(op.name);
     if (closing.aborted) return;
     if (left?.claim === op.claim) events.changed(left);
@@ -181,12 +181,12 @@ async function stop(desk: Desk, op: StopOp): Promise<void> {
 }
 
 /** Retries a stop until it succeeds. Returns the ended container if `op.keep` is set. */
-async function stopUntilGone(desk: Desk, op: StopOp): Promise<ObservedContainer | null> {
-  const { driver, stops, closing, timing, log } = desk;
+async function stopUntilGone(context: OperationContext, op: StopOp): Promise<ObservedContainer | null> {
+  const { driver, stops, closing, timing, log } = context;
   const pause = backOff(timing.stopRetryFirstMs, timing.stopRetryCeilingMs);
   for (let attempt = 1; !closing.aborted; attempt += 1) {
     try {
-      expectUp(desk);
+      expectUp(context);
       await (attempt === 1 ? stops.run(() => driver.stop(op)) : driver.stop(op));
       return op.keep ? await driver.look(op.name) : null;
     } catch (err) {
@@ -198,8 +198,8 @@ async function stopUntilGone(desk: Desk, op: StopOp): Promise<ObservedContainer 
 }
 
 /** Inspects a container and reports its state. Changes that arrive while the container is busy share one inspect. */
-async function observe(desk: Desk, name: string, started?: string): Promise<void> {
-  const { driver, events, log, byName, observing } = desk;
+async function observe(context: OperationContext, name: string, started?: string): Promise<void> {
+  const { driver, events, log, byName, observing } = context;
   const isQueued = observing.has(name);
   observing.set(name, isQueued && observing.get(name) !== started ? undefined : started);
   if (isQueued) return;
@@ -213,7 +213,7 @@ async function observe(desk: Desk, name: string, started?: string): Promise<void
       else events.vanished(name);
     } catch (err) {
       log(`cannot look at container ${name}: ${oneLineOf(err)}`);
-      void inventory(desk);
+      void inventory(context);
     }
   });
 }
@@ -222,20 +222,20 @@ async function observe(desk: Desk, name: string, started?: string): Promise<void
  * Lists the containers, and retries until the engine answers. If the engine goes down, the retries end: its next
  * `up` brings a new inventory.
  */
-async function inventory(desk: Desk): Promise<void> {
-  const first = await list(desk);
-  if (first === null || desk.isListingAgain) return;
-  desk.log(`cannot list the containers, trying on: ${first}`);
-  desk.isListingAgain = true;
-  const { timing, closing } = desk;
+async function inventory(context: OperationContext): Promise<void> {
+  const first = await list(context);
+  if (first === null || context.isListingAgain) return;
+  context.log(`cannot list the containers, trying on: ${first}`);
+  context.isListingAgain = true;
+  const { timing, closing } = context;
   const pause = backOff(timing.stopRetryFirstMs, timing.stopRetryCeilingMs);
   do await delay(pause.next(), closing);
-  while (!closing.aborted && (await list(desk)) !== null);
-  desk.isListingAgain = false;
+  while (!closing.aborted && (await list(context)) !== null);
+  context.isListingAgain = false;
 }
 
 /** Null if the list was reported, or if the engine is down and will report it after its next start. Otherwise the reason. */
-async function list({ driver, events }: Desk): Promise<string | null> {
+async function list({ driver, events }: OperationContext): Promise<string | null> {
   if (driver.outage() !== null) return null;
   try {
     await events.inventory(driver.list);

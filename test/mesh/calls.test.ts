@@ -5,7 +5,7 @@ import { remoteEnded } from '../../agent/calls/ended.ts';
 import { remoteExec } from '../../agent/calls/exec.ts';
 import { CallRefused } from '../../agent/calls/opening.ts';
 import { remoteRestart } from '../../agent/calls/restart.ts';
-import { type CallDesk, serveCall } from '../../agent/calls.ts';
+import { type CallContext, serveCall } from '../../agent/calls.ts';
 import type { Engine, ExecOptions, ExecOutput, ExecSession } from '../../agent/engine/engine.ts';
 import type { CallStream } from '../../agent/mesh/mesh.ts';
 import { decode, encode } from '../../protocol/wire/codec.ts';
@@ -31,7 +31,7 @@ const never: Engine['exec'] = async () => {
   throw new Error('nothing may be begun');
 };
 
-const desk = (exec: Engine['exec'] = never, isOperator = true): CallDesk => ({
+const context = (exec: Engine['exec'] = never, isOperator = true): CallContext => ({
   endedOf: () => [],
   domains: () => expect.unreachable('no proxy may be asked'),
   network: null,
@@ -119,7 +119,7 @@ function echo(): ExecSession & { sizes: string[]; closed: number } {
 /** Starts the command on another host, and returns this host's end of it. */
 async function begun(command: ExecSession) {
   const { call, served, nodes } = await pairOfCalls();
-  const answers = desk(async () => command);
+  const answers = context(async () => command);
   void serveCall(answers, 'caller', served);
   return { session: await remoteExec(call, 'box', EXEC_OPTIONS, PEER), nodes };
 }
@@ -182,7 +182,7 @@ test.each([
   ['it has listed the ended containers', (call: CallStream) => remoteEnded(call, 'web', PEER)],
 ])('a call ends for both hosts once %s', async (_, ask) => {
   const { call, served } = await pairOfCalls();
-  void serveCall(desk(), 'caller', served);
+  void serveCall(context(), 'caller', served);
   await ask(call);
   await until('the end of the call', () => call.closed.aborted && served.closed.aborted);
 });
@@ -191,7 +191,7 @@ test('a checkup passes on whole commands, however long', async () => {
   const { call, served } = await pairOfCalls();
   const fault = `let it pass: ${'nft insert rule inet filter input udp dport 7948 accept && '.repeat(20)}`;
   const firewall = { known: () => [], look: async () => [fault], close: async () => undefined };
-  void serveCall({ ...desk(), firewall }, 'caller', served);
+  void serveCall({ ...context(), firewall }, 'caller', served);
   expect((await remoteCheckup(call, PEER)).faults).toEqual([fault]);
 });
 
@@ -214,25 +214,25 @@ describe('a peer refuses a call', () => {
   });
 
   test('if the caller is no operator, or the command cannot start', async () => {
-    const worker = await refusal((served) => void serveCall(desk(never, false), 'caller', served));
+    const worker = await refusal((served) => void serveCall(context(never, false), 'caller', served));
     expect(worker).toMatchObject({
       code: 'NOT_ALLOWED',
       message: expect.stringContaining('joined as a worker'),
     });
-    const failing = desk(() => Promise.reject(new Error('container box does not run')));
+    const failing = context(() => Promise.reject(new Error('container box does not run')));
     const stopped = await refusal((served) => void serveCall(failing, 'caller', served));
     expect(stopped).toMatchObject({ code: 'NOT_RUNNING', message: 'container box does not run' });
   });
 
   test('if a worker asks for a checkup', async () => {
     const { call, served } = await pairOfCalls();
-    void serveCall(desk(never, false), 'caller', served);
+    void serveCall(context(never, false), 'caller', served);
     await expect(remoteCheckup(call, PEER)).rejects.toMatchObject({ code: 'NOT_ALLOWED' });
   });
 
   test('to try addresses of hosts that it does not know', async () => {
     const { call, served } = await pairOfCalls();
-    void serveCall(desk(), 'caller', served);
+    void serveCall(context(), 'caller', served);
     const checkup = await remoteCheckup(call, PEER);
     const tried = { address: '10.0.0.1', port: 22, echo: { address: '10.0.0.2', port: 22 } };
     const reached = await checkup.reach([
@@ -244,7 +244,7 @@ describe('a peer refuses a call', () => {
 
   test('of a later version than its own', async () => {
     const { call, served } = await pairOfCalls();
-    void serveCall(desk(), 'caller', served);
+    void serveCall(context(), 'caller', served);
     await call.write(encode({ call: 'teleport' }));
     const answer = await call.read();
     expect(answer && decode(answer)).toMatchObject({
