@@ -11,7 +11,7 @@ export type ClaimId = string;
  * A host requirement of a service: `path:/dev/ttyUSB0`, `runtime:nvidia`, `platform:linux/arm64`,
  * `gpu:nvidia`.
  */
-export type Thing = `${'path' | 'runtime' | 'platform' | 'gpu'}:${string}`;
+export type Requirement = `${'path' | 'runtime' | 'platform' | 'gpu'}:${string}`;
 
 /** `always`: pull the image even if it is present, since its tag may have moved. `never`: use only a present image. `mesh`: no registry has the image, so another host gives it. */
 export type PullPolicy = 'always' | 'never' | 'mesh';
@@ -20,7 +20,7 @@ export type EngineOp =
   /** make the image present; answers `pulled` or `pullFailed` */
   | { op: 'pull'; image: string; policy?: PullPolicy; platform?: string }
   /** check whether this host meets these requirements; answers `looked` */
-  | { op: 'look'; things: Thing[] }
+  | { op: 'look'; requirements: Requirement[] }
   /** create and start; answers `started` or `startFailed`; adopts a container of ours that already has the name */
   | { op: 'start'; container: ContainerPlan }
   /**
@@ -173,7 +173,7 @@ export type EngineEvent =
   | { event: 'pulled'; image: string }
   | { event: 'pullFailed'; image: string; reason: string }
   /** `missing`: the requirements that this host lacks, as far as its engine can tell */
-  | { event: 'looked'; things: Thing[]; missing: Thing[] }
+  | { event: 'looked'; requirements: Requirement[]; missing: Requirement[] }
   | { event: 'started'; container: ObservedContainer }
   | { event: 'startFailed'; claim: ClaimId; reason: string }
   /** the state or health of one of our containers changed */

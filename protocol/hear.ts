@@ -68,10 +68,10 @@ function onReport(state: State, report: HeartbeatReport): void {
 }
 
 function onProbed(state: State, probe: number, outcome: ProbeOutcome): void {
-  const thing = answeredProbe(state, probe);
-  if (thing?.about === 'host') onHostProbed(state, thing.host, outcome);
-  else if (thing?.about === 'endpoint') onEndpointProbed(state, thing.host, thing.claim, outcome);
-  else if (thing?.about === 'rival') onRivalProbed(state, thing.claim, outcome);
+  const target = answeredProbe(state, probe);
+  if (target?.about === 'host') onHostProbed(state, target.host, outcome);
+  else if (target?.about === 'endpoint') onEndpointProbed(state, target.host, target.claim, outcome);
+  else if (target?.about === 'rival') onRivalProbed(state, target.claim, outcome);
 }
 
 /**

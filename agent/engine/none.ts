@@ -60,7 +60,7 @@ function answer(op: EngineOp): EngineEvent {
     case 'pull':
       return { event: 'pullFailed', image: op.image, reason: REASON };
     case 'look':
-      return { event: 'looked', things: op.things, missing: [] };
+      return { event: 'looked', requirements: op.requirements, missing: [] };
     case 'start':
       return { event: 'startFailed', claim: op.container.claim, reason: REASON };
     case 'stop':

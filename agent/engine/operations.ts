@@ -4,14 +4,14 @@ import type {
   EngineOp,
   ObservedContainer,
   PullPolicy,
-  Thing,
+  Requirement,
 } from '../../protocol/engine.ts';
 import { oneLineOf } from '../error-text.ts';
 import { type Gate, gate } from './gate.ts';
 import { type Lanes, lanes } from './lanes.ts';
 import { backOff, delay } from './pace.ts';
 import type { Reporter } from './reporter.ts';
-import { type Traits, thingFinder } from './things.ts';
+import { requirementChecker, type Traits } from './requirements.ts';
 import type { Timing } from './timing.ts';
 
 export type StopOp = Omit<Extract<EngineOp, { op: 'stop' }>, 'op'>;
@@ -59,7 +59,7 @@ interface OperationContext {
   stops: Gate;
   pulls: Gate;
   pulling: Map<string, Promise<void>>;
-  missingOf: ReturnType<typeof thingFinder>;
+  missingOf: ReturnType<typeof requirementChecker>;
   /** a list has failed and is being repeated */
   isListingAgain: boolean;
   /** containers that wait to be inspected, by name; the value is the id if the container's start is the only reason */
@@ -90,7 +90,7 @@ export function operations(
     stops: gate(STOPS.width, STOPS.holdMs),
     pulls: gate(PULLS.width, PULLS.holdMs),
     pulling: new Map(),
-    missingOf: thingFinder(),
+    missingOf: requirementChecker(),
     isListingAgain: false,
     observing: new Map(),
     latest: new Map(),
@@ -106,7 +106,7 @@ function performOne(context: OperationContext, op: EngineOp): Promise<void> {
     case 'pull':
       return pull(context, op);
     case 'look':
-      return look(context, op.things);
+      return look(context, op.requirements);
     case 'start':
       return start(context, op.container);
     case 'stop':
@@ -139,10 +139,14 @@ async function pull(context: OperationContext, op: Extract<EngineOp, { op: 'pull
  * Checks host requirements, one request at a time: each check may hang for as long as a file server does not
  * answer.
  */
-const look = (context: OperationContext, things: Thing[]): Promise<void> =>
+const look = (context: OperationContext, requirements: Requirement[]): Promise<void> =>
   context.byName.run(LOOKS, async () => {
     const traits = await context.driver.traits().catch(() => null);
-    context.events.tell({ event: 'looked', things, missing: await context.missingOf(things, traits) });
+    context.events.tell({
+      event: 'looked',
+      requirements,
+      missing: await context.missingOf(requirements, traits),
+    });
   });
 /** Queue key for the checks of host requirements. No container can have this name. */
 const LOOKS = '/looks';

@@ -16,13 +16,13 @@ export interface Report {
   /** things to know about accepted files: keys without effect, empty variables */
   notes: Remark[];
   /** services, networks and other definitions that the files describe, such as `services.web` */
-  things: Set<string>;
+  definitions: Set<string>;
 }
 
 /** A wrong indent can make every line wrong, so only this many mistakes are shown. */
 const MAX_SHOWN = 20;
 
-export const createReport = (): Report => ({ problems: [], notes: [], things: new Set() });
+export const createReport = (): Report => ({ problems: [], notes: [], definitions: new Set() });
 
 export const problem = (report: Report, at: Position, key: string, message: string): void => {
   report.problems.push({ at, key, message });
@@ -38,35 +38,37 @@ export const note = (report: Report, at: Position, key: string, message: string)
 };
 
 /**
- * Splits `services.web.ports[0].target` into the thing and the key below it, without positions in lists. Names may contain dots,
- * so only `things` tells where one ends.
+ * Splits `services.web.ports[0].target` into the definition and the key below it, without positions in lists. Names may contain dots,
+ * so only `definitions` tells where one ends.
  */
-const split = (key: string, things: ReadonlySet<string>): { thing: string; below: string } => {
-  const thing = [...things]
+const split = (key: string, definitions: ReadonlySet<string>): { definition: string; below: string } => {
+  const definition = [...definitions]
     .filter((one) => key.startsWith(one) && /^($|[.[])/.test(key.slice(one.length)))
     .reduce((longest, one) => (one.length > longest.length ? one : longest), '');
   return {
-    thing,
+    definition,
     below: key
-      .slice(thing.length)
+      .slice(definition.length)
       .replace(/^\./, '')
       .replaceAll(/\[\d+\]/g, ''),
   };
 };
 
 /** Joins remarks that say the same about several services, networks or volumes into one that names them all. */
-export const joined = ({ things }: Report, remarks: readonly Remark[]): Remark[] => {
+export const joined = ({ definitions }: Report, remarks: readonly Remark[]): Remark[] => {
   const groups = Map.groupBy(remarks, ({ at, key, message }) => {
-    const { thing, below } = split(key, things);
-    return JSON.stringify(thing === '' ? [at, key, message] : [thing.split('.', 1), below, message]);
+    const { definition, below } = split(key, definitions);
+    return JSON.stringify(
+      definition === '' ? [at, key, message] : [definition.split('.', 1), below, message],
+    );
   });
   return [...groups.values()].flatMap((group) => {
     const [first] = group;
-    const found = new Set(group.map(({ key }) => split(key, things).thing));
+    const found = new Set(group.map(({ key }) => split(key, definitions).definition));
     if (!first || found.size < 2) return group;
     const [section = ''] = first.key.split('.', 1);
-    const { below } = split(first.key, things);
-    const names = [...found].map((thing) => thing.slice(section.length + 1)).join(', ');
+    const { below } = split(first.key, definitions);
+    const names = [...found].map((definition) => definition.slice(section.length + 1)).join(', ');
     const key = section === 'services' && below !== '' ? below : [section, below].filter(Boolean).join('.');
     return { ...first, key, message: `${first.message} (${names})` };
   });

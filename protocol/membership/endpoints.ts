@@ -91,8 +91,8 @@ function probeEndpointsOf(state: State, host: HostId): void {
     const endpoint = at && endpointAt(state, entry.body, at);
     if (entry.body.run < RUN.started || !endpoint) continue;
     const { endpointProbeMs } = state.config.tunables;
-    const thing = { about: 'endpoint', host, claim: claimName(entry) } as const;
-    connect(state, endpoint, endpointProbeMs, thing);
+    const target = { about: 'endpoint', host, claim: claimName(entry) } as const;
+    connect(state, endpoint, endpointProbeMs, target);
   }
 }
 

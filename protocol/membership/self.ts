@@ -68,7 +68,9 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
  * Returns the requirements that this host lacks. Sorted, so that the record changes only with its content.
  */
 function lacksOf({ local }: State): HostBody['lacks'] {
-  const missing = [...local.things.known].flatMap(([thing, isHere]) => (isHere ? [] : thing)).sort();
+  const missing = [...local.requirements.known]
+    .flatMap(([requirement, isHere]) => (isHere ? [] : requirement))
+    .sort();
   return missing.length > 0 ? shortenLacks(missing) : undefined;
 }
 

@@ -11,7 +11,7 @@ import type { Load } from '../load.ts';
 import type { HostBody } from '../records/host.ts';
 import type { Availability } from '../records/node.ts';
 import type { Millis } from '../time.ts';
-import type { ProbedThing } from './probe.ts';
+import type { ProbeTarget } from './probe.ts';
 import { createRings, type Rings } from './rings.ts';
 import { createTwin, type TwinState } from './twin.ts';
 
@@ -173,7 +173,7 @@ export interface MembershipState {
   /** the latest `lastStartAt` of all peers */
   lastStartAt: Millis;
   /** probes under way, and what each is about */
-  probes: Map<number, ProbedThing>;
+  probes: Map<number, ProbeTarget>;
   nextProbe: number;
   nextEndpointRoundAt: Millis;
   /** hosts whose agents have lost their engine, and when this host first saw that */

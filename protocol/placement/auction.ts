@@ -28,9 +28,9 @@ import { type Nomination, nominate } from './nominate.ts';
 import { hasBegun } from './one-off.ts';
 import { passOnVolumes } from './pass-on.ts';
 import { reasonToRelease } from './release.ts';
+import { meetsRequirements } from './requirements.ts';
 import { serviceInSlot, wantedClaims } from './rollout-rows.ts';
 import { desiredSlots, isDesired, type SlotView, viewSlot } from './slots.ts';
-import { hasThings } from './things.ts';
 import { hasQueue, slotsInQueue } from './turns.ts';
 
 /** Each time this interval passes, twice as many hosts may bid for a slot that is still open (rule C7). */
@@ -60,7 +60,7 @@ export function evaluateService(state: State, service: Service): void {
   for (const { slot } of open) {
     if (!state.openSlots.has(slot)) state.openSlots.set(slot, { since: state.now, expected: null });
   }
-  const isAble = hasThings(state, service);
+  const isAble = meetsRequirements(state, service);
   // This host lacks a requirement, so it gives up being the first home of these tasks' volumes.
   if (isAble === false) for (const { slot } of open) declineHomes(state, service, slot);
   if (isAble !== null && canBid(state)) {

@@ -171,7 +171,7 @@ export function itemOf(service: Service, slot: Slot): Item {
       .map((port) => `${port.Protocol ?? 'tcp'}/${port.PublishedPort}`),
     endsFormer: updatePolicyOf(service).isStopFirst || isExclusive(service),
     constraints: service.constraints,
-    things: service.things,
+    requirements: service.requirements,
     ...preferencesOf(service.spec.TaskTemplate.Placement),
   };
 }

@@ -24,9 +24,9 @@ export function probeRival(state: State, rival: Entry<ClaimBody>, claim: string,
   );
   if (!at || asked) return;
   const { confirmMs } = state.config.tunables;
-  const thing = { about: 'rival', host, claim } as const;
-  connect(state, { address: at.address, port: port.published }, confirmMs, thing);
-  if (isFlat(state, host, address)) connect(state, { address, port: port.target }, confirmMs, thing);
+  const target = { about: 'rival', host, claim } as const;
+  connect(state, { address: at.address, port: port.published }, confirmMs, target);
+  if (isFlat(state, host, address)) connect(state, { address, port: port.target }, confirmMs, target);
 }
 
 export function onRivalProbed(state: State, claim: string, outcome: ProbeOutcome): void {

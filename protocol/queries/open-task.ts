@@ -7,7 +7,7 @@ import { digestOf, withoutDigest } from '../contract/image-name.ts';
 import { hostName, hostState, knownHosts } from '../membership/view.ts';
 import { lastFailure } from '../placement/auction.ts';
 import { unmetEverywhere } from '../placement/constraints/expression.ts';
-import { missingEverywhere } from '../placement/constraints/things.ts';
+import { missingEverywhere } from '../placement/constraints/requirements.ts';
 import { type Nomination, nominate } from '../placement/nominate.ts';
 import { awaitedInSlot } from '../placement/order.ts';
 import { desiredSlots, type SlotView } from '../placement/slots.ts';

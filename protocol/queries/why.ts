@@ -3,7 +3,7 @@
 import type { ClaimEntry } from '../claims/order.ts';
 import type { TaskInfo, TaskState, WhyInfo } from '../contract/api.ts';
 import { hostName, loadOf } from '../membership/view.ts';
-import { things } from '../placement/constraints/things.ts';
+import { requirements } from '../placement/constraints/requirements.ts';
 import type { Nomination } from '../placement/nominate.ts';
 import { desiredSlots, viewSlot } from '../placement/slots.ts';
 import { taskName } from '../placement/task-name.ts';
@@ -72,7 +72,7 @@ function refusalsOf(kept: ClaimReasons | undefined, now: Nomination | undefined)
   const named = new Set(kept.refused.map(({ host }) => host));
   return [
     ...kept.refused,
-    ...present.filter(({ host, filter }) => filter === things.name && !named.has(host)),
+    ...present.filter(({ host, filter }) => filter === requirements.name && !named.has(host)),
   ];
 }
 

@@ -4,7 +4,7 @@ import type { EngineEvent } from '../engine.ts';
 import { happened } from '../events.ts';
 import { publishHost } from '../membership/self.ts';
 import { notice } from '../notices.ts';
-import { onLooked } from '../placement/things.ts';
+import { onLooked } from '../placement/requirements.ts';
 import { splitClaimId } from '../slot.ts';
 import type { State } from '../state.ts';
 import { adoptInventory } from './adopt.ts';
@@ -21,7 +21,7 @@ export function onEngineEvent(state: State, event: EngineEvent): void {
       if (state.local.engineDown !== '') happened(state, { kind: 'engine.back' });
       state.local.engine = event.info;
       state.local.engineDown = '';
-      state.local.things.lookAt = 0;
+      state.local.requirements.lookAt = 0;
       publishHost(state);
       break;
     case 'down':
@@ -50,7 +50,7 @@ export function onEngineEvent(state: State, event: EngineEvent): void {
       if (event.container.state === 'exited') state.dirty.slots.add(splitClaimId(event.container.claim).slot);
       if (!isGathered) onContainer(state, event.container);
       // Check the host requirements again: the container's volumes may be folders that other tasks mount.
-      state.local.things.lookAt = 0;
+      state.local.requirements.lookAt = 0;
       break;
     case 'gone':
       onGone(state, event.name, event.claim);

@@ -1,6 +1,6 @@
 /** This host's knowledge of its own engine, and of the claims that it works on. None of it is sent to other hosts. */
 import type { Work } from '../claims/work.ts';
-import type { ClaimId, EngineInfo, ObservedContainer, Thing } from '../engine.ts';
+import type { ClaimId, EngineInfo, ObservedContainer, Requirement } from '../engine.ts';
 import type { HostId } from '../identity.ts';
 import type { DiskSpace } from '../load.ts';
 import { type Arrivals, createArrivals } from '../placement/newcomers.ts';
@@ -63,7 +63,7 @@ export interface LocalState {
   /** failures by claim, for pauses and crash loops; a new version of a service begins without any */
   failures: Map<ClaimId, Failures>;
   /** host requirements of services: which are met here, which checks are pending, and when to check again */
-  things: { known: Map<Thing, boolean>; asked: Set<Thing>; lookAt: Millis };
+  requirements: { known: Map<Requirement, boolean>; asked: Set<Requirement>; lookAt: Millis };
   usage: { cpuMille: number; memoryMille: number; disks: DiskSpace[] };
   /**
    * epoch to begin once the inventory is known, because other hosts have rows of this host that its store has
@@ -90,7 +90,7 @@ export const createLocal = (): LocalState => ({
   work: new Map(),
   ending: new Map(),
   failures: new Map(),
-  things: { known: new Map(), asked: new Set(), lookAt: 0 },
+  requirements: { known: new Map(), asked: new Set(), lookAt: 0 },
   usage: { cpuMille: 0, memoryMille: 0, disks: [] },
   nextEpoch: null,
   isReady: false,

@@ -17,8 +17,8 @@ import { offerIn, successorOf } from '../placement/moves.ts';
 import { isInDoubt, noteArrivals, noteShare, takesPart } from '../placement/newcomers.ts';
 import { nominate } from '../placement/nominate.ts';
 import { isReached } from '../placement/release.ts';
+import { meetsRequirements } from '../placement/requirements.ts';
 import { viewSlot } from '../placement/slots.ts';
-import { hasThings } from '../placement/things.ts';
 import { RUN } from '../records/claim.ts';
 import type { Service } from '../services/read.ts';
 import { claimId, slotService } from '../slot.ts';
@@ -117,7 +117,8 @@ function accept(state: State, holder: ClaimEntry): void {
   const view = viewSlot(state, service, slot);
   if (view.holder !== holder || view.nextTerm !== offerIn(holder)?.term) return;
   // If the move fails, this host gives way again, and for that it must reach the holder (rule C10).
-  if (!isMovable(state, service) || hasThings(state, service) !== true || !isReached(state, holder)) return;
+  if (!isMovable(state, service) || meetsRequirements(state, service) !== true || !isReached(state, holder))
+    return;
   const accepted = offersOf(state).filter((one) => successorOf(state, one));
   if (gainOf(hostsAfter(state, accepted), itemOf(service, slot), from, state.self) === 0) return;
   // Tasks that are on their way to other hosts still run here, and their moves may fail (rule C16).

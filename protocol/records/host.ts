@@ -1,6 +1,6 @@
 /** The record of a host about itself. A higher incarnation voids all accusations of lower ones (rule V15). */
 
-import type { Thing } from '../engine.ts';
+import type { Requirement } from '../engine.ts';
 import { dictionary, flag, integer, list, object, optional, text } from '../wire/shape.ts';
 import type { Entry, RecordKind } from './kind.ts';
 import { entriesOf } from './table.ts';
@@ -16,16 +16,16 @@ const MAX_LACKS_LENGTH = 16_000;
  * Cuts the list of missing requirements to what fits into the record. For a requirement that was cut, the
  * host refuses a task only after it has won the slot.
  */
-export function shortenLacks(things: Thing[]): Thing[] {
+export function shortenLacks(requirements: Requirement[]): Requirement[] {
   let length = 0;
-  return things.slice(0, MAX_LACKS).filter((one) => {
+  return requirements.slice(0, MAX_LACKS).filter((one) => {
     length += one.length;
     return length <= MAX_LACKS_LENGTH;
   });
 }
 
 /** Requirements of kinds that only later versions know are kept unchanged. */
-const thing = (value: unknown, path: string): Thing => text(4_200)(value, path) as Thing;
+const requirement = (value: unknown, path: string): Requirement => text(4_200)(value, path) as Requirement;
 
 const parse = object({
   name: text(253),
@@ -60,8 +60,8 @@ const parse = object({
   /** features of this version that services may need and that hosts of 0.1.0 lack (`services/needs.ts`) */
   meets: optional(list(text(40), 200)),
   engineLabels: optional(dictionary(text(), 200)),
-  /** requirements of services, such as files and devices, that this host lacks (`placement/things.ts`) */
-  lacks: optional(list(thing, MAX_LACKS)),
+  /** requirements of services, such as files and devices, that this host lacks (`placement/requirements.ts`) */
+  lacks: optional(list(requirement, MAX_LACKS)),
   /** one line for each port of a service that this host cannot open, since another program has it (rule E1) */
   shut: optional(list(text(300), 50)),
 });

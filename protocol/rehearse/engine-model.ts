@@ -1,5 +1,12 @@
 /** The state of a rehearsed container engine, and of the agent's driver for it. */
-import type { ClaimId, ContainerPlan, EngineEvent, EngineInfo, ObservedContainer, Thing } from '../engine.ts';
+import type {
+  ClaimId,
+  ContainerPlan,
+  EngineEvent,
+  EngineInfo,
+  ObservedContainer,
+  Requirement,
+} from '../engine.ts';
 import { nextFraction, type Random } from '../random.ts';
 import type { Millis } from '../time.ts';
 import { noTrouble, type Trouble } from './trouble.ts';
@@ -100,7 +107,7 @@ export interface EngineModel {
   /** names of the volumes that exist, with the time at which each was created */
   volumes: Map<string, Millis>;
   /** host requirements that this host does not meet */
-  lacks: Set<Thing>;
+  lacks: Set<Requirement>;
   /** names of containers that are being started or stopped */
   busy: Map<string, 'starting' | 'stopping'>;
   /** containers that are not ours, with the host's TCP ports that they use; shoal must never touch them */

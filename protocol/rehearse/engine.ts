@@ -2,7 +2,7 @@
  * A container engine in virtual time, with the agent's driver for it. The engine outlives the agent; each new agent attaches to
  * it again. `test/long/engine/model-conformance.test.ts` compares it with a real dockerd.
  */
-import type { EngineOp, Thing } from '../engine.ts';
+import type { EngineOp, Requirement } from '../engine.ts';
 import { call } from './engine-calls.ts';
 import { inventory } from './engine-driver.ts';
 import { about, type Driver, type EngineModel, imageOf, isFailing, SERVER_ERROR } from './engine-model.ts';
@@ -25,7 +25,7 @@ export function perform(engine: EngineModel, op: EngineOp): void {
     case 'pull':
       return pull(engine, driver, op.image);
     case 'look':
-      return look(engine, driver, op.things);
+      return look(engine, driver, op.requirements);
     case 'start':
       return start(engine, driver, op.container);
     case 'stop':
@@ -35,8 +35,12 @@ export function perform(engine: EngineModel, op: EngineOp): void {
   }
 }
 
-const look = ({ lacks }: EngineModel, driver: Driver, things: Thing[]): void =>
-  driver.report({ event: 'looked', things, missing: things.filter((thing) => lacks.has(thing)) });
+const look = ({ lacks }: EngineModel, driver: Driver, requirements: Requirement[]): void =>
+  driver.report({
+    event: 'looked',
+    requirements,
+    missing: requirements.filter((requirement) => lacks.has(requirement)),
+  });
 
 function pull(engine: EngineModel, driver: Driver, image: string): void {
   const fail = (reason: string): void => driver.report({ event: 'pullFailed', image, reason });

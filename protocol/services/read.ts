@@ -3,7 +3,7 @@
 import type { Block } from '../addresses/range.ts';
 import { DEPENDS_ON_LABEL, type Dependency, readDependsOn } from '../contract/depends-on.ts';
 import { type PortConfig, type ServiceSpec, STACK_LABEL, type TaskTemplate } from '../contract/spec.ts';
-import type { Thing } from '../engine.ts';
+import type { Requirement } from '../engine.ts';
 import { hash32 } from '../random.ts';
 import {
   currentGeneration,
@@ -24,7 +24,7 @@ import { canHaveAddresses, storedBlock } from './addresses.ts';
 import { isReadable } from './check.ts';
 import { alikeGenerations, type GoneBack, goneBack, withMade } from './history.ts';
 import { withNeeds, withoutNeeds } from './needs.ts';
-import { thingsOf } from './options/index.ts';
+import { requirementsOf } from './options/index.ts';
 import { isGlobal, isObject, PIN_GROUP, pinnedTask, portsOf, replicasOf } from './parts.ts';
 
 export {
@@ -69,7 +69,7 @@ export interface Service {
   /** constraints of the specification, and those for options that hosts of 0.1.0 do not apply (`needs.ts`) */
   constraints: readonly string[];
   /** what a host must have for its tasks */
-  things: readonly Thing[];
+  requirements: readonly Requirement[];
   generation: Generation;
   /** set if the service is at a former version again because the one that operators wrote has failed (rule C24) */
   back: GoneBack | undefined;
@@ -117,7 +117,7 @@ export function readService(table: Table, id: string): Service | undefined {
     spec,
     constraints:
       (back ? withNeeds(spec.TaskTemplate, spec) : stored.TaskTemplate).Placement?.Constraints ?? [],
-    things: thingsOf(spec),
+    requirements: requirementsOf(spec),
     generation: back ? returnedGeneration(generation) : generation,
     back,
     alike: alikeGenerations(table, id),

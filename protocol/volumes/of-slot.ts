@@ -195,9 +195,9 @@ export const isUsedBy = (state: State, service: Service, volume: string): boolea
   (isGlobal(service.spec) && sourcesOf(service.spec).includes(volume));
 
 /** Returns the bind mounts that this service reads and that another service writes on a single host. */
-export const foldersReadBy = (state: State, { things }: Service): string[] =>
-  things
-    .flatMap((thing) => (thing.startsWith(PATH) ? thing.slice(PATH.length) : []))
+export const foldersReadBy = (state: State, { requirements }: Service): string[] =>
+  requirements
+    .flatMap((requirement) => (requirement.startsWith(PATH) ? requirement.slice(PATH.length) : []))
     .filter((path) => {
       const writers = usersOf(state, path);
       return writers.length > 0 && !writers.some((writer) => isGlobal(writer.spec));

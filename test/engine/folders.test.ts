@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import type { EngineEvent, Thing, VolumePlan } from '../../protocol/engine.ts';
+import type { EngineEvent, Requirement, VolumePlan } from '../../protocol/engine.ts';
 import { KINDS, plan } from './beds.ts';
 import { gone, isInventory, record } from './record.ts';
 
@@ -31,10 +31,19 @@ it.each(KINDS.filter(({ without }) => !without))('$kind engine', async ({ raise 
 
   try {
     const lacking = `this host has no ${Source}`;
-    const things: Thing[] = [`path:${root}`, `path:${Source}`, 'platform:linux', 'runtime:none-such'];
-    engine.perform({ op: 'look', things });
+    const requirements: Requirement[] = [
+      `path:${root}`,
+      `path:${Source}`,
+      'platform:linux',
+      'runtime:none-such',
+    ];
+    engine.perform({ op: 'look', requirements });
     const looked = await seen.until('looked', (event) => event.event === 'looked');
-    expect(looked).toEqual({ event: 'looked', things, missing: [`path:${Source}`, 'runtime:none-such'] });
+    expect(looked).toEqual({
+      event: 'looked',
+      requirements,
+      missing: [`path:${Source}`, 'runtime:none-such'],
+    });
     expect(await start([], true)).toBe(lacking);
     expect(await start([{ name: Source, mayCreate: false }], false)).toMatch(
       /^bind mount \S+ is missing: is its disk/,

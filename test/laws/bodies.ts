@@ -3,7 +3,7 @@
  * only a few ids and values, so that rows often meet: only then can a merge go wrong.
  */
 import fc from 'fast-check';
-import type { Thing } from '../../protocol/engine.ts';
+import type { Requirement } from '../../protocol/engine.ts';
 import type { HostId } from '../../protocol/identity.ts';
 import type { Failed, Failure, Reason } from '../../protocol/reasons/reason.ts';
 import { type ClaimReasons, RUN, ranTerm } from '../../protocol/records/claim.ts';
@@ -152,7 +152,7 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
       starts: fc.option(few, { nil: undefined }),
       meets: fc.option(fc.array(word, { maxLength: 2 }), { nil: undefined }),
       engineLabels: fc.option(fc.dictionary(word, word, { maxKeys: 1 }), { nil: undefined }),
-      lacks: fc.option(fc.array(fc.constant<Thing>('path:/x'), { maxLength: 2 }), { nil: undefined }),
+      lacks: fc.option(fc.array(fc.constant<Requirement>('path:/x'), { maxLength: 2 }), { nil: undefined }),
       shut: fc.option(fc.array(word, { maxLength: 2 }), { nil: undefined }),
       boot: word,
       engineStart: word,

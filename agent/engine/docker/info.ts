@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import type { EngineInfo } from '../../../protocol/engine.ts';
-import type { Traits } from '../things.ts';
+import type { Traits } from '../requirements.ts';
 import { type Connection, field, isStatus, text } from './connection.ts';
 
 /** Reads the engine's version and resources. Rejects with CallFailed if it does not answer. */

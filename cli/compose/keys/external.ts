@@ -9,7 +9,7 @@ interface External {
 
 export const readExternal: Key<External> = honoured((value, draft, scope) => {
   if (value.kind === 'map') {
-    // Older files name the thing here: `external: {name: proxy}`.
+    // Older files give the name here: `external: {name: proxy}`.
     const inner: External = {};
     readKeys({ name: field<External, 'name'>('name', readText) }, value, inner, scope);
     Object.assign(draft, { ...inner, ...draft, external: true });

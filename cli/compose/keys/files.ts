@@ -10,7 +10,7 @@ import {
   readText,
   reject,
   type Scope,
-  withThing,
+  withDefinition,
 } from '../read/values.ts';
 import { note } from '../report.ts';
 import { readExternal } from './external.ts';
@@ -91,7 +91,7 @@ export const topFiles = (kind: Kind): Key<ProjectDraft> =>
     const declared = new Map<string, FileDraft>();
     for (const [name, { keyAt, value: inner }] of value.entries) {
       const file: FileDraft = { at: keyAt, folder: scope.folder, lookup: scope.lookup };
-      const at = withThing(scope, name);
+      const at = withDefinition(scope, name);
       readKeys(FILE_KEYS, inner, file, at);
       const sources = SOURCES.filter((key) => file[key] !== undefined);
       if (file.external && sources.length > 0)

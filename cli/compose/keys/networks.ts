@@ -8,8 +8,8 @@ import {
   readList,
   readText,
   type Scope,
+  withDefinition,
   within,
-  withThing,
 } from '../read/values.ts';
 import { readExternal } from './external.ts';
 import { field, honoured, type Key, type Keys, needless, noEffect, readKeys } from './key.ts';
@@ -79,7 +79,7 @@ export const TOP_NETWORKS: Key<ProjectDraft> = honoured((value, draft, scope) =>
   draft.networks = new Map();
   for (const [name, { value: inner }] of value.entries) {
     const network: NetworkDraft = {};
-    readKeys(NETWORK_KEYS, inner, network, withThing(scope, name));
+    readKeys(NETWORK_KEYS, inner, network, withDefinition(scope, name));
     draft.networks.set(name, network);
   }
 });

@@ -1,7 +1,7 @@
 /** The keys at the top of a compose file. */
 import type { ProjectDraft, ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
-import { expected, isNull, readParsed, type Scope, withThing } from '../read/values.ts';
+import { expected, isNull, readParsed, type Scope, withDefinition } from '../read/values.ts';
 import { problem } from '../report.ts';
 import { topFiles } from './files.ts';
 import { honoured, type Keys, needless, readKeys, refused } from './key.ts';
@@ -23,7 +23,7 @@ const readServices = (value: Value, draft: ProjectDraft, scope: Scope): void => 
   }
   for (const [name, entry] of value.entries) {
     if (name.startsWith('x-')) continue;
-    const inner = withThing(scope, name);
+    const inner = withDefinition(scope, name);
     if (entry.value.kind !== 'map' && !isNull(entry.value)) {
       if (Object.hasOwn(SERVICE_KEYS, name))
         problem(scope.report, entry.keyAt, inner.key, `'${name}' belongs into a service: indent it further`);

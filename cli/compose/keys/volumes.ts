@@ -12,7 +12,7 @@ import {
   readText,
   reject,
   type Scope,
-  withThing,
+  withDefinition,
 } from '../read/values.ts';
 import { readExternal } from './external.ts';
 import { field, honoured, type Key, type Keys, readKeys } from './key.ts';
@@ -46,10 +46,10 @@ export const TOP_VOLUMES: Key<ProjectDraft> = honoured((value, draft, scope) => 
   draft.volumes = new Map();
   for (const [name, { value: inner }] of value.entries) {
     const volume: VolumeDraft = { folder: scope.folder };
-    const thing = withThing(scope, name);
-    if (!isNull(inner)) readKeys(VOLUME_KEYS, inner, volume, thing);
+    const definition = withDefinition(scope, name);
+    if (!isNull(inner)) readKeys(VOLUME_KEYS, inner, volume, definition);
     if (volume.external && (volume.driver ?? volume.options ?? volume.labels) !== undefined)
-      reject(inner, thing, 'remove driver, driver_opts and labels: an external volume exists already');
+      reject(inner, definition, 'remove driver, driver_opts and labels: an external volume exists already');
     draft.volumes.set(name, volume);
   }
 });

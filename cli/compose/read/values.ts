@@ -27,10 +27,10 @@ export const within = (scope: Scope, part: string | number): Scope => {
   return { ...scope, key };
 };
 
-/** The scope of a service, network or other thing that the file describes under this name. */
-export const withThing = (scope: Scope, name: string): Scope => {
+/** The scope of a service, network or other definition that the file has under this name. */
+export const withDefinition = (scope: Scope, name: string): Scope => {
   const inner = within(scope, name);
-  scope.report.things.add(inner.key);
+  scope.report.definitions.add(inner.key);
   return inner;
 };
 

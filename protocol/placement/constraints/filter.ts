@@ -1,5 +1,5 @@
 /** The input of placement filters. A filter returns null if the host may take the task, else the reason in one line. */
-import type { Thing } from '../../engine.ts';
+import type { Requirement } from '../../engine.ts';
 import type { HostId } from '../../identity.ts';
 import type { Disk } from '../../load.ts';
 import type { Described } from '../../services/constraints/parse.ts';
@@ -8,7 +8,7 @@ import type { Slot } from '../../slot.ts';
 /** A host by its published records, with the tasks that the present evaluation has already placed on it. */
 export interface Candidate extends Described {
   /** requirements of services that the host lacks, according to its host record */
-  lacks: readonly Thing[];
+  lacks: readonly Requirement[];
   drained: boolean;
   paused: boolean;
   engineUp: boolean;
@@ -72,7 +72,7 @@ export interface Item {
   /** constraint expressions as written, `node.labels.disk==ssd` */
   constraints: readonly string[];
   /** requirements for the host: files, devices, runtimes, platform */
-  things: readonly Thing[];
+  requirements: readonly Requirement[];
   /** an older container of the slot on the same host ends first, so its reservations are free by then */
   endsFormer: boolean;
   /** most tasks of the service on one host; 0: any number */

@@ -13,8 +13,8 @@ import { ownHost } from './own-host.ts';
 import { pause } from './pause.ts';
 import { ports } from './ports.ts';
 import { replicas } from './replicas.ts';
+import { requirements } from './requirements.ts';
 import { room } from './room.ts';
-import { things } from './things.ts';
 import { followers, leader } from './together.ts';
 
 const FILTERS: Filter[] = [
@@ -22,7 +22,7 @@ const FILTERS: Filter[] = [
   data,
   leader,
   expression,
-  things,
+  requirements,
   files,
   availability,
   engine,

@@ -5,7 +5,7 @@ import type { Option } from './option.ts';
 interface OfDevice {
   Path: string;
 }
-const things = (devices: OfDevice[]) => devices.map(({ Path }) => `path:${Path}` as const);
+const requirements = (devices: OfDevice[]) => devices.map(({ Path }) => `path:${Path}` as const);
 
 const rates = (name: string): Option<(OfDevice & { Rate: number })[]> =>
   created<(OfDevice & { Rate: number })[]>(
@@ -13,7 +13,7 @@ const rates = (name: string): Option<(OfDevice & { Rate: number })[]> =>
     list(object({ Path: text(4_096), Rate: integer() })),
     'blkio_config',
     {
-      things,
+      requirements,
     },
   );
 
@@ -26,7 +26,7 @@ export const blkio = [
     'HostConfig.BlkioWeightDevice',
     list(object({ Path: text(4_096), Weight: weight })),
     'blkio_config',
-    { things },
+    { requirements },
   ),
   rates('BlkioDeviceReadBps'),
   rates('BlkioDeviceWriteBps'),

@@ -12,7 +12,7 @@ export const created = <T>(
   place: string,
   check: Check<T>,
   needs: string,
-  more: Pick<Option<T>, 'things'> = {},
+  more: Pick<Option<T>, 'requirements'> = {},
 ): Option<T> => ({
   key: `TaskTemplate.ContainerSpec.Labels.${CREATE_LABEL}.${place}`,
   check,

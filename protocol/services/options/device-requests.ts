@@ -17,7 +17,7 @@ export const deviceRequests = created(
   ),
   'gpus',
   {
-    things: (requests) =>
+    requirements: (requests) =>
       requests.flatMap(({ Driver, Capabilities = [] }) =>
         Capabilities.flat().includes('gpu') ? (`gpu:${Driver}` as const) : [],
       ),

@@ -11,5 +11,5 @@ export const devices = created(
   'HostConfig.Devices',
   list(object({ PathOnHost: text(4_096), PathInContainer: text(4_096), CgroupPermissions: permissions })),
   'devices',
-  { things: (all) => all.map(({ PathOnHost }) => `path:${PathOnHost}` as const) },
+  { requirements: (all) => all.map(({ PathOnHost }) => `path:${PathOnHost}` as const) },
 );

@@ -1,6 +1,6 @@
 /** All options that containers can have. To add one, write its file and a line here. */
 import { namesIn, type ServiceSpec, type TaskTemplate } from '../../contract/spec.ts';
-import type { ContainerOptions, Thing } from '../../engine.ts';
+import type { ContainerOptions, Requirement } from '../../engine.ts';
 import { readStored, ShapeError } from '../../wire/shape.ts';
 import { isObject } from '../parts.ts';
 import { isAbsent } from '../unapplied.ts';
@@ -165,13 +165,13 @@ export function readOptions(spec: unknown, known: Record<string, unknown>): void
 }
 
 /** Returns the requirements that a host must meet to run a task of this specification. */
-export function thingsOf(spec: ServiceSpec): Thing[] {
+export function requirementsOf(spec: ServiceSpec): Requirement[] {
   const whole = stored(spec);
-  const things = OPTIONS.flatMap((option) => {
-    const value = option.things && readOption(option, whole);
-    return value === undefined ? [] : (option.things?.(value) ?? []);
+  const requirements = OPTIONS.flatMap((option) => {
+    const value = option.requirements && readOption(option, whole);
+    return value === undefined ? [] : (option.requirements?.(value) ?? []);
   });
-  return [...new Set(things)];
+  return [...new Set(requirements)];
 }
 
 /** All options of a specification, merged into one part of Docker's create call. */

@@ -1,7 +1,7 @@
 import { cleanPath, isOnServer, isSystemPath, PROPAGATIONS } from '../../contract/folder.ts';
 import { type TaskTemplate, VOLUME_NAME } from '../../contract/spec.ts';
 import { hasTemplate, withSlot } from '../../contract/templates.ts';
-import type { Thing, VolumePlan } from '../../engine.ts';
+import type { Requirement, VolumePlan } from '../../engine.ts';
 import { isVolumeName } from '../../records/volume.ts';
 import {
   type Check,
@@ -213,5 +213,5 @@ export const mounts: Option<Mount[]> = {
     };
   },
   needs: 'volumes',
-  things: (given) => given.flatMap(pathsNeededBy).map((path): Thing => `path:${path}`),
+  requirements: (given) => given.flatMap(pathsNeededBy).map((path): Requirement => `path:${path}`),
 };

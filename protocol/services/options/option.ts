@@ -1,4 +1,4 @@
-import type { ContainerOptions, Thing } from '../../engine.ts';
+import type { ContainerOptions, Requirement } from '../../engine.ts';
 import type { Check } from '../../wire/shape.ts';
 
 /** A key of the specification that shoal passes to the engine. */
@@ -15,5 +15,5 @@ export interface Option<T> {
    */
   needs?: string;
   /** host requirements for this value; a host that does not meet them does not bid */
-  things?(value: T): Thing[];
+  requirements?(value: T): Requirement[];
 }

@@ -2,5 +2,5 @@ import { text } from '../../wire/shape.ts';
 import { created } from './created.ts';
 
 export const runtime = created('HostConfig.Runtime', text(200), 'runtime', {
-  things: (name) => [`runtime:${name}`],
+  requirements: (name) => [`runtime:${name}`],
 });

@@ -1,6 +1,6 @@
 /** Finds the host requirements of services that this host does not meet: paths, GPUs, runtimes and platforms. */
 import { stat } from 'node:fs/promises';
-import type { Thing } from '../../protocol/engine.ts';
+import type { Requirement } from '../../protocol/engine.ts';
 import { settledWithin } from './pace.ts';
 
 /** Facts that only the engine knows. */
@@ -17,18 +17,19 @@ type Look = (path: string) => Promise<boolean>;
  * Returns a function that lists the missing host requirements. Paths are checked one at a time, so a hung file
  * server blocks only one thread of Node's pool. The agent needs the other threads to store rows.
  */
-export function thingFinder(look: Look = isThere) {
+export function requirementChecker(look: Look = isThere) {
   const exists = patient(look);
-  return async (things: readonly Thing[], traits: Traits | null): Promise<Thing[]> => {
-    const missing: Thing[] = [];
-    for (const thing of things) if (!(await isHere(thing, traits, exists))) missing.push(thing);
+  return async (requirements: readonly Requirement[], traits: Traits | null): Promise<Requirement[]> => {
+    const missing: Requirement[] = [];
+    for (const requirement of requirements)
+      if (!(await isHere(requirement, traits, exists))) missing.push(requirement);
     return missing;
   };
 }
 
-async function isHere(thing: Thing, traits: Traits | null, exists: Look): Promise<boolean> {
-  const at = thing.indexOf(':');
-  const [kind, name] = [thing.slice(0, at), thing.slice(at + 1)];
+async function isHere(requirement: Requirement, traits: Traits | null, exists: Look): Promise<boolean> {
+  const at = requirement.indexOf(':');
+  const [kind, name] = [requirement.slice(0, at), requirement.slice(at + 1)];
   if (kind === 'path') return exists(name);
   if (kind === 'gpu') return hasGpu(exists);
   // Without an engine the host takes no tasks. The check runs again once the engine is back.

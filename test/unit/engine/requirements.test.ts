@@ -1,19 +1,19 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { thingFinder } from '../../../agent/engine/things.ts';
-import { thingsOf } from '../../../protocol/services/options/index.ts';
+import { requirementChecker } from '../../../agent/engine/requirements.ts';
+import { requirementsOf } from '../../../protocol/services/options/index.ts';
 import { load, withKeys } from '../compose/load-text.ts';
 
 it('a file server that hangs keeps no other path waiting', async () => {
   const hung = Promise.withResolvers<boolean>();
   const look = vi.fn((path: string) => (path === '/mnt/nas' ? hung.promise : Promise.resolve(false)));
-  const missingOf = thingFinder(look);
+  const missingOf = requirementChecker(look);
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
-  for (const things of [
+  for (const requirements of [
     ['path:/mnt/nas', 'path:/etc/localtime'],
     ['path:/dev/ttyUSB0', 'path:/mnt/nas'],
   ] as const) {
-    const missing = missingOf(things, null);
+    const missing = missingOf(requirements, null);
     await vi.runAllTimersAsync();
     expect(await missing).toEqual(['path:/mnt/nas']);
   }
@@ -39,8 +39,8 @@ it.each([
 ])(
   'a service with %s on %j, which has the files %j, lacks %s',
   async (line, traits, files: string[], lack) => {
-    const things = thingsOf(load(withKeys(line)).services[0]!);
-    const missing = await thingFinder(async (path) => files.includes(path))(things, traits);
+    const requirements = requirementsOf(load(withKeys(line)).services[0]!);
+    const missing = await requirementChecker(async (path) => files.includes(path))(requirements, traits);
     expect(missing).toEqual(lack === undefined ? [] : [lack]);
   },
 );

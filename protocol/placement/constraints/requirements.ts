@@ -1,20 +1,21 @@
-import type { Thing } from '../../engine.ts';
+import type { Requirement } from '../../engine.ts';
 import type { Filter, Item } from './filter.ts';
 
 /** Refuses a host that lacks a file, device, runtime or processor which the task needs. */
-export const things: Filter = {
+export const requirements: Filter = {
   name: 'things',
-  refuse: ({ lacks }, { things: needed }) => {
-    const missing = needed.find((thing) => lacks.includes(thing));
+  refuse: ({ lacks }, { requirements: needed }) => {
+    const missing = needed.find((requirement) => lacks.includes(requirement));
     return missing === undefined ? null : refusalOf(missing);
   },
 };
 
-const refusalOf = (thing: Thing): string => `has no ${inWords(thing).replace(/^(the|an?) /, '')}`;
+const refusalOf = (requirement: Requirement): string =>
+  `has no ${inWords(requirement).replace(/^(the|an?) /, '')}`;
 
-function inWords(thing: Thing): string {
-  const at = thing.indexOf(':');
-  const [kind, name] = [thing.slice(0, at), thing.slice(at + 1)];
+function inWords(requirement: Requirement): string {
+  const at = requirement.indexOf(':');
+  const [kind, name] = [requirement.slice(0, at), requirement.slice(at + 1)];
   if (kind === 'path') return name;
   if (kind === 'gpu') return 'a GPU';
   return kind === 'platform' ? `a processor for ${name}` : `the ${kind} ${name}`;
@@ -25,10 +26,10 @@ function inWords(thing: Thing): string {
  * `isAll`: no host is away that might meet the requirement.
  */
 export function missingEverywhere(
-  { things: needed }: Pick<Item, 'things'>,
+  { requirements: needed }: Pick<Item, 'requirements'>,
   reason: string,
   isAll: boolean,
 ): string | undefined {
-  const missing = needed.find((thing) => reason === refusalOf(thing));
+  const missing = needed.find((requirement) => reason === refusalOf(requirement));
   return missing && `no host ${isAll ? '' : 'that is alive '}has ${inWords(missing)}`;
 }

@@ -1,14 +1,14 @@
-/** Files, devices and other things of hosts: a task goes to a host that has what it needs, and `why` names what the others lack. */
+/** Files, devices and other requirements: a task goes to a host that has what it needs, and `why` names what the others lack. */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { Thing } from '../../../protocol/engine.ts';
+import type { Requirement } from '../../../protocol/engine.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
 import { whyService } from '../../../protocol/queries/why.ts';
 import { running } from '../../../protocol/rehearse/engine.ts';
 import { command, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
-const STICK: Thing = 'path:/dev/ttyUSB0';
+const STICK: Requirement = 'path:/dev/ttyUSB0';
 const reading = (mounts: object[] = [], replicas = 1): ServiceSpec =>
   serviceSpec('web', replicas, {
     TaskTemplate: {
