@@ -8,7 +8,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 const CORES = availableParallelism();
 /** Limits that end a test that hangs. Each is many times what a test takes, so that a busy machine fails none. */
-const PATIENCE = { testTimeout: 300_000, hookTimeout: 300_000, expect: { poll: { timeout: 60_000 } } };
+const TIMEOUTS = { testTimeout: 300_000, hookTimeout: 300_000, expect: { poll: { timeout: 60_000 } } };
 
 /**
  * Files that start first, so that short ones fill the end of a run. Vitest starts the largest files of each project
@@ -24,7 +24,7 @@ class SlowestFirst extends BaseSequencer {
 }
 
 const project = (name: string, include: string[], over: object) => ({
-  test: { name, include, setupFiles: ['test/seed.ts'], ...PATIENCE, ...over },
+  test: { name, include, setupFiles: ['test/seed.ts'], ...TIMEOUTS, ...over },
 });
 
 /** Tests that compute: one file for each core. By default, vitest leaves one core free: half of a small machine. */

@@ -68,9 +68,8 @@ export async function stopOwnContainers({ engine, loop }: Leaving, log: Log): Pr
   loop.read(stopNew);
   const started = Date.now();
   const left = (): number => loop.read(({ local }) => local.containers.size) + awaited.length;
-  const patienceMs = (): number =>
-    loop.read(({ local }) => (local.engineDown === '' ? STOP_ALL_MS : AWAY_MS));
-  while (left() > 0 && Date.now() - started < patienceMs()) {
+  const timeoutMs = (): number => loop.read(({ local }) => (local.engineDown === '' ? STOP_ALL_MS : AWAY_MS));
+  while (left() > 0 && Date.now() - started < timeoutMs()) {
     await sleep(100);
     loop.read(stopNew);
   }

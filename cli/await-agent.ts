@@ -4,12 +4,12 @@ import type { Context } from './context.ts';
 import { CommandError } from './failure.ts';
 
 /** covers the first start after an installation, which compiles the agent */
-const PATIENCE_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 const POLL_MS = 100;
 
 /** Resolves when the agent answers; throws the error of the last try when it does not answer in time. */
 export const awaitAgent = async (context: Context): Promise<void> => {
-  const end = performance.now() + PATIENCE_MS;
+  const end = performance.now() + TIMEOUT_MS;
   let isSaid = !context.io.stderr.isTTY;
   while (true) {
     try {

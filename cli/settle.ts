@@ -11,7 +11,7 @@ import { oneLine, span } from './output.ts';
 import { taskLine } from './task-line.ts';
 
 /** Options of commands that wait. */
-export interface Patience {
+export interface WaitOptions {
   timeout: number;
   detach?: boolean;
 }
@@ -26,7 +26,7 @@ const parseTimeout = (text: string): number => {
   return ms;
 };
 
-export const withPatience = (command: Command): Command =>
+export const withWaitOptions = (command: Command): Command =>
   command
     .addOption(
       new Option('--timeout <duration>', 'longest time to wait')
@@ -98,16 +98,16 @@ const wait = async (context: Context, wanted: Wanted[], timeoutMs: number) => {
 };
 
 /**
- * Waits as long as `patience` says and returns the exit code. With --json it prints the agent's answer to the command
+ * Waits as long as `waitOptions` says and returns the exit code. With --json it prints the agent's answer to the command
  * together with the outcome.
  */
 export const settle = async (
   context: Context,
   wanted: Wanted[],
-  patience: Patience,
+  waitOptions: WaitOptions,
   envelope: Envelope<unknown>,
 ): Promise<number> => {
-  const { standings, isDone, waitedMs } = await wait(context, wanted, patience.timeout);
+  const { standings, isDone, waitedMs } = await wait(context, wanted, waitOptions.timeout);
   const tasks = standings.flatMap(({ troubled }) => troubled);
   if (context.json) sayJson(context, { ...envelope, converged: isDone, tasks });
   else sayEnd(context, standings, isDone, waitedMs);

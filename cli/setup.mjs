@@ -101,8 +101,8 @@ function npmCi() {
   const { npm_execpath: npm = '', npm_node_execpath: node } = process.env;
   const [command, ...args] = node && basename(npm) === 'npm-cli.js' ? [node, npm] : ['npm'];
   // Shorter pauses between tries: with npm's own a user without a network waits for over a minute.
-  const patience = ['--fetch-retry-mintimeout=1000', '--fetch-retry-maxtimeout=5000'];
-  const child = spawn(command, [...args, 'ci', ...patience], {
+  const retryTimeouts = ['--fetch-retry-mintimeout=1000', '--fetch-retry-maxtimeout=5000'];
+  const child = spawn(command, [...args, 'ci', ...retryTimeouts], {
     cwd: ROOT,
     stdio: ['ignore', 'pipe', 'pipe'],
   });

@@ -2,7 +2,7 @@
 import type { LogLine } from '../../protocol/contract/api.ts';
 
 /** Timeout for a log's next line. After that the other logs go on, and this log's lines come out of order. */
-const PATIENCE_MS = 2_000;
+const TIMEOUT_MS = 2_000;
 const LOOK_MS = 250;
 
 interface Reader {
@@ -60,7 +60,7 @@ function firstOf(readers: Reader[]): Reader | null {
   const now = performance.now();
   let first: Reader | null = null;
   for (const reader of readers) {
-    if (reader.awaitedSince !== null && now - reader.awaitedSince < PATIENCE_MS) return null;
+    if (reader.awaitedSince !== null && now - reader.awaitedSince < TIMEOUT_MS) return null;
     if (reader.head && (first === null || isEarlier(reader.head, first.head))) first = reader;
   }
   return first;

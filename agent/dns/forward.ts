@@ -13,7 +13,7 @@ const OUTSTANDING_MAX = 512;
 const OUTSTANDING_PER_ASKER_MAX = 128;
 const DNS_PORT = 53;
 /** Timeout for a fresh answer before a stale answer is served. Resolvers give up after 5 s (RFC 8767 5). */
-const PATIENCE_MS = 1_800;
+const TIMEOUT_MS = 1_800;
 /** Time until a question that no upstream answered is asked again (RFC 9520). */
 const FAILURE_MS = 1_000;
 
@@ -73,10 +73,10 @@ export function createForwarder(
       try {
         const flight = take(key, asked, from);
         if (flight === undefined) return old ?? tellFailure(refusal, REASON.other);
-        const patienceMs = Math.max(0, flight.sinceMs + PATIENCE_MS - nowMs());
+        const timeoutMs = Math.max(0, flight.sinceMs + TIMEOUT_MS - nowMs());
         const found = await (old === undefined
           ? flight.finding
-          : Promise.race([flight.finding, sleep(patienceMs, undefined, { ref: false })]));
+          : Promise.race([flight.finding, sleep(timeoutMs, undefined, { ref: false })]));
         if (old !== undefined && (found === undefined || !isFinal(found))) return old;
         return found ? tell(found, refusal, 0, limit) : tellFailure(refusal, REASON.noReachableAuthority);
       } finally {

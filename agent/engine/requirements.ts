@@ -18,7 +18,7 @@ type Look = (path: string) => Promise<boolean>;
  * server blocks only one thread of Node's pool. The agent needs the other threads to store rows.
  */
 export function requirementChecker(look: Look = isThere) {
-  const exists = patient(look);
+  const exists = withTimeout(look);
   return async (requirements: readonly Requirement[], traits: Traits | null): Promise<Requirement[]> => {
     const missing: Requirement[] = [];
     for (const requirement of requirements)
@@ -38,18 +38,18 @@ async function isHere(requirement: Requirement, traits: Traits | null, exists: L
 }
 
 /** Timeout for checking one path. */
-const PATIENCE_MS = 5_000;
+const TIMEOUT_MS = 5_000;
 
 /**
  * Adds a timeout to path checks. A path that hangs counts as missing, since no task could use it. While that check
  * hangs, all other paths count as present. Otherwise new services would wait for the hung path.
  */
-function patient(look: Look): Look {
+function withTimeout(look: Look): Look {
   let hanging: string | null = null;
   return async (path) => {
     if (hanging !== null) return path !== hanging;
     const found = look(path);
-    if (await settledWithin(found, PATIENCE_MS)) return found;
+    if (await settledWithin(found, TIMEOUT_MS)) return found;
     hanging = path;
     void found.finally(() => {
       hanging = null;

@@ -27,7 +27,7 @@ const LOOK_AGAIN_MS = 30_000;
 /** Shortest pause between checks after changes, since each check starts a Node process. */
 const PAUSE_MS = 10_000;
 /** Longest wait for a check: hosts have five seconds for their whole part in a check of the network. */
-const PATIENCE_MS = 4_000;
+const TIMEOUT_MS = 4_000;
 /** Other hosts to ask. More than one, since one may be about to stop. */
 const NEIGHBOURS = 2;
 
@@ -120,7 +120,7 @@ function watchFirewall(docker: DockerTarget, options: Options): FirewallCheck {
   return {
     known: () => faults,
     look: async () => {
-      await Promise.race([look(), sleep(PATIENCE_MS, undefined, { ref: false })]);
+      await Promise.race([look(), sleep(TIMEOUT_MS, undefined, { ref: false })]);
       return faults;
     },
     // Do not wait for a check that runs: the agent may be stopping, and the check ends by itself.

@@ -3,7 +3,7 @@ import { packFolder } from './tar.ts';
 import { startSum } from './trailer.ts';
 
 /** Timeout for a reader that takes no data, such as a suspended program. After that the paused tasks resume. */
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 export async function expectVolume(engine: Engine, volume: string): Promise<void> {
   const [found] = await engine.volumes([volume], false);
@@ -19,7 +19,7 @@ export async function* packVolume(
   volume: string,
   hold: VolumeHold,
   over: AbortSignal,
-  patienceMs = PATIENCE_MS,
+  timeoutMs = TIMEOUT_MS,
 ): AsyncGenerator<Buffer> {
   const { child, done } = packFolder(await engine.volumeFolder(volume), hold.isLoose);
   const kill = (): void => void child.kill('SIGKILL');
@@ -34,7 +34,7 @@ export async function* packVolume(
         isLate = true;
         void hold.release();
         kill();
-      }, patienceMs);
+      }, timeoutMs);
       try {
         yield bytes;
       } finally {

@@ -10,14 +10,14 @@ import { expectVolume, packVolume } from './pack.ts';
 export async function readVolume(
   engine: Engine,
   volume: string,
-  { commands, patienceMs }: { commands?: Commands | undefined; patienceMs?: number } = {},
+  { commands, timeoutMs }: { commands?: Commands | undefined; timeoutMs?: number } = {},
 ): Promise<ExecSession> {
   await expectVolume(engine, volume);
   const over = new AbortController();
   async function* output(): AsyncIterable<ExecOutput> {
     const hold = commands ? await holdByCommands(engine, commands) : await engine.holdVolume(volume);
     try {
-      for await (const bytes of packVolume(engine, volume, hold, over.signal, patienceMs))
+      for await (const bytes of packVolume(engine, volume, hold, over.signal, timeoutMs))
         yield { stream: 'stdout', bytes };
     } finally {
       await hold.release();

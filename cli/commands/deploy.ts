@@ -9,7 +9,7 @@ import type { Wanted } from '../converge.ts';
 import { showPlan } from '../dry-run.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
 import { oneLine } from '../output.ts';
-import { type Patience, settle, withPatience } from '../settle.ts';
+import { settle, type WaitOptions, withWaitOptions } from '../settle.ts';
 import { table } from '../table.ts';
 import { type CommandModule, collect } from './command.ts';
 
@@ -21,7 +21,7 @@ type Options = {
   dryRun?: boolean;
   /** false: `--no-build` */
   build?: boolean;
-} & Patience;
+} & WaitOptions;
 
 /** Reads the compose files. The parser is imported here, since it would slow down every other command. */
 const load = async ({ io }: Context, stack: string | undefined, { file, envFile, profile }: Options) => {
@@ -115,7 +115,7 @@ export const examples: CommandModule['examples'] = [
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
-  withPatience(command)
+  withWaitOptions(command)
     .argument('[stack]', "name of the stack (default: `name:` in the file, else the folder's name)")
     .option('-f, --file <file>', 'compose file, - for standard input; later files win (repeatable)', collect)
     .option('--profile <name>', 'also deploy services of this profile, * for all (repeatable)', collect)

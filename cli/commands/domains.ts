@@ -7,7 +7,7 @@ import { certificateText, domainTable } from '../domains/table.ts';
 import { untilServed } from '../domains/wait.ts';
 import { CommandError, UsageError } from '../failure.ts';
 import { tree } from '../output.ts';
-import { type Patience, withPatience } from '../settle.ts';
+import { type WaitOptions, withWaitOptions } from '../settle.ts';
 import { readTextFile, TextFileError } from '../text-file.ts';
 import type { CommandModule } from './command.ts';
 
@@ -70,13 +70,13 @@ const cert = async (
   show(context, answer, (stored) => `certificate of ${name}: ${certificateText(stored)}`);
 };
 
-const retry = async (context: Context, name: string, patience: Patience): Promise<number> => {
+const retry = async (context: Context, name: string, waitOptions: WaitOptions): Promise<number> => {
   const answer = await context.call('POST /domains/:name/retry', { params: { name } });
   return untilServed(
     context,
     { answer, text: `the certificate of ${name} is ordered again` },
     [name],
-    patience,
+    waitOptions,
   );
 };
 
@@ -112,9 +112,9 @@ export const define: CommandModule['define'] = (command, act) => {
       (name: string, chain: string | undefined, key: string | undefined, { rm = false }: { rm?: boolean }) =>
         act((context) => cert(context, cleanName(name), [chain, key], rm)),
     );
-  withPatience(command.command('retry').description('end the pause after a failed order'))
+  withWaitOptions(command.command('retry').description('end the pause after a failed order'))
     .argument('<domain>', 'the domain whose order has failed')
-    .action((name: string, patience: Patience) =>
-      act((context) => retry(context, cleanName(name), patience)),
+    .action((name: string, waitOptions: WaitOptions) =>
+      act((context) => retry(context, cleanName(name), waitOptions)),
     );
 };

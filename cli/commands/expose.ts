@@ -3,10 +3,10 @@ import { isWildcard, type Route, readRoutes, routeText } from '../../protocol/co
 import type { Context } from '../context.ts';
 import { untilServed } from '../domains/wait.ts';
 import { UsageError } from '../failure.ts';
-import { type Patience, withPatience } from '../settle.ts';
+import { type WaitOptions, withWaitOptions } from '../settle.ts';
 import type { CommandModule } from './command.ts';
 
-type Options = { port?: string; path?: string; http?: boolean; www?: boolean } & Patience;
+type Options = { port?: string; path?: string; http?: boolean; www?: boolean } & WaitOptions;
 
 const routesIn = (words: readonly string[]): Route[] => {
   const routes = readRoutes(words.join(' '));
@@ -58,7 +58,7 @@ export const examples: CommandModule['examples'] = [
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
-  withPatience(command)
+  withWaitOptions(command)
     .argument('<service>', 'name or id of the service')
     .argument('<domains...>', "[http://]NAME[:PORT][/PATH], or 'FROM -> TO' for a redirect")
     .option(

@@ -6,7 +6,7 @@ import { moveData, tellStaying } from '../drain-data.ts';
 import { untilEmpty } from '../empty.ts';
 import { EXIT, UsageError } from '../failure.ts';
 import { tree } from '../output.ts';
-import { type Patience, withPatience } from '../settle.ts';
+import { type WaitOptions, withWaitOptions } from '../settle.ts';
 import { type Act, type CommandModule, collect } from './command.ts';
 
 const inspect = async (context: Context, host: string): Promise<void> => {
@@ -16,16 +16,16 @@ const inspect = async (context: Context, host: string): Promise<void> => {
 const drain = async (
   context: Context,
   host: string,
-  { withData = false, ...patience }: Patience & { withData?: boolean },
+  { withData = false, ...waitOptions }: WaitOptions & { withData?: boolean },
 ): Promise<number> => {
   if (withData) await moveData(context, (await context.call('GET /hosts/:host', { params: { host } })).data);
   const body = { availability: 'drain' } as const;
   const answer = await context.call('POST /hosts/:host/availability', { params: { host }, body });
   const text = ({ name }: HostInfo): string => `${name} is drained: its tasks move to other hosts`;
-  if (!context.json || patience.detach) show(context, answer, text);
+  if (!context.json || waitOptions.detach) show(context, answer, text);
   await tellStaying(context, answer.data);
-  if (patience.detach) return EXIT.done;
-  return untilEmpty(context, answer, patience.timeout);
+  if (waitOptions.detach) return EXIT.done;
+  return untilEmpty(context, answer, waitOptions.timeout);
 };
 
 const activate = async (context: Context, host: string): Promise<void> => {
@@ -96,10 +96,10 @@ export const define: CommandModule['define'] = (command, act) => {
   onHost(command, 'inspect', 'show all details of a host, and how other hosts judge it').action(
     (name: string) => act((context) => inspect(context, name)),
   );
-  withPatience(onHost(command, 'drain', 'move the tasks of a host away and give it no new ones'))
+  withWaitOptions(onHost(command, 'drain', 'move the tasks of a host away and give it no new ones'))
     .option('--with-data', 'first move the volumes of its tasks to other hosts')
-    .action((name: string, patience: Patience & { withData?: boolean }) =>
-      act((context) => drain(context, name, patience)),
+    .action((name: string, waitOptions: WaitOptions & { withData?: boolean }) =>
+      act((context) => drain(context, name, waitOptions)),
     );
   onHost(command, 'activate', 'let a drained host take tasks again').action((name: string) =>
     act((context) => activate(context, name)),

@@ -7,7 +7,7 @@ import type { TaskInfo } from '../../protocol/contract/api.ts';
 import { type Context, sayJson, show } from '../context.ts';
 import { orLast } from '../converge.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
-import { type Patience, withPatience } from '../settle.ts';
+import { type WaitOptions, withWaitOptions } from '../settle.ts';
 import { type CommandModule, NAMES } from './command.ts';
 
 const POLL_MS = 250;
@@ -33,7 +33,7 @@ const restart = async (context: Context, task: TaskInfo, timeoutMs: number): Pro
 const restartAll = async (
   context: Context,
   names: readonly string[],
-  patience: Patience,
+  waitOptions: WaitOptions,
 ): Promise<number> => {
   const envelope = await context.call('GET /tasks', { query: { service: names.join() } });
   const running = envelope.data.filter(({ state }) => state === 'running' || state === 'unhealthy');
@@ -41,7 +41,7 @@ const restartAll = async (
     const message = `no task of ${names.join(', ')} runs: \`shoal ps ${names.join(' ')}\` shows their states`;
     throw new CommandError({ code: 'NOT_RUNNING', message });
   }
-  if (patience.detach) {
+  if (waitOptions.detach) {
     const [task] = running;
     if (!task || running.length > 1)
       throw new UsageError(
@@ -56,7 +56,7 @@ const restartAll = async (
   }
   const restarted: TaskInfo[] = [];
   for (const task of running) {
-    const seen = await restart(context, task, patience.timeout);
+    const seen = await restart(context, task, waitOptions.timeout);
     restarted.push(seen);
     if (!context.json) context.say(`restarted ${seen.name} on ${seen.host}`);
   }
@@ -71,7 +71,9 @@ export const examples: CommandModule['examples'] = [
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
-  withPatience(command)
+  withWaitOptions(command)
     .argument('<names...>', NAMES)
-    .action((names: string[], patience: Patience) => act((context) => restartAll(context, names, patience)));
+    .action((names: string[], waitOptions: WaitOptions) =>
+      act((context) => restartAll(context, names, waitOptions)),
+    );
 };

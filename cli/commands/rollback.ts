@@ -1,6 +1,6 @@
 /** `shoal rollback SERVICE`: returns a service to the image and container settings of an earlier version. */
 import { InvalidArgumentError } from 'commander';
-import { type Patience, withPatience } from '../settle.ts';
+import { type WaitOptions, withWaitOptions } from '../settle.ts';
 import type { CommandModule } from './command.ts';
 import { follow } from './update.ts';
 
@@ -16,14 +16,14 @@ export const examples: CommandModule['examples'] = [
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
-  withPatience(command)
+  withWaitOptions(command)
     .argument('<service>', 'name of the service')
     .option(
       '--to <number>',
       'version number from `shoal history` (default: the version before the last change)',
       parseNumber,
     )
-    .action((service: string, options: Patience & { to?: number }) =>
+    .action((service: string, options: WaitOptions & { to?: number }) =>
       act((context) => {
         const { to } = options;
         const body = to === undefined ? {} : { to };

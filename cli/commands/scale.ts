@@ -3,7 +3,7 @@ import type { Envelope, Routes, ServiceInfo } from '../../protocol/contract/api.
 import { type Context, show } from '../context.ts';
 import type { Wanted } from '../converge.ts';
 import { EXIT, UsageError } from '../failure.ts';
-import { type Patience, settle, withPatience } from '../settle.ts';
+import { settle, type WaitOptions, withWaitOptions } from '../settle.ts';
 import type { CommandModule } from './command.ts';
 import { tellResults } from './deploy.ts';
 
@@ -43,15 +43,19 @@ const order = async (context: Context, targets: readonly Target[]): Promise<Enve
   return { ...last!, data };
 };
 
-const scale = async (context: Context, targets: readonly Target[], patience: Patience): Promise<number> => {
+const scale = async (
+  context: Context,
+  targets: readonly Target[],
+  waitOptions: WaitOptions,
+): Promise<number> => {
   const envelope = await order(context, targets);
-  if (!context.json || patience.detach) show(context, envelope, text);
-  if (patience.detach) return EXIT.done;
+  if (!context.json || waitOptions.detach) show(context, envelope, text);
+  if (waitOptions.detach) return EXIT.done;
   const wanted = envelope.data.map(async ({ id, name }): Promise<Wanted> => {
     const { data } = await context.call('GET /services/:service', { params: { service: id } });
     return { result: { id, service: name, result: 'updated', changed: ['Mode'] }, spec: data.spec };
   });
-  return settle(context, await Promise.all(wanted), patience, envelope);
+  return settle(context, await Promise.all(wanted), waitOptions, envelope);
 };
 
 export const examples: CommandModule['examples'] = [
@@ -61,9 +65,9 @@ export const examples: CommandModule['examples'] = [
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
-  withPatience(command)
+  withWaitOptions(command)
     .argument('<targets...>', 'SERVICE=NUMBER')
-    .action((targets: string[], patience: Patience) =>
-      act((context) => scale(context, targets.map(parseTarget), patience)),
+    .action((targets: string[], waitOptions: WaitOptions) =>
+      act((context) => scale(context, targets.map(parseTarget), waitOptions)),
     );
 };

@@ -6,11 +6,11 @@ import { InvalidArgumentError } from 'commander';
 import type { DeployResult, Envelope } from '../../protocol/contract/api.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT, UsageError } from '../failure.ts';
-import { type Patience, settle, withPatience } from '../settle.ts';
+import { settle, type WaitOptions, withWaitOptions } from '../settle.ts';
 import { type CommandModule, collect } from './command.ts';
 import { resultTable, tellResults } from './deploy.ts';
 
-interface Options extends Patience {
+interface Options extends WaitOptions {
   image?: string;
   env?: string[];
   envRm?: string[];
@@ -32,15 +32,15 @@ const parseVariable = (text: string, earlier: string[] | undefined): string[] =>
 export const follow = async (
   context: Context,
   answer: Promise<Envelope<DeployResult>>,
-  patience: Patience,
+  waitOptions: WaitOptions,
 ): Promise<number> => {
   const envelope = await answer;
   const result = envelope.data;
   if (!context.json) tellResults(context, [result]);
-  if (!context.json || patience.detach) show(context, envelope, () => resultTable(context, [result]));
-  if (patience.detach) return EXIT.done;
+  if (!context.json || waitOptions.detach) show(context, envelope, () => resultTable(context, [result]));
+  if (waitOptions.detach) return EXIT.done;
   const { data } = await context.call('GET /services/:service', { params: { service: result.id } });
-  return settle(context, [{ result, spec: data.spec }], patience, envelope);
+  return settle(context, [{ result, spec: data.spec }], waitOptions, envelope);
 };
 
 /** Ids of all services that the names stand for, each once. Undefined if the only name is that of a service. */
@@ -56,7 +56,7 @@ const severalOf = async (context: Context, names: readonly string[]): Promise<st
 };
 
 /** Updates one service after the other. After a failure, lists the services that were already updated. */
-const replaceAll = async (context: Context, services: readonly string[], patience: Patience) => {
+const replaceAll = async (context: Context, services: readonly string[], waitOptions: WaitOptions) => {
   const results: DeployResult[] = [];
   let last: Envelope<DeployResult> | undefined;
   try {
@@ -71,22 +71,22 @@ const replaceAll = async (context: Context, services: readonly string[], patienc
   }
   if (!last) throw new UsageError('no service runs there');
   const envelope = { ...last, data: results };
-  if (!context.json || patience.detach) show(context, envelope, (all) => resultTable(context, all));
-  return patience.detach ? EXIT.done : settleAll(context, results, patience, envelope);
+  if (!context.json || waitOptions.detach) show(context, envelope, (all) => resultTable(context, all));
+  return waitOptions.detach ? EXIT.done : settleAll(context, results, waitOptions, envelope);
 };
 
 /** Waits until all these services run as changed. */
 export const settleAll = async (
   context: Context,
   results: readonly DeployResult[],
-  patience: Patience,
+  waitOptions: WaitOptions,
   envelope: Envelope<unknown>,
 ): Promise<number> => {
   const wanted = results.map(async (result) => {
     const { data } = await context.call('GET /services/:service', { params: { service: result.id } });
     return { result, spec: data.spec };
   });
-  return settle(context, await Promise.all(wanted), patience, envelope);
+  return settle(context, await Promise.all(wanted), waitOptions, envelope);
 };
 
 const update = async (context: Context, names: readonly string[], options: Options): Promise<number> => {
@@ -110,7 +110,7 @@ export const examples: CommandModule['examples'] = [
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
-  withPatience(command)
+  withWaitOptions(command)
     .argument('<names...>', 'name of the service; with --force alone also several names, a STACK or a HOST')
     .option('--image <image>', 'run this image')
     .option('--env <NAME=value>', 'set an environment variable (repeatable)', parseVariable)

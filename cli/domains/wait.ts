@@ -6,7 +6,7 @@ import { type Context, sayJson, show } from '../context.ts';
 import { detachable } from '../detachable.ts';
 import { EXIT } from '../failure.ts';
 import { oneLine } from '../output.ts';
-import type { Patience } from '../settle.ts';
+import type { WaitOptions } from '../settle.ts';
 import { domainTable } from './table.ts';
 
 const LOOK_MS = 500;
@@ -30,12 +30,12 @@ const watch = (context: Context, names: readonly string[], timeoutMs: number): P
     'shoal domains',
   );
 
-/** Prints the answer to a command, waits as long as `patience` says, and returns the exit code. */
+/** Prints the answer to a command, waits as long as `waitOptions` says, and returns the exit code. */
 export async function untilServed(
   context: Context,
   { answer, text }: { answer: Envelope<unknown>; text: string },
   names: readonly string[],
-  { detach, timeout }: Patience,
+  { detach, timeout }: WaitOptions,
 ): Promise<number> {
   if (detach || !context.json) show(context, answer, () => text);
   if (detach) return EXIT.done;

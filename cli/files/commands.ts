@@ -6,7 +6,7 @@ import { settleAll } from '../commands/update.ts';
 import { type Context, show } from '../context.ts';
 import { CommandError, EXIT } from '../failure.ts';
 import { bytes, since } from '../output.ts';
-import { type Patience, withPatience } from '../settle.ts';
+import { type WaitOptions, withWaitOptions } from '../settle.ts';
 import { table } from '../table.ts';
 import { readContent } from './read.ts';
 
@@ -18,7 +18,7 @@ const EMPTY = 'nothing was changed; look whether the command before the pipe has
 const set = async (
   context: Context,
   { kind, name, file }: { kind: Kind; name: string; file: string | undefined },
-  patience: Patience,
+  waitOptions: WaitOptions,
 ): Promise<number> => {
   const content = Buffer.from(await readContent(context, { kind, name, file }));
   if (content.length === 0)
@@ -32,14 +32,14 @@ const set = async (
   if (kind === 'secret' && (file ?? '-') === '-' && /^[^\n]+\n$/.test(content.toString('latin1')))
     context.tell(`note: ${name} ends with a line break, since the input does; \`printf %s\` writes none`);
   const { updated } = envelope.data;
-  const isOver = patience.detach === true || updated.length === 0;
+  const isOver = waitOptions.detach === true || updated.length === 0;
   if (!context.json || isOver)
     show(context, envelope, () =>
       [`${kind} ${name} is stored`, ...(updated.length > 0 ? [resultTable(context, updated)] : [])].join(
         '\n',
       ),
     );
-  return isOver ? EXIT.done : settleAll(context, updated, patience, envelope);
+  return isOver ? EXIT.done : settleAll(context, updated, waitOptions, envelope);
 };
 
 export const listFiles = async (context: Context, kind: StoredFile['kind'], none: string): Promise<void> => {
@@ -72,12 +72,12 @@ export const fileCommands = (kind: Kind): CommandModule => ({
   ],
   define(command, act) {
     command.helpCommand('help [command]', 'show the help of a command');
-    withPatience(command.command('set'))
+    withWaitOptions(command.command('set'))
       .description(`store a ${kind}; services that use it get the new content, one task after the other`)
       .argument('<name>', `name of the ${kind}`)
       .argument('[file]', 'file with the content; - is standard input (default: ask for it)')
-      .action((name: string, file: string | undefined, patience: Patience) =>
-        act((context) => set(context, { kind, name, file }, patience)),
+      .action((name: string, file: string | undefined, waitOptions: WaitOptions) =>
+        act((context) => set(context, { kind, name, file }, waitOptions)),
       );
     command
       .command('ls')

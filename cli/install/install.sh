@@ -68,7 +68,7 @@ load_settings() {
 agent_answer() { "$LINK" version --json 2>/dev/null | grep -o '"agent":{[^}]*}' || true; }
 
 # The same, but asks again while an agent runs. `shoal version` waits only a second, which a busy agent may miss.
-patient_answer() {
+awaited_answer() {
   for _ in $(seq 15); do
     answer=$(agent_answer)
     if [ -n "$answer" ] || [ -z "$(agent_pids)" ]; then break; fi
@@ -77,7 +77,7 @@ patient_answer() {
   printf %s "$answer"
 }
 
-is_member() { case $(patient_answer) in *'"mesh":"'*) true ;; *) false ;; esac; }
+is_member() { case $(awaited_answer) in *'"mesh":"'*) true ;; *) false ;; esac; }
 
 stop_agent() {
   if has_systemd; then
@@ -103,7 +103,7 @@ runs_from() {
 
 # True if the agent of this folder answers. Two packages may have the same label, so its process is checked too.
 is_running() {
-  [ "$(label_in "$(patient_answer)")" = "$(label_of "$1")" ] && { [ -z "$(agent_pids)" ] || runs_from "$OPT/$1"; }
+  [ "$(label_in "$(awaited_answer)")" = "$(label_of "$1")" ] && { [ -z "$(agent_pids)" ] || runs_from "$OPT/$1"; }
 }
 
 start_agent() {
@@ -284,7 +284,7 @@ run_agent() {
     keep_only "$folder"
     say "the agent of $label runs; no container was touched"
   else
-    [ -z "$init$invite" ] || [ -n "$(patient_answer)" ] ||
+    [ -z "$init$invite" ] || [ -n "$(awaited_answer)" ] ||
       fail "neither systemd nor an agent runs on this host: add --start, or run \`shoal agent &\` first"
     say 'this host has no systemd: (re)start the agent with `shoal agent &`, or run this again with --start'
   fi

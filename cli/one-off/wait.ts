@@ -7,7 +7,7 @@ import { oneLine, span } from '../output.ts';
 
 const POLL_MS = 250;
 /** timeout for an agent that restarts, or for a host with free capacity */
-const PATIENCE_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 /** a shorter wait is not reported, since another host may take the command at any moment */
 const TELL_AFTER_MS = 2_000;
 
@@ -45,7 +45,7 @@ const createLook = (context: Context, service: string): (() => Promise<Seen | un
       if (!(error instanceof CommandError)) throw error;
       if (error.code === 'NOT_FOUND') throw failed('the command was removed before it ended');
       const isPassing = error.code === 'TIMED_OUT' || error.code === 'UNREACHABLE';
-      if (!isPassing || performance.now() - answeredAt > PATIENCE_MS) throw error;
+      if (!isPassing || performance.now() - answeredAt > TIMEOUT_MS) throw error;
       return undefined;
     }
   };
@@ -64,7 +64,7 @@ export const awaitEnd = async (context: Context, service: string): Promise<numbe
     openSince = open ? (openSince ?? performance.now()) : undefined;
     const waitedMs = openSince === undefined ? 0 : performance.now() - openSince;
     const why = oneLine(open?.message ?? 'no host takes the command');
-    if (waitedMs >= PATIENCE_MS) throw failed(`the command has not started after ${span(waitedMs)}: ${why}`);
+    if (waitedMs >= TIMEOUT_MS) throw failed(`the command has not started after ${span(waitedMs)}: ${why}`);
     if (waitedMs >= TELL_AFTER_MS && told !== why) {
       context.tell(`shoal: the command waits: ${why}`);
       told = why;

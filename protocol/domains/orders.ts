@@ -73,7 +73,7 @@ export function dueAt(state: State, name: string): Millis {
  * Renews when a third of the certificate's lifetime is left. While hosts are missing, waits until a ninth is
  * left, but no longer: they may be gone for good.
  */
-function renewalAt(state: State, certificate: Certificate, isPatient: boolean): Millis {
+function renewalAt(state: State, certificate: Certificate, areHostsMissing: boolean): Millis {
   const { notBefore, notAfter, at } = certificate;
   const { authority } = settingsOf(state);
   // Browsers refuse certificates of the staging CA, so a switch to staging replaces no certificate before it
@@ -81,11 +81,11 @@ function renewalAt(state: State, certificate: Certificate, isPatient: boolean): 
   if (certificate.authority !== authority) return authority === AUTHORITIES.staging ? notAfter : 0;
   const third = (notAfter - notBefore) / 3;
   // A clock that is far ahead would find each new certificate old at once.
-  return Math.max(notAfter - (isPatient ? third / 3 : third), at + third);
+  return Math.max(notAfter - (areHostsMissing ? third / 3 : third), at + third);
 }
 
-function pauseAfter({ fault, tries, refusals }: Order, isPatient: boolean): Millis {
-  if (fault?.isRefusal) return isPatient ? HOUR : (REFUSAL_PAUSES[refusals - 1] ?? HOUR);
+function pauseAfter({ fault, tries, refusals }: Order, areHostsMissing: boolean): Millis {
+  if (fault?.isRefusal) return areHostsMissing ? HOUR : (REFUSAL_PAUSES[refusals - 1] ?? HOUR);
   return tries === 0 ? 0 : Math.min(HOUR, BREAK_PAUSE * 2 ** (tries - refusals - 1));
 }
 

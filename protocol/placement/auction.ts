@@ -179,8 +179,8 @@ function bidFor(state: State, service: Service, open: SlotView[]): void {
 function leavesToExpected(state: State, service: Service, { slot, expected }: Nomination): boolean {
   const isForming = !isEverybodyHeard(state);
   if (expected === null || (expected === state.self && !isForming)) return false;
-  const patienceMs = isForming || isNew(state, expected) ? state.config.tunables.resumeAloneMs : 0;
-  const until = (state.openSlots.get(slot)?.since ?? 0) + standbyMs(state) + patienceMs;
+  const extraWaitMs = isForming || isNew(state, expected) ? state.config.tunables.resumeAloneMs : 0;
+  const until = (state.openSlots.get(slot)?.since ?? 0) + standbyMs(state) + extraWaitMs;
   if (state.now >= until) return false;
   lookAgainAt(state, service.id, until);
   return true;

@@ -48,9 +48,9 @@ export function passOnVolumes(state: State, service: Service, slot: Slot): void 
 /** After failures this host first tries again itself. Otherwise hosts would pass a volume around that none of them can mount. */
 const startsSoon = ({ local, now }: State, slot: Slot): boolean =>
   [...local.failures.values()].some(
-    (failed) => failed.slot === slot && failed.retryAt > now && failed.retryAt - now < PATIENCE_MS,
+    (failed) => failed.slot === slot && failed.retryAt > now && failed.retryAt - now < SOON_MS,
   );
-const PATIENCE_MS = 10_000;
+const SOON_MS = 10_000;
 
 /**
  * Returns true if a container of this host may still mount the volume. The mounts of a removed service's

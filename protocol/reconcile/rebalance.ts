@@ -31,7 +31,7 @@ import { pull } from './work.ts';
 /** Most tasks that one host offers at a time. */
 const MOST_OFFERS = 8;
 /** The other host has this long to accept an offer, and its healthy container this long to answer this host. */
-const PATIENCE_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 /** Pause after a check that found nothing to offer, or after an offer that was not accepted. */
 const PAUSE_MS = 5_000;
 
@@ -81,14 +81,14 @@ function nextStep(state: State, holder: ClaimEntry, offer: Offer): Step {
   const { holder: present, current } = viewSlot(state, service, holder.row.id);
   if (present !== holder) return 'take back';
   const next = successorOf(state, holder);
-  if (!next) return state.now < offer.at + PATIENCE_MS ? 'wait' : 'take back';
+  if (!next) return state.now < offer.at + TIMEOUT_MS ? 'wait' : 'take back';
   if (!current.includes(next) || next.body.finished) return 'give up';
   if (next.body.run !== RUN.healthy) return next.body.lastFailure || offer.healthy ? 'give up' : 'wait';
   offer.healthy ??= { at: state.now, container: next.body.container };
   if (offer.healthy.container !== next.body.container) return 'give up';
   const provenAt = offer.healthy.at + state.config.tunables.movedTaskMs;
   if (isReached(state, next) && state.now >= provenAt) return 'hand over';
-  return state.now < provenAt + PATIENCE_MS ? 'wait' : 'give up';
+  return state.now < provenAt + TIMEOUT_MS ? 'wait' : 'give up';
 }
 
 function endOffer(state: State, holder: ClaimEntry, to: HostId, step: Step): void {

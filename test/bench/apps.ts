@@ -15,7 +15,7 @@ import { swarm } from './peers/swarm.ts';
 
 const ORDERS = 10_000;
 /** An order that takes longer counts as failed when a host is lost. */
-const PATIENCE_MS = 1_000;
+const TIMEOUT_MS = 1_000;
 /** The shop serves again once no order has failed for so long. */
 const CALM_MS = 5_000;
 /** The host that loses its power. The first host has the data. */
@@ -88,14 +88,14 @@ async function spreadShop(bed: Bed): Promise<void> {
 /** Returns the seconds from a host's power loss until the last order that fails is sent. Orders go to the other hosts. */
 async function servesAfterLoss(bed: Bed): Promise<number | 'never'> {
   const entries = bed.hosts().filter(({ index }) => index !== LOST);
-  const customers = startCustomers(entries, { everyMs: 20, timeoutMs: PATIENCE_MS });
+  const customers = startCustomers(entries, { everyMs: 20, timeoutMs: TIMEOUT_MS });
   try {
     await customers.untilServed();
     const lostAt = performance.now();
     await bed.kill(LOST);
     const lastFailure = () =>
       Math.max(lostAt, customers.orders.findLast(({ failure }) => failure)?.sentAt ?? 0);
-    const isCalm = () => secondsSince(lastFailure()) * 1000 > CALM_MS + PATIENCE_MS;
+    const isCalm = () => secondsSince(lastFailure()) * 1000 > CALM_MS + TIMEOUT_MS;
     return await until('the shop serves', HEAL_MS, isCalm).then(
       () => (lastFailure() - lostAt) / 1000,
       () => 'never' as const,

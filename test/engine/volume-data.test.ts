@@ -76,13 +76,13 @@ describe.skipIf(without)(`a Docker volume that is copied${without ? `: ${without
   it.each([
     ['its caller is gone', 60_000],
     ['nobody reads it', 300],
-  ])('lets its container go on when %s', async (_why, patienceMs) => {
+  ])('lets its container go on when %s', async (_why, timeoutMs) => {
     // More than the pipes hold, so that the copy cannot end unread.
     await expect.poll(async () => (await engine.volumes(['data'], true))[0]?.bytes).toBeGreaterThan(1e6);
-    const session = await readVolume(engine, 'data', { patienceMs });
+    const session = await readVolume(engine, 'data', { timeoutMs });
     const output = session.output[Symbol.asyncIterator]();
     await output.next();
-    if (patienceMs > 1_000) {
+    if (timeoutMs > 1_000) {
       expect((await state()).Paused).toBe(true);
       session.close();
       await output.return?.();
@@ -91,7 +91,7 @@ describe.skipIf(without)(`a Docker volume that is copied${without ? `: ${without
     const readOn = async (): Promise<void> => {
       while (!(await output.next()).done);
     };
-    if (patienceMs < 1_000) await expect(readOn()).rejects.toThrow(/nobody took the data/);
+    if (timeoutMs < 1_000) await expect(readOn()).rejects.toThrow(/nobody took the data/);
   });
 
   it('lets a container go on that a killed agent had paused', async () => {

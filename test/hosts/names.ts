@@ -35,13 +35,13 @@ export async function ask(
   host: Host,
   name: string,
   type: 'A' | 'AAAA' | 'SRV' | 'SOA',
-  patienceMs = ANSWER_MS,
+  timeoutMs = ANSWER_MS,
 ): Promise<Reply | null> {
   const started = performance.now();
   const id = Math.floor(Math.random() * 0xffff);
   const questions = [{ type, name }];
   const query = encode({ type: 'query', id, questions, additionals: [EDNS] });
-  const packet = await exchange(host.address, query, patienceMs);
+  const packet = await exchange(host.address, query, timeoutMs);
   if (!packet) return null;
   const { answers, additionals, rcode } = packet;
   const glue = new Map(additionals.map((one) => [one.name, String(one.data)]));
@@ -56,7 +56,7 @@ export async function ask(
 
 const srvData = z.object({ target: z.string(), port: z.number() });
 
-function exchange(address: string, query: Uint8Array, patienceMs: number): Promise<Decoded | null> {
+function exchange(address: string, query: Uint8Array, timeoutMs: number): Promise<Decoded | null> {
   const socket = connect(53, address, () => socket.write(frame(query)));
   return new Promise((resolve) => {
     const end = (packet: Decoded | null): void => {
@@ -64,7 +64,7 @@ function exchange(address: string, query: Uint8Array, patienceMs: number): Promi
       socket.destroy();
       resolve(packet);
     };
-    const timer = setTimeout(() => end(null), patienceMs);
+    const timer = setTimeout(() => end(null), timeoutMs);
     socket.on('error', () => end(null)).on('close', () => end(null));
     socket.on(
       'data',
@@ -74,12 +74,8 @@ function exchange(address: string, query: Uint8Array, patienceMs: number): Promi
 }
 
 /** Returns the endpoints of a service in one host's DNS (`address:port`, sorted). Null: it does not answer. */
-export async function endpointsAt(
-  host: Host,
-  service: string,
-  patienceMs?: number,
-): Promise<string[] | null> {
-  const reply = await ask(host, `_80._tcp.${service}.shoal.internal`, 'SRV', patienceMs);
+export async function endpointsAt(host: Host, service: string, timeoutMs?: number): Promise<string[] | null> {
+  const reply = await ask(host, `_80._tcp.${service}.shoal.internal`, 'SRV', timeoutMs);
   if (!reply || reply.status === 'SERVFAIL') return null;
   const found = await Promise.all(reply.endpoints.map((endpoint) => addressed(host, endpoint)));
   return found.toSorted();

@@ -29,7 +29,7 @@ services:
       labels: ["shoal.host=shop.test/api, shop.test:50051/shop.Orders"]
 `;
 const NAMES = ['shop.test', 'www.shop.test'];
-const PATIENT = ['--timeout', '3m'];
+const LONG_TIMEOUT = ['--timeout', '3m'];
 
 describe.skipIf(!ready.ok)('a domain', () => {
   const world = useWorld('e2e-proxy', { shop: SHOP }, NAMES);
@@ -106,9 +106,9 @@ describe.skipIf(!ready.ok)('a domain', () => {
       page: 'first\nlast\n',
     });
     onTestFinished(async () => void (await Promise.all([visitors.stop(), slow.stop()])));
-    await shoal('update', 'shop_web', '--env', 'COLOUR=blue', ...PATIENT);
-    await shoal('host', 'drain', 'h3', ...PATIENT);
-    await shoal('scale', 'shop_web=1', ...PATIENT);
+    await shoal('update', 'shop_web', '--env', 'COLOUR=blue', ...LONG_TIMEOUT);
+    await shoal('host', 'drain', 'h3', ...LONG_TIMEOUT);
+    await shoal('scale', 'shop_web=1', ...LONG_TIMEOUT);
     await until('one task is left', HEAL_MS, async () => (await running(world.bed, 'shop_web')).length === 1);
     await until('enough requests', HEAL_MS, () => visitors.seen.asked > 1_000);
     expect([...visitors.seen.failed, ...slow.seen.failed]).toEqual([]);
@@ -126,7 +126,7 @@ describe.skipIf(!ready.ok)('a domain', () => {
     await bed.startAgent(1);
     await untilReady(bed, 'shop.test');
     expect(await socket.echo('still here')).toBe('still here');
-    await shoal('expose', 'shop_api', 'plain.test', '--http', ...PATIENT);
+    await shoal('expose', 'shop_api', 'plain.test', '--http', ...LONG_TIMEOUT);
     expect((await visit(at(1), 'http://plain.test/')).text).toContain('"api.1"');
     expect(await proxyOf(1)).toBe(proxy);
     const { dataDir, logFile } = bed.host(1);
@@ -178,7 +178,7 @@ describe.skipIf(!ready.ok)('a domain', () => {
 
   it('goes on when all other hosts die, and ends the answers that they were giving', async () => {
     const { bed } = world;
-    await shoal('expose', 'shop_api', 'http://plain.test', ...PATIENT);
+    await shoal('expose', 'shop_api', 'http://plain.test', ...LONG_TIMEOUT);
     const stream = await open(at(3), 'http://plain.test/stream', { signal: undefined });
     stream.resume().on('error', () => undefined);
     await Promise.all([bed.kill(1), bed.kill(2)]);

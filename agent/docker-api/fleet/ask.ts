@@ -6,7 +6,7 @@ import { oneLineOf } from '../../error-text.ts';
 import { askEngine } from '../engine.ts';
 import { DockerError, type DockerRequest } from '../handler.ts';
 import { flagOf } from '../input.ts';
-import { type HostEngine, isLate, LATE, noteLate, PATIENCE_MS } from './engines.ts';
+import { type HostEngine, isLate, LATE, noteLate, TIMEOUT_MS } from './engines.ts';
 
 /** Timeouts for an engine that is not skipped as late. Measuring the sizes of containers takes much longer. */
 const ANSWER_MS = 10_000;
@@ -30,7 +30,7 @@ export function askerOf(request: DockerRequest): Ask {
 
   async function whenLate(host: HostEngine, over: AbortSignal): Promise<boolean> {
     const wasLate = isLate(host.id);
-    await Promise.all([anyAnswer.promise, delay(wasLate ? 0 : PATIENCE_MS, over)]);
+    await Promise.all([anyAnswer.promise, delay(wasLate ? 0 : TIMEOUT_MS, over)]);
     if (reached.has(host)) await anyFind.promise;
     const isOwn = host.isAway === undefined;
     if (over.aborted || answered.has(host) || (isOwn && reached.has(host))) return false;

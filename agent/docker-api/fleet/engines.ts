@@ -31,8 +31,8 @@ const AWAY: Partial<Record<HostState, string>> = {
 };
 
 /** Timeout for connecting to a host's engine, and for the engine's answer to a request that goes to several hosts. */
-export const PATIENCE_MS = 1_800;
-export const LATE = `no answer within ${PATIENCE_MS / 1000} s`;
+export const TIMEOUT_MS = 1_800;
+export const LATE = `no answer within ${TIMEOUT_MS / 1000} s`;
 /**
  * One docker command makes several requests. A host that timed out is skipped for this long, so that only the first
  * request waits.
@@ -95,7 +95,7 @@ function remoteEngine(member: Member, id: HostId): HostEngine {
     const away = whyAway(member, id);
     if (away || isLate(id)) throw unreachable(away ?? LATE);
     const late = new AbortController();
-    const timer = setTimeout(() => late.abort(), PATIENCE_MS);
+    const timer = setTimeout(() => late.abort(), TIMEOUT_MS);
     try {
       const stream = await reach(member, id, AbortSignal.any([signal, late.signal]));
       endWhenAway(member, id, stream);

@@ -16,7 +16,7 @@ import { NOBODY } from './create.ts';
 
 const CALL_MS = 5_000;
 /** A container's start waits at most this long for the rules in the running containers. */
-const PATIENCE_MS = 5_000;
+const TIMEOUT_MS = 5_000;
 /** Most `nsenter` processes at once. One start may need a process for every container of the host. */
 const AT_ONCE = 4;
 /**
@@ -65,7 +65,7 @@ export function hostNames(connection: Connection): LeaveToMesh {
     if (!Hostname || !attach || resolver === undefined) return;
     const name = lowerCase(Hostname);
     const rules = rulesFor(name, resolver);
-    if (rules !== undefined) await settledWithin(leadAll(name, attach.network, rules), PATIENCE_MS);
+    if (rules !== undefined) await settledWithin(leadAll(name, attach.network, rules), TIMEOUT_MS);
   };
 }
 

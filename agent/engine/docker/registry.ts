@@ -68,12 +68,12 @@ export function tagReader(
   return async (image) => {
     const registry = registryOf(image);
     const isLocal = await isFromNoRegistry(connection, image, timing.tagMs);
-    const patienceMs = !isResting(registry) ? timing.tagMs : isLocal ? 0 : timing.tagAgainMs;
+    const timeoutMs = !isResting(registry) ? timing.tagMs : isLocal ? 0 : timing.tagAgainMs;
     const since = performance.now();
     const asked = ask(image, registry);
     asked.catch(() => undefined);
     try {
-      return { digest: await Promise.race([asked, late(patienceMs)]) };
+      return { digest: await Promise.race([asked, late(timeoutMs)]) };
     } catch (err) {
       if (!isResting(registry)) note(registry, performance.now() - since, hasAnswered(err));
       return { why: oneLineOf(err), isLocal };

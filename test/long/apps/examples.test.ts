@@ -15,7 +15,7 @@ import { available, setUp } from '../../hosts/setup.ts';
 const ready = available().ok ? await setUp(console.warn, { caddy: 'caddy' }) : available();
 if (!ready.ok) console.warn(`left out: the examples on real hosts, because ${ready.why}`);
 
-const PATIENCE = { timeout: HEAL_MS, interval: 500 };
+const TIMEOUTS = { timeout: HEAL_MS, interval: 500 };
 const BLOG = 'http://blog.example.com';
 
 let bed: Bed;
@@ -31,7 +31,7 @@ async function loseHostWithout(...services: string[]): Promise<void> {
 async function untilBlogShows(title: string): Promise<void> {
   for (const { address } of live(bed))
     await expect
-      .poll(async () => (await visit(address, `${BLOG}/`)).text, PATIENCE)
+      .poll(async () => (await visit(address, `${BLOG}/`)).text, TIMEOUTS)
       .toContain(`<title>${title}`);
 }
 
@@ -67,9 +67,9 @@ async function untilAllAreScraped(): Promise<void> {
     return (await bed.docker(host, 'inspect', '--format', format, id)).stdout.trim();
   });
   const addresses = (await Promise.all(replicas)).toSorted();
-  await expect.poll(() => targets(entry!, 'shop_orders_total'), PATIENCE).toEqual(addresses);
+  await expect.poll(() => targets(entry!, 'shop_orders_total'), TIMEOUTS).toEqual(addresses);
   const agents = () => targets(entry!, `shoal_hosts{state="alive"} == ${live(bed).length}`);
-  await expect.poll(agents, PATIENCE).toEqual(live(bed).map(({ name }) => name));
+  await expect.poll(agents, TIMEOUTS).toEqual(live(bed).map(({ name }) => name));
 }
 
 describe.skipIf(!ready.ok)('the example', () => {
@@ -103,7 +103,7 @@ describe.skipIf(!ready.ok)('the example', () => {
     await copyExample(bed, 'wordpress').deploy();
     const { address } = bed.host(1);
     const redirect = async () => (await visit(address, `${BLOG}/`)).headers.location;
-    await expect.poll(redirect, PATIENCE).toBe(`${BLOG}/wp-admin/install.php`);
+    await expect.poll(redirect, TIMEOUTS).toBe(`${BLOG}/wp-admin/install.php`);
     const { text } = await visit(address, `${BLOG}/wp-admin/install.php?step=2`, {
       headers: { 'content-type': 'application/x-www-form-urlencoded' },
       body: 'weblog_title=Fish&user_name=admin&admin_password=pw&admin_password2=pw&admin_email=admin@example.com',

@@ -42,7 +42,7 @@ afterAll(async () => {
 
 /** An agent under attack on a busy machine takes long. */
 const SOON_MS = 180_000;
-const patient = () => ({ signal: AbortSignal.timeout(SOON_MS) });
+const withTimeout = () => ({ signal: AbortSignal.timeout(SOON_MS) });
 const HELLO = Buffer.from('\u0013/multistream/1.0.0\n\u0007/noise\n', 'latin1');
 
 it.each([
@@ -90,7 +90,7 @@ it('streams before the certificate take little memory', async () => {
       withStranger(async (connection) => {
         for (let j = 0; j < 60; j++) {
           const protocol = [FRAMES_PROTOCOL, CALL_PROTOCOL][j % 2] ?? CALL_PROTOCOL;
-          const stream = await connection.newStream([protocol], patient());
+          const stream = await connection.newStream([protocol], withTimeout());
           for (let k = 0; k < 4; k++) stream.send(piece);
         }
       }),
@@ -104,7 +104,7 @@ it('greetings without end or sense are refused', async () => {
   const watched = await under(bed, async () => {
     for (let i = 0; i < 10; i++) {
       await withStranger(async (connection) => {
-        const stream = await connection.newStream([GREETING_PROTOCOL], patient());
+        const stream = await connection.newStream([GREETING_PROTOCOL], withTimeout());
         const note = mutated(encode({ chain: garbage(2_000), step: 'use' }));
         stream.send(Buffer.concat([Buffer.from([0, 0, note.length >> 8, note.length & 0xff]), note]));
         stream.send(Buffer.from('7fffffff', 'hex'));
