@@ -20,8 +20,8 @@ export interface Claim {
 /** Takes a lock within this network namespace. Agents in containers on the host's network see the lock too. */
 export async function claim(name: string): Promise<Claim> {
   // Every user of this machine can connect, so each connection is closed at once and its errors are ignored.
-  const server = createServer((asker) => {
-    asker.on('error', () => undefined).end(String(process.pid), () => asker.destroy());
+  const server = createServer((client) => {
+    client.on('error', () => undefined).end(String(process.pid), () => client.destroy());
   });
   const isTaken = await new Promise<boolean>((done) => {
     server.on('error', (error) => done('code' in error && error.code === 'EADDRINUSE'));

@@ -19,35 +19,35 @@ export interface Room {
 /** Limits open connections to `most`. Busy connections are never closed, even above the limit. */
 export function keepRoom(server: Server, { most, mostOfOne }: RoomLimits): Room {
   // Each set is in order of arrival.
-  const askers = new Map<string, Set<Socket>>();
+  const clients = new Map<string, Set<Socket>>();
   const occupied = new Map<Socket, number>();
   let total = 0;
 
-  const leave = (asker: string, socket: Socket): void => {
-    const own = askers.get(asker);
+  const leave = (client: string, socket: Socket): void => {
+    const own = clients.get(client);
     if (!own?.delete(socket)) return;
     total -= 1;
-    if (own.size === 0) askers.delete(asker);
+    if (own.size === 0) clients.delete(client);
   };
-  const yieldOne = (asker: string, newcomer: Socket): void => {
-    for (const socket of askers.get(asker) ?? []) {
+  const yieldOne = (client: string, newcomer: Socket): void => {
+    for (const socket of clients.get(client) ?? []) {
       if (occupied.has(socket) && socket !== newcomer) continue;
-      leave(asker, socket);
+      leave(client, socket);
       socket.destroy();
       return;
     }
   };
   server.on('connection', (socket) => {
-    const asker = socket.remoteAddress ?? '';
-    const own = askers.get(asker) ?? new Set();
-    askers.set(asker, own.add(socket));
+    const client = socket.remoteAddress ?? '';
+    const own = clients.get(client) ?? new Set();
+    clients.set(client, own.add(socket));
     total += 1;
     socket.once('close', () => {
-      leave(asker, socket);
+      leave(client, socket);
       occupied.delete(socket);
     });
-    if (own.size > mostOfOne) yieldOne(asker, socket);
-    else if (total > most) yieldOne(largest(askers), socket);
+    if (own.size > mostOfOne) yieldOne(client, socket);
+    else if (total > most) yieldOne(largest(clients), socket);
   });
   return {
     occupy(socket) {
@@ -61,8 +61,8 @@ export function keepRoom(server: Server, { most, mostOfOne }: RoomLimits): Room 
   };
 }
 
-function largest(askers: ReadonlyMap<string, ReadonlySet<Socket>>): string {
+function largest(clients: ReadonlyMap<string, ReadonlySet<Socket>>): string {
   let found = '';
-  for (const [asker, own] of askers) if (own.size > (askers.get(found)?.size ?? 0)) found = asker;
+  for (const [client, own] of clients) if (own.size > (clients.get(found)?.size ?? 0)) found = client;
   return found;
 }

@@ -9,7 +9,7 @@ import { peerOf, reach } from './reach.ts';
 /** The answer of a host, or the reason why there is none. */
 export type Asked<T> = { host: HostId; answer: T } | { host: HostId; reason: string };
 
-export type Asker = Pick<Member, 'loop' | 'mesh' | 'identity'>;
+export type Caller = Pick<Member, 'loop' | 'mesh' | 'identity'>;
 
 export interface Question<T> {
   here(): Promise<T>;
@@ -22,14 +22,14 @@ export const presentHosts = (member: Member): HostId[] =>
 
 /** Resolves after `ms` at the latest. Hosts that have failed are not asked. */
 export const askHosts = <T>(
-  member: Asker,
+  member: Caller,
   hosts: HostId[],
   ms: number,
   question: Question<T>,
 ): Promise<Asked<T>[]> => Promise.all(hosts.map((host) => ask(member, host, ms, question)));
 
 async function ask<T>(
-  member: Asker,
+  member: Caller,
   host: HostId,
   ms: number,
   { here, there }: Question<T>,

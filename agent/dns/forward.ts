@@ -10,7 +10,7 @@ import { createSilences } from './silences.ts';
 
 /** Limits on outstanding queries, in total and for one client, so that no client can block the other clients. */
 const OUTSTANDING_MAX = 512;
-const OUTSTANDING_PER_ASKER_MAX = 128;
+const OUTSTANDING_PER_CLIENT_MAX = 128;
 const DNS_PORT = 53;
 /** Timeout for a fresh answer before a stale answer is served. Resolvers give up after 5 s (RFC 8767 5). */
 const TIMEOUT_MS = 1_800;
@@ -26,7 +26,7 @@ export interface Forwarder {
    */
   forward(
     refusal: Uint8Array,
-    asker: string,
+    client: string,
     limit: number,
     resolvers?: readonly string[],
   ): Promise<Uint8Array>;
@@ -44,7 +44,7 @@ export function createForwarder(
   const cache = createCache(nowMs);
   const flights = new Map<string, Flight>();
   const silences = createSilences(answersAtAll, nowMs);
-  const waiting = createShares(OUTSTANDING_PER_ASKER_MAX);
+  const waiting = createShares(OUTSTANDING_PER_CLIENT_MAX);
 
   function take(key: string, asked: Asked, from: DnsAddress[]): Flight | undefined {
     const known = flights.get(key);
@@ -62,14 +62,14 @@ export function createForwarder(
 
   return {
     available: () => upstreams().length > 0,
-    async forward(refusal, asker, limit, resolvers) {
+    async forward(refusal, client, limit, resolvers) {
       const asked = askedBy(refusal);
       const from = resolvers?.map((address) => ({ address, port: DNS_PORT })) ?? upstreams();
       const key = keyOf(asked, from);
       const kept = cache.find(key);
       const old = kept && tell(kept.finding, refusal, kept.ageSeconds, limit);
       if (old !== undefined && kept?.isFresh) return old;
-      if (!waiting.add(asker)) return old ?? tellFailure(refusal, REASON.other);
+      if (!waiting.add(client)) return old ?? tellFailure(refusal, REASON.other);
       try {
         const flight = take(key, asked, from);
         if (flight === undefined) return old ?? tellFailure(refusal, REASON.other);
@@ -80,7 +80,7 @@ export function createForwarder(
         if (old !== undefined && (found === undefined || !isFinal(found))) return old;
         return found ? tell(found, refusal, 0, limit) : tellFailure(refusal, REASON.noReachableAuthority);
       } finally {
-        waiting.remove(asker);
+        waiting.remove(client);
       }
     },
   };
@@ -107,23 +107,23 @@ function keyOf({ question, flags, dnssecOk }: Asked, from: DnsAddress[]): string
 
 interface Shares {
   /** false when the client has reached its limit */
-  add(asker: string): boolean;
-  remove(asker: string): void;
+  add(client: string): boolean;
+  remove(client: string): void;
 }
 
 function createShares(most: number): Shares {
   const counts = new Map<string, number>();
   return {
-    add(asker) {
-      const count = counts.get(asker) ?? 0;
+    add(client) {
+      const count = counts.get(client) ?? 0;
       if (count >= most) return false;
-      counts.set(asker, count + 1);
+      counts.set(client, count + 1);
       return true;
     },
-    remove(asker) {
-      const count = counts.get(asker) ?? 0;
-      if (count <= 1) counts.delete(asker);
-      else counts.set(asker, count - 1);
+    remove(client) {
+      const count = counts.get(client) ?? 0;
+      if (count <= 1) counts.delete(client);
+      else counts.set(client, count - 1);
     },
   };
 }

@@ -14,7 +14,7 @@ const isLoopback = (address: string): boolean => address.startsWith('127.') || a
 type Send = (reply: Uint8Array) => boolean;
 
 /** Answers one packet. The packet is valid until this returns. */
-export type Respond = (packet: Buffer, transport: Transport, asker: string, send: Send) => void;
+export type Respond = (packet: Buffer, transport: Transport, client: string, send: Send) => void;
 
 /**
  * Makes the responder. `world` forwards to any upstream, `site` only to upstreams that may know private names, and
@@ -28,20 +28,20 @@ export function createResponder(
 ): Respond {
   let out = Buffer.alloc(TCP_BYTES_MAX);
   const admit = createStrangers(() => performance.now());
-  return (packet, transport, asker, send) => {
+  return (packet, transport, client, send) => {
     zone.recursive = world.available();
     // A number below 2^30 is an integer for V8, which is faster.
     const rotation = Math.floor(Math.random() * 2 ** 30);
     const { verdict, length, limit, isOfMesh, resolvers } = answer(
       packet,
       transport,
-      asker,
+      client,
       zone,
       rotation,
       out,
     );
     if (verdict === 'drop') return count('drop');
-    const admission = isOfMesh || transport === 'tcp' ? 'answer' : admit(asker);
+    const admission = isOfMesh || transport === 'tcp' ? 'answer' : admit(client);
     if (admission === 'drop') return count('drop');
     const reply = out.subarray(0, length);
     // The operator has chosen a service's own resolvers, so these may know private names too.
@@ -49,14 +49,14 @@ export function createResponder(
     const isAvailable = resolvers !== undefined || forwarder.available();
     // Refuse instead of saying that the name does not exist: this host's own programs then ask the next server of
     // resolv.conf.
-    if (verdict === 'forwardToSite' && !isAvailable && isLoopback(asker)) setRcode(reply, RCODE.REFUSED);
+    if (verdict === 'forwardToSite' && !isAvailable && isLoopback(client)) setRcode(reply, RCODE.REFUSED);
     if (verdict === 'reply' || !isAvailable) {
       count('reply');
       if (send(admission === 'truncate' ? emptied(reply) : reply)) out = Buffer.alloc(TCP_BYTES_MAX);
       return;
     }
     count('forward');
-    void forwarder.forward(Buffer.from(reply), asker, limit, resolvers).then(send);
+    void forwarder.forward(Buffer.from(reply), client, limit, resolvers).then(send);
   };
 }
 

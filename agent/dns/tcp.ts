@@ -33,8 +33,8 @@ export async function openTcp({ address, port }: DnsAddress, respond: Respond): 
 }
 
 function serve(socket: Socket, respond: Respond): void {
-  const asker = socket.remoteAddress;
-  if (asker === undefined) {
+  const client = socket.remoteAddress;
+  if (client === undefined) {
     socket.destroy();
     return;
   }
@@ -43,7 +43,7 @@ function serve(socket: Socket, respond: Respond): void {
     if (socket.writable) socket.write(frame(reply));
     return false;
   };
-  const take = createDeframer((message) => respond(message, 'tcp', asker, send), {
+  const take = createDeframer((message) => respond(message, 'tcp', client, send), {
     longest: QUESTION_BYTES_MAX,
     isFull,
   });

@@ -12,16 +12,16 @@ import { oneLine, textOf } from '../error-text.ts';
 import { DockerError, type DockerRequest } from './handler.ts';
 
 /** The parts of a request that select the engine and the API version, and that cancel the request. */
-export type Asker = Pick<DockerRequest, 'engine' | 'version' | 'gone'>;
+export type EngineCaller = Pick<DockerRequest, 'engine' | 'version' | 'gone'>;
 
 async function begin(
-  asker: Asker,
+  caller: EngineCaller,
   method: string,
   path: string,
   headers: OutgoingHttpHeaders,
 ): Promise<ClientRequest> {
-  const { socket, version } = await asker.engine(asker.gone);
-  const versioned = `/v1.${Math.min(version, asker.version)}${path}`;
+  const { socket, version } = await caller.engine(caller.gone);
+  const versioned = `/v1.${Math.min(version, caller.version)}${path}`;
   return send({ method, path: versioned, headers, createConnection: () => socket });
 }
 
@@ -52,8 +52,8 @@ async function bodyOf(answer: IncomingMessage): Promise<string> {
 }
 
 /** Opens the answer to `GET path`. Throws the engine's own status and message if the engine refuses. */
-export async function openAnswer(asker: Asker, path: string): Promise<IncomingMessage> {
-  const answer = await answerTo((await begin(asker, 'GET', path, {})).end());
+export async function openAnswer(caller: EngineCaller, path: string): Promise<IncomingMessage> {
+  const answer = await answerTo((await begin(caller, 'GET', path, {})).end());
   const { statusCode = 502, headers } = answer;
   if (statusCode < 300) return answer;
   const words = await bodyOf(answer);
@@ -62,8 +62,8 @@ export async function openAnswer(asker: Asker, path: string): Promise<IncomingMe
 }
 
 /** The parsed answer to `GET path`. It is trusted to have the form that the API describes. */
-export const askEngine = async <T>(asker: Asker, path: string): Promise<T> =>
-  JSON.parse(await bodyOf(await openAnswer(asker, path)));
+export const askEngine = async <T>(caller: EngineCaller, path: string): Promise<T> =>
+  JSON.parse(await bodyOf(await openAnswer(caller, path)));
 
 /** Hop-by-hop headers and the API version: the agent sets these itself, so the engine's values are dropped. */
 const OWN_HEADERS = /^(connection|keep-alive|transfer-encoding|api-version)$/i;

@@ -5,7 +5,7 @@ import { hasProxy } from '../../protocol/membership/proxies.ts';
 import { liveHosts } from '../../protocol/membership/view.ts';
 import { addressTargets } from '../../protocol/queries/addresses.ts';
 import { entryTargets } from '../../protocol/queries/entry.ts';
-import { type Asked, type Asker, askHosts } from '../api/ask-hosts.ts';
+import { type Asked, askHosts, type Caller } from '../api/ask-hosts.ts';
 import { remoteProxy } from '../calls/proxy.ts';
 import type { Connection } from '../engine/docker/connection.ts';
 import { loginsFrom } from '../files/from-core.ts';
@@ -25,7 +25,7 @@ export interface Domains extends HostProxy {
 }
 
 /** `docker`: null if this host has no Docker engine of its own. */
-export function openDomains(member: Asker, docker: Connection | null, dataDir: string, log: Log): Domains {
+export function openDomains(member: Caller, docker: Connection | null, dataDir: string, log: Log): Domains {
   const { loop, identity } = member;
   // Several agents may share one engine.
   const name = `shoal-proxy-${identity.host.slice(0, 8)}`;

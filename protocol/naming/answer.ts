@@ -2,7 +2,7 @@
  * Answers one DNS query with one reply. It has no side effects and a bounded cost, and answers every input; the
  * verdict says whether to send `out`, forward the query or send nothing.
  */
-import { type Asker, askerAt } from './asker.ts';
+import { type Client, clientAt } from './client.ts';
 import { compose, type Outcome } from './compose.ts';
 import { type Found, find } from './lookup.ts';
 import type { Owner } from './owners.ts';
@@ -36,9 +36,9 @@ interface Answer {
   verdict: 'reply' | 'drop' | 'forward' | 'forwardToSite';
   /** bytes of `out` */
   length: number;
-  /** most bytes that the asker accepts */
+  /** most bytes that the client accepts */
   limit: number;
-  /** false: the asker is a stranger, whose UDP address may be forged */
+  /** false: the client is a stranger, whose UDP address may be forged */
   isOfMesh: boolean;
   /** resolvers to ask instead of the usual ones */
   resolvers?: readonly string[] | undefined;
@@ -57,7 +57,7 @@ const MINIMAL_ANY: RecordSet = {
 };
 
 /**
- * Answers the query `packet` from `address`. `rotation` is any number from 0 on; a random one spreads askers over the
+ * Answers the query `packet` from `address`. `rotation` is any number from 0 on; a random one spreads clients over the
  * records. `out` needs 512 bytes, less gives `drop`.
  */
 export function answer(
@@ -69,24 +69,24 @@ export function answer(
   out: Uint8Array,
 ): Answer {
   if (out.length < UDP_BYTES_MIN) return { verdict: 'drop', length: 0, limit: out.length, isOfMesh: false };
-  const asker = askerAt(zone, address);
-  const { isOfMesh, resolvers } = asker;
+  const client = clientAt(zone, address);
+  const { isOfMesh, resolvers } = client;
   const recursive = (zone.recursive || resolvers !== undefined) && isOfMesh;
   const most = isOfMesh || transport === 'tcp' ? out.length : AMPLIFICATION_MAX * packet.length;
   const plain = readPlainQuery(packet);
   if (plain !== undefined) {
     const limit = Math.min(most, limitOf(transport, plain.edns, out));
-    const length = recall(zone.askers, asker, packet, plain, { recursive, rotation, out, limit });
+    const length = recall(zone.clients, client, packet, plain, { recursive, rotation, out, limit });
     if (length > 0) return { verdict: 'reply', length, limit, isOfMesh };
   }
   const query = parseQuery(packet);
   const limit = Math.min(most, limitOf(transport, query?.edns, out));
   if (query === undefined) return { verdict: 'drop', length: 0, limit, isOfMesh };
   const frame = { recursive, rotation, out, limit };
-  const outcome = resolve(query, zone, asker, recursive);
+  const outcome = resolve(query, zone, client, recursive);
   const composed = compose(packet, query, outcome, zone, frame);
   if (outcome.rcode === RCODE.NOERROR && plain?.nameEnd === query.nameEnd)
-    remember(zone.askers, asker, plain, frame, composed);
+    remember(zone.clients, client, plain, frame, composed);
   const verdict = VERDICTS[outcome.forward ?? 'nobody'];
   return { verdict, length: composed.length, limit, isOfMesh, resolvers };
 }
@@ -96,10 +96,10 @@ const limitOf = (transport: Transport, edns: Edns | undefined, out: Uint8Array):
 
 const udpLimit = (wanted: number): number => Math.min(Math.max(wanted, UDP_BYTES_MIN), UDP_BYTES_MAX);
 
-function resolve(query: Query, zone: Zone, asker: Asker, recursive: boolean): Outcome {
+function resolve(query: Query, zone: Zone, client: Client, recursive: boolean): Outcome {
   const fault = faultOf(query);
   if (fault !== undefined) return { rcode: fault, ours: false };
-  const found: Found = isOfRoot(query) ? { kind: 'outside' } : find(zone, query.name, asker);
+  const found: Found = isOfRoot(query) ? { kind: 'outside' } : find(zone, query.name, client);
   // Others' names are not cached here, so without the flag "recursion desired" they are refused.
   const isForwarded = recursive && (query.flags & FLAG.recursionDesired) !== 0;
   switch (found.kind) {
@@ -107,7 +107,7 @@ function resolve(query: Query, zone: Zone, asker: Asker, recursive: boolean): Ou
       return {
         rcode: RCODE.NOERROR,
         ours: found.ours,
-        ...setAt(zone, found.owner, query.type, asker),
+        ...setAt(zone, found.owner, query.type, client),
       };
     case 'empty':
       return { rcode: RCODE.NOERROR, ours: found.ours };
@@ -141,11 +141,11 @@ function faultOf(query: Query): Rcode | undefined {
   return undefined;
 }
 
-function setAt(zone: Zone, owner: Owner, code: number, asker: Asker): { set?: RecordSet; type?: number } {
+function setAt(zone: Zone, owner: Owner, code: number, client: Client): { set?: RecordSet; type?: number } {
   if (code === QTYPE.ANY) {
-    const holdsAny = RECORD_TYPES.some((type) => setFor(zone, owner, type, asker).records.length > 0);
+    const holdsAny = RECORD_TYPES.some((type) => setFor(zone, owner, type, client).records.length > 0);
     return holdsAny ? { set: MINIMAL_ANY, type: HINFO } : {};
   }
   const type = typeOfCode(code);
-  return type === undefined ? {} : { set: setFor(zone, owner, type, asker), type: code };
+  return type === undefined ? {} : { set: setFor(zone, owner, type, client), type: code };
 }

@@ -1,5 +1,5 @@
-/** Writes an outcome as a DNS message: as many records as the asker accepts, with names compressed where that is allowed. */
-import { FROM, RELATION } from './asker.ts';
+/** Writes an outcome as a DNS message: as many records as the client accepts, with names compressed where that is allowed. */
+import { FROM, RELATION } from './client.ts';
 import { RECORDS_MAX, type RecordSet, TTL_SECONDS } from './record.ts';
 import { recordSet } from './sets.ts';
 import { a } from './types/a.ts';
@@ -30,7 +30,7 @@ export interface Outcome {
 
 /** The buffer for a reply, and how to write it. */
 export interface Frame {
-  /** true: names outside the mesh are forwarded for this asker */
+  /** true: names outside the mesh are forwarded for this client */
   recursive: boolean;
   rotation: number;
   out: Uint8Array;

@@ -1,9 +1,9 @@
 /**
- * Finds the address at which an asker reaches a task (rule N2): its container's if the asker can reach that, else its
+ * Finds the address at which a client reaches a task (rule N2): its container's if the client can reach that, else its
  * host's address and port.
  */
 import type { HostId } from '../identity.ts';
-import { FROM, type Standpoint } from './asker.ts';
+import { FROM, type Standpoint } from './client.ts';
 import { givenLeads, isReached, type Lead } from './leads.ts';
 import { DISTANCE, type Distance } from './record.ts';
 import { isMasked, type Zone } from './zone.ts';
@@ -40,7 +40,7 @@ const isOpen = (zone: Zone, task: ZoneTask, from: Standpoint): boolean =>
 const isNextDoor = (zone: Zone, task: ZoneTask, from: Standpoint): boolean =>
   (from === FROM.bridge || from === FROM.host) && task.host === zone.self;
 
-/** True if the asker cannot reach the task: not its container, and no published port. */
+/** True if the client cannot reach the task: not its container, and no published port. */
 const isShut = (zone: Zone, task: ZoneTask, from: Standpoint): boolean =>
   task.flat === true && !isOpen(zone, task, from) && task.ports.every(({ published }) => published === 0);
 

@@ -1,7 +1,7 @@
 /** Shows an operator what the mesh answers for a name, and where the addresses of its service lead. */
 import { parseIpv4 } from '../addresses/subnet.ts';
 import type { DnsAnswer, ServiceAddresses } from '../contract/names.ts';
-import { askerAt } from './asker.ts';
+import { clientAt } from './client.ts';
 import { answeredLeads } from './endpoint.ts';
 import { type Lead, leadOf } from './leads.ts';
 import { type Found, find, serviceAt } from './lookup.ts';
@@ -18,15 +18,15 @@ import type { ZoneService } from './zone-view.ts';
  */
 export function explain(zone: Zone, name: string, type: string, address: string): DnsAnswer {
   if (parseIpv4(name) !== undefined) return explainAddress(zone, name, address);
-  const asker = askerAt(zone, address);
+  const client = clientAt(zone, address);
   const full = absoluteName(zone, lowerCase(name));
-  const found = find(zone, full, asker);
+  const found = find(zone, full, client);
   const answer = { name: full, type: type.toUpperCase(), status: statusOf(found) };
   if (found.kind !== 'owner') return { ...answer, answers: [] };
   const types =
     answer.type === 'ANY' ? RECORD_TYPES : [typeOfName(type)].filter((known) => known !== undefined);
   const answers = types.flatMap((known) =>
-    setFor(zone, found.owner, known, asker).records.map(({ text }) => ({
+    setFor(zone, found.owner, known, client).records.map(({ text }) => ({
       name: full,
       type: known.name,
       ttl: TTL_SECONDS,

@@ -1,5 +1,5 @@
 /**
- * An upstream's reply, without the parts that belong to its asker, so that it can be kept and sent to others. Nothing
+ * An upstream's reply, without the parts that belong to its client, so that it can be kept and sent to others. Nothing
  * here throws; a reply that cannot be read gives undefined.
  */
 import { skipName } from './name.ts';
@@ -96,7 +96,7 @@ export const questionEndOf = (refusal: Uint8Array): number =>
 const hasOpt = (refusal: Uint8Array): boolean => readUint16(refusal, 10) === 1;
 
 /**
- * Makes the reply for an asker from a finding and the `refusal` that `answer` prepared. `ageSeconds` reduces the
+ * Makes the reply for a client from a finding and the `refusal` that `answer` prepared. `ageSeconds` reduces the
  * times to live, to one second at least. A reply over `limit` bytes has no records and is marked as truncated.
  */
 export function tell(finding: Finding, refusal: Uint8Array, ageSeconds: number, limit: number): Uint8Array {
@@ -131,7 +131,7 @@ export const REASON = { other: 0, noReachableAuthority: 22 } as const;
 const EXTENDED_ERROR_OPTION = 15;
 const EXTENDED_ERROR_BYTES = 6;
 
-/** Turns the refusal into SERVFAIL, with the reason for askers that support EDNS. */
+/** Turns the refusal into SERVFAIL, with the reason for clients that support EDNS. */
 export function tellFailure(refusal: Uint8Array, reason: number): Uint8Array {
   const reply = new Uint8Array(refusal.length + (hasOpt(refusal) ? EXTENDED_ERROR_BYTES : 0));
   reply.set(refusal);

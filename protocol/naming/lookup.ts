@@ -3,7 +3,7 @@
 import { blockWith } from '../addresses/range.ts';
 import { isServiceBlock } from '../addresses/service-block.ts';
 import { contains, parseIpv4 } from '../addresses/subnet.ts';
-import { type Asker, FROM, sharesNetwork } from './asker.ts';
+import { type Client, FROM, sharesNetwork } from './client.ts';
 import { lowerCase, relativeTo } from './name.ts';
 import { createOwner, type Owner, type ServiceEntry, type Subject, serviceName, taskName } from './owners.ts';
 import { isLocalhost, isOfSite, isPrivate, reversedAddress } from './special.ts';
@@ -23,15 +23,15 @@ export type Found =
   | { kind: 'site' };
 
 /** Finds a name, given as lower-case text. */
-export function find(zone: Zone, name: string, asker: Asker): Found {
+export function find(zone: Zone, name: string, client: Client): Found {
   const relative = relativeTo(zone.domain, name);
-  if (relative !== undefined) return zone.loaded ? findOurs(zone, relative, asker) : { kind: 'unloaded' };
+  if (relative !== undefined) return zone.loaded ? findOurs(zone, relative, client) : { kind: 'unloaded' };
   if (isLocalhost(name)) return { kind: 'owner', ours: false, owner: createOwner({ kind: 'loopback' }) };
   const address = reversedAddress(name);
-  const known = address === undefined ? undefined : nameOfAddress(zone, address, asker);
+  const known = address === undefined ? undefined : nameOfAddress(zone, address, client);
   if (known !== undefined)
     return { kind: 'owner', ours: false, owner: createOwner({ kind: 'reverse', name: known }) };
-  const short = findShort(zone, name, asker);
+  const short = findShort(zone, name, client);
   if (short !== undefined) return short;
   if (!isPrivate(name)) return { kind: 'outside' };
   if (address !== undefined && !zone.loaded) return { kind: 'unloaded' };
@@ -52,15 +52,15 @@ const MAY_BE_SERVICE = /^[^.]+(?:\.[^.]+)?$/;
  * use no search domains, and neither does musl on Docker's networks. It must not go to other resolvers, since `.shop`
  * is a real domain (rule N8).
  */
-function findShort(zone: Zone, name: string, asker: Asker): Found | undefined {
-  if (asker.from !== FROM.bridge && asker.from !== FROM.flat) return undefined;
+function findShort(zone: Zone, name: string, client: Client): Found | undefined {
+  if (client.from !== FROM.bridge && client.from !== FROM.flat) return undefined;
   // After this SERVFAIL Docker's resolver asks the agent of another host, which may know.
   if (!zone.loaded) return MAY_BE_SERVICE.test(name) ? { kind: 'unloaded' } : undefined;
   // A task that does not run has no name, but its service has one.
   const isHeld = [name, name.replace(PART, '')].some((known) => zone.nodes.get(known)?.owners.length);
   // A stack's name has no records, but names below it exist (RFC 8020).
   const isStack = !name.includes('.') && zone.nodes.has(name);
-  return isHeld || isStack ? { ...findOurs(zone, name, asker), ours: false } : undefined;
+  return isHeld || isStack ? { ...findOurs(zone, name, client), ours: false } : undefined;
 }
 
 /** True for addresses of containers, of services and of this host, which no other resolver knows. */
@@ -70,11 +70,11 @@ function isOwnAddress({ flat, localSubnets }: Zone, text: string): boolean {
   return flat.has(block) || isServiceBlock(block) || localSubnets.some((subnet) => contains(subnet, address));
 }
 
-function findOurs(zone: Zone, relative: string, asker: Asker): Extract<Found, { ours: boolean }> {
+function findOurs(zone: Zone, relative: string, client: Client): Extract<Found, { ours: boolean }> {
   const node = zone.nodes.get(relative);
   if (node === undefined)
-    return { kind: mayBePortOfIdle(zone, relative, asker) ? 'empty' : 'missing', ours: true };
-  const owner = chooseOwner(node, asker);
+    return { kind: mayBePortOfIdle(zone, relative, client) ? 'empty' : 'missing', ours: true };
+  const owner = chooseOwner(node, client);
   return owner === undefined ? { kind: 'empty', ours: true } : { kind: 'owner', ours: true, owner };
 }
 
@@ -82,23 +82,23 @@ function findOurs(zone: Zone, relative: string, asker: Asker): Extract<Found, { 
  * True for a port's name of a service without tasks. Such a service shows no ports, so any of them may exist, without
  * records.
  */
-function mayBePortOfIdle(zone: Zone, relative: string, asker: Asker): boolean {
+function mayBePortOfIdle(zone: Zone, relative: string, client: Client): boolean {
   const service = /^(?:_[^.]+\.)?_(?:tcp|udp)\.(.+)$/.exec(relative)?.[1];
   const node = service === undefined ? undefined : zone.nodes.get(service);
-  const subject = node === undefined ? undefined : chooseOwner(node, asker)?.subject;
+  const subject = node === undefined ? undefined : chooseOwner(node, client)?.subject;
   return subject?.kind === 'service' && subject.entry.service.tasks.length === 0;
 }
 
 /**
  * Chooses the owner of a name that several services claim: the best rank, then the older id (rule R3). A bare name
- * that only other stacks hold, and several of them, has no owner (rule N6); stacks on a network of the asker come
+ * that only other stacks hold, and several of them, has no owner (rule N6); stacks on a network of the client come
  * first.
  */
-function chooseOwner(node: ZoneNode, asker: Asker): Owner | undefined {
+function chooseOwner(node: ZoneNode, client: Client): Owner | undefined {
   if (node.owners.length <= 1) return node.owners[0];
   const ranks = node.owners.map(({ subject }) => {
-    const isApart = 'entry' in subject && !sharesNetwork(asker, subject.entry);
-    return rankOf(subject, asker.stack) + (isApart ? RANK.apart : 0);
+    const isApart = 'entry' in subject && !sharesNetwork(client, subject.entry);
+    return rankOf(subject, client.stack) + (isApart ? RANK.apart : 0);
   });
   const best = Math.min(...ranks);
   const rivals = node.owners.filter((_, i) => ranks[i] === best);
@@ -113,23 +113,23 @@ const stackOf = (subject: Subject) => ('entry' in subject ? subject.entry.servic
 const RANK = { qualified: 0, ownBare: 1, full: 2, foreignBare: 3, ofTask: 4, apart: 8, ofZone: 16 } as const;
 const isForeignBare = (rank: number): boolean => rank % RANK.ofTask === RANK.foreignBare;
 
-/** Ranks an owner; lower is better. A service comes before a task of the same name, and the asker's own stack before others. */
-function rankOf(subject: Subject, askerStack: string | undefined): number {
+/** Ranks an owner; lower is better. A service comes before a task of the same name, and the client's own stack before others. */
+function rankOf(subject: Subject, clientStack: string | undefined): number {
   if (!('entry' in subject)) return RANK.ofZone;
   const ofTask = subject.kind === 'service' ? 0 : RANK.ofTask;
   if (subject.scope !== 'bare') return ofTask + RANK[subject.scope];
-  const own = askerStack !== undefined && stackOf(subject) === askerStack;
+  const own = clientStack !== undefined && stackOf(subject) === clientStack;
   return ofTask + (own ? RANK.ownBare : RANK.foreignBare);
 }
 
-/** Finds the name of an address: a host's for every asker, a container's only for askers that can reach it. */
-function nameOfAddress(zone: Zone, address: string, asker: Asker): string | undefined {
+/** Finds the name of an address: a host's for every client, a container's only for clients that can reach it. */
+function nameOfAddress(zone: Zone, address: string, client: Client): string | undefined {
   const host = [...zone.hosts.values()].find((known) => known.alive && known.address === address);
   if (host !== undefined) return `${lowerCase(host.name)}.hosts`;
-  if (asker.from === FROM.outside) return undefined;
+  if (client.from === FROM.outside) return undefined;
   const task = zone.localTasks.get(address)?.findLast(({ isNamed }) => isNamed);
   const entry = task?.entry ?? serviceAt(zone, address);
-  if (!entry || !sharesNetwork(asker, entry)) return undefined;
+  if (!entry || !sharesNetwork(client, entry)) return undefined;
   return task ? taskName(entry.service, task.slot) : serviceName(entry.service);
 }
 

@@ -1,5 +1,5 @@
 /** Lists the names of a service, and what each of them stands for. */
-import { RELATION, type Relation } from './asker.ts';
+import { RELATION, type Relation } from './client.ts';
 import { lowerCase } from './name.ts';
 import type { RecordSet } from './record.ts';
 import type { ZoneHost, ZonePort, ZoneService, ZoneTask } from './zone-view.ts';
@@ -89,12 +89,12 @@ export const portLabels = (port: ZonePort): string[] =>
 /** Lists every name that the service owns, relative to the domain, with its meaning. */
 export function ownedNames(entry: ServiceEntry): Map<string, ServiceSubject> {
   const owned = new Map<string, ServiceSubject>();
-  const { tasks, starting = [], askers = [] } = entry.service;
+  const { tasks, starting = [], clients = [] } = entry.service;
   for (const [base, scope] of baseNames(entry.service)) {
     owned.set(base, { kind: 'service', entry, scope, isOfTasks: false });
     owned.set(`tasks.${base}`, { kind: 'service', entry, scope, isOfTasks: true });
     for (const task of [...tasks, ...starting]) addTaskNames(owned, task, entry, base, scope);
-    for (const [, slot] of askers) addTaskNames(owned, { slot, ports: [] }, entry, base, scope);
+    for (const [, slot] of clients) addTaskNames(owned, { slot, ports: [] }, entry, base, scope);
   }
   return owned;
 }

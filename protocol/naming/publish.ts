@@ -82,7 +82,7 @@ const NETWORK_MS = 10_000;
 
 /**
  * True once the zone is complete enough for answers: the other hosts were heard, and the overlay network is up.
- * Otherwise askers would believe that missing names do not exist. Both waits have a limit.
+ * Otherwise clients would believe that missing names do not exist. Both waits have a limit.
  */
 function isViewLoaded(state: State): boolean {
   const aliveMs = state.now - state.membership.startedAt;
@@ -123,7 +123,7 @@ function zoneService(state: State, service: Service): ZoneService {
   const { id, name: fullName, stack } = service;
   const aliases = aliasesOf(service);
   const resolvers = (dnsOf(service.spec).Nameservers ?? []).filter((address) => !isLoopback(address));
-  const askers = askersBeside(state, service, own, [...tasks, ...starting]);
+  const clients = clientsBeside(state, service, own, [...tasks, ...starting]);
   return {
     id,
     name: shortName(service),
@@ -134,7 +134,7 @@ function zoneService(state: State, service: Service): ZoneService {
     ...(resolvers.length > 0 && { resolvers }),
     tasks,
     ...(starting.length > 0 && { starting }),
-    ...(askers.length > 0 && { askers }),
+    ...(clients.length > 0 && { clients }),
     ...(addresses && { addresses }),
   };
 }
@@ -173,12 +173,12 @@ const isLeftOver = (state: State, service: Service, { row }: ClaimEntry): boolea
  * Lists addresses of this host's containers that no published task has: containers that run, and those that may start
  * at any moment.
  */
-function askersBeside(
+function clientsBeside(
   state: State,
   service: Service,
   claims: readonly ClaimEntry[],
   tasks: readonly ZoneTask[],
-): NonNullable<ZoneService['askers']> {
+): NonNullable<ZoneService['clients']> {
   const slots = new Map<string | null | undefined, Slot>(startingHere(state, service.id));
   for (const { state: is, claim, address } of state.local.containers.values())
     if (is === 'running' && claim.startsWith(`${service.id}.`)) slots.set(address, splitClaimId(claim).slot);

@@ -6,7 +6,7 @@ export const TTL_SECONDS = 1;
 /** Most records in an answer, since resolvers refuse larger ones. Of a larger set, a random part is sent. */
 export const RECORDS_MAX = 100;
 
-/** Distance of a record from the asker: on its host, in its zone (hosts with the same label `zone`), elsewhere, not running yet. */
+/** Distance of a record from the client: on its host, in its zone (hosts with the same label `zone`), elsewhere, not running yet. */
 export const DISTANCE = { host: 0, zone: 1, elsewhere: 2, absent: 3 } as const;
 export type Distance = (typeof DISTANCE)[keyof typeof DISTANCE];
 
@@ -14,7 +14,7 @@ export interface ZoneRecord {
   parts: readonly Part[];
   /** the data as `dig` prints it; records of a set with the same text are one record */
   text: string;
-  /** distance from the asker: nearer records come first; absent where it does not matter */
+  /** distance from the client: nearer records come first; absent where it does not matter */
   distance?: Distance;
   /** addresses (4 bytes each) of the name that starts `at` bytes into the data, for the additional section */
   glue?: { at: number; addresses: Uint8Array[] };

@@ -1,9 +1,9 @@
 /**
  * The fast path of an answer: reuses whole messages that the complete path (`answer.ts`) wrote since the last change
- * of the zone. Id, flags, letter case and EDNS are the asker's own. Unusual queries take the complete path, so both
+ * of the zone. Id, flags, letter case and EDNS are the client's own. Unusual queries take the complete path, so both
  * give the same bytes.
  */
-import { type Asker, type Askers, forgetAskers } from './asker.ts';
+import { type Client, type Clients, forgetClients } from './client.ts';
 import type { Composed, Frame } from './compose.ts';
 import {
   type Edns,
@@ -69,9 +69,15 @@ export function readPlainQuery(packet: Uint8Array): PlainQuery | undefined {
  * Writes the reply if it is known and fits, and returns its length. Otherwise returns 0, and the content of `out` is
  * undefined.
  */
-export function recall({ kept }: Askers, asker: Asker, packet: Uint8Array, query: PlainQuery, frame: Frame) {
+export function recall(
+  { kept }: Clients,
+  client: Client,
+  packet: Uint8Array,
+  query: PlainQuery,
+  frame: Frame,
+) {
   const { hash, nameEnd, edns } = query;
-  const at = asker.replies.get(hash);
+  const at = client.replies.get(hash);
   if (at === undefined) return 0;
   const messageLength = readUint16(kept, at + 1);
   const length = messageLength + (edns === undefined ? 0 : OPT_BYTES);
@@ -99,22 +105,22 @@ export function recall({ kept }: Askers, asker: Asker, packet: Uint8Array, query
   return length;
 }
 
-/** Keeps a successful reply for all askers like this one. */
+/** Keeps a successful reply for all clients like this one. */
 export function remember(
-  askers: Askers,
-  { replies }: Asker,
+  clients: Clients,
+  { replies }: Client,
   { hash, nameEnd, edns }: PlainQuery,
   { out, rotation }: Frame,
   { length, orders }: Composed,
 ): void {
   if (orders === 0 || orders > ORDERS_MAX) return;
   const messageLength = edns === undefined ? length : length - OPT_BYTES;
-  const at = placeFor(askers, replies.get(hash), orders, messageLength);
-  if (at === undefined) return forgetAskers(askers);
+  const at = placeFor(clients, replies.get(hash), orders, messageLength);
+  if (at === undefined) return forgetClients(clients);
   // Questions with the same hash may share a place, since each message is compared before it is used.
   replies.set(hash, at);
   const start = at + COUNTS_BYTES + (rotation % orders) * messageLength;
-  const message = askers.kept.subarray(start, start + messageLength);
+  const message = clients.kept.subarray(start, start + messageLength);
   message.set(out.subarray(0, messageLength));
   for (let i = HEADER_BYTES; i < nameEnd; i++) message[i] = LOWER[message[i]!]!;
   message[FLAGS_AT]! &= ~RECURSION_DESIRED;
@@ -125,18 +131,18 @@ export function remember(
  * Finds the place for the messages of a question. They lie side by side, since reading scattered memory takes longer
  * than writing the message again. Undefined: there is no room left.
  */
-function placeFor(askers: Askers, known: number | undefined, orders: number, length: number) {
-  const { kept, keptBytes: at } = askers;
+function placeFor(clients: Clients, known: number | undefined, orders: number, length: number) {
+  const { kept, keptBytes: at } = clients;
   if (known !== undefined && kept[known] === orders && readUint16(kept, known + 1) === length) return known;
   const end = at + COUNTS_BYTES + orders * length;
   if (end > KEPT_BYTES_MAX) return undefined;
   if (end > kept.length) {
-    askers.kept = new Uint8Array(Math.min(KEPT_BYTES_MAX, 2 * end));
-    askers.kept.set(kept);
+    clients.kept = new Uint8Array(Math.min(KEPT_BYTES_MAX, 2 * end));
+    clients.kept.set(kept);
   }
-  askers.kept.fill(0, at, end);
-  askers.kept[at] = orders;
-  writeUint16(askers.kept, at + 1, length);
-  askers.keptBytes = end;
+  clients.kept.fill(0, at, end);
+  clients.kept[at] = orders;
+  writeUint16(clients.kept, at + 1, length);
+  clients.keptBytes = end;
   return at;
 }

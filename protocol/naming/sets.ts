@@ -1,13 +1,13 @@
-/** Builds the records that an asker gets at a name, in the order in which they are sent. */
+/** Builds the records that a client gets at a name, in the order in which they are sent. */
 import {
-  type Asker,
+  type Client,
   FROM,
   RELATION,
   type Relation,
   relationTo,
   type Standpoint,
   standpointBefore,
-} from './asker.ts';
+} from './client.ts';
 import { lowerCase } from './name.ts';
 import type { Owner } from './owners.ts';
 import { DISTANCE, type Distance, type RecordSet, type ZoneRecord } from './record.ts';
@@ -15,12 +15,12 @@ import { a, addressRecords } from './types/a.ts';
 import type { RecordType } from './types/record-type.ts';
 import type { Zone } from './zone.ts';
 
-/** Returns the records for one asker. A task gets its own address first for its own names, from its first moment (rule N11). */
-export function setFor(zone: Zone, owner: Owner, type: RecordType, asker: Asker): RecordSet {
+/** Returns the records for one client. A task gets its own address first for its own names, from its first moment (rule N11). */
+export function setFor(zone: Zone, owner: Owner, type: RecordType, client: Client): RecordSet {
   const { subject } = owner;
-  const set = recordSet(zone, owner, type, standpointBefore(asker, subject), relationTo(asker, subject));
+  const set = recordSet(zone, owner, type, standpointBefore(client, subject), relationTo(client, subject));
   if (type !== a || (subject.kind !== 'service' && subject.kind !== 'slot')) return set;
-  const task = asker.tasks.find(({ entry }) => entry === subject.entry);
+  const task = client.tasks.find(({ entry }) => entry === subject.entry);
   if (!task || (subject.kind === 'slot' && subject.slot !== lowerCase(task.slot))) return set;
   const own = addressRecords(task.address);
   const others = ringed(

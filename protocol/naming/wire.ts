@@ -149,7 +149,7 @@ export function setRcode(reply: Uint8Array, rcode: number): void {
   reply[3] = (reply[3]! & 0xf0) | rcode;
 }
 
-/** Returns the reply without records and marked as truncated, so that its asker uses TCP. */
+/** Returns the reply without records and marked as truncated, so that its client uses TCP. */
 export function emptied(reply: Uint8Array): Uint8Array {
   const nameEnd = readUint16(reply, 4) === 1 ? skipName(reply, HEADER_BYTES) : undefined;
   const empty = new Uint8Array(reply.subarray(0, nameEnd === undefined ? HEADER_BYTES : nameEnd + 4));

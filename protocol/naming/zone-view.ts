@@ -9,7 +9,7 @@ export interface ZoneTask {
   host: HostId;
   hostName: string;
   hostAddress: string;
-  /** the container's own address; only for askers on the same host (rule N2), unless it is `flat` */
+  /** the container's own address; only for clients on the same host (rule N2), unless it is `flat` */
   containerAddress?: string;
   /** the address belongs to the overlay network and means the same container everywhere on it */
   flat?: true;
@@ -46,7 +46,7 @@ export interface ZoneService {
   /** tasks that run but are not healthy yet, in slots that have no healthy one (rule N11) */
   starting?: ZoneTask[];
   /** this host's containers that are in neither list, since they start or will end soon; they ask for names too */
-  askers?: [address: string, slot: string][];
+  clients?: [address: string, slot: string][];
   /** absent: the service has no addresses of its own */
   addresses?: ZoneAddresses;
 }

@@ -6,7 +6,7 @@
 import type { Block } from '../addresses/range.ts';
 import { parseSubnet, type Subnet } from '../addresses/subnet.ts';
 import type { HostId } from '../identity.ts';
-import { type Askers, createAskers, forgetAskers } from './asker.ts';
+import { type Clients, createClients, forgetClients } from './client.ts';
 import { encodeName, isName, lowerCase, parentName } from './name.ts';
 import {
   agentName,
@@ -26,7 +26,7 @@ export interface ZoneNode {
   below: number;
 }
 
-/** A container of a service, as an asker or as the owner of a reverse name. */
+/** A container of a service, as a client or as the owner of a reverse name. */
 export interface KnownTask {
   entry: ServiceEntry;
   address: string;
@@ -43,7 +43,7 @@ export interface Zone {
   readonly domainWire: Uint8Array;
   /** the host that answers */
   readonly self: HostId;
-  /** true: names outside the zone are forwarded for askers of the mesh; the server sets it */
+  /** true: names outside the zone are forwarded for clients of the mesh; the server sets it */
   recursive: boolean;
   /** false until the first delta: an empty view must not deny names (rule N7) */
   loaded: boolean;
@@ -60,8 +60,8 @@ export interface Zone {
   hostOwners: [name: string, owner: Owner][];
   /** tasks of this host and of the overlay network by their container's address */
   localTasks: Map<string, KnownTask[]>;
-  /** askers since the last change, with their replies */
-  readonly askers: Askers;
+  /** clients since the last change, with their replies */
+  readonly clients: Clients;
 }
 
 /**
@@ -91,7 +91,7 @@ export function createZone(domain: string, self: HostId, localSubnets: readonly 
     hostAddresses: new Set(),
     hostOwners: [],
     localTasks: new Map(),
-    askers: createAskers(),
+    clients: createClients(),
   };
   setLocalSubnets(zone, localSubnets);
   zone.nodes.set('', { owners: [createOwner({ kind: 'apex' })], below: 1 });
@@ -104,7 +104,7 @@ export function createZone(domain: string, self: HostId, localSubnets: readonly 
 /** Sets the local subnets. IPv6 subnets are ignored, since hosts and containers are known by IPv4 addresses. */
 export function setLocalSubnets(zone: Zone, subnets: readonly string[]): void {
   zone.localSubnets = subnets.map(parseSubnet).filter((subnet) => subnet !== undefined);
-  forgetAskers(zone.askers);
+  forgetClients(zone.clients);
 }
 
 export function applyDelta(zone: Zone, delta: ZoneDelta): void {
@@ -117,7 +117,7 @@ export function applyDelta(zone: Zone, delta: ZoneDelta): void {
   zone.serial = delta.serial % 2 ** 32;
   zone.nodes.get('')!.owners = [createOwner({ kind: 'apex' })];
   zone.loaded = true;
-  forgetAskers(zone.askers);
+  forgetClients(zone.clients);
 }
 
 /** Returns the whole zone as one delta, for a new copy. */
@@ -153,14 +153,14 @@ function setService(zone: Zone, id: string, service: ZoneService | null): void {
 }
 
 function knownTasks({ self }: Zone, entry: ServiceEntry): KnownTask[] {
-  const { tasks, starting = [], askers = [] } = entry.service;
+  const { tasks, starting = [], clients = [] } = entry.service;
   const named = [...tasks, ...starting].flatMap(({ containerAddress: address, slot, host, flat }) =>
     address !== undefined && (host === self || flat)
       ? { entry, address, slot, isHere: host === self, isNamed: true }
       : [],
   );
   return [
-    ...askers.map(([address, slot]) => ({ entry, address, slot, isHere: true, isNamed: false })),
+    ...clients.map(([address, slot]) => ({ entry, address, slot, isHere: true, isNamed: false })),
     ...named,
   ];
 }

@@ -26,7 +26,7 @@ const out = new Uint8Array(65_535);
  * Asks a host's DNS for a name, in a packet as any client sends it. Returns the IPv4 addresses, or null for
  * an error.
  */
-export function addressesOf(zone: Zone, name: string, asker: string): string[] | null {
+export function addressesOf(zone: Zone, name: string, client: string): string[] | null {
   const encoded = encodeName(name) ?? new Uint8Array(1);
   const packet = new Uint8Array(HEADER_BYTES + encoded.length + QUESTION_END_BYTES);
   writeHeader(packet, { id: 1, flags: FLAG.recursionDesired, rcode: RCODE.NOERROR, counts: [1, 0, 0, 0] });
@@ -34,7 +34,7 @@ export function addressesOf(zone: Zone, name: string, asker: string): string[] |
   packet.set(encoded, HEADER_BYTES);
   writeUint16(packet, HEADER_BYTES + encoded.length, A);
   writeUint16(packet, HEADER_BYTES + encoded.length + 2, CLASS_IN);
-  const { verdict } = answer(packet, 'tcp', asker, zone, 0, out);
+  const { verdict } = answer(packet, 'tcp', client, zone, 0, out);
   if (verdict !== 'reply' || (out[3]! & 0x0f) !== RCODE.NOERROR) return null;
   return Array.from({ length: readUint16(out, 6) }, (_, i) => {
     const at = packet.length + i * RECORD.bytes + RECORD.address;

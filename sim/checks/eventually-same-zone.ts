@@ -26,12 +26,12 @@ const byId = ([a]: [string, ZoneService], [b]: [string, ZoneService]): number =>
 const FLAT: readonly string[] = ['networks', 'flat', 'lost', 'addresses', 'agentAddress'];
 
 /**
- * The zone as text. `askers` is left out: these are containers without a name, which only their own host
+ * The zone as text. `clients` is left out: these are containers without a name, which only their own host
  * knows.
  */
 function zoneText(host: Host, isMixed: boolean): string {
   const zone = host.agent?.process.zone;
   const whole = [[...(zone?.services ?? [])].sort(byId), zone?.hosts];
-  const isLocal = (key: string): boolean => key === 'askers' || (isMixed && FLAT.includes(key));
+  const isLocal = (key: string): boolean => key === 'clients' || (isMixed && FLAT.includes(key));
   return JSON.stringify(whole, (key, value) => (isLocal(key) ? undefined : value));
 }

@@ -41,7 +41,7 @@ const whole = { serial: 7, services: [...services, ...more].map((one) => [one.id
 describe.skipIf(digMissing)('checklist (skipped where dig is not installed)', () => {
   let upstream: Upstream;
   let dns: Dns;
-  /** the same zone, in which askers of this machine count as strangers */
+  /** the same zone, in which clients of this machine count as strangers */
   let abroad: Dns;
   const start = async (localSubnets: string[], upstreams: { address: string; port: number }[]) =>
     startDns({
@@ -128,7 +128,7 @@ describe.skipIf(digMissing)('checklist (skipped where dig is not installed)', ()
       },
     ],
     [
-      "6 upper and lower case mean the same, and the reply keeps the asker's",
+      "6 upper and lower case mean the same, and the reply keeps the client's",
       says(
         'wEb.ShOp.sHoAl.InTeRnAl +noall +question +answer',
         /;wEb\.ShOp\.sHoAl\.InTeRnAl/,
@@ -153,7 +153,7 @@ describe.skipIf(digMissing)('checklist (skipped where dig is not installed)', ()
       says(`${WEB} +noedns`, /ADDITIONAL: 0/),
     ],
     [
-      "10 answers over UDP keep to the asker's size",
+      "10 answers over UDP keep to the client's size",
       says(`big.${DOMAIN} +noedns +ignore`, /flags: qr aa tc/, /MSG SIZE {2}rcvd: (49\d|50\d|51[0-2])\n/),
       says(
         `big.${DOMAIN} +bufsize=100 +ignore`,

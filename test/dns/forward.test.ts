@@ -34,7 +34,7 @@ describe('through the server', () => {
   });
   beforeEach(() => upstream.asked.splice(0));
 
-  test('an answer is passed on with the id and letter case of the asker', async () => {
+  test('an answer is passed on with the id and letter case of the client', async () => {
     const reply = await askUdp(port, question('oK.eXample.com', 'A'));
     expect(reply).toMatchObject({
       id: 4711,
@@ -51,7 +51,7 @@ describe('through the server', () => {
     ]);
   });
 
-  test('a truncated answer is fetched over TCP, and askers that cannot take it whole are told so', async () => {
+  test('a truncated answer is fetched over TCP, and clients that cannot take it whole are told so', async () => {
     const small = await askUdp(port, question('long.example.com', 'A'));
     expect(small).toMatchObject({ flag_tc: true, answers: [] });
     expect(upstream.asked).toEqual(['udp long.example.com', 'tcp long.example.com']);
@@ -124,8 +124,8 @@ describe('the forwarder', () => {
   /** Makes what the server passes on: a prepared refusal of the question. */
   const refusal = (name: string, type = 'A', ask: Ask = {}) =>
     send(mesh(), question(name, type, ask), ask).bytes;
-  const told = async (forwarder: Forwarder, name: string, type?: string, ask?: Ask, asker = 'a') =>
-    decode(Buffer.from(await forwarder.forward(refusal(name, type, ask), asker, 512)));
+  const told = async (forwarder: Forwarder, name: string, type?: string, ask?: Ask, client = 'a') =>
+    decode(Buffer.from(await forwarder.forward(refusal(name, type, ask), client, 512)));
 
   test('after a refusing or closed upstream, the next one is asked', async () => {
     const closed = await startUpstream();
@@ -188,7 +188,7 @@ describe('the forwarder', () => {
     expect(second.asked).toHaveLength(1);
   });
 
-  test('one asker cannot use more than its share of questions, and others can still ask', async () => {
+  test('one client cannot use more than its share of questions, and others can still ask', async () => {
     const silent = await startUpstream();
     const good = await upstream();
     let current: Upstream = silent;
@@ -203,7 +203,7 @@ describe('the forwarder', () => {
     expect((await told(forwarder, 'other.example.com')).rcode).toBe('NOERROR');
   });
 
-  test('the same question of many askers, in any letter case, is asked once', async () => {
+  test('the same question of many clients, in any letter case, is asked once', async () => {
     const one = await upstream();
     const forwarder = createForwarder(() => [at(one)]);
     const names = Array.from({ length: 100 }, (_, i) => (i % 2 === 0 ? 'ok.example.com' : 'OK.Example.com'));
@@ -299,9 +299,9 @@ test('private names are asked only of resolvers of the site', async () => {
   });
   const zone = createZone(DOMAIN, 'h1', ['127.0.0.0/8']);
   const respond = createResponder(zone, forwarder('world'), forwarder('site'));
-  const replyTo = (asker: string, name: string) =>
+  const replyTo = (client: string, name: string) =>
     new Promise<Buffer>((replied) =>
-      respond(question(name, 'A'), 'udp', asker, (reply) => {
+      respond(question(name, 'A'), 'udp', client, (reply) => {
         replied(Buffer.from(reply));
         return false;
       }),
@@ -309,7 +309,7 @@ test('private names are asked only of resolvers of the site', async () => {
   for (const name of ['www.example.com', 'db.corp.local']) await replyTo('127.0.0.1', name);
   expect(asked).toEqual(['world www.example.com', 'site db.corp.local']);
   isThere = false;
-  const replies = ['127.0.0.1', '172.17.0.2'].map((asker) => replyTo(asker, 'db.corp.local'));
+  const replies = ['127.0.0.1', '172.17.0.2'].map((client) => replyTo(client, 'db.corp.local'));
   // When refused, the host's own programs ask the next server. Otherwise they would believe that the name does not
   // exist.
   expect((await Promise.all(replies)).map((reply) => decode(reply).rcode)).toEqual(['REFUSED', 'NXDOMAIN']);
@@ -325,7 +325,7 @@ test('a service has resolvers of its own for names outside the mesh, and the nam
   const asked: (readonly string[] | undefined)[] = [];
   const forwarder: Forwarder = {
     available: () => false,
-    forward: async (refusal, _asker, _limit, resolvers) => {
+    forward: async (refusal, _client, _limit, resolvers) => {
       asked.push(resolvers);
       return refusal;
     },
@@ -336,13 +336,13 @@ test('a service has resolvers of its own for names outside the mesh, and the nam
     name: 'web',
     fullName: 'web',
     tasks: [],
-    askers: [['172.17.0.2', '1'] as [string, string]],
+    clients: [['172.17.0.2', '1'] as [string, string]],
   };
   applyDelta(zone, { serial: 1, services: [['s1', { ...web, resolvers: ['192.0.2.53'] }]] });
   const respond = createResponder(zone, forwarder, forwarder);
-  const rcodeOf = (asker: string, name: string) =>
+  const rcodeOf = (client: string, name: string) =>
     new Promise<unknown>((replied) =>
-      respond(question(name, 'A'), 'udp', asker, (reply) => {
+      respond(question(name, 'A'), 'udp', client, (reply) => {
         replied(Reflect.get(decode(Buffer.from(reply)), 'rcode'));
         return false;
       }),

@@ -1,4 +1,4 @@
-/** Askers count as containers of this host by the address that they ask from. */
+/** Clients count as containers of this host by the address that they ask from. */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -53,7 +53,7 @@ test('DNS answers SERVFAIL before the first view, then the view, then each chang
   await expect.poll(() => rcode(port)).toBe('NXDOMAIN');
 });
 
-test("after a change of local subnets, askers get the host's address", async () => {
+test("after a change of local subnets, clients get the host's address", async () => {
   const port = await start();
   load();
   const first = async () => (await askUdp(port, question(`1.web.${DOMAIN}`, 'A'))).answers[0]?.data;

@@ -1,4 +1,4 @@
-/** The UDP socket, with many datagrams by one system call and with one each: every asker gets its own reply. */
+/** The UDP socket, with many datagrams by one system call and with one each: every client gets its own reply. */
 import { createSocket, type Socket } from 'node:dgram';
 import koffi from 'koffi';
 import { afterEach, describe, expect, test, vi } from 'vitest';
@@ -18,7 +18,7 @@ afterEach(() => {
 });
 
 /** Opens a socket that keeps the replies as text. */
-async function asker(): Promise<{ socket: Socket; heard: string[] }> {
+async function client(): Promise<{ socket: Socket; heard: string[] }> {
   // Send at once instead of in a later turn of the loop.
   const socket = createSocket({ type: 'udp4', lookup: (host, _options, found) => found(null, host, 4) });
   open.push(socket);
@@ -62,22 +62,22 @@ describe.each([
     return socket.address().port;
   };
 
-  test('many askers at once get their own answers, at once or later', async () => {
+  test('many clients at once get their own answers, at once or later', async () => {
     const port = await serve((packet, _transport, from, send) => {
       const reply = Buffer.from(`${from} ${packet}`);
       if (packet.at(-1)! % 2 === 0) send(reply);
       else setImmediate(send, reply);
     });
-    const askers = await Promise.all([asker(), asker()]);
-    const expected = askers.map((_, who) => Array.from({ length: 100 }, (_, i) => `${who}-${i}`));
+    const clients = await Promise.all([client(), client()]);
+    const expected = clients.map((_, who) => Array.from({ length: 100 }, (_, i) => `${who}-${i}`));
     // All datagrams wait at the socket before the first is read.
     for (let i = 0; i < 100; i++)
-      askers.forEach(({ socket }, who) => {
+      clients.forEach(({ socket }, who) => {
         socket.send(expected[who]![i]!, port, ADDRESS);
       });
     const sorted = (texts: string[]): string[] => texts.toSorted();
     await expect
-      .poll(() => askers.map(({ heard }) => sorted(heard)))
+      .poll(() => clients.map(({ heard }) => sorted(heard)))
       .toEqual(expected.map((texts) => sorted(texts.map((text) => `${ADDRESS} ${text}`))));
   });
 
@@ -87,7 +87,7 @@ describe.each([
       packet.copy(memory);
       expect(send(memory)).toBe(false);
     });
-    const { socket, heard } = await asker();
+    const { socket, heard } = await client();
     const all = Array.from({ length: 90 }, (_, i) => `${i + 10}`);
     for (const text of all) socket.send(text, port, ADDRESS);
     await expect.poll(() => heard.toSorted()).toEqual(all);
@@ -95,20 +95,20 @@ describe.each([
 
   test('a reply that is too long for the batch is sent all the same', async () => {
     const port = await serve((packet, _transport, _from, send) => send(Buffer.alloc(4_000, packet)));
-    const { socket, heard } = await asker();
+    const { socket, heard } = await client();
     for (const letter of ['a', 'b', 'c']) socket.send(letter, port, ADDRESS);
     await expect.poll(() => heard.toSorted()).toEqual(['a', 'b', 'c'].map((one) => one.repeat(4_000)));
   });
 
   test.skipIf(process.getuid?.() !== 0)(
-    'an asker that cannot be reached does not delay the others',
+    'a client that cannot be reached does not delay the others',
     async () => {
       const taken: string[] = [];
       const port = await serve((packet, _transport, from, send) => {
         taken.push(from);
         send(packet);
       });
-      const { socket, heard } = await asker();
+      const { socket, heard } = await client();
       socket.send('a', port, ADDRESS);
       socket.send('b', port, ADDRESS);
       forge(port, 'x');
@@ -142,7 +142,7 @@ test('while the kernel takes no replies, the first waiting one keeps its memory 
     send = given[3];
   });
   open.push(socket);
-  const { socket: from } = await asker();
+  const { socket: from } = await client();
   from.send('a', socket.address().port, ADDRESS);
   await expect.poll(() => send).toBeDefined();
   const reply = Buffer.from('b');
@@ -160,7 +160,7 @@ test('an answer after the end of its socket is dropped', async () => {
   const socket = await openUdp({ address: ADDRESS, port: 0 }, (...given) => {
     send = given[3];
   });
-  const { socket: from } = await asker();
+  const { socket: from } = await client();
   from.send('a', socket.address().port, ADDRESS);
   await expect.poll(() => send).toBeDefined();
   socket.close();

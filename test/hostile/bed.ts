@@ -1,5 +1,5 @@
 /**
- * Two agents on loopback, one of them under load. The other host, clients of the socket and askers of DNS check that
+ * Two agents on loopback, one of them under load. The other host, clients of the socket and DNS clients check that
  * everybody is served as usual.
  */
 import { readdirSync, readFileSync } from 'node:fs';

@@ -29,7 +29,7 @@ it.each([
   ['never end their question', 2_000, Buffer.from('00ff0007', 'hex')],
   ['begin a question of 64 kB', 2_000, Buffer.concat([Buffer.from('ffff', 'hex'), Buffer.alloc(60_000)])],
   ['send noise', 2_000, garbage(4_000)],
-])('connections of one asker that %s keep nobody from an answer', async (_, count, words) => {
+])('connections of one client that %s keep nobody from an answer', async (_, count, words) => {
   const before = vitalsOf(bed.victim);
   const watched = await under(bed, async () => {
     const all = await crowd(

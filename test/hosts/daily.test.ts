@@ -103,14 +103,14 @@ describe.skipIf(!ready.ok)('a mesh of five hosts', () => {
       const [container] = (await running(bed, 'shop_api')).filter((one) => one.host === index);
       return bed.docker(index, 'exec', container?.id ?? `none on h${index}`, ...argv);
     };
-    const asker = async (): Promise<number> => {
+    const clientHost = async (): Promise<number> => {
       const taken = (await running(bed, 'shop_web')).map((one) => one.host);
       const apis = (await running(bed, 'shop_api')).map((one) => one.host);
       return apis.find((index) => !taken.includes(index)) ?? apis[0] ?? 0;
     };
 
     it('lead from a container to a service on other hosts, by its plain name', async () => {
-      const index = await asker();
+      const index = await clientHost();
       const found = await running(bed, 'shop_web');
       const own = await Promise.all(found.map(async (one) => (await placed(bed, one)).address));
       expect(new Set(own).size).toBe(3);
@@ -158,7 +158,7 @@ describe.skipIf(!ready.ok)('a mesh of five hosts', () => {
     });
 
     it('of others fail when the other resolver is dead, and do not delay ours', async () => {
-      const index = await asker();
+      const index = await clientHost();
       const elsewhere = bed.exec(index, ['dig', '+tries=1', '+time=8', '@169.254.20.10', 'www.example.org']);
       const meanwhile: string[][] = [];
       let over = false;

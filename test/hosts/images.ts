@@ -22,7 +22,7 @@ import { BEDS_DIR } from './state.ts';
  */
 export const BUSYBOX_IMAGE = 'shoal/busybox:test';
 /**
- * Serves /www on $PORT (80) and ends at once on TERM. /cgi-bin/host answers the container's host name, /cgi-bin/asker
+ * Serves /www on $PORT (80) and ends at once on TERM. /cgi-bin/host answers the container's host name, /cgi-bin/client
  * the client's address.
  */
 export const WEB_IMAGE = 'shoal/web:test';
@@ -43,7 +43,7 @@ const FILES: Readonly<Record<string, string>> = {
   '/wait': WAIT,
   '/www/index.html': 'shoal web\n',
   '/www/cgi-bin/host': '#!/bin/sh\nprintf "Content-Type: text/plain\\r\\n\\r\\n"\nhostname\n',
-  '/www/cgi-bin/asker': '#!/bin/sh\nprintf "Content-Type: text/plain\\r\\n\\r\\n"\necho "$REMOTE_ADDR"\n',
+  '/www/cgi-bin/client': '#!/bin/sh\nprintf "Content-Type: text/plain\\r\\n\\r\\n"\necho "$REMOTE_ADDR"\n',
   '/etc/passwd': 'root:x:0:0:root:/:/bin/sh\nnobody:x:65534:65534:nobody:/:/bin/false\n',
   '/etc/group': 'root:x:0:\nnobody:x:65534:\n',
 };

@@ -31,11 +31,11 @@ networks: { time: }
 `;
 
 /** Asks a host's port 80 who the client is, from this machine. `from`: the client's port. Null: no answer. */
-const askerAt = ({ address }: Pick<Host, 'address'>, from?: number): Promise<string | null> =>
+const clientAt = ({ address }: Pick<Host, 'address'>, from?: number): Promise<string | null> =>
   new Promise((resolve) => {
     const options = {
       host: address,
-      path: '/cgi-bin/asker',
+      path: '/cgi-bin/client',
       agent: false,
       timeout: scene.HEAL_MS,
       localPort: from,
@@ -73,7 +73,7 @@ function startAsking(hosts: readonly Host[]) {
   const told = { asked: 0, failed: [] as string[] };
   const ask = async (host: Host): Promise<void> => {
     while (!isOver) {
-      if ((await askerAt(host)) === null) told.failed.push(host.name);
+      if ((await clientAt(host)) === null) told.failed.push(host.name);
       told.asked += 1;
       await pause(20);
     }
@@ -92,7 +92,7 @@ describe.skipIf(!ready.ok)('a port on every host', () => {
   let bed: Bed;
   let client: string;
 
-  const everywhere = (): Promise<(string | null)[]> => Promise.all(bed.hosts().map((host) => askerAt(host)));
+  const everywhere = (): Promise<(string | null)[]> => Promise.all(bed.hosts().map((host) => clientAt(host)));
 
   beforeAll(async () => {
     bed = await scene.mesh('e2e-ports', 3);
@@ -112,7 +112,7 @@ describe.skipIf(!ready.ok)('a port on every host', () => {
     expect(await everywhere()).toEqual(all);
     expect(await Promise.all(bed.hosts().map(datagramAt))).toEqual(all);
     // The same port of the client may come by all hosts at once.
-    expect(await Promise.all(bed.hosts().map((host) => askerAt(host, 41_000)))).toEqual(all);
+    expect(await Promise.all(bed.hosts().map((host) => clientAt(host, 41_000)))).toEqual(all);
   });
 
   it('answers the hosts themselves, by 127.0.0.1 too, and the task itself', async () => {
@@ -172,7 +172,7 @@ describe.skipIf(!ready.ok)('a port on every host', () => {
     await bed.kill(web!.host);
     const others = bed.hosts().filter(({ index }) => index !== web!.host);
     await until('the others answer', scene.HEAL_MS, async () =>
-      (await Promise.all(others.map((host) => askerAt(host)))).every((seen) => seen === client),
+      (await Promise.all(others.map((host) => clientAt(host)))).every((seen) => seen === client),
     );
   });
 });

@@ -23,19 +23,19 @@ export async function placed(bed: Bed, container: Container): Promise<Placed> {
  */
 export async function fetchFrom(bed: Bed, { container }: Placed, address: string): Promise<string | null> {
   const { host, id } = container;
-  return askerIn((await bed.docker(host, 'exec', id, 'sh', '-c', request(address))).stdout);
+  return clientIn((await bed.docker(host, 'exec', id, 'sh', '-c', request(address))).stdout);
 }
 
 /** Asks in the same way from the host itself. */
 export const fetchFromHost = async (bed: Bed, host: number, address: string): Promise<string | null> =>
-  askerIn((await bed.exec(host, ['busybox', 'sh', '-c', request(address)])).stdout);
+  clientIn((await bed.exec(host, ['busybox', 'sh', '-c', request(address)])).stdout);
 
 /** Makes a request with nc, since wget of a static busybox tries to look up names even for addresses. */
 const request = (address: string): string =>
-  `printf 'GET /cgi-bin/asker HTTP/1.0\\r\\n\\r\\n' | busybox nc -w 2 ${address} 80`;
+  `printf 'GET /cgi-bin/client HTTP/1.0\\r\\n\\r\\n' | busybox nc -w 2 ${address} 80`;
 
 /** Reads the client's address from the answer. The server shows IPv4 addresses in their IPv6 form. */
-const askerIn = (answer: string): string | null =>
+const clientIn = (answer: string): string | null =>
   /\r?\n\r?\n(?:\[::ffff:)?([\d.]+)/.exec(answer)?.[1] ?? null;
 
 /** Tries a connection from the machine, which is outside of the mesh, with a route through one host. */

@@ -22,7 +22,7 @@ export type Ask = <T>(host: HostEngine, path: string, form: z.ZodType<T>) => Pro
  * engine is always awaited once it has answered its ping: `docker compose` must not act on a list without the local
  * containers.
  */
-export function askerOf(request: DockerRequest): Ask {
+export function createAsk(request: DockerRequest): Ask {
   const isMeasuring = flagOf(request, 'size');
   const longestMs = isMeasuring ? MEASURE_MS : ANSWER_MS;
   const [reached, answered] = [new Set<HostEngine>(), new Set<HostEngine>()];

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { passToEngine } from '../engine.ts';
 import type { DockerRequest, Reply } from '../handler.ts';
 import { type Filters, filtersOf, flagOf } from '../input.ts';
-import { type Ask, askerOf, warningsOf } from './ask.ts';
+import { type Ask, createAsk, warningsOf } from './ask.ts';
 import { enginesOf, type HostEngine } from './engines.ts';
 import { locate, remember } from './locate.ts';
 
@@ -23,7 +23,7 @@ export async function listContainers(request: DockerRequest): Promise<Reply | un
   const hosts = enginesOf(request);
   const { node, before, since, ...filters } = filtersOf(request);
   const bounds = await boundsOf(request, { before, since });
-  const ask = askerOf(request);
+  const ask = createAsk(request);
   const answers = await Promise.allSettled(hosts.map((host) => listOf(request, ask, host, filters, bounds)));
   const lists = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
   const errors = answers.map((answer) => (answer.status === 'rejected' ? answer.reason : null));
@@ -62,7 +62,7 @@ function boundsOf(request: DockerRequest, filters: Filters): Promise<Bound[]> {
   const boundOf = async (filter: string, wanted: string): Promise<Bound> => {
     const { host, name } = await locate(request, 'containers', wanted);
     const path = `/containers/${encodeURIComponent(name)}/json`;
-    const { Created } = await askerOf(request)(host, path, z.object({ Created: z.string() }));
+    const { Created } = await createAsk(request)(host, path, z.object({ Created: z.string() }));
     return { filter, host, name, seconds: Math.floor(Date.parse(Created) / 1000) };
   };
   return Promise.all(

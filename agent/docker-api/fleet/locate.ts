@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { settledWithin } from '../../engine/pace.ts';
 import { DockerError, type DockerRequest } from '../handler.ts';
-import { askerOf, isNotFound, warningsOf } from './ask.ts';
+import { createAsk, isNotFound, warningsOf } from './ask.ts';
 import { enginesOf, type HostEngine } from './engines.ts';
 
 const NOUNS = { containers: 'container', exec: 'exec instance' };
@@ -63,7 +63,7 @@ async function search(
   const matches = new Map<string, Match>();
   const warnings: string[] = [];
   const isOwn = ({ id }: HostEngine): boolean => id === request.host.member?.identity.host;
-  const ask = askerOf(request);
+  const ask = createAsk(request);
   let isOwnSilent = false;
   const certain = Promise.withResolvers<HostEngine>();
   async function look(host: HostEngine): Promise<void> {

@@ -1,7 +1,7 @@
 /** A: IPv4 addresses of services, single tasks and hosts. */
 
 import { ipv4Bytes, parseIpv4 } from '../../addresses/subnet.ts';
-import { RELATION, type Relation } from '../asker.ts';
+import { RELATION, type Relation } from '../client.ts';
 import { answeredLeads, distanceTo, pickServing } from '../endpoint.ts';
 import { type ServiceSubject, tasksOf } from '../owners.ts';
 import { DISTANCE, type Distance, type ZoneRecord } from '../record.ts';
@@ -17,7 +17,7 @@ export function addressBytes(address: string | undefined): Uint8Array[] {
 export const addressRecords = (address: string | undefined, distance?: Distance): ZoneRecord[] =>
   addressBytes(address).map((bytes) => ({ parts: [bytes], text: bytes.join('.'), distance }));
 
-/** Returns the addresses that outlive containers (rule L3). Undefined: this asker gets those of the containers. */
+/** Returns the addresses that outlive containers (rule L3). Undefined: this client gets those of the containers. */
 function lastingRecords(zone: Zone, subject: ServiceSubject, relation: Relation): ZoneRecord[] | undefined {
   if (relation !== RELATION.translated || subject.kind !== 'service' || subject.isOfTasks) return undefined;
   const leads = answeredLeads(zone, subject.entry.service);

@@ -1,4 +1,4 @@
-/** PTR: the name of a host's address, and of a container's address if the asker can reach it. */
+/** PTR: the name of a host's address, and of a container's address if the client can reach it. */
 import { encodePrefix } from '../name.ts';
 import type { RecordType } from './record-type.ts';
 

@@ -1,4 +1,4 @@
-/** SRV (RFC 2782): port and task, for askers that can use any port. */
+/** SRV (RFC 2782): port and task, for clients that can use any port. */
 import { METRICS_PORT } from '../../contract/names.ts';
 import { type Endpoint, pickServing } from '../endpoint.ts';
 import { encodeName, lowerCase } from '../name.ts';
@@ -32,7 +32,7 @@ const agentRecord = (zone: Zone, { name, alive, agentAddress }: ZoneHost): ZoneR
     ? record(zone, agentName(`${lowerCase(name)}.hosts`), METRICS_PORT, agentAddress)
     : [];
 
-/** Makes the records of a task. The target is the task's own name, whose address suits the asker as the port does. */
+/** Makes the records of a task. The target is the task's own name, whose address suits the client as the port does. */
 function taskRecords(
   zone: Zone,
   subject: Extract<ServiceSubject, { kind: 'port' }>,

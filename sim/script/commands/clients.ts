@@ -41,14 +41,14 @@ export const clientCommands: Record<string, Handler> = {
    * one outside the mesh
    */
   ask: (session, args) => {
-    const asker = args.options.get('from');
+    const client = args.options.get('from');
     const named = args.options.get('on')?.split(',');
     const asked = session.mesh
       ? alive(session.mesh).filter(({ name }) => !named || named.includes(name))
       : [];
     return agreed(
       asked.map((host) => {
-        const from = asker === 'elsewhere' ? STRANGER : asker ? hostAt(session, asker).address : LOCAL;
+        const from = client === 'elsewhere' ? STRANGER : client ? hostAt(session, client).address : LOCAL;
         const name = word(args, 0, 'a name');
         const { status, answers } = explain(zoneOf(host), name, args.options.get('type') ?? 'A', from);
         const data = answers.map((answer) => answer.data).sort();

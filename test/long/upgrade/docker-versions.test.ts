@@ -45,7 +45,7 @@ describe.skipIf(!ready.ok)('an old and a newer Docker in one mesh', () => {
     return Promise.all(found.toSorted((a, b) => a.host - b.host).map((one) => placed(bed, one)));
   };
   /** Lets each container ask each other one, and returns the client addresses that they see. */
-  const askersSeen = async (all: Placed[]): Promise<(string | null)[]> =>
+  const clientsSeen = async (all: Placed[]): Promise<(string | null)[]> =>
     Promise.all(all.flatMap((from) => all.map((to) => fetchFrom(bed, from, to.address))));
   const allSeen = (all: Placed[]): string[] => all.flatMap((from) => all.map(() => from.address));
 
@@ -75,7 +75,7 @@ describe.skipIf(!ready.ok)('an old and a newer Docker in one mesh', () => {
   it('leads from containers of each Docker to those of the other, which see their addresses', async () => {
     const shop = await find('shop');
     expect(shop.map(({ container }) => container.host)).toEqual([OLD, NEWER]);
-    expect(await askersSeen(shop)).toEqual(allSeen(shop));
+    expect(await clientsSeen(shop)).toEqual(allSeen(shop));
   });
 
   it("is closed to other stacks, to the newer Docker's other containers and to outsiders", async () => {
@@ -123,7 +123,7 @@ describe.skipIf(!ready.ok)('an old and a newer Docker in one mesh', () => {
     const took = await scene.timed(() =>
       until('containers of both reach each other', scene.HEAL_MS, async () => {
         const shop = await find('shop');
-        return shop.length === 2 && (await askersSeen(shop)).join() === allSeen(shop).join();
+        return shop.length === 2 && (await clientsSeen(shop)).join() === allSeen(shop).join();
       }),
     );
     scene.measured('newer Docker answers again until its containers are reached', took);

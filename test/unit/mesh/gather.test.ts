@@ -70,7 +70,7 @@ describe('many tasks of one service that start', () => {
 
   it('are known to the DNS of their own host at once', () => {
     const { host } = gathering();
-    expect(zoneOf(host)?.askers?.map(([address]) => address)).toEqual(
+    expect(zoneOf(host)?.clients?.map(([address]) => address)).toEqual(
       expect.arrayContaining(gatheredOn(host).map(({ address }) => address)),
     );
   });

@@ -169,11 +169,11 @@ it('rows from a member that forwards forged ones are ignored for a while, but no
 
 it('expensive questions of repair are answered only a limited number of times', () => {
   const mesh = readyMesh(2);
-  const [asker, asked] = mesh.hosts;
+  const [sender, asked] = mesh.hosts;
   const buckets = new Uint32Array(512).fill(7);
   const before = mesh.net.sent.get('held') ?? 0;
   for (let i = 0; i < 2_000; i++)
-    asked!.agent!.loop.post({ kind: 'message', from: asker!.id, message: { type: 'buckets', buckets } });
+    asked!.agent!.loop.post({ kind: 'message', from: sender!.id, message: { type: 'buckets', buckets } });
   runFor(mesh, 1_000);
   const answers = (mesh.net.sent.get('held') ?? 0) - before;
   expect(answers).toBeGreaterThan(10);

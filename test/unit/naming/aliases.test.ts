@@ -12,6 +12,6 @@ test.each([
   ['my.site', SHOP],
   [`site.shop.${DOMAIN}`, HERE],
   [`tasks.site.${DOMAIN}`, HERE],
-])('%s, asked from %s, has the same addresses as the service', (name, asker) => {
-  expect(brief(zone, name, 'A', { asker })).toBe('NOERROR 10.0.0.2 172.17.0.2');
+])('%s, asked from %s, has the same addresses as the service', (name, client) => {
+  expect(brief(zone, name, 'A', { client })).toBe('NOERROR 10.0.0.2 172.17.0.2');
 });

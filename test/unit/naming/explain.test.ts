@@ -11,9 +11,9 @@ test('`explain` and `answer` agree for every name, type and client', () => {
   expect(names.length).toBeGreaterThan(100);
   for (const name of names)
     for (const type of ['A', 'AAAA', 'SRV', 'TXT', 'NS', 'SOA'])
-      for (const asker of [HERE, SHOP, BLOG, STRANGER]) {
-        const said = explain(zone, name, type, asker);
-        const { rcode, answers } = ask(zone, name, type, { asker, transport: 'tcp' });
+      for (const client of [HERE, SHOP, BLOG, STRANGER]) {
+        const said = explain(zone, name, type, client);
+        const { rcode, answers } = ask(zone, name, type, { client, transport: 'tcp' });
         expect(`${name} ${type}: ${rcode} ${answers.length}`).toBe(
           `${name} ${type}: ${said.status} ${said.answers.length}`,
         );

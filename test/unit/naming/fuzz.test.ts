@@ -43,7 +43,7 @@ const packets = fc.oneof(
   { weight: 9, arbitrary: mutated },
   { weight: 1, arbitrary: fc.uint8Array({ maxLength: 600 }) },
 );
-const askers = fc.oneof(
+const clients = fc.oneof(
   fc.constantFrom(HERE, SHOP, NEIGHBOUR, STRANGER, '::1', `::ffff:${SHOP}`, 'fd00::1'),
   fc.string(),
 );
@@ -54,22 +54,22 @@ test('damaged and random packets get a valid reply or none', () => {
     fc.property(
       packets,
       fc.constantFrom('udp' as const, 'tcp' as const),
-      askers,
+      clients,
       fc.nat(2 ** 32 - 1),
       fc.integer({ min: 500, max: 2_000 }),
-      (packet, transport, asker, rotation, room) => {
+      (packet, transport, client, rotation, room) => {
         const out = new Uint8Array(room + 16).fill(GUARD);
         const { verdict, length, limit } = answer(
           packet,
           transport,
-          asker,
+          client,
           zone,
           rotation,
           out.subarray(0, room),
         );
         expect(length).toBeLessThanOrEqual(limit);
         expect(limit).toBeLessThanOrEqual(room);
-        if (asker === STRANGER && transport === 'udp') expect(length).toBeLessThanOrEqual(4 * packet.length);
+        if (client === STRANGER && transport === 'udp') expect(length).toBeLessThanOrEqual(4 * packet.length);
         expect(out.subarray(room).every((byte) => byte === GUARD)).toBe(true);
         expect(verdict === 'drop').toBe(length === 0);
         if (length === 0) return;

@@ -5,7 +5,7 @@ import { applyDelta, createZone, type Zone } from '../../../protocol/naming/zone
 import type { ZoneHost, ZoneService, ZoneTask } from '../../../protocol/naming/zone-view.ts';
 
 export const DOMAIN = 'shoal.internal';
-/** The askers: the answering host, containers of the stacks `shop` and `blog` on it, another host, a stranger. */
+/** The clients: the answering host, containers of the stacks `shop` and `blog` on it, another host, a stranger. */
 export const HERE = '127.0.0.1';
 export const SHOP = '172.17.0.2';
 export const BLOG = '172.17.0.3';
@@ -81,7 +81,7 @@ export function mesh(): Zone {
 }
 
 export interface Ask {
-  asker?: string;
+  client?: string;
   transport?: Transport;
   rotation?: number;
   edns?: object;
@@ -107,8 +107,8 @@ export function question(name: string, type: string, ask: Ask = {}): Buffer {
 /** Sends packet bytes to `answer`. The package `dns-packet` decodes the reply, so that no code is its own judge. */
 export function send(zone: Zone, packet: Uint8Array, ask: Ask = {}) {
   const out = new Uint8Array(65_535);
-  const { asker = HERE, transport = 'udp', rotation = 0 } = ask;
-  const { verdict, length, limit } = answer(packet, transport, asker, zone, rotation, out);
+  const { client = HERE, transport = 'udp', rotation = 0 } = ask;
+  const { verdict, length, limit } = answer(packet, transport, client, zone, rotation, out);
   const bytes = Buffer.from(out.subarray(0, length));
   return { verdict, length, limit, bytes, reply: length === 0 ? undefined : decode(bytes) };
 }

@@ -11,7 +11,7 @@ const zone = mesh();
 const NODATA = 'NOERROR SOA';
 const NXDOMAIN = 'NXDOMAIN SOA';
 
-const rows: [name: string, type: string, asker: string, want: string][] = [
+const rows: [name: string, type: string, client: string, want: string][] = [
   // services: the container's address on the client's own host, else the host's address; no suspect or masked task
   ['web.shop', 'A', HERE, 'NOERROR 10.0.0.2 172.17.0.2'],
   ['web.shop', 'A', NEIGHBOUR, 'NOERROR 10.0.0.1 10.0.0.2'],
@@ -94,8 +94,8 @@ const rows: [name: string, type: string, asker: string, want: string][] = [
   ['dns-version', 'TXT', HERE, 'NOERROR 1.0.0'],
 ];
 
-test.each(rows)('%s %s from %s', (name, type, asker, want) => {
-  expect(brief(zone, `${name}.${DOMAIN}`, type, { asker })).toBe(want);
+test.each(rows)('%s %s from %s', (name, type, client, want) => {
+  expect(brief(zone, `${name}.${DOMAIN}`, type, { client })).toBe(want);
 });
 
 const outside: [name: string, type: string, want: string][] = [
@@ -129,17 +129,17 @@ describe('names without a domain, as containers ask for them', () => {
     // a stack
     ['blog', 'A', 'NOERROR'],
   ])('%s %s, plain', (name, type, want) => {
-    expect(brief(zone, name, type, { asker: SHOP })).toBe(want);
-    for (const asker of [HERE, NEIGHBOUR, STRANGER])
-      expect(brief(zone, name, type, { asker })).toBe('NXDOMAIN');
+    expect(brief(zone, name, type, { client: SHOP })).toBe(want);
+    for (const client of [HERE, NEIGHBOUR, STRANGER])
+      expect(brief(zone, name, type, { client })).toBe('NXDOMAIN');
   });
   test('do not resolve for a container outside of several stacks that have the name', () => {
-    expect(brief(zone, 'db', 'A', { asker: '172.17.0.99' })).toBe('NOERROR');
+    expect(brief(zone, 'db', 'A', { client: '172.17.0.99' })).toBe('NOERROR');
   });
   test('are left to another agent while this one has no data yet', () => {
     const empty = createZone(DOMAIN, 'h1', ['172.17.0.0/16']);
     const said = ['web', 'web.shop', 'www.example.com'].map((name) =>
-      brief(empty, name, 'A', { asker: SHOP }),
+      brief(empty, name, 'A', { client: SHOP }),
     );
     expect(said).toEqual(['SERVFAIL', 'SERVFAIL', 'REFUSED']);
   });
@@ -155,9 +155,9 @@ describe('names without a domain, as containers ask for them', () => {
     ['www.web.shop', 'A', 'REFUSED'],
     ['_tcp.web.shop', 'A', 'REFUSED'],
   ])('%s %s', (name, type, want) => {
-    expect(brief(zone, name, type, { asker: SHOP })).toBe(want);
-    for (const asker of [HERE, NEIGHBOUR, STRANGER])
-      expect(brief(zone, name, type, { asker })).toBe('REFUSED');
+    expect(brief(zone, name, type, { client: SHOP })).toBe(want);
+    for (const client of [HERE, NEIGHBOUR, STRANGER])
+      expect(brief(zone, name, type, { client })).toBe('REFUSED');
   });
 });
 
@@ -239,12 +239,12 @@ describe('stacks with a common network', () => {
     // the name of a service may have dots
     ['10.208.1.4', 'node.master', 'NOERROR 10.208.1.5'],
     [HERE, 'node.master.four', 'NOERROR 10.208.1.5'],
-  ])('%s asks for %s', (asker, name, want) => {
-    expect(brief(shared, `${name}.${DOMAIN}`, 'A', { asker })).toBe(want);
+  ])('%s asks for %s', (client, name, want) => {
+    expect(brief(shared, `${name}.${DOMAIN}`, 'A', { client })).toBe(want);
   });
 
   test('an address has a name only for clients that can reach it', () => {
-    const reverse = (asker: string) => brief(shared, '2.1.208.10.in-addr.arpa', 'PTR', { asker });
+    const reverse = (client: string) => brief(shared, '2.1.208.10.in-addr.arpa', 'PTR', { client });
     expect(reverse('10.208.1.3')).toBe('NOERROR 1.cache.two.shoal.internal');
     expect(reverse('10.208.1.4')).toBe('NXDOMAIN');
   });
@@ -305,9 +305,9 @@ describe('on the overlay network a name leads to the container itself, at its ow
     ['_http._tcp.app', 'SRV', CONTAINER, 'NOERROR 80:1.app.shop.shoal.internal 80:2.app.shop.shoal.internal'],
     ['2.2.208.10.in-addr.arpa', 'PTR', CONTAINER, 'NOERROR 2.app.shop.shoal.internal'],
     ['2.2.208.10.in-addr.arpa', 'PTR', STRANGER, 'NXDOMAIN'],
-  ])('%s %s for %s', (name, type, asker, want) => {
+  ])('%s %s for %s', (name, type, client, want) => {
     const full = name.endsWith('.arpa') ? name : `${name}.${DOMAIN}`;
-    expect(brief(flat, full, type, { asker })).toBe(want);
+    expect(brief(flat, full, type, { client })).toBe(want);
   });
 
   test('for the host itself, whichever of its addresses it asks', () => {
@@ -322,10 +322,10 @@ describe('on the overlay network a name leads to the container itself, at its ow
       [{ address, cidr, family: 'IPv4' as const, netmask: '', mac: '', internal: false }],
     ]);
     setLocalSubnets(flat, localSubnets(Object.fromEntries(list)));
-    const told = (asker: string) =>
-      ['app', 'web'].map((name) => brief(flat, `${name}.shop.${DOMAIN}`, 'A', { asker }));
-    for (const asker of ['169.254.20.10', '172.17.0.1', '10.208.1.1', '10.7.0.1'])
-      expect([asker, ...told(asker)]).toEqual([asker, ...told(HERE)]);
+    const told = (client: string) =>
+      ['app', 'web'].map((name) => brief(flat, `${name}.shop.${DOMAIN}`, 'A', { client }));
+    for (const client of ['169.254.20.10', '172.17.0.1', '10.208.1.1', '10.7.0.1'])
+      expect([client, ...told(client)]).toEqual([client, ...told(HERE)]);
     expect(told('172.17.0.9')).toEqual([published, 'NOERROR 10.0.0.2 172.17.0.2']);
     expect(told('10.7.0.9')).toEqual(told(STRANGER));
   });
@@ -335,7 +335,7 @@ describe('on the overlay network a name leads to the container itself, at its ow
     const shut = { ...lost, ports: lost.ports.map((port) => ({ ...port, published: 0 })) };
     const answer = (serial: number, other: ZoneTask): string => {
       applyDelta(flat, { serial, services: [['20', service('20', 'app', 'shop', [here, other])]] });
-      return brief(flat, `app.shop.${DOMAIN}`, 'A', { asker: CONTAINER });
+      return brief(flat, `app.shop.${DOMAIN}`, 'A', { client: CONTAINER });
     };
     expect(answer(9, lost)).toBe('NOERROR 10.0.0.2 10.208.1.2');
     expect(answer(10, shut)).toBe('NOERROR 10.208.1.2');

@@ -37,8 +37,8 @@ describe('the flags of an answer', () => {
   });
 
   test('RA, which offers recursion, is set for members of the mesh only', () => {
-    expect(ask(zone, WEB, 'A', { asker: NEIGHBOUR }).flag_ra).toBe(true);
-    expect(ask(zone, WEB, 'A', { asker: STRANGER }).flag_ra).toBe(false);
+    expect(ask(zone, WEB, 'A', { client: NEIGHBOUR }).flag_ra).toBe(true);
+    expect(ask(zone, WEB, 'A', { client: STRANGER }).flag_ra).toBe(false);
   });
 
   test('an answer repeats the name in the letter case of the question', () => {
@@ -98,7 +98,7 @@ describe('a question for a name outside the mesh', () => {
     ['metadata.google.internal', 'forwardToSite'],
     ['db.corp.local', 'forwardToSite'],
     ['7.3.168.192.in-addr.arpa', 'forwardToSite'],
-    // The agent answers these itself: names of the mesh without a record for this asker, and names that exist nowhere.
+    // The agent answers these itself: names of the mesh without a record for this client, and names that exist nowhere.
     ['web', 'reply'],
     ['9.9.17.172.in-addr.arpa', 'reply'],
     ['internal', 'reply'],
@@ -108,15 +108,15 @@ describe('a question for a name outside the mesh', () => {
     const sent = send(zone, question(name, 'A'));
     expect(sent.verdict).toBe(verdict);
     if (name !== 'internal') expect(sent.reply?.rcode).toBe('NXDOMAIN');
-    expect(send(zone, question(name, 'A'), { asker: STRANGER }).verdict).toBe('reply');
+    expect(send(zone, question(name, 'A'), { client: STRANGER }).verdict).toBe('reply');
   });
   test.each(['com', 'internal', 'web'])('for the keys of %s is forwarded to the root', (name) => {
     for (const type of ['DS', 'DNSKEY'] as const)
       expect(send(zone, question(name, type)).verdict).toBe('forward');
-    expect(send(zone, question(name, 'DS'), { asker: STRANGER }).verdict).toBe('reply');
+    expect(send(zone, question(name, 'DS'), { client: STRANGER }).verdict).toBe('reply');
   });
   test('is refused to strangers, without the RD flag, and without upstreams', () => {
-    expect(send(zone, question('www.example.com', 'A'), { asker: STRANGER }).verdict).toBe('reply');
+    expect(send(zone, question('www.example.com', 'A'), { client: STRANGER }).verdict).toBe('reply');
     expect(send(zone, question('www.example.com', 'A', { flags: 0 })).verdict).toBe('reply');
     expect(send({ ...zone, recursive: false }, question('www.example.com', 'A')).verdict).toBe('reply');
   });
@@ -208,7 +208,7 @@ describe('the order of addresses in an answer', () => {
     // the 99.9th percentile of chi-square at 89 degrees of freedom
     expect(chiSquare).toBeLessThan(135.98);
   });
-  test("begins with tasks on the asker's own host", () => {
+  test("begins with tasks on the client's own host", () => {
     for (let i = 0; i < 20; i++)
       expect(ask(zone, WEB, 'A', { rotation: Math.floor(nextFraction(random) * 1e9) }).answers[0]!.data).toBe(
         '172.17.0.2',

@@ -1,8 +1,8 @@
-/** The agent keeps DNS replies in memory: a kept reply has the same bytes as a new one, for every asker and rotation. */
+/** The agent keeps DNS replies in memory: a kept reply has the same bytes as a new one, for every client and rotation. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { answer } from '../../../protocol/naming/answer.ts';
-import { forgetAskers } from '../../../protocol/naming/asker.ts';
+import { forgetClients } from '../../../protocol/naming/client.ts';
 import { applyDelta, setLocalSubnets, type Zone } from '../../../protocol/naming/zone.ts';
 import {
   BLOG,
@@ -43,7 +43,7 @@ const asked = fc.record({
   edns: fc.constantFrom(...edns),
   flags: fc.constantFrom(0, 0x0100, 0x0110, 0x0630, 0x1000),
   class: fc.constantFrom('IN', 'IN', 'IN', 'CH'),
-  asker: fc.constantFrom(HERE, SHOP, BLOG, NEIGHBOUR, STRANGER, `::ffff:${SHOP}`),
+  client: fc.constantFrom(HERE, SHOP, BLOG, NEIGHBOUR, STRANGER, `::ffff:${SHOP}`),
   transport: fc.constantFrom('udp' as const, 'tcp' as const),
   rotation: fc.nat(7),
   /** `letters` says which letters are upper case, `spoilt` which byte is changed. */
@@ -83,7 +83,7 @@ test('a reply from memory equals the reply that a new zone makes', () => {
           step(cold);
           continue;
         }
-        forgetAskers(cold.askers);
+        forgetClients(cold.clients);
         const packet = packetOf(step);
         expect(send(warm, packet, step).bytes).toEqual(send(cold, packet, step).bytes);
       }
@@ -96,7 +96,7 @@ test('a repeated question is answered from memory', () => {
   const zone = mesh();
   const packet = question(`web.shop.${DOMAIN}`, 'A');
   const before = send(zone, packet).bytes;
-  const { kept, keptBytes } = zone.askers;
+  const { kept, keptBytes } = zone.clients;
   expect(keptBytes).toBeGreaterThan(before.length);
   const lastAt = kept.indexOf(before.at(-1)!, before.length - 1);
   kept[lastAt]! ^= 0xff;
@@ -110,13 +110,13 @@ test('the memory for replies stays bounded with endless strangers and questions'
     const address = `198.18.${i >> 8}.${i & 0xff}`;
     answer(question(`n${i}.${DOMAIN}`, 'A'), 'udp', address, zone, i, out);
   }
-  expect(zone.askers.byAddress.size).toBeLessThan(5_000);
-  expect(zone.askers.byStanding.size).toBe(1);
-  expect(zone.askers.keptBytes).toBe(0);
+  expect(zone.clients.byAddress.size).toBeLessThan(5_000);
+  expect(zone.clients.byStanding.size).toBe(1);
+  expect(zone.clients.keptBytes).toBe(0);
   for (let type = 0; type < 65_536; type++) {
     const packet = question(`big.${DOMAIN}`, 'A');
     packet.writeUInt16BE(type, packet.length - 4);
     answer(packet, 'udp', HERE, zone, 0, out);
-    expect(zone.askers.keptBytes).toBeLessThan(17 * 1024 * 1024);
+    expect(zone.clients.keptBytes).toBeLessThan(17 * 1024 * 1024);
   }
 });

@@ -20,11 +20,11 @@ it('a container resolves the names of its stack before it is healthy, and until 
     [...host.engine.containers.values()]
       .filter(({ plan, seen }) => plan.image === image && seen.state === 'running')
       .flatMap(({ seen }) => seen.address ?? []);
-  const told = (name: string, asker: string): string[] => {
+  const told = (name: string, client: string): string[] => {
     const zone = createZone(stateOf(host).config.domain, host.id, ['172.17.0.0/16']);
     const { services = [], hosts = [] } = host.agent?.process.zone ?? {};
     applyDelta(zone, { serial: 1, services: [...services], hosts });
-    return explain(zone, name, 'A', asker).answers.map(({ data }) => data);
+    return explain(zone, name, 'A', client).answers.map(({ data }) => data);
   };
 
   deployTo('shop', 'db', 'shop');
@@ -55,15 +55,15 @@ it('DNS knows a container by its future address before it runs', () => {
   const range = parseRange('10.208.0.0/12')!;
   const mesh = readyMesh(1, { range, image: () => ({ pullMs: 1_000 }) });
   const host = hostOf(mesh, 1);
-  const askers = () =>
+  const clients = () =>
     [...(host.agent?.process.zone.services.values() ?? [])].flatMap(
-      (one) => one.askers?.map(([address]) => address) ?? [],
+      (one) => one.clients?.map(([address]) => address) ?? [],
     );
   deploy(mesh, host, serviceSpec('web', 1));
-  runUntilTrue(mesh, 1_000, () => askers().length > 0);
-  const promised = askers();
+  runUntilTrue(mesh, 1_000, () => clients().length > 0);
+  const promised = clients();
   expect(running(host.engine)).toEqual([]);
   atRest(mesh, 5_000);
   expect(running(host.engine).map(({ address }) => address)).toEqual(promised);
-  expect(askers()).toEqual([]);
+  expect(clients()).toEqual([]);
 });

@@ -1,5 +1,5 @@
 /**
- * Describes an asker by all that an answer may depend on. Replies are kept with an `Asker`, so no asker can get a
+ * Describes a client by all that an answer may depend on. Replies are kept with a `Client`, so no client can get a
  * reply that was made for one in another place.
  */
 
@@ -13,60 +13,60 @@ const LOOPBACK = 127;
 const ADDRESSES_MAX = 4_096;
 
 /**
- * The place of an asker, which decides how it reaches a task (rule N2): outside, in a container on Docker's own
+ * The place of a client, which decides how it reaches a task (rule N2): outside, in a container on Docker's own
  * networks, in one on the overlay network, or this host itself, which reaches both.
  */
 export const FROM = { outside: 0, bridge: 1, flat: 2, host: 3 } as const;
 export type Standpoint = (typeof FROM)[keyof typeof FROM];
 
 /**
- * What an asker is to a service: no task on its networks, a task on one of them, such a task whose host translates the service's addresses
+ * What a client is to a service: no task on its networks, a task on one of them, such a task whose host translates the service's addresses
  * (rule L6), or a task of the service itself.
  */
 export const RELATION = { none: 0, neighbour: 1, translated: 2, member: 3 } as const;
 export type Relation = (typeof RELATION)[keyof typeof RELATION];
 
-export interface Asker {
+export interface Client {
   readonly from: Standpoint;
   /** true: questions for other names are forwarded; hosts of the mesh forward for each other's containers (rule N3) */
   readonly isOfMesh: boolean;
   /** stack of the asking task, if it is a container known here */
   readonly stack: string | undefined;
   readonly networks: readonly string[] | undefined;
-  /** the tasks at the asker's address; several if containers share a network namespace */
+  /** the tasks at the client's address; several if containers share a network namespace */
   readonly tasks: readonly KnownTask[];
   /** resolvers that its service names for all names outside the mesh */
   readonly resolvers: readonly string[] | undefined;
-  /** replies for all askers like this one: the hash of the question, and where the reply is in `kept` (`replies.ts`) */
+  /** replies for all clients like this one: the hash of the question, and where the reply is in `kept` (`replies.ts`) */
   readonly replies: Map<number, number>;
 }
 
-/** All askers since the last change of the zone. */
-export interface Askers {
-  byAddress: Map<string, Asker>;
-  /** one object for all askers in the same place */
-  byStanding: Map<string, Asker>;
+/** All clients since the last change of the zone. */
+export interface Clients {
+  byAddress: Map<string, Client>;
+  /** one object for all clients in the same place */
+  byStanding: Map<string, Client>;
   /** replies to them, and how many bytes of this memory are in use */
   kept: Uint8Array;
   keptBytes: number;
 }
 
-export const createAskers = (): Askers => ({
+export const createClients = (): Clients => ({
   byAddress: new Map(),
   byStanding: new Map(),
   kept: new Uint8Array(0),
   keptBytes: 0,
 });
 
-export function forgetAskers(askers: Askers): void {
-  askers.byAddress.clear();
-  askers.byStanding.clear();
-  askers.keptBytes = 0;
+export function forgetClients(clients: Clients): void {
+  clients.byAddress.clear();
+  clients.byStanding.clear();
+  clients.keptBytes = 0;
 }
 
-/** Finds the asker at an IP address. Any other text counts as a stranger. */
-export function askerAt(zone: Zone, address: string): Asker {
-  const { byAddress, byStanding } = zone.askers;
+/** Finds the client at an IP address. Any other text counts as a stranger. */
+export function clientAt(zone: Zone, address: string): Client {
+  const { byAddress, byStanding } = zone.clients;
   const cached = byAddress.get(address);
   if (cached !== undefined) return cached;
   const plain = plainAddress(address);
@@ -80,7 +80,7 @@ export function askerAt(zone: Zone, address: string): Asker {
   const tasks = from === FROM.flat || from === FROM.bridge ? known : [];
   // A task gets its own address first, so tasks share no replies.
   const standing = tasks.length > 0 ? plain : JSON.stringify([from, isOfMesh, stack, networks, resolvers]);
-  const asker = byStanding.get(standing) ?? {
+  const client = byStanding.get(standing) ?? {
     from,
     isOfMesh,
     stack,
@@ -89,10 +89,10 @@ export function askerAt(zone: Zone, address: string): Asker {
     resolvers,
     replies: new Map(),
   };
-  byStanding.set(standing, asker);
+  byStanding.set(standing, client);
   if (byAddress.size >= ADDRESSES_MAX) byAddress.clear();
-  byAddress.set(address, asker);
-  return asker;
+  byAddress.set(address, client);
+  return client;
 }
 
 function standpointOf(zone: Zone, plain: string): Standpoint {
@@ -100,26 +100,26 @@ function standpointOf(zone: Zone, plain: string): Standpoint {
   const address = parseIpv4(plain);
   if (address === undefined) return FROM.outside;
   const around = zone.localSubnets.filter((subnet) => contains(subnet, address));
-  // An asker at any address of this host is this host.
+  // A client at any address of this host is this host.
   if (around.some(isOneAddress) || (around.length > 0 && address >>> 24 === LOOPBACK)) return FROM.host;
   if (zone.flat.has(address >>> 8)) return FROM.flat;
   return around.length > 0 ? FROM.bridge : FROM.outside;
 }
 
-/** Returns the asker's place for this service. A container on other networks than the service counts as outside. */
-export const standpointBefore = (asker: Asker, subject: Subject): Standpoint =>
-  asker.from === FROM.flat && 'entry' in subject && !sharesNetwork(asker, subject.entry)
+/** Returns the client's place for this service. A container on other networks than the service counts as outside. */
+export const standpointBefore = (client: Client, subject: Subject): Standpoint =>
+  client.from === FROM.flat && 'entry' in subject && !sharesNetwork(client, subject.entry)
     ? FROM.outside
-    : asker.from;
+    : client.from;
 
-export function relationTo(asker: Asker, subject: Subject): Relation {
-  if (asker.tasks.length === 0 || !('entry' in subject)) return RELATION.none;
-  if (asker.tasks.some(({ entry }) => entry === subject.entry)) return RELATION.member;
-  if (!sharesNetwork(asker, subject.entry)) return RELATION.none;
-  const isTranslated = asker.from === FROM.flat && asker.tasks.some(({ isHere }) => isHere);
+export function relationTo(client: Client, subject: Subject): Relation {
+  if (client.tasks.length === 0 || !('entry' in subject)) return RELATION.none;
+  if (client.tasks.some(({ entry }) => entry === subject.entry)) return RELATION.member;
+  if (!sharesNetwork(client, subject.entry)) return RELATION.none;
+  const isTranslated = client.from === FROM.flat && client.tasks.some(({ isHere }) => isHere);
   return isTranslated ? RELATION.translated : RELATION.neighbour;
 }
 
-/** True if the asker and the service share a network. Askers that are not tasks, such as hosts, are on all networks. */
-export const sharesNetwork = ({ networks }: Asker, { service }: ServiceEntry): boolean =>
+/** True if the client and the service share a network. Clients that are not tasks, such as hosts, are on all networks. */
+export const sharesNetwork = ({ networks }: Client, { service }: ServiceEntry): boolean =>
   !networks || !service.networks || service.networks.some((network) => networks.includes(network));
