@@ -36,8 +36,10 @@ async function tryPort({ name, address }: Target, port: number, likely: string):
 async function tryProxy(host: Target, names: EntryTargets['names']): Promise<string[]> {
   const secure = names.filter(({ serial }) => serial !== null);
   const ports = secure.length > 0 ? [80, 443] : [80];
-  const shut = (await Promise.all(ports.map((port) => tryPort(host, port, 'its proxy does not run')))).flat();
-  if (shut.length > 0) return shut;
+  const blocked = (
+    await Promise.all(ports.map((port) => tryPort(host, port, 'its proxy does not run')))
+  ).flat();
+  if (blocked.length > 0) return blocked;
   const shown = await Promise.all(secure.map(({ name }) => serialAt(host, name)));
   return secure
     .filter(({ serial }, at) => shown[at] !== serial)

@@ -74,8 +74,8 @@ async function echoAt(address: string, faults: string[]): Promise<Echo | null> {
 }
 
 function faultsOf(network: Network): string[] {
-  const { plan, trouble, shut } = network.status();
-  const faults = [...(trouble === '' ? [] : [trouble]), ...shut];
+  const { plan, trouble, blocked } = network.status();
+  const faults = [...(trouble === '' ? [] : [trouble]), ...blocked];
   if (!plan && trouble === '')
     faults.push('this host has no block of addresses yet: try again in a few seconds');
   if (readFileSync('/proc/sys/net/ipv4/ip_forward', 'utf8').trim() !== '1')

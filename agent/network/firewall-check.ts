@@ -11,6 +11,7 @@ import { connectDocker, type DockerTarget } from '../engine/docker/connection.ts
 import { localDocker } from '../engine/engine.ts';
 import type { Log } from '../log.ts';
 import type { Settings } from '../settings.ts';
+import { lineToOpen, type Passage } from './blocked-by.ts';
 import { type BridgeAddress, findBridge } from './bridge-address.ts';
 import { missingChains, usesIptables } from './docker-chains.ts';
 import { askFromContainer } from './from-container.ts';
@@ -18,7 +19,6 @@ import { BRIDGES, ECHO_PORTS, TUNNEL, TUNNEL_PORT } from './names.ts';
 import type { Network } from './network.ts';
 import { hasLegacyTables } from './openings.ts';
 import type { RuleChanges } from './rule-changes.ts';
-import { lineToOpen, type Passage } from './shut-by.ts';
 
 /** Pauses between checks. The kernel reports no changes of iptables-legacy, so the check is also repeated by time. */
 const LOOK_EVERY_MS = 60 * 60_000;
@@ -80,7 +80,9 @@ function watchFirewall(docker: DockerTarget, options: Options): FirewallCheck {
   };
   const lookOnce = async (): Promise<void> => {
     lookedAt = performance.now();
-    const parts = await Promise.all([chainsFault(), shutFaults(options)].map((part) => part.catch(() => [])));
+    const parts = await Promise.all(
+      [chainsFault(), blockedFaults(options)].map((part) => part.catch(() => [])),
+    );
     const found = parts.flat();
     if (over.signal.aborted) return;
     for (const fault of found) if (!faults.includes(fault)) log('warn', fault);
@@ -136,7 +138,7 @@ function watchFirewall(docker: DockerTarget, options: Options): FirewallCheck {
  * Asks as containers do: at this host, and at other hosts, whose agents answer when this one is away (rule N3). An
  * address counts only if it answers this host itself; otherwise this host's firewall is not the cause.
  */
-async function shutFaults({ resolver, network, port }: Options): Promise<string[]> {
+async function blockedFaults({ resolver, network, port }: Options): Promise<string[]> {
   const bridge = await findBridge();
   if (resolver === undefined || !bridge) return [];
   const { plan, lost } = network?.status() ?? { plan: null, lost: [] as Block[] };
@@ -149,12 +151,12 @@ async function shutFaults({ resolver, network, port }: Options): Promise<string[
     answering([...own, ...others]),
   ]);
   if (answered === null) return [];
-  const isShut = (address: string): boolean => heard.includes(address) && !answered.includes(address);
+  const isBlocked = (address: string): boolean => heard.includes(address) && !answered.includes(address);
   const isReached = others.some((address) => answered.includes(address));
-  const isOut = !isReached && others.some(isShut);
+  const isOut = !isReached && others.some(isBlocked);
   const isCutOff = lost.length > 0 || (others.length > 0 && !isReached && !isOut);
   const found: string[] = [];
-  if (own.some(isShut)) found.push(`${WHAT.questions}; ${await opened(inputOf(resolver, plan, port))}`);
+  if (own.some(isBlocked)) found.push(`${WHAT.questions}; ${await opened(inputOf(resolver, plan, port))}`);
   else if (isCutOff) {
     const line = await lineToOpen(inputOf(resolver, plan, port));
     // Without a line to open this host's firewall, the fault may be at the other end.

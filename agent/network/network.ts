@@ -28,7 +28,7 @@ const GATHER_MS = 50;
 
 const PATH_NEWS: Record<PathNews, string> = {
   reached: 'can be reached again',
-  shut: `can be reached by published ports only: allow UDP ${TUNNEL_PORT} between the hosts, and packets from ${TUNNEL}`,
+  blocked: `can be reached by published ports only: allow UDP ${TUNNEL_PORT} between the hosts, and packets from ${TUNNEL}`,
   routed: 'can be reached by published ports only: this host has another route to those addresses',
 };
 
@@ -38,10 +38,10 @@ export interface Network {
   /** checks at once, after something that may have undone the plan */
   look(): void;
   /**
-   * the present state; `lost`: blocks of hosts whose containers cannot be reached; `shut`: one line for each port of a service that
+   * the present state; `lost`: blocks of hosts whose containers cannot be reached; `blocked`: one line for each port of a service that
    * does not work here
    */
-  status(): { plan: NetworkPlan | null; trouble: string; lost: Block[]; shut: string[] };
+  status(): { plan: NetworkPlan | null; trouble: string; lost: Block[]; blocked: string[] };
   /** removes everything that was made, except what containers still use; rejects with one line */
   remove(): Promise<void>;
   /** stops, and leaves everything in place: containers run on without the agent */
@@ -104,8 +104,8 @@ export function openNetwork({ docker, underlay, changes, log, report }: NetworkO
   const ports = openPorts(connection, log, () => next());
   const tell = (): void => {
     if (!bridge) return;
-    const shut = ports.faults();
-    const up: HostNetwork = { ...bridge, lost: paths.lost(), ...(shut.length > 0 && { shut }) };
+    const blocked = ports.faults();
+    const up: HostNetwork = { ...bridge, lost: paths.lost(), ...(blocked.length > 0 && { blocked }) };
     const news = JSON.stringify(up);
     if (news === told) return;
     told = news;
@@ -188,7 +188,7 @@ export function openNetwork({ docker, underlay, changes, log, report }: NetworkO
       next();
     },
     look,
-    status: () => ({ plan: plan?.whole ?? null, trouble, lost: paths.lost(), shut: ports.faults() }),
+    status: () => ({ plan: plan?.whole ?? null, trouble, lost: paths.lost(), blocked: ports.faults() }),
     remove: async () => {
       await stop();
       await removePorts();

@@ -42,7 +42,7 @@ const absent = (why: string): FlatNetwork => ({
   network: {
     program: () => undefined,
     look: () => undefined,
-    status: () => ({ plan: null, trouble: `no overlay network: ${why}`, lost: [], shut: [] }),
+    status: () => ({ plan: null, trouble: `no overlay network: ${why}`, lost: [], blocked: [] }),
     remove: async () => undefined,
     close: async () => undefined,
   },

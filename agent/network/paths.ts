@@ -17,7 +17,7 @@ const LOST_MS = 5_000;
 const MISSES = 2;
 
 /** A change of a path. `routed`: this host already had another route there, which stays. */
-export type PathNews = 'reached' | 'shut' | 'routed';
+export type PathNews = 'reached' | 'blocked' | 'routed';
 
 export interface Paths {
   /** sets the hosts to watch; new ones count as reached until a check fails */
@@ -50,7 +50,7 @@ export function watchPaths(changed: (peer: NetworkPeer, news: PathNews) => void)
       if (signal.aborted) return;
       misses = outcome === 'open' || outcome === 'refused' ? 0 : misses + 1;
       if (misses === 0 && lost.delete(key)) changed(peer, 'reached');
-      if (misses === MISSES) lose(key, peer, 'shut');
+      if (misses === MISSES) lose(key, peer, 'blocked');
       await pause(misses === 0 ? REACHED_MS : misses < MISSES ? AGAIN_MS : LOST_MS);
     }
   };

@@ -16,13 +16,15 @@ import { numberOf } from './ways-back.ts';
 /** Makes one transaction that replaces all rules. `open`: ports that this host may open, since nobody else has them. */
 export function portRulesOf(plan: NetworkPlan, open: readonly Entry[]): string {
   const own = open.map((entry) => ({ ...entry, to: nearest(plan, entry.to) }));
-  const shut = own.filter(({ to }) => to.length === 0).map(({ protocol, port }) => `${protocol} . ${port}`);
+  const blocked = own
+    .filter(({ to }) => to.length === 0)
+    .map(({ protocol, port }) => `${protocol} . ${port}`);
   return `
 ${NO_PORT_RULES}
 table ip ${PORTS_TABLE} {
   set blocks { type ipv4_addr; flags interval; ${elementsOf(plan.leased.map(blockText))} }
   set living { type ipv4_addr; ${elementsOf(plan.living ?? [])} }
-  set shut { type inet_proto . inet_service; ${elementsOf(shut)} }
+  set shut { type inet_proto . inet_service; ${elementsOf(blocked)} }
   ${own.map(chainOf).join('\n  ')}
   map entries { type inet_proto . inet_service : verdict; ${elementsOf(own.map(leadOf))} }
   chain refuse { meta l4proto tcp reject with tcp reset; reject; }

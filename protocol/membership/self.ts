@@ -60,7 +60,7 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     starts: state.membership.twin.starts,
     meets: state.facts.meets,
     lacks: lacksOf(state),
-    shut: state.network.up?.shut?.slice(0, 50).map((line) => line.slice(0, 300)),
+    shut: state.network.up?.blocked?.slice(0, 50).map((line) => line.slice(0, 300)),
   };
 }
 

@@ -41,7 +41,7 @@ const isNextDoor = (zone: Zone, task: ZoneTask, from: Standpoint): boolean =>
   (from === FROM.bridge || from === FROM.host) && task.host === zone.self;
 
 /** True if the client cannot reach the task: not its container, and no published port. */
-const isShut = (zone: Zone, task: ZoneTask, from: Standpoint): boolean =>
+const isBlocked = (zone: Zone, task: ZoneTask, from: Standpoint): boolean =>
   task.flat === true && !isOpen(zone, task, from) && task.ports.every(({ published }) => published === 0);
 
 /**
@@ -57,7 +57,7 @@ export function pickServing<T>(
   const usable: T[] = [];
   const suspect: T[] = [];
   for (const task of tasks) {
-    if (isMasked(zone, task.host) || isShut(zone, task, from)) continue;
+    if (isMasked(zone, task.host) || isBlocked(zone, task, from)) continue;
     (task.suspect ? suspect : usable).push(...pick(endpointOf(zone, task, from), task));
   }
   return usable.length > 0 ? usable : suspect;

@@ -11,7 +11,7 @@ export function onNetwork(state: State, { up, failure }: Event & { kind: 'networ
     state.membership.isViewOld = true;
   }
   if ((up?.former ?? []).join() !== (network.up?.former ?? []).join()) network.planned = null;
-  const hasNews = (up?.shut ?? []).join() !== (network.up?.shut ?? []).join();
+  const hasNews = (up?.blocked ?? []).join() !== (network.up?.blocked ?? []).join();
   network.up = up;
   network.failure = failure;
   if (hasNews) publishHost(state);

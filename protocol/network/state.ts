@@ -29,7 +29,7 @@ export interface HostNetwork {
   /** blocks of other hosts whose containers this host reaches only by published ports */
   lost: Block[];
   /** one line for each port of a service that this host cannot open */
-  shut?: string[];
+  blocked?: string[];
 }
 
 export interface Lease extends LeaseBody {

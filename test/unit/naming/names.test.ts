@@ -332,12 +332,12 @@ describe('on the overlay network a name leads to the container itself, at its ow
 
   test('unless that cannot be reached: then to its published port, or nowhere', () => {
     const lost = { ...there, lost: true } as const;
-    const shut = { ...lost, ports: lost.ports.map((port) => ({ ...port, published: 0 })) };
+    const blocked = { ...lost, ports: lost.ports.map((port) => ({ ...port, published: 0 })) };
     const answer = (serial: number, other: ZoneTask): string => {
       applyDelta(flat, { serial, services: [['20', service('20', 'app', 'shop', [here, other])]] });
       return brief(flat, `app.shop.${DOMAIN}`, 'A', { client: CONTAINER });
     };
     expect(answer(9, lost)).toBe('NOERROR 10.0.0.2 10.208.1.2');
-    expect(answer(10, shut)).toBe('NOERROR 10.208.1.2');
+    expect(answer(10, blocked)).toBe('NOERROR 10.208.1.2');
   });
 });

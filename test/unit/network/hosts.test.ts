@@ -187,7 +187,7 @@ describe('the way to another host', () => {
     const paths = watchPaths((...changed) => resolve(changed));
     onTestFinished(() => paths.close());
     paths.follow([there, lost], []);
-    expect(await news).toEqual([lost, 'shut']);
+    expect(await news).toEqual([lost, 'blocked']);
     expect(paths.lost()).toEqual([NOWHERE]);
     paths.follow([there], []);
     expect(paths.lost()).toEqual([]);
