@@ -53,12 +53,12 @@ export const DEFAULTS = {
   ackWaitMs: 500,
   confirmHeardMs: 2_000,
   /** limits of the delay between bid and start (rule C6) */
-  holdFloorMs: 20,
-  holdCeilingMs: 2_000,
+  bidDelayFloorMs: 20,
+  bidDelayCeilingMs: 2_000,
   /** the bid delay until enough floods were measured */
-  holdFirstMs: 200,
+  bidDelayFirstMs: 200,
   /** a bid delay whose timer fires this late is repeated once, since better bids may still be unread */
-  holdLateMs: 100,
+  bidDelayLateMs: 100,
   /** pause between the lease of a block and its use: a few rounds of gossip, in which other hosts may object */
   leaseSettleMs: 500,
   /** time that a container has to become healthy, beyond that of its own health check */

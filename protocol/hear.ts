@@ -3,7 +3,7 @@
 import { onStored } from './commands/ack.ts';
 import { tellRows } from './events/rows.ts';
 import { applyRows } from './gossip/apply.ts';
-import { noteStored } from './gossip/hold.ts';
+import { noteStored } from './gossip/bid-delay.ts';
 import { mayRepair } from './gossip/limits.ts';
 import {
   answerBuckets,
@@ -26,7 +26,7 @@ import { answeredProbe } from './membership/probe.ts';
 import type { Message } from './message.ts';
 import { onNetwork } from './network/news.ts';
 import { onRivalProbed } from './placement/rivals.ts';
-import { shortenHolds } from './reconcile/work.ts';
+import { shortenBidDelays } from './reconcile/work.ts';
 import type { Row } from './records/row.ts';
 import type { State } from './state.ts';
 
@@ -97,7 +97,7 @@ function onMessage(state: State, from: HostId, message: Message): void {
     case 'stored':
       if (message.epoch !== state.meta.epoch) return;
       noteStored(state, from, message);
-      shortenHolds(state);
+      shortenBidDelays(state);
       return onStored(state, from, message.seqs);
     case 'buckets':
       return mayRepair(state, from) ? answerBuckets(state, from, message.buckets) : undefined;

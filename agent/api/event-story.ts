@@ -10,7 +10,7 @@ import { order } from '../events.ts';
 export interface Story {
   add(event: MeshEvent, teller: string): void;
   /** returns events that have waited at least this long, oldest first, each once */
-  take(heldMs?: number): EventInfo[];
+  take(delayMs?: number): EventInfo[];
 }
 
 /**
@@ -68,10 +68,10 @@ export function createStory(): Story {
       untold.push(chapter);
       remember(chapter);
     },
-    take(heldMs = 0) {
+    take(delayMs = 0) {
       const now = performance.now();
-      const ripe = untold.filter(({ heardAt }) => now - heardAt >= heldMs);
-      untold = untold.filter(({ heardAt }) => now - heardAt < heldMs);
+      const ripe = untold.filter(({ heardAt }) => now - heardAt >= delayMs);
+      untold = untold.filter(({ heardAt }) => now - heardAt < delayMs);
       return ripe.sort((a, b) => order(a.event, b.event)).map(infoOf);
     },
   };

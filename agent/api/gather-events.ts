@@ -20,7 +20,7 @@ export interface EventQuery {
 /** Timeout for a host's events when not following. */
 const GATHER_MS = 3_000;
 /** While following, an event is delayed this long, so that older events of other hosts can be sorted before it. */
-const HOLD_MS = 300;
+const MERGE_DELAY_MS = 300;
 const AGAIN_MS = 1_000;
 
 interface Gathering {
@@ -97,8 +97,8 @@ async function follow(
       followed.add(host);
       void followOne(gathering, host);
     }
-    await delay(HOLD_MS, signal);
-    for (const event of story.take(HOLD_MS)) await write(event);
+    await delay(MERGE_DELAY_MS, signal);
+    for (const event of story.take(MERGE_DELAY_MS)) await write(event);
     const gap = gapOf(silent);
     if (gap) await write(gap);
     silent.clear();

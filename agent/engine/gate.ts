@@ -4,10 +4,10 @@ export interface Gate {
 }
 
 /**
- * After `holdMs` a task keeps running but frees its place, so that slow or stuck containers do not block other
+ * After `releaseAfterMs` a task keeps running but frees its place, so that slow or stuck containers do not block other
  * containers.
  */
-export function gate(width: number, holdMs: number): Gate {
+export function gate(width: number, releaseAfterMs: number): Gate {
   let free = width;
   const waiting: (() => void)[] = [];
 
@@ -25,7 +25,7 @@ export function gate(width: number, holdMs: number): Gate {
       if (inside) leave();
       inside = false;
     };
-    const timer = setTimeout(leaveOnce, holdMs);
+    const timer = setTimeout(leaveOnce, releaseAfterMs);
     try {
       return await task();
     } finally {

@@ -42,11 +42,11 @@ export interface Operations {
   observe(name: string, started?: string): void;
 }
 
-/** More parallel starts only make each start slower. A start that hangs frees its place after `holdMs`. */
-const STARTS = { width: 4, holdMs: 15_000 };
+/** More parallel starts only make each start slower. A start that hangs frees its place after `releaseAfterMs`. */
+const STARTS = { width: 4, releaseAfterMs: 15_000 };
 /** Stops mostly wait for their containers' grace period, so they free their places early. */
-const STOPS = { width: 16, holdMs: 1_000 };
-const PULLS = { width: 3, holdMs: 60_000 };
+const STOPS = { width: 16, releaseAfterMs: 1_000 };
+const PULLS = { width: 3, releaseAfterMs: 60_000 };
 
 interface OperationContext {
   driver: Driver;
@@ -86,9 +86,9 @@ export function operations(
     timing,
     closing,
     byName: lanes(),
-    starts: gate(STARTS.width, STARTS.holdMs),
-    stops: gate(STOPS.width, STOPS.holdMs),
-    pulls: gate(PULLS.width, PULLS.holdMs),
+    starts: gate(STARTS.width, STARTS.releaseAfterMs),
+    stops: gate(STOPS.width, STOPS.releaseAfterMs),
+    pulls: gate(PULLS.width, PULLS.releaseAfterMs),
     pulling: new Map(),
     missingOf: requirementChecker(),
     isListingAgain: false,

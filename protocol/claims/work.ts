@@ -7,11 +7,11 @@ import type { Slot } from '../slot.ts';
 import type { Millis } from '../time.ts';
 
 /**
- * `holding`: waits for better bids. `pulling`: the image is on its way. `clearing`: an older container must free its
+ * `delaying`: waits for better bids. `pulling`: the image is on its way. `clearing`: an older container must free its
  * port first. `starting`: the container is being created and started, or runs while its claim is not written yet (rule C45).
  * `up`: it runs. `waiting`: pause before a restart. `awaiting`: the services that it depends on start first.
  */
-type Phase = 'holding' | 'pulling' | 'clearing' | 'starting' | 'up' | 'waiting' | 'awaiting';
+type Phase = 'delaying' | 'pulling' | 'clearing' | 'starting' | 'up' | 'waiting' | 'awaiting';
 
 export interface Work {
   slot: Slot;
@@ -24,7 +24,7 @@ export interface Work {
   replaces?: string | undefined;
   /** when the phase times out; infinite if something else must happen first */
   dueAt: Millis;
-  holdMs: Millis;
+  bidDelayMs: Millis;
   /** true once the bid delay was repeated because its timer fired late (rule C6) */
   rearmed: boolean;
   startedAt: Millis;

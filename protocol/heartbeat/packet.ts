@@ -15,7 +15,7 @@
  *       34    2  age of the sender's main loop's last turn, 10 ms units, 65535 = that or more
  *       36    6  sender's wall clock, Unix ms
  *       42    4  echo: the last counter accepted from the receiver, 0 = none
- *       46    2  hold: time between accepting that one and sending this, 0.1 ms units, 65535 = too long to be of use
+ *       46    2  echo delay: time between accepting that one and sending this, 0.1 ms units, 65535 = too long to be of use
  *       48    5  sender's load: 10 bits CPU, 10 bits memory (thousandths), 20 bits containers
  *       53    1  n, number of relayed loads
  *       54 10*n  each: 4 bytes hash32 of the host's id (two of one hash are both left out), 5 load, 1 age in 250 ms
@@ -65,7 +65,7 @@ export interface HeartbeatPacket {
   wall: Millis;
   echo: number;
   /** undefined: nothing to echo, or held too long to measure a round trip */
-  holdMs: Millis | undefined;
+  echoDelayMs: Millis | undefined;
   load: Load;
   relayed: RelayedLoad[];
 }
@@ -149,7 +149,7 @@ function encodeBody(packet: HeartbeatPacket): number {
   view.setUint16(36, Math.floor(wall / 2 ** 32));
   view.setUint32(38, wall % 2 ** 32);
   view.setUint32(42, packet.echo);
-  view.setUint16(46, packet.holdMs === undefined ? MAX_U16 : saturate(packet.holdMs * 10, MAX_U16));
+  view.setUint16(46, packet.echoDelayMs === undefined ? MAX_U16 : saturate(packet.echoDelayMs * 10, MAX_U16));
   putLoad(view, 48, packet.load);
   bytes[53] = packet.relayed.length;
   packet.relayed.forEach((entry, i) => {
@@ -164,7 +164,7 @@ function encodeBody(packet: HeartbeatPacket): number {
 function decodeBody(bytes: Uint8Array, type: PacketType, relays: number): HeartbeatPacket {
   let sender = '';
   for (let i = 0; i < PREFIX_LENGTH; i++) sender += String.fromCharCode(bytes[2 + i]!);
-  const hold = uint16(bytes, 46);
+  const echoDelay = uint16(bytes, 46);
   const relayed = Array.from({ length: relays }, (_, i) => {
     const offset = RELAYS_OFFSET + i * RELAY_BYTES;
     const ageMs = bytes[offset + 9]! * RELAY_AGE_UNIT_MS;
@@ -182,7 +182,7 @@ function decodeBody(bytes: Uint8Array, type: PacketType, relays: number): Heartb
     mainAgeMs: uint16(bytes, 34) * 10,
     wall: uint16(bytes, 36) * 2 ** 32 + uint32(bytes, 38),
     echo: uint32(bytes, 42),
-    holdMs: hold === MAX_U16 ? undefined : hold / 10,
+    echoDelayMs: echoDelay === MAX_U16 ? undefined : echoDelay / 10,
     load: { ...getLoad(bytes, 48), ...getDisk(bytes, relays, 0) },
     relayed,
   };

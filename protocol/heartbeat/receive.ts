@@ -84,8 +84,8 @@ function floods(link: Link, now: Millis): boolean {
 
 function learnRoundTrip(link: Link, packet: HeartbeatPacket, now: Millis): void {
   const sent = link.sent.find(({ counter }) => counter === packet.echo);
-  if (sent === undefined || packet.holdMs === undefined) return;
-  const sampleMs = now - sent.at - packet.holdMs;
+  if (sent === undefined || packet.echoDelayMs === undefined) return;
+  const sampleMs = now - sent.at - packet.echoDelayMs;
   // A negative time means an echo of the same counter from an earlier start of this host.
   if (sampleMs < 0) return;
   link.rttMs = link.rttMs === undefined ? sampleMs : link.rttMs + (sampleMs - link.rttMs) / 8;

@@ -32,7 +32,7 @@ export function send(
     mainAgeMs: state.mainAgeMs,
     wall,
     echo: link.last?.counter ?? 0,
-    holdMs: link.last === undefined ? undefined : now - link.last.at,
+    echoDelayMs: link.last === undefined ? undefined : now - link.last.at,
     relayed: type === 'beat' ? pickRelays(state.links, link, now) : [],
   };
   const bytes = sealPacket(packet, link.peer.host, state.mac);

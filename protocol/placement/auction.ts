@@ -9,7 +9,7 @@ import type { Work } from '../claims/work.ts';
 import { type Claim, updateClaim, writeClaim } from '../claims/write.ts';
 import { shorten } from '../contract/shorten.ts';
 import type { ClaimId } from '../engine.ts';
-import { holdMs, standbyMs } from '../gossip/hold.ts';
+import { bidDelayMs, standbyMs } from '../gossip/bid-delay.ts';
 import { floodWaitMs } from '../gossip/spread.ts';
 import type { HostId } from '../identity.ts';
 import { claimsOfHost } from '../membership/endpoints.ts';
@@ -269,14 +269,14 @@ function attemptsIn(state: State, service: Service, slot: Slot): number | undefi
 
 export function createWork(state: State, service: Service, view: SlotView, nomination: Nomination): Work {
   const alone = nomination.alone || liveHosts(state).length === 1;
-  const heldMs = alone ? 0 : floodWaitMs(state) + holdMs(state);
+  const delayMs = alone ? 0 : floodWaitMs(state) + bidDelayMs(state);
   return {
     slot: view.slot,
     generation: service.generation,
-    phase: 'holding',
+    phase: 'delaying',
     container: containerName(state, service, view.slot),
-    dueAt: state.now + heldMs,
-    holdMs: heldMs,
+    dueAt: state.now + delayMs,
+    bidDelayMs: delayMs,
     rearmed: false,
     startedAt: 0,
     reasons: reasonsOf(nomination, view.nextTerm),

@@ -5,7 +5,7 @@
 
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import { writeClaim } from '../claims/write.ts';
-import { standbyMs } from '../gossip/hold.ts';
+import { standbyMs } from '../gossip/bid-delay.ts';
 import type { HostId } from '../identity.ts';
 import { claimsOfHost } from '../membership/endpoints.ts';
 import { hostBody, hostName, isDrained, liveHosts } from '../membership/view.ts';

@@ -90,7 +90,7 @@ const idleWork = (entry: ClaimEntry, container: string): Work => ({
   phase: 'up',
   container,
   dueAt: Number.POSITIVE_INFINITY,
-  holdMs: 0,
+  bidDelayMs: 0,
   rearmed: false,
   startedAt: 0,
   reasons: null,

@@ -168,7 +168,7 @@ function adoptContainer(state: State, container: ObservedContainer): boolean {
     phase: 'up',
     container: container.name,
     dueAt: Number.POSITIVE_INFINITY,
-    holdMs: 0,
+    bidDelayMs: 0,
     rearmed: false,
     startedAt: state.now,
     reasons: null,

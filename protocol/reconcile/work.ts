@@ -1,10 +1,10 @@
-/** Takes own claims from the end of the hold to a running container, step by step. Each step ends in an engine operation. */
+/** Takes own claims from the end of the bid delay to a running container, step by step. Each step ends in an engine operation. */
 
 import type { ClaimEntry } from '../claims/order.ts';
 import type { Work } from '../claims/work.ts';
 import { ownClaim, updateClaim } from '../claims/write.ts';
 import { isHere } from '../files/content.ts';
-import { answeredBy, isUnconfirmedBy } from '../gossip/hold.ts';
+import { answeredBy, isUnconfirmedBy } from '../gossip/bid-delay.ts';
 import type { HostId } from '../identity.ts';
 import { invariant } from '../invariants.ts';
 import { leftNames } from '../naming/left-names.ts';
@@ -52,8 +52,8 @@ export function advanceWorks(state: State, touched: Set<string>): void {
 
 function advance(state: State, service: Service, work: Work, entry: ClaimEntry): void {
   switch (work.phase) {
-    case 'holding':
-      endHold(state, service, work, entry);
+    case 'delaying':
+      endBidDelay(state, service, work, entry);
       break;
     case 'waiting':
     case 'awaiting':
@@ -99,11 +99,11 @@ function startInOrder(state: State, service: Service, work: Work, entry: ClaimEn
   else pull(state, service, work);
 }
 
-function endHold(state: State, service: Service, work: Work, entry: ClaimEntry): void {
-  if (!work.rearmed && state.now > work.dueAt + state.config.tunables.holdLateMs) {
-    // The timer fired late, so better bids may still be unread. Hold the bid once more (rule C6).
+function endBidDelay(state: State, service: Service, work: Work, entry: ClaimEntry): void {
+  if (!work.rearmed && state.now > work.dueAt + state.config.tunables.bidDelayLateMs) {
+    // The timer fired late, so better bids may still be unread. Delay the bid once more (rule C6).
     work.rearmed = true;
-    work.dueAt = state.now + work.holdMs;
+    work.dueAt = state.now + work.bidDelayMs;
     return;
   }
   const view = viewSlot(state, service, work.slot);
@@ -115,7 +115,7 @@ function endHold(state: State, service: Service, work: Work, entry: ClaimEntry):
   if (entry.body.term < view.nextTerm) {
     // A lost holder has become known since. Replacing it takes a higher term, which the others must see first (rule C2).
     updateClaim(state, entry, { term: view.nextTerm });
-    work.dueAt = state.now + work.holdMs;
+    work.dueAt = state.now + work.bidDelayMs;
     return;
   }
   // A rival may not have seen this bid yet, and a better one may be on its way (rule C15).
@@ -142,10 +142,10 @@ function endHold(state: State, service: Service, work: Work, entry: ClaimEntry):
   pull(state, service, work);
 }
 
-/** Called when a host has confirmed rows. The planned hold comes from earlier floods, and the hosts may be much faster now (rule C6). */
-export function shortenHolds(state: State): void {
+/** Called when a host has confirmed rows. The planned bid delay comes from earlier floods, and the hosts may be much faster now (rule C6). */
+export function shortenBidDelays(state: State): void {
   for (const work of state.local.work.values()) {
-    const entry = work.phase === 'holding' && !work.rearmed ? ownClaim(state, work) : undefined;
+    const entry = work.phase === 'delaying' && !work.rearmed ? ownClaim(state, work) : undefined;
     if (!entry || !work.bidders) continue;
     work.dueAt = Math.min(work.dueAt, answeredBy(state, entry.row, work.bidders));
     if (work.dueAt <= state.now) state.dirty.works = true;
@@ -156,7 +156,7 @@ export function shortenHolds(state: State): void {
 function rivalsOf({ membership, config }: State, { bidders = [] }: Work, { current }: SlotView): HostId[] {
   const isAwake = (host: HostId): boolean => {
     const peer = membership.peers.get(host);
-    return peer?.state === 'alive' && peer.mainAgeMs < config.tunables.holdCeilingMs;
+    return peer?.state === 'alive' && peer.mainAgeMs < config.tunables.bidDelayCeilingMs;
   };
   return [...bidders, ...current.map(({ row }) => row.origin)].filter(isAwake);
 }

@@ -5,6 +5,7 @@ import { acknowledgedIsOnDisk } from './anytime-acknowledged-is-on-disk.ts';
 import { addressIsItsOwn } from './anytime-address-is-its-own.ts';
 import { agentDeathSparesContainers } from './anytime-agent-death-spares-containers.ts';
 import { aheadIsAside } from './anytime-ahead-is-aside.ts';
+import { bidDelayKept } from './anytime-bid-delay-kept.ts';
 import { bidsWait } from './anytime-bids-wait.ts';
 import { claimsHaveContainers } from './anytime-claims-have-containers.ts';
 import { claimsOfPresentBoot } from './anytime-claims-of-present-boot.ts';
@@ -21,7 +22,6 @@ import { epochRepeatsClaims } from './anytime-epoch-repeats-claims.ts';
 import { failedHostUnnamed } from './anytime-failed-host-unnamed.ts';
 import { foreignUntouched } from './anytime-foreign-untouched.ts';
 import { graceKept } from './anytime-grace-kept.ts';
-import { holdKept } from './anytime-hold-kept.ts';
 import { incarnationNewAtStart } from './anytime-incarnation-new-at-start.ts';
 import { incarnationRises } from './anytime-incarnation-rises.ts';
 import { indexesTrue } from './anytime-indexes-true.ts';
@@ -142,7 +142,7 @@ export const CHECKS: Check[] = [
   endedRowsVoid,
   epochRepeatsClaims,
   graceKept,
-  holdKept,
+  bidDelayKept,
   incarnationNewAtStart,
   isolatedWaits,
   newestRecordsHeld,

@@ -42,7 +42,7 @@ const STAGES: Record<string, (story: Story, isAsked: boolean) => { at: number } 
   order_written: ({ lines }, isAsked) => (isAsked ? lines.find(hasService) : undefined),
   spread: ({ lines }) => lines.find(hasService),
   bids: ({ lines, id }) => lines.find(hasClaim(RUN.bidding, id)),
-  hold: ({ lines, id }) => lines.find(hasClaim(RUN.started, id)),
+  bid_delay: ({ lines, id }) => lines.find(hasClaim(RUN.started, id)),
   image: ({ lines }) => lines.find(({ op }) => op === 'start'),
   create: ({ events }) => events.find(({ action }) => action === 'create'),
   start: ({ events }) => events.findLast(({ action }) => action === 'start'),

@@ -3,7 +3,7 @@
 import type { ClaimEntry } from '../../../protocol/claims/order.ts';
 import { compareClaims } from '../../../protocol/claims/order.ts';
 import { claimStatus, isLost } from '../../../protocol/claims/status.ts';
-import { holdMs } from '../../../protocol/gossip/hold.ts';
+import { bidDelayMs } from '../../../protocol/gossip/bid-delay.ts';
 import { hostName, isDrained } from '../../../protocol/membership/view.ts';
 import { nominate } from '../../../protocol/placement/nominate.ts';
 import { viewSlot } from '../../../protocol/placement/slots.ts';
@@ -78,9 +78,9 @@ export const placementCommands: Record<string, Handler> = {
     return agreed(told);
   },
 
-  /** `hold`: how long this host waits between its bid and the start, roughly */
-  hold: (session, args) =>
-    agreed(viewsOn(session, args).map(({ name, state }) => ({ name, lines: [coarse(holdMs(state))] }))),
+  /** `bid-delay`: how long this host waits between its bid and the start, roughly */
+  'bid-delay': (session, args) =>
+    agreed(viewsOn(session, args).map(({ name, state }) => ({ name, lines: [coarse(bidDelayMs(state))] }))),
 };
 
 const coarse = (ms: number): string => (ms < 100 ? 'below 100 ms' : ms < 500 ? 'below 500 ms' : `${ms} ms`);

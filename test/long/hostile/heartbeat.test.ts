@@ -29,7 +29,7 @@ function earlier(sender: Identity, receiver: Identity, counter: number): Uint8Ar
   keys.know([{ host: receiver.host, dh: receiver.sealing.publicKey }]);
   const packet = {
     ...{ type: 'feeler' as const, sender: idPrefix(sender.host), ...life, counter, incarnation: 1 },
-    ...{ digest: [1, 2] as [number, number], mainAgeMs: 0, wall: 0, echo: 0, holdMs: undefined },
+    ...{ digest: [1, 2] as [number, number], mainAgeMs: 0, wall: 0, echo: 0, echoDelayMs: undefined },
     ...{ load: { cpuMille: 0, memoryMille: 0, containers: 0 }, relayed: [] },
   };
   const sealed = sealPacket(packet, receiver.host, keys.mac);

@@ -11,7 +11,7 @@ import { invariantOf } from '../../../sim/verdict.ts';
 const QUICK: Record<string, string> = {
   'floor-ignored': 'no void rows are held',
   'incarnation-reused': 'each agent start takes a new incarnation',
-  'no-hold': 'a bid waits for its hold before it wins',
+  'no-bid-delay': 'a bid wins only after its delay',
   'pulling-without-claim': 'no step of the core fails',
 };
 const SEEDS = 15;

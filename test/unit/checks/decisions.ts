@@ -112,7 +112,7 @@ export const DECISIONS: Record<string, Proof> = {
     wrote: (mesh) => wroteClaim(hostOf(mesh, 1), bidFor(mesh, 1)),
     says: /h1 bids for .* of h2, which it has not heard yet/,
   },
-  'a bid waits for its hold before it wins': {
+  'a bid wins only after its delay': {
     wrote: (mesh) => {
       const { row, body } = bidFor(mesh, 1);
       const { work } = stateOf(hostOf(mesh, 1)).local;
@@ -120,7 +120,7 @@ export const DECISIONS: Record<string, Proof> = {
       const loads: Record<string, [number, number]> = { [hostOf(mesh, 3).id]: [0, 0] };
       work.set(`${row.id}|${row.group}`, {
         ...any!,
-        holdMs: 0,
+        bidDelayMs: 0,
         reasons: { bids: [], refused: [], loads, movedFrom: undefined },
       });
       return wroteClaim(hostOf(mesh, 1), { row, body: { ...body, run: RUN.started } });

@@ -35,7 +35,7 @@ const packets: fc.Arbitrary<HeartbeatPacket> = fc.record({
   mainAgeMs: fc.integer({ min: 0, max: 65_535 }).map((n) => n * 10),
   wall: fc.integer({ min: 0, max: 2 ** 48 - 1 }),
   echo: u32,
-  holdMs: fc.option(
+  echoDelayMs: fc.option(
     fc.integer({ min: 0, max: 65_534 }).map((n) => n / 10),
     { nil: undefined },
   ),
@@ -67,12 +67,12 @@ it('a number that is too large for its field becomes the largest one', () => {
   const packet = {
     ...sample!,
     mainAgeMs: 1e9,
-    holdMs: 1e9,
+    echoDelayMs: 1e9,
     wall: -5,
     load: { cpuMille: 5_000, memoryMille: -1, containers: 1e9 },
   };
   const opened = openPacket(sealPacket(packet, idOf(2), testMac(idOf(1)))!)!;
-  expect(opened.packet).toMatchObject({ mainAgeMs: 655_350, holdMs: undefined, wall: 0 });
+  expect(opened.packet).toMatchObject({ mainAgeMs: 655_350, echoDelayMs: undefined, wall: 0 });
   expect(opened.packet.load).toEqual({ cpuMille: 1_023, memoryMille: 0, containers: 0xfffff });
 });
 
@@ -88,7 +88,7 @@ it('a packet has the documented layout', () => {
     mainAgeMs: 70,
     wall: 8,
     echo: 9,
-    holdMs: 1,
+    echoDelayMs: 1,
     load: { cpuMille: 1_000, memoryMille: 500, containers: 7 },
     relayed: [{ short: 0xdeadbeef, load: { cpuMille: 1, memoryMille: 2, containers: 3 }, ageMs: 1_000 }],
   };

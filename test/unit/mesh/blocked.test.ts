@@ -21,7 +21,7 @@ describe('the mesh does not wait for ever for', () => {
   });
 
   it('the bid of an agent that dies before it starts the container', () => {
-    const mesh = readyMesh(3, { tunables: { holdFirstMs: 1_500, holdFloorMs: 1_500 } });
+    const mesh = readyMesh(3, { tunables: { bidDelayFirstMs: 1_500, bidDelayFloorMs: 1_500 } });
     deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 3));
     runUntilTrue(mesh, 2_000, () =>
       claimsOf(hostOf(mesh, 1)).some(({ origin }) => origin === hostOf(mesh, 3).id),
@@ -32,7 +32,7 @@ describe('the mesh does not wait for ever for', () => {
   });
 
   it('the bid of an agent that returns without its engine', () => {
-    const mesh = readyMesh(3, { tunables: { holdFirstMs: 1_500, holdFloorMs: 1_500 } });
+    const mesh = readyMesh(3, { tunables: { bidDelayFirstMs: 1_500, bidDelayFloorMs: 1_500 } });
     const [first, second, third] = mesh.hosts;
     deploy(mesh, first!, serviceSpec('web', 3));
     runUntilTrue(mesh, 2_000, () => claimsOf(first!).some(({ origin }) => origin === third!.id));

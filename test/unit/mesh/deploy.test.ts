@@ -49,7 +49,7 @@ describe('a deploy', () => {
     expect(starts(mesh)).toBe(1);
   });
 
-  it('starts at once on a single host, without a hold', () => {
+  it('starts at once on a single host, without a bid delay', () => {
     const mesh = readyMesh(1);
     const { tookMs, result } = deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 3));
     expect(tookMs).toBeLessThan(20);

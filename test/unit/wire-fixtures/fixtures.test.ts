@@ -94,7 +94,7 @@ describe.each(versions)("today's code reads what $version wrote", ({ fixtures })
     expect(openPacket(bytesOf(fixtures.heartbeat))?.packet).toMatchObject({
       type: 'beat',
       counter: 9,
-      holdMs: 250.5,
+      echoDelayMs: 250.5,
       load: { cpuMille: 130, memoryMille: 470, containers: 3 },
       relayed: [{ short: 77, ageMs: 500 }],
     });

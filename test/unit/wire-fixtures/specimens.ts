@@ -209,7 +209,7 @@ export const heartbeat = (): Uint8Array =>
       mainAgeMs: 20,
       wall: WALL,
       echo: 8,
-      holdMs: 250.5,
+      echoDelayMs: 250.5,
       load: { cpuMille: 130, memoryMille: 470, containers: 3 },
       relayed: [{ short: 77, load: { cpuMille: 1, memoryMille: 2, containers: 3 }, ageMs: 500 }],
     },

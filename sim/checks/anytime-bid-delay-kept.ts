@@ -17,19 +17,19 @@ interface Bid {
 type Bids = Map<string, Bid | 'won'>;
 
 const recall = remembering(() => new WeakMap<Agent, Bids>());
-/** After a stall, an agent reads the waiting messages before it trusts a hold that ended meanwhile. */
+/** After a stall, an agent reads the waiting messages before it trusts a bid delay that ended meanwhile. */
 const READ_MS = 15;
 /** A bidder that is losing looks again after this time, and may have won by then. */
 const LOOK_AGAIN_MS = 250;
-/** Virtual times are sums of fractions, so a hold of 20 ms may come out slightly shorter. */
+/** Virtual times are sums of fractions, so a bid delay of 20 ms may come out slightly shorter. */
 const ROUNDING_MS = 1e-6;
 
 /**
- * A bid waits for rival bids before it wins. If its hold ended while the loop stood still, it waits once
+ * A bid waits for rival bids before it wins. If its bid delay ended while the loop stood still, it waits once
  * more.
  */
-export const holdKept: Check = {
-  name: 'a bid waits for its hold before it wins',
+export const bidDelayKept: Check = {
+  name: 'a bid wins only after its delay',
   when: 'anytime',
   source: 'rule C6',
   look: () => [],
@@ -50,7 +50,7 @@ export const holdKept: Check = {
   },
 };
 
-/** Notes when a bid was first written. A bid with a higher term starts a new hold (rule C2). */
+/** Notes when a bid was first written. A bid with a higher term starts a new bid delay (rule C2). */
 function noteBid(bids: Bids, key: string, bid: Bid): void {
   const before = bids.get(key);
   if (before === undefined || before === 'won' || before.term < bid.term) bids.set(key, bid);
@@ -65,20 +65,21 @@ function isWon(host: Host, { row, body }: Entry<ClaimBody>): boolean {
 
 function faultOf(host: Host, state: State, { row }: Entry<ClaimBody>, bidAt?: Millis): string | null {
   const { now } = host.world;
-  const { holdFloorMs, holdLateMs } = state.config.tunables;
+  const { bidDelayFloorMs, bidDelayLateMs } = state.config.tunables;
   const work = state.local.work.get(claimId(row.id, row.group));
-  // If the bid was written before the watch began, only its planned hold is known.
-  const heldMs = bidAt === undefined ? (work?.holdMs ?? 0) : now - bidAt;
-  if (heldMs < holdFloorMs - ROUNDING_MS) return hasRivals(state, work) ? `${heldMs} ms after its bid` : null;
+  // If the bid was written before the watch began, only its planned bid delay is known.
+  const waitedMs = bidAt === undefined ? (work?.bidDelayMs ?? 0) : now - bidAt;
+  if (waitedMs < bidDelayFloorMs - ROUNDING_MS)
+    return hasRivals(state, work) ? `${waitedMs} ms after its bid` : null;
   if (bidAt === undefined) return null;
-  // A late hold is repeated once and no more.
+  // A late bid delay is repeated once and no more.
   if (work?.rearmed) return null;
   const { stalledSince = 0, stalledUntil = 0 } = host.agent?.process ?? {};
   const isBack = stalledUntil > 0 && now >= stalledUntil && now - stalledUntil < READ_MS;
-  const holdMs = work?.holdMs ?? 0;
-  const firesBy = Math.max(bidAt + holdMs, stalledSince + LOOK_AGAIN_MS);
-  const isLate = isBack && bidAt <= stalledSince && stalledUntil - firesBy > holdLateMs;
-  return isLate && holdMs > READ_MS ? 'by a hold that ended while its loop stood still' : null;
+  const bidDelayMs = work?.bidDelayMs ?? 0;
+  const firesBy = Math.max(bidAt + bidDelayMs, stalledSince + LOOK_AGAIN_MS);
+  const isLate = isBack && bidAt <= stalledSince && stalledUntil - firesBy > bidDelayLateMs;
+  return isLate && bidDelayMs > READ_MS ? 'by a bid delay that ended while its loop stood still' : null;
 }
 
 /** True if other hosts could have taken the slot when the bid was made. */

@@ -1,7 +1,7 @@
 /** A task starts one round trip after its bid, and only once (rules C6, C14). */
 import { describe, expect, it } from 'vitest';
+import { answeredBy, noteStored } from '../../../protocol/gossip/bid-delay.ts';
 import { confirmStored } from '../../../protocol/gossip/confirm.ts';
-import { answeredBy, noteStored } from '../../../protocol/gossip/hold.ts';
 import { claimsOfHost } from '../../../protocol/membership/endpoints.ts';
 import { RUN } from '../../../protocol/records/claim.ts';
 import { command, type Mesh, runFor, runUntilTrue, serviceSpec, stateOf } from '../../../sim/mesh.ts';
@@ -27,7 +27,7 @@ describe('a bid that nobody opposes', () => {
     const mesh = readyMesh(5);
     mesh.net.paths.delayMs = 100;
     for (const host of mesh.hosts) stateOf(host).gossip.storedMs = Array(64).fill(200);
-    // The command travels one way, and the bid there and back. A fourth way would be a timed hold.
+    // The command travels one way, and the bid there and back. A fourth way would be a timed bid delay.
     expect(takeSlot(mesh)).toBeLessThan(400);
     atRest(mesh, 5_000);
     expect(starts(mesh)).toBe(1);

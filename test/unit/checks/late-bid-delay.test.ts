@@ -6,11 +6,11 @@ import { command, createMesh, runFor, runUntilTrue, serviceSpec, stateOf } from 
 import { hostOf } from './edit.ts';
 
 /**
- * Stalls a bidder's loop until `lateMs` after its hold should have ended. Returns what the checks report and
- * for how long the bid was held beyond its hold.
+ * Stalls a bidder's loop until `lateMs` after its bid delay should have ended. Returns what the checks report and
+ * for how long the bid waited beyond its delay.
  */
 function stalledUntilLate(lateMs: number): { found: string[]; overMs: number } {
-  const mesh = createMesh({ hosts: 3, tunables: { holdFloorMs: 1_000, holdFirstMs: 1_000 } });
+  const mesh = createMesh({ hosts: 3, tunables: { bidDelayFloorMs: 1_000, bidDelayFirstMs: 1_000 } });
   const { violations } = watch(mesh);
   runFor(mesh, 4_000);
   const bidder = hostOf(mesh, 1);
@@ -22,18 +22,18 @@ function stalledUntilLate(lateMs: number): { found: string[]; overMs: number } {
   runFor(mesh, 20);
   stallMain(bidder, dueInMs - 20 + lateMs);
   const stalledAt = mesh.world.now;
-  runUntilTrue(mesh, 5_000, () => bid()?.phase !== 'holding');
+  runUntilTrue(mesh, 5_000, () => bid()?.phase !== 'delaying');
   const found = violations.map(({ check, text }) => `${check}: ${text}`);
   return { found, overMs: mesh.world.now - stalledAt - dueInMs + 20 };
 }
 
-it('a hold that ended shortly before a stall was over counts', () => {
+it('a bid delay that ended shortly before a stall was over counts', () => {
   const { found, overMs } = stalledUntilLate(80);
   expect(found).toEqual([]);
   expect(overMs).toBeLessThan(150);
 });
 
-it('a hold that ended long before a stall was over is repeated', () => {
+it('a bid delay that ended long before a stall was over is repeated', () => {
   const { found, overMs } = stalledUntilLate(400);
   expect(found).toEqual([]);
   expect(overMs).toBeGreaterThan(420);

@@ -37,7 +37,7 @@ export function isUnconfirmedBy({ gossip, now, config }: State, row: Row, hosts:
   const linked = hosts.filter((host) => gossip.peers.has(host));
   if (gossip.outbox.get(rowKey(row)) === row) return linked.length > 0;
   const sent = floodOf(gossip, row);
-  if (!sent || now >= sent.at + config.tunables.holdCeilingMs) return false;
+  if (!sent || now >= sent.at + config.tunables.bidDelayCeilingMs) return false;
   return linked.some((host) => !sent.heard.has(host));
 }
 
@@ -49,24 +49,24 @@ export function isUnconfirmedBy({ gossip, now, config }: State, row: Row, hosts:
 export function answeredBy({ self, gossip, now, config }: State, row: Row, hosts: HostId[]): Millis {
   const sent = floodOf(gossip, row);
   if (!sent || hosts.some((host) => host !== self && !sent.heard.has(host))) return Number.POSITIVE_INFINITY;
-  const { holdFloorMs, batchMs } = config.tunables;
+  const { bidDelayFloorMs, batchMs } = config.tunables;
   const isUnopposed = hosts.every((host) => host === self || sent.heard.get(host)?.unopposed.has(row.seq));
-  return Math.max(sent.at + holdFloorMs, isUnopposed ? now : now + (now - sent.at) + batchMs);
+  return Math.max(sent.at + bidDelayFloorMs, isUnopposed ? now : now + (now - sent.at) + batchMs);
 }
 
 /** How long other hosts leave a slot to its expected winner, so that its bid can arrive. */
-export const standbyMs = (state: State): Millis => 2 * (state.config.tunables.batchMs + holdMs(state));
+export const standbyMs = (state: State): Millis => 2 * (state.config.tunables.batchMs + bidDelayMs(state));
 
 /**
  * Returns the delay between a bid and the start: twice the usual time until neighbours have stored a flood,
  * within limits (rule C6). The median counts, since a few slow samples would delay a host's bids for hours.
  * Slower rivals are waited for one by one (`isUnconfirmedBy`).
  */
-export function holdMs(state: State): number {
-  const { holdFloorMs, holdCeilingMs, holdFirstMs } = state.config.tunables;
+export function bidDelayMs(state: State): number {
+  const { bidDelayFloorMs, bidDelayCeilingMs, bidDelayFirstMs } = state.config.tunables;
   const samples = [...state.gossip.storedMs].sort((a, b) => a - b);
   const usualMs = samples[Math.floor((samples.length - 1) / 2)];
-  if (usualMs === undefined || samples.length < 3) return holdFirstMs;
-  const mostMs = samples.length < SAMPLES_TRUSTED ? holdFirstMs : holdCeilingMs;
-  return Math.min(mostMs, Math.max(holdFloorMs, Math.ceil(2 * usualMs)));
+  if (usualMs === undefined || samples.length < 3) return bidDelayFirstMs;
+  const mostMs = samples.length < SAMPLES_TRUSTED ? bidDelayFirstMs : bidDelayCeilingMs;
+  return Math.min(mostMs, Math.max(bidDelayFloorMs, Math.ceil(2 * usualMs)));
 }
