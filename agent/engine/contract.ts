@@ -48,7 +48,7 @@ export interface StoredVolume {
  * Freezes a volume while its files are copied: writing containers are paused, and new containers with the volume
  * fail to start.
  */
-export interface VolumeHold {
+export interface VolumeFreeze {
   /** containers keep running and writing, since they have prepared the volume for the copy */
   isLoose?: true;
   /** rejects with one line if a container may have written since the freeze began */
@@ -123,7 +123,7 @@ export interface Engine {
   /** The folder of this host with the files of a volume, which is created if it does not exist. Rejects with one line. */
   volumeFolder(name: string): Promise<string>;
   /** Pauses the containers that write the volume. Rejects with one line if that is impossible. */
-  holdVolume(name: string): Promise<VolumeHold>;
+  freezeVolume(name: string): Promise<VolumeFreeze>;
   /** Connects to the engine's Docker API. Absent: the engine has none. */
   dial?: Dial;
   /** Closes connections and watchers, and leaves all containers alone. */

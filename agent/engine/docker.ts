@@ -6,7 +6,7 @@ import { dockerCopy } from './docker/copy.ts';
 import { dialDocker } from './docker/dial.ts';
 import type { DockerEvent } from './docker/events.ts';
 import { dockerExec } from './docker/exec.ts';
-import { volumeHolds } from './docker/holds.ts';
+import { volumeFreezes } from './docker/freezes.ts';
 import { hostNames } from './docker/host-names.ts';
 import { makePresent } from './docker/image.ts';
 import { hasImage, imageLayers, layerChains, loadImage, saveImage } from './docker/image-data.ts';
@@ -33,7 +33,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
   const connection = connectDocker(target);
   const observer = dockerObserver(connection, owner, timing.callMs, timing.busyMs);
   const closing = new AbortController();
-  const holds = volumeHolds({
+  const freezes = volumeFreezes({
     ...{ connection, observer, owner, timing },
     file: pausedFile,
     closing: closing.signal,
@@ -53,7 +53,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
   }
 
   const pull = puller(connection, timing, logins);
-  const starter = { connection, observer, owner, timing, holds, leaveToMesh: hostNames(connection) };
+  const starter = { connection, observer, owner, timing, freezes, leaveToMesh: hostNames(connection) };
   const withSocket = meshSocket(connection, target.socketPath, setup, closing.signal);
   const driver: Driver = {
     outage: () => down,
@@ -74,7 +74,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     up(info: EngineInfo) {
       down = null;
       startId = info.startId;
-      void holds.resume();
+      void freezes.resume();
       events.tell({ event: 'up', info });
     },
     down(reason: string) {
@@ -115,10 +115,10 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     volumes: (names, isMeasured) => listVolumes(connection, names, isMeasured, timing),
     removeVolume: (name) => removeVolume(connection, name, timing.removeMs),
     volumeFolder: (name) => volumeFolder(connection, name, owner, timing.createMs),
-    holdVolume: holds.hold,
+    freezeVolume: freezes.freeze,
     dial: dialDocker(target),
     async close() {
-      await settledWithin(holds.close(), timing.callMs);
+      await settledWithin(freezes.close(), timing.callMs);
       closing.abort();
       connection.close();
     },

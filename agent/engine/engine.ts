@@ -15,7 +15,7 @@ export type {
   LogLine,
   LogOptions,
   StoredVolume,
-  VolumeHold,
+  VolumeFreeze,
 } from './contract.ts';
 export { VolumeInUse } from './contract.ts';
 export type { ExecOptions, ExecOutput, ExecSession, TerminalSize } from './exec.ts';

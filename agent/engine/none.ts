@@ -46,7 +46,7 @@ export function openNone(): Engine {
     async volumeFolder(name) {
       throw new Error(`there is no volume ${name}: ${REASON}`);
     },
-    async holdVolume(name) {
+    async freezeVolume(name) {
       throw new Error(`there is no volume ${name}: ${REASON}`);
     },
     async close() {

@@ -8,7 +8,7 @@ import { type Driver, operations } from './operations.ts';
 import { backOff, delay } from './pace.ts';
 import { processCopy } from './process/copy.ts';
 import { processExec } from './process/exec.ts';
-import { processHolds, resumeProcess } from './process/holds.ts';
+import { processFreezes, resumeProcess } from './process/freezes.ts';
 import { adoptAll, findOurs, listOurs, type ProcessHost, startProcess, stopProcess } from './process/host.ts';
 import { dockerArch, processInfo } from './process/identity.ts';
 import { processLogs } from './process/logs.ts';
@@ -38,12 +38,12 @@ export function openProcess(dir: string, { owner, log, timing }: EngineSetup): E
     ports: portBook(),
     changed: (name) => observe(name),
   };
-  const holds = processHolds(host);
+  const freezes = processFreezes(host);
   const driver: Driver = {
     outage: () => down,
     pull: async () => undefined,
     async start(plan, unwanted) {
-      holds.refuse(plan);
+      freezes.refuse(plan);
       return startProcess(host, plan, unwanted);
     },
     stop: (op) => stopProcess(host, op),
@@ -117,15 +117,15 @@ export function openProcess(dir: string, { owner, log, timing }: EngineSetup): E
     containerUsage: () => processUsage(host),
     volumes: async (names) => listVolumes(host.root, names),
     async removeVolume(name) {
-      holds.refuseUsed(name);
+      freezes.refuseUsed(name);
       removeVolume(host.root, name);
     },
     volumeFolder: async (name) => volumeFolder(host.root, name),
-    holdVolume: holds.hold,
+    freezeVolume: freezes.freeze,
     async close() {
       closing.abort();
       clearInterval(poll);
-      holds.close();
+      freezes.close();
       for (const container of host.containers.values()) container.close();
     },
   };

@@ -3,7 +3,7 @@
  * example is a database's backup mode.
  */
 
-import type { Engine, VolumeHold } from '../engine/engine.ts';
+import type { Engine, VolumeFreeze } from '../engine/engine.ts';
 import { oneLine } from '../error-text.ts';
 
 export interface Commands {
@@ -16,7 +16,7 @@ export interface Commands {
 }
 
 /** Runs the commands instead of pausing the task. */
-export async function holdByCommands(engine: Engine, commands: Commands): Promise<VolumeHold> {
+export async function freezeByCommands(engine: Engine, commands: Commands): Promise<VolumeFreeze> {
   const { container, before, after } = commands;
   let hasEnded = false;
   const release = async (): Promise<void> => {

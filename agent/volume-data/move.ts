@@ -7,7 +7,7 @@ import { type Caller, peerOf, reach } from '../api/reach.ts';
 import { CallRefused } from '../calls/opening.ts';
 import { remoteVolumeData } from '../calls/volume-data.ts';
 import { expectDone, OUTPUT_ALONE } from '../engine/copy.ts';
-import type { Engine, ExecOutput, ExecSession, VolumeHold } from '../engine/engine.ts';
+import type { Engine, ExecOutput, ExecSession, VolumeFreeze } from '../engine/engine.ts';
 import { markSpare } from '../engine/replace-folder.ts';
 import { firstLineOf } from '../error-text.ts';
 import type { Loop } from '../loop.ts';
@@ -56,14 +56,14 @@ export async function moveVolume(mover: Mover, { volume, to }: MoveRequest): Pro
   }
 
   async function* output(): AsyncIterable<ExecOutput> {
-    const holds: VolumeHold[] = [];
+    const freezes: VolumeFreeze[] = [];
     let copied = 0;
     let toldAt = Date.now();
     try {
-      for (const each of filled) holds.push(await engine.holdVolume(each));
+      for (const each of filled) freezes.push(await engine.freezeVolume(each));
       for (const [at, each] of filled.entries()) {
         const target = await open(each);
-        for await (const bytes of packVolume(engine, each, holds[at]!, over.signal)) {
+        for await (const bytes of packVolume(engine, each, freezes[at]!, over.signal)) {
           await target.write(bytes);
           copied += bytes.length;
           if (Date.now() - toldAt < PROGRESS_MS) continue;
@@ -74,15 +74,15 @@ export async function moveVolume(mover: Mover, { volume, to }: MoveRequest): Pro
         await expectDone(target, name);
       }
       if (over.signal.aborted) throw new Error('the caller is gone');
-      for (const hold of holds) await hold.check();
-      for (const hold of holds) await hold.end();
+      for (const freeze of freezes) await freeze.check();
+      for (const freeze of freezes) await freeze.end();
       await decide(loop, { command: 'moveVolumes', moved: volumes, host });
       // Mark the old copy as spare. Errors are ignored: without the mark, only a move back to this host would be
       // refused.
       for (const each of filled) await engine.volumeFolder(each).then(markSpare, () => undefined);
     } finally {
       over.abort();
-      await Promise.all(holds.map((hold) => hold.release()));
+      await Promise.all(freezes.map((freeze) => freeze.release()));
     }
     yield { stream: 'stdout', bytes: Buffer.from(`${copied}\n`) };
   }

@@ -1,4 +1,4 @@
-import type { Engine, VolumeHold } from '../engine/engine.ts';
+import type { Engine, VolumeFreeze } from '../engine/engine.ts';
 import { packFolder } from './tar.ts';
 import { startSum } from './trailer.ts';
 
@@ -17,11 +17,11 @@ export async function expectVolume(engine: Engine, volume: string): Promise<void
 export async function* packVolume(
   engine: Engine,
   volume: string,
-  hold: VolumeHold,
+  freeze: VolumeFreeze,
   over: AbortSignal,
   timeoutMs = TIMEOUT_MS,
 ): AsyncGenerator<Buffer> {
-  const { child, done } = packFolder(await engine.volumeFolder(volume), hold.isLoose);
+  const { child, done } = packFolder(await engine.volumeFolder(volume), freeze.isLoose);
   const kill = (): void => void child.kill('SIGKILL');
   let isLate = false;
   const sum = startSum();
@@ -32,7 +32,7 @@ export async function* packVolume(
       sum.add(bytes);
       const timer = setTimeout(() => {
         isLate = true;
-        void hold.release();
+        void freeze.release();
         kill();
       }, timeoutMs);
       try {
@@ -42,7 +42,7 @@ export async function* packVolume(
       }
     }
     await done;
-    await hold.check();
+    await freeze.check();
   } catch (error) {
     throw isLate ? new Error('nobody took the data for a minute, so the tasks went on') : error;
   } finally {

@@ -1,6 +1,6 @@
 import { OUTPUT_ALONE } from '../engine/copy.ts';
 import type { Engine, ExecOutput, ExecSession } from '../engine/engine.ts';
-import { type Commands, holdByCommands } from './commands.ts';
+import { type Commands, freezeByCommands } from './commands.ts';
 import { expectVolume, packVolume } from './pack.ts';
 
 /**
@@ -15,12 +15,12 @@ export async function readVolume(
   await expectVolume(engine, volume);
   const over = new AbortController();
   async function* output(): AsyncIterable<ExecOutput> {
-    const hold = commands ? await holdByCommands(engine, commands) : await engine.holdVolume(volume);
+    const freeze = commands ? await freezeByCommands(engine, commands) : await engine.freezeVolume(volume);
     try {
-      for await (const bytes of packVolume(engine, volume, hold, over.signal, timeoutMs))
+      for await (const bytes of packVolume(engine, volume, freeze, over.signal, timeoutMs))
         yield { stream: 'stdout', bytes };
     } finally {
-      await hold.release();
+      await freeze.release();
     }
   }
   return { ...OUTPUT_ALONE, output: output(), close: () => over.abort() };

@@ -38,13 +38,13 @@ export async function writeVolume(engine: Engine, volume: string, mayReplace: bo
     child.stdin.end();
     await done;
     await syncDisk(fresh);
-    const hold = await engine.holdVolume(volume);
+    const freeze = await engine.freezeVolume(volume);
     try {
-      await hold.end();
+      await freeze.end();
       if (!mayReplace) markSpare(folder);
       await replaceFolder(folder);
     } finally {
-      await hold.release();
+      await freeze.release();
     }
     await removeFormer(folder);
   }

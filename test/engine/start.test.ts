@@ -1,7 +1,7 @@
 /** Starts whose name the engine refuses, before a connection that answers as Docker does. */
 import { expect, test } from 'vitest';
 import { CallFailed, type Connection } from '../../agent/engine/docker/connection.ts';
-import { volumeHolds } from '../../agent/engine/docker/holds.ts';
+import { volumeFreezes } from '../../agent/engine/docker/freezes.ts';
 import type { Holder, Observer } from '../../agent/engine/docker/observe.ts';
 import { pauseBook } from '../../agent/engine/docker/pauses.ts';
 import { startContainer } from '../../agent/engine/docker/start.ts';
@@ -38,8 +38,8 @@ function startAmong(...holders: Holder[]): Promise<ObservedContainer> {
   };
   const owner = { mesh: () => MESH, host: HOST };
   const parts = { connection, observer, owner, timing: TIMING };
-  const holds = volumeHolds({ ...parts, file: undefined, closing: new AbortController().signal });
-  const starter = { ...parts, holds, leaveToMesh: async () => undefined };
+  const freezes = volumeFreezes({ ...parts, file: undefined, closing: new AbortController().signal });
+  const starter = { ...parts, freezes, leaveToMesh: async () => undefined };
   return startContainer(starter, plan('web.1', 'sleep 1000'), () => false);
 }
 

@@ -95,7 +95,7 @@ describe.skipIf(without)(`a Docker volume that is copied${without ? `: ${without
   });
 
   it('lets a container go on that a killed agent had paused', async () => {
-    await engine.holdVolume('data');
+    await engine.freezeVolume('data');
     expect((await state()).Paused).toBe(true);
     const killed = engine;
     await open();

@@ -56,7 +56,7 @@ const context = (exec: Engine['exec'] = never, isOperator = true): CallContext =
     volumes: async () => [],
     removeVolume: async () => undefined,
     volumeFolder: async () => '/nowhere',
-    holdVolume: async () => {
+    freezeVolume: async () => {
       throw new Error('nothing may be copied');
     },
     close: async () => undefined,

@@ -14,7 +14,7 @@ import type { Timing } from '../timing.ts';
 import { chainsGone } from './chains-gone.ts';
 import { CallFailed, type Connection, isStatus } from './connection.ts';
 import { createOptions } from './create.ts';
-import type { Holds } from './holds.ts';
+import type { Freezes } from './freezes.ts';
 import type { LeaveToMesh } from './host-names.ts';
 import { isImageReference } from './image.ts';
 import type { Holder, Observer } from './observe.ts';
@@ -28,7 +28,7 @@ export interface Starter {
   observer: Observer;
   owner: Owner;
   timing: Timing;
-  holds: Holds;
+  freezes: Freezes;
   leaveToMesh: LeaveToMesh;
 }
 
@@ -49,7 +49,7 @@ export async function startContainer(
   refuse(unwanted);
   const running = await clearName(starter, plan);
   if (running) return running;
-  starter.holds.refuse(plan.volumes ?? []);
+  starter.freezes.refuse(plan.volumes ?? []);
   await refuseNewer(starter.connection, plan, starter.timing.callMs);
   await ensureVolumes(starter.connection, plan.volumes ?? [], labels, starter.timing.createMs);
   const id = await create(starter, plan, labels);

@@ -46,7 +46,7 @@ export function adoptAll(host: ProcessHost): void {
     // An agent that died right after the start could not store the pid.
     const pid = stored.pid ?? readStatus(folder).pid;
     if (pid !== undefined) stored.pid = pid;
-    if (stored.exitCode === undefined) host.ports.hold(stored.ports);
+    if (stored.exitCode === undefined) host.ports.reserve(stored.ports);
     host.containers.set(stored.name, watch(host, folder, stored, null));
   }
 }

@@ -9,7 +9,7 @@ type Protocol = PortPlan['protocol'];
 export interface PortBook {
   /** replaces each 0 by a free number; throws one line if a number is taken */
   take(ports: PortPlan[]): Promise<PortPlan[]>;
-  hold(ports: PortPlan[]): void;
+  reserve(ports: PortPlan[]): void;
   release(ports: PortPlan[]): void;
 }
 
@@ -51,11 +51,11 @@ export function portBook(): PortBook {
     for (const port of ports) taken.delete(key(port));
   }
 
-  function hold(ports: PortPlan[]): void {
+  function reserve(ports: PortPlan[]): void {
     for (const port of ports) taken.add(key(port));
   }
 
-  return { take, hold, release };
+  return { take, reserve, release };
 }
 
 /** Tries to use the port for a moment, 0 for any. Returns its number, or null if it is in use. */

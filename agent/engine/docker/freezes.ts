@@ -1,7 +1,7 @@
 /** Freezes a volume while its files are copied, by pausing the containers that write to it. */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import type { VolumePlan } from '../../../protocol/engine.ts';
-import type { VolumeHold } from '../contract.ts';
+import type { VolumeFreeze } from '../contract.ts';
 import { isOurs, type Labels, type Owner } from '../owner.ts';
 import { delay } from '../pace.ts';
 import type { Timing } from '../timing.ts';
@@ -17,8 +17,8 @@ interface Listed {
   Mounts: { Type: string; Name?: string; Source: string; RW: boolean }[];
 }
 
-export interface Holds {
-  hold(volume: string): Promise<VolumeHold>;
+export interface Freezes {
+  freeze(volume: string): Promise<VolumeFreeze>;
   /** throws if one of these volumes is being copied */
   refuse(volumes: readonly VolumePlan[]): void;
   /** unpauses the containers that a killed agent left paused */
@@ -39,7 +39,7 @@ interface Parts {
 
 const RETRY_MS = 500;
 
-export function volumeHolds({ connection, observer, owner, timing, file, closing }: Parts): Holds {
+export function volumeFreezes({ connection, observer, owner, timing, file, closing }: Parts): Freezes {
   /** volumes that are being copied, each with the function that releases it */
   const held = new Map<string, () => Promise<void>>();
   const paused = new Set<string>();
@@ -115,7 +115,7 @@ export function volumeHolds({ connection, observer, owner, timing, file, closing
     keep();
   }
 
-  async function hold(volume: string): Promise<VolumeHold> {
+  async function freeze(volume: string): Promise<VolumeFreeze> {
     if (held.has(volume)) throw new CallFailed(`volume ${volume} is being copied already`);
     const own = new Set<string>();
     const release = async (): Promise<void> => {
@@ -156,7 +156,7 @@ export function volumeHolds({ connection, observer, owner, timing, file, closing
   }
 
   return {
-    hold,
+    freeze,
     refuse(volumes) {
       const found = volumes.find(({ name }) => held.has(name));
       if (found) throw new CallFailed(`volume ${found.name} is being copied`);

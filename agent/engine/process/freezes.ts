@@ -1,13 +1,13 @@
 /** Freezes a volume while its files are copied, by stopping the processes that use it. */
 import type { ContainerPlan } from '../../../protocol/engine.ts';
-import { type VolumeHold, VolumeInUse } from '../contract.ts';
+import { type VolumeFreeze, VolumeInUse } from '../contract.ts';
 import { signalGroup } from './group.ts';
 import type { ProcessHost } from './host.ts';
 import type { Supervised } from './supervise.ts';
 import { folderOf, mountVariables, volumeFolder } from './volumes.ts';
 
-export interface Holds {
-  hold(volume: string): Promise<VolumeHold>;
+export interface Freezes {
+  freeze(volume: string): Promise<VolumeFreeze>;
   /** throws VolumeInUse if a process uses the volume */
   refuseUsed(volume: string): void;
   /** throws if a volume of the plan is being copied */
@@ -19,7 +19,7 @@ export interface Holds {
 /** True if the path is in the folder. A process may use only a subpath of the volume. */
 const isIn = (path: string, folder: string): boolean => `${path}/`.startsWith(`${folder}/`);
 
-export function processHolds(host: ProcessHost): Holds {
+export function processFreezes(host: ProcessHost): Freezes {
   const held = new Map<string, () => void>();
 
   const usersOf = (folder: string): Supervised[] =>
@@ -29,7 +29,7 @@ export function processHolds(host: ProcessHost): Holds {
         Object.entries(stored.env).some(([name, value]) => name.startsWith('MOUNT_') && isIn(value, folder)),
     );
 
-  async function hold(volume: string): Promise<VolumeHold> {
+  async function freeze(volume: string): Promise<VolumeFreeze> {
     const folder = volumeFolder(host.root, volume);
     if (held.has(folder)) throw new Error(`volume ${volume} is being copied already`);
     const users = usersOf(folder);
@@ -55,7 +55,7 @@ export function processHolds(host: ProcessHost): Holds {
   }
 
   return {
-    hold,
+    freeze,
     refuseUsed(volume) {
       const [user] = usersOf(folderOf(host.root, volume));
       if (user) throw new VolumeInUse(`volume ${volume} is in use by ${user.stored.name}`);
