@@ -59,7 +59,7 @@ export interface Host {
     expiresMs?: number | undefined;
     uses?: number | undefined;
   }): string;
-  /** the files that hold this host's identity */
+  /** the files that contain this host's identity */
   keyFiles(): KeyFiles;
   /**
    * Leaves the mesh. `farewell` writes the leave record and may refuse; `keep` leaves containers running. If the

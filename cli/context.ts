@@ -106,7 +106,7 @@ const tellWarnings = (context: Context, { warnings }: Freshness): void => {
   for (const warning of warnings) context.tell(`warning: ${oneLine(warning)}`);
 };
 
-/** Prints on standard error how fresh an answer is, for commands whose standard output holds the answer alone. */
+/** Prints on standard error how fresh an answer is, for commands whose standard output contains the answer alone. */
 export const tellFreshness = (context: Context, freshness: Freshness): void => {
   context.tell(context.tellStyle.dim(freshnessLine(freshness)));
   tellWarnings(context, freshness);

@@ -10,7 +10,7 @@ import { oneLineOf } from '../error-text.ts';
 import { type FileContent, writeFile } from './write.ts';
 
 export interface FilePlaces {
-  /** folder on the disk for configs, which may hold programs */
+  /** folder on the disk for configs, which may contain programs */
   configs: string;
   /** folder in memory; throws one line if there is none */
   secrets(): string;

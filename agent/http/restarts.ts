@@ -14,7 +14,7 @@ export function restartsOf(events: EventRing): ReadonlyMap<string, number> {
     if (kind === 'task.failed' && service !== null) count.set(service, (count.get(service) ?? 0) + 1);
   };
   const start = Date.now() - process.uptime() * 1000;
-  // The ring also holds events of earlier agents on this host.
+  // The ring also contains events of earlier agents on this host.
   for (const event of events.since(0)) if (hlcWall(event.stamp) >= start) add(event);
   events.onAdded(add);
   counts.set(events, count);

@@ -60,7 +60,7 @@ export async function removeLinks(): Promise<void> {
 }
 
 /**
- * Makes the tunnel if its address, host or block differ, and returns true if it did. The tunnel's alias holds what it
+ * Makes the tunnel if its address, host or block differ, and returns true if it did. The tunnel's alias contains what it
  * was made from, and is written last.
  */
 async function raiseTunnel(

@@ -14,7 +14,7 @@ const STUB = /^\s*nameserver\s+127\.0\.0\.5[34]\b/m;
 /** file with the servers themselves, for hosts whose programs do not ask resolved */
 const WITHOUT_STUB = '/run/systemd/resolve/resolv.conf';
 
-/** files that hold the DNS servers of each network interface */
+/** files that contain the DNS servers of each network interface */
 const LINKS: readonly [folder: string, servers: RegExp][] = [
   ['/run/systemd/netif/links', /^DNS=\S/m],
   ['/run/systemd/resolve/netif', /^SERVERS=\S/m],

@@ -18,7 +18,7 @@ const USER = /^\w[\w.+-]*$/;
 const HOST = /^[a-z0-9_][\w.-]*$/i;
 const PARTS = /^ssh:\/\/(?:([^@/]*)@)?(\[[^\]/]*\]|[^:/@]*)(?::([^/]*))?\/?$/;
 
-/** Throws UsageError with one line. `from`: the flag or variable that holds the text. */
+/** Throws UsageError with one line. `from`: the flag or variable that contains the text. */
 export const readSshAddress = (text: string, from: string): SshAddress => {
   const wrong = (what: string): UsageError => new UsageError(`${from} ${text}: ${what}`);
   if (!text.startsWith('ssh://')) throw wrong('write ssh://USER@HOST or ssh://USER@HOST:PORT');

@@ -45,7 +45,7 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
   if ('code' in prepared) return prepared;
   const checked: Checked[] = [];
   for (const candidate of services) {
-    // Check a backup's specifications less strictly: they may hold keys that an older version accepted.
+    // Check a backup's specifications less strictly: they may contain keys that an older version accepted.
     const result = exact ? checkStored(candidate) : checkSpec(candidate);
     if ('why' in result) return failure('BAD_SPEC', result.why);
     if (checked.some(({ spec }) => spec.Name === result.spec.Name)) {

@@ -22,7 +22,7 @@ import { keyOf, type Prepared, prepareFiles } from './new-files.ts';
 /**
  * Returns the specification with a version id for each config and secret: the new version if the command
  * brings one, else the version that the client names, else the newest. A restored service may wait for a
- * secret that its backup does not hold.
+ * secret that its backup does not contain.
  */
 export function chooseVersions(
   { table }: State,

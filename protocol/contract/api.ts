@@ -73,7 +73,7 @@ export interface Routes extends DomainRoutes {
    * Creates or updates services, and answers before their tasks run. `prune` removes the stack's other
    * services. `files` has the content of configs and secrets, which are removed with their services. `exact`
    * also resets settings that compose files cannot express, and accepts keys that nothing applies, as older
-   * backups hold some.
+   * backups contain some.
    */
   'POST /deploy': {
     body: { stack?: string; services: ServiceSpec[]; prune?: boolean; exact?: boolean; files?: FileInput[] };

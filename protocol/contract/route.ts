@@ -1,4 +1,4 @@
-/** Reads and writes routes: the domains of a service, as its labels hold them. */
+/** Reads and writes routes: the domains of a service, as its labels contain them. */
 
 /** label of a service or its containers with routes, separated by commas */
 export const HOST_LABEL = 'shoal.host';

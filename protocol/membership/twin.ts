@@ -1,7 +1,7 @@
 /**
  * Detects two live hosts with one key, as after a disk or a machine's image was copied (rule V6).
  *
- * Each start of an agent has a nonce. The host record holds it, next to the nonce last heard from another
+ * Each start of an agent has a nonce. The host record contains it, next to the nonce last heard from another
  * host with the same key. When a host finds its own present nonce named by another host, both are alive, and
  * the lower nonce keeps the key.
  */
@@ -55,7 +55,7 @@ export const nonceAt = (wall: Millis, chance: number): string =>
   `${Math.max(0, Math.floor(wall)).toString(36).padStart(WALL_DIGITS, '0')}-${chance.toString(36)}`;
 
 const WALL_DIGITS = 9;
-/** Reads the time from a nonce, which another host wrote and which may hold anything. */
+/** Reads the time from a nonce, which another host wrote and which may contain anything. */
 function wallOf(nonce: string): Millis {
   const wall = Number.parseInt(nonce.slice(0, WALL_DIGITS), 36);
   return Number.isSafeInteger(wall) ? boundedWall(wall) : 0;

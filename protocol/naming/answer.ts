@@ -143,8 +143,8 @@ function faultOf(query: Query): Rcode | undefined {
 
 function setAt(zone: Zone, owner: Owner, code: number, client: Client): { set?: RecordSet; type?: number } {
   if (code === QTYPE.ANY) {
-    const holdsAny = RECORD_TYPES.some((type) => setFor(zone, owner, type, client).records.length > 0);
-    return holdsAny ? { set: MINIMAL_ANY, type: HINFO } : {};
+    const hasAnyRecord = RECORD_TYPES.some((type) => setFor(zone, owner, type, client).records.length > 0);
+    return hasAnyRecord ? { set: MINIMAL_ANY, type: HINFO } : {};
   }
   const type = typeOfCode(code);
   return type === undefined ? {} : { set: setFor(zone, owner, type, client), type: code };

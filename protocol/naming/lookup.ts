@@ -1,4 +1,4 @@
-/** Finds what the zone holds for a question, without any packets. */
+/** Finds what the zone contains for a question, without any packets. */
 
 import { blockWith } from '../addresses/range.ts';
 import { isServiceBlock } from '../addresses/service-block.ts';

@@ -285,7 +285,7 @@ export function createWork(state: State, service: Service, view: SlotView, nomin
 }
 
 /**
- * Collects what `shoal why` shows later. Lists and numbers are cut to what a row may hold, since a mesh may be large and
+ * Collects what `shoal why` shows later. Lists and numbers are cut to what a row may contain, since a mesh may be large and
  * hosts may report any load.
  */
 const reasonsOf = (nomination: Nomination, term: number): ClaimReasons => ({

@@ -1,4 +1,4 @@
-/** Ids and groups of rows hold no '/', so texts that may hold one are escaped. */
+/** Ids and groups of rows contain no '/', so texts that may contain one are escaped. */
 
 export const escapeSlashes = (text: string): string => text.replaceAll('%', '%25').replaceAll('/', '%2f');
 

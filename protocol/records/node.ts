@@ -1,6 +1,6 @@
 /**
  * The settings that operators give a host: availability, labels and removal. Each is a field group. The rows
- * with the id of the mesh hold its own settings (`swarm/cluster.ts`).
+ * with the id of the mesh contain its own settings (`swarm/cluster.ts`).
  */
 
 import type { HostId } from '../identity.ts';
@@ -14,7 +14,7 @@ export const MAX_LABEL_LENGTH = 1_024;
 /** `pause`: the host keeps its tasks and takes no new ones. */
 export type Availability = 'active' | 'pause' | 'drain';
 
-/** Labels that hold the role and the name which Docker's clients have given to a node. */
+/** Labels that contain the role and the name which Docker's clients have given to a node. */
 export const ROLE_LABEL = 'shoal.role';
 export const NAME_LABEL = 'shoal.name';
 

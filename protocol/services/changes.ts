@@ -123,7 +123,7 @@ function modeChanges(before: ServiceSpec, after: ServiceSpec): string[] {
   ];
 }
 
-/** Words for labels that hold a setting of the service. */
+/** Words for labels that contain a setting of the service. */
 const LABELS: Record<string, string> = {
   [PULL_POLICY_LABEL]: 'pull policy',
   [DEPENDS_ON_LABEL]: 'start order',

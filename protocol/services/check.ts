@@ -115,7 +115,7 @@ const shape = object({
 });
 
 /**
- * Checks how the service is to be updated. Stored specifications may hold other values, which older versions
+ * Checks how the service is to be updated. Stored specifications may contain other values, which older versions
  * accepted.
  */
 function readUpdatePolicy(value: unknown, known: Record<string, unknown>): void {

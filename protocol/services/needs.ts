@@ -95,7 +95,7 @@ export function withNeeds(
  * again.
  */
 export function withoutNeeds(task: TaskTemplate): TaskTemplate {
-  // Other hosts' rows may hold null, which counts as absent.
+  // Other hosts' rows may contain null, which counts as absent.
   const { Constraints, ...placement } = task.Placement ?? {};
   const all = Constraints ?? [];
   const others = all.filter((text) => !OWN.has(text)).map(plainConstraint);

@@ -143,7 +143,7 @@ const isShared = (state: State, source: string): boolean =>
 
 /**
  * Returns true if the volume must be shared: several services name it, it is external, or it has driver
- * options. Volumes with the same options may hold the same data, as on a file server. One-off commands do not
+ * options. Volumes with the same options may contain the same data, as on a file server. One-off commands do not
  * count, since they use the volume of the first replica.
  */
 function mustShare(specs: readonly ServiceSpec[], source: string): boolean {

@@ -1,7 +1,7 @@
 import type { Check } from './check.ts';
 import { inTurn } from './truth.ts';
 
-/** Each row of the table is in every index exactly once, and no index holds other rows. */
+/** Each row of the table is in every index exactly once, and no index contains other rows. */
 export const indexesTrue: Check = {
   name: 'indexes hold what the table holds',
   when: 'anytime',

@@ -43,9 +43,9 @@ function isKept(from: Host, row: Row): boolean {
 const isLearnt = (mesh: Mesh, from: Host, row: Row): boolean =>
   from.agent !== null &&
   stateOf(from).commands.readOnly !== null &&
-  [...mesh.hosts, ...mesh.twins.values()].some((other) => other !== from && holds(other, row));
+  [...mesh.hosts, ...mesh.twins.values()].some((other) => other !== from && hasStored(other, row));
 
-function holds(host: Host, row: Row): boolean {
+function hasStored(host: Host, row: Row): boolean {
   const key = rowKey(row);
   const known = host.agent ? stateOf(host).table.rows.get(key) : undefined;
   return [host.disk.rows.get(key), known].some((held) => held && compareRows(held, row) >= 0);

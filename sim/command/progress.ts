@@ -11,7 +11,7 @@ export interface Progress {
   end(): void;
 }
 
-/** Writes to stderr, so that stdout holds results only. */
+/** Writes to stderr, so that stdout contains results only. */
 export function createProgress(seeds: number | null, minutes: number | null): Progress {
   const { stderr } = process;
   const everyMs = stderr.isTTY ? EVERY_MS.terminal : EVERY_MS.elsewhere;

@@ -244,10 +244,10 @@ export async function untilReady(docker: Docker, name: string): Promise<void> {
 export async function eventually(
   what: string,
   ms: number,
-  holds: () => Promise<boolean> | boolean,
+  condition: () => Promise<boolean> | boolean,
 ): Promise<void> {
   const deadline = performance.now() + ms;
-  while (!(await holds())) {
+  while (!(await condition())) {
     if (performance.now() > deadline) throw new Error(`waited ${ms} ms in vain for ${what}`);
     await new Promise((resolve) => setTimeout(resolve, 50));
   }

@@ -38,11 +38,11 @@ it.skipIf(without)(`a volume that is made of a folder${without ? `: ${without}` 
       const answer = await seen.until('answer', isAnswer, { from });
       return answer.event === 'started' ? null : answer.reason;
     };
-    const holds = (path: string): Promise<void> =>
+    const expectContent = (path: string): Promise<void> =>
       eventually(path, 60_000, () => existsSync(join(device, path)));
 
     expect(await start('db.1', 'cp /data/part/row /data/copy')).toBeNull();
-    await holds('copy');
+    await expectContent('copy');
     const made = await bed.daemon.docker.getVolume('data').inspect();
     expect(made).toMatchObject({ Driver: 'local', Options: options, Labels: { team: 'shop' } });
 
@@ -50,7 +50,7 @@ it.skipIf(without)(`a volume that is made of a folder${without ? `: ${without}` 
     const knowsParts = Number(ApiVersion.split('.')[1]) >= 45;
     const refusal = knowsParts ? null : 'a subpath of a volume needs Docker 26 or newer';
     expect(await start('db.2', 'cp /data/row /data/copy', 'part')).toBe(refusal);
-    if (knowsParts) await holds('part/copy');
+    if (knowsParts) await expectContent('part/copy');
 
     for (const name of ['db.1', 'db.2'])
       await bed.daemon.docker
@@ -59,7 +59,7 @@ it.skipIf(without)(`a volume that is made of a folder${without ? `: ${without}` 
         .catch(() => undefined);
     await engine.removeVolume('data');
     expect(await engine.volumes(['data'], false)).toEqual([]);
-    await holds('part/row');
+    await expectContent('part/row');
 
     options.device = join(device, 'none');
     expect(await start('db.3', 'true')).toBe(`this host has no ${options.device}`);

@@ -39,7 +39,7 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
   },
 };
 
-/** Extensions may hold anything, so an unknown setting is no mistake. */
+/** Extensions may contain anything, so an unknown setting is no mistake. */
 const UNKNOWN = `no effect here: the settings of a service are ${Object.keys(SERVICE_SETTINGS).join(', ')}`;
 
 export const SERVICE_OWN: Key<ServiceDraft> = honoured((value, draft, scope) => {

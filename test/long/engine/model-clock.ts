@@ -3,7 +3,7 @@ export interface VirtualClock {
   now(): number;
   after(ms: number, run: () => void): void;
   /** runs until the condition holds or `ms` have passed */
-  runUntil(ms: number, holds: () => boolean): void;
+  runUntil(ms: number, condition: () => boolean): void;
 }
 
 export function virtualClock(): VirtualClock {
@@ -17,8 +17,8 @@ export function virtualClock(): VirtualClock {
       const place = due.findIndex((other) => other.at > at);
       due.splice(place < 0 ? due.length : place, 0, { at, run });
     },
-    runUntil(ms, holds) {
-      while (!holds()) {
+    runUntil(ms, condition) {
+      while (!condition()) {
         const next = due[0];
         if (!next || next.at > ms) {
           now = ms;

@@ -12,7 +12,7 @@ interface Outcome {
   /** the next inventory: what the agent knows */
   inventory: string;
   /** the containers that the engine really has */
-  holds: string[];
+  contents: string[];
   tookMs: number;
 }
 
@@ -22,7 +22,7 @@ async function play(side: Side, { act, tells, may = [], isBlind }: Step): Promis
   const told = await side.take(tells.length, may, LIMIT_MS);
   const tookMs = side.now() - from;
   const lines = (all: string[]) => all.filter((line) => !may.includes(line));
-  if (isBlind) return { told: lines(told), inventory: '', holds: [], tookMs };
+  if (isBlind) return { told: lines(told), inventory: '', contents: [], tookMs };
   side.perform({ op: 'inventory' });
   // Other events before the inventory belong to this step, and should not be there.
   const more: string[] = [];
@@ -32,7 +32,7 @@ async function play(side: Side, { act, tells, may = [], isBlind }: Step): Promis
     more.push(...next);
   }
   const inventory = more.pop() ?? 'no answer';
-  return { told: lines([...told, ...more]), inventory, holds: await side.holds(), tookMs };
+  return { told: lines([...told, ...more]), inventory, contents: await side.contents(), tookMs };
 }
 
 const without = whyNoDockerd();
@@ -71,8 +71,8 @@ describe.each(kinds.filter(({ why }) => why === null))('$kind', ({ raise }) => {
       expect(outcome.tookMs).toBeGreaterThanOrEqual(leastMs);
       const key = `${chapter.what}: ${step.what}`;
       if (!outcomes.has(key)) outcomes.set(key, outcome);
-      const { inventory, holds } = outcomes.get(key) ?? outcome;
-      expect({ inventory: outcome.inventory, holds: outcome.holds }).toEqual({ inventory, holds });
+      const { inventory, contents } = outcomes.get(key) ?? outcome;
+      expect({ inventory: outcome.inventory, contents: outcome.contents }).toEqual({ inventory, contents });
     });
   });
 });

@@ -98,7 +98,7 @@ export async function realSide(): Promise<Side> {
     perform: (op: EngineOp) => engine?.perform(op),
     take,
     now: () => performance.now(),
-    holds: () => holds(daemon),
+    contents: () => contents(daemon),
     begin,
     async close() {
       await engine?.close();
@@ -132,7 +132,7 @@ async function tagImages({ docker }: TestDockerd): Promise<void> {
   }
 }
 
-async function holds({ docker }: TestDockerd): Promise<string[]> {
+async function contents({ docker }: TestDockerd): Promise<string[]> {
   const all = await docker.listContainers({ all: true });
   // The next step may end these containers, which must hear it.
   for (const { Id, Image, State } of all)

@@ -58,7 +58,7 @@ export function rehearsedSide(seed: number): Side {
       return lines.splice(0);
     },
     now: clock.now,
-    holds: async () => holds(machine),
+    contents: async () => contents(machine),
     async begin() {
       machine.engine = newEngine(clock, seed);
       machine.others.clear();
@@ -76,7 +76,7 @@ function newEngine(clock: VirtualClock, seed: number): EngineModel {
   return engine;
 }
 
-function holds({ engine, others }: Machine): string[] {
+function contents({ engine, others }: Machine): string[] {
   const ours = [...engine.containers.values()].map(({ seen, isPaused }) =>
     isPaused ? `${seen.name} paused` : `${seen.name} ${seen.state}`,
   );

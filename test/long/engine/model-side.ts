@@ -53,7 +53,7 @@ export interface Side {
   /** time of this side in ms; only differences have a meaning */
   now(): number;
   /** all containers of the engine, including those of others: `NAME STATE`, in order */
-  holds(): Promise<string[]>;
+  contents(): Promise<string[]>;
   /** removes everything from earlier chapters and attaches a new agent, whose first events are still to be taken */
   begin(): Promise<void>;
   close(): Promise<void>;

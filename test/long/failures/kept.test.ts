@@ -176,7 +176,7 @@ describe.skipIf(!ready.ok)('an acknowledged command', () => {
 function possibleAfter(told: readonly Told[]): Wanted[] {
   const heeded = told.filter(({ outcome }) => outcome !== 'refused');
   const removals = heeded.filter(({ wanted }) => wanted === null);
-  // A removal wins over later commands on hosts that have not heard of it (rule R3). That also holds for one without
+  // A removal wins over later commands on hosts that have not heard of it (rule R3). That also applies to one without
   // an answer: its host may have stored it, and send it only after its next start.
   if (removals.some(({ outcome }) => outcome === 'done')) return [null];
   const last = heeded.findLastIndex(({ outcome }) => outcome === 'done');

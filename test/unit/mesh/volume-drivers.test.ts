@@ -1,4 +1,4 @@
-/** Volumes with options may hold the same data under several names, so their tasks stay together (rule D7). */
+/** Volumes with options may contain the same data under several names, so their tasks stay together (rule D7). */
 import { expect, it } from 'vitest';
 import { running } from '../../../protocol/rehearse/engine.ts';
 import { boot, cutPower } from '../../../sim/host.ts';

@@ -152,7 +152,7 @@ describe('a service that was stored with an unsupported key', () => {
   });
   const specOn = (mesh: Mesh) => [...stateOf(hostOf(mesh, 2)).services.values()][0]!.spec;
 
-  /** Deploys the service as `shoal restore` does, which accepts whatever a backup holds. */
+  /** Deploys the service as `shoal restore` does, which accepts whatever a backup contains. */
   const meshWithOld = (): Mesh => {
     const mesh = readyMesh(2);
     commandOk(mesh, hostOf(mesh, 1), deployed(old, true));
