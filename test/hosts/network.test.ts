@@ -117,9 +117,9 @@ describe.skipIf(!ready.ok)('the overlay network of three hosts', () => {
     const untilShortcut = (): Promise<unknown> =>
       until('the firewall of h1 sees no packet of a request', scene.HEAL_MS, async () => {
         ok(await bed.exec(1, ['iptables', '-Z', 'DOCKER-USER']));
-        const dnsClient = await fetchFrom(bed, client!, server!.address);
+        const seen = await fetchFrom(bed, client!, server!.address);
         const counts = ok(await bed.exec(1, ['iptables', '-v', '-S', 'DOCKER-USER']));
-        return dnsClient === client!.address && !/-c [1-9]/.test(counts);
+        return seen === client!.address && !/-c [1-9]/.test(counts);
       });
     await untilShortcut();
     const rule = ['DOCKER-USER', '-d', server!.address, '-p', 'tcp', '-j', 'REJECT'];
