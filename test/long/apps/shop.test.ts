@@ -169,4 +169,37 @@ describe.skipIf(!ready.ok)('the shop', () => {
     await customers.untilServed();
     await reachesAll();
   });
+
+  it('reaches all three replicas by an nginx that started while none of them ran', async () => {
+    shop.edit(
+      'compose.yml',
+      'replicas: 3',
+      'replicas: 3\n      placement: {constraints: [node.labels.app == yes]}',
+    );
+    await scaleTo(0);
+    await shop.deploy('--detach');
+    await shoal('restart', 'shop_web');
+    expect(await running(bed, 'shop_app')).toEqual([]);
+    await withSameProxies(async () => {
+      shop.edit('compose.yml', /\n *placement: .*/, '');
+      await shop.deploy();
+      await customers.untilServed();
+      await reachesAll();
+    });
+  });
+
+  it('with endpoint_mode: vip, also reaches replicas that are added later', async () => {
+    shop.edit('compose.yml', 'replicas: 3', 'replicas: 3\n      endpoint_mode: vip');
+    await withoutFailure(async () => {
+      await shop.deploy();
+      // nginx asks for a name only at its start.
+      await shoal('restart', 'shop_web');
+    });
+    await unnoticed(async () => {
+      await scaleTo(5);
+      await reachesAll(5);
+      await scaleTo(2);
+      await reachesAll(2);
+    });
+  });
 });
