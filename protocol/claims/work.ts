@@ -1,6 +1,7 @@
 /** The work of this host on its own claims. None of it is sent to other hosts. */
 
 import type { HostId } from '../identity.ts';
+import { invariant } from '../invariants.ts';
 import type { ClaimReasons } from '../records/claim.ts';
 import type { Generation } from '../records/generation.ts';
 import type { Slot } from '../slot.ts';
@@ -31,4 +32,23 @@ export interface Work {
   reasons: ClaimReasons | null;
   /** all hosts that could take the slot; `reasons` has only the best of them */
   bidders?: HostId[];
+}
+
+/** The phases that may follow each phase. The engine may report a container, or its end, in any of them: `up` and `waiting` follow all. */
+const NEXT: Record<Phase, readonly Phase[]> = {
+  delaying: ['pulling', 'clearing'],
+  pulling: ['clearing'],
+  clearing: ['starting'],
+  starting: [],
+  up: ['pulling', 'clearing', 'awaiting'],
+  waiting: ['pulling', 'clearing', 'awaiting'],
+  awaiting: ['pulling', 'clearing', 'awaiting'],
+};
+
+/** Changes the phase of a task. Without `dueAt` the new phase ends only by an input. */
+export function setPhase(work: Work, phase: Phase, dueAt: Millis = Number.POSITIVE_INFINITY): void {
+  const isAllowed = phase === 'up' || phase === 'waiting' || NEXT[work.phase].includes(phase);
+  invariant(isAllowed, `${phase} may follow ${work.phase}`);
+  work.phase = phase;
+  work.dueAt = dueAt;
 }

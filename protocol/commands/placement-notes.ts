@@ -7,7 +7,7 @@ import { knownHosts, liveHosts } from '../membership/view.ts';
 import { bareCandidate } from '../placement/candidates.ts';
 import { unmetConstraint, unmetEverywhere } from '../placement/constraints/expression.ts';
 import type { State } from '../state.ts';
-import { isExclusive } from '../volumes/exclusive.ts';
+import { isExclusive } from '../volumes/replacement.ts';
 
 export const placementNotes = (state: State, spec: ServiceSpec): string[] => [
   ...constraintNotes(state, spec),

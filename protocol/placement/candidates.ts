@@ -15,11 +15,10 @@ import { availabilityOf, hostBody, hostName, isDrained, liveHosts, loadOf } from
 import { RUN, takenPort } from '../records/claim.ts';
 import { describeHost } from '../services/constraints/describe.ts';
 import { hostPortsOf, isGlobal, reservationsOf, type Service } from '../services/read.ts';
-import { updatePolicyOf } from '../services/update-policy.ts';
 import { type Slot, slotIndex, slotService, splitClaimId } from '../slot.ts';
 import type { State } from '../state.ts';
-import { isExclusive } from '../volumes/exclusive.ts';
 import { homesElsewhere } from '../volumes/home.ts';
+import { replacementOf } from '../volumes/replacement.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
 import { quarantineIn } from './quarantine.ts';
 import { isWantedIn } from './rollout-rows.ts';
@@ -169,7 +168,7 @@ export function itemOf(service: Service, slot: Slot): Item {
     ports: hostPortsOf(service.spec)
       .filter((port) => (port.PublishedPort ?? 0) > 0)
       .map((port) => `${port.Protocol ?? 'tcp'}/${port.PublishedPort}`),
-    endsFormer: updatePolicyOf(service).isStopFirst || isExclusive(service),
+    endsFormer: replacementOf(service).isStopFirst,
     constraints: service.constraints,
     requirements: service.requirements,
     ...preferencesOf(service.spec.TaskTemplate.Placement),

@@ -5,7 +5,7 @@
  */
 
 import type { ClaimEntry } from '../claims/order.ts';
-import type { Work } from '../claims/work.ts';
+import { setPhase, type Work } from '../claims/work.ts';
 import { updateClaim } from '../claims/write.ts';
 import type { ObservedContainer } from '../engine.ts';
 import { claimsOfHost } from '../membership/endpoints.ts';
@@ -75,7 +75,7 @@ function matchClaim(state: State, entry: ClaimEntry): void {
   const ended = mine.find((c) => c.name === work.container && c.state === 'exited');
   if (ended) onContainer(state, ended);
   // The host had won the slot, but the agent ended before it started a container: do that now.
-  else if (entry.body.container === null) Object.assign(work, { phase: 'waiting', dueAt: state.now });
+  else if (entry.body.container === null) setPhase(work, 'waiting', state.now);
   else failWork(state, work, entry, { kind: 'container-lost' });
 }
 
@@ -204,7 +204,7 @@ function resumeClaim(state: State, service: Service, entry: ClaimEntry): boolean
     reason: awaited ?? { kind: 'resumed' },
   });
   state.local.work.set(id, work);
-  if (awaited) work.phase = 'awaiting';
+  if (awaited) setPhase(work, 'awaiting');
   else pull(state, service, work);
   return true;
 }

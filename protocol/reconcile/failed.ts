@@ -5,7 +5,7 @@
 
 import type { ClaimEntry } from '../claims/order.ts';
 import { failureText } from '../claims/texts.ts';
-import type { Work } from '../claims/work.ts';
+import { setPhase, type Work } from '../claims/work.ts';
 import { updateClaim } from '../claims/write.ts';
 import { ofTask } from '../events/tasks.ts';
 import { happened } from '../events.ts';
@@ -93,8 +93,7 @@ function leaveToOthers(state: State, work: Work, entry: ClaimEntry, cause: strin
 type News = Pick<ClaimBody, 'crashLoop' | 'attempts' | 'lastFailure' | 'reason'>;
 
 function startLater(state: State, work: Work, entry: ClaimEntry, at: Millis, news: News): void {
-  work.phase = 'waiting';
-  work.dueAt = at;
+  setPhase(work, 'waiting', at);
   updateClaim(state, entry, {
     ...news,
     run: RUN.started,
@@ -134,7 +133,6 @@ function finish(
     ...NO_CONTAINER,
     ...(ended && { container: ended.name, containerId: ended.id }),
   });
-  work.phase = 'up';
-  work.dueAt = Number.POSITIVE_INFINITY;
+  setPhase(work, 'up');
   if (!ended) state.local.work.delete(claimId(work.slot, work.generation));
 }

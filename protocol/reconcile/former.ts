@@ -4,7 +4,7 @@
  */
 
 import { reasonText } from '../claims/texts.ts';
-import type { Work } from '../claims/work.ts';
+import { setPhase, type Work } from '../claims/work.ts';
 import type { Failure } from '../reasons/reason.ts';
 import { log, type State } from '../state.ts';
 
@@ -18,8 +18,7 @@ export function keepFormer(state: State, work: Work, reason: Failure): boolean {
   if (replaces === undefined || state.local.containers.get(replaces)?.state !== 'running') return false;
   log(state, 'warn', `${replaces} runs on, its successor failed: ${reasonText(state, reason)}`);
   work.container = replaces;
-  work.phase = 'up';
-  work.dueAt = Number.POSITIVE_INFINITY;
+  setPhase(work, 'up');
   state.network.movesAt = state.now + PAUSE_MS;
   return true;
 }

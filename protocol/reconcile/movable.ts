@@ -5,18 +5,17 @@ import { viewSlot } from '../placement/slots.ts';
 import { RUN } from '../records/claim.ts';
 import { hasAnonymousVolumes } from '../services/options/mounts.ts';
 import { isGlobal, isJob, type Service } from '../services/read.ts';
-import { updatePolicyOf } from '../services/update-policy.ts';
 import type { State } from '../state.ts';
-import { isExclusive } from '../volumes/exclusive.ts';
 import { hasVolumes } from '../volumes/of-slot.ts';
+import { replacementOf } from '../volumes/replacement.ts';
 import { hasOldRows } from './rollout.ts';
 
 export function isMovable(state: State, service: Service): boolean {
   const { spec, slots } = service;
   if (isGlobal(spec) || isJob(spec) || isOneOff(service)) return false;
   const hasData = hasVolumes(service) || hasAnonymousVolumes(spec.TaskTemplate);
-  if (hasData || isExclusive(service) || slots.some((slot) => state.groups.has(slot))) return false;
-  if (spec.UpdateConfig?.Order === 'stop-first' || updatePolicyOf(service).isStopFirst) return false;
+  if (hasData || slots.some((slot) => state.groups.has(slot))) return false;
+  if (spec.UpdateConfig?.Order === 'stop-first' || replacementOf(service).isStopFirst) return false;
   const setting = spec.Labels?.[REBALANCE_LABEL];
   if (setting !== undefined) return setting === 'true';
   // A service with one replica may break if two tasks run at once. A task that is not always restarted is probably a job.

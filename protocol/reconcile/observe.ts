@@ -1,7 +1,7 @@
 /** Updates own claims when their containers start, change, end or disappear. */
 
 import type { ClaimEntry } from '../claims/order.ts';
-import type { Work } from '../claims/work.ts';
+import { setPhase, type Work } from '../claims/work.ts';
 import { ownClaim, updateClaim } from '../claims/write.ts';
 import { digestOf, withoutDigest } from '../contract/image-name.ts';
 import type { ObservedContainer, ObservedPort } from '../engine.ts';
@@ -96,7 +96,7 @@ function onRunning(
   const isFormerServing = work.replaces !== undefined && !healthy;
   if (healthy) work.replaces = undefined;
   if (hasBegun) work.startedAt = state.now;
-  work.phase = 'up';
+  if (hasBegun) setPhase(work, 'up');
   if (hasBegun || healthy !== (entry.body.run === RUN.healthy)) setDeadline(state, service, work, healthy);
   if (isFormerServing) return;
   updateClaim(state, entry, {

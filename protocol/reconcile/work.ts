@@ -1,18 +1,13 @@
 /** Takes own claims from the end of the bid delay to a running container, step by step. Each step ends in an engine operation. */
 
 import type { ClaimEntry } from '../claims/order.ts';
-import type { Work } from '../claims/work.ts';
+import { setPhase, type Work } from '../claims/work.ts';
 import { ownClaim, updateClaim } from '../claims/write.ts';
-import { isHere } from '../files/content.ts';
 import { answeredBy, isUnconfirmedBy } from '../gossip/bid-delay.ts';
 import type { HostId } from '../identity.ts';
-import { invariant } from '../invariants.ts';
-import { leftNames } from '../naming/left-names.ts';
-import { attachmentOf, promisedAddress } from '../network/address.ts';
-import { isNetworkAwaited } from '../network/lease.ts';
-import { spareResolver } from '../network/spare-resolver.ts';
+import { promisedAddress } from '../network/address.ts';
 import { containerName, release } from '../placement/auction.ts';
-import { dataElsewhere, itemOf, ownCandidate, ownCandidateNow } from '../placement/candidates.ts';
+import { itemOf, ownCandidate, ownCandidateNow } from '../placement/candidates.ts';
 import { firstRefusal } from '../placement/constraints/index.ts';
 import { room } from '../placement/constraints/room.ts';
 import { fetchImage, isSeen, noteFetched } from '../placement/images.ts';
@@ -22,14 +17,12 @@ import { type SlotView, unheardHolders, viewSlot } from '../placement/slots.ts';
 import { RUN } from '../records/claim.ts';
 import type { Service } from '../services/read.ts';
 import { claimId, slotService } from '../slot.ts';
-import { emit, type State } from '../state.ts';
+import type { State } from '../state.ts';
 import { failWork } from './failed.ts';
 import { resetPause } from './failures.ts';
-import { awaitedJoin, joinedBy } from './joined.ts';
-import { isClear } from './make-way.ts';
-import { containerPlan, startAllowanceMs } from './plan.ts';
+import { startAllowanceMs } from './plan.ts';
 import { keepNew, serviceOfWork } from './put-back.ts';
-import { isFormerGone } from './stop-first.ts';
+import { startWhenClear } from './start.ts';
 
 const LOOK_AGAIN_MS = 250;
 
@@ -95,7 +88,7 @@ function startAgain(state: State, service: Service, work: Work, entry: ClaimEntr
 function startInOrder(state: State, service: Service, work: Work, entry: ClaimEntry): void {
   const awaited = awaitedByKnown(state, service);
   updateClaim(state, entry, { reason: awaited ?? { kind: 'resumed' } });
-  if (awaited) Object.assign(work, { phase: 'awaiting', dueAt: Number.POSITIVE_INFINITY });
+  if (awaited) setPhase(work, 'awaiting');
   else pull(state, service, work);
 }
 
@@ -172,8 +165,7 @@ export function pull(state: State, wanted: Service, work: Work): void {
   if (!isWantedIn(state, wanted, work.slot, work.generation)) return abandonOld(state, work);
   const service = serviceOfWork(state, wanted, work);
   const image = service.spec.TaskTemplate.ContainerSpec.Image;
-  work.dueAt = Number.POSITIVE_INFINITY;
-  work.phase = isSeen(state, image) ? 'clearing' : 'pulling';
+  setPhase(work, isSeen(state, image) ? 'clearing' : 'pulling');
   if (work.phase === 'clearing') startWhenClear(state, service, work);
   else fetchImage(state, service);
 }
@@ -195,55 +187,9 @@ export function onPulled(state: State, image: string): void {
     const wanted = state.services.get(slotService(work.slot));
     const service = wanted && serviceOfWork(state, wanted, work);
     if (work.phase !== 'pulling' || service?.spec.TaskTemplate.ContainerSpec.Image !== image) continue;
-    work.phase = 'clearing';
+    setPhase(work, 'clearing');
     startWhenClear(state, service, work);
   }
-}
-
-/** Starts the container once nothing else uses what it needs alone. */
-function startWhenClear(state: State, wanted: Service, work: Work): void {
-  // Another host's DNS would give the container addresses of containers, which its program may keep for ever (rule L6).
-  if (isNetworkAwaited(state) || (state.network.up && state.zone.serial === 0)) return;
-  const service = serviceOfWork(state, wanted, work);
-  const entry = ownClaim(state, work);
-  // The volume may have been created elsewhere while the image was pulled.
-  const elsewhere = dataElsewhere(state, state.self, work.slot);
-  if (entry && elsewhere !== null) return release(state, entry, { kind: 'refused', text: elsewhere });
-  const joined = joinedBy(state, service, work.slot);
-  if (joined === null) return awaitJoined(state, service, work, entry);
-  const plan = containerPlan(state, service, work, joined);
-  // The rows of a file may come later than those of its service.
-  if (!(plan.files ?? []).every(({ version }) => isHere(state, version))) return;
-  if (!isFormerGone(state, service, work) || !isClear(state, service, work, plan)) return;
-  invariant(
-    entry === undefined || entry.body.run !== RUN.bidding,
-    'a slot is taken before its container starts',
-  );
-  work.phase = 'starting';
-  work.dueAt = Number.POSITIVE_INFINITY;
-  const attach = entry && attachmentOf(state, service, entry);
-  if (attach?.address && entry?.body.container === null)
-    updateClaim(state, entry, { address: attach.address });
-  // The container may ask for names and connect in its first moment (rule N11).
-  if (attach?.address && attach.address !== entry?.body.address) state.dirty.slots.add(work.slot);
-  work.address = attach?.address;
-  const spare = plan.dns.length > 0 ? spareResolver(state) : [];
-  const container = attach
-    ? {
-        ...plan,
-        attach: { ...attach, leftNames: leftNames(state, service) },
-        dns: [...plan.dns, ...spare],
-      }
-    : plan;
-  emit(state, { kind: 'engine', op: { op: 'start', container } });
-}
-
-/** Says which service has to run first (rule C40). Called until it does. */
-function awaitJoined(state: State, service: Service, { slot }: Work, entry: ClaimEntry | undefined): void {
-  const awaited = awaitedJoin(state, service, slot);
-  if (!entry || awaited === undefined || entry.body.reason?.kind === 'waits-for') return;
-  const reason = { kind: 'waits-for', service: awaited, condition: 'service_started' } as const;
-  updateClaim(state, entry, { reason });
 }
 
 /**

@@ -1,6 +1,6 @@
 import type { HostId } from '../../protocol/identity.ts';
 import { hostBody } from '../../protocol/membership/view.ts';
-import { isServedWithout } from '../../protocol/reconcile/make-way.ts';
+import { isServedWithout } from '../../protocol/reconcile/gates/make-way.ts';
 import { isRemovedService } from '../../protocol/records/service.ts';
 import { isOpenBothWays } from '../../protocol/rehearse/paths.ts';
 import { slotService } from '../../protocol/slot.ts';

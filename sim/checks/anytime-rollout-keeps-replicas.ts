@@ -4,7 +4,7 @@ import { entryOf, latest } from '../../protocol/records/table.ts';
 import { GROUPS, isGlobal, replicasOf, type Service } from '../../protocol/services/read.ts';
 import { slotService, splitClaimId } from '../../protocol/slot.ts';
 import { hlcWall } from '../../protocol/time.ts';
-import { isExclusive } from '../../protocol/volumes/exclusive.ts';
+import { isExclusive } from '../../protocol/volumes/replacement.ts';
 import type { Host } from '../host.ts';
 import { alive, type Mesh, stateOf } from '../mesh.ts';
 import { type Check, remembering } from './check.ts';

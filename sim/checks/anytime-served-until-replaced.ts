@@ -15,7 +15,7 @@ import { entriesOf } from '../../protocol/records/table.ts';
 import { GROUPS, replicasOf, type Service } from '../../protocol/services/read.ts';
 import { slotIndex, slotService } from '../../protocol/slot.ts';
 import type { State } from '../../protocol/state.ts';
-import { isExclusive } from '../../protocol/volumes/exclusive.ts';
+import { isExclusive } from '../../protocol/volumes/replacement.ts';
 import { decode } from '../../protocol/wire/codec.ts';
 import type { Host } from '../host.ts';
 import type { Mesh } from '../mesh.ts';

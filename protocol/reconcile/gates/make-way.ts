@@ -3,30 +3,29 @@
  * of its slot. All other containers run on until their successor serves.
  */
 
-import type { Work } from '../claims/work.ts';
-import { ownClaim, updateClaim } from '../claims/write.ts';
-import type { ContainerPlan, ObservedContainer } from '../engine.ts';
-import { release } from '../placement/auction.ts';
-import { publishedClaim } from '../placement/slots.ts';
-import { NO_CONTAINER, RUN } from '../records/claim.ts';
-import { entriesOfService } from '../records/table.ts';
-import type { Service } from '../services/read.ts';
-import { claimId, type Slot, slotService, splitClaimId } from '../slot.ts';
-import type { State } from '../state.ts';
-import type { Millis } from '../time.ts';
-import { writesVolumes } from '../volumes/of-slot.ts';
-import { failWork } from './failed.ts';
-import { stopGraceOf } from './plan.ts';
+import type { Work } from '../../claims/work.ts';
+import { ownClaim, updateClaim } from '../../claims/write.ts';
+import type { ObservedContainer } from '../../engine.ts';
+import { release } from '../../placement/auction.ts';
+import { publishedClaim } from '../../placement/slots.ts';
+import { NO_CONTAINER, RUN } from '../../records/claim.ts';
+import { entriesOfService } from '../../records/table.ts';
+import { claimId, type Slot, slotService, splitClaimId } from '../../slot.ts';
+import type { State } from '../../state.ts';
+import type { Millis } from '../../time.ts';
+import { replacementOf } from '../../volumes/replacement.ts';
+import { failWork } from '../failed.ts';
+import { stopGraceOf } from '../plan.ts';
+import { type Gate, WAIT } from './gate.ts';
 
-/**
- * Returns true if the container can start now. Otherwise the containers that block it are being stopped: call
- * again later.
- */
-export function isClear(state: State, service: Service, work: Work, plan: ContainerPlan): boolean {
-  const writes = writesVolumes(service);
-  if (writes && isAnyStarting(state, work)) return false;
+/** Waits while the containers that block the new one are being stopped. */
+export const makeWay: Gate = (state, { service, work, plan }) => {
+  const writes = replacementOf(service).needsData;
+  if (writes && stopStarting(state, work)) return WAIT;
   const wanted = new Set(
-    plan.ports.filter((p) => p.published > 0).map((p) => `${p.protocol}/${p.published}`),
+    plan()
+      .ports.filter((p) => p.published > 0)
+      .map((p) => `${p.protocol}/${p.published}`),
   );
   const usesPort = (seen: ObservedContainer): boolean =>
     seen.ports.some((port) => wanted.has(`${port.protocol}/${port.published}`));
@@ -35,9 +34,10 @@ export function isClear(state: State, service: Service, work: Work, plan: Contai
   const blocking = [...state.local.containers.values()].filter(
     (seen) => seen.state === 'running' && (usesPort(seen) || usesData(seen)),
   );
-  if (blocking.length > 0) makeWay(state, work, blocking, writes ? 'data-needed' : 'port-needed');
-  return blocking.length === 0;
-}
+  if (blocking.length === 0) return 'go';
+  stopBlocking(state, work, blocking, writes ? 'data-needed' : 'port-needed');
+  return WAIT;
+};
 
 const slotOfContainer = ({ claim }: Pick<ObservedContainer, 'claim'>): Slot => splitClaimId(claim).slot;
 
@@ -45,7 +45,7 @@ const slotOfContainer = ({ claim }: Pick<ObservedContainer, 'claim'>): Slot => s
  * Returns true while another container of the slot may be starting: the engine has not reported it yet, and
  * it could write the same volumes. Schedules the stop of such a container.
  */
-function isAnyStarting(state: State, work: Work): boolean {
+function stopStarting(state: State, work: Work): boolean {
   const { local, config, now } = state;
   for (const other of local.work.values()) {
     if (other === work || other.slot !== work.slot || other.phase !== 'starting') continue;
@@ -64,7 +64,7 @@ function isAnyStarting(state: State, work: Work): boolean {
  * Stops the blocking containers. If one of them belongs to another slot, this task fails instead, since that
  * container was there first.
  */
-function makeWay(
+function stopBlocking(
   state: State,
   work: Work,
   blocking: ObservedContainer[],

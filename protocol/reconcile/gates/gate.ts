@@ -1,0 +1,25 @@
+/** A gate is one condition that a task must meet before its container starts. `index.ts` lists all gates. */
+import type { ClaimEntry } from '../../claims/order.ts';
+import type { Work } from '../../claims/work.ts';
+import type { ContainerPlan } from '../../engine.ts';
+import type { Reason } from '../../reasons/reason.ts';
+import type { Service } from '../../services/read.ts';
+import type { State } from '../../state.ts';
+
+/** The task that is to start. */
+export interface Start {
+  /** in the version that the task runs */
+  service: Service;
+  work: Work;
+  claim: ClaimEntry | undefined;
+  /** the container to create; only for gates behind `joined`, since it names the joined containers */
+  plan(): ContainerPlan;
+}
+
+/** `wait`: the gates are asked again after the next input; its claim shows the reason, if there is one. `release`: this host gives the task up. */
+export type Verdict = 'go' | { wait: Reason | null } | { release: Reason };
+
+export type Gate = (state: State, start: Start) => Verdict;
+
+/** A wait of moments, which needs no reason in the claim. */
+export const WAIT: Verdict = { wait: null };

@@ -1,0 +1,21 @@
+/** All gates, in the order in which they are asked. To add a gate, write its file and list it here. */
+import type { State } from '../../state.ts';
+import { data } from './data.ts';
+import { files } from './files.ts';
+import type { Gate, Start, Verdict } from './gate.ts';
+import { joined } from './joined.ts';
+import { makeWay } from './make-way.ts';
+import { network } from './network.ts';
+import { stopFirst } from './stop-first.ts';
+
+/** The last two gates have old containers stopped, so every other gate stands before them. */
+const GATES: Gate[] = [network, data, joined, files, stopFirst, makeWay];
+
+/** Returns the verdict of the first gate that does not let the task pass. */
+export function passGates(state: State, start: Start): Verdict {
+  for (const gate of GATES) {
+    const verdict = gate(state, start);
+    if (verdict !== 'go') return verdict;
+  }
+  return 'go';
+}

@@ -1,0 +1,38 @@
+/**
+ * Implements the update order `stop-first`: the old task ends before the new one starts. The old task may run
+ * on another host, which stops it once the new claim says that the image is pulled and all is ready.
+ */
+import type { ClaimEntry } from '../../claims/order.ts';
+import { claimStatus } from '../../claims/status.ts';
+import { updateClaim } from '../../claims/write.ts';
+import { isUnattended } from '../../membership/endpoints.ts';
+import { hostBody } from '../../membership/view.ts';
+import { RUN } from '../../records/claim.ts';
+import { entriesOf } from '../../records/table.ts';
+import { UPDATES } from '../../services/needs.ts';
+import type { State } from '../../state.ts';
+import { replacementOf } from '../../volumes/replacement.ts';
+import type { Gate } from './gate.ts';
+
+/** `make-way.ts` handles old containers that write volumes, since a rollback may restart them. */
+export const stopFirst: Gate = (state, { service, work, claim }) => {
+  if (!replacementOf(service).awaitsEnd) return 'go';
+  const isAwaited = entriesOf(state.table, 'claim', work.slot).some(
+    (entry) => entry.row.group < work.generation && isStillThere(state, entry),
+  );
+  if (isAwaited) return { wait: { kind: 'awaits-end' } };
+  if (claim?.body.reason?.kind === 'awaits-end') updateClaim(state, claim, { reason: undefined });
+  return 'go';
+};
+
+/**
+ * Returns true if the new task must wait for this old one. Stalled or down hosts cannot stop anything now,
+ * and hosts of 0.1.0 do not know `stop-first`, so neither is waited for.
+ */
+function isStillThere(state: State, entry: ClaimEntry): boolean {
+  const { origin } = entry.row;
+  const { run, finished, reason } = entry.body;
+  if (isUnattended(state, origin) || !claimStatus(state, entry).counts) return false;
+  if (!hostBody(state, origin)?.meets?.includes(UPDATES)) return false;
+  return run >= RUN.started ? !finished : reason?.kind === 'gives-way' && !reason.hasEnded;
+}

@@ -1,0 +1,48 @@
+/** Has the container of a task started, once all gates let it pass. */
+import { setPhase, type Work } from '../claims/work.ts';
+import { ownClaim, updateClaim } from '../claims/write.ts';
+import type { ContainerPlan } from '../engine.ts';
+import { invariant } from '../invariants.ts';
+import { leftNames } from '../naming/left-names.ts';
+import { attachmentOf } from '../network/address.ts';
+import { spareResolver } from '../network/spare-resolver.ts';
+import { release } from '../placement/auction.ts';
+import { RUN } from '../records/claim.ts';
+import type { Service } from '../services/read.ts';
+import { emit, type State } from '../state.ts';
+import { passGates } from './gates/index.ts';
+import { joinedBy } from './joined.ts';
+import { containerPlan } from './plan.ts';
+import { serviceOfWork } from './put-back.ts';
+
+export function startWhenClear(state: State, wanted: Service, work: Work): void {
+  const service = serviceOfWork(state, wanted, work);
+  const claim = ownClaim(state, work);
+  let made: ContainerPlan | undefined;
+  const plan = (): ContainerPlan => {
+    made ??= containerPlan(state, service, work, joinedBy(state, service, work.slot) ?? []);
+    return made;
+  };
+  const verdict = passGates(state, { service, work, claim, plan });
+  if (verdict === 'go') start(state, service, work, plan());
+  else if (claim && 'release' in verdict) release(state, claim, verdict.release);
+  else if (claim && 'wait' in verdict && verdict.wait && verdict.wait.kind !== claim.body.reason?.kind)
+    updateClaim(state, claim, { reason: verdict.wait });
+}
+
+function start(state: State, service: Service, work: Work, plan: ContainerPlan): void {
+  const claim = ownClaim(state, work);
+  invariant(claim?.body.run !== RUN.bidding, 'a slot is taken before its container starts');
+  setPhase(work, 'starting');
+  const attach = claim && attachmentOf(state, service, claim);
+  if (attach?.address && claim?.body.container === null)
+    updateClaim(state, claim, { address: attach.address });
+  // The container may ask for names and connect in its first moment (rule N11).
+  if (attach?.address && attach.address !== claim?.body.address) state.dirty.slots.add(work.slot);
+  work.address = attach?.address;
+  const spare = plan.dns.length > 0 ? spareResolver(state) : [];
+  const container = attach
+    ? { ...plan, attach: { ...attach, leftNames: leftNames(state, service) }, dns: [...plan.dns, ...spare] }
+    : plan;
+  emit(state, { kind: 'engine', op: { op: 'start', container } });
+}
