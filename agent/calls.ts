@@ -19,6 +19,7 @@ import { serveRestart } from './calls/restart.ts';
 import { serveUsage } from './calls/usage.ts';
 import { serveVolumeData } from './calls/volume-data.ts';
 import { serveRemoveVolume, serveVolumes } from './calls/volumes.ts';
+import { serveWriters } from './calls/writers.ts';
 import type { Domains } from './domains/open.ts';
 import type { Engine, ExecSession } from './engine/engine.ts';
 import type { EventRing } from './events.ts';
@@ -70,6 +71,8 @@ const CALLS: Record<string, Serve> = {
   usage: ({ engine }, _from, _request, stream) => serveUsage(engine, stream),
   volumes: (context, from, request, stream) =>
     serveVolumes(context.engine, context.isOperator(from), request, stream),
+  writers: (context, from, request, stream) =>
+    serveWriters(context.engine, context.isOperator(from), request, stream),
   removeVolume: (context, from, request, stream) =>
     serveRemoveVolume(context.removeVolume, context.isOperator(from), request, stream),
   volumeData: (context, from, request, stream) =>

@@ -45,6 +45,8 @@ export interface ContainerPlan {
   labels: Record<string, string>;
   ports: PortPlan[];
   volumes?: VolumePlan[];
+  /** the engine starts the container only if no other writer of its volumes blocks it (rule D16) */
+  soleWriter?: SoleWriter;
   /** configs and secrets, whose content the agent reads from the core and mounts */
   files?: FilePlan[];
   /** absent: the engine's default network */
@@ -54,6 +56,34 @@ export interface ContainerPlan {
   /** resolver addresses and search domains for the container */
   dns: string[];
   dnsSearch: string[];
+}
+
+/** A task that writes volumes, with what `volumes/writers.ts` needs to judge their other writers. */
+export interface SoleWriter {
+  volumes: string[];
+  /** null: a task of a global service, whose slot changes with the identity of its host */
+  slot: string | null;
+  /** id and name of its service */
+  service: string;
+  name: string;
+  stack: string | null;
+  image: string;
+  /** ids of the other services of its compose file */
+  partners: string[];
+  /** names of the other services of its stack, by id */
+  living: Record<string, string>;
+}
+
+/** A running container that writes volumes. `claim` and `service` are null unless an agent has started it. */
+export interface Writer {
+  container: string;
+  image: string;
+  volumes: string[];
+  claim: ClaimId | null;
+  service: string | null;
+  /** its stack, or its Compose project */
+  stack: string | null;
+  isOneOff: boolean;
 }
 
 /** label of a container that lists the containers whose network, processes or volumes it uses */
@@ -175,7 +205,8 @@ export type EngineEvent =
   /** `missing`: the requirements that this host lacks, as far as its engine can tell */
   | { event: 'looked'; requirements: Requirement[]; missing: Requirement[] }
   | { event: 'started'; container: ObservedContainer }
-  | { event: 'startFailed'; claim: ClaimId; reason: string }
+  /** `isBlocked`: another writer of its volumes runs, which is no failure of the task */
+  | { event: 'startFailed'; claim: ClaimId; reason: string; isBlocked?: boolean }
   /** the state or health of one of our containers changed */
   | { event: 'changed'; container: ObservedContainer }
   /** one of our containers no longer exists */

@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 import type { TagFinding } from '../../protocol/commands/pin.ts';
-import type { EngineEvent, EngineOp } from '../../protocol/engine.ts';
+import type { EngineEvent, EngineOp, Writer } from '../../protocol/engine.ts';
 import type { CopyOptions } from './copy.ts';
 import type { Dial } from './docker/dial.ts';
 import type { ExecOptions, ExecSession } from './exec.ts';
@@ -124,6 +124,8 @@ export interface Engine {
   volumeFolder(name: string): Promise<string>;
   /** Pauses the containers that write the volume. Rejects with one line if that is impossible. */
   freezeVolume(name: string): Promise<VolumeFreeze>;
+  /** Lists the running containers that write these volumes, of any owner. Absent: the engine cannot tell. */
+  writers?(volumes: readonly string[]): Promise<Writer[]>;
   /** Connects to the engine's Docker API. Absent: the engine has none. */
   dial?: Dial;
   /** Closes connections and watchers, and leaves all containers alone. */
@@ -153,3 +155,6 @@ export interface EngineSetup {
   agentSocket: string | undefined;
   logins: EngineOptions['logins'];
 }
+
+/** Another container writes a volume of the one that was to start (rule D16). */
+export class StartBlocked extends Error {}

@@ -22,6 +22,7 @@ import { stopContainer } from './docker/stop.ts';
 import { dockerUsage } from './docker/usage.ts';
 import { listVolumes, removeVolume, volumeFolder } from './docker/volumes.ts';
 import { watchDocker } from './docker/watch.ts';
+import { guardStarts, listWriters } from './docker/writers.ts';
 import { usageReader } from './host-usage.ts';
 import { type Driver, operations } from './operations.ts';
 import { settledWithin } from './pace.ts';
@@ -55,11 +56,13 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
   const pull = puller(connection, timing, logins);
   const starter = { connection, observer, owner, timing, freezes, leaveToMesh: hostNames(connection) };
   const withSocket = meshSocket(connection, target.socketPath, setup, closing.signal);
+  const guard = guardStarts(connection, timing.callMs);
   const driver: Driver = {
     outage: () => down,
     pull: (image, policy, platform) =>
       makePresent(connection, image, timing.callMs, pull, { policy, platform }),
-    start: async (plan, unwanted) => startContainer(starter, await withSocket(plan), unwanted),
+    start: (plan, unwanted) =>
+      guard(plan, async () => startContainer(starter, await withSocket(plan), unwanted)),
     stop: (op) => stopContainer(connection, observer, op, timing),
     list,
     async look(name) {
@@ -113,6 +116,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     usage: usageReader(),
     containerUsage: () => dockerUsage(connection, observer),
     volumes: (names, isMeasured) => listVolumes(connection, names, isMeasured, timing),
+    writers: (names) => listWriters(connection, names, timing.callMs),
     removeVolume: (name) => removeVolume(connection, name, timing.removeMs),
     volumeFolder: (name) => volumeFolder(connection, name, owner, timing.createMs),
     freezeVolume: freezes.freeze,

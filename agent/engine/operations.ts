@@ -7,6 +7,7 @@ import type {
   Requirement,
 } from '../../protocol/engine.ts';
 import { oneLineOf } from '../error-text.ts';
+import { StartBlocked } from './contract.ts';
 import { type Gate, gate } from './gate.ts';
 import { type Lanes, lanes } from './lanes.ts';
 import { backOff, delay } from './pace.ts';
@@ -162,7 +163,9 @@ async function start(context: OperationContext, plan: ContainerPlan): Promise<vo
       expectUp(context);
       events.started(await context.starts.run(() => driver.start(plan, unwanted)));
     } catch (err) {
-      fail(oneLineOf(err));
+      if (err instanceof StartBlocked)
+        events.tell({ event: 'startFailed', claim: plan.claim, reason: err.message, isBlocked: true });
+      else fail(oneLineOf(err));
     }
   });
   if (!inTurn) fail(`an earlier container ${plan.name} is still being removed`);

@@ -194,6 +194,7 @@ export interface ServiceDraft {
   /** whether tasks may move to hosts that join or return */
   rebalance?: boolean;
   readsMetrics?: boolean;
+  allowsOtherWriters?: boolean;
   /** options that the engine applies: place in Docker's TaskTemplate, such as `ContainerSpec.User` -> value */
   options?: Map<string, unknown> | undefined;
   networks?: Map<string, AttachmentDraft> | undefined;

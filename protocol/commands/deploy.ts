@@ -34,6 +34,7 @@ import { type Settled, serviceNamed, settleTag } from './pin.ts';
 import { placementNotes } from './placement-notes.ts';
 import { refusePorts, settlePorts } from './ports.ts';
 import { refuseOrder } from './start-order.ts';
+import { leftOver, noteSuccession, writerNotes } from './writers.ts';
 
 type Deploy = Extract<Command, { command: 'deploy' }>;
 
@@ -71,6 +72,12 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
   const results = checked.map((wanted) =>
     withAddresses(state, deployOne(state, wanted, command.volumes), wanted, command, taken),
   );
+  const left = stack === null || prune ? [] : leftOver(state, stack, specs);
+  const removed = ended.map(({ id }) => id);
+  for (const [at, result] of results.entries()) {
+    if (!command.edit) noteSuccession(state, result.id, specs[at]!, result.result === 'created', left);
+    result.notes = [...(result.notes ?? []), ...writerNotes(state, result.id, command.volumes, removed)];
+  }
   const [first] = results;
   const notes = addressNotes(state, checked);
   if (first && notes.length > 0) first.notes = [...(first.notes ?? []), ...notes];

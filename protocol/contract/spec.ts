@@ -121,6 +121,8 @@ export const IMAGE_LABEL = 'com.docker.stack.image';
 export const PULL_POLICY_LABEL = 'shoal.pull-policy';
 /** Label of a service, `true` or `false`: whether its tasks may move to hosts that come (rule C43). */
 export const REBALANCE_LABEL = 'shoal.rebalance';
+/** Label of a service: `true` if its tasks start although other containers write their volumes (rule D16). */
+export const OTHER_WRITERS_LABEL = 'shoal.allow-other-writers';
 /** Label of a service: `true` if its tasks may read the metrics of all agents. */
 export const METRICS_LABEL = 'shoal.metrics';
 /**

@@ -164,7 +164,8 @@ function stateOf(state: State, entry: ClaimEntry): TaskState {
   if (body.finished) return body.exitCode === 0 ? 'finished' : 'failed';
   if (body.run === RUN.healthy) return 'running';
   if (body.run === RUN.started && body.container === null && isFailed(body.reason)) return 'failed';
-  if (body.run === RUN.started && body.reason?.kind === 'waits-for') return 'pending';
+  if (body.run === RUN.started && ['waits-for', 'other-writer'].includes(body.reason?.kind ?? ''))
+    return 'pending';
   if (body.run === RUN.started) return phaseOf(state, entry) === 'pulling' ? 'pulling' : 'starting';
   return phaseOf(state, entry);
 }

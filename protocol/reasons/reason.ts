@@ -83,6 +83,8 @@ const WAITS = {
   /** this service's update waits for the update of a dependency */
   follows: { service: text(80) },
   resumed: {},
+  /** `text` names the container that writes the task's volume, and what to do (rule D16) */
+  'other-writer': { text: line },
   /** the container ended before its successor with a new address was ready */
   'address-lost': {},
   /** the container ended while the disk was full */

@@ -64,6 +64,7 @@ const WORDS: { [K in Reason['kind']]: (reason: ReasonOf<K>, names: Names) => str
   'waits-for': ({ service, condition, isMissing }) =>
     `waits for ${service}${isMissing ? ', which does not exist' : ` ${GOALS[condition]}`}`,
   follows: ({ service }) => `restarts when the update of ${service} is complete`,
+  'other-writer': ({ text }) => text,
   resumed: () => 'starts again, since its host has restarted',
   'address-lost': () => 'ended before its successor with a new address was ready',
   'ended-unsaid': () => 'ended while the disk was full',

@@ -40,7 +40,7 @@ export function onEngineEvent(state: State, event: EngineEvent): void {
       onLooked(state, event);
       break;
     case 'startFailed':
-      onStartFailed(state, event.claim, event.reason);
+      onStartFailed(state, event.claim, event.reason, event.isBlocked);
       break;
     case 'started':
     case 'changed':

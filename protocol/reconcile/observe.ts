@@ -37,10 +37,17 @@ export function onPullFailed(state: State, image: string, reason: string): void 
     failWork(state, work, entry, { kind: 'image-failed', image, text: reason }, 'no start');
 }
 
-export function onStartFailed(state: State, claim: string, reason: string): void {
+/** Pause before a task asks the engine again for the other writers of its volumes. */
+const BLOCKED_MS = 1_000;
+
+export function onStartFailed(state: State, claim: string, reason: string, isBlocked = false): void {
   const work = state.local.work.get(claim);
   const found = work && context(state, work);
   if (!work || !found || work.phase !== 'starting') return;
+  if (isBlocked) {
+    setPhase(work, 'waiting', state.now + BLOCKED_MS);
+    return updateClaim(state, found.entry, { reason: { kind: 'other-writer', text: reason } });
+  }
   const kind = work.startedAt === 0 ? 'no start' : 'crash';
   failWork(state, work, found.entry, { kind: 'start-failed', text: reason }, kind);
 }

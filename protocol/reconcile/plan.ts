@@ -21,6 +21,7 @@ import { taskIdOf } from '../task-id.ts';
 import { fromNanos, type Millis } from '../time.ts';
 import { hasData } from '../volumes/home.ts';
 import { freeVolumesOf, type SlotVolume, volumesOf } from '../volumes/of-slot.ts';
+import { soleWriterOf } from '../volumes/writers.ts';
 import { type Joined, joinedText, withJoined } from './joined.ts';
 import { type Fill, filledOptions, filler } from './templates.ts';
 
@@ -33,6 +34,7 @@ export function containerPlan(
 ): ContainerPlan {
   const template = service.spec.TaskTemplate.ContainerSpec;
   const volumes = [...volumesOf(state, service, work.slot), ...freeVolumesOf(service, work.slot)];
+  const soleWriter = soleWriterOf(state, service, work.slot);
   const files = filePlans(service.spec);
   const own = {
     ...ownLabels(state, service, work),
@@ -52,6 +54,7 @@ export function containerPlan(
     labels: { ...filledLabels(template.Labels, fill), ...own },
     ports: portPlans(service),
     ...(volumes.length > 0 && { volumes: volumes.map((volume) => volumePlan(state, volume)) }),
+    ...(soleWriter && { soleWriter }),
     ...(files.length > 0 && { files }),
     options: joined.length > 0 ? withJoined(options, joined) : options,
     ...(hasResolver ? resolving(state, service) : { dns: [], dnsSearch: [] }),

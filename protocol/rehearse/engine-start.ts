@@ -1,9 +1,10 @@
 /** Starting a container in a rehearsed engine: the driver looks for the name, creates and starts. Each step may fail. */
 
-import type { ContainerPlan } from '../engine.ts';
+import type { ContainerPlan, Writer } from '../engine.ts';
 import { nextBelow } from '../random.ts';
 import { deviceOf } from '../services/options/mounts.ts';
 import type { Millis } from '../time.ts';
+import { whyBlocked, writerOf } from '../volumes/writers.ts';
 import { call, inTurn } from './engine-calls.ts';
 import { observe, tellStarted } from './engine-driver.ts';
 import { create, launch, refusalOf } from './engine-life.ts';
@@ -56,9 +57,9 @@ export function start(engine: EngineModel, driver: Driver, plan: ContainerPlan):
   });
 }
 
-function fail({ engine, driver, plan, done }: Attempt, reason: string): void {
+function fail({ engine, driver, plan, done }: Attempt, reason: string, isBlocked = false): void {
   engine.busy.delete(plan.name);
-  driver.report({ event: 'startFailed', claim: plan.claim, reason });
+  driver.report({ event: 'startFailed', claim: plan.claim, reason, ...(isBlocked && { isBlocked }) });
   done();
 }
 
@@ -94,6 +95,8 @@ function begin(attempt: Attempt): void {
       if (holder === 'foreign')
         return fail(attempt, `name ${plan.name} is taken by a container that is not shoal's`);
       if (isUnwanted(attempt)) return fail(attempt, UNWANTED);
+      const blocked = plan.soleWriter && whyBlocked(plan.soleWriter, writersBeside(engine, plan.name));
+      if (blocked) return fail(attempt, blocked, true);
       if (holder?.seen.state !== 'running') return createNew(attempt);
       if (holder.seen.claim === plan.claim) return succeed(attempt, holder);
       fail(attempt, `container ${plan.name} still runs for another claim (${holder.seen.claim})`);
@@ -101,6 +104,13 @@ function begin(attempt: Attempt): void {
     lost: (reason) => fail(attempt, reason),
   });
 }
+
+const writersBeside = ({ containers }: EngineModel, own: string): Writer[] =>
+  [...containers.values()]
+    .filter(({ plan, seen }) => plan.name !== own && seen.state === 'running')
+    .map(({ plan: { name, image, claim, labels, soleWriter } }) =>
+      writerOf(name, image, { ...labels, 'shoal.claim': claim }, soleWriter?.volumes ?? []),
+    );
 
 function holderOf(engine: EngineModel, name: string): Container | 'foreign' | 'failed' | undefined {
   if (isFailing(engine)) return 'failed';

@@ -7,6 +7,7 @@ import {
   EXTERNAL_LABEL,
   IMAGE_LABEL,
   METRICS_LABEL,
+  OTHER_WRITERS_LABEL,
   type PortConfig,
   PULL_POLICY_LABEL,
   REBALANCE_LABEL,
@@ -130,6 +131,7 @@ const LABELS: Record<string, string> = {
   [DEFAULT_PORT_LABEL]: 'exposed port',
   [REBALANCE_LABEL]: 'rebalancing',
   [EXTERNAL_LABEL]: 'external volumes',
+  [OTHER_WRITERS_LABEL]: 'other writers',
   [METRICS_LABEL]: 'access to metrics',
 };
 

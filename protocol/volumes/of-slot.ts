@@ -83,6 +83,12 @@ export function volumesOf(state: State, service: Service, slot: Slot): SlotVolum
   }));
 }
 
+/** Names of the volumes that the task mounts for writing, as its host has them. */
+export function writtenVolumesOf(state: State, service: Service, slot: Slot): string[] {
+  const mounts = mountsOf(service.spec);
+  return volumesOf(state, service, slot).flatMap(({ name }, at) => (mounts[at]?.ReadOnly ? [] : name));
+}
+
 const indexOf = (spec: ServiceSpec, slot: Slot): number => (isGlobal(spec) ? 1 : Number(slotIndex(slot)));
 
 /** Returns the volumes of a specification that several hosts may write at once. */

@@ -2,6 +2,7 @@
 import { type Failure, failure } from '../contract/errors.ts';
 import { isFolder } from '../contract/folder.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
+import type { Writer } from '../engine.ts';
 import type { HostId } from '../identity.ts';
 import type { Command } from '../input.ts';
 import { hostName } from '../membership/view.ts';
@@ -18,6 +19,8 @@ export interface VolumeFindings {
   found: Record<string, HostId[]>;
   /** hosts that did not answer */
   silent: HostId[];
+  /** running containers that write volumes of a deploy (rule D16) */
+  writers?: (Writer & { host: HostId })[];
 }
 
 /**
@@ -31,6 +34,12 @@ export function volumesToFind(state: State, command: Command): string[] {
   const all = [...changed, ...others.map(({ spec }) => spec)];
   const needed = changed.filter((spec) => !isGlobal(spec)).flatMap((spec) => volumesIn(state, spec, all));
   return [...new Set(needed)].filter((name) => homeOf(state, name) === null);
+}
+
+/** Returns all volumes of a deploy, whose present writers the operator is to hear of. */
+export function volumesDeployed(state: State, command: Command): string[] {
+  const specs = command.command === 'deploy' ? specsAfter(state, command) : [];
+  return [...new Set(specs.flatMap((spec) => volumesIn(state, spec, specs)))];
 }
 
 /** Specifications that the command creates or changes, as far as volumes depend on them. */

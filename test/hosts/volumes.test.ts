@@ -1,6 +1,7 @@
 // A small database on real hosts: it counts on where it has stopped, whatever happens to its hosts and versions.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Bed, BUSYBOX_IMAGE, until } from './bed.ts';
+import { type Bed, BUSYBOX_IMAGE, ok, until, WEB_IMAGE } from './bed.ts';
+import { running } from './containers.ts';
 import { type Database, databaseOn } from './database.ts';
 import * as scene from './scenario.ts';
 import { available } from './setup.ts';
@@ -79,5 +80,26 @@ describe.skipIf(!ready.ok)('a database on three hosts', () => {
     // The home now carries out the order of the other side, so there is no container for a moment.
     expect(await until('the database runs', scene.HEAL_MS, db.placeOf)).toBe(home);
     expect(await db.volumes()).toEqual([home]);
+  });
+
+  it('does not start beside a Compose container on its volume, and only tells of a backup tool', async () => {
+    const run = async (name: string, image: string, ...flags: string[]) =>
+      ok(await bed.docker(2, 'run', '--detach', '--name', name, '--volume', 'z_data:/data', ...flags, image));
+    await run('z-db-1', WEB_IMAGE, '--label', 'com.docker.compose.project=z');
+    await run('backup', WEB_IMAGE);
+    const input = `services: { db: { image: ${BUSYBOX_IMAGE}, volumes: ["data:/data"] } }\nvolumes: { data: }`;
+    const deploy = async (flag: string) => {
+      const { stdout, stderr } = await bed.exec(1, ['shoal', 'deploy', flag, '-f', '-', 'z'], { input });
+      return stdout + stderr;
+    };
+    const waits = 'waits for container z-db-1, which writes z_data too';
+    expect(await deploy('--dry-run')).toContain(`z_db on h2 ${waits}`);
+    expect(await deploy('--detach')).toContain('z_db on h2 shares z_data with container backup');
+    await until('the task says why it waits', scene.HEAL_MS, async () =>
+      ok(await bed.shoal(3, 'ps', 'z')).includes(waits),
+    );
+    expect(await running(bed, 'z_db')).toEqual([]);
+    ok(await bed.docker(2, 'rm', '--force', 'z-db-1'));
+    await until('the task runs', scene.HEAL_MS, async () => (await running(bed, 'z_db')).length === 1);
   });
 });

@@ -14,6 +14,7 @@ import {
   INTERNAL_OPTION,
   METRICS_LABEL,
   namesIn,
+  OTHER_WRITERS_LABEL,
   type Placement,
   PULL_POLICY_LABEL,
   REBALANCE_LABEL,
@@ -255,6 +256,7 @@ export const convertService = (
     ...(draft.dependsOn?.size
       ? [[DEPENDS_ON_LABEL, startOrder(stack, draft.dependsOn)] as [string, string]]
       : []),
+    ...(draft.allowsOtherWriters ? [[OTHER_WRITERS_LABEL, 'true'] as [string, string]] : []),
     ...(draft.readsMetrics ? [[METRICS_LABEL, 'true'] as [string, string]] : []),
     ...(draft.rebalance === undefined
       ? []

@@ -21,6 +21,14 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
       'By default it leads to the Docker API of the whole mesh. `x-shoal: engine-socket` is short for this.',
     set: (draft, isOn) => addOption(draft, `ContainerSpec.Labels.${ENGINE_SOCKET_LABEL}`, String(isOn)),
   },
+  allow_other_writers: {
+    about:
+      '`true`: a task starts although a former task, a Compose project of the same name or a container of the same image ' +
+      'writes its volume or bind mount. By default it waits for that container to end.',
+    set: (draft, isOn) => {
+      draft.allowsOtherWriters = isOn;
+    },
+  },
   metrics: {
     about:
       "`true`: the service's tasks may read `/metrics` of every agent. " +

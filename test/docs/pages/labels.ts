@@ -19,6 +19,8 @@ const OF_HOSTS: Labels = {
 /** Labels under `Labels` of a ServiceSpec. */
 const IN_SERVICE: Labels = {
   'shoal.default-port': '`expose`: the port of domains that name none',
+  'shoal.allow-other-writers':
+    '`x-shoal: {allow_other_writers: true}`: tasks wait for no other writer of their volumes',
   'shoal.metrics': '`x-shoal: {metrics: true}`: the tasks may read the metrics of all agents',
   'shoal.rebalance': '`x-shoal: {rebalance: ...}`: `true` or `false`',
   'shoal.depends-on': '`depends_on`: `SERVICE:CONDITION[:restart][:optional]`, separated by commas',

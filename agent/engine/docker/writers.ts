@@ -1,0 +1,53 @@
+/** Lists the running containers of an engine that write volumes, whoever has started them (rule D16). */
+import type { ContainerPlan, Writer } from '../../../protocol/engine.ts';
+import { whyBlocked, writerOf } from '../../../protocol/volumes/writers.ts';
+import { StartBlocked } from '../contract.ts';
+import { CLAIM_LABEL, type Labels } from '../owner.ts';
+import type { Connection } from './connection.ts';
+
+/** The fields that are read from Docker's list of running containers. */
+interface Listed {
+  Names: string[];
+  Image: string;
+  Labels: Labels | null;
+  Mounts: { Type: string; Name?: string; Source: string; RW: boolean }[] | null;
+}
+
+export async function listWriters(
+  connection: Connection,
+  volumes: readonly string[],
+  ms: number,
+): Promise<Writer[]> {
+  const listed = await connection.call<Listed[]>('list containers', ms, { path: '/containers/json' });
+  return listed.flatMap(({ Names, Image, Labels, Mounts }) => {
+    const written = (Mounts ?? [])
+      .flatMap(({ Type, Name = '', Source, RW }) => (RW ? (Type === 'volume' ? Name : Source) : []))
+      .filter((volume) => volumes.includes(volume));
+    // A container has one more name for each link to it, such as `/web/db`.
+    const name = Names.find((one) => one.lastIndexOf('/') === 0)?.slice(1) ?? '';
+    return written.length > 0 ? writerOf(name, Image, Labels ?? {}, written) : [];
+  });
+}
+
+/** Runs a start, unless another writer blocks it. Starts that are under way count as writers, since the engine does not list them yet. */
+export function guardStarts(connection: Connection, ms: number) {
+  const underWay = new Set<Writer>();
+  return async <T>(
+    { name, image, claim, labels, soleWriter }: ContainerPlan,
+    start: () => Promise<T>,
+  ): Promise<T> => {
+    if (!soleWriter) return start();
+    const earlier = [...underWay];
+    const own = writerOf(name, image, { ...labels, [CLAIM_LABEL]: claim }, soleWriter.volumes);
+    underWay.add(own);
+    try {
+      const writers = [...earlier, ...(await listWriters(connection, soleWriter.volumes, ms))];
+      const others = writers.filter(({ container }) => container !== name);
+      const why = whyBlocked(soleWriter, others);
+      if (why !== null) throw new StartBlocked(why);
+      return await start();
+    } finally {
+      underWay.delete(own);
+    }
+  };
+}

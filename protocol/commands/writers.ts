@@ -1,0 +1,76 @@
+/** Notes at a deploy which services a new one succeeds, and tells of other containers that write the deployed volumes (rule D16). */
+import type { ServiceSpec } from '../contract/spec.ts';
+import { hostName } from '../membership/view.ts';
+import { isOneOff } from '../placement/one-off.ts';
+import { desiredSlots } from '../placement/slots.ts';
+import { readService, type Service } from '../services/read.ts';
+import { writeGroup } from '../services/write.ts';
+import { slotService } from '../slot.ts';
+import type { State } from '../state.ts';
+import { homeOf } from '../volumes/home.ts';
+import { sourcesOf } from '../volumes/of-slot.ts';
+import type { VolumeFindings } from '../volumes/search.ts';
+import {
+  isPartner,
+  SUCCEEDS_GROUP,
+  sharedVolume,
+  soleWriterOf,
+  succeededBy,
+  whyBlocked,
+} from '../volumes/writers.ts';
+import { sameValue } from '../wire/same.ts';
+
+/** Lists the services of a stack that the deployed file no longer has. */
+export const leftOver = (state: State, stack: string, specs: readonly ServiceSpec[]): Service[] =>
+  [...state.services.values()].filter(
+    (service) =>
+      service.stack === stack && !isOneOff(service) && specs.every(({ Name }) => Name !== service.ownName),
+  );
+
+/** A new service on the volume of one that has left the file is most likely that service under another name. */
+export function noteSuccession(
+  state: State,
+  id: string,
+  spec: ServiceSpec,
+  isNew: boolean,
+  left: readonly Service[],
+): void {
+  const before = succeededBy(state, id);
+  const isSucceeded = (other: Service): boolean =>
+    isNew
+      ? sourcesOf(other.spec).some((source) => sourcesOf(spec).includes(source))
+      : before.includes(other.id);
+  const now = left.filter(isSucceeded).map((other) => other.id);
+  // Services that were removed stay in the list, so that an unchanged file writes no row.
+  const isChanged = !sameValue(
+    now,
+    before.filter((other) => state.services.has(other)),
+  );
+  if (isChanged) writeGroup(state, id, SUCCEEDS_GROUP, now);
+}
+
+/** `removed`: ids of the services that this deploy removes. Their tasks end by themselves. */
+export function writerNotes(
+  state: State,
+  id: string,
+  findings: VolumeFindings | undefined,
+  removed: readonly string[],
+): string[] {
+  const service = findings?.writers?.length ? readService(state.table, id) : undefined;
+  if (!service) return [];
+  const notes = desiredSlots(state, service).flatMap((slot) => {
+    const task = soleWriterOf(state, service, slot);
+    return (findings?.writers ?? []).flatMap(({ host, ...writer }) => {
+      const volume = task && sharedVolume(task, writer);
+      const isOwn = writer.claim !== null && [id, ...removed].includes(slotService(writer.claim));
+      if (!task || !volume || isOwn || isPartner(task, writer) || (homeOf(state, volume) ?? host) !== host)
+        return [];
+      const blocked = whyBlocked(task, [writer]);
+      const on = `${service.name} on ${hostName(state, host)}`;
+      return blocked
+        ? `${on} ${blocked}`
+        : `${on} shares ${volume} with container ${writer.container}, and both write it`;
+    });
+  });
+  return [...new Set(notes)];
+}
