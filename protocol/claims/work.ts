@@ -21,6 +21,8 @@ export interface Work {
   container: string;
   /** address of the container that was last asked of the engine; the claim may still name the container before it */
   address?: string | undefined;
+  /** volumes that the container before it was writing when it was stopped for this one (rule D16) */
+  inherited?: string[] | undefined;
   /** the old container, which serves until the new one is healthy, as after a change of address */
   replaces?: string | undefined;
   /** when the phase times out; infinite if something else must happen first */

@@ -55,7 +55,7 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
     const given = chooseVersions(state, settlePorts(state, inStack(result.spec, stack)), prepared.ids, exact);
     if (isFailure(given)) return given;
     const wanted = asStored(state, given, command);
-    const misfit = checkImage(given) ?? misfitOf(state, wanted.spec);
+    const misfit = otherStack(wanted, command) ?? checkImage(given) ?? misfitOf(state, wanted.spec);
     if (misfit) return failure('BAD_SPEC', misfit);
     checked.push(wanted);
   }
@@ -75,7 +75,9 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
   const left = stack === null || prune ? [] : leftOver(state, stack, specs);
   const removed = ended.map(({ id }) => id);
   for (const [at, result] of results.entries()) {
-    if (!command.edit) noteSuccession(state, result.id, specs[at]!, result.result === 'created', left);
+    const { spec, held } = checked[at]!;
+    // Docker's clients and `shoal restore` name no stack, since they send no whole file.
+    if (stack !== null) noteSuccession(state, result.id, spec, held?.spec, left);
     result.notes = [...(result.notes ?? []), ...writerNotes(state, result.id, command.volumes, removed)];
   }
   const [first] = results;
@@ -100,6 +102,13 @@ function withAddresses(
   if (!held) return result;
   const changes = [...new Set([...(result.changes ?? []), 'endpoint mode'])];
   return { ...result, result: 'updated', changed: [...result.changed, ADDRESSES_GROUP], changes };
+}
+
+/** The service `x_db` of the stack `shop` and `db` of `shop_x` have one name, and the later deploy would replace the other's containers. */
+function otherStack({ spec, held }: Checked, { edit }: Deploy): string | null {
+  const stack = spec.Labels?.[STACK_LABEL];
+  if (edit || !held?.stack || stack === undefined || held.stack === stack) return null;
+  return `service ${spec.Name} belongs to the stack ${held.stack}: give the service or the stack ${stack} another name`;
 }
 
 const inStack = (spec: ServiceSpec, stack: string | null): ServiceSpec =>

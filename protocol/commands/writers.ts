@@ -27,19 +27,18 @@ export const leftOver = (state: State, stack: string, specs: readonly ServiceSpe
       service.stack === stack && !isOneOff(service) && specs.every(({ Name }) => Name !== service.ownName),
   );
 
-/** A new service on the volume of one that has left the file is most likely that service under another name. */
+/** A service that takes on the volume of one that has left the file most likely replaces that service. `held`: its specification so far. */
 export function noteSuccession(
   state: State,
   id: string,
   spec: ServiceSpec,
-  isNew: boolean,
+  held: ServiceSpec | undefined,
   left: readonly Service[],
 ): void {
   const before = succeededBy(state, id);
+  const added = sourcesOf(spec).filter((source) => !held || !sourcesOf(held).includes(source));
   const isSucceeded = (other: Service): boolean =>
-    isNew
-      ? sourcesOf(other.spec).some((source) => sourcesOf(spec).includes(source))
-      : before.includes(other.id);
+    before.includes(other.id) || sourcesOf(other.spec).some((source) => added.includes(source));
   const now = left.filter(isSucceeded).map((other) => other.id);
   // Services that were removed stay in the list, so that an unchanged file writes no row.
   const isChanged = !sameValue(
@@ -68,7 +67,7 @@ export function writerNotes(
       const blocked = whyBlocked(task, [writer]);
       const on = `${service.name} on ${hostName(state, host)}`;
       return blocked
-        ? `${on} ${blocked}`
+        ? `a new task of ${on} ${blocked}`
         : `${on} shares ${volume} with container ${writer.container}, and both write it`;
     });
   });

@@ -101,7 +101,7 @@ function onRunning(
   const healthy = seen.health !== 'starting';
   const hasBegun = work.phase !== 'up';
   const isFormerServing = work.replaces !== undefined && !healthy;
-  if (healthy) work.replaces = undefined;
+  if (healthy) Object.assign(work, { replaces: undefined, inherited: undefined });
   if (hasBegun) work.startedAt = state.now;
   if (hasBegun) setPhase(work, 'up');
   if (hasBegun || healthy !== (entry.body.run === RUN.healthy)) setDeadline(state, service, work, healthy);

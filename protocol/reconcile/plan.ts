@@ -34,7 +34,7 @@ export function containerPlan(
 ): ContainerPlan {
   const template = service.spec.TaskTemplate.ContainerSpec;
   const volumes = [...volumesOf(state, service, work.slot), ...freeVolumesOf(service, work.slot)];
-  const soleWriter = soleWriterOf(state, service, work.slot);
+  const soleWriter = soleWriterOf(state, service, work.slot, work.inherited);
   const files = filePlans(service.spec);
   const own = {
     ...ownLabels(state, service, work),

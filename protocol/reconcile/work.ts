@@ -165,7 +165,9 @@ export function pull(state: State, wanted: Service, work: Work): void {
   if (!isWantedIn(state, wanted, work.slot, work.generation)) return abandonOld(state, work);
   const service = serviceOfWork(state, wanted, work);
   const image = service.spec.TaskTemplate.ContainerSpec.Image;
-  setPhase(work, isSeen(state, image) ? 'clearing' : 'pulling');
+  // A task that waits for another writer has its image, and must not ask the registry at each try.
+  const hasImage = isSeen(state, image) || ownClaim(state, work)?.body.reason?.kind === 'other-writer';
+  setPhase(work, hasImage ? 'clearing' : 'pulling');
   if (work.phase === 'clearing') startWhenClear(state, service, work);
   else fetchImage(state, service);
 }

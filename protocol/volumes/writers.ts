@@ -2,7 +2,7 @@
  * Decides whether a running container that writes a task's volume keeps the task from starting (rule D16). The engine lists such
  * containers right before each start, since most of them are none of this host's tasks.
  */
-import { familiarImage, withoutDigest } from '../contract/image-name.ts';
+import { familiarImage } from '../contract/image-name.ts';
 import { ONE_OFF_LABEL, OTHER_WRITERS_LABEL, type ServiceSpec, STACK_LABEL } from '../contract/spec.ts';
 import type { SoleWriter, Writer } from '../engine.ts';
 import { latest } from '../records/table.ts';
@@ -23,16 +23,23 @@ export function succeededBy({ table }: State, id: string): string[] {
 const allowsOthers = ({ Labels }: ServiceSpec): boolean =>
   Labels?.[OTHER_WRITERS_LABEL] === 'true' || Labels?.[ONE_OFF_LABEL] !== undefined;
 
-/** Undefined: the task writes no volume, or waits for no other writer. */
-export function soleWriterOf(state: State, service: Service, slot: Slot): SoleWriter | undefined {
-  const volumes = writtenVolumesOf(state, service, slot);
+/**
+ * Undefined: the task waits for no other writer. `inherited`: volumes of a container that was stopped for this task. Their other writers ran
+ * beside that container, and waiting for them now would turn an update into an outage.
+ */
+export function soleWriterOf(
+  state: State,
+  service: Service,
+  slot: Slot,
+  inherited: readonly string[] = [],
+): SoleWriter | undefined {
+  const volumes = writtenVolumesOf(state, service, slot).filter((volume) => !inherited.includes(volume));
   if (volumes.length === 0 || allowsOthers(service.spec)) return undefined;
   const { id, ownName, stack, spec } = service;
   const others = [...state.services.values()].filter(
     (other) => other.id !== id && (other.stack === stack || other.ownName === ownName),
   );
   const isOfFile = (other: Service): boolean =>
-    stack !== null &&
     other.stack === stack &&
     other.ownName !== ownName &&
     !succeededBy(state, id).includes(other.id) &&
@@ -97,7 +104,7 @@ function causeOf(task: SoleWriter, { container, image, claim, service, stack }: 
   if (living !== undefined && isOfName)
     return `two sides of a partition have deployed ${task.name}, so remove one: \`shoal rm ${living === task.name ? `${living}~2` : living}\``;
   if (living !== undefined && isOfStack)
-    return `one of the two services has left the compose file, so remove it: \`shoal deploy --prune\``;
+    return `one of the two services has left the compose file, so remove it by \`shoal deploy --prune\`, or deploy both together`;
   if (id !== null && (isOfName || isOfStack))
     return `it is a former task; if it does not end by itself, run \`docker stop ${container}\` on this host`;
   if (isOfStack) return `it belongs to the Compose project or Swarm stack ${stack}, so stop that first`;
@@ -106,4 +113,5 @@ function causeOf(task: SoleWriter, { container, image, claim, service, stack }: 
     : null;
 }
 
-const repositoryOf = (image: string): string => familiarImage(withoutDigest(image)).replace(/:[^:/]*$/, '');
+const repositoryOf = (image: string): string =>
+  familiarImage(image.replace(/@.*/, '')).replace(/:[^:/]*$/, '');

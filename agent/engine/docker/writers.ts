@@ -1,4 +1,5 @@
 /** Lists the running containers of an engine that write volumes, whoever has started them (rule D16). */
+import { isImageId } from '../../../protocol/contract/image-name.ts';
 import type { ContainerPlan, Writer } from '../../../protocol/engine.ts';
 import { whyBlocked, writerOf } from '../../../protocol/volumes/writers.ts';
 import { StartBlocked } from '../contract.ts';
@@ -7,6 +8,7 @@ import type { Connection } from './connection.ts';
 
 /** The fields that are read from Docker's list of running containers. */
 interface Listed {
+  Id: string;
   Names: string[];
   Image: string;
   Labels: Labels | null;
@@ -19,14 +21,30 @@ export async function listWriters(
   ms: number,
 ): Promise<Writer[]> {
   const listed = await connection.call<Listed[]>('list containers', ms, { path: '/containers/json' });
-  return listed.flatMap(({ Names, Image, Labels, Mounts }) => {
-    const written = (Mounts ?? [])
+  const writers = listed.flatMap((container) => {
+    const written = (container.Mounts ?? [])
       .flatMap(({ Type, Name = '', Source, RW }) => (RW ? (Type === 'volume' ? Name : Source) : []))
       .filter((volume) => volumes.includes(volume));
-    // A container has one more name for each link to it, such as `/web/db`.
-    const name = Names.find((one) => one.lastIndexOf('/') === 0)?.slice(1) ?? '';
-    return written.length > 0 ? writerOf(name, Image, Labels ?? {}, written) : [];
+    return written.length > 0 ? describe(connection, container, written, ms) : [];
   });
+  return Promise.all(writers);
+}
+
+async function describe(
+  connection: Connection,
+  { Id, Names, Image, Labels }: Listed,
+  volumes: string[],
+  ms: number,
+): Promise<Writer> {
+  // A container has one more name for each link to it, such as `/web/db`.
+  const name = Names.find((one) => one.lastIndexOf('/') === 0)?.slice(1) ?? Id;
+  // The list has the id of an image whose tag has moved on.
+  const inspect = () =>
+    connection.call<{ Config: { Image: string } }>('show a container', ms, {
+      path: `/containers/${Id}/json`,
+    });
+  const given = isImageId(Image) ? await inspect().catch(() => null) : null;
+  return writerOf(name, given?.Config.Image ?? Image, Labels ?? {}, volumes);
 }
 
 /** Runs a start, unless another writer blocks it. Starts that are under way count as writers, since the engine does not list them yet. */

@@ -7,9 +7,10 @@ import { joined } from './joined.ts';
 import { makeWay } from './make-way.ts';
 import { network } from './network.ts';
 import { stopFirst } from './stop-first.ts';
+import { twin } from './twin.ts';
 
 /** The last two gates have old containers stopped, so every other gate stands before them. */
-const GATES: Gate[] = [network, data, joined, files, stopFirst, makeWay];
+const GATES: Gate[] = [network, data, twin, joined, files, stopFirst, makeWay];
 
 /** Returns the verdict of the first gate that does not let the task pass. */
 export function passGates(state: State, start: Start): Verdict {

@@ -10,9 +10,12 @@ import { release } from '../../placement/auction.ts';
 import { publishedClaim } from '../../placement/slots.ts';
 import { NO_CONTAINER, RUN } from '../../records/claim.ts';
 import { entriesOfService } from '../../records/table.ts';
+import { specOf } from '../../services/history.ts';
+import type { Service } from '../../services/read.ts';
 import { claimId, type Slot, slotService, splitClaimId } from '../../slot.ts';
 import type { State } from '../../state.ts';
 import type { Millis } from '../../time.ts';
+import { writtenVolumesOf } from '../../volumes/of-slot.ts';
 import { replacementOf } from '../../volumes/replacement.ts';
 import { failWork } from '../failed.ts';
 import { stopGraceOf } from '../plan.ts';
@@ -35,9 +38,19 @@ export const makeWay: Gate = (state, { service, work, plan }) => {
     (seen) => seen.state === 'running' && (usesPort(seen) || usesData(seen)),
   );
   if (blocking.length === 0) return 'go';
+  work.inherited = blocking.filter(usesData).flatMap((seen) => writtenBy(state, service, seen));
   stopBlocking(state, work, blocking, writes ? 'data-needed' : 'port-needed');
   return WAIT;
 };
+
+function writtenBy(state: State, service: Service, { claim }: ObservedContainer): string[] {
+  const { slot, generation } = splitClaimId(claim);
+  return writtenVolumesOf(
+    state,
+    { ...service, spec: specOf(state.table, service, generation) ?? service.spec },
+    slot,
+  );
+}
 
 const slotOfContainer = ({ claim }: Pick<ObservedContainer, 'claim'>): Slot => splitClaimId(claim).slot;
 

@@ -5,7 +5,7 @@ import type { SoleWriter } from '../../../protocol/engine.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
 import { running } from '../../../protocol/rehearse/engine.ts';
 import { whyBlocked, writerOf } from '../../../protocol/volumes/writers.ts';
-import { commandOk, heal, type Mesh, runFor, split, stateOf } from '../../../sim/mesh.ts';
+import { command, commandOk, heal, type Mesh, runFor, split, stateOf } from '../../../sim/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
 const writer = (name: string, over: Partial<ServiceSpec> = {}): ServiceSpec => ({
@@ -84,6 +84,16 @@ describe('a task that writes a volume', () => {
     expect(mostWriters(mesh, 5)).toBe(3);
   });
 
+  it('is updated although a container of the same image has run beside it', () => {
+    const mesh = withDatabase();
+    const other = { ...writer('db', { Labels: { [OTHER_WRITERS_LABEL]: 'true' } }), Name: 'blog_db' };
+    commandOk(mesh, hostOf(mesh, 1), { command: 'deploy', stack: 'blog', services: [other] });
+    runFor(mesh, 5_000);
+    commandOk(mesh, hostOf(mesh, 1), { command: 'update', service: 'shop_db', change: { image: 'db:2' } });
+    runFor(mesh, 30_000);
+    expect(tasks(mesh)).toEqual(['blog_db.1 running: null', 'shop_db.1 running: null']);
+  });
+
   it('waits for its twin from a partition', () => {
     const mesh = slowMesh(2);
     split(mesh, [hostOf(mesh, 1)], [hostOf(mesh, 2)]);
@@ -96,6 +106,18 @@ describe('a task that writes a volume', () => {
   });
 });
 
+it('a deploy that names a service of another stack is refused', () => {
+  const mesh = slowMesh();
+  deploy(mesh, [writer('x_db')]);
+  const answer = command(mesh, hostOf(mesh, 1), {
+    command: 'deploy',
+    stack: 'shop_x',
+    services: [writer('x_db')],
+  });
+  runFor(mesh, 100);
+  expect(JSON.stringify(answer.result)).toContain('service shop_x_db belongs to the stack shop');
+});
+
 describe('a container that shoal has not started', () => {
   const task: SoleWriter = {
     ...{ volumes: ['data'], slot: 's1.1', service: 's1', name: 'shop_db', stack: 'shop' },
@@ -106,7 +128,8 @@ describe('a container that shoal has not started', () => {
 
   it('blocks a task if it belongs to a project of the same name, or runs the same repository', () => {
     expect(why('backup', { 'com.docker.compose.project': 'shop' })).toContain('Compose project');
-    expect(why('docker.io/library/postgres:14')).toContain('same image');
+    for (const image of ['docker.io/library/postgres:14', 'postgres@sha256:1b'])
+      expect(why(image)).toContain('same image');
   });
 
   it('blocks nothing if it is another program, or writes another volume', () => {
