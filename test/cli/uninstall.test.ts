@@ -47,6 +47,8 @@ const FIREWALL = [
   'nft delete table ip shoal',
   'nft delete table bridge shoal',
   'nft delete table netdev shoal',
+  'nft delete table ip shoal-ports',
+  'nft delete table ip shoal-addresses',
   'iptables-nft -w -t filter -D INPUT -p udp -m udp --dport 7948 -m comment --comment shoal -j ACCEPT',
 ];
 
