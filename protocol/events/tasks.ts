@@ -1,7 +1,7 @@
 /** Makes events of this host's own claims. Only the host that holds a slot reports what happens to its task. */
 
 import type { ClaimEntry } from '../claims/order.ts';
-import { claimStatus, isLost } from '../claims/status.ts';
+import { claimStatus, isLastResort, isLost } from '../claims/status.ts';
 import { claimText } from '../claims/texts.ts';
 import { type Happening, happened } from '../events.ts';
 import { hostName, hostState, isDrained } from '../membership/view.ts';
@@ -137,5 +137,6 @@ function whyLost(state: State, held: ClaimEntry): string {
     return isDrained(state, host) ? `${name} is drained` : `its data is no longer on ${name}`;
   const lost = LOST[hostState(state, host)];
   if (lost) return `${name} ${lost}`;
+  if (isLastResort(state, held)) return `no agent looks after the task on ${name}`;
   return isLost(state, held) ? `the task no longer answers on ${name}` : `${name} has restarted`;
 }
