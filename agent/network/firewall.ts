@@ -8,7 +8,7 @@ import { METRICS_PORT } from '../../protocol/contract/names.ts';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
 import { directLinks } from './links.ts';
 import { BRIDGES, DEVICES, PORT_MARK, quoted, TABLE, TUNNEL, TUNNEL_PORT } from './names.ts';
-import { byResident, elementsOf, emptied, setOf } from './nft-text.ts';
+import { BLOCK, blockSetOf, byResident, emptied, setOf } from './nft-text.ts';
 import { clientPorts, routedRepliesOf, strayReplies, TO_SERVICES, translatedOf } from './translated.ts';
 
 /** Deletes the tables of these rules. */
@@ -52,11 +52,11 @@ table ip ${TABLE} {
     ct direction reply accept
     ${TO_SERVICES} goto translated
     ${strayReplies(plan)} drop
-    ip saddr @enclosed ip daddr != @blocks drop
+    ip saddr @enclosed ip daddr ${BLOCK} != @blocks drop
     ${shortWays(plan, links)}
     ct status dnat accept
     ct mark ${PORT_MARK}-${PORT_MARK + 0xffff} accept
-    ip daddr @blocks ip saddr != @blocks drop
+    ip daddr ${BLOCK} == @blocks ip saddr ${BLOCK} != @blocks drop
     ${waysOf(links)}
     ip daddr @resolvers meta l4proto { tcp, udp } th dport 53 accept
     ${plan.metricsReaders ? `ip daddr @resolvers tcp dport ${METRICS_PORT} accept` : ''}
@@ -64,7 +64,7 @@ table ip ${TABLE} {
   }
   chain postrouting {
     type nat hook postrouting priority 90; policy accept;
-    oifname != { ${quoted(DEVICES)} } ip saddr @blocks ip daddr != @blocks masquerade
+    oifname != { ${quoted(DEVICES)} } ip saddr ${BLOCK} == @blocks ip daddr ${BLOCK} != @blocks masquerade
     ${clientPorts(plan)}
   }
 }
@@ -93,7 +93,7 @@ const ofStrangers = `udp dport ${TUNNEL_PORT} ip saddr != @hosts`;
 function shortWays({ block }: NetworkPlan, links: readonly string[]): string {
   const [own, others] = [quoted(BRIDGES), quoted([TUNNEL, ...links])];
   return `iifname { ${own} } oifname { ${others} } ip saddr vmap @residents
-    iifname { ${others} } oifname { ${own} } ip saddr != ${blockText(block)} ip saddr @blocks accept`;
+    iifname { ${others} } oifname { ${own} } ip saddr != ${blockText(block)} ip saddr ${BLOCK} == @blocks accept`;
 }
 
 /**
@@ -102,8 +102,8 @@ function shortWays({ block }: NetworkPlan, links: readonly string[]): string {
  */
 function waysOf(links: readonly string[]): string {
   const ways = quoted([...DEVICES, ...links]);
-  return `ip saddr @blocks iifname != { ${ways} } drop
-    ip saddr @blocks ip daddr @blocks oifname != { ${ways} } reject with icmp type host-unreachable`;
+  return `ip saddr ${BLOCK} == @blocks iifname != { ${ways} } drop
+    ip saddr ${BLOCK} == @blocks ip daddr ${BLOCK} == @blocks oifname != { ${ways} } reject with icmp type host-unreachable`;
 }
 
 /**
@@ -111,11 +111,10 @@ function waysOf(links: readonly string[]): string {
  * connections and needs none, since both ends are on this host.
  */
 const WITHIN = ({ block }: NetworkPlan): string =>
-  `ip saddr ${blockText(block)} ip daddr @blocks goto within`;
+  `ip saddr ${blockText(block)} ip daddr ${BLOCK} == @blocks goto within`;
 
 /** Lists the mesh's blocks. Other addresses of its range are not ours to filter. */
-const blocksOf = ({ leased }: NetworkPlan): string =>
-  `set blocks { type ipv4_addr; flags interval; ${elementsOf(leased.map(blockText))} }`;
+const blocksOf = ({ leased }: NetworkPlan): string => blockSetOf('blocks', leased);
 
 function circlesOf({ circles, residents }: NetworkPlan): string {
   const used = new Set(residents.flatMap((resident) => resident.circles));

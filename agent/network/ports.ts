@@ -10,7 +10,7 @@ import { BACKEND_PORTS, BACKEND_RANGE, type LocalBackend } from '../../protocol/
 import type { Entry } from '../../protocol/network/entries.ts';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
 import { PORT_MARK, PORTS_TABLE, TUNNEL } from './names.ts';
-import { elementsOf, emptied } from './nft-text.ts';
+import { BLOCK, blockSetOf, elementsOf, emptied } from './nft-text.ts';
 import { numberOf } from './ways-back.ts';
 
 /** Makes one transaction that replaces all rules. `open`: ports that this host may open, since nobody else has them. */
@@ -22,7 +22,7 @@ export function portRulesOf(plan: NetworkPlan, open: readonly Entry[]): string {
   return `
 ${NO_PORT_RULES}
 table ip ${PORTS_TABLE} {
-  set blocks { type ipv4_addr; flags interval; ${elementsOf(plan.leased.map(blockText))} }
+  ${blockSetOf('blocks', plan.leased)}
   set living { type ipv4_addr; ${elementsOf(plan.living ?? [])} }
   set shut { type inet_proto . inet_service; ${elementsOf(blocked)} }
   ${own.map(chainOf).join('\n  ')}
@@ -118,7 +118,7 @@ function fromPeers(
 ): string {
   if (peers.length === 0) return '';
   const values = peers.map(({ mac, block }) => `${mac} : ${numbered(range, block)}`);
-  return `iifname "${TUNNEL}" ip saddr != @blocks ${setting} ether saddr map { ${values.join(', ')} }`;
+  return `iifname "${TUNNEL}" ip saddr ${BLOCK} != @blocks ${setting} ether saddr map { ${values.join(', ')} }`;
 }
 
 /** Sends connections through the tunnel also where plain routes lead to a host: only so it learns who has taken them. */
@@ -126,7 +126,7 @@ function tunnelled({ peers, range }: NetworkPlan): string {
   const direct = peers.filter(({ path }) => path === 'host-gw');
   if (direct.length === 0) return '';
   const marks = direct.map(({ block }) => `${blockText(block)} : ${PORT_MARK + numberOf(range, block)}`);
-  return `ct mark ${PORT_MARK} ct direction original ip saddr != @blocks meta mark set ip daddr map { ${marks.join(', ')} };`;
+  return `ct mark ${PORT_MARK} ct direction original ip saddr ${BLOCK} != @blocks meta mark set ip daddr map { ${marks.join(', ')} };`;
 }
 
 /**

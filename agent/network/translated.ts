@@ -4,7 +4,7 @@ import { SERVICE_RANGE } from '../../protocol/addresses/service-block.ts';
 import { ANY_PORT } from '../../protocol/membership/endpoints.ts';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
 import { BRIDGES, FIRST_CLIENT_PORT, LOW_PORT_MARK, quoted } from './names.ts';
-import { elementsOf, setOf } from './nft-text.ts';
+import { BLOCK, blockSetOf, byResident, elementsOf, setOf } from './nft-text.ts';
 
 const FROM_CONTAINERS = `iifname { ${quoted(BRIDGES)} }`;
 
@@ -12,7 +12,7 @@ export const TO_SERVICES = `ct original ip daddr ${SERVICE_RANGE} ${FROM_CONTAIN
 
 /**
  * Accepts a connection whose task is on a network of the client, and on a host that has not failed. All others are refused at once, also
- * open ones. Packets of a container that is not known yet are dropped, so that it tries again. So are those of `shoal doctor`, which takes
+ * open ones. Packets of a container that is not known yet, or that meet a map while it is replaced, are dropped and sent again. So are those of `shoal doctor`, which takes
  * a refusal for the answer of a task. The packet gets its first address back before it is refused: where bridged packets pass the
  * firewall, the kernel does not translate the reset.
  *
@@ -20,17 +20,17 @@ export const TO_SERVICES = `ct original ip daddr ${SERVICE_RANGE} ${FROM_CONTAIN
  */
 export function translatedOf({ block, peers, residents }: NetworkPlan): string {
   const addresses = residents.map(({ address }) => address);
-  const present = [block, ...peers.map((peer) => peer.block)].map(blockText);
-  return `${setOf('clients', addresses)}
-  set present { type ipv4_addr; flags interval; ${elementsOf(present)} }
-  set loops { type ipv4_addr . ipv4_addr; ${elementsOf(addresses.map((address) => `${address} . ${address}`))} }
-  chain translated {
-    ip daddr @present ip saddr vmap @residents
-    ip saddr != @clients drop
+  const loops = addresses.map((address) => `${address} . ${address}`);
+  const accept = (at: number): string => `ip daddr @circle${at} ip daddr ${BLOCK} == @present accept`;
+  return `${blockSetOf('present', [block, ...peers.map((peer) => peer.block)])}
+  set loops { type ipv4_addr . ipv4_addr; ${elementsOf(loops)} }
+  chain refuse {
     tcp dport ${ANY_PORT} drop
     meta l4proto tcp ip daddr set ct original ip daddr reject with tcp reset
     reject
   }
+  ${byResident('clients', residents, accept, ['goto refuse'])}
+  chain translated { ip saddr vmap @clients; drop; }
   chain marking {
     type filter hook prerouting priority -150; policy accept;
     ip daddr ${SERVICE_RANGE} tcp sport < ${FIRST_CLIENT_PORT} ${FROM_CONTAINERS} meta mark set ${LOW_PORT_MARK}
@@ -46,7 +46,7 @@ export function translatedOf({ block, peers, residents }: NetworkPlan): string {
  * client's answer to that resets the connection.
  */
 export const strayReplies = ({ block }: NetworkPlan): string =>
-  `ct state invalid ip saddr @blocks ip daddr ${blockText(block)} tcp dport >= ${FIRST_CLIENT_PORT} tcp flags & (syn | fin | rst) == 0`;
+  `ct state invalid ip saddr ${BLOCK} == @blocks ip daddr ${blockText(block)} tcp dport >= ${FIRST_CLIENT_PORT} tcp flags & (syn | fin | rst) == 0`;
 
 /**
  * Keeps the ports of tracked clients above those that take the fast path, also when the kernel has to choose another one. A task that is
@@ -56,7 +56,7 @@ export function clientPorts({ block }: NetworkPlan): string {
   const high = `meta l4proto tcp snat to :${FIRST_CLIENT_PORT}-65535`;
   return `ip saddr . ip daddr @loops snat to ${addressIn(block, 1)}
     ct original ip daddr ${SERVICE_RANGE} ip saddr ${blockText(block)} ${high}
-    ip saddr ${blockText(block)} ip daddr @blocks tcp sport >= ${FIRST_CLIENT_PORT} ${high}`;
+    ip saddr ${blockText(block)} ip daddr ${BLOCK} == @blocks tcp sport >= ${FIRST_CLIENT_PORT} ${high}`;
 }
 
 /** Hands packets between a task and other containers of its host to routing. The bridge would deliver replies without changing them back. */

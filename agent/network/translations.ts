@@ -5,7 +5,7 @@
  * Connection tracking keeps a UDP flow with its first task for as long as packets come. So each task has a zone for such flows, and a flow
  * that is led to another task counts as a new one.
  */
-import { addressIn, type Block } from '../../protocol/addresses/range.ts';
+import { addressIn, type Block, blockText } from '../../protocol/addresses/range.ts';
 import { SERVICE_RANGE, serviceAddressIn } from '../../protocol/addresses/service-block.ts';
 import type { Translation } from '../../protocol/network/translations.ts';
 import { hash32 } from '../../protocol/random.ts';
@@ -57,17 +57,17 @@ function rulesOf(step: Step, translations: readonly Translation[]): string {
   );
   const served = translations.filter(({ to }) => to.length > 0);
   const chainOf = (block: Block): string => `${name}_${block}`;
-  const blocks = served.map(({ block }) => `${addressIn(block, 0)} : goto ${chainOf(block)}`);
+  // A map of verdicts would miss packets while it is replaced, and their connections would be refused.
+  const blocks = served.map(({ block }) => `ip daddr ${blockText(block)} goto ${chainOf(block)}`);
   return `map slot_${name} { typeof ip daddr : ${type}; ${elementsOf(slots)} }
   ${served.map((one) => `chain ${chainOf(one.block)} { ${anyTask(step, one)}; }`).join('\n  ')}
-  map block_${name} { type ipv4_addr : verdict; ${elementsOf(blocks)} }
   chain ${name} {
     ${hook}
     ip daddr != ${SERVICE_RANGE} accept
     iifname != { ${quoted(BRIDGES)} } accept
     ${statement} ip daddr map @slot_${name}
     ip daddr @slot_${name} accept
-    ip daddr & 255.255.255.0 vmap @block_${name}
+    ${blocks.join('\n    ')}
   }`;
 }
 

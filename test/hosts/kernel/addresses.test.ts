@@ -155,6 +155,16 @@ describe.skipIf(!available().ok).each(existsSync(BRIDGED) ? [0, 1] : [0])(
       expect(await client!.ask(open)).toBe(`${FAR} ${CLIENT}`);
     });
 
+    it('a busy connection outlives replacements of the rules', async () => {
+      await lead(only(FAR));
+      let answer: string | undefined;
+      void client!.ask({ address: WHOLE, keep: 'busy', forMs: 2_000 }).then((last) => {
+        answer = last;
+      });
+      while (answer === undefined) await Promise.all([lead(only(FAR)), load(b!, B, A, BOTH, {})]);
+      expect(answer).toBe(`${FAR} ${CLIENT}`);
+    });
+
     it.each([
       ['whose host has failed', { peers: [] }],
       [

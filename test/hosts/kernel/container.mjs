@@ -33,6 +33,14 @@ async function ask(request) {
   });
 }
 
+/** Asks again and again until `forMs` have passed, and returns the first answer that differs, or the last one. */
+async function repeat(request) {
+  const [end, first] = [Date.now() + (request.forMs ?? 0), await ask(request)];
+  let answer = first;
+  while (answer === first && Date.now() < end) answer = await ask(request);
+  return answer;
+}
+
 console.log('ready');
-for await (const line of createInterface(process.stdin)) console.log(await ask(JSON.parse(line)));
+for await (const line of createInterface(process.stdin)) console.log(await repeat(JSON.parse(line)));
 process.exit();

@@ -13,6 +13,8 @@ export interface Request {
   /** name under which the connection is used again */
   keep?: string;
   waitMs?: number;
+  /** repeat the request for so long, on the kept connection */
+  forMs?: number;
 }
 
 export interface Namespace {

@@ -62,7 +62,7 @@ describe('firewall rules', () => {
     ];
     const rules = rulesOf(planWith([], { circles: [{ members: [], targets: [] }], residents }));
     expect(rules).toContain('set enclosed { type ipv4_addr; size 1; elements = { 10.208.1.2 }; }');
-    expect(rules).toContain('ip saddr @enclosed ip daddr != @blocks drop');
+    expect(rules).toContain('ip saddr @enclosed ip daddr & 255.255.255.0 != @blocks drop');
   });
 
   it('let only hosts of the mesh send packets into tunnels', () => {
@@ -75,7 +75,7 @@ describe('firewall rules', () => {
     const [, forward = ''] = rulesOf(planWith([]), []).split('chain forward');
     const [bridges, tunnel] = ['{ "shoal0", "shoal1" }', '{ "shoalvx" }'];
     expect(forward).toContain(`iifname ${bridges} oifname ${tunnel} ip saddr vmap @residents`);
-    const others = 'ip saddr != 10.208.1.0/24 ip saddr @blocks accept';
+    const others = 'ip saddr != 10.208.1.0/24 ip saddr & 255.255.255.0 == @blocks accept';
     expect(forward).toContain(`iifname ${tunnel} oifname ${bridges} ${others}`);
   });
 
@@ -83,7 +83,9 @@ describe('firewall rules', () => {
     const ours = '"shoal0", "shoal1", "shoalvx"';
     const wide = { device: 'eth1', subnet: parseSubnet('172.20.0.1/16')! };
     const links = (path: NetworkPeer['path']) => directLinks(planWith([peer({ path })]), [wide, ...LAN]);
-    expect(rulesOf(planWith([]), links('vxlan'))).toContain(`ip saddr @blocks iifname != { ${ours} } drop`);
+    expect(rulesOf(planWith([]), links('vxlan'))).toContain(
+      `ip saddr & 255.255.255.0 == @blocks iifname != { ${ours} } drop`,
+    );
     expect(rulesOf(planWith([]), links('host-gw'))).toContain(`iifname != { ${ours}, "eth0" } drop`);
   });
 });
