@@ -9,6 +9,11 @@ services:
       - ./nginx.conf:/etc/nginx/conf.d/default.conf:ro
     depends_on:
       - app
+    healthcheck:
+      # nginx writes this file once it listens. Without a check, a new replica would get requests before that.
+      test: ["CMD", "test", "-s", "/run/nginx.pid"]
+      interval: 2s
+      start_period: 30s
     deploy:
       replicas: 2
 
