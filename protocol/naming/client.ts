@@ -20,8 +20,8 @@ export const FROM = { outside: 0, bridge: 1, flat: 2, host: 3 } as const;
 export type Standpoint = (typeof FROM)[keyof typeof FROM];
 
 /**
- * What a client is to a service: no task on its networks, a task on one of them, such a task whose host translates the service's addresses
- * (rule L6), or a task of the service itself.
+ * The relation of a client to a service. `none`: the client is no task on the service's networks. `neighbour`: it is such a task.
+ * `translated`: a neighbour whose host translates the service's addresses (rule L6). `member`: a task of the service itself.
  */
 export const RELATION = { none: 0, neighbour: 1, translated: 2, member: 3 } as const;
 export type Relation = (typeof RELATION)[keyof typeof RELATION];
