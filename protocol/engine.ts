@@ -165,6 +165,8 @@ export interface ObservedContainer {
   stopGraceMs?: Millis;
   exitCode?: number;
   oomKilled?: boolean;
+  /** the agent has stopped the container to copy its volume, so its task has neither failed nor finished (rule D14) */
+  isHalted?: true;
   /** when it ended: Unix ms by the host's clock */
   endedAt?: Millis;
   /** last line of output of an ended container; absent if there is none or the engine cannot read it */

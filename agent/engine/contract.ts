@@ -44,18 +44,21 @@ export interface StoredVolume {
   bytes: number | null;
 }
 
-/**
- * Freezes a volume while its files are copied: writing containers are paused, and new containers with the volume
- * fail to start.
- */
+/** `pause` halts the containers that write a volume. `stop` ends all containers with the volume, as `docker stop` does. */
+export type FreezeMeans = 'pause' | 'stop';
+
+/** Docker's grace period for a container that sets none. */
+export const DEFAULT_GRACE_MS = 10_000;
+
+/** Keeps containers from writing a volume while its files are copied. New containers with the volume wait. */
 export interface VolumeFreeze {
   /** containers keep running and writing, since they have prepared the volume for the copy */
   isLoose?: true;
   /** rejects with one line if a container may have written since the freeze began */
   check(): Promise<void>;
-  /** Kills the containers before they can write again. Their tasks restart after the release. */
-  end(): Promise<void>;
-  /** unpauses the containers; resolves once they run */
+  /** The last check before the data changes its place. From now on stopped containers stay so, also if the agent dies. */
+  commit(): Promise<void>;
+  /** unpauses the containers, or lets their tasks start again */
   release(): Promise<void>;
 }
 
@@ -122,8 +125,8 @@ export interface Engine {
   removeVolume(name: string): Promise<void>;
   /** The folder of this host with the files of a volume, which is created if it does not exist. Rejects with one line. */
   volumeFolder(name: string): Promise<string>;
-  /** Pauses the containers that write the volume. Rejects with one line if that is impossible. */
-  freezeVolume(name: string): Promise<VolumeFreeze>;
+  /** Pauses (by default) or stops the containers of a volume. Rejects with one line if that is impossible. */
+  freezeVolume(name: string, means?: FreezeMeans): Promise<VolumeFreeze>;
   /** Lists the running containers that write these volumes, of any owner. Absent: the engine cannot tell. */
   writers?(volumes: readonly string[]): Promise<Writer[]>;
   /** Connects to the engine's Docker API. Absent: the engine has none. */
@@ -135,7 +138,7 @@ export interface Engine {
 export interface EngineOptions {
   /** folder for containers of `process:` without a folder */
   processDir?: string;
-  /** file that lists the paused containers, so that the next agent can unpause them */
+  /** file that lists the containers that are paused or stopped for a copy, for the watchdog and the next agent */
   pausedFile?: string;
   /** the agent's socket; the socket that containers get in place of Docker's lies beside it */
   agentSocket?: string;
@@ -156,5 +159,5 @@ export interface EngineSetup {
   logins: EngineOptions['logins'];
 }
 
-/** Another container writes a volume of the one that was to start (rule D16). */
+/** A volume of the container that was to start is written by another container, or is being copied (rules D16, D14). */
 export class StartBlocked extends Error {}

@@ -35,7 +35,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
   const observer = dockerObserver(connection, owner, timing.callMs, timing.busyMs);
   const closing = new AbortController();
   const freezes = volumeFreezes({
-    ...{ connection, observer, owner, timing },
+    ...{ connection, target, observer, owner, timing },
     file: pausedFile,
     closing: closing.signal,
   });
@@ -50,7 +50,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
   async function list(): Promise<ObservedContainer[]> {
     const containers = await observer.list();
     await staying();
-    return containers;
+    return containers.map(freezes.mark);
   }
 
   const pull = puller(connection, timing, logins);
@@ -62,12 +62,14 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     pull: (image, policy, platform) =>
       makePresent(connection, image, timing.callMs, pull, { policy, platform }),
     start: (plan, unwanted) =>
-      guard(plan, async () => startContainer(starter, await withSocket(plan), unwanted)),
+      guard(plan, async () =>
+        freezes.during(plan.volumes, startContainer(starter, await withSocket(plan), unwanted)),
+      ),
     stop: (op) => stopContainer(connection, observer, op, timing),
     list,
     async look(name) {
       const holder = await observer.find(name);
-      return holder.kind === 'ours' ? holder.container : null;
+      return holder.kind === 'ours' ? freezes.mark(holder.container) : null;
     },
     traits: () => readTraits(connection, timing.callMs),
   };

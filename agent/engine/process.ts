@@ -47,8 +47,8 @@ export function openProcess(dir: string, { owner, log, timing }: EngineSetup): E
       return startProcess(host, plan, unwanted);
     },
     stop: (op) => stopProcess(host, op),
-    list: () => listOurs(host),
-    look: async (name) => (await findOurs(host, name)?.described()) ?? null,
+    list: async () => (await listOurs(host)).map(freezes.mark),
+    look: async (name) => findOurs(host, name)?.described().then(freezes.mark) ?? null,
     traits: async () => ({ runtimes: [], os: platform(), arch: dockerArch() }),
   };
   const { perform, observe } = operations(driver, events, log, timing, closing.signal);

@@ -3,7 +3,7 @@
  * example is a database's backup mode.
  */
 
-import type { Engine, VolumeFreeze } from '../engine/engine.ts';
+import type { Engine, ExecSession, VolumeFreeze } from '../engine/engine.ts';
 import { oneLine } from '../error-text.ts';
 
 export interface Commands {
@@ -15,31 +15,43 @@ export interface Commands {
   after?: string | undefined;
 }
 
+/**
+ * Runs its argument after a line of input, or without output when the input ends. So the last command runs also if
+ * the agent dies (rule D14).
+ */
+const AT_THE_END = 'read -r line || exec >/dev/null 2>&1; exec sh -c "$1"';
+
+const begin = (engine: Engine, container: string, script: string[], input: boolean): Promise<ExecSession> =>
+  engine.exec(container, { command: ['sh', '-c', ...script], env: [], tty: false, input });
+
 /** Runs the commands instead of pausing the task. */
 export async function freezeByCommands(engine: Engine, commands: Commands): Promise<VolumeFreeze> {
   const { container, before, after } = commands;
+  const waiting =
+    after === undefined ? undefined : await begin(engine, container, [AT_THE_END, 'sh', after], true);
   let hasEnded = false;
   const release = async (): Promise<void> => {
-    if (hasEnded) return;
+    if (hasEnded || !waiting) return;
     hasEnded = true;
-    if (after !== undefined) await run(engine, container, after, '--after');
+    await waiting.write(Buffer.from('\n'));
+    waiting.endInput();
+    await expectSuccess(waiting, '--after');
   };
   try {
-    if (before !== undefined) await run(engine, container, before, '--before');
+    if (before !== undefined)
+      await expectSuccess(await begin(engine, container, [before], false), '--before');
   } catch (error) {
     await release().catch(() => undefined);
     throw error;
   }
-  return { isLoose: true, check: async () => undefined, end: async () => undefined, release };
+  return { isLoose: true, check: async () => undefined, commit: async () => undefined, release };
 }
 
 /**
  * Throws one line with the end of the command's output if it fails. The line omits the command, which may contain a
  * password.
  */
-async function run(engine: Engine, container: string, command: string, flag: string): Promise<void> {
-  const options = { command: ['sh', '-c', command], env: [], tty: false, input: false };
-  const session = await engine.exec(container, options);
+async function expectSuccess(session: ExecSession, flag: string): Promise<void> {
   let said = '';
   for await (const { bytes } of session.output) said = (said + Buffer.from(bytes).toString()).slice(-1_000);
   const code = await session.exitCode();

@@ -60,7 +60,7 @@ export async function moveVolume(mover: Mover, { volume, to }: MoveRequest): Pro
     let copied = 0;
     let toldAt = Date.now();
     try {
-      for (const each of filled) freezes.push(await engine.freezeVolume(each));
+      for (const each of filled) freezes.push(await engine.freezeVolume(each, 'stop'));
       for (const [at, each] of filled.entries()) {
         const target = await open(each);
         for await (const bytes of packVolume(engine, each, freezes[at]!, over.signal)) {
@@ -74,8 +74,7 @@ export async function moveVolume(mover: Mover, { volume, to }: MoveRequest): Pro
         await expectDone(target, name);
       }
       if (over.signal.aborted) throw new Error('the caller is gone');
-      for (const freeze of freezes) await freeze.check();
-      for (const freeze of freezes) await freeze.end();
+      for (const freeze of freezes) await freeze.commit();
       await decide(loop, { command: 'moveVolumes', moved: volumes, host });
       // Mark the old copy as spare. Errors are ignored: without the mark, only a move back to this host would be
       // refused.

@@ -38,9 +38,9 @@ export async function writeVolume(engine: Engine, volume: string, mayReplace: bo
     child.stdin.end();
     await done;
     await syncDisk(fresh);
-    const freeze = await engine.freezeVolume(volume);
+    const freeze = await engine.freezeVolume(volume, 'stop');
     try {
-      await freeze.end();
+      await freeze.commit();
       if (!mayReplace) markSpare(folder);
       await replaceFolder(folder);
     } finally {

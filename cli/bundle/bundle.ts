@@ -17,6 +17,7 @@ export const PROGRAMS = [
   'agent/heartbeat/worker',
   'agent/domains/acme/worker',
   'agent/engine/docker/mesh-socket/keeper',
+  'agent/engine/docker/watchdog',
 ];
 
 /** Files that programs start or read. */

@@ -7,8 +7,10 @@ import { digestOf, withoutDigest } from '../contract/image-name.ts';
 import type { ObservedContainer, ObservedPort } from '../engine.ts';
 import { happened } from '../events.ts';
 import { listedAddress } from '../membership/view.ts';
+import { containerName } from '../placement/auction.ts';
 import { noteFetched } from '../placement/images.ts';
 import { offerIn } from '../placement/moves.ts';
+import { isOneOff } from '../placement/one-off.ts';
 import { isWantedIn } from '../placement/rollout-rows.ts';
 import { type ClaimPort, NO_CONTAINER, RUN } from '../records/claim.ts';
 import { type Service, sharedPortsOf } from '../services/read.ts';
@@ -171,6 +173,17 @@ function onEnded(
   if (entry.body.finished) return;
   // The container may have ended before it was seen running.
   noteVolumes(state, service, work);
+  // A command of `shoal run` is never begun twice (rule D13).
+  if (seen.isHalted && !isOneOff(service)) {
+    work.container = containerName(state, service, work.slot);
+    setPhase(work, 'waiting', state.now);
+    const text = 'was stopped for a copy of its volume';
+    return updateClaim(state, entry, {
+      run: RUN.started,
+      ...NO_CONTAINER,
+      reason: { kind: 'other-writer', text },
+    });
+  }
   const reason = endReason(seen, service.spec.TaskTemplate.Resources?.Limits?.MemoryBytes);
   failWork(state, work, entry, reason, seen.exitCode === 0 ? 'ended well' : 'crash');
 }

@@ -38,7 +38,12 @@ function startAmong(...holders: Holder[]): Promise<ObservedContainer> {
   };
   const owner = { mesh: () => MESH, host: HOST };
   const parts = { connection, observer, owner, timing: TIMING };
-  const freezes = volumeFreezes({ ...parts, file: undefined, closing: new AbortController().signal });
+  const freezes = volumeFreezes({
+    target: { url: 'unused' },
+    ...parts,
+    file: undefined,
+    closing: new AbortController().signal,
+  });
   const starter = { ...parts, freezes, leaveToMesh: async () => undefined };
   return startContainer(starter, plan('web.1', 'sleep 1000'), () => false);
 }

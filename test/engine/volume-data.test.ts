@@ -12,7 +12,7 @@ import { type TestDockerd, whyNoDockerd } from './dockerd.ts';
 import { isInventory, type Recorder, record } from './record.ts';
 
 const without = whyNoDockerd();
-const WRITER = 'while :; do echo row >> /data/rows; done';
+const WRITER = 'trap "exit 0" TERM; while :; do echo row >> /data/rows; done';
 
 describe.skipIf(without)(`a Docker volume that is copied${without ? `: ${without}` : ''}`, () => {
   let bed: Bed & { daemon: TestDockerd };
@@ -110,7 +110,8 @@ describe.skipIf(without)(`a Docker volume that is copied${without ? `: ${without
     session.endInput();
     expect(await piecesOf(session)).toEqual([]);
     expect(await session.exitCode()).toBe(0);
-    expect(await state()).toMatchObject({ Running: false, ExitCode: 137 });
+    expect(await state()).toMatchObject({ Running: false, ExitCode: 0 });
+    await expect.poll(() => JSON.stringify(seen.events), { timeout: 10_000 }).toContain('"isHalted":true');
     const input = Buffer.concat(saved);
     const rows = execFileSync('tar', ['-xOf', '-', './rows'], { input, maxBuffer: 2 ** 30 });
     expect(readFileSync(join(await engine.volumeFolder('data'), 'rows')).equals(rows)).toBe(true);

@@ -1,11 +1,14 @@
-/** Freezes a volume while its files are copied, by pausing the containers that write to it. */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import type { VolumePlan } from '../../../protocol/engine.ts';
-import type { VolumeFreeze } from '../contract.ts';
+/** Freezes a volume while its files are copied, by pausing or stopping its containers (rule D14). */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { fileURLToPath } from 'node:url';
+import type { ObservedContainer, VolumePlan } from '../../../protocol/engine.ts';
+import { DEFAULT_GRACE_MS, type FreezeMeans, StartBlocked, type VolumeFreeze } from '../contract.ts';
 import { isOurs, type Labels, type Owner } from '../owner.ts';
 import { delay } from '../pace.ts';
 import type { Timing } from '../timing.ts';
-import { CallFailed, type Connection, isStatus } from './connection.ts';
+import { CallFailed, type Connection, type DockerTarget, isStatus } from './connection.ts';
+import { type HeldList, heldList, readHeld } from './held.ts';
 import type { Observer } from './observe.ts';
 
 /** The fields that are read from Docker's list of running containers. */
@@ -18,10 +21,14 @@ interface Listed {
 }
 
 export interface Freezes {
-  freeze(volume: string): Promise<VolumeFreeze>;
-  /** throws if one of these volumes is being copied */
+  freeze(volume: string, means?: FreezeMeans): Promise<VolumeFreeze>;
+  /** throws StartBlocked if one of these volumes is being copied */
   refuse(volumes: readonly VolumePlan[]): void;
-  /** unpauses the containers that a killed agent left paused */
+  /** A freeze waits for the starts that are under way, since the engine does not list their containers yet. */
+  during<T>(volumes: readonly VolumePlan[] | undefined, start: Promise<T>): Promise<T>;
+  /** marks a container that was stopped for a copy */
+  mark(container: ObservedContainer): ObservedContainer;
+  /** takes over the containers that a killed agent left paused or stopped */
   resume(): Promise<void>;
   /** releases all frozen volumes */
   close(): Promise<void>;
@@ -29,166 +36,187 @@ export interface Freezes {
 
 interface Parts {
   connection: Connection;
+  target: DockerTarget;
   observer: Observer;
   owner: Owner;
   timing: Timing;
-  /** file that lists the paused containers, for the next agent; undefined: no list is stored */
+  /** file that lists the paused and stopped containers; undefined: no list is stored */
   file: string | undefined;
   closing: AbortSignal;
 }
 
-const RETRY_MS = 500;
-
-export function volumeFreezes({ connection, observer, owner, timing, file, closing }: Parts): Freezes {
+interface Freezer extends Parts {
+  list: HeldList;
   /** volumes that are being copied, each with the function that releases it */
-  const held = new Map<string, () => Promise<void>>();
-  const paused = new Set<string>();
+  frozen: Map<string, () => Promise<void>>;
+  /** starts under way, with the names of their volumes */
+  starts: Map<Promise<unknown>, string[]>;
+  /** ids of the containers that were stopped for a copy */
+  halted: Set<string>;
+  isClosing?: true;
+}
 
-  const act = (id: string, action: string, query: Record<string, string> = {}): Promise<unknown> =>
-    connection.call(`${action} container ${id.slice(0, 12)}`, timing.removeMs, {
-      method: 'POST',
-      path: `/containers/${id}/${action}`,
-      query,
-    });
+const RETRY_MS = 500;
+const WATCHDOG = fileURLToPath(new URL('./watchdog.ts', import.meta.url));
 
-  function keep(): void {
-    if (file === undefined) return;
-    if (paused.size > 0) writeFileSync(file, JSON.stringify([...paused]));
-    else rmSync(file, { force: true });
-  }
-
-  async function usersOf(volume: string): Promise<Listed[]> {
-    const listed = await connection.call<Listed[]>('list containers', timing.callMs, {
-      path: '/containers/json',
-    });
-    return listed.filter(({ Mounts }) => Mounts.some((mount) => isOf(mount, volume)));
-  }
-
-  /**
-   * Lists the containers that mount the volume read-write. Throws if shoal did not start such a container, since
-   * shoal pauses only its own.
-   */
-  async function writersOf(volume: string): Promise<Listed[]> {
-    const writers = (await usersOf(volume)).filter(({ Mounts }) =>
-      Mounts.some((mount) => isOf(mount, volume) && mount.RW),
-    );
-    refuseForeign(owner, writers, volume);
-    return writers;
-  }
-
-  async function pause({ Id, Names }: Listed): Promise<void> {
-    const { health } = await observer.ours((Names[0] ?? '').slice(1));
-    observer.pauses.begin(Id, health);
-    paused.add(Id);
-    keep();
-    await act(Id, 'pause');
-  }
-
-  const isPaused = async (id: string): Promise<boolean> => {
-    try {
-      const path = `/containers/${id}/json`;
-      const { State } = await connection.call<{ State: { Paused: boolean } }>(
-        'inspect a container',
-        timing.callMs,
-        { path },
-      );
-      return State.Paused;
-    } catch (error) {
-      if (isStatus(error, 404)) return false;
-      throw error;
-    }
+export function volumeFreezes(parts: Parts): Freezes {
+  const launch = async (file: string): Promise<void> => {
+    const args = [WATCHDOG, file, JSON.stringify(parts.target)];
+    const watchdog = spawn(process.execPath, args, { detached: true, stdio: 'ignore', cwd: '/' });
+    watchdog.unref();
+    await once(watchdog, 'spawn');
   };
-
-  /**
-   * Retries until the container runs or is gone. If the agent ends first, the next agent finds the container in the
-   * file.
-   */
-  async function unpause(id: string): Promise<void> {
-    while (!closing.aborted) {
-      await act(id, 'unpause').catch(() => undefined);
-      if ((await isPaused(id).catch(() => true)) === false) break;
-      await delay(RETRY_MS, closing);
-    }
-    if (closing.aborted) return;
-    observer.pauses.end(id);
-    paused.delete(id);
-    keep();
-  }
-
-  async function freeze(volume: string): Promise<VolumeFreeze> {
-    if (held.has(volume)) throw new CallFailed(`volume ${volume} is being copied already`);
-    const own = new Set<string>();
-    const release = async (): Promise<void> => {
-      await Promise.all([...own].map(unpause));
-      own.clear();
-      if (held.get(volume) === release) held.delete(volume);
-    };
-    held.set(volume, release);
-    const check = async (): Promise<void> => {
-      const writers = await writersOf(volume);
-      const still = new Set(writers.filter(({ State }) => State === 'paused').map(({ Id }) => Id));
-      if (still.size < writers.length || [...own].some((id) => !still.has(id)))
-        throw new CallFailed(`a task with ${volume} was changed meanwhile: try again`);
-    };
-    try {
-      for (const writer of await writersOf(volume)) {
-        if (writer.State === 'paused') continue;
-        own.add(writer.Id);
-        await pause(writer);
-      }
-    } catch (error) {
-      await release();
-      throw error;
-    }
-    return {
-      check,
-      release,
-      async end() {
-        const users = await usersOf(volume);
-        refuseForeign(owner, users, volume);
-        for (const { Id } of users) {
-          // A paused container gets the signal before it could run again.
-          await act(Id, 'kill', { signal: 'KILL' });
-          await act(Id, 'wait', { condition: 'not-running' });
-        }
-      },
-    };
-  }
-
+  const list = heldList(parts.file, launch, parts.closing);
+  const freezer: Freezer = { ...parts, list, frozen: new Map(), starts: new Map(), halted: new Set() };
+  const { frozen, starts, halted } = freezer;
   return {
-    freeze,
+    freeze: (volume, means = 'pause') => freeze(freezer, volume, means),
     refuse(volumes) {
-      const found = volumes.find(({ name }) => held.has(name));
-      if (found) throw new CallFailed(`volume ${found.name} is being copied`);
+      const found = volumes.find(({ name }) => frozen.has(name));
+      if (found) throw new StartBlocked(`waits until ${found.name} is copied`);
     },
-    async resume() {
-      if (held.size > 0) return;
-      const ids = readIds(file);
-      for (const id of ids) {
-        paused.add(id);
-        observer.pauses.begin(id, 'healthy');
-      }
-      await Promise.all(ids.map(unpause));
+    during(volumes, start) {
+      starts.set(start, volumes?.map(({ name }) => name) ?? []);
+      return start.finally(() => starts.delete(start));
     },
-    close: async () => void (await Promise.all([...held.values()].map((release) => release()))),
+    mark: (container) =>
+      container.state === 'exited' && halted.has(container.id) ? { ...container, isHalted: true } : container,
+    resume: () => resume(freezer),
+    async close() {
+      freezer.isClosing = true;
+      await Promise.all([...frozen.values()].map((release) => release()));
+    },
   };
 }
 
-const isOf = ({ Type, Name, Source }: Listed['Mounts'][number], volume: string): boolean =>
-  (Type === 'volume' ? Name : Source) === volume;
-
-function refuseForeign(owner: Owner, containers: readonly Listed[], volume: string): void {
-  const foreign = containers.find(({ Labels }) => !isOurs(owner, Labels));
-  if (!foreign) return;
-  const name = (foreign.Names[0] ?? foreign.Id).replace(/^\//, '');
-  throw new CallFailed(`container ${name}, which shoal did not start, uses ${volume}: stop it first`);
+async function resume(freezer: Freezer): Promise<void> {
+  const { frozen, file, observer, halted, list } = freezer;
+  if (frozen.size > 0) return;
+  const takeOver = async ([id, means]: [string, FreezeMeans]): Promise<void> => {
+    if (means === 'stop') {
+      halted.add(id);
+      return list.remove([id]);
+    }
+    observer.pauses.begin(id, 'healthy');
+    await unpause(freezer, id);
+  };
+  await Promise.allSettled([...readHeld(file)].map(takeOver));
 }
 
-function readIds(file: string | undefined): string[] {
+async function freeze(freezer: Freezer, volume: string, means: FreezeMeans): Promise<VolumeFreeze> {
+  const { frozen, starts, list, observer } = freezer;
+  if (frozen.has(volume)) throw new CallFailed(`volume ${volume} is being copied already`);
+  const own = new Set<string>();
+  const lapses = list.lapses();
+  const release = async (): Promise<void> => {
+    try {
+      if (means === 'pause') await Promise.all([...own].map((id) => unpause(freezer, id)));
+      // An agent that is closing leaves the stopped containers to the next agent or to the watchdog.
+      else if (!freezer.isClosing) {
+        for (const id of own) observer.pauses.end(id);
+        list.remove(own);
+      }
+    } finally {
+      own.clear();
+      if (frozen.get(volume) === release) frozen.delete(volume);
+    }
+  };
+  frozen.set(volume, release);
+  const check = async (): Promise<void> => {
+    const users = await usersOf(freezer, volume, means);
+    const still = new Set(users.filter(({ State }) => State === 'paused').map(({ Id }) => Id));
+    const isStill =
+      means === 'stop'
+        ? users.length === 0
+        : still.size === users.length && [...own].every((id) => still.has(id));
+    if (own.size > 0 && list.lapses() > lapses)
+      throw new CallFailed(`the agent was stalled, so the tasks with ${volume} went on: try again`);
+    if (!isStill) throw new CallFailed(`a task with ${volume} was changed meanwhile: try again`);
+  };
   try {
-    const ids: unknown = file === undefined ? [] : JSON.parse(readFileSync(file, 'utf8'));
-    return Array.isArray(ids) ? ids.filter((id) => typeof id === 'string') : [];
-  } catch {
-    return [];
+    await Promise.allSettled([...starts].flatMap(([start, names]) => (names.includes(volume) ? start : [])));
+    const users = await usersOf(freezer, volume, means);
+    const active = users.filter(({ State }) => means === 'stop' || State !== 'paused');
+    for (const { Id } of active) own.add(Id);
+    const results = await Promise.allSettled(active.map((user) => hold(freezer, user, means)));
+    for (const result of results) if (result.status === 'rejected') throw result.reason;
+  } catch (error) {
+    await release();
+    throw error;
   }
+  const commit = (): Promise<void> => {
+    list.remove(own);
+    return check();
+  };
+  return { check, commit, release };
+}
+
+/**
+ * Lists the containers that a freeze concerns: a pause those that write the volume, a stop all that mount it. Throws
+ * if shoal did not start one of them.
+ */
+async function usersOf(freezer: Freezer, volume: string, means: FreezeMeans): Promise<Listed[]> {
+  const { connection, timing, owner } = freezer;
+  const listed = await connection.call<Listed[]>('list containers', timing.callMs, {
+    path: '/containers/json',
+  });
+  const users = listed.filter(({ Mounts }) =>
+    Mounts.some(
+      ({ Type, Name, Source, RW }) =>
+        (Type === 'volume' ? Name : Source) === volume && (RW || means === 'stop'),
+    ),
+  );
+  const foreign = users.find(({ Labels }) => !isOurs(owner, Labels));
+  if (!foreign) return users;
+  throw new CallFailed(
+    `container ${nameOf(foreign)}, which shoal did not start, uses ${volume}: stop it first`,
+  );
+}
+
+const nameOf = ({ Names, Id }: Listed): string => (Names[0] ?? Id).replace(/^\//, '');
+
+/** Pauses a container, or stops it as `docker stop` does: by its stop signal, and by KILL after its grace period. */
+async function hold(freezer: Freezer, user: Listed, means: FreezeMeans): Promise<void> {
+  const { observer, list, halted } = freezer;
+  const { health, stopGraceMs = DEFAULT_GRACE_MS } = await observer.ours(nameOf(user));
+  // Failed health checks of a program that shuts down must not end its task either.
+  observer.pauses.begin(user.Id, health);
+  await list.add(user.Id, means);
+  if (means === 'stop') halted.add(user.Id);
+  await act(freezer, user.Id, means, stopGraceMs).catch((error) => {
+    // Status 304: the container has ended by itself.
+    if (!isStatus(error, 304)) throw error;
+  });
+}
+
+const act = ({ connection, timing }: Freezer, id: string, action: string, graceMs = 0): Promise<unknown> =>
+  connection.call(`${action} container ${id.slice(0, 12)}`, graceMs + timing.removeMs, {
+    method: 'POST',
+    path: `/containers/${id}/${action}`,
+  });
+
+async function isPaused({ connection, timing }: Freezer, id: string): Promise<boolean> {
+  try {
+    const { State } = await connection.call<{ State: { Paused: boolean } }>(
+      'inspect a container',
+      timing.callMs,
+      { path: `/containers/${id}/json` },
+    );
+    return State.Paused;
+  } catch (error) {
+    return !isStatus(error, 404);
+  }
+}
+
+/** Retries until the container runs or is gone. If the agent ends first, the container stays listed. */
+async function unpause(freezer: Freezer, id: string): Promise<void> {
+  const { closing, observer, list } = freezer;
+  for (;;) {
+    if (closing.aborted) return;
+    await act(freezer, id, 'unpause').catch(() => undefined);
+    if (!(await isPaused(freezer, id))) break;
+    await delay(RETRY_MS, closing);
+  }
+  observer.pauses.end(id);
+  list.remove([id]);
 }

@@ -128,7 +128,7 @@ export async function stopProcess(host: ProcessHost, { name, claim, graceMs, kee
  * Sends the stop signal to the whole process group, and SIGKILL after the grace period. Throws if the process still
  * lives.
  */
-async function endProcess({ stored, ended, check }: Supervised, graceMs: number): Promise<void> {
+export async function endProcess({ stored, ended, check }: Supervised, graceMs: number): Promise<void> {
   const { pid, name } = stored;
   if (pid === undefined) return;
   signalGroup(pid, signalNumber(stored.stopSignal));

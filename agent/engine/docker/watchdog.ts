@@ -1,0 +1,43 @@
+/**
+ * The watchdog: a small program that lets containers go on if the agent dies while it copies their volume (rule D14).
+ * Arguments: the agent's list of held containers, and the engine's address as JSON. Ends when the list is gone.
+ */
+import { statSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { connectDocker } from './connection.ts';
+import { readHeld, SILENCE_TICKS, TICK_MS } from './held.ts';
+
+/** Longer than any grace period that is worth waiting for. */
+const CALL_MS = 3_600_000;
+
+const [file = '', target = ''] = process.argv.slice(2);
+const touchedAt = (): number | undefined => statSync(file, { throwIfNoEntry: false })?.mtimeMs;
+
+/** Returns the list's last change once the agent has stopped touching it; undefined if the list is gone. */
+async function untilSilent(): Promise<number | undefined> {
+  let last = touchedAt();
+  for (let ticks = 0; last !== undefined && ticks < SILENCE_TICKS; ) {
+    await sleep(TICK_MS);
+    const now = touchedAt();
+    ticks = now === last ? ticks + 1 : 0;
+    last = now;
+  }
+  return last;
+}
+
+const last = await untilSilent();
+if (last !== undefined) {
+  const connection = connectDocker(JSON.parse(target));
+  const act = (id: string, action: string): Promise<unknown> =>
+    connection
+      .call(action, CALL_MS, { method: 'POST', path: `/containers/${id}/${action}` })
+      .catch(() => null);
+  const letGo = async ([id, means]: [string, string]): Promise<unknown> => {
+    if (means === 'pause') return act(id, 'unpause');
+    // The container may still be in its grace period, and an agent may be back by its end.
+    await act(id, 'stop');
+    return touchedAt() === last && act(id, 'start');
+  };
+  await Promise.all([...readHeld(file)].map(letGo));
+  connection.close();
+}
