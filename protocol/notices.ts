@@ -10,6 +10,10 @@ export const NOTICES = {
     'warn',
     'other hosts have rows of this host that its store has lost: publishing all rows again',
   ],
+  'removal-ignored': [
+    'warn',
+    'ignores its removal by a removed host: if that host still runs there are two meshes, so run `shoal leave --force` and `shoal join` on the hosts of one side',
+  ],
   'row-aside': ['warn', 'a row is kept aside: the clock of the host that wrote it is too far ahead'],
   'store-failed': ['error', 'the store cannot be written: this host is read-only. Check its disk.'],
   'engine-gone': ['warn', 'the container engine does not answer'],

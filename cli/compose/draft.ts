@@ -58,6 +58,8 @@ export interface VolumeDraft {
   external?: boolean;
   /** tasks on several hosts may write it at the same time */
   isShared?: boolean;
+  /** all replicas use this one volume */
+  isOnSameHost?: boolean;
   name?: string;
   driver?: string;
   /** options of the driver */
@@ -195,6 +197,8 @@ export interface ServiceDraft {
   rebalance?: boolean;
   readsMetrics?: boolean;
   allowsOtherWriters?: boolean;
+  /** all replicas use the same named volumes */
+  isOnSameHost?: boolean;
   /** options that the engine applies: place in Docker's TaskTemplate, such as `ContainerSpec.User` -> value */
   options?: Map<string, unknown> | undefined;
   networks?: Map<string, AttachmentDraft> | undefined;

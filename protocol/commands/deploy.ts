@@ -24,6 +24,7 @@ import {
 } from '../services/write.ts';
 import type { State } from '../state.ts';
 import { volumeNotes } from '../volumes/notes.ts';
+import { replicaNotes } from '../volumes/replicas.ts';
 import { silenceNotes, type VolumeFindings } from '../volumes/search.ts';
 import { sameValue } from '../wire/same.ts';
 import { addressNotes, giveAddresses, takenBlocks } from './addresses.ts';
@@ -78,7 +79,11 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
     const { spec, held } = checked[at]!;
     // Docker's clients and `shoal restore` name no stack, since they send no whole file.
     if (stack !== null) noteSuccession(state, result.id, spec, held?.spec, left);
-    result.notes = [...(result.notes ?? []), ...writerNotes(state, result.id, command.volumes, removed)];
+    result.notes = [
+      ...(result.notes ?? []),
+      ...(exact ? [] : replicaNotes(state, held?.spec, spec, specs)),
+      ...writerNotes(state, result.id, command.volumes, removed),
+    ];
   }
   const [first] = results;
   const notes = addressNotes(state, checked);

@@ -11,6 +11,7 @@ import { hostName, hostState } from '../membership/view.ts';
 import { takeOverFinished } from '../placement/finished.ts';
 import { serviceInfo } from '../queries/services.ts';
 import { volumesLeftBy } from '../queries/volumes.ts';
+import { removalOf } from '../records/node.ts';
 import { writeAt } from '../records/write.ts';
 import { checkStored } from '../services/check.ts';
 import { findHost, findService, findStack, isFailure } from '../services/find.ts';
@@ -19,6 +20,7 @@ import { beginCommand, removeService, writeMode } from '../services/write.ts';
 import { emit, type State } from '../state.ts';
 import { hlcTick, hlcWall } from '../time.ts';
 import { giveUpCopy, noteGone } from '../volumes/home.ts';
+import { replicaNotes } from '../volumes/replicas.ts';
 import { refuseSeveral, silenceNotes } from '../volumes/search.ts';
 import { awaitStored } from './ack.ts';
 import { refuseApart } from './data-apart.ts';
@@ -182,7 +184,7 @@ function scale(
   if ('why' in checked) return failure('BAD_SPEC', checked.why);
   writeMode(state, service.id, mode);
   const after = readService(state.table, service.id);
-  const notes = silenceNotes(state, spec, volumes);
+  const notes = [...silenceNotes(state, spec, volumes), ...replicaNotes(state, service.spec, spec)];
   return after ? { ...serviceInfo(state, after), notes } : failure('NOT_FOUND', `no such service: ${name}`);
 }
 
@@ -226,6 +228,6 @@ function removeHost(state: State, name: string): { removed: string; secrets: str
   const secrets = secretsOf(state, host);
   takeOverFinished(state, host);
   freeRemoteVolumes(state, host);
-  writeAt(state, 'node', host, 'removed', { value: 'removed' });
+  writeAt(state, 'node', host, 'removed', removalOf(state.table, host));
   return { removed, secrets };
 }

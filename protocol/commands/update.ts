@@ -17,6 +17,7 @@ import { historyOf, previousVersion, versionNumbered, withMade } from '../servic
 import { isGlobal, type Service, scaledTo } from '../services/read.ts';
 import { misfitOf, writeChanges, writePin } from '../services/write.ts';
 import type { State } from '../state.ts';
+import { replicaNotes } from '../volumes/replicas.ts';
 import { silenceNotes } from '../volumes/search.ts';
 import { refuseLostFiles } from './files.ts';
 import { settleTag } from './pin.ts';
@@ -39,7 +40,7 @@ export function updateService(
   const spec = changedSpec(service.spec, change);
   const fault = change.image === undefined ? null : checkImage(spec);
   if (fault) return failure('BAD_SPEC', fault);
-  const notes = silenceNotes(state, spec, volumes);
+  const notes = [...silenceNotes(state, spec, volumes), ...replicaNotes(state, service.spec, spec)];
   if (change.image === undefined) return withNotes(write(state, service, spec), notes);
   const settled = settleTag(state, service, spec, tags);
   const result = write(state, service, settled.spec);

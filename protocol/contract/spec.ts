@@ -162,6 +162,8 @@ export interface ServiceChange {
 
 /** label of a volume in a specification: `true` if tasks on several hosts may write it at once */
 export const SHARED_LABEL = 'shoal.shared';
+/** label of a volume in a specification: `true` if all replicas use this one volume, and so run on its host */
+export const SAME_HOST_LABEL = 'shoal.same-host';
 /**
  * Label of a service with its volumes that were made outside of the stack, as in `data,media`: all replicas have the same ones. In the
  * mounts it would replace the containers of services that were deployed without it.

@@ -12,6 +12,7 @@ import { noteChange, queuePersist, queueRemove } from '../records/changed.ts';
 import { isKind, KINDS } from '../records/index.ts';
 import { chainOf } from '../records/member.ts';
 import { compareRows, mergeRow, setAside, takeAside } from '../records/merge.ts';
+import { isRemoval } from '../records/node.ts';
 import { type Row, rowKey } from '../records/row.ts';
 import { verifyRow } from '../records/sign.ts';
 import { log, type State } from '../state.ts';
@@ -74,7 +75,10 @@ function join(state: State, row: Row): boolean {
   }
   if (row.kind === 'watermark') logEndedServices(state, result.dropped);
   if (row.hlc > state.meta.hlc && !isAhead(state, row)) state.meta.hlc = row.hlc;
-  if (result.outcome === 'void') return false;
+  if (result.outcome === 'void') {
+    if (isRemoval(row) && row.id === state.self) notice(state, 'removal-ignored', { by: row.origin });
+    return false;
+  }
   queuePersist(state, row);
   noteChange(state, row);
   return true;

@@ -1,6 +1,12 @@
 /** Tells which volumes a task has. */
 import { isFolder, isSystemPath } from '../contract/folder.ts';
-import { EXTERNAL_LABEL, ONE_OFF_LABEL, type ServiceSpec, SHARED_LABEL } from '../contract/spec.ts';
+import {
+  EXTERNAL_LABEL,
+  ONE_OFF_LABEL,
+  SAME_HOST_LABEL,
+  type ServiceSpec,
+  SHARED_LABEL,
+} from '../contract/spec.ts';
 import { hasTemplate, withSlot } from '../contract/templates.ts';
 import type { VolumePlan } from '../engine.ts';
 import { idsOf, latest } from '../records/table.ts';
@@ -167,18 +173,24 @@ function mustShare(specs: readonly ServiceSpec[], source: string): boolean {
 }
 
 /**
- * Decides whether all tasks of these services share the volume. Existing replicas keep their volumes.
- * Otherwise a new service could make three databases write one volume, and removing a service could leave
+ * Decides whether all tasks of these services share the volume. Existing replicas keep their volumes, unless a
+ * service asks for one. Otherwise a new service could make three databases write one volume, and removing a service could leave
  * another service's replicas with empty volumes.
  */
 export function decideSharing(state: State, source: string, specs = specsIn(state)): boolean {
   if (hasTemplate(source)) return false;
-  if (heldSharing(state, source) === true) return true;
-  const hasOwn = idsOf(state.table, 'volume').some(
-    (name) => isOfReplica(name, source) && latest(state.table, 'volume', name, 'home')?.body.host !== null,
-  );
-  return !hasOwn && mustShare(specs, source);
+  if (heldSharing(state, source) === true || specs.some((spec) => asksToShare(spec, source))) return true;
+  return ownVolumesOf(state, source).length === 0 && mustShare(specs, source);
 }
+
+const asksToShare = (spec: ServiceSpec, source: string): boolean =>
+  mountsOf(spec).some((mount) => mount.Source === source && labelsOf(mount)?.[SAME_HOST_LABEL] === 'true');
+
+/** Returns the volumes that further replicas have in place of `source`. */
+export const ownVolumesOf = ({ table }: State, source: string): string[] =>
+  idsOf(table, 'volume')
+    .filter((name) => isOfReplica(name, source) && latest(table, 'volume', name, 'home')?.body.host !== null)
+    .sort();
 
 /** Services that have this volume, or had it when they ran more tasks. */
 export const usersOf = ({ services }: State, volume: string): Service[] =>

@@ -1,5 +1,5 @@
 /** Translates mounts into Docker's form. */
-import { SHARED_LABEL } from '../../../protocol/contract/spec.ts';
+import { SAME_HOST_LABEL, SHARED_LABEL } from '../../../protocol/contract/spec.ts';
 import type { MountDraft, ProjectDraft, ServiceDraft, VolumeDraft } from '../draft.ts';
 import { isMade } from '../resolve/volumes.ts';
 
@@ -7,10 +7,12 @@ const sorted = (pairs: Map<string, string>): Record<string, string> =>
   Object.fromEntries([...pairs].toSorted(([a], [b]) => (a < b ? -1 : 1)));
 
 /** Docker's `VolumeOptions` for a mount of this volume. */
-const volumeOptions = (volume: VolumeDraft | undefined): object => {
+const volumeOptions = (volume: VolumeDraft | undefined, sharesAll: boolean): object => {
   if (!volume) return {};
-  const { driver = 'local', options = new Map(), isShared = false } = volume;
-  const labels = new Map([...(volume.labels ?? []), ...(isShared ? [[SHARED_LABEL, 'true'] as const] : [])]);
+  const { driver = 'local', options = new Map(), isShared = false, isOnSameHost = sharesAll } = volume;
+  const labels = new Map(volume.labels);
+  if (isShared) labels.set(SHARED_LABEL, 'true');
+  if (isOnSameHost) labels.set(SAME_HOST_LABEL, 'true');
   return {
     ...(labels.size > 0 && { Labels: sorted(labels) }),
     ...(isMade(volume) && {
@@ -41,8 +43,9 @@ export const convertMount = (
   stack: string,
   { type, source, target, readOnly, options }: MountDraft,
   declared: ProjectDraft['volumes'],
+  sharesAll: boolean,
 ): object => {
-  const all = { ...options, ...(type === 'volume' && volumeOptions(declared?.get(source))) };
+  const all = { ...options, ...(type === 'volume' && volumeOptions(declared?.get(source), sharesAll)) };
   return {
     Type: type,
     ...(type === 'volume' && { Source: volumeName(stack, source, declared) }),

@@ -86,12 +86,12 @@ const container = (stack: string, image: string, draft: ServiceDraft): Container
 /** Keeps one mount for each target path: the last one wins. */
 const mounts = (
   stack: string,
-  { volumes = [], tmpfs = [] }: ServiceDraft,
+  { volumes = [], tmpfs = [], isOnSameHost = false }: ServiceDraft,
   declared: ProjectDraft['volumes'],
 ) =>
   [...new Map([...tmpfs, ...volumes].map((mount) => [mount.target, mount])).values()]
     .toSorted((a, b) => byText(a.target, b.target))
-    .map((mount) => convertMount(stack, mount, declared));
+    .map((mount) => convertMount(stack, mount, declared, isOnSameHost));
 
 /** Translates the service's configs or secrets into Docker's form. The agent adds their versions. */
 const fileUses = (

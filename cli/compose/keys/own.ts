@@ -45,6 +45,12 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
       draft.rebalance = isOn;
     },
   },
+  same_host: {
+    about: '`true`: stands for `same_host` at each named volume of the service.',
+    set: (draft, isOn) => {
+      draft.isOnSameHost = isOn;
+    },
+  },
 };
 
 /** Extensions may contain anything, so an unknown setting is no mistake. */

@@ -26,7 +26,10 @@ const readName = (value: Value, scope: Scope): string | undefined => {
 };
 
 /** Settings that only shoal knows. */
-const OWN_KEYS: Keys<VolumeDraft> = { shared: field('isShared', readFlag) };
+const OWN_KEYS: Keys<VolumeDraft> = {
+  same_host: field('isOnSameHost', readFlag),
+  shared: field('isShared', readFlag),
+};
 
 export const VOLUME_KEYS: Keys<VolumeDraft> = {
   driver: field('driver', readText),

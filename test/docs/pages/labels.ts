@@ -46,6 +46,7 @@ const IN_CONTAINER: Labels = {
 };
 
 const IN_OTHERS: Labels = {
+  'shoal.same-host': 'label of a volume, for `x-shoal: {same_host: true}`',
   'shoal.shared': 'label of a volume, for `x-shoal: {shared: true}`',
   'shoal.internal': 'driver option of a network attachment, for `internal: true`',
   'shoal.role': 'label of a host, for `docker node demote` and `promote`',
@@ -102,6 +103,8 @@ export const labels = (): Blocks => [
   ),
   '## x-shoal of a volume',
   rows('setting', 'meaning', {
+    same_host:
+      '`true`: all replicas use this one volume, and so run on its host. By default each replica has its own.',
     shared:
       '`true`: tasks on several hosts may write this volume at once. For volumes on a file server (NFS, CIFS) or of a plugin.',
   }),

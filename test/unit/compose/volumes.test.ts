@@ -52,6 +52,13 @@ describe('a named volume', () => {
     ]);
   });
 
+  it('that all replicas share has a label that says so, whether the volume or the service asks', () => {
+    const mount = 'data:/var/lib/data';
+    const atService = withVolume(mount).replace('busybox', 'busybox\n    x-shoal: {same_host: true}');
+    for (const text of [withVolume(mount, 'data: {x-shoal: {same_host: true}}'), atService])
+      expect(mountsOf(text)).toEqual([{ ...data, VolumeOptions: { Labels: { 'shoal.same-host': 'true' } } }]);
+  });
+
   it('that is external is named in a label of the service', () => {
     const text = withVolume('data:/var/lib/data', 'data: {external: true, name: shop-data}');
     expect(load(text).services[0]?.Labels).toMatchObject({ 'shoal.external': 'shop-data' });

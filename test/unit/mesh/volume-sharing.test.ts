@@ -1,8 +1,22 @@
 /** Whether replicas share a volume is settled when it is made: later services change nothing about existing data (rule D9). */
 import { expect, it } from 'vitest';
-import { EXTERNAL_LABEL, ONE_OFF_LABEL, type ServiceSpec } from '../../../protocol/contract/spec.ts';
+import type { DeployResult } from '../../../protocol/contract/api.ts';
+import {
+  EXTERNAL_LABEL,
+  ONE_OFF_LABEL,
+  SAME_HOST_LABEL,
+  type ServiceSpec,
+} from '../../../protocol/contract/spec.ts';
 import type { Host } from '../../../sim/host.ts';
-import { command, deploy, type Mesh, runFor, serviceSpec } from '../../../sim/mesh.ts';
+import {
+  type Answer,
+  command,
+  commandOk,
+  deploy,
+  type Mesh,
+  runFor,
+  serviceSpec,
+} from '../../../sim/mesh.ts';
 import { atRest, hostOf, idsOf, readyMesh } from './scenario.ts';
 
 const using = (name: string, replicas: number, over: Partial<ServiceSpec> = {}): ServiceSpec =>
@@ -74,4 +88,52 @@ it('replicas share an external volume, and the label that says so replaces no co
   deploy(mesh, hostOf(mesh, 1), using('db', 3, { Labels }));
   atRest(mesh, 30_000);
   expect(mounted(mesh)).toEqual(['data', 'data', 'data']);
+});
+
+const notesOf = ({ result }: Answer): string =>
+  result?.ok
+    ? [result.data]
+        .flat()
+        .flatMap((one) => (one as DeployResult).notes ?? [])
+        .join('\n')
+    : 'refused';
+
+const asOne = (replicas: number): ServiceSpec => {
+  const VolumeOptions = { Labels: { [SAME_HOST_LABEL]: 'true' } };
+  const Mounts = [{ Type: 'volume', Source: 'data', Target: '/data', VolumeOptions }];
+  return using('db', replicas, { TaskTemplate: { ContainerSpec: { Image: 'db:1', Mounts } } });
+};
+
+it('a command that gives replicas a volume each says so, and only that command', () => {
+  const mesh = readyMesh(3);
+  const host = hostOf(mesh, 1);
+  const EACH = /db: each replica has a volume of its own \(data, data\.2 .*same_host: true/;
+  expect(notesOf(deploy(mesh, host, using('db', 2)))).toMatch(EACH);
+  atRest(mesh, 10_000);
+  expect(notesOf(deploy(mesh, host, using('db', 2)))).toBe('');
+  expect(notesOf(deploy(mesh, host, using('copier', 1)))).toMatch(
+    /copier sees .* keep in data\.2; .*same_host/,
+  );
+  expect(notesOf(commandOk(mesh, host, { command: 'scale', service: 'db', replicas: 3 }))).toMatch(EACH);
+});
+
+it('replicas share one volume if they ask for it', () => {
+  const mesh = readyMesh(3);
+  expect(notesOf(deploy(mesh, hostOf(mesh, 1), asOne(3)))).toBe('');
+  atRest(mesh, 10_000);
+  expect(mounted(mesh)).toEqual(['data', 'data', 'data']);
+  expect(volumes(mesh)).toHaveLength(1);
+});
+
+it('replicas that ask for one volume later get the first one, and the others keep their files', () => {
+  const mesh = readyMesh(3);
+  deploy(mesh, hostOf(mesh, 1), using('db', 3));
+  atRest(mesh, 10_000);
+  const before = volumes(mesh);
+  expect(notesOf(deploy(mesh, hostOf(mesh, 1), asOne(3)))).toMatch(
+    /use data from now on.* data\.2, data\.3 /,
+  );
+  atRest(mesh, 90_000);
+  expect(mounted(mesh)).toEqual(['data', 'data', 'data']);
+  expect(volumes(mesh)).toEqual(before);
 });
