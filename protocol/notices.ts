@@ -12,7 +12,7 @@ export const NOTICES = {
   ],
   'removal-ignored': [
     'warn',
-    'ignores its removal by a removed host: if that host still runs there are two meshes, so run `shoal leave --force` and `shoal join` on the hosts of one side',
+    'this host ignores its removal by a host that was removed itself: if that one still runs there are two meshes, so run `shoal leave --force` and `shoal join` on the hosts of one side',
   ],
   'row-aside': ['warn', 'a row is kept aside: the clock of the host that wrote it is too far ahead'],
   'store-failed': ['error', 'the store cannot be written: this host is read-only. Check its disk.'],

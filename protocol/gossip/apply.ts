@@ -76,12 +76,17 @@ function join(state: State, row: Row): boolean {
   if (row.kind === 'watermark') logEndedServices(state, result.dropped);
   if (row.hlc > state.meta.hlc && !isAhead(state, row)) state.meta.hlc = row.hlc;
   if (result.outcome === 'void') {
-    if (isRemoval(row) && row.id === state.self) notice(state, 'removal-ignored', { by: row.origin });
+    if (isRemoval(row) && row.id === state.self) noteDispute(state, row.origin);
     return false;
   }
   queuePersist(state, row);
   noteChange(state, row);
   return true;
+}
+
+function noteDispute(state: State, by: HostId): void {
+  state.gossip.disputedAt = state.now;
+  notice(state, 'removal-ignored', { by });
 }
 
 /**

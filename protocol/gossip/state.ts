@@ -31,6 +31,8 @@ export interface GossipState {
   hasPast: boolean;
   /** when tombstones are collected next */
   nextCollectAt: Millis;
+  /** when this host last ignored its removal by a removed host (rule T7) */
+  disputedAt: Millis;
   counters: GossipCounters;
 }
 
@@ -68,5 +70,6 @@ export const createGossip = (): GossipState => ({
   synced: false,
   hasPast: false,
   nextCollectAt: 0,
+  disputedAt: Number.NEGATIVE_INFINITY,
   counters: { refused: 0, badSignature: 0, aside: 0, repaired: 0, overLimit: 0 },
 });

@@ -19,6 +19,7 @@ import {
   listedAddress,
   loadOf,
 } from '../membership/view.ts';
+import { NOTICES } from '../notices.ts';
 import { RUN } from '../records/claim.ts';
 import type { HostBody } from '../records/host.ts';
 import type { State } from '../state.ts';
@@ -92,11 +93,15 @@ export const listHosts = (state: State): HostInfo[] =>
     .map((host) => hostInfo(state, host))
     .sort((a, b) => (a.name === b.name ? (a.id < b.id ? -1 : 1) : a.name < b.name ? -1 : 1));
 
+/** Repair offers an ignored removal again at least once a minute, for as long as the other side is linked. */
+const DISPUTE_MS = 150_000;
+
 /** Lists the faults of this host, one line each. */
 export function ownTroubles(state: State): string[] {
   const troubles: string[] = [];
   const twin = twinText(state);
   if (twin) troubles.push(twin);
+  if (state.now - state.gossip.disputedAt < DISPUTE_MS) troubles.push(NOTICES['removal-ignored'][1]);
   if (state.commands.readOnly) troubles.push(`store: ${state.commands.readOnly}; this host is read-only`);
   if (state.local.engineDown !== '') troubles.push(`container engine: ${state.local.engineDown}`);
   else if (!state.local.isReady)
