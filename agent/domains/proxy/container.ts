@@ -2,7 +2,9 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Connection, isStatus } from '../../engine/docker/connection.ts';
+import { createOwn } from '../../engine/docker/log-limit.ts';
 import { containerWith } from '../../engine/docker/port-taken.ts';
+import type { WatchArrival } from '../../engine/docker/pull.ts';
 import type { StoredLogins } from '../../engine/docker/registry-login.ts';
 import { removeContainer } from '../../engine/docker/stop.ts';
 import { TIMING } from '../../engine/timing.ts';
@@ -12,6 +14,7 @@ import { FIRST_CONFIG, FOLDER_INSIDE, loadedId, prepareFolder } from './admin.ts
 export interface Place {
   docker: Connection;
   logins: StoredLogins;
+  watchArrival?: WatchArrival;
   /** name of the container */
   name: string;
   /** folder of this host with the socket of the admin API */
@@ -50,13 +53,7 @@ export async function startCaddy(place: Place, image: string): Promise<void> {
   await removeCaddy(place);
   await checkPorts(docker);
   prepareFolder(folder);
-  const create = {
-    method: 'POST',
-    path: '/containers/create',
-    query: { name },
-    body: bodyOf(place, image),
-  } as const;
-  await docker.call(`create ${name}`, TIMING.createMs, create);
+  await createOwn(docker, name, bodyOf(place, image), TIMING.createMs);
   await docker.call(`start ${name}`, START_MS, { method: 'POST', path: `/containers/${name}/start` });
   for (const end = performance.now() + START_MS; (await loadedId(folder)) === null; await sleep(100))
     if (performance.now() > end || (await runningImage(place)) === null)
@@ -86,7 +83,7 @@ async function checkPorts(docker: Connection): Promise<void> {
   if (fault) throw new Error(`${fault}; free the port, or give this host the label shoal.ingress=false`);
 }
 
-const bodyOf = ({ folder }: Place, Image: string): object => ({
+const bodyOf = ({ folder }: Place, Image: string): Record<string, unknown> => ({
   Image,
   Entrypoint: ['caddy'],
   Cmd: ['run', '--config', `${FOLDER_INSIDE}/${FIRST_CONFIG}`],
@@ -102,6 +99,5 @@ const bodyOf = ({ folder }: Place, Image: string): object => ({
     CapDrop: ['ALL'],
     CapAdd: ['NET_BIND_SERVICE'],
     SecurityOpt: ['no-new-privileges'],
-    LogConfig: { Type: 'json-file', Config: { 'max-size': '5m', 'max-file': '2' } },
   },
 });

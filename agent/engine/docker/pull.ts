@@ -5,6 +5,13 @@ import { repositoryAndTag } from './image.ts';
 import { askRegistry } from './registry.ts';
 import { isDenied, loginFor, type StoredLogins } from './registry-login.ts';
 
+/** Runs `bring`, which makes an image present, and notes whether the image is new on this host. */
+export type WatchArrival = (
+  image: string,
+  origin: 'pulled' | 'built',
+  bring: () => Promise<void>,
+) => Promise<void>;
+
 /**
  * Returns a function that lets the engine pull an image. It throws the engine's reason in one line. A pull may take days while
  * data arrives.
@@ -13,6 +20,7 @@ export function puller(
   connection: Connection,
   timing: Timing,
   logins?: StoredLogins,
+  watchArrival?: WatchArrival,
 ): (image: string, platform?: string) => Promise<void> {
   /**
    * counts the progress of all pulls together: the engine downloads only a few layers at once, so a pull may wait
@@ -20,7 +28,7 @@ export function puller(
    */
   let moves = 0;
 
-  return async (image, platform) => {
+  const pull = async (image: string, platform?: string): Promise<void> => {
     const { login, note } = await loginFor(image, logins);
     const abort = new AbortController();
     const progress = progressReader();
@@ -48,6 +56,8 @@ export function puller(
       watch.end();
     }
   };
+  if (!watchArrival) return pull;
+  return (image, platform) => watchArrival(image, 'pulled', () => pull(image, platform));
 }
 
 const CUT_OFF = "the engine's answer broke off in the middle of the pull";

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { type Connection, isStatus } from '../connection.ts';
+import { createOwn } from '../log-limit.ts';
 import type { SocketPaths } from './paths.ts';
 
 const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
@@ -26,14 +27,8 @@ export async function launchKeeper(
     Entrypoint: [process.execPath, ...args],
     HostConfig: { VolumesFrom: [own.Id], NetworkMode: 'none', AutoRemove: true },
   };
-  const query = { name: `shoal-socket-${Date.now().toString(36)}` };
-  await connection.call('create a container', ms, {
-    method: 'POST',
-    path: '/containers/create',
-    query,
-    body,
-  });
-  await connection.call('start a container', ms, { method: 'POST', path: `/containers/${query.name}/start` });
+  const id = await createOwn(connection, `shoal-socket-${Date.now().toString(36)}`, body, ms);
+  await connection.call('start a container', ms, { method: 'POST', path: `/containers/${id}/start` });
 }
 
 /**
