@@ -11,6 +11,7 @@ import { serveEnded } from './calls/ended.ts';
 import { serveEvents } from './calls/events.ts';
 import { serveExec } from './calls/exec.ts';
 import { serveImage } from './calls/image.ts';
+import { serveImages } from './calls/images.ts';
 import { serveLogs } from './calls/logs.ts';
 import { serveMoveVolume } from './calls/move-volume.ts';
 import { refuse } from './calls/opening.ts';
@@ -23,6 +24,7 @@ import { serveWriters } from './calls/writers.ts';
 import type { Domains } from './domains/open.ts';
 import type { Engine, ExecSession } from './engine/engine.ts';
 import type { EventRing } from './events.ts';
+import type { Images } from './images/open.ts';
 import type { Log } from './log.ts';
 import type { CallStream } from './mesh/mesh.ts';
 import type { Target } from './network/checkup.ts';
@@ -33,6 +35,7 @@ import type { MoveRequest } from './volume-data/move.ts';
 /** The context that call handlers work with. */
 export interface CallContext {
   engine: Engine;
+  images: Pick<Images, 'list' | 'prune'>;
   events: EventRing;
   network: Network | null;
   firewall: FirewallCheck;
@@ -80,6 +83,8 @@ const CALLS: Record<string, Serve> = {
   moveVolume: (context, from, request, stream) =>
     serveMoveVolume(context.moveVolume, context.isOperator(from), request, stream),
   image: ({ engine }, _from, request, stream) => serveImage(engine, request, stream),
+  images: (context, from, request, stream) =>
+    serveImages(context.images, context.isOperator(from), request, stream),
   ended: ({ endedOf }, _from, request, stream) => serveEnded(endedOf, request, stream),
   events: ({ events }, _from, request, stream) => serveEvents(events, request, stream),
 };

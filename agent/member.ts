@@ -27,6 +27,7 @@ import { loginsFrom, placesOf } from './files/from-core.ts';
 import { withFiles } from './files/with-files.ts';
 import { type Heartbeat, startHeartbeat } from './heartbeat/index.ts';
 import { fetchImage } from './images/fetch.ts';
+import { type Images, openImages } from './images/open.ts';
 import { withMesh } from './images/with-mesh.ts';
 import { createInbox } from './inbox.ts';
 import { checkListen } from './listen.ts';
@@ -71,6 +72,7 @@ export interface Member {
   network: Network | null;
   firewall: FirewallCheck;
   domains: Domains;
+  images: Images;
   identity: Identity;
   /**
    * Dials each address until a member has sent its member list. One connection is not enough: that peer may die
@@ -135,16 +137,11 @@ async function assemble(parts: Parts): Promise<Member> {
   const dns = await openDns(settings, identity, log);
   closers.push(() => dns.close());
   const docker = connectOwnDocker(parts);
-  const withImages = withMesh(withDrain(openOwnEngine(parts), docker, parts.inbox), async (image) => {
-    if (!parts.inbox.fetchImage) throw new Error('the agent is still starting');
-    await parts.inbox.fetchImage(image);
-  });
-  const engine = retirable(withFiles(withImages, placesOf(settings, identity.host, parts.inbox)));
-  closers.push(() => engine.close());
+  const { engine, images } = openEngineAndImages(parts, docker);
   const { network, firewall, config } = await openNetworks(parts, dns, held);
   const events = openEventRing(settings.dataDir, log);
   closers.push(() => events.close());
-  const mesh = openMesh(parts, { engine, events, network, firewall, domains: () => domains });
+  const mesh = openMesh(parts, { engine, images, events, network, firewall, domains: () => domains });
   const multicast = openOwnMulticast(parts);
   closers.push(() => multicast.close());
   const seeds = createSeeds(
@@ -180,7 +177,7 @@ async function assemble(parts: Parts): Promise<Member> {
   parts.inbox.command = loop.command;
   parts.inbox.fetchImage = (image) => fetchImage({ mesh, loop }, engine, image);
   closers.push(() => mesh.close());
-  const domains: Domains = openDomains({ loop, mesh, identity }, docker, settings.dataDir, log);
+  const domains: Domains = openDomains({ loop, mesh, identity, images }, docker, settings.dataDir, log);
   closers.push(async () => domains.close());
   const stopTrimming = await keepMemorySmall();
   closers.push(async () => stopTrimming());
@@ -188,7 +185,7 @@ async function assemble(parts: Parts): Promise<Member> {
   loop.post({ kind: 'start' });
   const stopRunning = runEngine(engine, loop, dns, network);
   const stopMeasuring = measureLoad(engine, loop, settings);
-  const made = { loop, mesh, engine, dns, events, network, firewall, domains, identity };
+  const made = { loop, mesh, engine, images, dns, events, network, firewall, domains, identity };
   return memberOf(parts, made, () => {
     stopMeasuring();
     stopRunning();
@@ -259,20 +256,39 @@ function connectOwnDocker({ settings, closers }: Parts): Connection | null {
   return docker;
 }
 
-function openOwnEngine({ settings, identity, inbox, log }: Parts): Engine {
+function openEngineAndImages(parts: Parts, docker: Connection | null): Pick<Member, 'engine' | 'images'> {
+  const { settings, identity, inbox, log, closers } = parts;
+  const images = openImages(settings, inbox, log);
+  closers.push(async () => images.close());
+  const withImages = withMesh(
+    withDrain(openOwnEngine(parts, images), docker, inbox),
+    images,
+    async (image) => {
+      if (!inbox.fetchImage) throw new Error('the agent is still starting');
+      await inbox.fetchImage(image);
+    },
+  );
+  const engine = retirable(withFiles(withImages, placesOf(settings, identity.host, inbox)));
+  closers.push(() => engine.close());
+  return { engine, images };
+}
+
+function openOwnEngine({ settings, identity, inbox, log }: Parts, images: Images): Engine {
   const owner = { mesh: () => identity.mesh, host: identity.host };
-  return openEngine(settings.engine, owner, {
+  const options = {
     processDir: `${settings.dataDir}/containers`,
     pausedFile: `${settings.dataDir}/paused.json`,
     agentSocket: settings.socket,
     logins: loginsFrom(inbox),
-    log: (line) => log('info', line),
-  });
+    watchArrival: images.watch,
+    log: (line: string) => log('info', line),
+  };
+  return openEngine(settings.engine, owner, options);
 }
 
 function openMesh(
   { settings, identity, crypto, log, inbox }: Parts,
-  sources: Pick<CallContext, 'engine' | 'events' | 'network' | 'firewall' | 'domains'>,
+  sources: Pick<CallContext, 'engine' | 'images' | 'events' | 'network' | 'firewall' | 'domains'>,
 ): Mesh {
   const isOperator = (host: string): boolean =>
     inbox.read?.((state) => state.gossip.members.get(host)?.role === 'operator') ?? false;

@@ -9,6 +9,7 @@ import { type Asked, askHosts, type Caller } from '../api/ask-hosts.ts';
 import { remoteProxy } from '../calls/proxy.ts';
 import type { Connection } from '../engine/docker/connection.ts';
 import { loginsFrom } from '../files/from-core.ts';
+import type { Images } from '../images/open.ts';
 import type { Log } from '../log.ts';
 import { tryAddresses } from '../network/try-addresses.ts';
 import { keepOrdering } from './acme/orderer.ts';
@@ -25,11 +26,22 @@ export interface Domains extends HostProxy {
 }
 
 /** `docker`: null if this host has no Docker engine of its own. */
-export function openDomains(member: Caller, docker: Connection | null, dataDir: string, log: Log): Domains {
-  const { loop, identity } = member;
+export function openDomains(
+  member: Caller & { images: Images },
+  docker: Connection | null,
+  dataDir: string,
+  log: Log,
+): Domains {
+  const { loop, identity, images } = member;
   // Several agents may share one engine.
   const name = `shoal-proxy-${identity.host.slice(0, 8)}`;
-  const place = docker && { docker, name, logins: loginsFrom(loop), folder: resolve(dataDir, 'proxy') };
+  const place = docker && {
+    docker,
+    name,
+    logins: loginsFrom(loop),
+    watchArrival: images.watch,
+    folder: resolve(dataDir, 'proxy'),
+  };
   const proxy = openProxy(loop.read, place, identity.mesh, log);
   const hosts = (): HostId[] =>
     loop.read((state) => liveHosts(state).filter((host) => hasProxy(state, host)));

@@ -2,14 +2,17 @@
 import type { EngineEvent } from '../../protocol/engine.ts';
 import type { Engine } from '../engine/engine.ts';
 import { oneLineOf } from '../error-text.ts';
+import type { Images } from './open.ts';
 
 /** `fetch` loads an image into the engine, or rejects with one line. */
-export function withMesh(engine: Engine, fetch: (image: string) => Promise<void>): Engine {
+export function withMesh(engine: Engine, images: Images, fetch: (image: string) => Promise<void>): Engine {
   let report: (event: EngineEvent) => void = () => undefined;
+  const hasImage = async (image: string): Promise<boolean> =>
+    (await engine.hasImage(image)) || images.nameAgain(image);
 
   async function bring(image: string): Promise<void> {
     try {
-      if (!(await engine.hasImage(image))) await fetch(image);
+      if (!(await hasImage(image))) await fetch(image);
       engine.perform({ op: 'pull', image, policy: 'never' });
     } catch (error) {
       report({ event: 'pullFailed', image, reason: oneLineOf(error) });
@@ -18,6 +21,8 @@ export function withMesh(engine: Engine, fetch: (image: string) => Promise<void>
 
   return {
     ...engine,
+    hasImage,
+    loadImage: (image, data) => images.watch(image, 'built', () => engine.loadImage(image, data)),
     start(listener) {
       report = listener;
       engine.start(listener);

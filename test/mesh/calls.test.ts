@@ -34,6 +34,7 @@ const never: Engine['exec'] = async () => {
 const context = (exec: Engine['exec'] = never, isOperator = true): CallContext => ({
   endedOf: () => [],
   domains: () => expect.unreachable('no proxy may be asked'),
+  images: { list: () => expect.unreachable(), prune: () => expect.unreachable() },
   network: null,
   firewall: { known: () => [], look: async () => [], close: async () => undefined },
   engine: {

@@ -39,11 +39,11 @@ export function imageFetcher(place: Place): (image: string) => Promise<boolean> 
 }
 
 async function attempt(place: Place, one: Try): Promise<void> {
-  const { docker, logins } = place;
+  const { docker, logins, watchArrival } = place;
   one.nextAt = Number.POSITIVE_INFINITY;
   let verdict = 'cannot be pulled';
   try {
-    await makePresent(docker, one.image, TIMING.callMs, puller(docker, TIMING, logins));
+    await makePresent(docker, one.image, TIMING.callMs, puller(docker, TIMING, logins, watchArrival));
     verdict = 'does not run caddy';
     await runOnce(place, one.image);
     one.fault = null;

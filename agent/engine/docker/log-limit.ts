@@ -1,4 +1,4 @@
-/** Limits the logs of containers if neither their service nor the engine does (rule N21). */
+/** Limits the logs of containers if neither their service nor the engine does. */
 import { type Connection, field, text } from './connection.ts';
 import { removeContainer } from './stop.ts';
 
@@ -36,7 +36,8 @@ export function logLimiter(connection: Connection, ms: number): LogLimiter {
       const learned = known;
       const HostConfig = Object(body['HostConfig']);
       const asked = JSON.stringify(HostConfig.LogConfig ?? null);
-      const createWith = (LogConfig: LogConfig) => create({ ...body, HostConfig: { ...HostConfig, LogConfig } });
+      const createWith = (LogConfig: LogConfig) =>
+        create({ ...body, HostConfig: { ...HostConfig, LogConfig } });
       const remembered = learned.get(asked);
       if (remembered) return createWith(remembered);
       const id = await create(body);
