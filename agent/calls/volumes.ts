@@ -10,6 +10,7 @@ import {
   list,
   nullable,
   object,
+  optional,
   ShapeError,
   text,
 } from '../../protocol/wire/shape.ts';
@@ -27,10 +28,18 @@ export const volumeName: Check<string> = (value, path) => {
   if (isVolumeName(read)) return read;
   throw new ShapeError(`${path}: expected the name of a volume`);
 };
-const question = object({ names: list(volumeName, MOST_VOLUMES), isMeasured: flag });
-const answer = object({
-  volumes: list(object({ name: volumeName, bytes: nullable(integer()) }), MOST_VOLUMES),
+const question = object({
+  names: list(volumeName, MOST_VOLUMES),
+  isMeasured: flag,
+  keys: optional(list(text(), MOST_VOLUMES)),
 });
+const stored = object({
+  name: volumeName,
+  bytes: nullable(integer()),
+  isEmpty: optional(flag),
+  device: optional(text(4096)),
+});
+const answer = object({ volumes: list(stored, MOST_VOLUMES) });
 
 /** Longer than Docker's default stop timeout. A service may set a longer stop timeout. */
 const ENDING_MS = 15_000;
@@ -46,10 +55,10 @@ export async function serveVolumes(
   stream: CallStream,
 ): Promise<void> {
   if (!isOperator) return refuse(stream, 'NOT_ALLOWED', WORKER);
-  const { names, isMeasured } = question(request, 'volumes');
+  const { names, isMeasured, keys } = question(request, 'volumes');
   let volumes: StoredVolume[];
   try {
-    volumes = await engine.volumes(names, isMeasured);
+    volumes = await engine.volumes(names, isMeasured, keys);
   } catch (error) {
     return refuse(stream, 'NOT_RUNNING', firstLineOf(error));
   }
@@ -64,8 +73,9 @@ export async function remoteVolumes(
   peer: Peer,
   names: readonly string[],
   isMeasured: boolean,
+  keys: readonly string[] = [],
 ): Promise<StoredVolume[]> {
-  await begin(stream, 'volumes', { names, isMeasured }, peer);
+  await begin(stream, 'volumes', { names, isMeasured, keys }, peer);
   const bytes = await stream.read();
   if (!bytes) throw new Error('the connection broke');
   return answer(decode(bytes), 'volumes').volumes;

@@ -42,6 +42,10 @@ export interface StoredVolume {
   name: string;
   /** null: not measured */
   bytes: number | null;
+  /** true if the volume holds no data; absent if it does, or if the agent cannot see its files */
+  isEmpty?: boolean;
+  /** the folder or the path on a file server in which a volume with driver options has its files */
+  device?: string;
 }
 
 /** `pause` halts the containers that write a volume. `stop` ends all containers with the volume, as `docker stop` does. */
@@ -115,12 +119,12 @@ export interface Engine {
   containerUsage(): Promise<ContainerUsage[]>;
   /**
    * Lists the named volumes that exist, even if shoal did not create them. Measuring sizes may take minutes.
-   * Rejects with one line if the engine is down.
+   * `keys` adds the volumes that have one of these keys in a Compose project. Rejects with one line if the engine is down.
    */
-  volumes(names: readonly string[], isMeasured: boolean): Promise<StoredVolume[]>;
+  volumes(names: readonly string[], isMeasured: boolean, keys?: readonly string[]): Promise<StoredVolume[]>;
   /**
-   * Deletes a volume if it exists, but never a bind mount's folder. Rejects with VolumeInUse if a container uses
-   * the volume.
+   * Deletes a volume if it exists, but never a bind mount's folder. Ended containers of this host that mount it go too.
+   * Rejects with VolumeInUse if another container uses the volume.
    */
   removeVolume(name: string): Promise<void>;
   /** The folder of this host with the files of a volume, which is created if it does not exist. Rejects with one line. */

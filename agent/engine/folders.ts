@@ -1,6 +1,7 @@
 /** Host folders that tasks write to through bind mounts. */
 import { existsSync, mkdirSync, statSync } from 'node:fs';
 import type { StoredVolume } from './contract.ts';
+import { isEmptyFolder } from './empty-folder.ts';
 import { missingVolume } from './missing-volume.ts';
 import { mendFolder } from './replace-folder.ts';
 
@@ -26,4 +27,8 @@ export function ensureFolder(path: string, mayCreate: boolean, name = path): voi
 }
 
 export const listFolders = (paths: readonly string[]): StoredVolume[] =>
-  paths.filter((path) => existsSync(path)).map((name) => ({ name, bytes: null }));
+  paths.filter((path) => existsSync(path)).map((name) => ({ name, bytes: null, ...emptiness(name) }));
+
+/** Marks a listed volume whose folder holds no data. */
+export const emptiness = (folder: string): Pick<StoredVolume, 'isEmpty'> =>
+  isEmptyFolder(folder) ? { isEmpty: true } : {};

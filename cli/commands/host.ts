@@ -8,6 +8,7 @@ import { EXIT, UsageError } from '../failure.ts';
 import { tree } from '../output.ts';
 import { type WaitOptions, withWaitOptions } from '../settle.ts';
 import { type Act, type CommandModule, collect } from './command.ts';
+import { tellResults } from './deploy.ts';
 
 const inspect = async (context: Context, host: string): Promise<void> => {
   show(context, await context.call('GET /hosts/:host', { params: { host } }), tree);
@@ -39,6 +40,7 @@ const activate = async (context: Context, host: string): Promise<void> => {
 const remove = async (context: Context, host: string): Promise<void> => {
   const answer = await context.call('DELETE /hosts/:host', { params: { host } });
   show(context, answer, ({ removed }) => `removed host ${removed}`);
+  if (!context.json) tellResults(context, [answer.data]);
   const { removed, secrets = [] } = answer.data;
   if (secrets.length > 0 && !context.json)
     context.tell(

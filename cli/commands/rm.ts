@@ -1,5 +1,6 @@
 /** `shoal rm SERVICE...` and `shoal rm --stack STACK`: remove services. */
 import type { Envelope } from '../../protocol/contract/api.ts';
+import { isFolder } from '../../protocol/contract/folder.ts';
 import { type Context, show } from '../context.ts';
 import { UsageError } from '../failure.ts';
 import type { CommandModule } from './command.ts';
@@ -8,16 +9,23 @@ interface Removed {
   removed: string[];
   /** volumes that no service uses any more */
   volumes?: string[];
+  /** those of `volumes` whose files are in a folder of a host or on a file server, where no command deletes them */
+  outside?: string[];
 }
 
-const text = ({ removed, volumes = [] }: Removed): string => {
+const text = ({ removed, volumes = [], outside = [] }: Removed): string => {
   if (removed.length === 0) return 'nothing to remove';
-  const them = volumes.length === 1 ? 'it' : 'them';
-  const kept =
-    volumes.length === 0
-      ? ''
-      : `\nkept the data in ${volumes.join(', ')}: \`shoal volume rm ${volumes.join(' ')}\` deletes ${them}`;
-  return `removed ${removed.join(', ')}${kept}`;
+  // Older agents name no `outside`.
+  const folders = volumes.filter((name) => isFolder(name) || outside.includes(name));
+  const named = volumes.filter((name) => !folders.includes(name));
+  const them = named.length === 1 ? 'it' : 'them';
+  return [
+    `removed ${removed.join(', ')}`,
+    ...(named.length > 0
+      ? [`kept the data in ${named.join(', ')}: \`shoal volume rm ${named.join(' ')}\` deletes ${them}`]
+      : []),
+    ...(folders.length > 0 ? [`kept the files in ${folders.join(', ')}: shoal never deletes a folder`] : []),
+  ].join('\n');
 };
 
 const removeStack = async (context: Context, stack: string): Promise<void> => {
@@ -27,19 +35,21 @@ const removeStack = async (context: Context, stack: string): Promise<void> => {
 const removeServices = async (context: Context, services: readonly string[]): Promise<void> => {
   const removed: string[] = [];
   const volumes: string[] = [];
+  const outside: string[] = [];
   let last: Envelope<Removed> | undefined;
   try {
     for (const service of services) {
       last = await context.call('DELETE /services/:service', { params: { service } });
       removed.push(...last.data.removed);
       volumes.push(...(last.data.volumes ?? []));
+      outside.push(...(last.data.outside ?? []));
     }
   } catch (error) {
     // Name the services that were removed before the failure.
-    if (last) context.tell(text({ removed, volumes }));
+    if (last) context.tell(text({ removed, volumes, outside }));
     throw error;
   }
-  if (last) show(context, { ...last, data: { removed, volumes } }, text);
+  if (last) show(context, { ...last, data: { removed, volumes, outside } }, text);
 };
 
 export const examples: CommandModule['examples'] = [

@@ -9,6 +9,7 @@ import { CommandError, EXIT } from '../failure.ts';
 import { bytes, since, tree } from '../output.ts';
 import { type Cell, table } from '../table.ts';
 import type { Act, CommandModule } from './command.ts';
+import { tellResults } from './deploy.ts';
 
 /** An engine reads all files of its volumes to measure them, and deletes a large volume file by file. */
 const MEASURE_MS = 120_000;
@@ -17,11 +18,12 @@ const REMOVE_MS = 60_000;
 type Copy = VolumeInfo['copies'][number];
 
 /**
- * Describes the state of one copy of a volume: not the copy in use, without a task or service, or on a host that is not
+ * Describes the state of one copy of a volume: missing, not the copy in use, without a task or service, or on a host that is not
  * alive.
  */
 const stateOf = (volume: VolumeInfo, copy: Copy): string => {
   const parts = [
+    copy.isMissing ? 'missing on its host' : '',
     copy.isUsed ? '' : 'other copy',
     volume.usedBy.length > 0 ? '' : volume.services.length > 0 ? 'waits for its task' : 'no service',
     copy.state === 'alive' ? '' : `host ${copy.state}`,
@@ -36,7 +38,7 @@ const rowsOf = (volume: VolumeInfo, isMeasured: boolean, { style }: Context): Ce
   return volume.copies.map((copy) => {
     const size = copy.bytes === null ? '' : bytes(copy.bytes);
     const text = stateOf(volume, copy);
-    const state = copy.state === 'alive' ? text : { text, paint: style.bad };
+    const state = copy.state === 'alive' && !copy.isMissing ? text : { text, paint: style.bad };
     return [volume.name, copy.host, service, since(copy.since), ...(isMeasured ? [size] : []), state];
   });
 };
@@ -85,6 +87,7 @@ const remove = async (context: Context, volumes: readonly string[], host?: strin
     for (const volume of volumes) {
       const envelope = await removeOne(context, volume, host);
       removed.push(envelope.data);
+      if (!context.json) tellResults(context, [envelope.data]);
       last = envelope;
     }
   } catch (error) {
@@ -133,6 +136,7 @@ const prune = async (context: Context, isSure: boolean): Promise<number> => {
 const use = async (context: Context, volume: string, host: string): Promise<void> => {
   const answer = await context.call('POST /volumes/:volume/use', { params: { volume }, body: { host } });
   show(context, answer, ({ name }) => `tasks with ${name} run on ${answer.data.host ?? host}, with its data`);
+  if (!context.json) tellResults(context, [answer.data]);
 };
 
 const forget = async (context: Context, volume: string, host: string): Promise<void> => {
@@ -142,6 +146,7 @@ const forget = async (context: Context, volume: string, host: string): Promise<v
     const then = next ? `tasks have the copy on ${next.host}` : 'the next task begins with an empty volume';
     return `the copy of ${name} on ${host} counts no more: ${then}`;
   });
+  if (!context.json) tellResults(context, [answer.data]);
 };
 
 export const examples: CommandModule['examples'] = [
@@ -160,7 +165,7 @@ const onVolume = (command: Command, name: string, summary: string): Command =>
 const defineDeletion = (command: Command, act: Act): void => {
   command
     .command('rm')
-    .description('delete volumes with their data, on all hosts')
+    .description('delete volumes with their data, on all hosts; the files of a bind mount stay')
     .argument('<volumes...>', 'names of volumes')
     .option('--host <host>', 'delete only the copy on this host')
     .action((volumes: string[], { host }: { host?: string }) =>

@@ -4,19 +4,21 @@ import { type Failed, isAfterFailure, type Reason } from '../reasons/reason.ts';
 import { type Names, wordsFor } from '../reasons/words.ts';
 import { type ClaimBody, RUN } from '../records/claim.ts';
 import type { State } from '../state.ts';
+import { withMissingAdvice } from '../volumes/advice.ts';
 
 const namesIn = (state: State, times = 1): Names => ({
   host: (id) => hostName(state, id),
   tries: times > 1 ? ` (${times} tries)` : '',
 });
 
-export const reasonText = (state: State, reason: Reason): string => wordsFor(reason, namesIn(state));
+export const reasonText = (state: State, reason: Reason): string =>
+  withMissingAdvice(state, wordsFor(reason, namesIn(state)), undefined);
 
 /** Reasons whose words include the number of tries. */
 const NAMES_TRIES = new Set<Reason['kind']>(['told', 'image-failed', 'start-failed']);
 
-export function failureText(state: State, { reason, times, loop }: Failed): string {
-  const text = wordsFor(reason, namesIn(state, times));
+export function failureText(state: State, { reason, times, loop, host }: Failed): string {
+  const text = withMissingAdvice(state, wordsFor(reason, namesIn(state, times)), host);
   if (loop === undefined || NAMES_TRIES.has(reason.kind)) return text;
   const minutes = Math.round(state.config.tunables.quarantineWindowMs / 60_000);
   return `crash loop, ${loop} failures in ${minutes} min: ${text}`;

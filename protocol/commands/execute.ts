@@ -10,7 +10,7 @@ import { publishHost } from '../membership/self.ts';
 import { hostName, hostState } from '../membership/view.ts';
 import { takeOverFinished } from '../placement/finished.ts';
 import { serviceInfo } from '../queries/services.ts';
-import { volumesLeftBy } from '../queries/volumes.ts';
+import { volumesLeftBy, volumesOutside } from '../queries/volumes.ts';
 import { removalOf } from '../records/node.ts';
 import { writeAt } from '../records/write.ts';
 import { checkStored } from '../services/check.ts';
@@ -19,6 +19,7 @@ import { readService, type Service, scaledTo } from '../services/read.ts';
 import { beginCommand, removeService, writeMode } from '../services/write.ts';
 import { emit, type State } from '../state.ts';
 import { hlcTick, hlcWall } from '../time.ts';
+import { lostHomeNotes } from '../volumes/advice.ts';
 import { giveUpCopy, noteGone } from '../volumes/home.ts';
 import { replicaNotes } from '../volumes/replicas.ts';
 import { refuseSeveral, silenceNotes } from '../volumes/search.ts';
@@ -28,6 +29,7 @@ import { deploy } from './deploy.ts';
 import { editCluster } from './edit-cluster.ts';
 import { editFile } from './edit-file.ts';
 import { editService } from './edit-service.ts';
+import { addDataNotes, formerNameNotes, refuseAbsent } from './empty-start.ts';
 import { expose, unexpose } from './expose.ts';
 import { removeFile, setFile } from './files.ts';
 import { restartAfterDeploy, restartAfterUpdate } from './followers.ts';
@@ -55,11 +57,15 @@ export function carryOut(state: State, command: Command): unknown | Failure {
   const findings = 'volumes' in command ? command.volumes : undefined;
   const refusal =
     refuseNow(state, command) ??
-    (findings ? refuseSeveral(state, findings) : null) ??
+    (findings ? (refuseAbsent(state, findings) ?? refuseSeveral(state, findings)) : null) ??
     refuseOtherFolder(state, command) ??
     refuseApart(state, command);
-  const result = refusal ?? execute(state, command);
-  if (!isFailure(result)) chooseHomes(state, findings?.found);
+  if (refusal) return refusal;
+  const former = formerNameNotes(state, command);
+  const result = execute(state, command);
+  if (isFailure(result)) return result;
+  chooseHomes(state, findings?.found);
+  addDataNotes(state, command, result, former);
   return result;
 }
 
@@ -207,14 +213,25 @@ function removeStack(state: State, stack: string): { removed: string[] } | Failu
   return isFailure(services) ? services : remove(state, services);
 }
 
-function remove(state: State, services: Service[]): { removed: string[]; volumes: string[] } {
+function remove(
+  state: State,
+  services: Service[],
+): { removed: string[]; volumes: string[]; outside?: string[] } {
   const volumes = volumesLeftBy(state, services);
+  const outside = volumesOutside(state, volumes);
   for (const service of services) removeService(state, service.id);
-  return { removed: services.map((service) => service.name), volumes };
+  return {
+    removed: services.map((service) => service.name),
+    volumes,
+    ...(outside.length > 0 && { outside }),
+  };
 }
 
 /** Removes a dead host, whose rows become void everywhere (rule T2). A live host must leave by itself. */
-function removeHost(state: State, name: string): { removed: string; secrets: string[] } | Failure {
+function removeHost(
+  state: State,
+  name: string,
+): { removed: string; secrets: string[]; notes?: string[] } | Failure {
   const host = findHost(state, name);
   if (isFailure(host)) return host;
   const removed = hostName(state, host);
@@ -228,6 +245,8 @@ function removeHost(state: State, name: string): { removed: string; secrets: str
   const secrets = secretsOf(state, host);
   takeOverFinished(state, host);
   freeRemoteVolumes(state, host);
-  writeAt(state, 'node', host, 'removed', removalOf(state.table, host));
-  return { removed, secrets };
+  const notes = lostHomeNotes(state, host);
+  // The host's own record goes, so this row keeps its name for messages about its volumes.
+  writeAt(state, 'node', host, 'removed', { ...removalOf(state.table, host), value: removed });
+  return { removed, secrets, ...(notes.length > 0 && { notes }) };
 }

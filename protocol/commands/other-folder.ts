@@ -1,36 +1,46 @@
 /**
- * Refuses a deploy that would give a service a new bind mount in place of the folder with its data (rule D6).
- * This happens when `./data` is deployed from a checkout at another path.
+ * Refuses a deploy that would give a service a new bind mount or volume in place of the one with its data (rules D6, D20).
+ * This happens when `./data` is deployed from a checkout at another path, or when the key of a volume is renamed.
  */
 import { type Failure, failure } from '../contract/errors.ts';
+import { isFolder } from '../contract/folder.ts';
 import type { Command } from '../input.ts';
 import { hostName } from '../membership/view.ts';
 import { isGlobal } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { homeOf, isCreated } from '../volumes/home.ts';
-import { foldersWrittenBy } from '../volumes/of-slot.ts';
-import { specsAfter } from '../volumes/search.ts';
+import { sourcesByTarget, sourcesOf } from '../volumes/of-slot.ts';
+import { filledHosts, specsAfter } from '../volumes/search.ts';
+import { howToKeep } from './empty-start.ts';
 import { serviceNamed } from './pin.ts';
 
 export function refuseOtherFolder(state: State, command: Command): Failure | null {
   // Do not check a restore: its services have run before.
   if (command.command !== 'deploy' || command.exact) return null;
+  const { volumes = { found: {}, silent: [] }, edit } = command;
   for (const spec of specsAfter(state, command)) {
     const held = serviceNamed(state, spec.Name);
     if (!held || isGlobal(spec)) continue;
-    const before = new Map(foldersWrittenBy(held.spec).map(({ Target, Source }) => [Target, Source]));
-    for (const { Target, Source } of foldersWrittenBy(spec)) {
-      const old = before.get(Target);
-      if (old === undefined || old === Source || !isCreated(state, old) || isCreated(state, Source)) continue;
+    const before = sourcesByTarget(held.spec);
+    for (const [target, source] of sourcesByTarget(spec)) {
+      const old = before.get(target);
+      if (old === undefined || old === source || !isCreated(state, old) || isCreated(state, source)) continue;
       const home = homeOf(state, old);
-      const found = command.volumes?.found[Source] ?? [];
-      // The operator has moved or copied the folder on its host, and no other host has a folder at the new
-      // path.
-      if (home === null || (found.length === 1 && found[0] === home)) continue;
+      if (home === null) continue;
       const host = hostName(state, home);
-      return failure(
-        'BAD_SPEC',
-        `service ${spec.Name}: its data is in ${old} on ${host}. Write that path, or copy the folder and run \`shoal volume use ${Source} ${host}\``,
+      const filled = filledHosts(volumes, source);
+      const refuse = (how: string): Failure =>
+        failure('BAD_SPEC', `service ${spec.Name}: its data is in ${old} on ${host}${how}`);
+      if (isFolder(old) && isFolder(source)) {
+        // The operator has moved or copied the folder on its host, and no other host has files at the new path.
+        if (filled.length === 1 && filled[0] === home) continue;
+        return refuse(`. Write that path, or copy the folder and run \`shoal volume use ${source} ${host}\``);
+      }
+      // A Docker client names the mounts to swap, and an operator has made a volume that exists. Both get a note instead.
+      const isMeant = edit || (isFolder(source) ? filled : volumes.found[source])?.length !== 0;
+      if (isMeant || sourcesOf(spec).includes(old)) continue;
+      return refuse(
+        `, and ${source} would start empty: ${howToKeep(old)}, or run \`shoal rm ${spec.Name}\` first to begin empty`,
       );
     }
   }

@@ -19,6 +19,7 @@ import { misfitOf, writeChanges, writePin } from '../services/write.ts';
 import type { State } from '../state.ts';
 import { replicaNotes } from '../volumes/replicas.ts';
 import { silenceNotes } from '../volumes/search.ts';
+import { swapNotes } from './empty-start.ts';
 import { refuseLostFiles } from './files.ts';
 import { settleTag } from './pin.ts';
 
@@ -72,7 +73,7 @@ export function rollbackService(state: State, name: string, to?: number): Deploy
   if (isFailure(result) || result.result === 'unchanged') return result;
   const about = { service: service.name, serviceId: service.id, host: null, by: state.self };
   happened(state, { kind: 'service.rolled-back', ...about, cause: result.changes?.join(', ') || null });
-  return result;
+  return { ...result, notes: [...(result.notes ?? []), ...swapNotes(state, service.spec, spec)] };
 }
 
 function missing(state: State, { id }: Service, to: number | undefined): string {

@@ -68,7 +68,7 @@ export interface Routes extends DomainRoutes {
   /** Sets and removes labels of a host. */
   'POST /hosts/:host/labels': { body: { set?: Record<string, string>; remove?: string[] }; out: HostInfo };
   /** Removes a host from the mesh for good. `secrets` names the secrets that the host could read. */
-  'DELETE /hosts/:host': { out: { removed: string; secrets?: string[] } };
+  'DELETE /hosts/:host': { out: { removed: string; secrets?: string[]; notes?: string[] } };
   /**
    * Creates or updates services, and answers before their tasks run. `prune` removes the stack's other
    * services. `files` has the content of configs and secrets, which are removed with their services. `exact`
@@ -105,14 +105,20 @@ export interface Routes extends DomainRoutes {
   /** Returns one volume. `sizes` also measures it. */
   'GET /volumes/:volume': { query: { sizes?: boolean }; out: VolumeInfo };
   /** Deletes the data of a volume on all hosts, or only the copy on `host`. Refused while a task uses it. */
-  'DELETE /volumes/:volume': { query: { host?: string }; out: { removed: string; hosts: string[] } };
+  'DELETE /volumes/:volume': {
+    query: { host?: string };
+    out: { removed: string; hosts: string[]; notes?: string[] };
+  };
   /**
    * Chooses the copy on `host` as the data that tasks use. Other copies stay as they are. `isShared` says that all tasks use this
    * one volume, as a restore knows; by default that depends on the services.
    */
-  'POST /volumes/:volume/use': { body: { host: string; isShared?: boolean }; out: VolumeInfo };
+  'POST /volumes/:volume/use': {
+    body: { host: string; isShared?: boolean };
+    out: VolumeInfo & { notes?: string[] };
+  };
   /** Gives up the copy of a lost host, and deletes nothing. Refused while the host is heard. */
-  'POST /volumes/:volume/forget': { body: { host: string }; out: VolumeInfo };
+  'POST /volumes/:volume/forget': { body: { host: string }; out: VolumeInfo & { notes?: string[] } };
   /** Lists configs, secrets or registry logins, without their content. `:kind` is `config`, `secret` or `login`. */
   'GET /files/:kind': { out: StoredFile[] };
   /** Stores a config or secret. `updated` lists the services that get it by a rolling update. A restore gives `stack`, the owner. */
@@ -366,6 +372,8 @@ export interface VolumeInfo {
     since: string;
     /** tasks use this copy */
     isUsed: boolean;
+    /** its host has just answered that the volume is not there */
+    isMissing?: boolean;
     /** null: not measured */
     bytes: number | null;
   }[];

@@ -181,12 +181,18 @@ function readLabels(state: State, host: HostId): Record<string, string> {
 }
 
 /**
- * Returns the host's name, or the start of its id. The record of a host that was just removed is gone,
- * so its last known name serves.
+ * Returns the host's name, or the start of its id. The record of a removed host is gone,
+ * so its last known name serves, or the one in the row of its removal.
  */
 export function hostName(state: State, host: HostId): string {
   const remembered = host === state.self ? state.facts : state.membership.peers.get(host)?.lastStart;
-  return (hostBody(state, host) ?? remembered)?.name ?? host.slice(0, 12);
+  return (hostBody(state, host) ?? remembered)?.name ?? removedName(state, host) ?? host.slice(0, 12);
+}
+
+/** Earlier versions wrote `removed` in place of the name. */
+function removedName({ table }: State, host: HostId): string | undefined {
+  const name = latest(table, 'node', host, 'removed')?.body.value;
+  return name === 'removed' ? undefined : name;
 }
 
 /** Returns the address at which the host was last heard, or else the one in its record. */

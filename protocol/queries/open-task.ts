@@ -17,7 +17,9 @@ import { RUN } from '../records/claim.ts';
 import { concurrencyOf, type Service } from '../services/read.ts';
 import { type Slot, slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
+import { isOut, lostHomeAdvice, volumesAt } from '../volumes/advice.ts';
 import { homesElsewhere } from '../volumes/home.ts';
+import { volumesOf } from '../volumes/of-slot.ts';
 
 /** Tells how the auction of a slot would end now. */
 export type Forecast = (slot: Slot) => Nomination | undefined;
@@ -117,7 +119,14 @@ function awaitedHost(
   const [home] = refused.every(({ filter }) => filter === 'data')
     ? homesElsewhere(state, service, slot, host)
     : [];
-  return home && `waits for ${hostName(state, home)}, which has its data`;
+  if (home === undefined) return undefined;
+  const waits = `waits for ${hostName(state, home)}, which has its data`;
+  if (!isOut(state, home)) return waits;
+  const lost = volumesAt(state, home);
+  // The volume may be one of a task that this one runs together with.
+  const volume = volumesOf(state, service, slot).find(({ name }) => lost.includes(name))?.name;
+  const advice = volume ? lostHomeAdvice(state, volume, home) : '`shoal volume ls` names the volume';
+  return `${waits} but is no longer in the mesh: ${advice}`;
 }
 
 /** Maximum number of reasons in one line. `shoal why` shows them all. */

@@ -1,5 +1,6 @@
 /** Describes volumes for operators: where their data is, and which services use it. */
 import type { VolumeInfo } from '../contract/api.ts';
+import { isFolder } from '../contract/folder.ts';
 import { hostName, hostState } from '../membership/view.ts';
 import { isRemovedHost } from '../records/merge.ts';
 import { idsOf } from '../records/table.ts';
@@ -7,7 +8,7 @@ import { volumeOfId } from '../records/volume.ts';
 import { isGlobal } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { copiesOf, filledHome, homeOf, homeSince } from '../volumes/home.ts';
-import { freeSourcesOf, isRemoteVolume, isUsedBy, usersOf } from '../volumes/of-slot.ts';
+import { freeSourcesOf, isOfSource, isRemoteVolume, isUsedBy, madeOf, usersOf } from '../volumes/of-slot.ts';
 
 /** Volumes that have data, or a host that is to create them. */
 export const listVolumes = (state: State): VolumeInfo[] =>
@@ -62,5 +63,17 @@ export function volumesLeftBy(state: State, services: readonly { id: string }[])
   });
 }
 
-const namesOfVolumes = ({ table }: State): string[] =>
+/** Returns those of `volumes` whose files no command deletes: they are in a folder of a host, or on a file server. */
+export const volumesOutside = (state: State, volumes: readonly string[]): string[] =>
+  volumes.filter(
+    (name) =>
+      isFolder(name) ||
+      usersOf(state, name).some(({ spec }) =>
+        madeOf(spec).some(
+          ([source, made]) => isOfSource(source, name) && made?.options['device'] !== undefined,
+        ),
+      ),
+  );
+
+export const namesOfVolumes = ({ table }: State): string[] =>
   [...new Set([...idsOf(table, 'volume'), ...idsOf(table, 'copy')])].map(volumeOfId).sort();

@@ -94,7 +94,8 @@ export function giveUpCopy(state: State, volume: string, lost: HostId): void {
   const isHome = home?.host === undefined || home.host === null || home.host === lost;
   writeAt(state, 'volume', volumeId(volume), 'home', {
     host: isHome ? (others[0] ?? null) : home.host,
-    since: state.wall,
+    // The time tells how old the other copies are, so it changes only with the home.
+    since: isHome ? state.wall : home.since,
     filled: isHome ? others.length > 0 : home.filled,
     forgotten: [...(home?.forgotten ?? []), ...given].slice(-MAX_FORGOTTEN),
     // A new volume of this name may serve other services.

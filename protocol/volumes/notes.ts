@@ -30,7 +30,7 @@ export function volumeNotes(state: State, held: ServiceSpec | undefined, spec: S
       : []),
     ...changed.map(
       ([name]) =>
-        `volume ${name} exists, so its new driver options have no effect until \`shoal volume rm ${name}\` and a new deploy`,
+        `volume ${name} exists, so its new driver options have no effect until \`shoal volume rm ${name}\` and a new deploy. That deletes its data, unless it is on a file server or in the folder of a \`device\``,
     ),
   ].map((text) => `${spec.Name}: ${text}`);
 }

@@ -67,8 +67,9 @@ const howToMake = (mount: DataMount): SlotVolume['how'] => {
 /** Names of volumes as a specification has them. */
 export const sourcesOf = (spec: ServiceSpec): string[] => mountsOf(spec).map(({ Source }) => Source);
 
-export const foldersWrittenBy = (spec: ServiceSpec): readonly DataMount[] =>
-  mountsOf(spec).filter(({ Type }) => Type === 'bind');
+/** Names of volumes as a specification has them, by their path in the container. */
+export const sourcesByTarget = (spec: ServiceSpec): Map<string, string> =>
+  new Map(mountsOf(spec).map(({ Target, Source }) => [Target, Source]));
 
 export const hasVolumes = ({ spec }: Pick<Service, 'spec'>): boolean => mountsOf(spec).length > 0;
 

@@ -1,11 +1,12 @@
 /** Looks for volumes that exist already, before a command makes new ones (rule D3). Otherwise a database would start empty. */
 import { type Failure, failure } from '../contract/errors.ts';
 import { isFolder } from '../contract/folder.ts';
-import type { ServiceSpec } from '../contract/spec.ts';
+import { EXTERNAL_LABEL, type ServiceSpec } from '../contract/spec.ts';
 import type { Writer } from '../engine.ts';
 import type { HostId } from '../identity.ts';
 import type { Command } from '../input.ts';
 import { hostName } from '../membership/view.ts';
+import { isVolumeName } from '../records/volume.ts';
 import { checkStored } from '../services/check.ts';
 import { findService, isFailure } from '../services/find.ts';
 import { isGlobal, replicasOf, scaledTo } from '../services/read.ts';
@@ -17,6 +18,12 @@ import { decideSharing, isOfSource, nameOfReplica, remoteVolumesOf, sourcesOf } 
 export interface VolumeFindings {
   /** hosts that have a volume, by its name */
   found: Record<string, HostId[]>;
+  /** hosts on which a volume that they have holds no data, by its name */
+  empty?: Record<string, HostId[]>;
+  /** `external` volumes of a deploy that no host has */
+  absent?: string[];
+  /** volumes of Compose projects that have the key of a new volume, whatever the name of the project */
+  ofCompose?: { name: string; host: HostId }[];
   /** hosts that did not answer */
   silent: HostId[];
   /** running containers that write volumes of a deploy (rule D16) */
@@ -34,6 +41,20 @@ export function volumesToFind(state: State, command: Command): string[] {
   const all = [...changed, ...others.map(({ spec }) => spec)];
   const needed = changed.filter((spec) => !isGlobal(spec)).flatMap((spec) => volumesIn(state, spec, all));
   return [...new Set(needed)].filter((name) => homeOf(state, name) === null);
+}
+
+/** Returns the hosts that have the volume, and data in it. */
+export const filledHosts = ({ found, empty }: VolumeFindings, name: string): HostId[] =>
+  (found[name] ?? []).filter((host) => !empty?.[name]?.includes(host));
+
+/** Returns the `external` volumes of a deploy that no record tells of, so that some host must have them. A restore brings its own data. */
+export function externalToFind(state: State, command: Command): string[] {
+  if (command.command !== 'deploy' || command.exact) return [];
+  const sources = specsAfter(state, command).flatMap(
+    ({ Labels }) => Labels?.[EXTERNAL_LABEL]?.split(',') ?? [],
+  );
+  const names = sources.map((source) => nameOfReplica(source, 1));
+  return [...new Set(names)].filter((name) => isVolumeName(name) && homeOf(state, name) === null);
 }
 
 /** Returns all volumes of a deploy, whose present writers the operator is to hear of. */
@@ -69,19 +90,25 @@ function volumesIn(state: State, spec: ServiceSpec, all: ServiceSpec[]): string[
 
 /**
  * Refuses a command if several hosts have a volume of one name: only the operator can tell which data counts.
- * For a bind mount, the folder on the host that gets the command counts.
+ * For a bind mount, the folder on the host that gets the command counts, unless it is empty and another one is not.
  */
-export function refuseSeveral(state: State, { found }: VolumeFindings): Failure | null {
-  const [several] = Object.entries(found).filter(
-    ([name, hosts]) => hosts.length > 1 && !(isFolder(name) && hosts.includes(state.self)),
+export function refuseSeveral(state: State, findings: VolumeFindings): Failure | null {
+  const isOwnFolder = (name: string, hosts: HostId[]): boolean => {
+    const filled = filledHosts(findings, name);
+    return isFolder(name) && (filled.length > 0 ? filled : hosts).includes(state.self);
+  };
+  const [several] = Object.entries(findings.found).filter(
+    ([name, hosts]) => hosts.length > 1 && !isOwnFolder(name, hosts),
   );
   if (!several) return null;
   const [name, hosts] = several;
-  const names = hosts.map((host) => hostName(state, host)).sort();
-  return failure(
-    'BAD_REQUEST',
-    `volume ${name} exists on ${names.join(' and ')}: choose one with \`shoal volume use ${name} ${names[0]}\`, then try again`,
-  );
+  const namesOf = (some: HostId[]): string[] => some.map((host) => hostName(state, host)).sort();
+  const filled = namesOf(filledHosts(findings, name));
+  const empty = namesOf(findings.empty?.[name] ?? []);
+  const what = `${isFolder(name) ? 'bind mount' : 'volume'} ${name} exists on ${namesOf(hosts).join(' and ')}`;
+  const but = empty.length > 0 && filled.length > 0 ? `, and is empty on ${empty.join(' and ')}` : '';
+  const ways = (filled.length > 0 ? filled : empty).map((host) => `\`shoal volume use ${name} ${host}\``);
+  return failure('BAD_REQUEST', `${what}${but}: choose one with ${ways.join(' or ')}, then try again`);
 }
 
 /** Names the hosts that may have older data of this service, one line for the operator. */

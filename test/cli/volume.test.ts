@@ -62,7 +62,7 @@ it('a task whose volume is gone names the command that lets it begin anew', asyn
   await until('the missing volume is told', async () => {
     return (await on(first, 'ps', 'shop_two')).out.includes('volume shop_two is missing');
   });
-  expect((await on(first, 'why', 'shop_two')).out).toContain('`shoal volume rm shop_two`');
+  expect((await on(first, 'why', 'shop_two')).out).toContain('`shoal volume rm shop_two --host second`');
   expect(await on(first, 'volume', 'rm', 'shop_two', '--host', 'second')).toMatchObject({ code: 0 });
   await until('it begins anew', async () => (await on(first, 'ps', 'shop_two')).out.includes('running'));
 });

@@ -60,7 +60,7 @@ describe.each(KINDS.filter(({ without }) => !without))('$kind engine', ({ raise 
 
   it('creates a missing volume only if it never had one, and deletes none that a container has', async () => {
     const { engine, seen } = used;
-    expect(await start(engine, seen, false)).toMatch(/volume data is missing.*`shoal volume rm data`/);
+    expect(await start(engine, seen, false)).toMatch(/volume data is missing: is its disk mounted/);
     expect(await engine.volumes(['data'], false)).toEqual([]);
     expect(await start(engine, seen, true)).toBeNull();
     await expect(engine.removeVolume('data')).rejects.toThrow(VolumeInUse);

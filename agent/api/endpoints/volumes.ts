@@ -5,6 +5,7 @@ import type { HostId } from '../../../protocol/identity.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { listVolumes, volumeInfo } from '../../../protocol/queries/volumes.ts';
 import { findHost, isFailure, notFound } from '../../../protocol/services/find.ts';
+import { holdersOf, homeOf } from '../../../protocol/volumes/home.ts';
 import { CallRefused } from '../../calls/opening.ts';
 import { remoteRemoveVolume, remoteVolumes, removeVolumeHere } from '../../calls/volumes.ts';
 import type { StoredVolume } from '../../engine/engine.ts';
@@ -14,6 +15,7 @@ import { type Asked, askHosts } from '../ask-hosts.ts';
 import { readBody } from '../body.ts';
 import { type Answer, ApiError, command, type Handlers, memberOf, type Request, read } from '../handler.ts';
 import { peerOf, reach } from '../reach.ts';
+import { goingBackNotes, refuseRemoval } from '../remove-volume.ts';
 
 const LOOK_MS = 2_000;
 /** An engine reads every file of all its volumes to measure them. */
@@ -26,9 +28,9 @@ const useBody = hostBody.extend({ isShared: z.boolean().optional() });
 const nameIn = (request: Request): string => request.params['volume'] ?? '';
 
 export const volumes = {
-  'GET /volumes': async (request) => ({ data: await withSizes(request, read(request, listVolumes)) }),
+  'GET /volumes': async (request) => ({ data: await asFound(request, read(request, listVolumes)) }),
   'GET /volumes/:volume': async (request) => {
-    const [volume] = await withSizes(request, [knownVolume(request)]);
+    const [volume] = await asFound(request, [knownVolume(request)]);
     return { data: volume! };
   },
   'DELETE /volumes/:volume': async (request) => {
@@ -37,13 +39,21 @@ export const volumes = {
     if (read(request, (state) => state.identity.role) !== 'operator')
       throw new ApiError('NOT_ALLOWED', 'this host joined as a worker: give the command on an operator host');
     const copies = copiesToRemove(request, volume);
-    await refuseNeeded(memberOf(request), volume, copies);
+    const hosts = volume.copies.map(({ hostId }) => hostId);
+    const asked = await look(memberOf(request), hosts, [volume.name]);
+    read(request, (state) => refuseRemoval(state, volume, copies, asked));
+    const goingBack = beforeChange(request, volume.name);
     let kept = {};
-    for (const { hostId } of copies) {
+    // The copy in use goes last. Otherwise a failure in between would leave tasks with an older one.
+    for (const { hostId } of copies.toSorted((a, b) => Number(a.isUsed) - Number(b.isUsed))) {
       await removeFrom(memberOf(request), volume.name, hostId);
       kept = await command(request, { command: 'endVolume', volume: volume.name, host: hostId });
     }
-    return { ...kept, data: { removed: volume.name, hosts: copies.map(({ host }) => host) } };
+    const devices = asked.flatMap((one) =>
+      'answer' in one ? one.answer.flatMap(({ device }) => device ?? []) : [],
+    );
+    const notes = [...goingBack(), ...[...new Set(devices)].map((device) => `the files in ${device} stay`)];
+    return { ...kept, data: { removed: volume.name, hosts: copies.map(({ host }) => host), notes } };
   },
   'POST /volumes/:volume/use': async (request) => {
     const { host: name, isShared } = readBody(useBody, request.body);
@@ -54,10 +64,9 @@ export const volumes = {
     const isThere = asked !== undefined && 'answer' in asked;
     if (isThere && asked.answer.length === 0)
       throw new ApiError('NOT_FOUND', `${name} has no volume ${volume}`);
-    return decide(request, {
-      ...{ command: 'useVolume', volume, host, isThere },
-      ...(isShared !== undefined && { isShared }),
-    });
+    const notes = isThere && asked.answer[0]?.isEmpty ? [`${volume} on ${name} is empty`] : [];
+    const chosen = { command: 'useVolume', volume, host, isThere } as const;
+    return decide(request, { ...chosen, ...(isShared !== undefined && { isShared }) }, notes);
   },
   'POST /volumes/:volume/forget': (request) =>
     decide(request, {
@@ -71,9 +80,21 @@ export const volumes = {
 async function decide(
   request: Request,
   options: Extract<Command, { command: 'useVolume' | 'forgetVolume' }>,
-): Promise<Answer<VolumeInfo>> {
+  notes: string[] = [],
+): Promise<Answer<VolumeInfo & { notes: string[] }>> {
+  const goingBack = beforeChange(request, options.volume);
   const answer = await command<null>(request, options);
-  return { ...answer, data: read(request, (state) => volumeInfo(state, options.volume)) };
+  const volume = read(request, (state) => volumeInfo(state, options.volume));
+  return { ...answer, data: { ...volume, notes: [...notes, ...goingBack()] } };
+}
+
+/** Call this before a command. The result, called after the command, says whether tasks have got an older copy. */
+function beforeChange(request: Request, name: string): () => string[] {
+  const notes = read(request, (state) => goingBackNotes(state, volumeInfo(state, name)));
+  return () => {
+    const home = read(request, (state) => homeOf(state, name));
+    return home === null ? [] : notes(home);
+  };
 }
 
 function knownVolume(request: Request): VolumeInfo {
@@ -100,23 +121,21 @@ const look = (
     there: (stream, peer) => remoteVolumes(stream, peer, names, isMeasured),
   });
 
-/** Adds the sizes of all copies if the client asks for sizes. Copies on hosts that do not answer have no size. */
-async function withSizes(request: Request, listed: VolumeInfo[]): Promise<VolumeInfo[]> {
-  if (request.query.get('sizes') !== 'true') return listed;
+/** Marks the copies that their hosts have lost, and adds sizes if the client asks for them. Copies on hosts that do not answer get neither. */
+async function asFound(request: Request, listed: VolumeInfo[]): Promise<VolumeInfo[]> {
   const hosts = new Set(listed.flatMap(({ copies }) => copies.map(({ hostId }) => hostId)));
   const names = listed.map(({ name }) => name);
-  const asked = await look(memberOf(request), [...hosts], names, true);
-  const sizes = new Map(
-    asked.flatMap((one) =>
-      'answer' in one ? one.answer.map(({ name, bytes }) => [`${one.host} ${name}`, bytes] as const) : [],
-    ),
-  );
+  const asked = await look(memberOf(request), [...hosts], names, request.query.get('sizes') === 'true');
+  const answers = new Map(asked.flatMap((one) => ('answer' in one ? [[one.host, one.answer] as const] : [])));
   return listed.map((volume) => ({
     ...volume,
-    copies: volume.copies.map((copy) => ({
-      ...copy,
-      bytes: sizes.get(`${copy.hostId} ${volume.name}`) ?? null,
-    })),
+    copies: volume.copies.map((copy) => {
+      const answer = answers.get(copy.hostId);
+      const found = answer?.find(({ name }) => name === volume.name);
+      // A file server keeps the files of a volume that an engine has forgotten.
+      const isMissing = answer !== undefined && !found && !volume.isRemote;
+      return { ...copy, bytes: found?.bytes ?? null, ...(isMissing && { isMissing }) };
+    }),
   }));
 }
 
@@ -125,33 +144,16 @@ type Copies = VolumeInfo['copies'];
 /** Returns all copies of the volume, or only the copy on the host that the request names. */
 function copiesToRemove(request: Request, { name, copies }: VolumeInfo): Copies {
   const host = request.query.get('host');
-  if (host === null) return copies;
+  if (host === null) {
+    // A host that is out of the mesh never answers again, so its copy would block the deletion even after `volume forget`.
+    const counted = read(request, (state) => holdersOf(state, name));
+    return copies.filter(
+      ({ state, hostId, isUsed }) => state !== 'left' || isUsed || counted.includes(hostId),
+    );
+  }
   const found = copies.filter((copy) => copy.host === host || copy.hostId === host);
   if (found.length === 1) return found;
   throw new ApiError('NOT_FOUND', `${name} has no copy on ${host}: run \`shoal volume inspect ${name}\``);
-}
-
-/**
- * Throws before anything is deleted if a service uses the data or a host does not answer. A volume that is missing
- * on its host may be removed even while a service names it.
- */
-async function refuseNeeded(member: Member, { name, usedBy }: VolumeInfo, copies: Copies): Promise<void> {
-  const asked = await look(
-    member,
-    copies.map(({ hostId }) => hostId),
-    [name],
-  );
-  for (const [at, { host, isUsed }] of copies.entries()) {
-    const one = asked[at]!;
-    if ('reason' in one)
-      throw new ApiError(
-        'UNREACHABLE',
-        `${host}, which has ${name}, does not answer: ${one.reason}. If it is lost, run \`shoal volume forget ${name} --host ${host}\``,
-      );
-    if (isUsed && usedBy.length > 0 && one.answer.length > 0)
-      throw new ApiError('BUSY', `${usedBy.join(', ')} uses ${name}: remove the service first`);
-  }
-  if (copies.length === 0) throw new ApiError('NOT_FOUND', `${name} has no data yet`);
 }
 
 async function removeFrom(member: Member, volume: string, host: HostId): Promise<void> {

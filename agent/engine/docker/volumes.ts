@@ -2,15 +2,17 @@
 import { existsSync } from 'node:fs';
 import { isFolder } from '../../../protocol/contract/folder.ts';
 import type { VolumePlan } from '../../../protocol/engine.ts';
+import { isVolumeName } from '../../../protocol/records/volume.ts';
 import { deviceOf } from '../../../protocol/services/options/mounts.ts';
 import { firstLineOf } from '../../error-text.ts';
 import { type StoredVolume, VolumeInUse } from '../contract.ts';
-import { ensureFolder, isMissing, listFolders } from '../folders.ts';
+import { emptiness, ensureFolder, isMissing, listFolders } from '../folders.ts';
 import { missingPath, missingVolume } from '../missing-volume.ts';
-import { HOST_LABEL, MESH_LABEL, type Owner } from '../owner.ts';
+import { HOST_LABEL, isOurs, type Labels, MESH_LABEL, type Owner } from '../owner.ts';
 import { mendFolder, useFolder } from '../replace-folder.ts';
 import type { Timing } from '../timing.ts';
 import { CallFailed, type Connection, field, isStatus } from './connection.ts';
+import { removeContainer } from './stop.ts';
 
 /**
  * Makes sure that the container's volumes exist. Docker would silently create a missing volume, and a database
@@ -92,8 +94,9 @@ export function explainMissing(err: unknown): unknown {
 }
 
 /** The fields that are read from Docker's lists of volumes. */
-interface Listed {
+interface Listed extends Inspected {
   Name: string;
+  Labels?: Labels | null;
   UsageData?: { Size: number } | null;
 }
 
@@ -103,6 +106,7 @@ export async function listVolumes(
   names: readonly string[],
   isMeasured: boolean,
   { callMs, measureMs }: Timing,
+  keys: readonly string[] = [],
 ): Promise<StoredVolume[]> {
   const folders = listFolders(names.filter(isFolder));
   if (folders.length === names.length) return folders;
@@ -111,21 +115,65 @@ export async function listVolumes(
   const listed = field(answer, 'Volumes') as Listed[] | null | undefined;
   const wanted = new Set(names);
   const volumes = (listed ?? [])
-    .filter(({ Name }) => wanted.has(Name))
-    .map(({ Name, UsageData }) => ({ name: Name, bytes: sizeIn(UsageData) }));
+    .filter(
+      ({ Name, Labels }) =>
+        wanted.has(Name) || (keys.includes(Labels?.[COMPOSE_KEY] ?? '') && isVolumeName(Name)),
+    )
+    .map((volume) => ({ name: volume.Name, bytes: sizeIn(volume.UsageData), ...contentOf(volume) }));
   return [...volumes, ...folders];
+}
+
+const COMPOSE_KEY = 'com.docker.compose.volume';
+
+/** Docker mounts a volume with a driver or options only for a container, so its folder tells nothing. */
+function contentOf({ Driver, Options, Mountpoint }: Inspected): Pick<StoredVolume, 'isEmpty' | 'device'> {
+  if (Driver === 'local' && Object.keys(Options ?? {}).length === 0) return emptiness(Mountpoint);
+  const device = Options?.['device'];
+  return device === undefined || Options?.['type'] === 'tmpfs' ? {} : { device };
 }
 
 /** Docker reports -1 for volumes that it cannot measure, such as plugin volumes. */
 const sizeIn = (usage: Listed['UsageData']): number | null => (usage && usage.Size >= 0 ? usage.Size : null);
 
 /** Removes a volume. The folder of a bind mount stays, as shoal cannot know what else it contains. */
-export async function removeVolume(connection: Connection, name: string, ms: number): Promise<void> {
+export async function removeVolume(
+  connection: Connection,
+  owner: Owner,
+  name: string,
+  ms: number,
+): Promise<void> {
   if (isFolder(name)) return;
+  await removeEnded(connection, owner, name, ms);
   try {
     await connection.call(`remove volume ${name}`, ms, { method: 'DELETE', path: `/volumes/${name}` });
   } catch (error) {
     if (isStatus(error, 409)) throw new VolumeInUse(firstLineOf(error));
     if (!isStatus(error, 404)) throw error;
   }
+}
+
+/** The fields that are read from Docker's list of containers. */
+interface User {
+  Id: string;
+  Names: string[];
+  State: string;
+  Labels: Labels | null;
+}
+
+/**
+ * Removes the ended containers that shoal keeps for their logs, since Docker deletes no volume that a container mounts. Removes none
+ * if another container keeps the volume anyway.
+ */
+async function removeEnded(connection: Connection, owner: Owner, volume: string, ms: number): Promise<void> {
+  const query = { all: '1', filters: JSON.stringify({ volume: [volume] }) };
+  const users = await connection.call<User[]>('list containers', ms, { path: '/containers/json', query });
+  const nameOf = ({ Id, Names }: User): string => Names[0]?.slice(1) ?? Id;
+  const foreign = users.find(({ Labels }) => !isOurs(owner, Labels ?? {}));
+  if (foreign)
+    throw new CallFailed(
+      `container ${nameOf(foreign)}, which shoal did not start, mounts ${volume}: remove it with \`docker rm\` first`,
+    );
+  const busy = users.find(({ State }) => State !== 'exited' && State !== 'dead');
+  if (busy) throw new VolumeInUse(`volume ${volume} is in use by ${nameOf(busy)}`);
+  for (const user of users) await removeContainer(connection, { id: user.Id, name: nameOf(user) }, ms);
 }

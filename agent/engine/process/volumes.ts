@@ -5,7 +5,7 @@ import { isFolder } from '../../../protocol/contract/folder.ts';
 import type { ContainerPlan } from '../../../protocol/engine.ts';
 import { isAnonymous, type Mount } from '../../../protocol/services/options/mounts.ts';
 import type { StoredVolume } from '../contract.ts';
-import { ensureFolder, isMissing } from '../folders.ts';
+import { emptiness, ensureFolder, isMissing } from '../folders.ts';
 import { missingPath } from '../missing-volume.ts';
 import { useFolder } from '../replace-folder.ts';
 
@@ -52,7 +52,9 @@ const variableOf = (target: string): string =>
   `MOUNT_${target.replace(/^\W+|\W+$/g, '').replace(/\W+/g, '_')}`.toUpperCase();
 
 export const listVolumes = (root: string, names: readonly string[]): StoredVolume[] =>
-  names.filter((name) => existsSync(folderOf(root, name))).map((name) => ({ name, bytes: null }));
+  names
+    .filter((name) => existsSync(folderOf(root, name)))
+    .map((name) => ({ name, bytes: null, ...emptiness(folderOf(root, name)) }));
 
 /** Removes a volume. The folder of a bind mount stays, as shoal cannot know what else it contains. */
 export function removeVolume(root: string, name: string): void {

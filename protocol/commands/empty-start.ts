@@ -1,0 +1,164 @@
+/** Keeps a deploy from starting a task on an empty volume unnoticed, while its data may exist under another name or on another host (rule D20). */
+import { type Failure, failure } from '../contract/errors.ts';
+import { isFolder } from '../contract/folder.ts';
+import { familiarImage } from '../contract/image-name.ts';
+import type { DeployResult } from '../contract/results.ts';
+import { type ServiceSpec, STACK_LABEL } from '../contract/spec.ts';
+import type { Command } from '../input.ts';
+import { hostName } from '../membership/view.ts';
+import { isOneOff } from '../placement/one-off.ts';
+import { listVolumes } from '../queries/volumes.ts';
+import { isGlobal, type Service, shortName } from '../services/read.ts';
+import type { State } from '../state.ts';
+import { homeOf, isCreated } from '../volumes/home.ts';
+import { sourcesByTarget, sourcesOf } from '../volumes/of-slot.ts';
+import { filledHosts, specsAfter, type VolumeFindings } from '../volumes/search.ts';
+import { serviceNamed } from './pin.ts';
+
+/** Refuses a deploy with an `external` volume that no host has, as Compose does. A misspelt name would start a database empty. */
+export function refuseAbsent(state: State, { absent = [], silent }: VolumeFindings): Failure | null {
+  const [name] = absent;
+  if (name === undefined) return null;
+  const hosts = silent.map((host) => hostName(state, host)).sort();
+  const unsure = hosts.length > 0 ? ` that answered (${hosts.join(', ')} did not)` : '';
+  return failure(
+    'BAD_SPEC',
+    `external volume ${name} exists on no host${unsure}: correct its name, or run \`docker volume create ${name}\` on a host to begin empty`,
+  );
+}
+
+/**
+ * Returns the notes on data that the deployed services leave aside, by service name. Call this before the command writes its rows.
+ */
+export function formerNameNotes(state: State, command: Command): Map<string, string[]> {
+  const notes = new Map<string, string[]>();
+  if (command.command !== 'deploy' || command.exact) return notes;
+  const specs = specsAfter(state, command);
+  for (const spec of specs) {
+    const held = serviceNamed(state, spec.Name);
+    const stack = command.stack ?? spec.Labels?.[STACK_LABEL] ?? null;
+    const { volumes } = command;
+    const fresh = [...sourcesByTarget(spec)].filter(([, source]) => isFresh(source, volumes));
+    const lines = fresh.flatMap(([target, source]) => {
+      const former = formerNames(state, { spec, stack, target, source }, specs, volumes);
+      if (former.length === 0) return [];
+      return `${spec.Name}: ${source} is new and starts empty, while there is data in ${listed(former)}. After a rename, ${howToKeep(former[0]!.name)}`;
+    });
+    const swaps = held ? swapNotes(state, held.spec, spec, new Set(fresh.map(([target]) => target))) : [];
+    notes.set(spec.Name, [...lines, ...swaps]);
+  }
+  return notes;
+}
+
+/** Tells how a compose file mounts existing data. */
+export const howToKeep = (volume: string): string =>
+  isFolder(volume)
+    ? `mount ${volume} to keep the data`
+    : `write \`name: ${volume}\` at the volume to keep the data`;
+
+/** Tells of each path at which a service gets another volume in place of one with data. `told`: paths that have a note already. */
+export function swapNotes(
+  state: State,
+  held: ServiceSpec,
+  spec: ServiceSpec,
+  told: ReadonlySet<string> = new Set(),
+): string[] {
+  const before = sourcesByTarget(held);
+  return [...sourcesByTarget(spec)].flatMap(([target, source]) => {
+    const old = before.get(target);
+    if (old === undefined || old === source || told.has(target) || !isCreated(state, old)) return [];
+    return `${spec.Name}: ${target} now shows ${source}. The data that it showed so far stays in ${old}`;
+  });
+}
+
+/** True if the search has found no files for a volume that has no home yet. */
+const isFresh = (source: string, findings: VolumeFindings | undefined): boolean =>
+  findings?.found[source] !== undefined && filledHosts(findings, source).length === 0;
+
+interface NewMount {
+  spec: ServiceSpec;
+  stack: string | null;
+  target: string;
+  source: string;
+}
+
+interface Former {
+  name: string;
+  host: string;
+}
+
+/** Finds volumes with data that a new one may have been renamed from, the likeliest first. `specs`: all services of the deploy. */
+function formerNames(
+  state: State,
+  mount: NewMount,
+  specs: readonly ServiceSpec[],
+  findings: VolumeFindings | undefined,
+): Former[] {
+  const { stack, source, target } = mount;
+  const ofServices = [...state.services.values()]
+    .filter((service) => mayBeFormerSelf(service, mount, specs))
+    .flatMap(({ spec }) => sourcesByTarget(spec).get(target) ?? []);
+  const key = stack !== null && source.startsWith(`${stack}_`) ? source.slice(stack.length) : null;
+  const isAlike = (name: string): boolean =>
+    key !== null && !isFolder(name) && (name.endsWith(key) || name.startsWith(`${stack}_`));
+  const unused = listVolumes(state).filter(({ name, services }) => services.length === 0 && isAlike(name));
+  const kept = specs.flatMap(sourcesOf);
+  const known = [...new Set([...ofServices, ...unused.map(({ name }) => name)])].flatMap((name) => {
+    const home = isCreated(state, name) ? homeOf(state, name) : null;
+    return home === null ? [] : { name, host: home };
+  });
+  const ofCompose = (findings?.ofCompose ?? []).filter(
+    ({ name }) => key !== null && name.endsWith(key) && !isCreated(state, name),
+  );
+  return [...known, ...ofCompose]
+    .filter(({ name }) => !kept.includes(name))
+    .map(({ name, host }) => ({ name, host: hostName(state, host) }));
+}
+
+/** True for the service itself, and for one of the same image that has left the file or has the same name in another stack. */
+function mayBeFormerSelf(other: Service, { spec, stack }: NewMount, specs: readonly ServiceSpec[]): boolean {
+  if (other.ownName === spec.Name) return true;
+  if (stack === null || isOneOff(other) || isGlobal(other.spec)) return false;
+  if (repositoryOf(other.spec) !== repositoryOf(spec)) return false;
+  return other.stack === stack
+    ? specs.every(({ Name }) => Name !== other.ownName)
+    : shortName(other) === shortName({ name: spec.Name, stack });
+}
+
+const repositoryOf = ({ TaskTemplate }: ServiceSpec): string =>
+  familiarImage(TaskTemplate.ContainerSpec.Image.replace(/@.*/, '')).replace(/:[^:/]*$/, '');
+
+const MOST_NAMED = 3;
+
+function listed(former: readonly Former[]): string {
+  const named = former.slice(0, MOST_NAMED).map(({ name, host }) => `${name} on ${host}`);
+  const rest = former.length - named.length;
+  return `${named.join(', ')}${rest > 0 ? ` and ${rest} more` : ''}`;
+}
+
+/** Names the hosts that have files in a folder for which the command has chosen another host. */
+function passedOverNotes(state: State, spec: ServiceSpec, findings: VolumeFindings): string[] {
+  return [...new Set(sourcesOf(spec))].filter(isFolder).flatMap((folder) => {
+    const home = homeOf(state, folder);
+    const others = filledHosts(findings, folder).filter((host) => host !== home);
+    if (home === null || others.length === 0) return [];
+    const names = others.map((host) => hostName(state, host)).sort();
+    const own = filledHosts(findings, folder).includes(home) ? 'uses' : 'starts empty in';
+    return `${spec.Name} ${own} ${folder} on ${hostName(state, home)}, not with the files of that folder on ${names.join(' and ')}: \`shoal volume use ${folder} ${names.length > 1 ? 'HOST' : names[0]}\` chooses those`;
+  });
+}
+
+/** Adds the notes of this file to the results of a deploy, once its homes are chosen. `former`: see `formerNameNotes`. */
+export function addDataNotes(
+  state: State,
+  command: Command,
+  results: unknown,
+  former: ReadonlyMap<string, string[]>,
+): void {
+  if (command.command !== 'deploy') return;
+  for (const spec of specsAfter(state, command)) {
+    const result = (results as DeployResult[]).find(({ service }) => service === spec.Name);
+    const passedOver = command.volumes ? passedOverNotes(state, spec, command.volumes) : [];
+    if (result) result.notes = [...(result.notes ?? []), ...(former.get(spec.Name) ?? []), ...passedOver];
+  }
+}
