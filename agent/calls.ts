@@ -30,11 +30,12 @@ import type { CallStream } from './mesh/mesh.ts';
 import type { Target } from './network/checkup.ts';
 import type { FirewallCheck } from './network/firewall-check.ts';
 import type { Network } from './network/network.ts';
+import type { Arrivals } from './volume-data/arrivals.ts';
 import type { MoveRequest } from './volume-data/move.ts';
 
 /** The context that call handlers work with. */
 export interface CallContext {
-  engine: Engine;
+  engine: Engine & Arrivals;
   images: Pick<Images, 'list' | 'prune'>;
   events: EventRing;
   network: Network | null;

@@ -51,7 +51,8 @@ import { traced } from './trace.ts';
 import type { Identity } from './trust/keys.ts';
 import { createNodeCrypto } from './trust/node-crypto.ts';
 import { createSealing } from './trust/sealing.ts';
-import { moveVolume } from './volume-data/move.ts';
+import { type Arrivals, withArrivals } from './volume-data/arrivals.ts';
+import { moveVolume, noteArrival } from './volume-data/move.ts';
 
 const SUBNETS_EVERY_S = 10;
 const SEED_RETRY_MS = 1_000;
@@ -65,7 +66,7 @@ const HEARTBEAT_EPOCH = 0;
 export interface Member {
   loop: Loop;
   mesh: Mesh;
-  engine: RetirableEngine;
+  engine: RetirableEngine & Arrivals;
   dns: Dns;
   events: EventRing;
   /** null: other hosts reach containers by published ports only */
@@ -268,7 +269,10 @@ function openEngineAndImages(parts: Parts, docker: Connection | null): Pick<Memb
       await inbox.fetchImage(image);
     },
   );
-  const engine = retirable(withFiles(withImages, placesOf(settings, identity.host, inbox)));
+  const inner = retirable(withFiles(withImages, placesOf(settings, identity.host, inbox)));
+  const engine = withArrivals(inner, `${settings.dataDir}/arrivals.json`, (volume) =>
+    noteArrival(inbox, volume),
+  );
   closers.push(() => engine.close());
   return { engine, images };
 }

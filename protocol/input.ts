@@ -92,6 +92,8 @@ export type Command =
   | { command: 'endVolume'; volume: string; host: HostId }
   /** this host has deleted its copy of a volume */
   | { command: 'volumeGone'; volume: string }
+  /** a move or a restore has written a whole copy of a volume on this host */
+  | { command: 'volumeArrived'; volume: string }
   /**
    * this agent is about to end, and its containers run on: other hosts keep them in DNS without a probe (rule
    * V18)

@@ -2,6 +2,7 @@
 import { flag, object, oneOf, optional, text } from '../../protocol/wire/shape.ts';
 import type { Engine, ExecSession } from '../engine/engine.ts';
 import type { CallStream } from '../mesh/mesh.ts';
+import type { Arrivals } from '../volume-data/arrivals.ts';
 import { readVolume } from '../volume-data/read.ts';
 import { writeVolume } from '../volume-data/write.ts';
 import { remoteSession, serveSession } from './exec.ts';
@@ -18,13 +19,13 @@ const wanted = object({
 export type VolumeRequest = ReturnType<typeof wanted>;
 
 export const volumeSession = (
-  engine: Engine,
+  engine: Engine & Arrivals,
   { volume, action, mayReplace, commands }: VolumeRequest,
 ): Promise<ExecSession> =>
   action === 'read' ? readVolume(engine, volume, { commands }) : writeVolume(engine, volume, mayReplace);
 
 export function serveVolumeData(
-  engine: Engine,
+  engine: Engine & Arrivals,
   isOperator: boolean,
   request: unknown,
   stream: CallStream,

@@ -17,7 +17,7 @@ export interface Commands {
 
 /**
  * Runs its argument after a line of input, or without output when the input ends. So the last command runs also if
- * the agent dies (rule D14).
+ * the agent dies (rule D21).
  */
 const AT_THE_END = 'read -r line || exec >/dev/null 2>&1; exec sh -c "$1"';
 

@@ -1,8 +1,12 @@
 /** Moves volumes from this host to another host, with the tasks that need them. */
-import { bestHostFor, planMove } from '../../protocol/commands/move.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { bestHostFor, type Move, planMove } from '../../protocol/commands/move.ts';
+import type { HostId } from '../../protocol/identity.ts';
 import type { Command } from '../../protocol/input.ts';
 import { hostName } from '../../protocol/membership/view.ts';
+import { dataElsewhere } from '../../protocol/placement/candidates.ts';
 import { findHost, isFailure } from '../../protocol/services/find.ts';
+import type { State } from '../../protocol/state.ts';
 import { type Caller, peerOf, reach } from '../api/reach.ts';
 import { CallRefused } from '../calls/opening.ts';
 import { remoteVolumeData } from '../calls/volume-data.ts';
@@ -25,10 +29,12 @@ export interface MoveRequest {
 }
 
 const PROGRESS_MS = 500;
+const LOOK_MS = 50;
+const MOST_LOOKS = 1_200;
 
 /**
- * Moves a volume. The output reports the bytes copied so far, one number a line. The tasks are paused until the
- * other host has all files on its disk. If the move fails before that, the tasks resume on this host.
+ * Moves a volume. The output reports the bytes copied so far, one number a line. The tasks stop first, so the copy has
+ * what they write while they stop. If the move fails, the tasks start again on this host.
  */
 export async function moveVolume(mover: Mover, { volume, to }: MoveRequest): Promise<ExecSession> {
   const { engine, loop } = mover;
@@ -38,8 +44,7 @@ export async function moveVolume(mover: Mover, { volume, to }: MoveRequest): Pro
     return { host: found, name: hostName(state, found), plan: planMove(state, volume, found) };
   });
   if (isFailure(plan)) throw new CallRefused(plan.code, plan.message);
-  const { volumes, filled } = plan;
-  for (const each of filled) {
+  for (const each of plan.filled) {
     await expectVolume(engine, each);
     await engine.volumeFolder(each);
   }
@@ -52,43 +57,89 @@ export async function moveVolume(mover: Mover, { volume, to }: MoveRequest): Pro
       throw new Error(`${name}: ${firstLineOf(error)}`);
     });
     over.signal.addEventListener('abort', () => session.close(), { once: true });
+    if (over.signal.aborted) session.close();
     return session;
   }
 
+  const move = { host, name, ...plan };
   async function* output(): AsyncIterable<ExecOutput> {
-    const freezes: VolumeFreeze[] = [];
-    let copied = 0;
-    let toldAt = Date.now();
-    try {
-      for (const each of filled) freezes.push(await engine.freezeVolume(each, 'stop'));
-      for (const [at, each] of filled.entries()) {
-        const target = await open(each);
-        for await (const bytes of packVolume(engine, each, freezes[at]!, over.signal)) {
-          await target.write(bytes);
-          copied += bytes.length;
-          if (Date.now() - toldAt < PROGRESS_MS) continue;
-          toldAt = Date.now();
-          yield { stream: 'stdout', bytes: Buffer.from(`${copied}\n`) };
-        }
-        target.endInput();
-        await expectDone(target, name);
-      }
-      if (over.signal.aborted) throw new Error('the caller is gone');
-      for (const freeze of freezes) await freeze.commit();
-      await decide(loop, { command: 'moveVolumes', moved: volumes, host });
-      // Mark the old copy as spare. Errors are ignored: without the mark, only a move back to this host would be
-      // refused.
-      for (const each of filled) await engine.volumeFolder(each).then(markSpare, () => undefined);
-    } finally {
-      over.abort();
-      await Promise.all(freezes.map((freeze) => freeze.release()));
-    }
-    yield { stream: 'stdout', bytes: Buffer.from(`${copied}\n`) };
+    for await (const copied of carryAll(mover, move, open, over))
+      yield { stream: 'stdout', bytes: Buffer.from(`${copied}\n`) };
   }
-  return { ...OUTPUT_ALONE, output: output(), close: () => over.abort() };
+  return { ...OUTPUT_ALONE, output: output(), close: () => over.abort(new Error('the caller is gone')) };
 }
+
+/**
+ * Yields the number of bytes copied so far. The target agrees to all volumes before a task stops, and installs none
+ * before all have arrived.
+ */
+async function* carryAll(
+  { engine, loop }: Mover,
+  { host, name, volumes, filled }: Move & { host: HostId; name: string },
+  open: (volume: string) => Promise<ExecSession>,
+  over: AbortController,
+): AsyncIterable<number> {
+  const freezes: VolumeFreeze[] = [];
+  const release = async (): Promise<void> => void (await Promise.all(freezes.map((one) => one.release())));
+  const targets: ExecSession[] = [];
+  let copied = 0;
+  let toldAt = Date.now();
+  try {
+    for (const each of filled) targets.push(await open(each));
+    const installed = Promise.all(targets.map((target) => expectDone(target, name)));
+    installed.catch((error) => over.abort(error));
+    for (const each of filled) freezes.push(await engine.freezeVolume(each, 'stop'));
+    for (const [at, each] of filled.entries()) {
+      for await (const bytes of packVolume(
+        engine,
+        each,
+        { check: freezes[at]!.check, release },
+        over.signal,
+      )) {
+        await targets[at]!.write(bytes);
+        copied += bytes.length;
+        if (Date.now() - toldAt < PROGRESS_MS) continue;
+        toldAt = Date.now();
+        yield copied;
+      }
+    }
+    over.signal.throwIfAborted();
+    for (const target of targets) target.endInput();
+    await installed;
+    for (const freeze of freezes) await freeze.commit();
+    await decide(loop, { command: 'moveVolumes', moved: volumes, host });
+    // Errors are ignored: without the spare mark, only a move back to this host would be refused.
+    for (const each of filled)
+      await engine
+        .volumeFolder(each)
+        .then(markSpare)
+        .catch(() => undefined);
+    // A start that was asked for before the decision must still meet the freeze, or it would run on the former copy.
+    for (let looks = 0; looks < MOST_LOOKS && loop.read(isStartingInVain); looks += 1) await sleep(LOOK_MS);
+  } catch (error) {
+    throw over.signal.reason ?? error;
+  } finally {
+    over.abort();
+    await release();
+  }
+  yield copied;
+}
+
+const isStartingInVain = (state: State): boolean =>
+  [...state.local.work.values()].some(
+    ({ phase, slot }) => phase === 'starting' && dataElsewhere(state, state.self, slot) !== null,
+  );
 
 const decide = (loop: Pick<Loop, 'command'>, command: Command): Promise<void> =>
   new Promise((resolve, reject) => {
     loop.command(command, (result) => (result.ok ? resolve() : reject(new Error(result.failure.message))));
   });
+
+/** Records in the mesh that this host has a whole copy. Rejects while the agent is still starting. */
+export async function noteArrival(
+  { command }: { command: Loop['command'] | null },
+  volume: string,
+): Promise<void> {
+  if (!command) throw new Error('the agent is still starting');
+  await decide({ command }, { command: 'volumeArrived', volume });
+}

@@ -1,6 +1,6 @@
 import type { Engine, VolumeFreeze } from '../engine/engine.ts';
 import { packFolder } from './tar.ts';
-import { startSum } from './trailer.ts';
+import { FAILED_TRAILER, startSum } from './trailer.ts';
 
 /** Timeout for a reader that takes no data, such as a suspended program. After that the paused tasks resume. */
 const TIMEOUT_MS = 60_000;
@@ -17,7 +17,7 @@ export async function expectVolume(engine: Engine, volume: string): Promise<void
 export async function* packVolume(
   engine: Engine,
   volume: string,
-  freeze: VolumeFreeze,
+  freeze: Omit<VolumeFreeze, 'commit'>,
   over: AbortSignal,
   timeoutMs = TIMEOUT_MS,
 ): AsyncGenerator<Buffer> {
@@ -44,6 +44,7 @@ export async function* packVolume(
     await done;
     await freeze.check();
   } catch (error) {
+    if (!over.aborted) yield FAILED_TRAILER;
     throw isLate ? new Error('nobody took the data for a minute, so the tasks went on') : error;
   } finally {
     over.removeEventListener('abort', kill);

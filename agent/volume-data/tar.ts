@@ -14,7 +14,12 @@ export interface Running {
 export const packFolder = (folder: string, mayChange = false): Running =>
   run('tar', ['-C', folder, ...KEPT, '--sparse', '-cf', '-', '.'], mayChange ? 1 : 0);
 
-export const unpackInto = (folder: string): Running => run('tar', ['-C', folder, ...KEPT, '-xpf', '-']);
+/**
+ * Lists each entry with its block number on standard output. GNU tar keeps all files inside an empty folder: it drops a
+ * leading slash, refuses `..`, and makes the links that lead out only at the end.
+ */
+export const unpackInto = (folder: string): Running =>
+  run('tar', ['-C', folder, ...KEPT, '--block-number', '-xvpf', '-']);
 
 /** Syncs the folder's file system. Otherwise a power cut could lose files that were reported as saved. */
 export const syncDisk = (folder: string): Promise<void> => run('sync', ['-f', folder]).done;

@@ -4,7 +4,8 @@
  */
 import { createHash } from 'node:crypto';
 
-const TRAILER_BYTES = 512;
+const BLOCK_BYTES = 512;
+const TRAILER_BYTES = BLOCK_BYTES;
 
 export interface Sum {
   add(bytes: Uint8Array): void;
@@ -28,26 +29,37 @@ export function startSum(): Sum {
   };
 }
 
-/** Separates streamed data from its trailer, and verifies the checksum. */
+/** Ends the output of a backup that has failed. Otherwise a restore could take that output for a plain tar. */
+export const FAILED_TRAILER = Buffer.from('shoal volume: this backup has failed\n');
+
+/** Tells how streamed data ends. */
 export interface Tail {
-  /** returns the bytes that are certainly not part of the trailer */
-  add(bytes: Uint8Array): Uint8Array;
-  /** true if the length and checksum match the trailer */
+  add(bytes: Uint8Array): void;
+  length(): number;
+  /** true if the data ends with a trailer that matches its length and checksum */
   isWhole(): boolean;
+  /** true if two or more whole blocks of zeros, and nothing else, follow from this block on, as at the end of a plain tar */
+  isZeroFrom(block: number): boolean;
 }
 
 export function startTail(): Tail {
   const sum = startSum();
   let end: Buffer = Buffer.alloc(0);
+  let length = 0;
+  let zerosFrom = 0;
   return {
     add(bytes) {
+      const last = bytes.findLastIndex((byte) => byte !== 0);
+      if (last >= 0) zerosFrom = length + last + 1;
+      length += bytes.length;
       const all = Buffer.concat([end, bytes]);
       const cut = Math.max(0, all.length - TRAILER_BYTES);
       end = Buffer.from(all.subarray(cut));
-      const data = all.subarray(0, cut);
-      sum.add(data);
-      return data;
+      sum.add(all.subarray(0, cut));
     },
+    length: () => length,
     isWhole: () => sum.trailer().equals(end),
+    isZeroFrom: (block) =>
+      zerosFrom <= block * BLOCK_BYTES && length % BLOCK_BYTES === 0 && length >= (block + 2) * BLOCK_BYTES,
   };
 }

@@ -1,75 +1,117 @@
-import { mkdirSync, readdirSync, rmdirSync } from 'node:fs';
+import { chmodSync, chownSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { isFolder } from '../../protocol/contract/folder.ts';
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
 import { OUTPUT_ALONE, resultOf } from '../engine/copy.ts';
 import type { Engine, ExecSession } from '../engine/engine.ts';
-import { freshFolder, isSpare, markSpare, removeFormer, replaceFolder } from '../engine/replace-folder.ts';
+import { freshFolder, isSpare, markSpare, replaceFolder } from '../engine/replace-folder.ts';
 import { roomIn } from '../engine/writing.ts';
 import { firstLineOf } from '../error-text.ts';
-import { syncDisk, unpackInto } from './tar.ts';
-import { startTail } from './trailer.ts';
-
-const DAMAGED = 'the data is cut or damaged, or `shoal volume backup` did not make it: nothing was replaced';
+import type { Arrival, Arrivals } from './arrivals.ts';
+import { syncDisk } from './tar.ts';
+import { unpack } from './unpack.ts';
 
 /**
- * Writes a volume from the output of `readVolume`. The files are unpacked beside the volume, and replace it only
- * when all have arrived. `mayReplace`: existing files of the volume may be replaced; its tasks then restart.
+ * Writes a volume from an archive. The files are unpacked beside the volume, and replace it only when all have
+ * arrived. `mayReplace`: this is a restore, which replaces existing files and restarts their tasks.
  */
-export async function writeVolume(engine: Engine, volume: string, mayReplace: boolean): Promise<ExecSession> {
-  const isNew = (await engine.volumes([volume], false)).length === 0;
-  const folder = await engine.volumeFolder(volume);
-  if (!mayReplace && readdirSync(folder).length > 0 && !isSpare(folder))
-    throw new Error(`this host has another volume ${volume} with files: delete it first`);
-  const fresh = freshFolder(folder);
-  await rm(fresh, { recursive: true, force: true });
-  mkdirSync(fresh);
-  const { child, done } = unpackInto(fresh);
-  const input = Promise.withResolvers<boolean>();
-  const tail = startTail();
-
-  async function write(bytes: Uint8Array): Promise<void> {
-    const files = tail.add(bytes);
-    if (child.stdin.writable && !child.stdin.write(files)) await roomIn(child.stdin);
+export async function writeVolume(
+  engine: Engine & Arrivals,
+  volume: string,
+  mayReplace: boolean,
+): Promise<ExecSession> {
+  const arrival = await engine.arrive(volume);
+  const { folder, real } = arrival;
+  try {
+    refuseMounts(real);
+    if (!mayReplace && readdirSync(folder).length > 0 && !isSpare(folder))
+      throw new Error(`this host has another volume ${volume} with files: delete it first`);
+    await makeFresh(real);
+  } catch (error) {
+    await arrival.end(false);
+    throw error;
   }
+  // `unpack` reports an input that broke off.
+  const input = new PassThrough().on('error', () => undefined);
 
   async function install(): Promise<void> {
-    const isWhole = (await input.promise) && tail.isWhole();
-    if (!isWhole) throw new Error(DAMAGED);
-    child.stdin.end();
-    await done;
-    await syncDisk(fresh);
-    const freeze = await engine.freezeVolume(volume, 'stop');
-    try {
-      await freeze.commit();
-      if (!mayReplace) markSpare(folder);
-      await replaceFolder(folder);
-    } finally {
-      await freeze.release();
-    }
-    await removeFormer(folder);
+    const { hasRoot } = await unpack(input, freshFolder(real), mayReplace);
+    if (!hasRoot) refuseNested(real);
+    await syncDisk(freshFolder(real));
+    await swap(engine, volume, arrival, mayReplace);
   }
 
-  /** Cleans up after a failure. A new volume is removed again, since an empty volume would be mistaken for data. */
-  async function undo(): Promise<void> {
-    child.kill('SIGKILL');
-    await rm(fresh, { recursive: true, force: true });
-    if (!isNew) return;
-    if (isFolder(volume)) rmdirSync(folder);
-    else await engine.removeVolume(volume);
-  }
-
-  const failure = install().then(
-    () => null,
-    async (error) => {
-      await undo().catch(() => undefined);
-      return firstLineOf(error);
-    },
-  );
+  const failure = install()
+    .then(
+      () => null,
+      (error) => `${firstLineOf(error)}: nothing was replaced`,
+    )
+    .then(async (why) => {
+      input.destroy();
+      // The source of a move gives its copy up after this answer, so the rename must outlast a loss of power.
+      const unsaved = why ?? (await syncDisk(real).then(() => null, firstLineOf));
+      await arrival.end(why === null);
+      return unsaved;
+    });
   return {
     ...OUTPUT_ALONE,
     ...resultOf(failure),
-    write,
-    endInput: () => input.resolve(true),
-    close: () => input.resolve(false),
+    async write(bytes) {
+      if (input.writable && !input.write(bytes)) await roomIn(input);
+    },
+    endInput: () => void input.end(),
+    close() {
+      if (!input.writableEnded) input.destroy(new Error('the caller is gone'));
+    },
   };
+}
+
+async function swap(engine: Engine, volume: string, { folder, real }: Arrival, isRestore: boolean) {
+  const freeze = await engine.freezeVolume(volume, 'stop');
+  try {
+    await freeze.commit();
+    if (!isRestore) markSpare(folder);
+    await replaceFolder(real);
+  } finally {
+    await freeze.release();
+  }
+}
+
+/** Makes the staging folder. An archive without an entry for its top folder leaves the volume's owner and mode. */
+async function makeFresh(folder: string): Promise<void> {
+  const found = statSync(folder);
+  if (!found.isDirectory()) throw new Error(`${folder} is no folder: copy the file to its host yourself`);
+  const fresh = freshFolder(folder);
+  await rm(fresh, { recursive: true, force: true });
+  mkdirSync(fresh);
+  if (process.getuid?.() === 0) chownSync(fresh, found.uid, found.gid);
+  chmodSync(fresh, found.mode);
+}
+
+/**
+ * A mount point cannot be renamed. A file system that is mounted below the folder would be emptied together with
+ * the former files.
+ */
+function refuseMounts(folder: string): void {
+  const table = '/proc/self/mountinfo';
+  const points = (existsSync(table) ? readFileSync(table, 'utf8').split('\n') : []).map((line) =>
+    (line.split(' ')[4] ?? '').replace(/\\(\d{3})/g, (_, code) =>
+      String.fromCharCode(Number.parseInt(code, 8)),
+    ),
+  );
+  const point = points.find((one) => `${one}/`.startsWith(`${folder}/`));
+  if (point !== undefined)
+    throw new Error(
+      `${point} is a mount point, so its files cannot be replaced in one step: stop the service and unpack the archive there with tar, or keep the data in a folder below a mount point`,
+    );
+}
+
+/** Refuses the result of `tar -cf - data`, which would put the files one folder too deep. A database would start empty. */
+function refuseNested(folder: string): void {
+  const [only, ...others] = readdirSync(freshFolder(folder), { withFileTypes: true });
+  if (!only?.isDirectory() || others.length > 0) return;
+  if (readdirSync(folder).length === 0 || existsSync(join(folder, only.name))) return;
+  throw new Error(
+    `all files of the archive are in ${only.name}/, which the volume does not have: pack them with \`tar -C FOLDER -cf - .\``,
+  );
 }

@@ -7,6 +7,7 @@ import { type Context, sayJson, show } from '../context.ts';
 import { backupVolume, moveVolume, restoreVolume } from '../copy/volume.ts';
 import { CommandError, EXIT } from '../failure.ts';
 import { bytes, since, tree } from '../output.ts';
+import { type WaitOptions, withWaitOptions } from '../settle.ts';
 import { type Cell, table } from '../table.ts';
 import type { Act, CommandModule } from './command.ts';
 import { tellResults } from './deploy.ts';
@@ -155,7 +156,7 @@ export const examples: CommandModule['examples'] = [
   ['shoal volume use shop_data h2', 'choose the copy on h2, if several hosts have one'],
   ['shoal volume backup shop_data | gzip > data.tgz', 'save the files of a volume, while its tasks pause'],
   ['shoal volume move shop_data --to h3', 'move a volume, and the tasks that need it, to another host'],
-  ['shoal volume restore shop_data < data.tar', 'replace the files of a volume by saved ones'],
+  ['shoal volume restore shop_data < data.tgz', 'replace the files of a volume by saved ones'],
   ['shoal volume forget shop_data --host h4', 'begin anew, since h4 is lost for good'],
 ];
 
@@ -186,10 +187,10 @@ const defineSaving = (command: Command, act: Act): void => {
     .action((volume: string, options: { host?: string; before?: string; after?: string }) =>
       act((context) => backupVolume(context, volume, options)),
     );
-  onVolume(command, 'restore', 'replace the files of a volume by those that `backup` saved')
+  withWaitOptions(onVolume(command, 'restore', 'replace the files of a volume by a tar: plain, gzip or zstd'))
     .option('--host <host>', 'write them on this host, where its tasks then run')
-    .action((volume: string, { host }: { host?: string }) =>
-      act((context) => restoreVolume(context, volume, host)),
+    .action((volume: string, options: WaitOptions & { host?: string }) =>
+      act((context) => restoreVolume(context, volume, options)),
     );
   onVolume(command, 'move', 'move a volume to another host, with the tasks that need it')
     .requiredOption('--to <host>', 'the new host')

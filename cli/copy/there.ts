@@ -13,7 +13,7 @@ const MOST_LINKS = 40;
 /** Absolute path in a container. Relative paths begin at its root. */
 export const pathThere = (text: string): string => posix.resolve('/', text);
 
-const collect = (): Sink & { text(): string } => {
+export const collect = (): Sink & { text(): string } => {
   const pieces: Uint8Array[] = [];
   return {
     write: (data) => pieces.push(Buffer.from(data)) > 0,

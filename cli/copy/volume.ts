@@ -1,10 +1,13 @@
 /** Saves the files of a volume to standard output, reads them from standard input, and moves them between hosts. */
-import type { VolumeDataRequest } from '../../protocol/contract/sessions.ts';
-import { type Context, type Sink, show } from '../context.ts';
-import { UsageError } from '../failure.ts';
-import { bytes } from '../output.ts';
+import type { RestoredTask, VolumeDataRequest } from '../../protocol/contract/sessions.ts';
+import { taskTable } from '../commands/ps.ts';
+import { type Context, type Sink, sayJson, show } from '../context.ts';
+import { EXIT, UsageError } from '../failure.ts';
+import { bytes, span } from '../output.ts';
 import { createProgress } from '../progress.ts';
-import { joinCopy } from './there.ts';
+import type { WaitOptions } from '../settle.ts';
+import { untilRestarted } from './restored.ts';
+import { collect, joinCopy } from './there.ts';
 
 const at = (host: string | undefined): { host?: string } => (host === undefined ? {} : { host });
 
@@ -25,17 +28,33 @@ export const backupVolume = async (
 export const restoreVolume = async (
   context: Context,
   volume: string,
-  host: string | undefined,
-): Promise<void> => {
+  { host, timeout, detach }: WaitOptions & { host?: string },
+): Promise<number> => {
   const { stdin } = context.io;
   if (!stdin || stdin.isTTY)
     throw new UsageError(
       `there is no file to read: write \`shoal volume restore ${volume} < ${volume}.tar\``,
     );
   const connection = await context.volumeData({ volume, action: 'write', ...at(host) });
-  await joinCopy(context, connection, volume, { stdin });
+  const stdout = collect();
+  await joinCopy(context, connection, volume, { stdin, stdout });
   const answer = await context.call('GET /volumes/:volume', { params: { volume } });
-  show(context, answer, ({ host: home }) => `restored ${volume} on ${host ?? home ?? 'this host'}`);
+  if (!context.json || detach)
+    show(context, answer, ({ host: home }) => `restored ${volume} on ${host ?? home ?? 'this host'}`);
+  if (detach) return EXIT.done;
+  // Agents of version 0.2 name no tasks.
+  const tasks: RestoredTask[] = JSON.parse(stdout.text() || '[]');
+  const { isDone, late } = await untilRestarted(context, tasks, timeout);
+  if (context.json) sayJson(context, { ...answer, converged: isDone, tasks: late });
+  else if (!isDone) {
+    if (late.length > 0) context.say(taskTable(late, context));
+    const advice = late[0] ? `\`shoal why ${late[0].name}\`` : '`shoal ps`';
+    context.tell(
+      `shoal: ${volume} is restored, but not all its tasks run after ${span(timeout)}: ${advice} shows the reason; shoal keeps trying`,
+    );
+  } else if (tasks.length > 0)
+    context.say(tasks.length === 1 ? '1 task runs' : `all ${tasks.length} tasks run`);
+  return isDone ? EXIT.done : EXIT.failed;
 };
 
 /**

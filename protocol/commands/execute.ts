@@ -20,6 +20,7 @@ import { beginCommand, removeService, writeMode } from '../services/write.ts';
 import { emit, type State } from '../state.ts';
 import { hlcTick, hlcWall } from '../time.ts';
 import { lostHomeNotes } from '../volumes/advice.ts';
+import { noteArrived } from '../volumes/arrived.ts';
 import { giveUpCopy, noteGone } from '../volumes/home.ts';
 import { replicaNotes } from '../volumes/replicas.ts';
 import { refuseSeveral, silenceNotes } from '../volumes/search.ts';
@@ -86,7 +87,7 @@ function refuseNow(state: State, { command }: Command): Failure | null {
 
 /** True for commands that only change the host's own rows. They need neither an operator nor a correct clock. */
 const changesOwnRowsOnly = (command: Command['command']): boolean =>
-  ['leave', 'goodbye', 'restartTask', 'volumeGone'].includes(command);
+  ['leave', 'goodbye', 'restartTask', 'volumeGone', 'volumeArrived'].includes(command);
 
 /** Refuses a command if neighbours would refuse its stamp, because the clock is off or was ahead lately (rule R13). */
 function clockRefusal(state: State): Failure | null {
@@ -165,6 +166,8 @@ function execute(state: State, command: Command): unknown | Failure {
       return forgetVolume(state, command);
     case 'endVolume':
       return giveUpCopy(state, command.volume, command.host);
+    case 'volumeArrived':
+      return noteArrived(state, command.volume);
     case 'volumeGone':
       return noteGone(state, command.volume);
     case 'goodbye':

@@ -3,24 +3,28 @@ import { type Failure, failure } from '../contract/errors.ts';
 import { isFolder } from '../contract/folder.ts';
 import type { HostId } from '../identity.ts';
 import { hostName, hostState, liveHosts } from '../membership/view.ts';
-import { bareCandidate, candidatesOf, itemOf } from '../placement/candidates.ts';
-import { expression } from '../placement/constraints/expression.ts';
+import { bareCandidate, candidatesOf, dataElsewhere, itemOf, reserve } from '../placement/candidates.ts';
 import type { Candidate } from '../placement/constraints/filter.ts';
+import { firstRefusal } from '../placement/constraints/index.ts';
 import { scoreOf } from '../placement/score.ts';
-import { desiredSlots } from '../placement/slots.ts';
+import { desiredSlots, publishedClaim } from '../placement/slots.ts';
 import { isFailure } from '../services/find.ts';
-import type { Service } from '../services/read.ts';
-import type { Slot } from '../slot.ts';
+import { slotsWith } from '../services/groups.ts';
+import { isGlobal, type Service } from '../services/read.ts';
+import { type Slot, slotService } from '../slot.ts';
 import type { State } from '../state.ts';
 import { homeOf, isCreated, writeHome } from '../volumes/home.ts';
 import { foldersReadBy, usersOf, volumesOf } from '../volumes/of-slot.ts';
 
 /** Volumes that move together, since their tasks need all of them. */
-interface Move {
+export interface Move {
   volumes: string[];
   /** the volumes that have files to copy */
   filled: string[];
 }
+
+/** Most hosts whose reasons one error names. */
+const MOST_REASONS = 3;
 
 /** Says what has to be copied from this host, or why the tasks could not run on the other one. */
 export function planMove(state: State, volume: string, to: HostId): Move | Failure {
@@ -41,11 +45,34 @@ export function planMove(state: State, volume: string, to: HostId): Move | Failu
   const candidate = bareCandidate(state, to);
   if (candidate.drained) return failure('BAD_REQUEST', `${target} is drained`);
   if (candidate.paused) return failure('BAD_REQUEST', `${target} is paused`);
-  for (const { service, slot } of users) {
-    const why = expression.refuse(candidate, itemOf(service, slot));
-    if (why !== null) return failure('BAD_REQUEST', `${service.name} cannot run on ${target}: ${why}`);
-  }
+  const why = whyNoRoom(state, to, users, volumes);
+  if (why !== null) return failure('BAD_REQUEST', why);
   return { volumes, filled: volumes.filter((name) => isCreated(state, name)) };
+}
+
+/** Asks the placement filters whether the host could run all these tasks at once, if it had the volumes (rule D21). */
+function whyNoRoom(state: State, host: HostId, users: readonly User[], volumes: string[]): string | null {
+  const isMoved = (slot: Slot): boolean => users.some((user) => user.slot === slot);
+  const [found] = candidatesOf(state, ({ row }) => isMoved(row.id)).filter((one) => one.host === host);
+  const candidate: Candidate = {
+    ...(found ?? bareCandidate(state, host)),
+    dataElsewhere: (slot) => dataElsewhere(state, host, slot, volumes),
+    leaderElsewhere: () => null,
+  };
+  // The tasks of an earlier move may not have claimed their place yet.
+  for (const service of state.services.values())
+    for (const slot of isGlobal(service.spec) ? [] : service.slots) {
+      const isBound = volumesOf(state, service, slot).some(({ name }) => homeOf(state, name) === host);
+      if (isBound && !candidate.slots.has(slot) && !publishedClaim(state, slot)?.body.finished)
+        reserve(candidate, itemOf(service, slot));
+    }
+  for (const { service, slot } of users.filter((user) => !isGlobal(user.service.spec))) {
+    const item = itemOf(service, slot);
+    const refusal = firstRefusal(candidate, item);
+    if (refusal) return `${service.name} cannot run on ${hostName(state, host)}: ${refusal.reason}`;
+    reserve(candidate, item);
+  }
+  return null;
 }
 
 /** The host that suits the tasks of this volume best. */
@@ -57,8 +84,11 @@ export function bestHostFor(state: State, volume: string): HostId | Failure {
   const [best] = able.toSorted((a, b) => score(b) - score(a));
   if (best) return best.host;
   const others = liveHosts(state).filter((host) => host !== state.self);
-  const [why] = others.map((host) => planMove(state, volume, host)).filter(isFailure);
-  return why ?? failure('UNREACHABLE', `there is no other host for ${volume}`);
+  const refusals = others.map((host) => planMove(state, volume, host)).filter(isFailure);
+  const [first] = refusals;
+  if (!first) return failure('UNREACHABLE', `there is no other host for ${volume}`);
+  const reasons = [...new Set(refusals.map(({ message }) => message))].slice(0, MOST_REASONS);
+  return failure(first.code, `no other host can take ${volume}, so it stays: ${reasons.join('; ')}`);
 }
 
 interface User {
@@ -67,21 +97,23 @@ interface User {
   names: string[];
 }
 
-/** Returns the tasks that use this volume, and all tasks that share volumes with them, directly or not. */
+/** Returns the tasks that use this volume, and all tasks that share volumes or a host with them, directly or not. */
 function usersWith(state: State, volume: string): User[] {
   const found = new Map<Slot, User>();
   const names = new Set([volume]);
+  const add = (slot: Slot): void => {
+    const service = state.services.get(slotService(slot));
+    if (!service) return;
+    const own = volumesOf(state, service, slot).map((each) => each.name);
+    found.set(slot, { service, slot, names: [...own, ...foldersReadBy(state, service)] });
+    for (const other of own) names.add(other);
+  };
   // The loop also visits names that are added meanwhile.
-  for (const name of names) {
-    for (const service of usersOf(state, name)) {
-      for (const slot of desiredSlots(state, service)) {
-        const own = volumesOf(state, service, slot).map((each) => each.name);
-        if (!own.includes(name)) continue;
-        found.set(slot, { service, slot, names: [...own, ...foldersReadBy(state, service)] });
-        for (const other of own) names.add(other);
-      }
-    }
-  }
+  for (const name of names)
+    for (const service of usersOf(state, name))
+      for (const slot of desiredSlots(state, service))
+        if (volumesOf(state, service, slot).some((each) => each.name === name))
+          for (const one of slotsWith(state, slot)) add(one);
   return [...found.values()];
 }
 

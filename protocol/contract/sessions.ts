@@ -24,7 +24,7 @@ export interface CopyRequest {
 
 export interface VolumeDataRequest {
   volume: string;
-  /** read: returns the files; write: replaces them, and the volume's tasks start anew */
+  /** read: returns the files; write: replaces them by a tar, plain or with gzip or zstd, and returns RestoredTask[] as JSON */
   action: 'read' | 'write';
   /** default: the host with the data; for a new volume, the host that is asked */
   host?: string;
@@ -34,6 +34,15 @@ export interface VolumeDataRequest {
    */
   before?: string;
   after?: string;
+}
+
+/** A task that starts anew after a restore. */
+export interface RestoredTask {
+  serviceId: string;
+  /** as in TaskInfo */
+  slot: string;
+  /** its container before the restore */
+  containerId: string | null;
 }
 
 export interface ImageDataRequest {

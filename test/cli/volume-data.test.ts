@@ -64,8 +64,6 @@ it('commands in the task take the place of the pause, and the second one always 
       '--after',
       'cd $MOUNT_DATA; rm -f quiet still',
     );
-  // A restore has killed the task, and `ps` may not know it yet.
-  await until('the task runs', async () => (await on(first, 'exec', 'shop_db.1', 'true')).code === 0);
   const freeze = 'cd $MOUNT_DATA; : > quiet; until [ -e still ]; do :; done';
   const saved = await backup(freeze);
   expect(saved).toMatchObject({ code: 0, err: '', out: expect.stringContaining('./still') });

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Engine, type ExecSession, openEngine } from '../../agent/engine/engine.ts';
+import { withArrivals } from '../../agent/volume-data/arrivals.ts';
 import { readVolume } from '../../agent/volume-data/read.ts';
 import { writeVolume } from '../../agent/volume-data/write.ts';
 import { type Bed, dockerBed, HOST, MESH, plan, QUICK } from './beds.ts';
@@ -105,7 +106,8 @@ describe.skipIf(without)(`a Docker volume that is copied${without ? `: ${without
 
   it('gets its saved files back whole, and the container ends without writing into them', async () => {
     const saved = await piecesOf(await readVolume(engine, 'data'));
-    const session = await writeVolume(engine, 'data', true);
+    const writer = withArrivals(engine, join(dir, 'arrivals.json'), async () => undefined);
+    const session = await writeVolume(writer, 'data', true);
     for (const piece of saved) await session.write(piece);
     session.endInput();
     expect(await piecesOf(session)).toEqual([]);
@@ -115,6 +117,6 @@ describe.skipIf(without)(`a Docker volume that is copied${without ? `: ${without
     const input = Buffer.concat(saved);
     const rows = execFileSync('tar', ['-xOf', '-', './rows'], { input, maxBuffer: 2 ** 30 });
     expect(readFileSync(join(await engine.volumeFolder('data'), 'rows')).equals(rows)).toBe(true);
-    await expect(writeVolume(engine, 'data', false)).rejects.toThrow(/another volume data/);
+    await expect(writeVolume(writer, 'data', false)).rejects.toThrow(/another volume data/);
   });
 });

@@ -56,6 +56,7 @@ const context = (exec: Engine['exec'] = never, isOperator = true): CallContext =
     containerUsage: async () => [],
     volumes: async () => [],
     removeVolume: async () => undefined,
+    arrive: () => Promise.reject(new Error('nothing may be copied')),
     volumeFolder: async () => '/nowhere',
     freezeVolume: async () => {
       throw new Error('nothing may be copied');

@@ -1,17 +1,23 @@
 /** Saves the files of a volume as a tar, and writes them back. */
 import { z } from 'zod';
+import type { RestoredTask } from '../../../protocol/contract/sessions.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { hostName } from '../../../protocol/membership/view.ts';
+import { isOneOff } from '../../../protocol/placement/one-off.ts';
+import { isWantedIn } from '../../../protocol/placement/rollout-rows.ts';
 import { desiredSlots, publishedClaim } from '../../../protocol/placement/slots.ts';
 import { isOnEachHost, listVolumes, volumeInfo } from '../../../protocol/queries/volumes.ts';
+import { entriesOf } from '../../../protocol/records/table.ts';
 import { isVolumeName } from '../../../protocol/records/volume.ts';
 import { findHost, isFailure, notFound } from '../../../protocol/services/find.ts';
+import { isGlobal } from '../../../protocol/services/read.ts';
+import { type Slot, slotIndex, slotService } from '../../../protocol/slot.ts';
 import type { State } from '../../../protocol/state.ts';
 import { usersOf, volumesOf } from '../../../protocol/volumes/of-slot.ts';
 import { remoteMoveVolume } from '../../calls/move-volume.ts';
 import { CallRefused } from '../../calls/opening.ts';
 import { remoteVolumeData, type VolumeRequest, volumeSession } from '../../calls/volume-data.ts';
-import type { ExecSession } from '../../engine/engine.ts';
+import type { ExecOutput, ExecSession } from '../../engine/engine.ts';
 import { firstLineOf } from '../../error-text.ts';
 import { moveVolume } from '../../volume-data/move.ts';
 import { readBody } from '../body.ts';
@@ -42,26 +48,53 @@ export async function beginVolumeData(request: Request): Promise<ExecSession> {
       ? undefined
       : { container: read(request, (state) => taskWith(state, volume, found.hostId)), before, after };
   const session = await beginAt(request, found, { volume, action, mayReplace: true, commands });
-  if (!becomesHome) return session;
+  if (action === 'read') return session;
+  let tasks: RestoredTask[] = [];
+  async function* output(): AsyncIterable<ExecOutput> {
+    yield* session.output;
+    yield { stream: 'stdout', bytes: Buffer.from(JSON.stringify(tasks)) };
+  }
   return {
     ...session,
+    output: output(),
+    endInput() {
+      tasks = read(request, (state) => tasksToRestart(state, volume, found.hostId));
+      session.endInput();
+    },
     async exitCode() {
       const code = await session.exitCode();
-      if (code === 0)
+      if (code === 0 && becomesHome)
         await command(request, { command: 'useVolume', volume, host: found.hostId, isThere: true });
       return code;
     },
   };
 }
 
-/** The container of a task that has the volume on this host. */
-function taskWith(state: State, volume: string, host: HostId): string {
-  const slots = usersOf(state, volume).flatMap((service) =>
-    desiredSlots(state, service).filter((slot) =>
-      volumesOf(state, service, slot).some(({ name }) => name === volume),
+/** The slots that have the volume. A global service has other data on each host, so only its slot on `host` counts. */
+const slotsWithVolume = (state: State, volume: string, host: HostId): Slot[] =>
+  usersOf(state, volume).flatMap((service) =>
+    desiredSlots(state, service).filter(
+      (slot) =>
+        (!isGlobal(service.spec) || slotIndex(slot) === host) &&
+        volumesOf(state, service, slot).some(({ name }) => name === volume),
     ),
   );
-  const claims = slots.map((slot) => publishedClaim(state, slot));
+
+/** Leaves out the tasks that have ended for good, and the commands of `shoal run`, since neither starts again. */
+const tasksToRestart = (state: State, volume: string, host: HostId): RestoredTask[] =>
+  slotsWithVolume(state, volume, host).flatMap((slot) => {
+    const service = state.services.get(slotService(slot));
+    const hasEnded = entriesOf(state.table, 'claim', slot).some(
+      ({ row, body }) => body.finished && service && isWantedIn(state, service, slot, row.group),
+    );
+    if (!service || isOneOff(service) || hasEnded) return [];
+    const containerId = publishedClaim(state, slot)?.body.containerId ?? null;
+    return { serviceId: service.id, slot: slotIndex(slot), containerId };
+  });
+
+/** The container of a task that has the volume on this host. */
+function taskWith(state: State, volume: string, host: HostId): string {
+  const claims = slotsWithVolume(state, volume, host).map((slot) => publishedClaim(state, slot));
   const found = claims.find((claim) => claim?.row.origin === host)?.body.container;
   if (found) return found;
   throw new ApiError(

@@ -1,12 +1,12 @@
-/** Freezes a volume while its files are copied, by pausing or stopping its containers (rule D14). */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
+/** Freezes a volume while its files are copied, by pausing or stopping its containers (rule D21). */
+
 import { fileURLToPath } from 'node:url';
 import type { ObservedContainer, VolumePlan } from '../../../protocol/engine.ts';
 import { DEFAULT_GRACE_MS, type FreezeMeans, StartBlocked, type VolumeFreeze } from '../contract.ts';
 import { isOurs, type Labels, type Owner } from '../owner.ts';
 import { delay } from '../pace.ts';
 import type { Timing } from '../timing.ts';
+import { launchApart } from './apart.ts';
 import { CallFailed, type Connection, type DockerTarget, isStatus } from './connection.ts';
 import { type HeldList, heldList, readHeld } from './held.ts';
 import type { Observer } from './observe.ts';
@@ -60,12 +60,9 @@ const RETRY_MS = 500;
 const WATCHDOG = fileURLToPath(new URL('./watchdog.ts', import.meta.url));
 
 export function volumeFreezes(parts: Parts): Freezes {
-  const launch = async (file: string): Promise<void> => {
-    const args = [WATCHDOG, file, JSON.stringify(parts.target)];
-    const watchdog = spawn(process.execPath, args, { detached: true, stdio: 'ignore', cwd: '/' });
-    watchdog.unref();
-    await once(watchdog, 'spawn');
-  };
+  const { connection, target, timing } = parts;
+  const launch = (file: string): Promise<void> =>
+    launchApart(connection, 'shoal-watchdog', [WATCHDOG, file, JSON.stringify(target)], timing.createMs);
   const list = heldList(parts.file, launch, parts.closing);
   const freezer: Freezer = { ...parts, list, frozen: new Map(), starts: new Map(), halted: new Set() };
   const { frozen, starts, halted } = freezer;

@@ -1,6 +1,6 @@
 /**
  * The list of containers that are paused or stopped for a copy. The next agent reads the list, and so does the
- * watchdog once this agent no longer touches the file (rule D14).
+ * watchdog once this agent no longer touches the file (rule D21).
  */
 import { readFileSync, renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import type { FreezeMeans } from '../contract.ts';

@@ -1,5 +1,5 @@
 /**
- * The watchdog: a small program that lets containers go on if the agent dies while it copies their volume (rule D14).
+ * The watchdog: a small program that lets containers go on if the agent dies while it copies their volume (rule D21).
  * Arguments: the agent's list of held containers, and the engine's address as JSON. Ends when the list is gone.
  */
 import { statSync } from 'node:fs';

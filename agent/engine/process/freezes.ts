@@ -1,4 +1,4 @@
-/** Freezes a volume while its files are copied, by pausing or stopping the processes that use it (rule D14). */
+/** Freezes a volume while its files are copied, by pausing or stopping the processes that use it (rule D21). */
 import { spawn } from 'node:child_process';
 import type { ContainerPlan, ObservedContainer } from '../../../protocol/engine.ts';
 import {

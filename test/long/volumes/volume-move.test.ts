@@ -42,9 +42,9 @@ describe.skipIf(!ready.ok)('a database that moves between two hosts', () => {
     ok(await bed.exec(second, ['sh', '-c', fill]));
     for (const lost of [first, second]) {
       const broken = move(second, first);
-      await until('the database pauses', scene.HEAL_MS, async () => {
-        const { stdout } = await bed.docker(second, 'ps', '-q', '--filter', 'status=paused');
-        return stdout.trim() === '' ? undefined : true;
+      await until('the database stops', scene.HEAL_MS, async () => {
+        const { stdout } = await bed.docker(second, 'ps', '-q', '--filter', 'label=shoal.service=shop_db');
+        return stdout.trim() === '' ? true : undefined;
       });
       await bed.kill(lost);
       expect((await broken).code).not.toBe(0);

@@ -1,52 +1,14 @@
-/** Starts the keeper so that it outlives the agent: as a process, or as a container if the agent runs in one. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+/** Starts the keeper so that it outlives the agent. */
 import { fileURLToPath } from 'node:url';
-import { type Connection, isStatus } from '../connection.ts';
-import { createOwn } from '../log-limit.ts';
+import { launchApart } from '../apart.ts';
+import type { Connection } from '../connection.ts';
 import type { SocketPaths } from './paths.ts';
 
 const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
 
-export async function launchKeeper(
+export const launchKeeper = (
   connection: Connection,
   { mounted, agent }: SocketPaths,
   ms: number,
-): Promise<void> {
-  const args = ['--max-semi-space-size=1', KEEPER, mounted, agent];
-  const own = await ownContainer(connection, ms);
-  if (!own) {
-    const keeper = spawn(process.execPath, args, { detached: true, stdio: 'ignore', cwd: '/' });
-    keeper.unref();
-    await once(keeper, 'spawn');
-    return;
-  }
-  const body = {
-    Image: own.Image,
-    Entrypoint: [process.execPath, ...args],
-    HostConfig: { VolumesFrom: [own.Id], NetworkMode: 'none', AutoRemove: true },
-  };
-  const id = await createOwn(connection, `shoal-socket-${Date.now().toString(36)}`, body, ms);
-  await connection.call('start a container', ms, { method: 'POST', path: `/containers/${id}/start` });
-}
-
-/**
- * Returns the container of this engine that the agent runs in, or null. Docker mounts /etc/hostname from a folder
- * that is named after the container's id.
- */
-async function ownContainer(
-  connection: Connection,
-  ms: number,
-): Promise<{ Id: string; Image: string } | null> {
-  const id = /\/([0-9a-f]{64})\/hostname \/etc\/hostname /.exec(
-    readFileSync('/proc/self/mountinfo', 'utf8'),
-  )?.[1];
-  if (id === undefined) return null;
-  try {
-    return await connection.call('inspect a container', ms, { path: `/containers/${id}/json` });
-  } catch (error) {
-    if (isStatus(error, 404)) return null;
-    throw error;
-  }
-}
+): Promise<void> =>
+  launchApart(connection, 'shoal-socket', ['--max-semi-space-size=1', KEEPER, mounted, agent], ms);

@@ -1,0 +1,45 @@
+/** Waits until the tasks of a restored volume run on its new files. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { TaskInfo } from '../../protocol/contract/api.ts';
+import type { RestoredTask } from '../../protocol/contract/sessions.ts';
+import type { Context } from '../context.ts';
+import { orLast } from '../converge.ts';
+import { detachable } from '../detachable.ts';
+import { taskLine } from '../task-line.ts';
+
+const POLL_MS = 250;
+/** The same containers must run for this long. A program that cannot read its files often ends just after its start. */
+const STEADY_MS = 2_000;
+
+/** Returns the tasks that do not run after `timeoutMs`. A container from before the restore does not count. */
+export const untilRestarted = (
+  context: Context,
+  before: readonly RestoredTask[],
+  timeoutMs: number,
+): Promise<{ isDone: boolean; late: TaskInfo[] }> =>
+  detachable(context, async (progress) => {
+    const start = performance.now();
+    let steady = { ids: '', since: start };
+    let tasks: TaskInfo[] = [];
+    for (;;) {
+      const look = context.call('GET /tasks', {}).then(({ data }) => data);
+      tasks = (await orLast(look, tasks)).filter((task) => before.some((one) => isSame(task, one)));
+      const up = before.flatMap((one) => tasks.find((task) => runsAnew(task, one)) ?? []);
+      const late = tasks.filter((task) => !up.some((one) => isSame(task, one)));
+      progress.show(late.map(taskLine));
+      const now = performance.now();
+      const ids = up.map(({ containerId }) => containerId).join();
+      if (ids !== steady.ids) steady = { ids, since: now };
+      const isUp = up.length === before.length;
+      if (isUp && (up.length === 0 || now - steady.since >= STEADY_MS)) return { isDone: true, late };
+      if (!isUp && now - start >= timeoutMs) return { isDone: false, late };
+      await sleep(POLL_MS);
+    }
+  });
+
+const isSame = (task: TaskInfo, { serviceId, slot }: RestoredTask): boolean =>
+  task.serviceId === serviceId && task.slot === slot;
+
+const runsAnew = (task: TaskInfo, before: RestoredTask): boolean =>
+  isSame(task, before) &&
+  (task.state === 'finished' || (task.state === 'running' && task.containerId !== before.containerId));
