@@ -45,6 +45,8 @@ export interface ContainerPlan {
   labels: Record<string, string>;
   ports: PortPlan[];
   volumes?: VolumePlan[];
+  /** volumes without a name, whose paths only the engine knows (rule D18) */
+  unnamed?: UnnamedPlan;
   /** the engine starts the container only if no other writer of its volumes blocks it (rule D16) */
   soleWriter?: SoleWriter;
   /** configs and secrets, whose content the agent reads from the core and mounts */
@@ -56,6 +58,22 @@ export interface ContainerPlan {
   /** resolver addresses and search domains for the container */
   dns: string[];
   dnsSearch: string[];
+}
+
+/** A volume that the image declares, or a mount without a source. `isKept`: it outlives updates, and its container's removal. */
+export interface UnnamedVolume {
+  path: string;
+  volume: string;
+  isKept: boolean;
+}
+
+export interface UnnamedPlan {
+  /** volumes of earlier containers; the engine mounts those at whose paths the container would get a new one */
+  inherited: UnnamedVolume[];
+  /** false: all volumes end with the task's last container */
+  mayKeep: boolean;
+  /** the Compose container whose volumes a slot's first task takes over; `mayWait`: the start is blocked while it runs */
+  compose?: { project: string; service: string; number: string; mayWait: boolean };
 }
 
 /** A task that writes volumes, with what `volumes/writers.ts` needs to judge their other writers. */
@@ -177,6 +195,8 @@ export interface ObservedContainer {
   address?: string;
   /** content of its label `shoal.joined`: the containers that it shares a network, processes or volumes with */
   joined?: string;
+  /** absent: it has no volume without a name */
+  unnamed?: UnnamedVolume[];
   /** published ports, with the numbers that the engine chose */
   ports: ObservedPort[];
 }

@@ -125,6 +125,10 @@ export const EVENT_KINDS = {
     when: 'The container of a task has started.',
     words: (it) => `${it.task} started on ${it.host}`,
   },
+  'task.emptied': {
+    when: 'A task has started without the files of its former volume without a name. `detail` is the path, and `cause` names the volume.',
+    words: (it) => `${it.task} begins with an empty ${it.detail} on ${it.host}`,
+  },
   'task.healthy': {
     when: 'A task has passed its health check, or runs without one.',
     words: (it) => `${it.task} serves on ${it.host}`,

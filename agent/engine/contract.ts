@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 import type { TagFinding } from '../../protocol/commands/pin.ts';
-import type { EngineEvent, EngineOp, Writer } from '../../protocol/engine.ts';
+import type { ContainerOptions, EngineEvent, EngineOp, Writer } from '../../protocol/engine.ts';
 import type { CopyOptions } from './copy.ts';
 import type { Dial } from './docker/dial.ts';
 import type { ExecOptions, ExecSession } from './exec.ts';
@@ -133,6 +133,8 @@ export interface Engine {
   freezeVolume(name: string, means?: FreezeMeans): Promise<VolumeFreeze>;
   /** Lists the running containers that write these volumes, of any owner. Absent: the engine cannot tell. */
   writers?(volumes: readonly string[]): Promise<Writer[]>;
+  /** Lists the paths at which a container would get volumes without a name that outlive updates. Empty if the image is not here. */
+  keptPaths?(image: string, options: ContainerOptions): Promise<string[]>;
   /** Connects to the engine's Docker API. Absent: the engine has none. */
   dial?: Dial;
   /** Closes connections and watchers, and leaves all containers alone. */

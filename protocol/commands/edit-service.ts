@@ -66,5 +66,7 @@ const portNotes = (state: State, spec: ServiceSpec): string[] =>
 
 const volumeNotes = ({ Name, TaskTemplate }: ServiceSpec): string[] =>
   hasAnonymousVolumes(TaskTemplate)
-    ? [`${Name} has a volume without a name, whose data ends with each container: name it to keep the data`]
+    ? [
+        `${Name} has a volume without a name, which stays behind if its task moves to another host: name it to keep the task with its data`,
+      ]
     : [];

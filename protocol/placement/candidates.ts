@@ -19,11 +19,13 @@ import { type Slot, slotIndex, slotService, splitClaimId } from '../slot.ts';
 import type { State } from '../state.ts';
 import { homesElsewhere } from '../volumes/home.ts';
 import { replacementOf } from '../volumes/replacement.ts';
+import { handsOver } from '../volumes/unnamed.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
 import { quarantineIn } from './quarantine.ts';
 import { isWantedIn } from './rollout-rows.ts';
 import { taskName } from './task-name.ts';
 import { leaderElsewhere } from './together.ts';
+import { unnamedElsewhere } from './unnamed-home.ts';
 
 /** `isLeftOut`: claims whose tasks are about to leave their hosts. */
 export function candidatesOf(state: State, isLeftOut?: (entry: ClaimEntry) => boolean): Candidate[] {
@@ -90,6 +92,7 @@ export function bareCandidate(state: State, host: HostId): Candidate {
     ports: new Map(),
     taskName: (slot) => taskName(state, slot),
     dataElsewhere: (slot) => dataElsewhere(state, host, slot),
+    handsOver: (slot) => handsOver(state, slot, host),
     filesMissing: (service) => {
       const found = state.services.get(service);
       return found ? whyUnreadable(state, found, host) : null;
@@ -207,5 +210,6 @@ export function dataElsewhere(
 ): string | null {
   const service = state.services.get(slotService(slot));
   const [home] = service ? homesElsewhere(state, service, slot, host, except) : [];
-  return home === undefined ? null : `its data is on ${hostName(state, home)}`;
+  const other = home ?? (service && unnamedElsewhere(state, service, slot, host));
+  return other === undefined ? null : `its data is on ${hostName(state, other)}`;
 }

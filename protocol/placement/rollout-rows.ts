@@ -11,6 +11,7 @@ import { configGroupOf, updatePolicyOf } from '../services/update-policy.ts';
 import type { Slot } from '../slot.ts';
 import type { State } from '../state.ts';
 import { replacementOf } from '../volumes/replacement.ts';
+import { handsOver } from '../volumes/unnamed.ts';
 
 export function allowedSlots(state: State, service: Service): Set<Slot> {
   const slots = new Set<Slot>();
@@ -99,7 +100,7 @@ export const isUnsure = (
  * null (rule D8).
  */
 export function formerInSlot(state: State, service: Service, slot: Slot): Generation | null {
-  if (!replacementOf(service).needsData) return null;
+  if (!replacementOf(service, handsOver(state, slot)).needsData) return null;
   for (const { row, body } of entriesOf(state.table, 'claim', slot))
     if (row.group === service.generation && body.reason?.kind === 'put-back') return body.reason.to;
   return null;

@@ -8,13 +8,15 @@ import { isGlobal, isJob, type Service } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { hasVolumes } from '../volumes/of-slot.ts';
 import { replacementOf } from '../volumes/replacement.ts';
+import { unnamedFor } from '../volumes/unnamed.ts';
 import { hasOldRows } from './rollout.ts';
 
 export function isMovable(state: State, service: Service): boolean {
   const { spec, slots } = service;
   if (isGlobal(spec) || isJob(spec) || isOneOff(service)) return false;
   const hasData = hasVolumes(service) || hasAnonymousVolumes(spec.TaskTemplate);
-  if (hasData || slots.some((slot) => state.groups.has(slot))) return false;
+  if (hasData || slots.some((slot) => state.groups.has(slot) || unnamedFor(state, slot).length > 0))
+    return false;
   if (spec.UpdateConfig?.Order === 'stop-first' || replacementOf(service).isStopFirst) return false;
   const setting = spec.Labels?.[REBALANCE_LABEL];
   if (setting !== undefined) return setting === 'true';

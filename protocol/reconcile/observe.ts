@@ -17,6 +17,7 @@ import { type Service, sharedPortsOf } from '../services/read.ts';
 import { slotService, splitClaimId } from '../slot.ts';
 import type { State } from '../state.ts';
 import { noteCopies } from '../volumes/home.ts';
+import { noteStarted } from '../volumes/record-unnamed.ts';
 import { failWork } from './failed.ts';
 import { endReason } from './failures.ts';
 import { joinedBy } from './joined.ts';
@@ -60,6 +61,7 @@ export function onContainer(state: State, container: ObservedContainer): void {
   if (work) dropEndedFormer(state, work);
   const found = work && context(state, work);
   if (!work || !found || work.container !== container.name) return;
+  if (work.phase === 'starting' && container.state !== 'created') noteStarted(state, container);
   if (container.state === 'running') onRunning(state, found.service, work, found.entry, container);
   else if (container.state === 'exited') onEnded(state, found.service, work, found.entry, container);
 }

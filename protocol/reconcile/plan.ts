@@ -24,6 +24,7 @@ import { freeVolumesOf, type SlotVolume, volumesOf } from '../volumes/of-slot.ts
 import { soleWriterOf } from '../volumes/writers.ts';
 import { type Joined, joinedText, withJoined } from './joined.ts';
 import { type Fill, filledOptions, filler } from './templates.ts';
+import { unnamedPlan } from './unnamed-plan.ts';
 
 /** `joined`: containers of this host whose network, processes or volumes the new one uses. */
 export function containerPlan(
@@ -34,7 +35,9 @@ export function containerPlan(
 ): ContainerPlan {
   const template = service.spec.TaskTemplate.ContainerSpec;
   const volumes = [...volumesOf(state, service, work.slot), ...freeVolumesOf(service, work.slot)];
-  const soleWriter = soleWriterOf(state, service, work.slot, work.inherited);
+  const unnamed = unnamedPlan(state, service, work);
+  const kept = unnamed.inherited.flatMap(({ volume, isKept }) => (isKept ? volume : []));
+  const soleWriter = soleWriterOf(state, service, work.slot, work.inherited, kept);
   const files = filePlans(service.spec);
   const own = {
     ...ownLabels(state, service, work),
@@ -54,6 +57,7 @@ export function containerPlan(
     labels: { ...filledLabels(template.Labels, fill), ...own },
     ports: portPlans(service),
     ...(volumes.length > 0 && { volumes: volumes.map((volume) => volumePlan(state, volume)) }),
+    unnamed,
     ...(soleWriter && { soleWriter }),
     ...(files.length > 0 && { files }),
     options: joined.length > 0 ? withJoined(options, joined) : options,

@@ -30,6 +30,8 @@ export interface Table {
   byOrigin: Map<HostId, Entries>;
   /** the claims in `byOrigin`, which are read constantly */
   claimsByOrigin: Map<HostId, Entries>;
+  /** copies of volumes without a name, by their slot */
+  unnamedBySlot: Map<string, Entries>;
   /** the host records, which are read even more */
   hosts: Map<HostId, Entry<Bodies['host']>>;
   /** epoch of each origin's newest certificate: its older rows about itself are void (rule R5) */
@@ -82,6 +84,7 @@ export const createTable = (): Table => ({
   byService: new Map(),
   byOrigin: new Map(),
   claimsByOrigin: new Map(),
+  unnamedBySlot: new Map(),
   hosts: new Map(),
   epochs: new Map(),
   heldBytes: new Map(),
@@ -129,6 +132,8 @@ export function insertEntry(table: Table, key: RowKey, entry: Entry): void {
   else if (row.kind === 'host') table.hosts.set(row.id, entry as Entry<Bodies['host']>);
   const service = serviceOf(row);
   if (service !== undefined) addTo(table.byService, service, key, entry);
+  const slot = slotOfCopy(entry);
+  if (slot !== undefined) addTo(table.unnamedBySlot, slot, key, entry);
   const index = table.kinds.get(row.kind) ?? new Map<string, Entries>();
   table.kinds.set(row.kind, index);
   addTo(index, row.id, `${row.group}/${row.origin}`, entry);
@@ -144,6 +149,8 @@ export function countBytes({ heldBytes }: Table, row: Row, change: 1 | -1): void
 export function removeRow(table: Table, row: Row): Row {
   const key = rowKey(row);
   table.rows.delete(key);
+  const slot = slotOfCopy(table.byOrigin.get(row.origin)?.get(key));
+  if (slot !== undefined) takeFrom(table.unnamedBySlot, slot, key);
   takeFrom(table.byOrigin, row.origin, key);
   if (row.kind === 'claim') takeFrom(table.claimsByOrigin, row.origin, key);
   else if (row.kind === 'host') table.hosts.delete(row.id);
@@ -161,6 +168,12 @@ function serviceOf(row: Row): string | undefined {
   if (row.kind === 'rollout') return row.id;
   return row.kind === 'claim' ? slotService(row.id) : undefined;
 }
+
+const slotOfCopy = (entry: Entry | undefined): string | undefined =>
+  entry?.row.kind === 'copy' ? (entry.body as Bodies['copy'] | undefined)?.unnamed?.slot : undefined;
+
+export const unnamedOfSlot = (table: Table, slot: string): readonly Entry<Bodies['copy']>[] =>
+  listOf(table.unnamedBySlot.get(slot)) as readonly Entry<Bodies['copy']>[];
 
 type Index = Map<string, Entries>;
 

@@ -1,6 +1,9 @@
 /** Containers of a rehearsed engine while they run: they become healthy, end and use ports. */
+
 import { type ContainerPlan, JOINED_LABEL, type ObservedContainer, type PortPlan } from '../engine.ts';
+import { isAnonymous } from '../services/options/mounts.ts';
 import type { Millis } from '../time.ts';
+import { isScratchPath } from '../volumes/unnamed.ts';
 import { whenAwake } from './engine-calls.ts';
 import { observe } from './engine-driver.ts';
 import { about, type Container, type EngineModel, imageOf } from './engine-model.ts';
@@ -33,11 +36,26 @@ export function create(engine: EngineModel, plan: ContainerPlan): Container {
     health: 'none',
     ports,
     ...grace,
+    ...unnamedOf(plan),
     ...(plan.labels[JOINED_LABEL] && { joined: plan.labels[JOINED_LABEL] }),
   };
   const container = { plan, seen, run: 1, isSick: false, isPaused: false, failedFirst: false };
   engine.containers.set(name, container);
   return container;
+}
+
+/** Rehearsed images declare no volumes, so only mounts without a source get volumes without a name. */
+function unnamedOf({ name, options, unnamed: plan }: ContainerPlan): Pick<ObservedContainer, 'unnamed'> {
+  const mounts = options.HostConfig?.['Mounts'];
+  const unnamed = (Array.isArray(mounts) ? mounts : []).filter(isAnonymous).map(
+    ({ Target: path }, at) =>
+      plan?.inherited.find((one) => one.path === path) ?? {
+        path,
+        volume: `${name}.${at}`,
+        isKept: plan?.mayKeep === true && !isScratchPath(path),
+      },
+  );
+  return unnamed.length > 0 ? { unnamed } : {};
 }
 
 /** Returns why the container cannot be started now, or null. */
@@ -48,13 +66,14 @@ export function refusalOf(engine: EngineModel, { plan }: Container): string | nu
 }
 
 /** The facts about a container that stay the same when it starts or ends. */
-const lasting = ({ id, name, claim, image, stopGraceMs, joined }: ObservedContainer) => ({
+const lasting = ({ id, name, claim, image, stopGraceMs, joined, unnamed }: ObservedContainer) => ({
   id,
   name,
   claim,
   ...(image === undefined ? {} : { image }),
   ...(stopGraceMs === undefined ? {} : { stopGraceMs }),
   ...(joined === undefined ? {} : { joined }),
+  ...(unnamed === undefined ? {} : { unnamed }),
 });
 
 export function launch(engine: EngineModel, container: Container): void {

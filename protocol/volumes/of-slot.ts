@@ -9,11 +9,12 @@ import {
 } from '../contract/spec.ts';
 import { hasTemplate, withSlot } from '../contract/templates.ts';
 import type { VolumePlan } from '../engine.ts';
-import { idsOf, latest } from '../records/table.ts';
+import type { UnnamedUse } from '../records/copy.ts';
+import { entriesOf, idsOf, latest } from '../records/table.ts';
 import { joinsOf } from '../services/options/joins.ts';
 import { driverOf, isAnonymous, isRemote, type Mount, mounts } from '../services/options/mounts.ts';
 import { isGlobal, replicasOf, type Service } from '../services/read.ts';
-import { type Slot, slotIndex } from '../slot.ts';
+import { type Slot, slotIndex, slotService } from '../slot.ts';
 import type { State } from '../state.ts';
 import { readStored } from '../wire/shape.ts';
 
@@ -194,10 +195,23 @@ export const ownVolumesOf = ({ table }: State, source: string): string[] =>
     .sort();
 
 /** Services that have this volume, or had it when they ran more tasks. */
-export const usersOf = ({ services }: State, volume: string): Service[] =>
-  [...services.values()].filter(({ spec }) =>
-    allMountsOf(spec).some(({ Source }) => isOfSource(Source, volume)),
+export function usersOf(state: State, volume: string): Service[] {
+  const slot = slotOfUnnamed(state, volume);
+  return [...state.services.values()].filter(
+    ({ id, spec }) =>
+      (slot && id === slotService(slot)) ||
+      allMountsOf(spec).some(({ Source }) => isOfSource(Source, volume)),
   );
+}
+
+/** Tells which task has or had this volume. Undefined: it is no volume without a name (rule D18). */
+export const unnamedUseOf = ({ table }: State, volume: string): UnnamedUse | undefined =>
+  entriesOf(table, 'copy', volume).find(({ body }) => body.unnamed)?.body.unnamed;
+
+function slotOfUnnamed(state: State, volume: string): Slot | undefined {
+  const use = unnamedUseOf(state, volume);
+  return use?.isFormer === false ? use.slot : undefined;
+}
 
 /**
  * Returns true if `volume` is the volume named `source` in a specification, or a replica's volume of that
@@ -211,7 +225,8 @@ export const isUsedBy = (state: State, service: Service, volume: string): boolea
   service.slots.some((slot) =>
     [...volumesOf(state, service, slot), ...freeVolumesOf(service, slot)].some(({ name }) => name === volume),
   ) ||
-  (isGlobal(service.spec) && sourcesOf(service.spec).includes(volume));
+  service.slots.includes(slotOfUnnamed(state, volume) ?? '') ||
+  (isGlobal(service.spec) && (sourcesOf(service.spec).includes(volume) || !!slotOfUnnamed(state, volume)));
 
 /** Returns the bind mounts that this service reads and that another service writes on a single host. */
 export const foldersReadBy = (state: State, { requirements }: Service): string[] =>

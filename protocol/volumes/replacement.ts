@@ -12,10 +12,15 @@ interface Replacement {
   awaitsEnd: boolean;
 }
 
-export function replacementOf(service: Service): Replacement {
+/** `handsOver`: the new container takes over volumes without a name, which no specification shows (rule D18). */
+export function replacementOf(service: Service, handsOver = false): Replacement {
   const isAsked = updatePolicyOf(service).isStopFirst;
-  const needsData = writesVolumes(service);
-  return { isStopFirst: isAsked || isExclusive(service), needsData, awaitsEnd: isAsked && !needsData };
+  const needsData = writesVolumes(service) || handsOver;
+  return {
+    isStopFirst: isAsked || handsOver || isExclusive(service),
+    needsData,
+    awaitsEnd: isAsked && !needsData,
+  };
 }
 
 /** True if two containers of one slot cannot run side by side, since both would write one volume or need one port of the host. */

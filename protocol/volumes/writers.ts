@@ -25,15 +25,18 @@ const allowsOthers = ({ Labels }: ServiceSpec): boolean =>
 
 /**
  * Undefined: the task waits for no other writer. `inherited`: volumes of a container that was stopped for this task. Their other writers ran
- * beside that container, and waiting for them now would turn an update into an outage.
+ * beside that container, and waiting for them now would turn an update into an outage. `unnamed`: the task's volumes without a name.
  */
 export function soleWriterOf(
   state: State,
   service: Service,
   slot: Slot,
   inherited: readonly string[] = [],
+  unnamed: readonly string[] = [],
 ): SoleWriter | undefined {
-  const volumes = writtenVolumesOf(state, service, slot).filter((volume) => !inherited.includes(volume));
+  const volumes = [...writtenVolumesOf(state, service, slot), ...unnamed].filter(
+    (volume) => !inherited.includes(volume),
+  );
   if (volumes.length === 0 || allowsOthers(service.spec)) return undefined;
   const { id, ownName, stack, spec } = service;
   const others = [...state.services.values()].filter(
@@ -107,7 +110,8 @@ function causeOf(task: SoleWriter, { container, image, claim, service, stack }: 
     return `one of the two services has left the compose file, so remove it by \`shoal deploy --prune\`, or deploy both together`;
   if (id !== null && (isOfName || isOfStack))
     return `it is a former task; if it does not end by itself, run \`docker stop ${container}\` on this host`;
-  if (isOfStack) return `it belongs to the Compose project or Swarm stack ${stack}, so stop that first`;
+  if (isOfStack)
+    return `it belongs to the Compose project or Swarm stack ${stack}, so stop that first; \`shoal deploy --replace-compose\` replaces a Compose project`;
   return repositoryOf(image) === repositoryOf(task.image)
     ? 'it runs the same image, so stop it first, or write `x-shoal: {allow_other_writers: true}`'
     : null;

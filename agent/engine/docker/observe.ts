@@ -15,6 +15,7 @@ import {
 import { CallFailed, type Connection, isStatus } from './connection.ts';
 import { lastLineReader } from './last-line.ts';
 import { type Pauses, pauseBook } from './pauses.ts';
+import { unnamedIn, type WithMounts } from './unnamed.ts';
 
 type Networks = Record<string, { IPAddress: string }>;
 type Bindings = Record<string, { HostIp?: string; HostPort?: string }[] | null> | null | undefined;
@@ -27,7 +28,8 @@ interface Inspected {
   Image: string;
   State: { Status: string; ExitCode: number; OOMKilled: boolean; FinishedAt: string; Health?: Health };
   Config: { Labels: Labels | null; Healthcheck?: Healthcheck | null; StopTimeout?: number | null };
-  HostConfig: { PortBindings: Bindings };
+  HostConfig: { PortBindings: Bindings } & WithMounts['HostConfig'];
+  Mounts?: WithMounts['Mounts'];
   NetworkSettings: { Networks: Networks; Ports: Bindings };
 }
 
@@ -105,6 +107,8 @@ export function dockerObserver(
       const checkedAt = Date.parse(found.State.Health?.Log?.at(-1)?.Start ?? '') || 0;
       container.health = pauses.healthOf(found.Id, container.health, checkedAt);
       container.image = { id: found.Image, digests: await digestsOf(found.Image) };
+      const unnamed = await unnamedIn({ connection, owner, callMs }, found);
+      if (unnamed.length > 0) container.unnamed = unnamed;
       return { kind: 'ours', container };
     } catch (err) {
       if (isStatus(err, 404)) return { kind: 'absent' };

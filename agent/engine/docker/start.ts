@@ -21,6 +21,7 @@ import type { Holder, Observer } from './observe.ts';
 import { portTaken } from './port-taken.ts';
 import { removeContainer } from './stop.ts';
 import { refuseNewer } from './too-old.ts';
+import { withUnnamed } from './unnamed.ts';
 import { ensureVolumes, explainMissing } from './volumes.ts';
 
 export interface Starter {
@@ -52,7 +53,8 @@ export async function startContainer(
   starter.freezes.refuse(plan.volumes ?? []);
   await refuseNewer(starter.connection, plan, starter.timing.callMs);
   await ensureVolumes(starter.connection, plan.volumes ?? [], labels, starter.timing.createMs);
-  const id = await create(starter, plan, labels);
+  const whole = await withUnnamed({ ...starter, callMs: starter.timing.callMs }, plan);
+  const id = await create(starter, whole, { ...whole.labels, ...labels });
   try {
     refuse(unwanted);
     await starter.leaveToMesh(plan);

@@ -1,3 +1,4 @@
+import type { ObservedContainer } from '../../../protocol/engine.ts';
 import type { StopOp } from '../operations.ts';
 import type { Timing } from '../timing.ts';
 import { CallFailed, type Connection, isStatus } from './connection.ts';
@@ -55,19 +56,24 @@ async function signalStop(
   });
 }
 
-/** Kills and removes a container with its anonymous volumes. It may be gone already. */
+/** Kills and removes a container with its volumes without a name, except those that are kept (rule D18). It may be gone already. */
 export async function removeContainer(
   connection: Connection,
-  { id, name }: Target,
+  { id, name, unnamed = [] }: Target & Pick<ObservedContainer, 'unnamed'>,
   ms: number,
 ): Promise<void> {
   try {
     await connection.call(`remove container ${name}`, ms, {
       method: 'DELETE',
       path: `/containers/${id}`,
-      query: { force: '1', v: '1' },
+      query: { force: '1', v: unnamed.some(({ isKept }) => isKept) ? '0' : '1' },
     });
   } catch (err) {
     if (!isStatus(err, 404)) throw err;
   }
+  // Docker leaves a volume that was mounted by its name, and refuses to remove one that a successor has.
+  for (const { volume } of unnamed.filter(({ isKept }) => !isKept))
+    await connection
+      .call(`remove volume ${volume}`, ms, { method: 'DELETE', path: `/volumes/${volume}` })
+      .catch(() => undefined);
 }

@@ -13,6 +13,7 @@ import { mendFolder, useFolder } from '../replace-folder.ts';
 import type { Timing } from '../timing.ts';
 import { CallFailed, type Connection, field, isStatus } from './connection.ts';
 import { removeContainer } from './stop.ts';
+import { unnamedIn, type WithMounts } from './unnamed.ts';
 
 /**
  * Makes sure that the container's volumes exist. Docker would silently create a missing volume, and a database
@@ -175,5 +176,12 @@ async function removeEnded(connection: Connection, owner: Owner, volume: string,
     );
   const busy = users.find(({ State }) => State !== 'exited' && State !== 'dead');
   if (busy) throw new VolumeInUse(`volume ${volume} is in use by ${nameOf(busy)}`);
-  for (const user of users) await removeContainer(connection, { id: user.Id, name: nameOf(user) }, ms);
+  for (const user of users) {
+    // The container's other volumes without a name must outlive it.
+    const found = await connection.call<WithMounts>('show a container', ms, {
+      path: `/containers/${user.Id}/json`,
+    });
+    const unnamed = await unnamedIn({ connection, owner, callMs: ms }, found);
+    await removeContainer(connection, { id: user.Id, name: nameOf(user), unnamed }, ms);
+  }
 }

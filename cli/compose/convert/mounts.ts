@@ -48,7 +48,7 @@ export const convertMount = (
   const all = { ...options, ...(type === 'volume' && volumeOptions(declared?.get(source), sharesAll)) };
   return {
     Type: type,
-    ...(type === 'volume' && { Source: volumeName(stack, source, declared) }),
+    ...(type === 'volume' && source !== '' && { Source: volumeName(stack, source, declared) }),
     ...(type === 'bind' && { Source: source }),
     Target: target,
     ...(readOnly && { ReadOnly: true }),

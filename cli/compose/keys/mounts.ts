@@ -17,8 +17,8 @@ import {
 } from '../read/values.ts';
 import { field, honoured, type Key, type Keys, needless, noEffect, readKeys, refused } from './key.ts';
 
-const ANONYMOUS =
-  'name the volume, such as data:/var/lib/data: shoal would find no data again without a name';
+const NOTHING_TO_READ =
+  'a volume without a name has nothing to read: name it, or remove read_only and subpath';
 const CHCON = 'on hosts with SELinux run `chcon -Rt container_file_t` on the folder';
 
 /** Words that say the default, or matter only on other systems. `z` and `Z` are noted once for all services. */
@@ -39,10 +39,14 @@ const shortOptions = (type: 'volume' | 'bind', words: string[]): object | string
 const readShort = (value: Value, scope: Scope): MountDraft | undefined => {
   const text = readText(value, scope);
   if (text === undefined) return undefined;
-  const [source = '', target, last = '', ...rest] = text.split(':');
-  if (source.startsWith('/') && target === undefined) return reject(value, scope, ANONYMOUS);
+  const isUnnamed = /^\/[^:]+$/.test(text);
+  const [source = '', target, last = '', ...rest] = isUnnamed ? ['', text] : text.split(':');
   const type = isPath(source) ? 'bind' : 'volume';
-  if ((type === 'volume' && !VOLUME_NAME.test(source)) || !target?.startsWith('/') || rest.length > 0)
+  if (
+    (type === 'volume' && !isUnnamed && !VOLUME_NAME.test(source)) ||
+    !target?.startsWith('/') ||
+    rest.length > 0
+  )
     return expected(value, scope, 'NAME:/PATH or ./FOLDER:/PATH, perhaps with :ro');
   const words = last === '' ? [] : last.split(',');
   const options = shortOptions(type, words);
@@ -120,7 +124,7 @@ const sourceFault = (type: MountDraft['type'], source: string | undefined): stri
     const isFolder = source !== undefined && isPath(source);
     return isFolder ? undefined : 'expected source, a path that begins with /, ./ or ~/';
   }
-  if (source === undefined) return ANONYMOUS;
+  if (source === undefined) return undefined;
   if (isPath(source)) return `'${source}' is a path on the host: write type: bind`;
   return VOLUME_NAME.test(source) ? undefined : `'${source}' is no name of a volume`;
 };
@@ -138,6 +142,8 @@ const readLong = (value: Value, scope: Scope): MountDraft | undefined => {
   if (!target?.startsWith('/')) return reject(value, scope, 'expected target, a path that begins with /');
   if (type === 'tmpfs' && readOnly) return reject(value, scope, 'remove read_only: memory begins empty');
   const given = draft[type] ?? {};
+  if (type === 'volume' && source === undefined && (readOnly || 'Subpath' in given))
+    return reject(value, scope, NOTHING_TO_READ);
   const options = Object.keys(given).length > 0 ? given : undefined;
   return {
     at: value.at,

@@ -24,7 +24,7 @@ const checkUses = (draft: ServiceDraft, key: string, project: ProjectDraft, repo
     problem(report, at, `${key}.networks`, `no network '${network}': name it under networks of the file`);
   }
   for (const { at, type, source } of draft.volumes ?? []) {
-    if (type !== 'volume' || project.volumes?.has(source)) continue;
+    if (type !== 'volume' || source === '' || project.volumes?.has(source)) continue;
     problem(report, at, `${key}.volumes`, `no volume '${source}': name it under volumes of the file`);
   }
 };

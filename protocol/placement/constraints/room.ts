@@ -8,7 +8,8 @@ const MIB = 1024 * 1024;
 export const room: Filter = {
   name: 'room',
   refuse: (candidate, item) => {
-    const former = item.endsFormer ? candidate.roomOf.get(item.slot) : undefined;
+    const former =
+      item.endsFormer || candidate.handsOver?.(item.slot) ? candidate.roomOf.get(item.slot) : undefined;
     const freeBytes = candidate.memoryBytes - candidate.usedMemoryBytes + (former?.memoryBytes ?? 0);
     if (item.memoryBytes > 0 && item.memoryBytes > freeBytes) {
       const free = Math.max(0, Math.floor(freeBytes / MIB));

@@ -17,13 +17,14 @@ import type { State } from '../../state.ts';
 import type { Millis } from '../../time.ts';
 import { writtenVolumesOf } from '../../volumes/of-slot.ts';
 import { replacementOf } from '../../volumes/replacement.ts';
+import { handsOver } from '../../volumes/unnamed.ts';
 import { failWork } from '../failed.ts';
 import { stopGraceOf } from '../plan.ts';
 import { type Gate, WAIT } from './gate.ts';
 
 /** Waits while the containers that block the new one are being stopped. */
 export const makeWay: Gate = (state, { service, work, plan }) => {
-  const writes = replacementOf(service).needsData;
+  const writes = replacementOf(service, handsOver(state, work.slot, state.self)).needsData;
   if (writes && stopStarting(state, work)) return WAIT;
   const wanted = new Set(
     plan()
@@ -32,13 +33,18 @@ export const makeWay: Gate = (state, { service, work, plan }) => {
   );
   const usesPort = (seen: ObservedContainer): boolean =>
     seen.ports.some((port) => wanted.has(`${port.protocol}/${port.published}`));
+  // A restart also hands over the volumes that an update does not keep.
+  const inherited = new Set(plan().unnamed?.inherited.map(({ volume }) => volume));
   const usesData = (seen: ObservedContainer): boolean =>
-    writes && seen.name !== work.container && slotOfContainer(seen) === work.slot;
+    seen.name !== work.container &&
+    ((writes && slotOfContainer(seen) === work.slot) || unnamedIn(seen).some((one) => inherited.has(one)));
   const blocking = [...state.local.containers.values()].filter(
     (seen) => seen.state === 'running' && (usesPort(seen) || usesData(seen)),
   );
   if (blocking.length === 0) return 'go';
-  work.inherited = blocking.filter(usesData).flatMap((seen) => writtenBy(state, service, seen));
+  work.inherited = blocking
+    .filter(usesData)
+    .flatMap((seen) => [...writtenBy(state, service, seen), ...unnamedIn(seen)]);
   stopBlocking(state, work, blocking, writes ? 'data-needed' : 'port-needed');
   return WAIT;
 };
@@ -51,6 +57,8 @@ function writtenBy(state: State, service: Service, { claim }: ObservedContainer)
     slot,
   );
 }
+
+const unnamedIn = ({ unnamed = [] }: ObservedContainer): string[] => unnamed.map(({ volume }) => volume);
 
 const slotOfContainer = ({ claim }: Pick<ObservedContainer, 'claim'>): Slot => splitClaimId(claim).slot;
 

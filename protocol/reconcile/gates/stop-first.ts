@@ -12,11 +12,12 @@ import { entriesOf } from '../../records/table.ts';
 import { UPDATES } from '../../services/needs.ts';
 import type { State } from '../../state.ts';
 import { replacementOf } from '../../volumes/replacement.ts';
+import { handsOver } from '../../volumes/unnamed.ts';
 import type { Gate } from './gate.ts';
 
 /** `make-way.ts` handles old containers that write volumes, since a rollback may restart them. */
 export const stopFirst: Gate = (state, { service, work, claim }) => {
-  if (!replacementOf(service).awaitsEnd) return 'go';
+  if (!replacementOf(service, handsOver(state, work.slot, state.self)).awaitsEnd) return 'go';
   const isAwaited = entriesOf(state.table, 'claim', work.slot).some(
     (entry) => entry.row.group < work.generation && isStillThere(state, entry),
   );

@@ -126,10 +126,15 @@ describe('a named volume', () => {
   });
 });
 
+describe('a volume without a name', () => {
+  it.each(['/data', '{type: volume, target: /data}', '{target: /data}'])('as %s is mounted', (volume) => {
+    expect(mountsOf(withVolume(volume))).toEqual([{ Type: 'volume', Target: '/data' }]);
+  });
+});
+
 describe('one line says what is wrong', () => {
   it.each<[volume: string, wrong: RegExp]>([
     ['other:/a', /services.web.volumes: no volume 'other': name it under volumes of the file$/],
-    ['/data', /volumes\[0\]: name the volume, such as data:/],
     ['data', /expected NAME:\/PATH or .\/FOLDER:\/PATH, perhaps with :ro, found 'data'$/],
     ['data:path', /expected NAME:\/PATH or .\/FOLDER:\/PATH, perhaps with :ro, found 'data:path'$/],
     ['":/a"', /expected NAME:\/PATH or .\/FOLDER:\/PATH, perhaps with :ro, found ':\/a'$/],
@@ -143,7 +148,10 @@ describe('one line says what is wrong', () => {
     ['{type: bind, source: /a, target: /a, volume: {}}', /volume has no meaning with type: bind$/],
     ['{type: tmpfs, source: /a, target: /a}', /remove source: a tmpfs mount has none$/],
     ['{type: npipe, source: /a, target: /a}', /type npipe is not supported; use a named volume$/],
-    ['{type: volume, target: /a}', /volumes\[0\]: name the volume, such as data:/],
+    [
+      '{type: volume, target: /a, read_only: true}',
+      /volumes\[0\]: a volume without a name has nothing to read/,
+    ],
     ['{type: volume, source: data}', /expected target, a path that begins with \/$/],
     ['{source: a b, target: /a}', /'a b' is no name of a volume$/],
   ])('with %s', (volume, wrong) => {

@@ -1,0 +1,43 @@
+/** Keeps a slot on the host that has its volumes without a name, for as long as that host is there and may run it (rule D19). */
+import type { HostId } from '../identity.ts';
+import { hostBody, hostState, isDrained } from '../membership/view.ts';
+import { isRemovedHost } from '../records/merge.ts';
+import { describeHost } from '../services/constraints/describe.ts';
+import { isMet, parseConstraint } from '../services/constraints/parse.ts';
+import { slotsWith } from '../services/groups.ts';
+import { isGlobal, type Service } from '../services/read.ts';
+import { type Slot, slotService } from '../slot.ts';
+import type { State } from '../state.ts';
+import { homesElsewhere } from '../volumes/home.ts';
+import { unnamedFor } from '../volumes/unnamed.ts';
+
+/** Returns the host that the slot stays on, unless that is `host` itself or the slot may run anywhere. */
+export function unnamedElsewhere(
+  state: State,
+  service: Service,
+  slot: Slot,
+  host: HostId,
+): HostId | undefined {
+  if (state.table.unnamedBySlot.size === 0 || isGlobal(service.spec)) return undefined;
+  const group = slotsWith(state, slot);
+  // A task that lives with others follows its leader, so the leader stays for all of them.
+  if (group[0] !== slot) return undefined;
+  const users = group.flatMap((one) => state.services.get(slotService(one)) ?? []);
+  const homes = group
+    .flatMap((one) => unnamedFor(state, one).map((volume) => volume.host))
+    .filter((home) => !isLost(state, home) && !isDrained(state, home))
+    .filter((home) => users.every((user) => suits(state, home, user)))
+    .filter((home) => homesElsewhere(state, service, slot, home).length === 0);
+  return homes.includes(host) ? undefined : homes[0];
+}
+
+const isLost = (state: State, host: HostId): boolean =>
+  isRemovedHost(state.table, host) || ['failed', 'left'].includes(hostState(state, host));
+
+function suits(state: State, host: HostId, { constraints, requirements }: Service): boolean {
+  const described = describeHost(state, host);
+  return (
+    constraints.map(parseConstraint).every((parsed) => 'why' in parsed || isMet(parsed, described)) &&
+    !hostBody(state, host)?.lacks?.some((lack) => requirements.includes(lack))
+  );
+}
