@@ -3,25 +3,16 @@ import type { VolumeInfo } from '../contract/api.ts';
 import { isFolder } from '../contract/folder.ts';
 import { hostName, hostState } from '../membership/view.ts';
 import { isRemovedHost } from '../records/merge.ts';
-import { idsOf } from '../records/table.ts';
-import { volumeOfId } from '../records/volume.ts';
-import { isGlobal } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { copiesOf, filledHome, homeOf, homeSince } from '../volumes/home.ts';
-import { freeSourcesOf, isOfSource, isRemoteVolume, isUsedBy, madeOf, usersOf } from '../volumes/of-slot.ts';
+import { isOnEachHost, namesOfVolumes } from '../volumes/known.ts';
+import { isOfSource, isRemoteVolume, isUsedBy, madeOf, usersOf } from '../volumes/of-slot.ts';
 
 /** Volumes that have data, or a host that is to create them. */
 export const listVolumes = (state: State): VolumeInfo[] =>
   namesOfVolumes(state)
     .map((name) => volumeInfo(state, name))
     .filter(({ host, copies }) => host !== null || copies.length > 0);
-
-/**
- * True if the volume has no single home: a global service has one on each host, and a volume that several
- * hosts may write is the same on all.
- */
-export const isOnEachHost = (state: State, name: string): boolean =>
-  usersOf(state, name).some(({ spec }) => isGlobal(spec) || freeSourcesOf(spec).includes(name));
 
 export function volumeInfo(state: State, name: string): VolumeInfo {
   const users = usersOf(state, name);
@@ -74,6 +65,3 @@ export const volumesOutside = (state: State, volumes: readonly string[]): string
         ),
       ),
   );
-
-export const namesOfVolumes = ({ table }: State): string[] =>
-  [...new Set([...idsOf(table, 'volume'), ...idsOf(table, 'copy')])].map(volumeOfId).sort();

@@ -2,10 +2,10 @@
 import { isFolder } from '../contract/folder.ts';
 import type { HostId } from '../identity.ts';
 import { hostName, hostState } from '../membership/view.ts';
-import { isOnEachHost, namesOfVolumes } from '../queries/volumes.ts';
 import { isRemovedHost } from '../records/merge.ts';
 import type { State } from '../state.ts';
 import { copiesOf, holdersOf, homeOf, homeSince, isCreated } from './home.ts';
+import { isOnEachHost, namesOfVolumes } from './known.ts';
 import { isRemoteVolume } from './of-slot.ts';
 
 /** True for a host that no task may wait for, since it does not come back by itself. */

@@ -54,7 +54,9 @@ it.each(KINDS.filter(({ without }) => !without))('$kind engine', async ({ raise 
     const from = seen.mark();
     engine.perform({ op: 'stop', name: 'db.1', claim: 'db.1|1', graceMs: 0 });
     await seen.until('end', gone('db.1'), { from });
-    expect(await engine.volumes([Source, 'other'], true)).toEqual([{ name: Source, bytes: null }]);
+    expect(await engine.volumes([Source, 'other'], true)).toEqual([
+      { name: Source, bytes: null, isEmpty: true },
+    ]);
     await engine.removeVolume(Source);
     expect(existsSync(Source)).toBe(true);
   } finally {

@@ -64,7 +64,9 @@ describe.each(KINDS.filter(({ without }) => !without))('$kind engine', ({ raise 
     expect(await engine.volumes(['data'], false)).toEqual([]);
     expect(await start(engine, seen, true)).toBeNull();
     await expect(engine.removeVolume('data')).rejects.toThrow(VolumeInUse);
-    expect(await engine.volumes(['other', 'data'], false)).toEqual([{ name: 'data', bytes: null }]);
+    expect(await engine.volumes(['other', 'data'], false)).toEqual([
+      { name: 'data', bytes: null, isEmpty: true },
+    ]);
     await stop(engine, seen);
     expect(await engine.volumes(['data'], false)).toHaveLength(1);
     await engine.removeVolume('data');
