@@ -1,12 +1,14 @@
 /** Recognises gzip and zstd by their first bytes, and decompresses them. Other data passes unchanged. */
 import { pipeline, type Transform } from 'node:stream';
-import { createGunzip, createZstdDecompress } from 'node:zlib';
+import { constants, createGunzip, createZstdDecompress } from 'node:zlib';
 
 type Pieces = AsyncIterable<Buffer>;
 
 const HEAD_BYTES = 10;
 /** The first bytes of a zstd frame and of a skippable frame, in hex. */
 const ZSTD = /^(28b52ffd|5.2a4d18)/;
+/** `zstd --long=31` needs a larger window than the decoder allows by default. */
+const ANY_WINDOW = { params: { [constants.ZSTD_d_windowLogMax]: 31 } };
 const UNSUPPORTED = {
   xz: /^fd377a585a00/,
   bzip2: /^425a68..314159265359/,
@@ -31,7 +33,7 @@ export async function* decompressed(input: Pieces): Pieces {
   const [other] = Object.entries(UNSUPPORTED).find(([, begin]) => begin.test(magic)) ?? [];
   if (other) throw new Error(`the data is compressed with ${other}: give a tar, plain or with gzip or zstd`);
   if (magic.startsWith('1f8b08')) yield* through(all(), createGunzip(), 'gzip');
-  else if (ZSTD.test(magic)) yield* through(byFrames(all()), createZstdDecompress(), 'zstd');
+  else if (ZSTD.test(magic)) yield* through(byFrames(all()), createZstdDecompress(ANY_WINDOW), 'zstd');
   else yield* all();
 }
 
