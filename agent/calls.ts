@@ -5,6 +5,7 @@ import type { EndedContainer } from '../protocol/queries/ended.ts';
 import { decode } from '../protocol/wire/codec.ts';
 import { object, text } from '../protocol/wire/shape.ts';
 import { serveCheckup } from './calls/checkup.ts';
+import { serveComposeProject } from './calls/compose.ts';
 import { serveCopy } from './calls/copy.ts';
 import { serveDockerLine } from './calls/docker.ts';
 import { serveEnded } from './calls/ended.ts';
@@ -15,17 +16,22 @@ import { serveImages } from './calls/images.ts';
 import { serveLogs } from './calls/logs.ts';
 import { serveMoveVolume } from './calls/move-volume.ts';
 import { refuse } from './calls/opening.ts';
+import { serveOperation } from './calls/operation.ts';
 import { serveEntry, serveProxy } from './calls/proxy.ts';
 import { serveRestart } from './calls/restart.ts';
 import { serveUsage } from './calls/usage.ts';
 import { serveVolumeData } from './calls/volume-data.ts';
 import { serveRemoveVolume, serveVolumes } from './calls/volumes.ts';
 import { serveWriters } from './calls/writers.ts';
+import { presenceOf } from './compose/containers.ts';
+import { prepareImage } from './compose/images.ts';
+import { replaceCompose } from './compose/replace.ts';
 import type { Domains } from './domains/open.ts';
 import type { Engine, ExecSession } from './engine/engine.ts';
 import type { EventRing } from './events.ts';
 import type { Images } from './images/open.ts';
 import type { Log } from './log.ts';
+import type { Member } from './member.ts';
 import type { CallStream } from './mesh/mesh.ts';
 import type { Target } from './network/checkup.ts';
 import type { FirewallCheck } from './network/firewall-check.ts';
@@ -41,6 +47,8 @@ export interface CallContext {
   network: Network | null;
   firewall: FirewallCheck;
   domains(): Domains;
+  /** undefined while the agent starts */
+  member(): Member | undefined;
   /** ended containers of a service that this host still has */
   endedOf(service: string): EndedContainer[];
   /** true if that host has the operator role */
@@ -57,6 +65,12 @@ export interface CallContext {
 }
 
 type Serve = (context: CallContext, from: HostId, request: unknown, stream: CallStream) => Promise<void>;
+
+function started({ member }: CallContext): Member {
+  const found = member();
+  if (!found) throw new Error('its agent is still starting: try again in a few seconds');
+  return found;
+}
 
 const CALLS: Record<string, Serve> = {
   logs: ({ engine }, _from, request, stream) => serveLogs(engine, request, stream),
@@ -86,6 +100,17 @@ const CALLS: Record<string, Serve> = {
   image: ({ engine }, _from, request, stream) => serveImage(engine, request, stream),
   images: (context, from, request, stream) =>
     serveImages(context.images, context.isOperator(from), request, stream),
+  composeProject: (context, from, request, stream) =>
+    serveComposeProject(
+      (stack) => presenceOf(started(context).compose.docker, stack),
+      context.isOperator(from),
+      request,
+      stream,
+    ),
+  replaceCompose: (context, from, _request, stream) =>
+    serveOperation((body) => replaceCompose(started(context), body), context.isOperator(from), stream),
+  prepareImage: (context, from, _request, stream) =>
+    serveOperation((body) => prepareImage(started(context), body), context.isOperator(from), stream),
   ended: ({ endedOf }, _from, request, stream) => serveEnded(endedOf, request, stream),
   events: ({ events }, _from, request, stream) => serveEvents(events, request, stream),
 };

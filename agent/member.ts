@@ -14,7 +14,10 @@ import { countStart } from './boot.ts';
 import { restartHere } from './calls/restart.ts';
 import { removeVolumeHere } from './calls/volumes.ts';
 import { type CallContext, serveCall } from './calls.ts';
+import { type ComposeHost, openCompose } from './compose/open.ts';
+import { resumeReplacements } from './compose/replace.ts';
 import { configOf, restoredOf } from './core-start.ts';
+import { dialUntil } from './dial-until.ts';
 import { keepNamesOpen, openDns, resolverOfContainers, subnetFollower } from './dns/local.ts';
 import type { Dns } from './dns/server.ts';
 import { withDrain } from './domains/drain.ts';
@@ -55,7 +58,6 @@ import { type Arrivals, withArrivals } from './volume-data/arrivals.ts';
 import { moveVolume, noteArrival } from './volume-data/move.ts';
 
 const SUBNETS_EVERY_S = 10;
-const SEED_RETRY_MS = 1_000;
 const LOOK_MS = 50;
 /**
  * All heartbeats carry this epoch, and only the count of starts orders them: the store's epoch may fall back when the
@@ -73,6 +75,7 @@ export interface Member {
   network: Network | null;
   firewall: FirewallCheck;
   domains: Domains;
+  compose: ComposeHost;
   images: Images;
   identity: Identity;
   /**
@@ -98,6 +101,8 @@ interface Parts {
     /** gets an image from another host */
     fetchImage: ((image: string) => Promise<void>) | null;
   };
+  /** null until all parts run */
+  member?: Member;
   /** ends the membership (rules V6, T2) */
   quit: Drivers['quit'];
   /** run in reverse order */
@@ -122,7 +127,9 @@ export async function startMember(
     closers: [],
   };
   try {
-    return await assemble(parts);
+    parts.member = await assemble(parts);
+    resumeReplacements(parts.member);
+    return parts.member;
   } catch (error) {
     for (const close of parts.closers.reverse()) await close().catch(() => undefined);
     throw error;
@@ -225,14 +232,16 @@ async function openNetworks({ settings, identity, log, inbox, closers }: Parts, 
 }
 
 function memberOf(
-  { closers, log }: Parts,
-  member: Omit<Member, 'meetOthers' | 'close'>,
+  { settings, closers, log }: Parts,
+  member: Omit<Member, 'compose' | 'meetOthers' | 'close'>,
   stopFeeding: () => void,
 ): Member {
   const { loop } = member;
+  const compose = openCompose(settings, log);
   let closing = false;
   return {
     ...member,
+    compose,
     meetOthers: async (addresses, failed) => {
       const hasMet = (): boolean => closing || loop.read((state) => knownHosts(state).length > 1);
       for (const address of addresses) void dialUntil(member, address, hasMet, failed);
@@ -240,6 +249,7 @@ function memberOf(
     },
     close: async () => {
       closing = true;
+      compose.close();
       stopFeeding();
       loop.stop();
       for (const close of closers.reverse()) {
@@ -291,14 +301,16 @@ function openOwnEngine({ settings, identity, inbox, log }: Parts, images: Images
 }
 
 function openMesh(
-  { settings, identity, crypto, log, inbox }: Parts,
+  parts: Parts,
   sources: Pick<CallContext, 'engine' | 'images' | 'events' | 'network' | 'firewall' | 'domains'>,
 ): Mesh {
+  const { settings, identity, crypto, log, inbox } = parts;
   const isOperator = (host: string): boolean =>
     inbox.read?.((state) => state.gossip.members.get(host)?.role === 'operator') ?? false;
   const context: CallContext = {
     ...sources,
     isOperator,
+    member: () => parts.member,
     endedOf: (service) => inbox.read?.((state) => endedContainers(state, service)) ?? [],
     targetOf: (host, echoPort) => inbox.read?.((state) => targetOf(state, host, echoPort)) ?? null,
     restart: (slot) => restartHere(inbox.command, slot),
@@ -368,24 +380,4 @@ function runEngine(engine: Engine, loop: Loop, dns: Dns, network: Network | null
     loop.post({ kind: 'engine', event });
   });
   return everySeconds(SUBNETS_EVERY_S, () => followSubnets());
-}
-
-const peersUp = (loop: Loop): boolean => loop.read((state) => state.gossip.peers.size > 0);
-
-async function dialUntil(
-  { mesh, loop }: Pick<Member, 'mesh' | 'loop'>,
-  address: string,
-  done: () => boolean,
-  failed: (address: string, why: string) => void,
-): Promise<void> {
-  const at = address.lastIndexOf(':');
-  for (; !done(); await sleep(SEED_RETRY_MS)) {
-    // Already connected: the peer may still be sending its member list. Do not dial again.
-    if (peersUp(loop)) continue;
-    try {
-      await mesh.dial(address.slice(0, at), Number(address.slice(at + 1)));
-    } catch (error) {
-      failed(address, error instanceof Error ? error.message : String(error));
-    }
-  }
 }

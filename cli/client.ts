@@ -17,6 +17,7 @@ import {
   type VolumeMoveRequest,
 } from '../protocol/contract/api.ts';
 import { EXEC_PROTOCOL } from '../protocol/contract/exec-frames.ts';
+import type { OperationRoutes } from '../protocol/contract/operations.ts';
 import { CommandError } from './failure.ts';
 import { bySocket, type Way } from './way.ts';
 
@@ -69,6 +70,11 @@ export interface Client {
   logs(input: CallInput<'GET /services/:service/logs'>): AsyncIterable<LogLine>;
   /** Events of the mesh as they arrive, with the same deadlines as `logs`. */
   events(input: CallInput<'GET /events'>): AsyncIterable<EventInfo | EventGap>;
+  /** Starts an operation of the agent, and yields its lines. The operation goes on when the reader leaves. */
+  operation<R extends keyof OperationRoutes>(
+    route: R,
+    body: OperationRoutes[R]['body'],
+  ): AsyncIterable<OperationRoutes[R]['out']>;
   /** Starts a command in a task and returns its connection, see protocol/contract/exec-frames.ts. */
   exec(body: ExecRequest): Promise<Duplex>;
   /** Copies files to or from a task: a tar takes the place of the command's input or output. */
@@ -373,6 +379,7 @@ export const createClient = (agent: string | Way): Client => {
     call,
     logs: (input) => streamLines(way, 'GET /services/:service/logs', input, isLogLine),
     events: (input) => streamLines(way, 'GET /events', input, isEvent),
+    operation: (route, body) => streamLines(way, route, { body }, (line): line is never => isObject(line)),
     exec: (body) => startExec(way, 'POST /exec', body),
     copy: (body) => startExec(way, 'POST /copy', body),
     volumeData: (body) => startExec(way, 'POST /volume-data', body),

@@ -38,7 +38,7 @@ const tasksText = (tasks: readonly PlannedTask[], style: Style): string =>
     style,
   );
 
-const planText = (plans: readonly DeployPlan[], style: Style): string => {
+export const planText = (plans: readonly DeployPlan[], style: Style): string => {
   const tasks = plans.flatMap((plan) => plan.tasks);
   const parts = [servicesText(plans), ...(tasks.length > 0 ? [tasksText(tasks, style)] : [])];
   return [...parts, 'This is a dry run: nothing was changed.'].join('\n\n');

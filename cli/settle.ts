@@ -1,9 +1,10 @@
 /** Waits until services run as specified and shows the progress. Ctrl-C ends only the wait. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { Envelope } from '../protocol/contract/api.ts';
+import type { Standing, Wanted } from '../protocol/contract/standing.ts';
 import { taskTable } from './commands/ps.ts';
 import { type Context, sayJson } from './context.ts';
-import { type Standing, type Wanted, waitForServices } from './converge.ts';
+import { waitForServices } from './converge.ts';
 import { detachable } from './detachable.ts';
 import { parseMillis } from './duration.ts';
 import { EXIT } from './failure.ts';

@@ -33,6 +33,10 @@ export interface Answer<T> {
 
 /** Routes that stream their answer, without an envelope. */
 export const STREAMS = ['GET /services/:service/logs', 'GET /events'] as const;
+/** Routes that run an operation (agent/operation.ts), and stream its progress. */
+export const OPERATIONS = ['POST /deploy/replace-compose'] as const;
+export const isOperation = (route: string): route is (typeof OPERATIONS)[number] =>
+  OPERATIONS.some((each) => each === route);
 /** Routes that upgrade the connection. */
 export const UPGRADES = [
   'POST /exec',
@@ -44,7 +48,7 @@ export const UPGRADES = [
 export const isUpgrade = (route: string): route is (typeof UPGRADES)[number] =>
   UPGRADES.some((each) => each === route);
 
-export type Route = Exclude<keyof Routes, (typeof STREAMS)[number] | (typeof UPGRADES)[number]>;
+export type Route = Exclude<keyof Routes, (typeof STREAMS | typeof OPERATIONS | typeof UPGRADES)[number]>;
 export type Handler<R extends Route> = (request: Request) => Promise<Answer<Routes[R]['out']>>;
 export type Handlers = { [R in Route]: Handler<R> };
 
@@ -63,8 +67,10 @@ export const read = <T>(request: Pick<Request, 'host'>, query: (state: State) =>
   memberOf(request).loop.read(query);
 
 /** Runs a command in the core and waits until it is acknowledged. The contract fixes the type of the answer. */
-export function command<T>(request: Pick<Request, 'host'>, wanted: Command): Promise<Answer<T>> {
-  const { loop } = memberOf(request);
+export const command = <T>(request: Pick<Request, 'host'>, wanted: Command): Promise<Answer<T>> =>
+  commandAt(memberOf(request), wanted);
+
+export function commandAt<T>({ loop }: Pick<Member, 'loop'>, wanted: Command): Promise<Answer<T>> {
   return new Promise((resolve, reject) => {
     loop.command(wanted, (result) => {
       if (result.ok) resolve({ data: result.data as T, kept: result.kept });

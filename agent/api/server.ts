@@ -13,10 +13,22 @@ import { addressOf, socketPaths } from '../engine/docker/mesh-socket/paths.ts';
 import { dialOf, localDocker } from '../engine/engine.ts';
 import type { Host } from '../host.ts';
 import type { Log } from '../log.ts';
+import { type Operation, runOperation } from '../operation.ts';
 import { keepRoom } from '../room.ts';
 import type { Settings } from '../settings.ts';
-import { HANDLERS, STREAMED, UPGRADED } from './endpoints/index.ts';
-import { ApiError, isUpgrade, type Request, type Route, STREAMS, UPGRADES } from './handler.ts';
+import { HANDLERS, OPERATED, STREAMED, UPGRADED } from './endpoints/index.ts';
+import {
+  type Answer,
+  ApiError,
+  isOperation,
+  isUpgrade,
+  OPERATIONS,
+  type Request,
+  type Route,
+  STREAMS,
+  UPGRADES,
+} from './handler.ts';
+import { openLines } from './lines.ts';
 import { MAX_BODY_BYTES, parseJson, readBody } from './read-body.ts';
 import { matchRoute } from './router.ts';
 import { joinSession } from './session.ts';
@@ -32,7 +44,7 @@ const STREAMS_MAX = 256;
 const BACKLOG = 4_096;
 /** `docker build` sends its arguments in the path, and the logins of all registries in a header. */
 const MAX_HEAD_BYTES = 128 * 1024;
-const ROUTES = [...(Object.keys(HANDLERS) as Route[]), ...STREAMS, ...UPGRADES] as const;
+const ROUTES = [...(Object.keys(HANDLERS) as Route[]), ...STREAMS, ...OPERATIONS, ...UPGRADES] as const;
 
 /** True for a path of shoal's own API. All other paths, and all requests from containers, go to the Docker API. */
 const isOwn = ({ isMounted }: ServerContext, { url = '' }: IncomingMessage): boolean =>
@@ -119,12 +131,29 @@ async function serve(
       const answer = STREAMED[found.route];
       return await streaming(context, () => answer(request, response));
     }
+    if (isOperation(found.route)) {
+      const operation = OPERATED[found.route](request);
+      return await streaming(context, () => operate(operation, host, response));
+    }
     const answer = await HANDLERS[found.route](request);
     const envelope: Envelope<unknown> = { ...answer, freshness: freshnessOf(host) };
     reply(response, 200, envelope);
   } catch (error) {
     fail(response, failureOf(error, message, log));
   }
+}
+
+async function operate(
+  operation: Operation<Answer<unknown>>,
+  host: Host,
+  response: ServerResponse,
+): Promise<void> {
+  const lines = openLines(response);
+  await runOperation(
+    async (report) => ({ ...(await operation(report)), freshness: freshnessOf(host) }),
+    lines.write,
+  );
+  lines.end();
 }
 
 function streamCounter(): ServerContext['countStream'] {

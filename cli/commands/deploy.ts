@@ -1,14 +1,15 @@
 /** `shoal deploy [-f FILE]... [STACK]`: translates compose files, deploys their services, and waits until they run. */
 import type { DeployResult } from '../../protocol/contract/api.ts';
 import type { ServiceSpec } from '../../protocol/contract/spec.ts';
+import { wantedOf } from '../../protocol/contract/standing.ts';
 import { placeOf } from '../compose/read/position.ts';
 import { ComposeError, type Remark } from '../compose/report.ts';
 import type { ImageBuild } from '../compose/resolve/builds.ts';
 import { type Context, show } from '../context.ts';
-import type { Wanted } from '../converge.ts';
 import { showPlan } from '../dry-run.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
 import { oneLine } from '../output.ts';
+import { replaceCompose } from '../replace-compose.ts';
 import { settle, type WaitOptions, withWaitOptions } from '../settle.ts';
 import { table } from '../table.ts';
 import { type CommandModule, collect } from './command.ts';
@@ -19,6 +20,7 @@ type Options = {
   profile?: string[];
   prune?: boolean;
   dryRun?: boolean;
+  replaceCompose?: boolean;
   /** false: `--no-build` */
   build?: boolean;
 } & WaitOptions;
@@ -93,17 +95,19 @@ const deploy = async (context: Context, stackName: string | undefined, options: 
   const services = await withBuilt(context, given, builds, options);
   const { prune } = options;
   const body = { stack, services, ...(files.length > 0 && { files }), ...(prune && { prune }) };
+  if (options.replaceCompose) {
+    const request = { ...body, timeoutMs: options.timeout, dryRun: options.dryRun };
+    return replaceCompose(context, request, options.detach ?? false, (results) =>
+      resultTable(context, results),
+    );
+  }
   if (options.dryRun) return showPlan(context, body);
   const envelope = await context.call('POST /deploy', { body });
   if (!context.json) tellResults(context, envelope.data);
   tellLeftovers(context, envelope.notInFile ?? []);
   if (!context.json || options.detach) show(context, envelope, (results) => resultTable(context, results));
   if (options.detach) return EXIT.done;
-  const wanted = services.flatMap((spec): Wanted[] => {
-    const result = envelope.data.find(({ service, result }) => service === spec.Name && result !== 'removed');
-    return result ? [{ result, spec }] : [];
-  });
-  return settle(context, wanted, options, envelope);
+  return settle(context, wantedOf(services, envelope.data), options, envelope);
 };
 
 export const examples: CommandModule['examples'] = [
@@ -111,6 +115,7 @@ export const examples: CommandModule['examples'] = [
   ['shoal deploy -f shop.yml -f live.yml shop', 'deploy two files as one stack; the later file wins'],
   ['shoal deploy --prune -f shop.yml', 'also remove services that the file no longer has'],
   ['shoal deploy --dry-run -f shop.yml', 'show what would change and where it would run, and change nothing'],
+  ['shoal deploy --replace-compose', "replace this folder's running Compose project, and keep its data"],
   ['shoal deploy -d -f shop.yml', 'do not wait until the tasks run'],
 ];
 
@@ -123,6 +128,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('--prune', 'remove services of this stack that the files no longer have')
     .option('--build', 'build all images, also those that this machine has')
     .option('--no-build', 'build no image, and keep the present ones')
+    .option('--replace-compose', 'stop the Compose project of this name; it returns if the tasks fail')
     .option('--dry-run', 'show what would happen, and change nothing')
     .action((stack: string | undefined, options: Options) =>
       act((context) => deploy(context, stack, options)),

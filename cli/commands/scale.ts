@@ -1,7 +1,7 @@
 /** `shoal scale SERVICE=N ...`: sets the number of tasks and waits until they run. */
 import type { Envelope, Routes, ServiceInfo } from '../../protocol/contract/api.ts';
+import type { Wanted } from '../../protocol/contract/standing.ts';
 import { type Context, show } from '../context.ts';
-import type { Wanted } from '../converge.ts';
 import { EXIT, UsageError } from '../failure.ts';
 import { settle, type WaitOptions, withWaitOptions } from '../settle.ts';
 import type { CommandModule } from './command.ts';

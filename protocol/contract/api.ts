@@ -12,6 +12,7 @@ import type { Failure } from './errors.ts';
 import type { FileInput, StoredFile } from './files.ts';
 import type { HostInfo, HostState, NetworkInfo } from './hosts.ts';
 import type { DnsAnswer, DnsPlaces } from './names.ts';
+import type { OperationRoutes } from './operations.ts';
 import type { DeployPlan, DeployResult, VersionInfo } from './results.ts';
 import type {
   CopyRequest,
@@ -43,7 +44,7 @@ export const API_PREFIX = '/shoal/v1';
  * All routes: `METHOD path` with its query or body, and with `out`, the type of `data` in the answer. Each route needs a comment,
  * which `npm run docs` writes into docs/reference/api.md.
  */
-export interface Routes extends DomainRoutes {
+export interface Routes extends DomainRoutes, OperationRoutes {
   /** Returns the agent's version, host and mesh. Answers also before the host has joined a mesh. */
   'GET /ping': { out: Ping };
   /** Makes this host the first of a new mesh. */

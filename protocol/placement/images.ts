@@ -1,6 +1,7 @@
 /** Pulls images during the bid delay (rule C6), and only once for many tasks that start together. */
 
-import { PULL_POLICY_LABEL } from '../contract/spec.ts';
+import { PULL_POLICY_LABEL, type ServiceSpec } from '../contract/spec.ts';
+import type { EngineOp } from '../engine.ts';
 import { isBuilt } from '../services/options/built.ts';
 import { containerOptions } from '../services/options/index.ts';
 import type { Service } from '../services/read.ts';
@@ -18,11 +19,16 @@ export function fetchImage(state: State, { spec }: Service): void {
   const image = spec.TaskTemplate.ContainerSpec.Image;
   if (state.local.fetching.has(image) || isSeen(state, image)) return;
   state.local.fetching.add(image);
+  emit(state, { kind: 'engine', op: pullOf(spec) });
+}
+
+export function pullOf(spec: ServiceSpec): Extract<EngineOp, { op: 'pull' }> {
+  const image = spec.TaskTemplate.ContainerSpec.Image;
   const policy = isBuilt(spec) ? 'mesh' : spec.Labels?.[PULL_POLICY_LABEL];
   const { platform } = containerOptions(spec);
   const op = { op: 'pull', image, ...(platform !== undefined && { platform }) } as const;
   const isSpecial = policy === 'always' || policy === 'never' || policy === 'mesh';
-  emit(state, { kind: 'engine', op: isSpecial ? { ...op, policy } : op });
+  return isSpecial ? { ...op, policy } : op;
 }
 
 /** Notes the end of a pull. */

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { HANDLERS } from '../../agent/api/endpoints/index.ts';
-import { STREAMS, UPGRADES } from '../../agent/api/handler.ts';
+import { OPERATIONS, STREAMS, UPGRADES } from '../../agent/api/handler.ts';
 import { readSettings } from '../../agent/settings.ts';
 import { ROOT } from '../style/tree.ts';
 import { routesOf } from './contract.ts';
@@ -22,7 +22,7 @@ test.each(Object.keys(PAGES))('docs/reference/%s.md is up to date', async (name)
 test('the page of the API has exactly the routes that the agent serves, each with its answer', () => {
   const described = routesOf().filter(({ parts }) => parts['out'] !== undefined);
   expect(described.map(({ name }) => name).sort()).toEqual(
-    [...Object.keys(HANDLERS), ...STREAMS, ...UPGRADES].sort(),
+    [...Object.keys(HANDLERS), ...STREAMS, ...OPERATIONS, ...UPGRADES].sort(),
   );
 });
 

@@ -3,7 +3,8 @@
  * group here.
  */
 import type { ExecSession } from '../../engine/engine.ts';
-import type { Handlers, Request, STREAMS, UPGRADES } from '../handler.ts';
+import type { Operation } from '../../operation.ts';
+import type { Answer, Handlers, OPERATIONS, Request, STREAMS, UPGRADES } from '../handler.ts';
 import { backup } from './backup.ts';
 import { beginCopy } from './copy.ts';
 import { domains } from './domains.ts';
@@ -17,6 +18,7 @@ import { streamLogs } from './logs.ts';
 import { membership } from './membership.ts';
 import { names } from './names.ts';
 import { network } from './network.ts';
+import { beginReplaceCompose } from './replace-compose.ts';
 import { services } from './services.ts';
 import { tasks } from './tasks.ts';
 import { usage } from './usage.ts';
@@ -44,6 +46,11 @@ export const STREAMED = {
   'GET /services/:service/logs': streamLogs,
   'GET /events': streamEvents,
 } satisfies Record<(typeof STREAMS)[number], unknown>;
+
+/** Endpoints that check a request and return its operation. */
+export const OPERATED = {
+  'POST /deploy/replace-compose': beginReplaceCompose,
+} satisfies Record<(typeof OPERATIONS)[number], (request: Request) => Operation<Answer<unknown>>>;
 
 interface Upgraded {
   begin(request: Request): Promise<ExecSession>;

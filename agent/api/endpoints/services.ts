@@ -12,6 +12,7 @@ import { historyOf } from '../../../protocol/services/history.ts';
 import type { Service } from '../../../protocol/services/read.ts';
 import type { State } from '../../../protocol/state.ts';
 import type { VolumeFindings } from '../../../protocol/volumes/search.ts';
+import { besideCompose } from '../../compose/find.ts';
 import { readBody } from '../body.ts';
 import { contentOf, fileBody } from '../file-input.ts';
 import { findVolumes } from '../find-volumes.ts';
@@ -19,7 +20,7 @@ import { type Answer, ApiError, command, type Handlers, memberOf, type Request, 
 import { findTags } from '../tags.ts';
 
 /** The core checks each specification; this schema only requires at least one. */
-const deployBody = z.strictObject({
+export const deployBody = z.strictObject({
   stack: z
     .string()
     .regex(/^[a-z0-9][a-z0-9_-]*$/i, "a stack's name may contain letters, digits, '-' and '_'")
@@ -43,15 +44,21 @@ const scaleBody = z.strictObject({ replicas: z.number().int().min(0) });
 export const services = {
   'POST /deploy': async (request) => {
     const wanted = deployIn(request);
+    const beside = besideCompose(memberOf(request), wanted.stack);
     const answer = await informed<DeployResult[]>(request, wanted);
+    addNotes(answer.data, await beside);
     const notInFile = read(request, (state) => othersIn(state, wanted.stack, answer.data));
     return { ...answer, notInFile };
   },
   'POST /deploy/plan': async (request) => {
     const wanted = deployIn(request);
-    const known = await lookUp(request, wanted);
+    const [known, beside] = await Promise.all([
+      lookUp(request, wanted),
+      besideCompose(memberOf(request), wanted.stack),
+    ]);
     const data = read(request, (state) => planDeploy(state, { ...wanted, ...known }));
     if (isFailure(data)) throw new ApiError(data.code, data.message);
+    addNotes(data, beside);
     return { data, notInFile: read(request, (state) => othersIn(state, wanted.stack, data)) };
   },
   'GET /services': async (request) => {
@@ -105,6 +112,10 @@ async function lookUp(
 async function informed<T>(request: Request, wanted: Informed): Promise<Answer<T>> {
   const { tags, volumes } = await lookUp(request, wanted);
   return command(request, wanted.command === 'scale' ? { ...wanted, volumes } : { ...wanted, tags, volumes });
+}
+
+function addNotes([first]: DeployResult[], notes: string[]): void {
+  if (first) first.notes = [...(first.notes ?? []), ...notes];
 }
 
 function deployIn({ body }: Request): Extract<Command, { command: 'deploy' }> {

@@ -1,5 +1,5 @@
 /** The page of the HTTP API, from the routes and types of protocol/contract/ with their comments. */
-import { isUpgrade, STREAMS } from '../../../agent/api/handler.ts';
+import { isOperation, isUpgrade, STREAMS } from '../../../agent/api/handler.ts';
 import { API_PREFIX } from '../../../protocol/contract/api.ts';
 import { type ErrorCode, httpStatus } from '../../../protocol/contract/errors.ts';
 import { EXEC_FRAME, EXEC_PROTOCOL } from '../../../protocol/contract/exec-frames.ts';
@@ -64,7 +64,7 @@ function typeText(type: string): string {
 
 function answerText({ name, parts: { out = '' } }: Route): string {
   if (isUpgrade(name)) return `Answer: an ${linkTo('Upgraded connections', 'upgraded connection')}`;
-  return `${STREAMS.some((route) => route === name) ? 'Each line' : '`data`'}: ${typeText(out)}`;
+  return `${isOperation(name) || STREAMS.some((route) => route === name) ? 'Each line' : '`data`'}: ${typeText(out)}`;
 }
 
 function routeBlocks(route: Route): Blocks {
@@ -109,7 +109,7 @@ const introduction = (): Blocks => [
     `curl --unix-socket /run/shoal/shoal.sock http://shoal${API_PREFIX}/services/shop_web/scale -d '{"replicas": 3}'`,
   ),
   `Bodies and answers are JSON. An answer has status 200 and is an ${linkTo('Envelope')}, with the result in \`data\`. ` +
-    'Logs and events come as one JSON document a line, without an envelope. ' +
+    'Logs, events and the progress of long operations come as one JSON document a line, without an envelope. ' +
     'In a query, write `true` for a boolean. Types are written in TypeScript: `?` marks an optional key.',
 ];
 

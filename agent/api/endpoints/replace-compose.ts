@@ -1,0 +1,29 @@
+/** The endpoint that replaces a Compose project. The agent of the project's host does the work, so the loss of this host does no harm. */
+import type { Replacement } from '../../../protocol/contract/operations.ts';
+import { remoteOperation } from '../../calls/operation.ts';
+import { findProject, hostNames } from '../../compose/find.ts';
+import { replaceCompose } from '../../compose/replace.ts';
+import { readRequest } from '../../compose/request.ts';
+import type { Operation } from '../../operation.ts';
+import { type Answer, ApiError, memberOf, type Request } from '../handler.ts';
+import { peerOf, reach } from '../reach.ts';
+
+export function beginReplaceCompose(request: Request): Operation<Answer<Replacement>> {
+  const { stack } = readRequest(request.body).deploy;
+  const member = memberOf(request);
+  if (member.loop.read(({ identity }) => identity.role) !== 'operator')
+    throw new ApiError('NOT_ALLOWED', 'this host joined as a worker: give the command on an operator host');
+  return async (report) => {
+    const { host, others } = await findProject(member, stack);
+    if (others.length > 0)
+      report({ note: `another Compose project ${stack} goes on running on ${hostNames(member, others)}` });
+    if (host === member.identity.host) return replaceCompose(member, request.body)(report);
+    const stream = await reach(member, host, member.compose.closing);
+    return remoteOperation<Answer<Replacement>>(
+      stream,
+      'replaceCompose',
+      request.body,
+      peerOf(member, host),
+    )(report);
+  };
+}

@@ -1,0 +1,94 @@
+/** Makes the images of a replacement present on the hosts that will run them, while the Compose project still serves. */
+import { z } from 'zod';
+import { serviceNamed, settleTag } from '../../protocol/commands/pin.ts';
+import type { ReplacePlan } from '../../protocol/commands/replace-compose.ts';
+import { withoutDigest } from '../../protocol/contract/image-name.ts';
+import type { HostId } from '../../protocol/identity.ts';
+import { pullOf } from '../../protocol/placement/images.ts';
+import { findHost, isFailure } from '../../protocol/services/find.ts';
+import { specsAfter } from '../../protocol/volumes/search.ts';
+import { readBody } from '../api/body.ts';
+import { ApiError } from '../api/handler.ts';
+import { peerOf, reach } from '../api/reach.ts';
+import { CallRefused } from '../calls/opening.ts';
+import { remoteOperation } from '../calls/operation.ts';
+import { makePresent } from '../engine/docker/image.ts';
+import { puller } from '../engine/docker/pull.ts';
+import { TIMING } from '../engine/timing.ts';
+import { oneLineOf } from '../error-text.ts';
+import { loginsFrom } from '../files/from-core.ts';
+import { fetchImage } from '../images/fetch.ts';
+import type { Member } from '../member.ts';
+import type { Operation, Report } from '../operation.ts';
+
+const pullBody = z.object({
+  image: z.string(),
+  policy: z.enum(['always', 'never', 'mesh']).optional(),
+  platform: z.string().optional(),
+});
+type Pull = z.infer<typeof pullBody>;
+
+/** Makes an image present on this host, and returns its id. */
+export const prepareImage =
+  (member: Member, body: unknown): Operation<{ id: string | null }> =>
+  async () => {
+    const { image, policy, platform } = readBody(pullBody, body);
+    const { docker } = member.compose;
+    if (!docker) return { id: null };
+    if (policy !== 'mesh') {
+      const pull = puller(docker, TIMING, loginsFrom(member.loop));
+      await makePresent(docker, image, TIMING.callMs, pull, { policy, platform });
+    } else if (!(await member.engine.hasImage(image))) await fetchImage(member, member.engine, image);
+    const path = `/images/${image}/json`;
+    return { id: (await docker.call<{ Id: string }>(`look for image ${image}`, TIMING.callMs, { path })).Id };
+  };
+
+/** Throws one line if a host cannot get an image. */
+export async function prepareImages(member: Member, plan: ReplacePlan, report: Report): Promise<void> {
+  const { command, containers, services } = plan;
+  const needed = member.loop.read((state) =>
+    specsAfter(state, command).flatMap((given) => {
+      const { spec } = settleTag(state, serviceNamed(state, given.Name), given, command.tags ?? {});
+      const tasks = services.find(({ service }) => service === spec.Name)?.tasks ?? [];
+      const hosts = [...new Set(tasks.flatMap(({ to }) => to ?? []))].map((name) => findHost(state, name));
+      return hosts.flatMap((host) => (isFailure(host) ? [] : { name: spec.Name, host, pull: pullOf(spec) }));
+    }),
+  );
+  const begun = new Map<string, Promise<string | null>>();
+  await Promise.all(
+    needed.map(async ({ name, host, pull }) => {
+      const key = JSON.stringify([host, pull]);
+      if (!begun.has(key)) begun.set(key, prepareAt(member, host, pull, report));
+      const id = await begun.get(key);
+      const old = containers.find(
+        ({ service, data }) => `${command.stack}_${service}` === name && data.length > 0,
+      );
+      if (host === member.identity.host && old && old.imageId !== id)
+        report({
+          note: `${name} starts on the data of ${old.name} with another image than that container has`,
+        });
+    }),
+  );
+}
+
+async function prepareAt(member: Member, host: HostId, pull: Pull, report: Report): Promise<string | null> {
+  const peer = peerOf(member, host);
+  const remote = async () =>
+    remoteOperation<{ id: string | null }>(
+      await reach(member, host, member.compose.closing),
+      'prepareImage',
+      pull,
+      peer,
+    );
+  try {
+    const operation = host === member.identity.host ? prepareImage(member, pull) : await remote();
+    return (await operation(() => undefined)).id;
+  } catch (error) {
+    const fault = `${peer.name} did not get image ${withoutDigest(pull.image)}`;
+    // An older agent does not know the call, and pulls when its task starts.
+    if (!(error instanceof CallRefused && ['UNREACHABLE', 'BAD_REQUEST'].includes(error.code)))
+      throw new ApiError('BAD_SPEC', `${fault}, so nothing was stopped: ${oneLineOf(error)}`);
+    report({ note: `${fault} beforehand: ${error.message}` });
+    return null;
+  }
+}

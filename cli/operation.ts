@@ -1,0 +1,34 @@
+/** Shows an operation of the agent: its steps and notes on standard error, and its progress on a terminal. */
+import type { Envelope } from '../protocol/contract/api.ts';
+import type { OperationLine } from '../protocol/contract/operations.ts';
+import type { Context } from './context.ts';
+import { detachable } from './detachable.ts';
+import { CommandError } from './failure.ts';
+import { oneLine } from './output.ts';
+
+const GOES_ON = 'the agent carries the change to its end by itself, and its log tells the result';
+
+/** Returns the result, or throws the agent's error. With `isDetached` it returns null once the first step has begun. */
+export const showOperation = <T>(
+  context: Context,
+  lines: AsyncIterable<OperationLine<T>>,
+  isDetached: boolean,
+): Promise<Envelope<T> | null> =>
+  detachable(context, async (progress) => {
+    let hasBegun = false;
+    try {
+      for await (const line of lines) {
+        if ('result' in line) return line.result;
+        progress.show('progress' in line ? line.progress.map((text) => `  ${oneLine(text)}`) : []);
+        if ('note' in line) context.tell(`note: ${oneLine(line.note)}`);
+        if (!('step' in line)) continue;
+        context.tell(oneLine(line.step));
+        hasBegun = true;
+        if (isDetached) return null;
+      }
+    } catch (error) {
+      const isLost = error instanceof CommandError && ['UNREACHABLE', 'TIMED_OUT'].includes(error.code);
+      if (!hasBegun || !isLost) throw error;
+    }
+    throw new CommandError({ code: 'UNREACHABLE', message: `the connection broke: ${GOES_ON}` });
+  });

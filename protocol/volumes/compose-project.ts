@@ -1,0 +1,42 @@
+/** The containers of a Compose project, and the order in which they start and stop (rule D17). */
+
+export interface ComposeContainer {
+  id: string;
+  name: string;
+  /** name of its service in the compose file */
+  service: string;
+  /** number of the replica */
+  number: number;
+  /** started by `docker compose run` */
+  isOneOff: boolean;
+  /** also true while it is paused, or waits for its restart */
+  isRunning: boolean;
+  imageId: string;
+  policy: { Name: string; MaximumRetryCount: number };
+  /** null: the engine's default */
+  stopSeconds: number | null;
+  /** services of the project that it depends on */
+  needs: string[];
+  /** volumes and bind mounts that it writes; `source` is a volume's name or a path of the host */
+  data: { source: string; target: string }[];
+}
+
+/** Docker names a volume by 64 hex digits if nobody else has named it. */
+export const isUnnamed = (source: string): boolean => /^[0-9a-f]{64}$/.test(source);
+
+/** Groups containers so that each group needs only earlier ones. Containers in a circle make up the last group. */
+function startOrder(containers: readonly ComposeContainer[]): ComposeContainer[][] {
+  if (containers.length === 0) return [];
+  const free = containers.filter(({ needs }) => !containers.some(({ service }) => needs.includes(service)));
+  if (free.length === 0) return [[...containers]];
+  return [free, ...startOrder(containers.filter((container) => !free.includes(container)))];
+}
+
+/** The running containers in the order of their start. Ended ones still link the order: an app needs a migration, and that a database. */
+export const runningInOrder = (containers: readonly ComposeContainer[]): ComposeContainer[][] =>
+  startOrder(containers)
+    .map((group) => group.filter(({ isRunning }) => isRunning))
+    .filter((group) => group.length > 0);
+
+export const namesOf = (containers: readonly ComposeContainer[]): string =>
+  containers.map(({ name }) => name).join(', ');
