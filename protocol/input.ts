@@ -19,6 +19,7 @@ import type { SwarmFileKind } from './swarm/files.ts';
 import type { NodeSpec } from './swarm/nodes.ts';
 import type { Millis } from './time.ts';
 import type { Role } from './trust/certificate.ts';
+import type { Handover } from './volumes/compose-project.ts';
 import type { VolumeFindings } from './volumes/search.ts';
 
 export type RequestId = number;
@@ -44,6 +45,8 @@ export type Command =
       edit?: Edit;
       /** content of configs and secrets that the services use */
       files?: Content[];
+      /** unnamed volumes of a Compose project on this host, which the deploy replaces */
+      handovers?: Handover[];
       tags?: TagFindings;
       volumes?: VolumeFindings;
     }

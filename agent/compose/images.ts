@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { serviceNamed, settleTag } from '../../protocol/commands/pin.ts';
 import type { ReplacePlan } from '../../protocol/commands/replace-compose.ts';
+import { cleanPath } from '../../protocol/contract/folder.ts';
 import { withoutDigest } from '../../protocol/contract/image-name.ts';
 import type { HostId } from '../../protocol/identity.ts';
 import { pullOf } from '../../protocol/placement/images.ts';
@@ -28,24 +29,34 @@ const pullBody = z.object({
 });
 type Pull = z.infer<typeof pullBody>;
 
-/** Makes an image present on this host, and returns its id. */
+interface Image {
+  id: string;
+  /** paths that it declares as volumes */
+  volumes: string[];
+}
+
+/** Makes an image present on this host. An engine other than Docker has no images. */
 export const prepareImage =
-  (member: Member, body: unknown): Operation<{ id: string | null }> =>
+  (member: Member, body: unknown): Operation<Partial<Image>> =>
   async () => {
     const { image, policy, platform } = readBody(pullBody, body);
     const { docker } = member.compose;
-    if (!docker) return { id: null };
+    if (!docker) return {};
     if (policy !== 'mesh') {
       const pull = puller(docker, TIMING, loginsFrom(member.loop));
       await makePresent(docker, image, TIMING.callMs, pull, { policy, platform });
     } else if (!(await member.engine.hasImage(image))) await fetchImage(member, member.engine, image);
-    const path = `/images/${image}/json`;
-    return { id: (await docker.call<{ Id: string }>(`look for image ${image}`, TIMING.callMs, { path })).Id };
+    const { Id, Config } = await docker.call<{ Id: string; Config?: { Volumes?: object | null } }>(
+      `look for image ${image}`,
+      TIMING.callMs,
+      { path: `/images/${image}/json` },
+    );
+    return { id: Id, volumes: Object.keys(Config?.Volumes ?? {}).map(cleanPath) };
   };
 
 /** Throws one line if a host cannot get an image. */
 export async function prepareImages(member: Member, plan: ReplacePlan, report: Report): Promise<void> {
-  const { command, containers, services } = plan;
+  const { command, services } = plan;
   const needed = member.loop.read((state) =>
     specsAfter(state, command).flatMap((given) => {
       const { spec } = settleTag(state, serviceNamed(state, given.Name), given, command.tags ?? {});
@@ -54,27 +65,43 @@ export async function prepareImages(member: Member, plan: ReplacePlan, report: R
       return hosts.flatMap((host) => (isFailure(host) ? [] : { name: spec.Name, host, pull: pullOf(spec) }));
     }),
   );
-  const begun = new Map<string, Promise<string | null>>();
+  const begun = new Map<string, Promise<Partial<Image>>>();
   await Promise.all(
     needed.map(async ({ name, host, pull }) => {
       const key = JSON.stringify([host, pull]);
       if (!begun.has(key)) begun.set(key, prepareAt(member, host, pull, report));
-      const id = await begun.get(key);
-      const old = containers.find(
-        ({ service, data }) => `${command.stack}_${service}` === name && data.length > 0,
-      );
-      if (host === member.identity.host && old && old.imageId !== id)
-        report({
-          note: `${name} starts on the data of ${old.name} with another image than that container has`,
-        });
+      const image = await begun.get(key);
+      if (image && host === member.identity.host) compare(plan, name, image, report);
     }),
   );
 }
 
-async function prepareAt(member: Member, host: HostId, pull: Pull, report: Report): Promise<string | null> {
+/** Compares the image of a service with what its containers have under Compose. */
+function compare(
+  { command, containers, handovers }: ReplacePlan,
+  name: string,
+  { id, volumes = [] }: Partial<Image>,
+  report: Report,
+): void {
+  const lost = handovers.find(
+    ({ service, path, isInFile }) => service === name && !isInFile && !volumes.includes(path),
+  );
+  if (lost)
+    throw new ApiError(
+      'BAD_SPEC',
+      `${name} would start without the unnamed volume at ${lost.path}, which its image does not declare: write \`volumes: [${lost.path}]\``,
+    );
+  const old = containers.find(
+    ({ service, data }) => `${command.stack}_${service}` === name && data.length > 0,
+  );
+  if (old && old.imageId !== id)
+    report({ note: `${name} starts on the data of ${old.name} with another image than that container has` });
+}
+
+async function prepareAt(member: Member, host: HostId, pull: Pull, report: Report): Promise<Partial<Image>> {
   const peer = peerOf(member, host);
   const remote = async () =>
-    remoteOperation<{ id: string | null }>(
+    remoteOperation<Partial<Image>>(
       await reach(member, host, member.compose.closing),
       'prepareImage',
       pull,
@@ -82,13 +109,13 @@ async function prepareAt(member: Member, host: HostId, pull: Pull, report: Repor
     );
   try {
     const operation = host === member.identity.host ? prepareImage(member, pull) : await remote();
-    return (await operation(() => undefined)).id;
+    return await operation(() => undefined);
   } catch (error) {
     const fault = `${peer.name} did not get image ${withoutDigest(pull.image)}`;
     // An older agent does not know the call, and pulls when its task starts.
     if (!(error instanceof CallRefused && ['UNREACHABLE', 'BAD_REQUEST'].includes(error.code)))
       throw new ApiError('BAD_SPEC', `${fault}, so nothing was stopped: ${oneLineOf(error)}`);
     report({ note: `${fault} beforehand: ${error.message}` });
-    return null;
+    return {};
   }
 }

@@ -10,13 +10,19 @@ import type { Replacement } from '../../protocol/contract/operations.ts';
 import type { DeployResult } from '../../protocol/contract/results.ts';
 import { wantedOf } from '../../protocol/contract/standing.ts';
 import { isFailure } from '../../protocol/services/find.ts';
-import { namesOf, runningInOrder } from '../../protocol/volumes/compose-project.ts';
+import {
+  type ComposeContainer,
+  isUnnamed,
+  namesOf,
+  runningInOrder,
+} from '../../protocol/volumes/compose-project.ts';
 import { sourcesOf } from '../../protocol/volumes/of-slot.ts';
 import { specsAfter } from '../../protocol/volumes/search.ts';
 import { findVolumes } from '../api/find-volumes.ts';
 import { type Answer, ApiError, commandAt } from '../api/handler.ts';
 import { findTags } from '../api/tags.ts';
 import type { Connection } from '../engine/docker/connection.ts';
+import { isKeptPath } from '../engine/docker/image-files.ts';
 import { firstLineOf } from '../error-text.ts';
 import type { Member } from '../member.ts';
 import type { Operation, Report } from '../operation.ts';
@@ -90,11 +96,27 @@ async function plan(member: Member, docker: Connection, deploy: StackDeploy): Pr
   const realPaths = Object.fromEntries(
     await Promise.all(folders.map(async (path) => [path, await realpath(path).catch(() => path)])),
   );
+  const scratch = await scratchOf(member, docker, containers);
   const planned = member.loop.read((state) =>
-    planReplacement(state, { ...deploy, volumes }, { containers, realPaths }),
+    planReplacement(state, { ...deploy, volumes }, { containers, realPaths, scratch }),
   );
   if (isFailure(planned)) throw new ApiError(planned.code, planned.message);
   return planned;
+}
+
+async function scratchOf(
+  { identity }: Member,
+  connection: Connection,
+  containers: ComposeContainer[],
+): Promise<string[]> {
+  // The probe's container is named after its owner, and must not meet that of the engine.
+  const owner = { mesh: () => identity.mesh, host: `${identity.host}-compose` };
+  const scratch: string[] = [];
+  for (const { imageId, data } of containers)
+    for (const { source, target } of data)
+      if (isUnnamed(source) && !(await isKeptPath({ connection, owner }, imageId, target)))
+        scratch.push(source);
+  return scratch;
 }
 
 async function carryOut(

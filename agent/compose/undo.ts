@@ -29,9 +29,11 @@ export async function undo(
   const containers = entry.containers.filter(({ id }) => present.some((one) => one.id === id));
   if (containers.length === 0) return "the stack stays, since Compose's containers have been removed";
   report({ step: `removing the stack ${stack}` });
-  await insist(() => removeStack(member, stack));
   const since = performance.now();
-  await insist(() => expectEnded(member, stack, performance.now() - since < PATIENCE_MS));
+  await insist(async () => {
+    await removeStack(member, stack);
+    await expectEnded(member, stack, performance.now() - since < PATIENCE_MS);
+  });
   const faults: string[] = [];
   const attempt = (container: ComposeContainer, action: () => Promise<unknown>) =>
     insist(action, PATIENCE_MS).catch((error) => {
@@ -77,6 +79,7 @@ async function retried<T>(
 }
 
 async function removeStack(member: Member, stack: string): Promise<void> {
+  if (!member.loop.read(({ local }) => local.hasInventory)) throw new Error('the agent is still starting');
   const isThere = member.loop.read(({ services }) =>
     [...services.values()].some((one) => one.stack === stack),
   );

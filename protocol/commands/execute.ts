@@ -1,6 +1,7 @@
 /** Executes a command by writing rows. The answer waits for the disk, and briefly for neighbours (rule R9). */
 
 import { type Failure, failure } from '../contract/errors.ts';
+import type { DeployResult } from '../contract/results.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { secretsOf } from '../files/readers.ts';
 import type { Command, RequestId } from '../input.ts';
@@ -34,6 +35,7 @@ import { addDataNotes, formerNameNotes, refuseAbsent } from './empty-start.ts';
 import { expose, unexpose } from './expose.ts';
 import { removeFile, setFile } from './files.ts';
 import { restartAfterDeploy, restartAfterUpdate } from './followers.ts';
+import { recordHandovers } from './handovers.ts';
 import { chooseHomes } from './homes.ts';
 import { editHost, labelHost, onHost } from './host-settings.ts';
 import { leave } from './leave.ts';
@@ -65,6 +67,7 @@ export function carryOut(state: State, command: Command): unknown | Failure {
   const former = formerNameNotes(state, command);
   const result = execute(state, command);
   if (isFailure(result)) return result;
+  if (command.command === 'deploy') recordHandovers(state, result as DeployResult[], command.handovers);
   chooseHomes(state, findings?.found);
   addDataNotes(state, command, result, former);
   return result;

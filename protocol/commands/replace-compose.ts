@@ -12,9 +12,10 @@ import { joinsOf } from '../services/options/joins.ts';
 import { isAnonymous, type Mount, mounts } from '../services/options/mounts.ts';
 import { isGlobal, replicasOf } from '../services/read.ts';
 import type { State } from '../state.ts';
-import { type ComposeContainer, isUnnamed } from '../volumes/compose-project.ts';
+import { type ComposeContainer, type Handover, isUnnamed } from '../volumes/compose-project.ts';
 import { decideSharing, sourcesOf } from '../volumes/of-slot.ts';
 import { specsAfter, type VolumeFindings } from '../volumes/search.ts';
+import { isScratchPath } from '../volumes/unnamed.ts';
 import { readStored } from '../wire/shape.ts';
 import { planDeploy } from './dry-run.ts';
 import { serviceNamed } from './pin.ts';
@@ -26,14 +27,8 @@ interface Project {
   containers: ComposeContainer[];
   /** paths of bind mounts with their symbolic links resolved */
   realPaths: Record<string, string>;
-}
-
-/** An unnamed volume of a container, and the replica that takes it over. */
-interface Handover {
-  service: string;
-  replica: number;
-  path: string;
-  volume: string;
+  /** unnamed volumes at paths that begin anew at each update (rule D18) */
+  scratch: string[];
 }
 
 export interface ReplacePlan {
@@ -59,37 +54,57 @@ export function planReplacement(state: State, given: StackDeploy, project: Proje
       'BUSY',
       `container ${oneOff.name} of \`docker compose run\` still runs: wait for its end, or stop it`,
     );
-  const containers = project.containers.filter(({ isOneOff }) => !isOneOff);
+  const own = project.containers.filter(({ isOneOff }) => !isOneOff);
+  const containers = own.map((one) => ({
+    ...one,
+    data: one.data.filter(({ source }) => !project.scratch.includes(source)),
+  }));
   const specs = specsAfter(state, given);
   const pairs = pairsOf(given.stack, containers, specs);
   const handovers = pairs.flatMap((pair) => handoversOf(pair, pairs));
-  const command = { ...given, volumes: findingsAfter(state, given.volumes, containers) };
+  const command = { ...given, handovers, volumes: findingsAfter(state, given.volumes, containers) };
   const services = planDeploy(state, command);
   if (isFailure(services)) return services;
   const fault = [
     ...pairs.map((pair) => otherData(pair, pairs, project.realPaths) ?? splitData(state, pair, specs)),
     ...handovers.map((handover) => runsAlready(state, handover)),
-    ...services.map((plan) => misplaced(state, plan, pairs)),
+    ...services.map((plan) => misplaced(state, plan, pairs, handovers)),
   ].find((line) => line !== null);
   if (fault) return failure('BAD_SPEC', fault);
   const notes = containers
     .filter((container) => container.isRunning && !pairs.some((pair) => pair.container === container))
     .map(({ name }) => `container ${name} stops, and the file has no task in its place; its data stays`);
   const ordered = containers.map((container) => withNeeds(given.stack, container, specs));
-  return { command, containers: ordered, handovers, services, notes };
+  return {
+    command,
+    containers: ordered,
+    handovers,
+    services,
+    notes: [...notes, ...scratchNotes(own, project.scratch)],
+  };
 }
+
+const scratchNotes = (containers: readonly ComposeContainer[], scratch: readonly string[]): string[] =>
+  containers.flatMap(({ name, data }) =>
+    data
+      .filter(({ source, target }) => scratch.includes(source) && !isScratchPath(target))
+      .map(
+        ({ source, target }) =>
+          `${target} of ${name} begins anew, since its image has files there; the present files stay in volume ${source}`,
+      ),
+  );
 
 /** The copy that the project uses is the data, whatever other hosts have. The project's containers will have stopped. */
 function findingsAfter(
   { self }: State,
-  { found, silent, writers = [] }: VolumeFindings = { found: {}, silent: [] },
+  { found, writers = [], ...rest }: VolumeFindings = { found: {}, silent: [] },
   containers: readonly ComposeContainer[],
 ): VolumeFindings {
   const used = containers.flatMap(({ data }) => data.map(({ source }) => source));
   const own = Object.keys(found).filter((name) => used.includes(name));
   return {
+    ...rest,
     found: { ...found, ...Object.fromEntries(own.map((name) => [name, [self]])) },
-    silent,
     writers: writers.filter(
       ({ host, container }) => host !== self || !containers.some(({ name }) => name === container),
     ),
@@ -136,7 +151,7 @@ function handoversOf(pair: Pair, pairs: readonly Pair[]): Handover[] {
   return ownData(pair, pairs).flatMap(({ source, target }) => {
     const mount = mountAt(pair.spec, target);
     return isUnnamed(source) && (!mount || isAnonymous(mount))
-      ? { service: pair.spec.Name, replica: pair.replica, path: target, volume: source }
+      ? { service: pair.spec.Name, replica: pair.replica, path: target, volume: source, isInFile: !!mount }
       : [];
   });
 }
@@ -176,7 +191,7 @@ function runsAlready(state: State, { service, path }: Handover): string | null {
 }
 
 /** Names a task that would run nowhere, or away from its data. */
-function misplaced(state: State, plan: DeployPlan, pairs: Pair[]): string | null {
+function misplaced(state: State, plan: DeployPlan, pairs: Pair[], handovers: Handover[]): string | null {
   const here = hostName(state, state.self);
   const spec = pairs.find((pair) => pair.spec.Name === plan.service)?.spec;
   const sources = spec && !isGlobal(spec) ? sourcesOf(spec) : [];
@@ -185,6 +200,9 @@ function misplaced(state: State, plan: DeployPlan, pairs: Pair[]): string | null
     if (to === null) return `no host can take ${task}: ${why}`;
     const pair = pairs.find(({ spec, replica }) => task === `${spec.Name}.${replica}`);
     const data = pair?.container.data.find(({ source }) => sources.includes(source));
+    const unnamed = handovers.find(({ service, replica }) => task === `${service}.${replica}`);
+    if (unnamed && to !== here)
+      return `${task} would run on ${to}, but Compose has its ${unnamed.path} on ${here}: let it run there`;
     if (data && to !== here)
       return `${task} would run on ${to}, but Compose has ${data.source} on ${here}: check its constraints, or run \`shoal volume use ${data.source} ${here}\``;
   }

@@ -21,6 +21,16 @@ export interface ComposeContainer {
   data: { source: string; target: string }[];
 }
 
+/** An unnamed volume of a container, and the replica that takes it over. */
+export interface Handover {
+  service: string;
+  replica: number;
+  path: string;
+  volume: string;
+  /** the file lists the path; else the image must declare it */
+  isInFile: boolean;
+}
+
 /** Docker names a volume by 64 hex digits if nobody else has named it. */
 export const isUnnamed = (source: string): boolean => /^[0-9a-f]{64}$/.test(source);
 

@@ -1,6 +1,6 @@
 // A Compose project is replaced while things go wrong. Either the stack runs on its data, or the project runs as before.
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, BUSYBOX_IMAGE, ok, until } from '../../hosts/bed.ts';
 import { compose, composeAvailable, projectOf } from '../../hosts/compose.ts';
@@ -73,13 +73,14 @@ describe.skipIf(!ready.ok)('the replacement of a Compose project on h2', () => {
         .sort();
     const journalIn = async (container: string) =>
       (await bed.docker(2, 'exec', container, 'cat', '/data/journal')).stdout.trim().replaceAll('\n', ' ');
+    const journalOfTask = async () => journalIn((await running(bed, `${name}_db`))[0]?.id ?? 'none');
     const page = () =>
       fetch(`http://${bed.host(2).address}:${port}`, { signal: AbortSignal.timeout(2_000) }).then(
         (got) => got.text(),
         String,
       );
     return {
-      ...{ file, args, write },
+      ...{ file, args, write, journalOfTask },
       replace: (index: number, ...flags: string[]) => cli(bed.host(index), ...args, ...flags),
       untilDbStops: () =>
         until('front has stopped', HEAL_MS, async () => (await states())[1]?.includes('stopped')),
@@ -90,9 +91,8 @@ describe.skipIf(!ready.ok)('the replacement of a Compose project on h2', () => {
         expect(await servicesAt(bed.host(2))).toEqual([]);
         expect((await containersOf(bed)).filter(({ running, task }) => running && task !== '')).toEqual([]);
       },
-      async expectStack() {
-        const journal = async () => journalIn((await running(bed, `${name}_db`))[0]?.id ?? 'none');
-        await expect.poll(journal).toBe('start end start');
+      async expectStack(journal = 'start end start') {
+        await expect.poll(journalOfTask).toBe(journal);
         await expect.poll(page).toBe('hello\n');
         expect(await states()).toEqual([`${name}-db-1 stopped no`, `${name}-front-1 stopped no`]);
       },
@@ -140,6 +140,21 @@ describe.skipIf(!ready.ok)('the replacement of a Compose project on h2', () => {
     await project.expectCompose('start end start end start');
   });
 
+  it('keeps an unnamed volume through a failed replacement, a good one, and the removal of the old containers', async () => {
+    const project = await upOnH2('unnamed', { volume: '/data' });
+    project.write(FAILS);
+    expect((await project.replace(1, '--timeout', '15s')).code).toBe(1);
+    await project.expectCompose('start end start end start');
+    project.write({});
+    const { code, out, err } = await project.replace(1);
+    expect(code, err).toBe(0);
+    expect(out).toContain('unnamed_db.1 has taken over the unnamed volume');
+    await project.expectStack(`${'start end '.repeat(3)}start`);
+    await compose(bed, 2, dirname(project.file), 'down');
+    ok(await bed.shoal(1, 'update', '--force', 'unnamed_db'));
+    await expect.poll(project.journalOfTask).toBe(`${'start end '.repeat(4)}start`);
+  });
+
   it('takes over after a plain deploy, whose task waits', async () => {
     const project = await upOnH2('waits');
     ok(await bed.shoal(2, 'deploy', '-f', project.file, '--detach'));
@@ -177,5 +192,15 @@ describe.skipIf(!ready.ok)('the replacement of a Compose project on h2', () => {
     await bed.stopAgent(2, 'SIGKILL');
     await bed.startAgent(2);
     await project.expectCompose('start end start end start');
+  });
+
+  it('comes back when its host loses power after the deploy, and the tasks fail', async () => {
+    const project = await upOnH2('power');
+    project.write(FAILS);
+    expect((await project.replace(1, '--detach', '--timeout', '20s')).code).toBe(0);
+    await expect.poll(project.journalOfTask).toBe('start end start');
+    await bed.kill(2);
+    await bed.raise(2);
+    await project.expectCompose('start end start start end start');
   });
 });

@@ -38,11 +38,16 @@ function plan(services: ServiceSpec[], containers: ComposeContainer[]) {
     silent: [],
   };
   const command = { command: 'deploy', stack: 'shop', services, volumes } as const;
-  return planReplacement(stateOf(here), command, { containers, realPaths: { '/link': '/srv/data' } });
+  return planReplacement(stateOf(here), command, {
+    containers,
+    realPaths: { '/link': '/srv/data' },
+    scratch: [],
+  });
 }
 
 it.each([
   ['a volume that other hosts have too', db('shop_data'), on('shop_data')],
+  ['an unnamed volume', db(null), on(UNNAMED)],
   ['a folder behind a symbolic link', db('/link'), on('/srv/data')],
 ])('places the task with %s on the host of the project', (_, spec, old) => {
   expect(plan([spec], [old])).toMatchObject({ services: [{ tasks: [{ to: here.name }] }] });
@@ -55,6 +60,12 @@ it.each([
   ['a name for an unnamed volume', db('shop_data'), on(UNNAMED), `name: ${UNNAMED}`],
   ['a volume for each replica', db('shop_data', 2), on('shop_data'), 'same_host'],
   ['a constraint against this host', db('shop_data', 1, ['node.hostname==h1']), on('shop_data'), 'rule out'],
+  [
+    'a constraint against an unnamed volume',
+    db(null, 1, ['node.hostname==h1']),
+    on(UNNAMED),
+    'would run on h1',
+  ],
   ['a task that no host can take', db(null, 1, ['node.hostname==h9']), container('db'), 'no host can take'],
   ['a running one-off command', db(null), container('db', { isOneOff: true }), 'docker compose run'],
 ])('refuses %s', (_, spec, old, words) => {
