@@ -3,6 +3,7 @@ import type { TagFinding } from '../../protocol/commands/pin.ts';
 import type { ContainerOptions, EngineEvent, EngineOp, Writer } from '../../protocol/engine.ts';
 import type { CopyOptions } from './copy.ts';
 import type { Dial } from './docker/dial.ts';
+import type { WatchArrival } from './docker/pull.ts';
 import type { ExecOptions, ExecSession } from './exec.ts';
 import type { Usage } from './host-usage.ts';
 import type { Owner } from './owner.ts';
@@ -152,6 +153,7 @@ export interface EngineOptions {
   logins?: (registry: string) => string | null;
   /** writes a line for operators to the agent's log, without creating an event */
   log?: (line: string) => void;
+  watchArrival?: WatchArrival;
   timing?: Partial<Timing>;
 }
 
@@ -163,6 +165,7 @@ export interface EngineSetup {
   pausedFile: string | undefined;
   agentSocket: string | undefined;
   logins: EngineOptions['logins'];
+  watchArrival?: WatchArrival | undefined;
 }
 
 /** A volume of the container that was to start is written by another container, or is being copied (rules D16, D14). */

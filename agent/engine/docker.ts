@@ -12,6 +12,7 @@ import { makePresent } from './docker/image.ts';
 import { hasImage, imageLayers, layerChains, loadImage, saveImage } from './docker/image-data.ts';
 import { readTraits } from './docker/info.ts';
 import { expectStaying } from './docker/leaving.ts';
+import { logLimiter } from './docker/log-limit.ts';
 import { dockerLogs } from './docker/logs.ts';
 import { meshSocket } from './docker/mesh-socket/mount.ts';
 import { dockerObserver } from './docker/observe.ts';
@@ -54,8 +55,17 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     return containers.map(freezes.mark);
   }
 
-  const pull = puller(connection, timing, logins);
-  const starter = { connection, observer, owner, timing, freezes, leaveToMesh: hostNames(connection) };
+  const pull = puller(connection, timing, logins, setup.watchArrival);
+  const logLimit = logLimiter(connection, timing.createMs);
+  const starter = {
+    logLimit,
+    connection,
+    observer,
+    owner,
+    timing,
+    freezes,
+    leaveToMesh: hostNames(connection),
+  };
   const withSocket = meshSocket(connection, target.socketPath, setup, closing.signal);
   const guard = guardStarts(connection, timing.callMs);
   const driver: Driver = {
@@ -80,6 +90,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     up(info: EngineInfo) {
       down = null;
       startId = info.startId;
+      logLimit.forget();
       void freezes.resume();
       events.tell({ event: 'up', info });
     },

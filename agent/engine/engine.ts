@@ -34,6 +34,7 @@ export function openEngine(url: string, owner: Owner, options: EngineOptions = {
     pausedFile: options.pausedFile,
     agentSocket: options.agentSocket,
     logins: options.logins,
+    watchArrival: options.watchArrival,
   };
   const address = readEngineUrl(url);
   if (address.kind === 'none') return openNone();

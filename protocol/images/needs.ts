@@ -55,7 +55,8 @@ export function needFinder(needs: readonly Need[]): (id: string, names: readonly
   // Docker takes the beginning of an id for a name too.
   const byId = needs.filter(({ image }) => /^(sha256:)?[0-9a-f]+$/.test(image));
   return (id, names) => [
-    ...names.flatMap((name) => byKey.get(keyOf(name)) ?? []),
+    // In the containerd image store, the id is the digest.
+    ...[id, ...names].flatMap((name) => byKey.get(keyOf(name)) ?? []),
     ...(byBuild.get(id) ?? []),
     ...byId.filter(({ image }) => id.startsWith(image) || id.startsWith(`sha256:${image}`)),
   ];

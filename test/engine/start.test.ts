@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { CallFailed, type Connection } from '../../agent/engine/docker/connection.ts';
 import { volumeFreezes } from '../../agent/engine/docker/freezes.ts';
+import { logLimiter } from '../../agent/engine/docker/log-limit.ts';
 import type { Holder, Observer } from '../../agent/engine/docker/observe.ts';
 import { pauseBook } from '../../agent/engine/docker/pauses.ts';
 import { startContainer } from '../../agent/engine/docker/start.ts';
@@ -44,7 +45,8 @@ function startAmong(...holders: Holder[]): Promise<ObservedContainer> {
     file: undefined,
     closing: new AbortController().signal,
   });
-  const starter = { ...parts, freezes, leaveToMesh: async () => undefined };
+  const logLimit = logLimiter(connection, TIMING.createMs);
+  const starter = { ...parts, logLimit, freezes, leaveToMesh: async () => undefined };
   return startContainer(starter, plan('web.1', 'sleep 1000'), () => false);
 }
 

@@ -17,6 +17,7 @@ import { createOptions } from './create.ts';
 import type { Freezes } from './freezes.ts';
 import type { LeaveToMesh } from './host-names.ts';
 import { isImageReference } from './image.ts';
+import type { LogLimiter } from './log-limit.ts';
 import type { Holder, Observer } from './observe.ts';
 import { portTaken } from './port-taken.ts';
 import { removeContainer } from './stop.ts';
@@ -31,6 +32,7 @@ export interface Starter {
   timing: Timing;
   freezes: Freezes;
   leaveToMesh: LeaveToMesh;
+  logLimit: LogLimiter;
 }
 
 /** How often, and at which interval, to look for a container that the engine may still be creating. */
@@ -54,7 +56,8 @@ export async function startContainer(
   await refuseNewer(starter.connection, plan, starter.timing.callMs);
   await ensureVolumes(starter.connection, plan.volumes ?? [], labels, starter.timing.createMs);
   const whole = await withUnnamed({ ...starter, callMs: starter.timing.callMs }, plan);
-  const id = await create(starter, whole, { ...whole.labels, ...labels });
+  const options = createOptions(whole, { ...whole.labels, ...labels });
+  const id = await starter.logLimit.create(plan.name, options, (body) => create(starter, whole, body));
   try {
     refuse(unwanted);
     await starter.leaveToMesh(plan);
@@ -96,14 +99,14 @@ async function clearName(starter: Starter, plan: ContainerPlan): Promise<Observe
 }
 
 /** Returns the id of the new container. Its name alone could mean another container a moment later. */
-async function create(starter: Starter, plan: ContainerPlan, labels: Labels): Promise<string> {
+async function create(starter: Starter, plan: ContainerPlan, body: object): Promise<string> {
   const { connection, timing } = starter;
   try {
     const { Id } = await connection.call<{ Id: string }>(`create container ${plan.name}`, timing.createMs, {
       method: 'POST',
       path: '/containers/create',
       query: { name: plan.name, platform: plan.options.platform },
-      body: createOptions(plan, labels),
+      body,
     });
     return Id;
   } catch (err) {
