@@ -1,4 +1,4 @@
-/** Notes which images shoal brings to this host, and under which names. */
+/** Notes which images shoal brings to this host, and under which names (rule N22). */
 import { digestOf, familiarImage } from '../../protocol/contract/image-name.ts';
 import { type Brought, DEPLOY_MS } from '../../protocol/images/removal.ts';
 import type { ImageStore } from '../engine/docker/image-store.ts';

@@ -1,4 +1,4 @@
-/** Lists this host's images with their use, and removes those that `protocol/images` gives up. */
+/** Lists this host's images with their use, and removes those that `protocol/images` gives up (rule N22). */
 import type { ImageInfo } from '../../protocol/contract/images.ts';
 import { settingsOf } from '../../protocol/domains/documents.ts';
 import {

@@ -22,6 +22,8 @@ interface Found {
   layers: string[];
   /** a registry has the image, so hosts pull it themselves */
   isPublic: boolean;
+  /** this command has built the image; otherwise a user may have loaded it */
+  isNew?: boolean;
 }
 
 /** Label of an image with the service for which it was built. Newer engines show a digest even for images that no registry has. */
@@ -80,7 +82,8 @@ const provide = async (context: Context, wanted: ImageBuild, mode: BuildMode): P
   const isPulled =
     isNamed && !isForced && (await runDocker(context.io, { args: ['pull', '--quiet', image] })).code === 0;
   if (!isPulled) await build(context, wanted);
-  return find(context, image);
+  const found = await find(context, image);
+  return found && { ...found, isNew: !isPulled };
 };
 
 /** Returns a tag that contains the image's id. The plain tag would name another image after the next build. */
@@ -112,6 +115,12 @@ const give = async (context: Context, image: string, layers: string[]): Promise<
     return send(context, image, layers, 0);
   });
 };
+
+/** Tells the agent that it may remove the image once nothing needs it. Agents before 0.3 do not know the route. */
+const handOver = (context: Context, image: string, tag: string): Promise<unknown> =>
+  context.call('POST /images/:image/built', { params: { image }, body: { tag } }).catch((error) => {
+    if (!(error instanceof CommandError)) throw error;
+  });
 
 /** Writes the exact image into all services that name it, also services without a `build` of their own. */
 const withImage = (
@@ -174,6 +183,7 @@ export const buildImages = async (
     if (exact && mode !== 'dry') {
       await mustDocker(context.io, { args: ['tag', found.id, exact] }, image);
       await give(context, exact, found.layers);
+      if (found.isNew) await handOver(context, exact, image);
     }
     const held = found && exact ? { exact, id: found.id } : await presentImage(context, services, image);
     if (!held && mode === 'dry') context.tell(`note: ${image} would be built`);

@@ -1,21 +1,41 @@
 /** `shoal history SERVICE`: lists the versions of a service that `shoal rollback --to` can go back to. */
 import type { VersionInfo } from '../../protocol/contract/api.ts';
 import { type Context, show } from '../context.ts';
+import { CommandError } from '../failure.ts';
 import { pinnedText, since } from '../output.ts';
 import { table } from '../table.ts';
 import type { CommandModule } from './command.ts';
 
-const row = ({ number, at, by, image, changes, current, failed }: VersionInfo): string[] => [
+/** The history is shown without news of images if a host is slow. */
+const IMAGES_MS = 3_000;
+
+/** `isImageGone`: the image was built, and no host has it any more */
+type Version = VersionInfo & { isImageGone?: true };
+
+const row = ({ number, at, by, image, changes, current, failed, isImageGone }: Version): string[] => [
   current ? `${number} (now)` : String(number),
   at === null ? '' : `${since(at)} ago`,
   by ?? '',
-  pinnedText(image),
+  pinnedText(image) + (isImageGone ? ' (no host has it)' : ''),
   [...changes, ...(failed === undefined ? [] : [`failed: ${failed}`])].join('; '),
 ];
 
+async function withGoneImages(context: Context, versions: VersionInfo[]): Promise<Version[]> {
+  if (versions.every(({ builtId }) => builtId === undefined)) return versions;
+  const held = await context.call('GET /images', { deadlineMs: IMAGES_MS }).catch((error) => {
+    if (!(error instanceof CommandError)) throw error;
+  });
+  if (!held || held.data.silent.length > 0) return versions;
+  const isGone = ({ image, builtId }: VersionInfo): boolean =>
+    builtId !== undefined &&
+    !held.data.images.some(({ id, names }) => id === builtId || names.includes(image));
+  return versions.map((version) => (isGone(version) ? { ...version, isImageGone: true } : version));
+}
+
 const history = async (context: Context, service: string): Promise<void> => {
   const envelope = await context.call('GET /services/:service/history', { params: { service } });
-  show(context, envelope, (versions) =>
+  const data = await withGoneImages(context, envelope.data);
+  show(context, { ...envelope, data }, (versions) =>
     table(['version', 'since', 'by', 'image', 'changed'], versions.map(row), context.style),
   );
 };

@@ -11,6 +11,7 @@ import type { DomainRoutes } from './domains.ts';
 import type { Failure } from './errors.ts';
 import type { FileInput, StoredFile } from './files.ts';
 import type { HostInfo, HostState, NetworkInfo } from './hosts.ts';
+import type { ImageRoutes } from './images.ts';
 import type { DnsAnswer, DnsPlaces } from './names.ts';
 import type { OperationRoutes } from './operations.ts';
 import type { DeployPlan, DeployResult, VersionInfo } from './results.ts';
@@ -44,7 +45,7 @@ export const API_PREFIX = '/shoal/v1';
  * All routes: `METHOD path` with its query or body, and with `out`, the type of `data` in the answer. Each route needs a comment,
  * which `npm run docs` writes into docs/reference/api.md.
  */
-export interface Routes extends DomainRoutes, OperationRoutes {
+export interface Routes extends DomainRoutes, ImageRoutes, OperationRoutes {
   /** Returns the agent's version, host and mesh. Answers also before the host has joined a mesh. */
   'GET /ping': { out: Ping };
   /** Makes this host the first of a new mesh. */
@@ -193,8 +194,6 @@ export interface Routes extends DomainRoutes, OperationRoutes {
   'POST /copy': { body: CopyRequest; out: never };
   /** Reads or replaces the files of a volume, as a tar. Only a tar from this route, with its trailer, can be written back. */
   'POST /volume-data': { body: VolumeDataRequest; out: never };
-  /** Tells whether the Docker Engine of this host has the image of this name. If not, `chains` names the layers that need not be sent. */
-  'GET /images/:image': { out: { isHere: boolean; chains?: string[] } };
   /** Loads the output of `docker save` into the Docker Engine of this host. Other hosts get the image from there. */
   'POST /image-data': { body: ImageDataRequest; out: never };
   /** Moves a volume to another host. Each line of the output counts the bytes copied. Closing the connection ends the move. */

@@ -1,5 +1,24 @@
 /** The API of the images on hosts. */
 
+export interface ImageRoutes {
+  /** Lists the images of all hosts that shoal has brought, or that a service names. */
+  'GET /images': { out: ImageList };
+  /** Removes the images that shoal has brought and that nothing needs, on all hosts. Lists the removed images. */
+  'POST /images/prune': { out: ImageList };
+  /** Tells whether the Docker Engine of this host has the image of this name. If not, `chains` names the layers that need not be sent. */
+  'GET /images/:image': { out: { isHere: boolean; chains?: string[] } };
+  /** Says that shoal has built this image under the name `tag`, so that this host removes it once nothing needs it. */
+  'POST /images/:image/built': { body: { tag: string }; out: { image: string } };
+}
+
+export interface ImageList {
+  images: ImageInfo[];
+  /** hosts that did not answer or whose agent is too old, with the reason */
+  silent: { host: string; reason: string }[];
+  /** why a host removes nothing now, or could not remove an image; one line each */
+  faults: { host: string; reason: string }[];
+}
+
 export interface ImageInfo {
   host: string;
   id: string;

@@ -45,6 +45,8 @@ export interface VersionInfo {
   /** host whose operator asked for it */
   by: string | null;
   image: string;
+  /** id of an image that was built and is in no registry; absent for other images */
+  builtId?: string;
   /** changes since the version before, in words; empty for the oldest version that is kept */
   changes: string[];
   current: boolean;

@@ -1,4 +1,4 @@
-/** Finds the images that the versions of services need, and tells whether this host knows all of them. */
+/** Finds the images that the versions of services need, and tells whether this host knows all of them (rule N22). */
 import { digestOf, familiarImage } from '../contract/image-name.ts';
 import { BUILT_ID_LABEL } from '../contract/spec.ts';
 import { settingsOf } from '../domains/documents.ts';

@@ -1,4 +1,4 @@
-/** Decides which images a host removes. */
+/** Decides which images a host removes (rule N22). */
 import type { Tunables } from '../config.ts';
 import { familiarImage } from '../contract/image-name.ts';
 import type { ImageInfo } from '../contract/images.ts';

@@ -4,7 +4,7 @@
  * (rule C23).
  */
 import type { VersionInfo } from '../contract/api.ts';
-import type { PortConfig, ServiceSpec } from '../contract/spec.ts';
+import { BUILT_ID_LABEL, type PortConfig, type ServiceSpec } from '../contract/spec.ts';
 import { hostName } from '../membership/view.ts';
 import {
   currentGeneration,
@@ -233,6 +233,11 @@ export const withMade = (spec: ServiceSpec, { task, hostPorts, shared }: Made): 
   };
 };
 
+function builtIdOf({ task }: Made): Pick<VersionInfo, 'builtId'> {
+  const builtId = task.ContainerSpec.Labels?.[BUILT_ID_LABEL];
+  return builtId === undefined ? {} : { builtId };
+}
+
 /** Versions for the API, newest first. If a rollback returned to a version, it is listed once, as the current one. */
 export function historyOf(state: State, id: string): VersionInfo[] {
   const versions = versionsOf(state, id);
@@ -243,6 +248,7 @@ export function historyOf(state: State, id: string): VersionInfo[] {
     at: version.at === null ? null : new Date(version.at).toISOString(),
     by: version.by || null,
     image: version.task.ContainerSpec.Image,
+    ...builtIdOf(version),
     changes: at === 0 ? [] : changesOfMade(versions[at - 1]!, version),
     current: version === current,
     ...(version.failed !== undefined && { failed: version.failed }),

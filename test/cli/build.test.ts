@@ -82,8 +82,12 @@ it('builds what this machine lacks, and names the exact images to the agent', as
   ]);
   expect(readFileSync(join(env['IMAGES']!, 'stdin'), 'utf8')).toBe('FROM busybox');
   expect(images()).toEqual(BUILT);
+  const handedOver = () => agent.asked.filter(({ path }) => path.endsWith('/built')).map(({ body }) => body);
+  expect(handedOver()).toEqual([{ tag: 'shop-web:latest' }, { tag: 'shop/api:2' }]);
   await deploy();
   expect(asked()).toEqual([]);
+  // An image that this machine had already may be a user's.
+  expect(handedOver()).toHaveLength(2);
   await deploy('--build');
   expect(asked()).toHaveLength(2);
 });

@@ -30,6 +30,7 @@ const LINES: Record<keyof typeof COMMANDS, string> = {
   unexpose: 'web.test',
   domains: '',
   volume: 'ls',
+  image: 'ls',
   config: 'ls',
   secret: 'ls',
   login: '',

@@ -1,4 +1,4 @@
-/** The limit for logs, before a connection that merges log settings as Docker does. */
+/** The limit for logs (rule N21), before a connection that merges log settings as Docker does. */
 import { expect, test } from 'vitest';
 import type { Connection } from '../../agent/engine/docker/connection.ts';
 import { logLimiter } from '../../agent/engine/docker/log-limit.ts';

@@ -1,17 +1,57 @@
-/** Endpoints that receive locally built images, so that the hosts can run them. */
+/** Endpoints that receive locally built images, and that list and prune the images of all hosts. */
 import { z } from 'zod';
+import type { ImageList } from '../../../protocol/contract/images.ts';
+import { hostName } from '../../../protocol/membership/view.ts';
+import { remoteImages } from '../../calls/images.ts';
 import type { ExecSession } from '../../engine/engine.ts';
 import { firstLineOf } from '../../error-text.ts';
 import { takeImage } from '../../images/take.ts';
+import type { Member } from '../../member.ts';
+import { askHosts, presentHosts } from '../ask-hosts.ts';
 import { readBody } from '../body.ts';
 import { ApiError, type Handlers, memberOf, type Request } from '../handler.ts';
 
+/** Timeouts for a host's answer. The result names the hosts that are left out. */
+const LIST_MS = 12_000;
+const PRUNE_MS = 120_000;
+
+const built = z.strictObject({ tag: z.string().min(1).max(500) });
+
+function engineDown(error: unknown): never {
+  throw new ApiError('NOT_RUNNING', firstLineOf(error));
+}
+
+async function onAllHosts(member: Member, isPruned: boolean): Promise<ImageList> {
+  const asked = await askHosts(member, presentHosts(member), isPruned ? PRUNE_MS : LIST_MS, {
+    here: isPruned ? member.images.prune : member.images.list,
+    there: (stream, peer) => remoteImages(stream, peer, isPruned),
+  });
+  const named = member.loop
+    .read((state) => asked.map((one) => ({ ...one, host: hostName(state, one.host) })))
+    .sort((a, b) => a.host.localeCompare(b.host));
+  const answers = named.flatMap((one) => ('answer' in one ? [{ ...one.answer, host: one.host }] : []));
+  return {
+    images: answers.flatMap(({ host, images }) => images.map((image) => ({ host, ...image }))),
+    silent: named.flatMap((one) => ('reason' in one ? [one] : [])),
+    faults: answers.flatMap(({ host, faults }) => faults.map((reason) => ({ host, reason }))),
+  };
+}
+
 export const images = {
+  'GET /images': async (request) => ({ data: await onAllHosts(memberOf(request), false) }),
+  'POST /images/prune': async (request) => ({ data: await onAllHosts(memberOf(request), true) }),
+  'POST /images/:image/built': async (request) => {
+    const { tag } = readBody(built, request.body);
+    const image = request.params['image'] ?? '';
+    await memberOf(request).images.built(image, tag).catch(engineDown);
+    return { data: { image } };
+  },
   'GET /images/:image': async (request) => {
-    const { engine } = memberOf(request);
-    const isHere = await engine.hasImage(request.params['image'] ?? '').catch((error) => {
-      throw new ApiError('NOT_RUNNING', firstLineOf(error));
-    });
+    const { engine, images } = memberOf(request);
+    const image = request.params['image'] ?? '';
+    // A deploy asks this before it names the image, and sends nothing if the image is here.
+    images.hold(image);
+    const isHere = await engine.hasImage(image).catch(engineDown);
     return { data: { isHere, chains: isHere ? [] : await engine.layerChains() } };
   },
 } satisfies Partial<Handlers>;

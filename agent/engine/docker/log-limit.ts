@@ -1,4 +1,4 @@
-/** Limits the logs of containers if neither their service nor the engine does. */
+/** Limits the logs of containers if neither their service nor the engine does (rule N21). */
 import { type Connection, field, text } from './connection.ts';
 import { removeContainer } from './stop.ts';
 

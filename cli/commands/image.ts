@@ -1,0 +1,79 @@
+/** `shoal image ls|prune`: commands for the images on all hosts. */
+import { Option } from 'commander';
+import type { ImageInfo, ImageList } from '../../protocol/contract/images.ts';
+import { type Context, show } from '../context.ts';
+import { EXIT } from '../failure.ts';
+import { bytes, oneLine } from '../output.ts';
+import { table } from '../table.ts';
+import type { CommandModule } from './command.ts';
+
+/** Longer than the agent waits for other hosts. */
+const LIST_MS = 20_000;
+const PRUNE_MS = 130_000;
+
+const USES: Record<ImageInfo['use'], string> = {
+  current: 'current version',
+  container: 'a container',
+  deploying: 'a deploy in progress',
+  history: 'former version',
+  tagged: "a user's tag",
+  unused: 'nothing',
+};
+
+const short = (id: string): string => id.replace(/^sha256:/, '').slice(0, 12);
+const nameOf = ({ names }: ImageInfo): string =>
+  names.find((name) => !name.includes('@')) ?? names[0]?.replace(/(@sha256:.{12}).*/, '$1') ?? '<none>';
+
+const row = (image: ImageInfo): string[] => [
+  nameOf(image),
+  image.host,
+  short(image.id),
+  bytes(image.bytes),
+  image.origin ?? 'user',
+  USES[image.use],
+  image.services.join(', '),
+];
+
+const tellGaps = (context: Context, { silent, faults }: ImageList): void => {
+  if (context.json) return;
+  for (const { host, reason } of silent) context.tell(`no answer from ${host}: ${oneLine(reason)}`);
+  for (const { host, reason } of faults) context.tell(`${host} ${oneLine(reason)}`);
+};
+
+const list = async (context: Context): Promise<void> => {
+  const envelope = await context.call('GET /images', { deadlineMs: LIST_MS });
+  const head = ['image', 'host', 'id', 'size', 'origin', 'needed by', 'service'];
+  show(context, envelope, ({ images }) =>
+    images.length === 0 ? 'no images of services were found' : table(head, images.map(row), context.style),
+  );
+  tellGaps(context, envelope.data);
+};
+
+const prune = async (context: Context): Promise<number> => {
+  const envelope = await context.call('POST /images/prune', { deadlineMs: PRUNE_MS });
+  const line = (image: ImageInfo): string =>
+    `removed ${nameOf(image)} on ${image.host} (${bytes(image.bytes)})`;
+  show(context, envelope, ({ images }) => images.map(line).join('\n') || 'nothing was removed');
+  const { data } = envelope;
+  tellGaps(context, data);
+  return data.silent.length + data.faults.length > 0 ? EXIT.failed : EXIT.done;
+};
+
+export const examples: CommandModule['examples'] = [
+  ['shoal image ls', 'list the images of all hosts, and what needs them'],
+  ['shoal image prune', 'remove now what shoal would remove within minutes'],
+];
+
+export const define: CommandModule['define'] = (command, act) => {
+  command.helpCommand('help [command]', 'show the help of a command');
+  command
+    .command('ls')
+    .description('list the images that shoal brought or that services name, on all hosts')
+    .action(() => act(list));
+  command
+    .command('prune')
+    .description('remove the images that shoal brought and that no version needs, on all hosts')
+    // This command never asks. Scripts may give the flag of `volume prune` all the same.
+    .addOption(new Option('--yes').hideHelp())
+    .action(() => act(prune));
+};
