@@ -23,6 +23,8 @@ export interface Work {
   address?: string | undefined;
   /** volumes that the container before it was writing when it was stopped for this one (rule D16) */
   inherited?: string[] | undefined;
+  /** the time from which the task may create volumes that a failed host may have (rule D23) */
+  createsAt?: Millis;
   /** the old container, which serves until the new one is healthy, as after a change of address */
   replaces?: string | undefined;
   /** when the phase times out; infinite if something else must happen first */

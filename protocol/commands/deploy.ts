@@ -26,6 +26,7 @@ import type { State } from '../state.ts';
 import { volumeNotes } from '../volumes/notes.ts';
 import { replicaNotes } from '../volumes/replicas.ts';
 import { silenceNotes, type VolumeFindings } from '../volumes/search.ts';
+import { noteShares } from '../volumes/strangers.ts';
 import { sameValue } from '../wire/same.ts';
 import { addressNotes, giveAddresses, takenBlocks } from './addresses.ts';
 import { refuseNames, routeNotes, withExposed } from './expose.ts';
@@ -75,6 +76,8 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
   );
   const left = stack === null || prune ? [] : leftOver(state, stack, specs);
   const removed = ended.map(({ id }) => id);
+  const file = results.map(({ id }, at) => ({ id, spec: specs[at]!, isNew: !checked[at]!.held }));
+  if (stack !== null) noteShares(state, file);
   for (const [at, result] of results.entries()) {
     const { spec, held } = checked[at]!;
     // Docker's clients and `shoal restore` name no stack, since they send no whole file.

@@ -16,6 +16,7 @@ import { GROUPS, readService } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { type Hlc, hlcFromWall, stampText } from '../time.ts';
 import { decodeChain } from '../trust/certificate.ts';
+import { SHARES_GROUP } from '../volumes/strangers.ts';
 import { SUCCEEDS_GROUP } from '../volumes/writers.ts';
 import { groupName, serviceName } from './names.ts';
 import { tellOverwritten } from './overwritten.ts';
@@ -23,7 +24,7 @@ import { tellOverwritten } from './overwritten.ts';
 const TOLD = new Set(['service', 'node', 'member']);
 /** True for rows that are kept for a rollback or that describe what runs: they are no changes. */
 const isUntold = (group: string): boolean =>
-  group === GROUPS.pin || group === SUCCEEDS_GROUP || isOfThePast(group);
+  group === GROUPS.pin || group === SUCCEEDS_GROUP || group === SHARES_GROUP || isOfThePast(group);
 
 export function tellRows(state: State, rows: Row[]): void {
   // Most steps bring no such row.

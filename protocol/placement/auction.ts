@@ -232,7 +232,8 @@ export function bidBody(state: State, service: Service, view: SlotView, nominati
   const held = ownerBody(state.table, 'claim', view.slot, service.generation, state.self);
   return {
     run: RUN.bidding,
-    ran: held?.ran ?? false,
+    // A slot that has rolled back bids for its former version. The failed version would void a bid that never ran (rules C5, D8).
+    ran: held?.ran === true || service.generation !== state.services.get(service.id)?.generation,
     finished: false,
     exitCode: undefined,
     ranOn: undefined,

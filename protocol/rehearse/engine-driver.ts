@@ -16,6 +16,7 @@ export function attach(engine: EngineModel, report: (event: EngineEvent) => void
     reported: new Map(),
     lanes: new Map(),
     stopping: new Map(),
+    underWay: new Set(),
     observing: new Set(),
   };
   engine.driver = driver;
@@ -25,6 +26,7 @@ export function attach(engine: EngineModel, report: (event: EngineEvent) => void
 
 export function detach(engine: EngineModel): void {
   engine.driver = null;
+  engine.frozen.clear();
   for (const [name, what] of engine.busy) if (what === 'starting') engine.busy.delete(name);
 }
 

@@ -1,4 +1,5 @@
 /** Changes to containers of a rehearsed engine that do not come from the agent. */
+import { inTurn } from './engine-calls.ts';
 import { inventory, observe } from './engine-driver.ts';
 import { end, launch, refusalOf, setHealth, setPaused } from './engine-life.ts';
 import type { EngineModel } from './engine-model.ts';
@@ -7,6 +8,20 @@ import type { EngineModel } from './engine-model.ts';
 export function die(engine: EngineModel, name: string, exitCode: number, oomKilled = false): void {
   const container = engine.containers.get(name);
   if (container?.seen.state === 'running') end(engine, container, exitCode, oomKilled);
+}
+
+/** Stops a container for a copy of its volume (rule D14). */
+export function halt(engine: EngineModel, name: string): void {
+  if (!engine.driver) return;
+  inTurn(engine.driver, name, (done) => {
+    const container = engine.containers.get(name);
+    if (container?.seen.state === 'running') {
+      engine.stopped.add(name);
+      end(engine, container, 0);
+      container.seen.isHalted = true;
+    }
+    done();
+  });
 }
 
 /** Makes the health check of a container fail from now on. */

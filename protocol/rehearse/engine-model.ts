@@ -69,6 +69,8 @@ export interface Driver {
   lanes: Map<string, (() => void)[]>;
   /** by name, the last stop that was asked for; earlier starts are given up, and the same stop is not done twice */
   stopping: Map<string, { claim: ClaimId; keep: boolean }>;
+  /** starts that have passed the look for other writers, and that the engine may not list yet */
+  underWay: Set<ContainerPlan>;
   /** names of containers to inspect when their turn comes */
   observing: Set<string>;
 }
@@ -106,6 +108,12 @@ export interface EngineModel {
   containers: Map<string, Container>;
   /** names of the volumes that exist, with the time at which each was created */
   volumes: Map<string, Millis>;
+  /** volumes that are being copied: no container starts on them */
+  frozen: Set<string>;
+  /** for checks: volumes whose data has moved to another host */
+  spare: Set<string>;
+  /** for checks: each container that was started while another one wrote one of its volumes */
+  overlaps: { volume: string; started: ContainerPlan; other: ContainerPlan }[];
   /** host requirements that this host does not meet */
   lacks: Set<Requirement>;
   /** names of containers that are being started or stopped */
@@ -172,6 +180,9 @@ export const createEngine = (
   images: new Set(),
   containers: new Map(),
   volumes: new Map(),
+  frozen: new Set(),
+  spare: new Set(),
+  overlaps: [],
   lacks: new Set(),
   busy: new Map(),
   foreign: new Map(),

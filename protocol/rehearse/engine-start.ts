@@ -1,10 +1,10 @@
 /** Starting a container in a rehearsed engine: the driver looks for the name, creates and starts. Each step may fail. */
 
-import type { ContainerPlan, Writer } from '../engine.ts';
+import type { ContainerPlan } from '../engine.ts';
 import { nextBelow } from '../random.ts';
 import { deviceOf } from '../services/options/mounts.ts';
 import type { Millis } from '../time.ts';
-import { whyBlocked, writerOf } from '../volumes/writers.ts';
+import { whyBlocked } from '../volumes/writers.ts';
 import { call, inTurn } from './engine-calls.ts';
 import { observe, tellStarted } from './engine-driver.ts';
 import { create, launch, refusalOf } from './engine-life.ts';
@@ -18,6 +18,7 @@ import {
   isFailing,
   SERVER_ERROR,
 } from './engine-model.ts';
+import { noteOverlaps, writersBeside } from './engine-writers.ts';
 import type { LostAnswer } from './trouble.ts';
 
 interface Attempt {
@@ -46,7 +47,11 @@ export function start(engine: EngineModel, driver: Driver, plan: ContainerPlan):
     isInTurn = true;
     if (isGivenUp) return done();
     const ms = about(engine, imageOf(engine, plan.image).startMs);
-    begin({ engine, driver, plan, ms, loses: null, done });
+    const end = (): void => {
+      driver.underWay.delete(plan);
+      done();
+    };
+    begin({ engine, driver, plan, ms, loses: null, done: end });
   });
   if (isInTurn) return;
   engine.world.after(TURN_MS, () => {
@@ -95,8 +100,12 @@ function begin(attempt: Attempt): void {
       if (holder === 'foreign')
         return fail(attempt, `name ${plan.name} is taken by a container that is not shoal's`);
       if (isUnwanted(attempt)) return fail(attempt, UNWANTED);
-      const blocked = plan.soleWriter && whyBlocked(plan.soleWriter, writersBeside(engine, plan.name));
+      const blocked =
+        plan.soleWriter && whyBlocked(plan.soleWriter, writersBeside(engine, driver, plan.name));
       if (blocked) return fail(attempt, blocked, true);
+      const copied = plan.volumes?.find(({ name }) => engine.frozen.has(name));
+      if (copied && !holder) return fail(attempt, `waits until ${copied.name} is copied`, true);
+      if (plan.soleWriter) driver.underWay.add(plan);
       if (holder?.seen.state !== 'running') return createNew(attempt);
       if (holder.seen.claim === plan.claim) return succeed(attempt, holder);
       fail(attempt, `container ${plan.name} still runs for another claim (${holder.seen.claim})`);
@@ -104,13 +113,6 @@ function begin(attempt: Attempt): void {
     lost: (reason) => fail(attempt, reason),
   });
 }
-
-const writersBeside = ({ containers }: EngineModel, own: string): Writer[] =>
-  [...containers.values()]
-    .filter(({ plan, seen }) => plan.name !== own && seen.state === 'running')
-    .map(({ plan: { name, image, claim, labels, soleWriter } }) =>
-      writerOf(name, image, { ...labels, 'shoal.claim': claim }, soleWriter?.volumes ?? []),
-    );
 
 function holderOf(engine: EngineModel, name: string): Container | 'foreign' | 'failed' | undefined {
   if (isFailing(engine)) return 'failed';
@@ -190,6 +192,7 @@ function startAtEngine(engine: EngineModel, made: Container): string | null {
   const refusal = isFailing(engine) ? SERVER_ERROR : refusalOf(engine, made);
   if (refusal) return refusal;
   engine.started.push({ claim: made.plan.claim, name: made.plan.name });
+  noteOverlaps(engine, made.plan);
   launch(engine, made);
   observe(engine, made.plan.name);
   return null;

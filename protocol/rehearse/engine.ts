@@ -10,7 +10,7 @@ import { isReference, start } from './engine-start.ts';
 import { stop } from './engine-stop.ts';
 
 export { attach, detach } from './engine-driver.ts';
-export { cure, die, pause, rename, sicken, startByHand, takeAway } from './engine-hands.ts';
+export { cure, die, halt, pause, rename, sicken, startByHand, takeAway } from './engine-hands.ts';
 export { listens, running } from './engine-life.ts';
 export { createEngine, type EngineModel, type ImageModel } from './engine-model.ts';
 export { hang, type Outage, recover, restart, startEngine, stopEngine } from './engine-outage.ts';

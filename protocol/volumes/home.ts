@@ -15,8 +15,17 @@ import type { State } from '../state.ts';
 import type { Millis } from '../time.ts';
 import { foldersReadBy, hasVolumes, volumesOf } from './of-slot.ts';
 
-const homeRow = ({ table }: State, volume: string): VolumeBody | undefined =>
-  latest(table, 'volume', volumeId(volume), 'home')?.body;
+/** The latest record counts, but a mere choice, as by a host that was cut off, never replaces a home that has the data (rule D23). */
+function homeRow(state: State, volume: string): VolumeBody | undefined {
+  const last = latest(state.table, 'volume', volumeId(volume), 'home')?.body;
+  if (!last || last.filled) return last;
+  const hasCopy = (host: HostId | null): boolean =>
+    copiesOf(state, volume).some((copy) => copy.row.group === host && !isForgotten(last, copy));
+  const [filled] = entriesOf(state.table, 'volume', volumeId(volume))
+    .filter(({ body }) => body.filled && hasCopy(body.host))
+    .toSorted((a, b) => b.row.hlc - a.row.hlc || (a.row.origin > b.row.origin ? -1 : 1));
+  return filled ? { ...last, host: filled.body.host, since: filled.body.since, filled: true } : last;
+}
 
 /** Copies of a volume, the oldest first. */
 export const copiesOf = ({ table }: State, volume: string): Entry<CopyBody>[] =>

@@ -10,6 +10,7 @@ import { isGlobal, type Service } from '../services/read.ts';
 import { type Slot, slotService, splitClaimId } from '../slot.ts';
 import type { State } from '../state.ts';
 import { writtenVolumesOf } from './of-slot.ts';
+import { areStrangers } from './strangers.ts';
 
 /** The field group with the ids of services that had left the compose file when this one came, and that write its volumes. */
 export const SUCCEEDS_GROUP = 'Succeeds';
@@ -45,6 +46,7 @@ export function soleWriterOf(
   const isOfFile = (other: Service): boolean =>
     other.stack === stack &&
     other.ownName !== ownName &&
+    !areStrangers(state, id, other.id) &&
     !succeededBy(state, id).includes(other.id) &&
     !succeededBy(state, other.id).includes(id);
   return {

@@ -3,6 +3,9 @@ import type { ImageModel } from '../../protocol/rehearse/engine.ts';
 
 export const IMAGES = ['web:1', 'web:2', 'slow:1', 'slow:2'];
 
+/** Databases take seconds to stop, so a new task may be ready to start before the former one has ended. */
+export const DATABASES = ['db:1', 'db:2', 'other-db:1'];
+
 /** Containers of this image end at once. */
 export const BROKEN = 'broken:1';
 
@@ -12,7 +15,9 @@ export const imageModel = (name: string): Partial<ImageModel> =>
     ? { exitMs: 300, exitCode: 1 }
     : name.startsWith('slow')
       ? { pullMs: 4_000, healthyMs: 3_000, startMs: 600 }
-      : {};
+      : DATABASES.includes(name)
+        ? { stopMs: 4_000, stopCode: 0 }
+        : {};
 
 /** The host port of services with a fixed one. */
 export const FIXED_PORT = 8_080;

@@ -3,14 +3,16 @@ import type { State } from '../../state.ts';
 import { data } from './data.ts';
 import { files } from './files.ts';
 import type { Gate, Start, Verdict } from './gate.ts';
+import { heir } from './heir.ts';
 import { joined } from './joined.ts';
 import { makeWay } from './make-way.ts';
 import { network } from './network.ts';
 import { stopFirst } from './stop-first.ts';
 import { twin } from './twin.ts';
+import { unheardData } from './unheard-data.ts';
 
 /** The last two gates have old containers stopped, so every other gate stands before them. */
-const GATES: Gate[] = [network, data, twin, joined, files, stopFirst, makeWay];
+const GATES: Gate[] = [network, data, unheardData, twin, joined, files, heir, stopFirst, makeWay];
 
 /** Returns the verdict of the first gate that does not let the task pass. */
 export function passGates(state: State, start: Start): Verdict {

@@ -1,0 +1,26 @@
+import { hostState } from '../../membership/view.ts';
+import { latest } from '../../records/table.ts';
+import { volumeId } from '../../records/volume.ts';
+import { isGlobal } from '../../services/read.ts';
+import type { State } from '../../state.ts';
+import { isCreated } from '../../volumes/home.ts';
+import { volumesOf } from '../../volumes/of-slot.ts';
+import { type Gate, WAIT } from './gate.ts';
+
+/** Waits before a task creates a volume that a failed host may have: after a partition, the rows about data follow those of its service (rule D23). */
+export const unheardData: Gate = (state, { service, work }) => {
+  if (isGlobal(service.spec)) return 'go';
+  if (!volumesOf(state, service, work.slot).some(({ name }) => mayExistUnheard(state, name))) return 'go';
+  work.createsAt ??= state.now + state.config.tunables.massGraceMs;
+  if (state.now >= work.createsAt) return 'go';
+  work.dueAt = work.createsAt;
+  return WAIT;
+};
+
+/** True if no copy is known, but the choice of the home is still on its way, or the host that made it or got it seems to have failed. */
+function mayExistUnheard(state: State, volume: string): boolean {
+  if (isCreated(state, volume)) return false;
+  const choice = latest(state.table, 'volume', volumeId(volume), 'home');
+  if (!choice) return true;
+  return [choice.row.origin, choice.body.host].some((host) => host && hostState(state, host) === 'failed');
+}

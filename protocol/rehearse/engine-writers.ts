@@ -1,0 +1,30 @@
+/** Tells which containers of a rehearsed engine write a volume. */
+import type { ContainerPlan, Writer } from '../engine.ts';
+import { writerOf } from '../volumes/writers.ts';
+import type { Driver, EngineModel } from './engine-model.ts';
+
+/** Names of the volumes that a container mounts for writing. */
+export function writtenBy({ volumes = [], options }: ContainerPlan): string[] {
+  const mounts = options.HostConfig?.['Mounts'];
+  const isRead = (name: string): boolean =>
+    Array.isArray(mounts) && mounts.some(({ Source, ReadOnly }) => Source === name && ReadOnly);
+  return volumes.flatMap(({ name }) => (isRead(name) ? [] : name));
+}
+
+export const runningPlans = ({ containers }: EngineModel): ContainerPlan[] =>
+  [...containers.values()].flatMap(({ plan, seen }) => (seen.state === 'running' ? plan : []));
+
+/** Lists the writers as the driver does before a start: running containers, and starts that are under way. */
+export const writersBeside = (engine: EngineModel, driver: Driver, own: string): Writer[] =>
+  [...driver.underWay, ...runningPlans(engine)]
+    .filter(({ name }) => name !== own)
+    .map((plan) =>
+      writerOf(plan.name, plan.image, { ...plan.labels, 'shoal.claim': plan.claim }, writtenBy(plan)),
+    );
+
+/** Records the other writers of a container's volumes in the moment of its start. An overlap may be too short for a later look. */
+export function noteOverlaps(engine: EngineModel, started: ContainerPlan): void {
+  for (const volume of writtenBy(started))
+    for (const other of runningPlans(engine))
+      if (writtenBy(other).includes(volume)) engine.overlaps.push({ volume, started, other });
+}

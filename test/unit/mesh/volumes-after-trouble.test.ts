@@ -1,0 +1,55 @@
+/** A task finds its data after a partition, a move, or a failed update (rules D23, D8). */
+import { expect, it } from 'vitest';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { halt, running } from '../../../protocol/rehearse/engine.ts';
+import type { Host } from '../../../sim/host.ts';
+import { commandOk, deploy, heal, type Mesh, runFor, serviceSpec, split } from '../../../sim/mesh.ts';
+import { BROKEN, imageModel } from '../../../sim/workload/images.ts';
+import { atRest, hostOf, readyMesh } from './scenario.ts';
+
+const db = (name = 'db', Image = 'web:1'): ServiceSpec =>
+  serviceSpec(name, 1, {
+    TaskTemplate: { ContainerSpec: { Image, Mounts: [{ Type: 'volume', Source: 'data', Target: '/data' }] } },
+  });
+
+const runners = (mesh: Mesh): Host[] => mesh.hosts.filter(({ engine }) => running(engine).length > 0);
+const namesOf = (hosts: Host[]): string[] => hosts.map(({ name }) => name);
+
+/** Moves the volume to another one of these hosts, and returns that host. */
+function move(mesh: Mesh, among: Host[]): Host {
+  const from = among.find(({ engine }) => engine.volumes.has('data'))!;
+  const to = among.find((host) => host !== from)!;
+  from.engine.frozen.add('data');
+  for (const { name } of running(from.engine)) halt(from.engine, name);
+  to.engine.volumes.set('data', mesh.world.now);
+  commandOk(mesh, from, { command: 'moveVolumes', moved: ['data'], host: to.id });
+  runFor(mesh, 5_000);
+  from.engine.frozen.clear();
+  return to;
+}
+
+it('a deploy on a host that is cut off does not undo a move on the other side', () => {
+  const mesh = readyMesh(3);
+  const [alone, most] = [hostOf(mesh, 1), mesh.hosts.slice(1)];
+  split(mesh, [alone], most);
+  runFor(mesh, 15_000);
+  deploy(mesh, hostOf(mesh, 2), db());
+  runFor(mesh, 3_000);
+  const to = move(mesh, most);
+  deploy(mesh, alone, db('tool'));
+  heal(mesh);
+  atRest(mesh, 60_000);
+  expect(namesOf(runners(mesh))).toEqual([to.name]);
+});
+
+it('a task that has rolled back after a failed update follows its volume to another host', () => {
+  const mesh = readyMesh(3, { image: imageModel });
+  deploy(mesh, hostOf(mesh, 1), db());
+  atRest(mesh, 8_000);
+  deploy(mesh, hostOf(mesh, 1), db('db', BROKEN));
+  runFor(mesh, 15_000);
+  const to = move(mesh, mesh.hosts);
+  runFor(mesh, 10_000);
+  expect(namesOf(runners(mesh))).toEqual([to.name]);
+  expect([...to.engine.containers.values()].map(({ plan }) => plan.image)).toEqual(['web:1']);
+});
