@@ -16,6 +16,7 @@ const WRITER =
 
 interface Variant {
   volume?: string;
+  dbImage?: string;
   image?: string;
   front?: string;
 }
@@ -30,7 +31,7 @@ const fileOf = (name: string, port: number, variant: Variant = {}): string => {
 name: ${name}
 services:
   db:
-    image: ${BUSYBOX_IMAGE}
+    image: ${variant.dbImage ?? BUSYBOX_IMAGE}
     command: [sh, -c, "${WRITER}"]
     restart: always
     volumes: ["${volume}"]
@@ -153,6 +154,21 @@ describe.skipIf(!ready.ok)('the replacement of a Compose project on h2', () => {
     await compose(bed, 2, dirname(project.file), 'down');
     ok(await bed.shoal(1, 'update', '--force', 'unnamed_db'));
     await expect.poll(project.journalOfTask).toBe(`${'start end '.repeat(4)}start`);
+  });
+
+  it('takes over a volume that only the image declares, and lets the operator go back to Compose', async () => {
+    const build = `printf 'FROM ${BUSYBOX_IMAGE}\\nVOLUME /data\\n' | docker build --tag declares -`;
+    ok(await bed.exec(2, ['sh', '-c', build]));
+    const project = await upOnH2('declared', { dbImage: 'declares', volume: 'other:/other' });
+    project.write({ dbImage: BUSYBOX_IMAGE });
+    expect((await project.replace(1)).err).toContain('which its image does not declare');
+    project.write({});
+    const { code, err } = await project.replace(1);
+    expect(code, err).toBe(0);
+    await project.expectStack();
+    await restore(bed);
+    await compose(bed, 2, dirname(project.file), 'up', '--detach', '--force-recreate');
+    await project.expectCompose('start end start end start');
   });
 
   it('takes over after a plain deploy, whose task waits', async () => {
