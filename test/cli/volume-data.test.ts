@@ -23,9 +23,10 @@ beforeAll(async () => {
   writeFileSync(join(volumeFolder(second, 'shop_db'), 'rows'), 'saved');
   const file = join(first.dir, 'shop.yml');
   // Without a pause, a copy would fail because the log changes. The writer stands still while a file asks for that.
-  const writer = `cd $$MOUNT_DATA; while :; do
+  // At its stop signal it saves and ends with 0, which must not finish its task.
+  const writer = `cd $$MOUNT_DATA; trap 'echo stop >> stops; exit 0' TERM; while :; do
     if [ -e quiet ]; then [ -e still ] || : > still; else echo row >> log; fi; done`;
-  const db = { image: 'x', command: ['sh', '-c', writer], volumes: ['db:/data'] };
+  const db = { image: 'x', command: ['sh', '-c', writer], volumes: ['db:/data'], restart: 'no' };
   writeFileSync(file, JSON.stringify({ services: { db }, volumes: { db: {} } }));
   expect(await on(first, 'deploy', '-f', file, 'shop')).toMatchObject({ code: 0 });
 });
@@ -97,9 +98,12 @@ it('a volume moves with its task, and back again, but never over other data', as
     [second, 'second'],
     [first, 'first'],
   ] as const) {
+    const source = host === first ? second : first;
+    writeFileSync(join(volumeFolder(source, 'shop_db'), 'stops'), '');
     const moved = await on(first, 'volume', 'move', 'shop_db', '--to', other);
     expect(moved).toMatchObject({ code: 0, out: expect.stringContaining(`moved shop_db to ${other}`) });
     expect(rowsOn(host)).toBe('saved');
+    expect(readFileSync(join(volumeFolder(host, 'shop_db'), 'stops'), 'utf8')).toBe('stop\n');
     await until('the task runs there', async () =>
       (await on(first, 'ps', 'shop_db')).out.includes(`${other}  running`),
     );

@@ -51,8 +51,8 @@ interface Freezer extends Parts {
   frozen: Map<string, () => Promise<void>>;
   /** starts under way, with the names of their volumes */
   starts: Map<Promise<unknown>, string[]>;
-  /** ids of the containers that were stopped for a copy */
-  halted: Set<string>;
+  /** when containers were told to stop for a copy: Unix ms, by id */
+  halted: Map<string, number>;
   isClosing?: true;
 }
 
@@ -64,7 +64,7 @@ export function volumeFreezes(parts: Parts): Freezes {
   const launch = (file: string): Promise<void> =>
     launchApart(connection, 'shoal-watchdog', [WATCHDOG, file, JSON.stringify(target)], timing.createMs);
   const list = heldList(parts.file, launch, parts.closing);
-  const freezer: Freezer = { ...parts, list, frozen: new Map(), starts: new Map(), halted: new Set() };
+  const freezer: Freezer = { ...parts, list, frozen: new Map(), starts: new Map(), halted: new Map() };
   const { frozen, starts, halted } = freezer;
   return {
     freeze: (volume, means = 'pause') => freeze(freezer, volume, means),
@@ -76,8 +76,13 @@ export function volumeFreezes(parts: Parts): Freezes {
       starts.set(start, volumes?.map(({ name }) => name) ?? []);
       return start.finally(() => starts.delete(start));
     },
-    mark: (container) =>
-      container.state === 'exited' && halted.has(container.id) ? { ...container, isHalted: true } : container,
+    mark(container) {
+      const { id, state, endedAt = 0, stopGraceMs = DEFAULT_GRACE_MS } = container;
+      // A container that the watchdog has started again may end by itself much later.
+      const isHalted =
+        state === 'exited' && endedAt <= (halted.get(id) ?? -Infinity) + stopGraceMs + timing.removeMs;
+      return isHalted ? { ...container, isHalted } : container;
+    },
     resume: () => resume(freezer),
     async close() {
       freezer.isClosing = true;
@@ -91,7 +96,7 @@ async function resume(freezer: Freezer): Promise<void> {
   if (frozen.size > 0) return;
   const takeOver = async ([id, means]: [string, FreezeMeans]): Promise<void> => {
     if (means === 'stop') {
-      halted.add(id);
+      halted.set(id, Date.now());
       return list.remove([id]);
     }
     observer.pauses.begin(id, 'healthy');
@@ -179,7 +184,7 @@ async function hold(freezer: Freezer, user: Listed, means: FreezeMeans): Promise
   // Failed health checks of a program that shuts down must not end its task either.
   observer.pauses.begin(user.Id, health);
   await list.add(user.Id, means);
-  if (means === 'stop') halted.add(user.Id);
+  if (means === 'stop') halted.set(user.Id, Date.now());
   await act(freezer, user.Id, means, stopGraceMs).catch((error) => {
     // Status 304: the container has ended by itself.
     if (!isStatus(error, 304)) throw error;

@@ -65,7 +65,7 @@ describe.skipIf(!ready.ok)('copies of volumes between two hosts', () => {
   }
 
   beforeAll(async () => {
-    bed = await scene.mesh('e2e-copies', 2);
+    bed = await scene.mesh('e2e-copies', 2, { apps: ['redis'] });
     await deploy('m', { services: { db }, volumes: { a: null, big: null } });
     home = (await volumesOn(1)) === '' ? 2 : 1;
     other = 3 - home;
@@ -126,6 +126,21 @@ describe.skipIf(!ready.ok)('copies of volumes between two hosts', () => {
     ok(await sh(home, `rm ${folder('m_big')}/blob; : > ${folder('m_a')}/saves; ${move()}`));
     await writes(other);
     expect(await read(other, 'saves')).toBe('saved\n');
+  });
+
+  it('Redis keeps a key that it had only in memory', async () => {
+    const redis = { image: 'redis:7', volumes: ['data:/data'] };
+    await deploy('cache', { services: { redis }, volumes: { data: null } });
+    const ask = (...words: string[]) => bed.shoal(1, 'exec', 'cache_redis', 'redis-cli', ...words);
+    await eventually('Redis takes the key', async () =>
+      (await ask('set', 'order', '42')).stdout.includes('OK'),
+    );
+    const to = (await volumesOn(1)).includes('cache_data') ? 2 : 1;
+    ok(await bed.shoal(1, 'volume', 'move', 'cache_data', '--to', `h${to}`));
+    await eventually('Redis answers again', async () => (await ask('ping')).stdout.includes('PONG'));
+    expect(ok(await bed.docker(to, 'ps'))).toContain('cache_redis');
+    expect(ok(await ask('get', 'order')).trim()).toBe('42');
+    ok(await bed.shoal(1, 'rm', '--stack', 'cache'));
   });
 
   it('a restore of a compressed backup ends when the task runs, and with 1 if it does not', async () => {
