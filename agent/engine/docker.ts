@@ -57,15 +57,8 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
 
   const pull = puller(connection, timing, logins, setup.watchArrival);
   const logLimit = logLimiter(connection, timing.createMs);
-  const starter = {
-    logLimit,
-    connection,
-    observer,
-    owner,
-    timing,
-    freezes,
-    leaveToMesh: hostNames(connection),
-  };
+  const leaveToMesh = hostNames(connection);
+  const starter = { connection, observer, owner, timing, freezes, leaveToMesh, logLimit };
   const withSocket = meshSocket(connection, target.socketPath, setup, closing.signal);
   const guard = guardStarts(connection, timing.callMs);
   const driver: Driver = {
