@@ -34,6 +34,7 @@ import { writeGatheredIfDue } from './reconcile/gather.ts';
 import { isTight } from './reconcile/kept.ts';
 import { moveContainers } from './reconcile/move.ts';
 import { rebalance } from './reconcile/rebalance.ts';
+import { settleUnnamed } from './reconcile/record-unnamed.ts';
 import { rejoin } from './reconcile/rejoin.ts';
 import { driveRollout } from './reconcile/rollout.ts';
 import { adoptUnclaimed, sweepContainers } from './reconcile/sweep.ts';
@@ -153,6 +154,7 @@ function settleRound(state: State, touched: Set<string>): void {
     touched.add(id);
     if (!service) continue;
     evaluateService(state, service);
+    settleUnnamed(state, service);
     driveRollout(state, service);
     noteRest(state, service);
     refreshStanding(state, service.ownName);
@@ -172,6 +174,7 @@ function settleSlots(state: State, slots: Set<Slot>, evaluated: Set<string>, tou
     touched.add(service.id);
     updated.add(service);
     evaluateSlot(state, service, slot);
+    settleUnnamed(state, service, slot);
   }
   for (const service of updated) {
     driveRollout(state, service);

@@ -5,7 +5,6 @@ import type { PortConfig, ServiceSpec } from '../contract/spec.ts';
 import type { Command } from '../input.ts';
 import { isFailure } from '../services/find.ts';
 import { lastEdit, writeEdit } from '../services/last-edit.ts';
-import { hasAnonymousVolumes } from '../services/options/mounts.ts';
 import { idOfName, portsOf, readService, sharedPortsOf } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { meshRange } from '../swarm/cluster.ts';
@@ -31,7 +30,7 @@ export function editService(
   if (isFailure(results)) return results;
   const isChanged = results.some(({ result }) => result === 'updated');
   if (held && edit !== 'new') writeEdit(state, held.id, isChanged ? held.spec : earlier, edit.isRollback);
-  const notes = services.flatMap((spec) => [...portNotes(state, spec), ...volumeNotes(spec)]);
+  const notes = services.flatMap((spec) => portNotes(state, spec));
   return results.map((result) => ({ ...result, notes: [...(result.notes ?? []), ...notes] }));
 }
 
@@ -62,11 +61,4 @@ function withPortNumbers(state: State, spec: ServiceSpec, held: ServiceSpec | un
 const portNotes = (state: State, spec: ServiceSpec): string[] =>
   sharedPortsOf(settlePorts(state, spec)).length < sharedPortsOf(spec).length
     ? [`${spec.Name} is not on the overlay network, so its ports open only on the hosts that run its tasks`]
-    : [];
-
-const volumeNotes = ({ Name, TaskTemplate }: ServiceSpec): string[] =>
-  hasAnonymousVolumes(TaskTemplate)
-    ? [
-        `${Name} has a volume without a name, which stays behind if its task moves to another host: name it to keep the task with its data`,
-      ]
     : [];

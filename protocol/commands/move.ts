@@ -15,6 +15,7 @@ import { type Slot, slotService } from '../slot.ts';
 import type { State } from '../state.ts';
 import { homeOf, isCreated, writeHome } from '../volumes/home.ts';
 import { foldersReadBy, usersOf, volumesOf } from '../volumes/of-slot.ts';
+import { refuseUnnamed } from './volumes.ts';
 
 /** Volumes that move together, since their tasks need all of them. */
 export interface Move {
@@ -34,6 +35,8 @@ export function planMove(state: State, volume: string, to: HostId): Move | Failu
     return failure('NOT_ALLOWED', `${hostName(state, self)} joined as a worker, so it cannot give data away`);
   if (to === self) return failure('BAD_REQUEST', `${volume} is on ${target} already`);
   if (hostState(state, to) !== 'alive') return failure('UNREACHABLE', `${target} is ${hostState(state, to)}`);
+  const unnamed = refuseUnnamed(state, volume);
+  if (unnamed) return unnamed;
   const users = usersWith(state, volume);
   const volumes = [...new Set([volume, ...users.flatMap(({ names }) => names)])];
   const folder = volumes.find(isFolder);

@@ -9,9 +9,20 @@ import { isVolumeName, volumeOfId } from '../records/volume.ts';
 import { findHost, isFailure, notFound } from '../services/find.ts';
 import type { State } from '../state.ts';
 import { copiesOf, filledHome, giveUpCopy, homeOf, writeHome, writeSharing } from '../volumes/home.ts';
-import { isRemoteVolume } from '../volumes/of-slot.ts';
+import { isRemoteVolume, unnamedUseOf } from '../volumes/of-slot.ts';
 
 type CommandOf<C extends Command['command']> = Extract<Command, { command: C }>;
+
+/** Tasks do not follow a volume without a name to another host, nor return to a former one (rule D19). */
+export function refuseUnnamed(state: State, volume: string): Failure | null {
+  const use = unnamedUseOf(state, volume);
+  if (!use) return null;
+  const advice = `mount it by \`data:${use.path}\`, and write \`data: {external: true, name: ${volume}}\` under volumes of the file`;
+  return failure(
+    'BAD_REQUEST',
+    `tasks do not follow a volume without a name, such as ${use.path} of ${use.task}: ${advice}`,
+  );
+}
 
 /** Makes one host's copy the volume that tasks use. Other copies stay as they are. */
 export function useVolume(
@@ -21,6 +32,8 @@ export function useVolume(
   const host = findHost(state, name);
   if (isFailure(host)) return host;
   if (!isVolumeName(volume)) return failure('BAD_REQUEST', `'${volume}' is no name of a volume`);
+  const unnamed = refuseUnnamed(state, volume);
+  if (unnamed) return unnamed;
   const isReached = isRemoteVolume(state, volume) && hostState(state, host) === 'alive';
   if (!isThere && !isReached && !holders(state, volume).includes(host))
     return failure(

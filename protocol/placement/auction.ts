@@ -22,7 +22,6 @@ import { claimId, type Slot, slotIndex, slotService } from '../slot.ts';
 import { lookAgainAt, type State } from '../state.ts';
 import { taskId } from '../task-id.ts';
 import { declineHomes } from '../volumes/home.ts';
-import { settleUnnamed } from '../volumes/record-unnamed.ts';
 import { keepFinished } from './finished.ts';
 import { fetchImage } from './images.ts';
 import { type Nomination, nominate } from './nominate.ts';
@@ -126,7 +125,6 @@ function releaseUnneeded(state: State, service: Service, view: SlotView, desired
     const reason = reasonToRelease(state, service, view, entry, desired);
     if (reason) release(state, entry, reason);
   }
-  settleUnnamed(state, view.slot, view.holder);
 }
 
 /** Notes in a released claim that its container has ended. The next holder waits for that (`stop-first`). */

@@ -210,6 +210,8 @@ export function dataElsewhere(
 ): string | null {
   const service = state.services.get(slotService(slot));
   const [home] = service ? homesElsewhere(state, service, slot, host, except) : [];
-  const other = home ?? (service && unnamedElsewhere(state, service, slot, host));
+  // A task whose named volumes move goes with them.
+  const other =
+    home ?? (service && except.length === 0 ? unnamedElsewhere(state, service, slot, host) : undefined);
   return other === undefined ? null : `its data is on ${hostName(state, other)}`;
 }

@@ -17,11 +17,11 @@ import { type Service, sharedPortsOf } from '../services/read.ts';
 import { slotService, splitClaimId } from '../slot.ts';
 import type { State } from '../state.ts';
 import { noteCopies } from '../volumes/home.ts';
-import { noteStarted } from '../volumes/record-unnamed.ts';
 import { failWork } from './failed.ts';
 import { endReason } from './failures.ts';
 import { joinedBy } from './joined.ts';
 import { serviceOfWork } from './put-back.ts';
+import { noteStarted } from './record-unnamed.ts';
 import { setDeadline } from './work.ts';
 
 export function onPullFailed(state: State, image: string, reason: string): void {

@@ -6,8 +6,8 @@ import { isOneOff } from '../placement/one-off.ts';
 import { isGlobal, isJob, type Service, shortName } from '../services/read.ts';
 import { claimId, slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
-import { containersWithUnnamed, isFormer } from '../volumes/record-unnamed.ts';
 import { unnamedFor } from '../volumes/unnamed.ts';
+import { containersWithUnnamed, isFormer } from './record-unnamed.ts';
 
 export function unnamedPlan(state: State, service: Service, { slot, generation }: Work): UnnamedPlan {
   // Each run of a job would leave a volume behind.

@@ -204,12 +204,17 @@ export function usersOf(state: State, volume: string): Service[] {
   );
 }
 
-/** Tells which task has or had this volume. Undefined: it is no volume without a name (rule D18). */
-export const unnamedUseOf = ({ table }: State, volume: string): UnnamedUse | undefined =>
+const recordedUse = ({ table }: State, volume: string): UnnamedUse | undefined =>
   entriesOf(table, 'copy', volume).find(({ body }) => body.unnamed)?.body.unnamed;
 
+/** Tells which task has or had a volume without a name. Undefined for other volumes, and once a service names this one (rule D18). */
+export function unnamedUseOf(state: State, volume: string): UnnamedUse | undefined {
+  const use = recordedUse(state, volume);
+  return use && !specsIn(state).some((spec) => sourcesOf(spec).includes(volume)) ? use : undefined;
+}
+
 function slotOfUnnamed(state: State, volume: string): Slot | undefined {
-  const use = unnamedUseOf(state, volume);
+  const use = recordedUse(state, volume);
   return use?.isFormer === false ? use.slot : undefined;
 }
 

@@ -18,6 +18,7 @@ import { contentOf, fileBody } from '../file-input.ts';
 import { findVolumes } from '../find-volumes.ts';
 import { type Answer, ApiError, command, type Handlers, memberOf, type Request, read } from '../handler.ts';
 import { findTags } from '../tags.ts';
+import { withUnnamedNotes } from '../unnamed-notes.ts';
 
 /** The core checks each specification; this schema only requires at least one. */
 export const deployBody = z.strictObject({
@@ -48,7 +49,8 @@ export const services = {
     const answer = await informed<DeployResult[]>(request, wanted);
     addNotes(answer.data, await beside);
     const notInFile = read(request, (state) => othersIn(state, wanted.stack, answer.data));
-    return { ...answer, notInFile };
+    const data = await withUnnamedNotes(memberOf(request), wanted.services, answer.data);
+    return { ...answer, data, notInFile };
   },
   'POST /deploy/plan': async (request) => {
     const wanted = deployIn(request);
@@ -59,7 +61,8 @@ export const services = {
     const data = read(request, (state) => planDeploy(state, { ...wanted, ...known }));
     if (isFailure(data)) throw new ApiError(data.code, data.message);
     addNotes(data, beside);
-    return { data, notInFile: read(request, (state) => othersIn(state, wanted.stack, data)) };
+    const notInFile = read(request, (state) => othersIn(state, wanted.stack, data));
+    return { data: await withUnnamedNotes(memberOf(request), wanted.services, data), notInFile };
   },
   'GET /services': async (request) => {
     const stack = request.query.get('stack');

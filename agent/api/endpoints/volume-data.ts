@@ -1,5 +1,6 @@
 /** Saves the files of a volume as a tar, and writes them back. */
 import { z } from 'zod';
+import { refuseUnnamed } from '../../../protocol/commands/volumes.ts';
 import type { RestoredTask } from '../../../protocol/contract/sessions.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { hostName } from '../../../protocol/membership/view.ts';
@@ -14,7 +15,7 @@ import { isGlobal } from '../../../protocol/services/read.ts';
 import { type Slot, slotIndex, slotService } from '../../../protocol/slot.ts';
 import type { State } from '../../../protocol/state.ts';
 import { isOnEachHost } from '../../../protocol/volumes/known.ts';
-import { usersOf, volumesOf } from '../../../protocol/volumes/of-slot.ts';
+import { unnamedUseOf, usersOf, volumesOf } from '../../../protocol/volumes/of-slot.ts';
 import { remoteMoveVolume } from '../../calls/move-volume.ts';
 import { CallRefused } from '../../calls/opening.ts';
 import { remoteVolumeData, type VolumeRequest, volumeSession } from '../../calls/volume-data.ts';
@@ -39,6 +40,8 @@ export async function beginVolumeData(request: Request): Promise<ExecSession> {
     const hostId = host === undefined ? hostOf(state, volume, action) : findHost(state, host);
     if (isFailure(hostId)) throw new ApiError(hostId.code, hostId.message);
     const isHome = isOnEachHost(state, volume) || volumeInfo(state, volume).hostId === hostId;
+    const refused = action === 'write' && !isHome && refuseUnnamed(state, volume);
+    if (refused) throw new ApiError(refused.code, refused.message);
     return { hostId, name: hostName(state, hostId), isHome, role: state.identity.role };
   });
   const becomesHome = action === 'write' && !found.isHome;
@@ -77,7 +80,8 @@ const slotsWithVolume = (state: State, volume: string, host: HostId): Slot[] =>
     desiredSlots(state, service).filter(
       (slot) =>
         (!isGlobal(service.spec) || slotIndex(slot) === host) &&
-        volumesOf(state, service, slot).some(({ name }) => name === volume),
+        (unnamedUseOf(state, volume)?.slot === slot ||
+          volumesOf(state, service, slot).some(({ name }) => name === volume)),
     ),
   );
 

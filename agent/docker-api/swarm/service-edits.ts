@@ -5,6 +5,7 @@ import { refuseLostFiles } from '../../../protocol/commands/files.ts';
 import type { DeployResult } from '../../../protocol/contract/api.ts';
 import { digestOf, familiarImage, withoutDigest } from '../../../protocol/contract/image-name.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { unnamedWarning } from '../../../protocol/contract/unnamed-note.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { lastEdit } from '../../../protocol/services/last-edit.ts';
 import type { Service } from '../../../protocol/services/read.ts';
@@ -13,6 +14,7 @@ import { isOverwritten } from '../../../protocol/swarm/lost-edits.ts';
 import { STALE } from '../../../protocol/swarm/objects.ts';
 import { findVolumes } from '../../api/find-volumes.ts';
 import { findTags } from '../../api/tags.ts';
+import { withUnnamedNotes } from '../../api/unnamed-notes.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, type Reply } from '../handler.ts';
 import { look, order, refusal, swarmMember } from './core.ts';
 import { bodyOf, versionIn } from './input.ts';
@@ -83,7 +85,8 @@ async function store(
     findVolumes(member, wanted),
     asksRegistry ? findTags(member, wanted) : {},
   ]);
-  const [result] = await order<[DeployResult]>(request, { ...wanted, volumes, tags });
+  const [stored] = await order<[DeployResult]>(request, { ...wanted, volumes, tags });
+  const [result = stored] = await withUnnamedNotes(member, [spec], [stored], unnamedWarning);
   return result;
 }
 

@@ -1,5 +1,6 @@
 /** A slot keeps its volumes without a name, and stays on their host for as long as it can (rules D18, D19). */
 import { describe, expect, it } from 'vitest';
+import { planMove } from '../../../protocol/commands/move.ts';
 import { REBALANCE_LABEL, type ServiceSpec, type TaskTemplate } from '../../../protocol/contract/spec.ts';
 import { die, running } from '../../../protocol/rehearse/engine.ts';
 import { allUnnamed } from '../../../protocol/volumes/unnamed.ts';
@@ -139,6 +140,21 @@ describe('a slot keeps its volume without a name', () => {
     crash(home);
     atRest(mesh, 30_000);
     expect(places(mesh)).toEqual(before);
+  });
+});
+
+describe('a task with a named volume too', () => {
+  it('may move with that volume, but not with the other one', () => {
+    const mesh = readyMesh(2);
+    const spec = cache('v1');
+    const named = { Type: 'volume', Source: 'named', Target: '/named' };
+    spec.TaskTemplate.ContainerSpec['Mounts'] = [named, { Type: 'volume', Target: '/data' }];
+    deploy(mesh, hostOf(mesh, 1), spec);
+    atRest(mesh, 10_000);
+    const [other, home] = mesh.hosts.toSorted((a, b) => running(a.engine).length - running(b.engine).length);
+    const state = stateOf(home!);
+    expect(planMove(state, 'named', other!.id)).toMatchObject({ volumes: ['named'] });
+    expect(planMove(state, allUnnamed(state)[0]!.volume, other!.id)).toMatchObject({ code: 'BAD_REQUEST' });
   });
 });
 

@@ -6,17 +6,19 @@ import { ofTask } from '../events/tasks.ts';
 import { happened } from '../events.ts';
 import { hostName } from '../membership/view.ts';
 import { mayReturn } from '../placement/rollout-rows.ts';
+import { viewSlot } from '../placement/slots.ts';
 import { taskName } from '../placement/task-name.ts';
 import { RUN } from '../records/claim.ts';
 import type { UnnamedUse } from '../records/copy.ts';
 import type { Generation } from '../records/generation.ts';
-import { entriesOf, ownerBody } from '../records/table.ts';
+import { ownerBody } from '../records/table.ts';
 import { writeRow } from '../records/write.ts';
+import type { Service } from '../services/read.ts';
 import { type Slot, slotService, splitClaimId } from '../slot.ts';
 import type { State } from '../state.ts';
+import { sourcesOf } from '../volumes/of-slot.ts';
+import { allUnnamed, type Unnamed, unnamedOf } from '../volumes/unnamed.ts';
 import { sameValue } from '../wire/same.ts';
-import { sourcesOf } from './of-slot.ts';
-import { allUnnamed, type Unnamed, unnamedOf } from './unnamed.ts';
 
 const keptOf = ({ unnamed = [] }: ObservedContainer): UnnamedVolume[] => unnamed.filter((one) => one.isKept);
 
@@ -80,15 +82,25 @@ export function isFormer(state: State, volume: string): boolean {
   return held !== undefined && (held.unnamed?.isFormer ?? true);
 }
 
-/** Brings this host's records of a slot up to date. Containers of an older agent get their records here. */
-export function settleUnnamed(state: State, slot: Slot, holder: ClaimEntry | undefined): void {
-  const isOwn = ({ row }: ClaimEntry): boolean => row.origin === state.self;
-  if (!state.table.unnamedBySlot.has(slot) && !entriesOf(state.table, 'claim', slot).some(isOwn)) return;
-  if (!state.local.hasInventory) return;
+/** Brings this host's records of a service up to date, or those of one slot. Containers of an older agent get their records here. */
+export function settleUnnamed(state: State, service: Service, only?: Slot): void {
+  const { local, table } = state;
+  if (!local.isReady || !local.hasInventory) return;
+  const slots = new Set(
+    only === undefined ? table.unnamedBySlot.keys() : table.unnamedBySlot.has(only) ? [only] : [],
+  );
+  for (const { claim, unnamed } of local.containers.values())
+    if (unnamed) slots.add(splitClaimId(claim).slot);
+  for (const slot of slots)
+    if (slotService(slot) === service.id && (only ?? slot) === slot) settleSlot(state, service, slot);
+}
+
+function settleSlot(state: State, service: Service, slot: Slot): void {
   const containers = containersWithUnnamed(state, slot);
   // `noteStarted` comes first, since it tells new volumes by their missing records.
   if (containers.some((one) => isStarting(state, one))) return;
   recordAll(state, containers);
+  const { holder } = viewSlot(state, service, slot);
   for (const { volume, host, since, ...use } of unnamedOf(state, slot))
     if (host === state.self && !use.isFormer && isLeftBehind(state, volume, use, containers, holder))
       write(state, volume, { ...use, isFormer: true });

@@ -1,0 +1,45 @@
+/** Names the paths at which a deploy gives services volumes without a name, as far as this host has their images (rule D18). */
+import type { DeployResult } from '../../protocol/contract/api.ts';
+import type { ServiceSpec } from '../../protocol/contract/spec.ts';
+import { unnamedNote } from '../../protocol/contract/unnamed-note.ts';
+import { isOneOff } from '../../protocol/placement/one-off.ts';
+import { containerOptions } from '../../protocol/services/options/index.ts';
+import { joinsOf } from '../../protocol/services/options/joins.ts';
+import { isJob } from '../../protocol/services/read.ts';
+import { slotService } from '../../protocol/slot.ts';
+import { allUnnamed } from '../../protocol/volumes/unnamed.ts';
+import { settledWithin } from '../engine/pace.ts';
+import type { Member } from '../member.ts';
+
+/** A busy engine must not delay the answer. The command names the paths later then. */
+const LOOK_MS = 2_000;
+
+/** Adds the notes to the results of a deploy. A path that the service has already is not named again. */
+export async function withUnnamedNotes<R extends DeployResult>(
+  { engine, loop }: Member,
+  specs: readonly ServiceSpec[],
+  results: readonly R[],
+  noteOf = unnamedNote,
+): Promise<R[]> {
+  const known = loop.read(allUnnamed).filter(({ isFormer }) => !isFormer);
+  const noted = async (result: R): Promise<R> => {
+    const spec = specs.find(({ Name }) => Name === result.service);
+    if (!spec || !['created', 'updated'].includes(result.result) || !mayTell(spec)) return result;
+    const paths =
+      (await engine.keptPaths?.(spec.TaskTemplate.ContainerSpec.Image, containerOptions(spec))) ?? [];
+    const notes = paths
+      .filter((path) => !known.some((one) => one.path === path && slotService(one.slot) === result.id))
+      .map((path) => noteOf(result.service, path));
+    return notes.length === 0 ? result : { ...result, notes: [...(result.notes ?? []), ...notes] };
+  };
+  return Promise.all(
+    results.map(async (result) => {
+      const answer = noted(result).catch(() => result);
+      return (await settledWithin(answer, LOOK_MS)) ? answer : result;
+    }),
+  );
+}
+
+/** Jobs keep no such volumes, and only its host knows which paths a task gets from another container. */
+const mayTell = (spec: ServiceSpec): boolean =>
+  !isJob(spec) && !isOneOff({ spec }) && !joinsOf(spec).some(({ part }) => part === 'volumes');

@@ -1,0 +1,16 @@
+/** The note of a deploy about a volume without a name. The agent gives it if its host has the image, and the command otherwise. */
+
+const fact = (service: string, path: string): string =>
+  `${service} keeps ${path} in a volume without a name, which stays behind if the task moves to another host`;
+
+const keyOf = (service: string, path: string): string =>
+  `${service.replace(/^[^_]*_/, '')}-${path.split('/').at(-1)}`.replace(/[^\w.-]/g, '-');
+
+export function unnamedNote(service: string, path: string): string {
+  const key = keyOf(service, path);
+  return `${fact(service, path)}. For a new, empty named volume write \`${key}:${path}\` under its volumes, and \`${key}:\` under volumes of the file`;
+}
+
+/** The same note for Docker's clients, which may have no compose file. */
+export const unnamedWarning = (service: string, path: string): string =>
+  `${fact(service, path)}. For a new, empty named volume mount \`source=${keyOf(service, path)},target=${path}\``;
