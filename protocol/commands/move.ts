@@ -3,7 +3,7 @@ import { type Failure, failure } from '../contract/errors.ts';
 import { isFolder } from '../contract/folder.ts';
 import type { HostId } from '../identity.ts';
 import { hostName, hostState, liveHosts } from '../membership/view.ts';
-import { bareCandidate, candidatesOf, dataElsewhere, itemOf, reserve } from '../placement/candidates.ts';
+import { bareCandidate, candidatesOf, itemOf, reserve } from '../placement/candidates.ts';
 import type { Candidate } from '../placement/constraints/filter.ts';
 import { firstRefusal } from '../placement/constraints/index.ts';
 import { scoreOf } from '../placement/score.ts';
@@ -48,18 +48,19 @@ export function planMove(state: State, volume: string, to: HostId): Move | Failu
   const candidate = bareCandidate(state, to);
   if (candidate.drained) return failure('BAD_REQUEST', `${target} is drained`);
   if (candidate.paused) return failure('BAD_REQUEST', `${target} is paused`);
-  const why = whyNoRoom(state, to, users, volumes);
+  const why = whyNoRoom(state, to, users);
   if (why !== null) return failure('BAD_REQUEST', why);
   return { volumes, filled: volumes.filter((name) => isCreated(state, name)) };
 }
 
 /** Asks the placement filters whether the host could run all these tasks at once, if it had the volumes (rule D21). */
-function whyNoRoom(state: State, host: HostId, users: readonly User[], volumes: string[]): string | null {
+function whyNoRoom(state: State, host: HostId, users: readonly User[]): string | null {
   const isMoved = (slot: Slot): boolean => users.some((user) => user.slot === slot);
   const [found] = candidatesOf(state, ({ row }) => isMoved(row.id)).filter((one) => one.host === host);
   const candidate: Candidate = {
     ...(found ?? bareCandidate(state, host)),
-    dataElsewhere: (slot) => dataElsewhere(state, host, slot, volumes),
+    // The named volumes all move, and a volume without a name does not hold its task against them (rule D19).
+    dataElsewhere: () => null,
     leaderElsewhere: () => null,
   };
   // The tasks of an earlier move may not have claimed their place yet.
