@@ -14,8 +14,11 @@ import type { Service } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
 
-/** The digest of a tag, or why there is none. `isLocal`: the host that asked has the image, but not from a registry. */
-export type TagFinding = { digest: string } | { why: string; isLocal: boolean };
+/**
+ * The digest of a tag, or why there is none. `platforms`: those of the registry's image, such as `linux/amd64` and
+ * `linux/arm/v7`; absent if unknown. `isLocal`: the host that asked has the image, but not from a registry.
+ */
+export type TagFinding = { digest: string; platforms?: string[] } | { why: string; isLocal: boolean };
 /** findings by image name, as written in the command */
 export type TagFindings = Record<string, TagFinding>;
 
