@@ -106,9 +106,9 @@ describe.skipIf(!ready.ok)('the disks of hosts', () => {
       await bed.stopAgent(task!.host);
       await bed.startAgent(task!.host);
       await untilAllAlive(bed);
-      expect(idsOf(await running(bed, service))).toEqual([task!.id]);
+      expect(idsOf(await running(bed, service))).toEqual(idsOf([task!]));
       ok(await bed.shoal(1, 'restart', service));
-      expect(idsOf(await running(bed, service))).not.toContain(task!.id);
+      expect(idsOf(await running(bed, service))).not.toEqual(idsOf([task!]));
       expect(ok(await bed.shoal(1, 'exec', `${service}.1`, 'cat', '/data/file'))).toContain('kept');
     }
     await restartEngine(2, { 'log-opts': { 'max-size': '77m' } });
