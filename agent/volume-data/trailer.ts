@@ -34,7 +34,8 @@ export const FAILED_TRAILER = Buffer.from('shoal volume: this backup has failed\
 
 /** Tells how streamed data ends. */
 export interface Tail {
-  add(bytes: Uint8Array): void;
+  /** returns the bytes that are certainly not part of the trailer */
+  add(bytes: Uint8Array): Uint8Array;
   length(): number;
   /** true if the data ends with a trailer that matches its length and checksum */
   isWhole(): boolean;
@@ -55,7 +56,9 @@ export function startTail(): Tail {
       const all = Buffer.concat([end, bytes]);
       const cut = Math.max(0, all.length - TRAILER_BYTES);
       end = Buffer.from(all.subarray(cut));
-      sum.add(all.subarray(0, cut));
+      const data = all.subarray(0, cut);
+      sum.add(data);
+      return data;
     },
     length: () => length,
     isWhole: () => sum.trailer().equals(end),
