@@ -3,6 +3,7 @@
  * follows at once would create a volume.
  */
 import { isFolder } from '../contract/folder.ts';
+import type { ServiceSpec } from '../contract/spec.ts';
 import type { HostId } from '../identity.ts';
 import { bareCandidate, itemOf } from '../placement/candidates.ts';
 import { expression } from '../placement/constraints/expression.ts';
@@ -11,6 +12,7 @@ import { desiredSlots, viewSlot } from '../placement/slots.ts';
 import { learnService } from '../placement/standings.ts';
 import { hostOfOthers } from '../placement/together.ts';
 import { isRemovedHost } from '../records/merge.ts';
+import { isRemovedService } from '../records/service.ts';
 import { volumeOfId } from '../records/volume.ts';
 import { groupSlots, leaderOf } from '../services/groups.ts';
 import { isGlobal, readService, type Service } from '../services/read.ts';
@@ -27,6 +29,8 @@ import {
   volumesOf,
 } from '../volumes/of-slot.ts';
 import type { VolumeFindings } from '../volumes/search.ts';
+import { areStrangers } from '../volumes/strangers.ts';
+import { succeededBy } from '../volumes/writers.ts';
 
 /**
  * Call this after the rows of a command were written. `found`: hosts that have a volume already, which is its home then (rule D3).
@@ -42,11 +46,23 @@ export function chooseHomes(state: State, found: VolumeFindings['found'] = {}): 
   for (const service of services)
     for (const slot of desiredSlots(state, service)) voidHomes(state, service, slot);
   for (const source of new Set(services.flatMap(({ spec }) => sourcesOf(spec)))) {
-    const isShared = decideSharing(state, source);
+    const isShared = decideSharing(state, source, sharersOf(state, source));
     if (heldSharing(state, source) !== isShared) writeSharing(state, source, isShared);
   }
   for (const service of services)
     for (const slot of desiredSlots(state, service)) chooseHome(state, service, slot, found);
+}
+
+/**
+ * Returns the services that mean to share the volume: not one that is removed or renamed, nor a twin. Otherwise a rename would make
+ * later replicas of a database write one volume (rule D9).
+ */
+function sharersOf(state: State, source: string): ServiceSpec[] {
+  const users = usersOf(state, source).filter(({ id }) => !isRemovedService(state.table, id));
+  const isReplacedBy = ({ id, ownName }: Service, other: Service): boolean =>
+    succeededBy(state, other.id).includes(id) ||
+    (other.id < id && (other.ownName === ownName || areStrangers(state, id, other.id)));
+  return users.filter((user) => !users.some((other) => isReplacedBy(user, other))).map(({ spec }) => spec);
 }
 
 /**

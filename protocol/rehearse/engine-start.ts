@@ -105,7 +105,7 @@ function begin(attempt: Attempt): void {
       if (blocked) return fail(attempt, blocked, true);
       const copied = plan.volumes?.find(({ name }) => engine.frozen.has(name));
       if (copied && !holder) return fail(attempt, `waits until ${copied.name} is copied`, true);
-      if (plan.soleWriter) driver.underWay.add(plan);
+      driver.underWay.add(plan);
       if (holder?.seen.state !== 'running') return createNew(attempt);
       if (holder.seen.claim === plan.claim) return succeed(attempt, holder);
       fail(attempt, `container ${plan.name} still runs for another claim (${holder.seen.claim})`);

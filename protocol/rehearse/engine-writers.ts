@@ -1,15 +1,8 @@
 /** Tells which containers of a rehearsed engine write a volume. */
 import type { ContainerPlan, Writer } from '../engine.ts';
 import { writerOf } from '../volumes/writers.ts';
+import { writtenBy } from '../volumes/written.ts';
 import type { Driver, EngineModel } from './engine-model.ts';
-
-/** Names of the volumes that a container mounts for writing. */
-export function writtenBy({ volumes = [], options }: ContainerPlan): string[] {
-  const mounts = options.HostConfig?.['Mounts'];
-  const isRead = (name: string): boolean =>
-    Array.isArray(mounts) && mounts.some(({ Source, ReadOnly }) => Source === name && ReadOnly);
-  return volumes.flatMap(({ name }) => (isRead(name) ? [] : name));
-}
 
 export const runningPlans = ({ containers }: EngineModel): ContainerPlan[] =>
   [...containers.values()].flatMap(({ plan, seen }) => (seen.state === 'running' ? plan : []));

@@ -2,6 +2,7 @@
 import { isImageId } from '../../../protocol/contract/image-name.ts';
 import type { ContainerPlan, Writer } from '../../../protocol/engine.ts';
 import { whyBlocked, writerOf } from '../../../protocol/volumes/writers.ts';
+import { writtenBy } from '../../../protocol/volumes/written.ts';
 import { StartBlocked } from '../contract.ts';
 import { CLAIM_LABEL, type Labels } from '../owner.ts';
 import type { Connection } from './connection.ts';
@@ -50,15 +51,14 @@ async function describe(
 /** Runs a start, unless another writer blocks it. Starts that are under way count as writers, since the engine does not list them yet. */
 export function guardStarts(connection: Connection, ms: number) {
   const underWay = new Set<Writer>();
-  return async <T>(
-    { name, image, claim, labels, soleWriter }: ContainerPlan,
-    start: () => Promise<T>,
-  ): Promise<T> => {
-    if (!soleWriter) return start();
+  return async <T>(plan: ContainerPlan, start: () => Promise<T>): Promise<T> => {
+    const { name, image, claim, labels, soleWriter } = plan;
     const earlier = [...underWay];
-    const own = writerOf(name, image, { ...labels, [CLAIM_LABEL]: claim }, soleWriter.volumes);
+    const volumes = [...writtenBy(plan), ...(soleWriter?.volumes ?? [])];
+    const own = writerOf(name, image, { ...labels, [CLAIM_LABEL]: claim }, volumes);
     underWay.add(own);
     try {
+      if (!soleWriter) return await start();
       const writers = [...earlier, ...(await listWriters(connection, soleWriter.volumes, ms))];
       const others = writers.filter(({ container }) => container !== name);
       const why = whyBlocked(soleWriter, others);
