@@ -25,6 +25,7 @@ const BY_REASON: Partial<Record<Reason['kind'], string>> = {
   outdated: 'old version released',
   moved: 'task moved to a host that came',
   refused: 'won, then refused at start',
+  'other-writer': 'task waits for another writer',
   'bid-outlived': 'bid of an earlier start released',
 };
 const QUARANTINE = 'quarantine';
@@ -56,6 +57,7 @@ const BY_LOOK = [
   'host joined later',
   'all moved at once',
   'older version upgraded',
+  'volume moved',
 ];
 
 export const RARE: readonly string[] = [

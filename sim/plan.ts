@@ -7,7 +7,7 @@ import type { Millis } from '../protocol/time.ts';
 import { pick } from './event.ts';
 import { FAULTS } from './faults/index.ts';
 import { BROKEN } from './rest.ts';
-import { OPERATIONS } from './workload/index.ts';
+import { ON_STORES, OPERATIONS } from './workload/index.ts';
 
 export interface Plan {
   seed: number;
@@ -45,6 +45,7 @@ function possible(faults: string[], older: string[], moves: boolean): string[] {
 /** These operations use random streams of their own, so that old seeds replay unchanged. */
 const DATA = 'deploy-data';
 const ORDER = 'deploy-order';
+const STORES = Object.keys(ON_STORES);
 
 /** Chooses a random share of the kinds of faults or operations. If each run had all kinds, they would mask one another. */
 const someOf = (random: { seed: number }, names: string[], share: number): string[] =>
@@ -61,10 +62,11 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const random = createRandom(seed * 2_654_435_761);
   const hosts = options.hosts ?? 1 + nextBelow(random, 7);
   const names = Array.from({ length: hosts }, (_, i) => `h${i + 1}`);
-  const usual = Object.keys(OPERATIONS).filter((name) => name !== DATA && name !== ORDER);
+  const usual = Object.keys(OPERATIONS).filter((name) => ![DATA, ORDER, ...STORES].includes(name));
   const operations = someOf(random, usual, 0.7);
   const volumes = createRandom(hash32(`volumes of ${seed}`));
   const orders = createRandom(hash32(`orders of ${seed}`));
+  const stores = createRandom(hash32(`stores of ${seed}`));
   const ways = createRandom(hash32(`ways of ${seed}`));
   const versions = createRandom(hash32(`versions of ${seed}`));
   const older = nextBelow(versions, 4) === 0 ? someOf(versions, names, 0.5) : [];
@@ -89,6 +91,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
       // Hosts of the previous version know neither volumes nor a start order.
       ...(older.length === 0 && nextBelow(volumes, 3) === 0 ? [DATA] : []),
       ...(older.length === 0 && nextBelow(orders, 6) === 0 ? [ORDER] : []),
+      ...(older.length === 0 && nextBelow(stores, 3) === 0 ? STORES : []),
     ],
     rest: (rest.length < hosts ? rest : rest.slice(1)).map((name) => `${name} ${pick(ways, BROKEN)}`),
     isFlat: false,

@@ -5,6 +5,7 @@
 
 import type { Range } from '../protocol/addresses/range.ts';
 import { claimStatus } from '../protocol/claims/status.ts';
+import { versions } from '../protocol/files/versions.ts';
 import { ANNOUNCE_MS } from '../protocol/membership/discovery.ts';
 import { claimsOfHost } from '../protocol/membership/endpoints.ts';
 import { LONG_PAUSE_MS } from '../protocol/membership/refute.ts';
@@ -27,6 +28,7 @@ import { watchRare } from './rare.ts';
 import { isAgentSilent } from './rest.ts';
 import { imageModel } from './workload/images.ts';
 import { OPERATIONS } from './workload/index.ts';
+import { removeRivals } from './workload/rivals.ts';
 import { at, START_MS, streamOf } from './world.ts';
 
 export interface Outcome {
@@ -158,11 +160,15 @@ function runQuietly(mesh: Mesh): Map<string, number> {
   for (let ms = 0; ; ms += QUIET_MS) {
     const isAnyDue = endsQuarantineSoon(mesh) || givesUpSoon(mesh) || refutesSoon(mesh) || hasOffers(mesh);
     const before = new Map(mesh.net.sent);
+    const files = filesHeld(mesh);
     runFor(mesh, QUIET_MS);
     // Rebalancing is looked at afterwards, since it may begin at any time, as when a crash loop has ended.
-    if (ms >= LAST_MOVES_MS || !(isAnyDue || isRebalancing(mesh))) return before;
+    if (ms >= LAST_MOVES_MS || !(isAnyDue || isRebalancing(mesh) || filesHeld(mesh) < files)) return before;
   }
 }
+
+/** Counts the versions of secrets on all hosts. Unneeded ones are removed at intervals (rule D12). */
+const filesHeld = (mesh: Mesh): number => alive(mesh).flatMap((host) => versions(stateOf(host).table)).length;
 
 function outcomeOf(
   { plan, mesh, watcher, events, timeline }: Session,
@@ -235,7 +241,10 @@ function settle(mesh: Mesh, from: Millis): Millis {
   const leastMs = believedMs(mesh);
   const isWaiting = (): boolean =>
     mesh.world.now - from < leastMs || !isAtRest(mesh) || longestAsideMs(mesh) > 0;
-  while (isWaiting() && mesh.world.now - from < limitMs) runFor(mesh, LOOK_EVERY_MS);
+  while (isWaiting() && mesh.world.now - from < limitMs) {
+    removeRivals(mesh);
+    runFor(mesh, LOOK_EVERY_MS);
+  }
   return mesh.world.now - from;
 }
 

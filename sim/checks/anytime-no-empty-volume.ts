@@ -1,4 +1,6 @@
 import { entriesOf } from '../../protocol/records/table.ts';
+import { runningPlans } from '../../protocol/rehearse/engine-writers.ts';
+import { writtenBy } from '../../protocol/volumes/written.ts';
 import type { Host } from '../host.ts';
 import type { Mesh } from '../mesh.ts';
 import { type Check, type Memory, remembering } from './check.ts';
@@ -12,16 +14,16 @@ const SPREAD_MS = 10_000;
 
 /**
  * No host creates a volume while another one has it with data. Each side of a cut may create its own, as long as it cannot know of
- * the other one (rule D4).
+ * the other one (rule D4). No task starts on the copy that a move has left behind.
  */
 export const noEmptyVolume: Check = {
   name: 'no task starts on an empty volume where a filled one exists',
   when: 'anytime',
-  source: 'rules D2, D4',
+  source: 'rules D2, D4, D14, D23',
   look: (mesh, memory) => {
     // `steadyMs` counts from its first use, so use it at every look.
     steadyMs(mesh, memory);
-    return [];
+    return mesh.hosts.flatMap(onSpareCopies);
   },
   asked: (mesh, memory, { host, state, op }) => {
     if (op.op !== 'start') return [];
@@ -47,6 +49,13 @@ export const noEmptyVolume: Check = {
     });
   },
 };
+
+const onSpareCopies = ({ name, engine }: Host): string[] =>
+  (engine.spare.size > 0 ? runningPlans(engine) : []).flatMap((plan) =>
+    writtenBy(plan)
+      .filter((volume) => engine.spare.has(volume))
+      .map((volume) => `${name} runs ${plan.name} on ${volume}, which has moved away`),
+  );
 
 /**
  * True if the two hosts have reached each other for long enough, and the volume is no newer than that. A volume whose container never

@@ -20,6 +20,7 @@ import { drainedBeforeStop } from './anytime-drained-before-stop.ts';
 import { endedRowsVoid } from './anytime-ended-rows-void.ts';
 import { epochRepeatsClaims } from './anytime-epoch-repeats-claims.ts';
 import { failedHostUnnamed } from './anytime-failed-host-unnamed.ts';
+import { filesBeforeStart } from './anytime-files-before-start.ts';
 import { foreignUntouched } from './anytime-foreign-untouched.ts';
 import { graceKept } from './anytime-grace-kept.ts';
 import { incarnationNewAtStart } from './anytime-incarnation-new-at-start.ts';
@@ -102,6 +103,7 @@ export const CHECKS: Check[] = [
   deathIsNoticed,
   digestTrue,
   failedHostUnnamed,
+  filesBeforeStart,
   foreignUntouched,
   incarnationRises,
   indexesTrue,

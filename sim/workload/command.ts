@@ -1,7 +1,7 @@
 /** Gives commands to any host, on whichever side of a partition. */
 import type { Command } from '../../protocol/input.ts';
 import type { Random } from '../../protocol/random.ts';
-import { type Action, pick } from '../event.ts';
+import { type Action, type Args, pick } from '../event.ts';
 import type { Host } from '../host.ts';
 import { command, hostNamed, type Mesh } from '../mesh.ts';
 import { withFindings } from './search.ts';
@@ -19,22 +19,25 @@ export const commanding = (what: string, draw: (mesh: Mesh, random: Random) => C
     if (!given || hosts.length === 0) return [];
     return [{ afterMs: 0, what, args: { host: pick(random, hosts).name, command: given } }];
   },
-  act: (mesh, { host: name = '', command: given }) => {
-    const host = hostNamed(mesh, name);
-    if (!host?.agent || !given) return `${name} has no agent`;
-    command(mesh, host, withFindings(mesh, host, given));
-    return `${name}: ${textOf(given)}`;
-  },
+  act: give,
 });
 
+/** Gives the command of an event to its host. */
+export function give(mesh: Mesh, { host: name = '', command: given }: Args): string {
+  const host = hostNamed(mesh, name);
+  if (!host?.agent || !given) return `${name} has no agent`;
+  command(mesh, host, withFindings(mesh, host, given));
+  return `${name}: ${textOf(given)}`;
+}
+
 /** Hosts that operators may still use: not those that are gone for good. */
-const reachable = (mesh: Mesh): Host[] => mesh.hosts.filter((host) => !host.isGone);
+export const reachable = (mesh: Mesh): Host[] => mesh.hosts.filter((host) => !host.isGone);
 
 const textOf = (what: Command): string =>
   what.command === 'deploy'
     ? what.services
         .map((s) => `${s.Name} ${s.TaskTemplate.ContainerSpec.Image} ${JSON.stringify(s.Mode)}`)
-        .join()
+        .join() + (what.prune ? ' --prune' : '')
     : Object.values(what)
         .map((value) => (typeof value === 'object' ? JSON.stringify(value) : value))
         .join(' ');

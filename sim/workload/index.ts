@@ -8,14 +8,28 @@ import { deployHeavy } from './deploy-heavy.ts';
 import { deployOrder } from './deploy-order.ts';
 import { deployPorts } from './deploy-ports.ts';
 import { deployStack } from './deploy-stack.ts';
+import { deployStore } from './deploy-store.ts';
+import { deployTwins } from './deploy-twins.ts';
 import { join } from './join.ts';
 import { label } from './label.ts';
 import { leave } from './leave.ts';
+import { moveVolume } from './move-volume.ts';
+import { redeploy } from './redeploy.ts';
 import { remove } from './remove.ts';
 import { removeHost } from './remove-host.ts';
 import { removeStack } from './remove-stack.ts';
 import { rollback } from './rollback.ts';
 import { scale } from './scale.ts';
+import { secret } from './secret.ts';
+
+/** Everyday work on databases. A run has all of these operations or none, since each needs the others' services. */
+export const ON_STORES: Record<string, Action> = {
+  'deploy-store': deployStore,
+  'deploy-twins': deployTwins,
+  'move-volume': moveVolume,
+  redeploy,
+  secret,
+};
 
 export const OPERATIONS: Record<string, Action> = {
   availability,
@@ -34,4 +48,5 @@ export const OPERATIONS: Record<string, Action> = {
   'deploy-ports': deployPorts,
   'deploy-order': deployOrder,
   rollback,
+  ...ON_STORES,
 };

@@ -80,7 +80,16 @@ export const DECISIONS: Record<string, Proof> = {
     },
     says: /h2 creates data for second, but h1 has its data/,
   },
-  'no two containers of a slot write one volume': {
+  'no task starts without its secrets': {
+    asked: (mesh) => {
+      const { op, ...asked } = startOf(mesh);
+      if (op.op !== 'start') throw new Error('no start');
+      const files = [{ version: 'lost', isSecret: true, target: '/key', uid: 0, gid: 0, mode: 0o444 }];
+      return { ...asked, op: { op: 'start', container: { ...op.container, files } } };
+    },
+    says: /h2 starts .* without \/key/,
+  },
+  'no two containers write one volume': {
     asked: startWithVolume,
     says: /h2 starts second while .* writes the same volume/,
   },

@@ -1,0 +1,89 @@
+/** Moves a volume to another host, in the steps of `agent/volume-data/move.ts` (rule D14). */
+import { planMove } from '../../protocol/commands/move.ts';
+import { halt } from '../../protocol/rehearse/engine.ts';
+import { runningPlans } from '../../protocol/rehearse/engine-writers.ts';
+import { isOpenBothWays } from '../../protocol/rehearse/paths.ts';
+import { isFailure } from '../../protocol/services/find.ts';
+import type { Millis } from '../../protocol/time.ts';
+import { writtenBy } from '../../protocol/volumes/written.ts';
+import { countRare } from '../counters.ts';
+import { type Action, pick } from '../event.ts';
+import { wait } from '../faults/draws.ts';
+import type { Host } from '../host.ts';
+import { command, hostNamed, type Mesh, stateOf } from '../mesh.ts';
+import { after } from '../world.ts';
+import { reachable } from './command.ts';
+
+/** `text`: the volume; `ms`: how long the copy takes */
+export const moveVolume: Action = {
+  draw: (mesh, random) => {
+    const hosts = reachable(mesh);
+    const copies = hosts.flatMap((host) => dataOn(host).map((text) => ({ host: host.name, text })));
+    if (copies.length === 0 || hosts.length < 2) return [];
+    const source = pick(random, copies);
+    const others = hosts.filter(({ name }) => name !== source.host);
+    const args = { ...source, other: pick(random, others).name, ms: wait(random, 50, 8_000) };
+    return [{ afterMs: 0, what: 'move-volume', args }];
+  },
+  act: (mesh, { host: name = '', other = '', text: volume = '', ms = 0 }) => {
+    const [from, to] = [hostNamed(mesh, name), hostNamed(mesh, other)];
+    if (!from || !to || !canCopy(mesh, from, to)) return `${volume}: not now`;
+    const plan = planMove(stateOf(from), volume, to.id);
+    if (isFailure(plan)) return plan.message;
+    const { engine } = from;
+    const isFree = (one: string): boolean =>
+      engine.volumes.has(one) && !engine.frozen.has(one) && !dataOn(to).includes(one);
+    if (!plan.filled.every(isFree)) return `${volume}: not now`;
+    copy(mesh, { from, to, ...plan }, ms);
+    return `${volume} from ${name} to ${other}`;
+  },
+};
+
+const dataOn = ({ engine }: Host): string[] =>
+  [...engine.volumes.keys()].filter((name) => !engine.spare.has(name));
+
+const canCopy = ({ net, world }: Mesh, from: Host, to: Host): boolean =>
+  isOpenBothWays(net.paths, from.id, to.id) &&
+  [from, to].every(
+    ({ agent, engine }) =>
+      agent?.process.frozen === null &&
+      agent.process.stalledUntil <= world.now &&
+      engine.isUp &&
+      !engine.trouble.hangs,
+  );
+
+interface Move {
+  from: Host;
+  to: Host;
+  volumes: string[];
+  filled: string[];
+}
+
+const writersOf = ({ from, filled }: Move): string[] =>
+  runningPlans(from.engine).flatMap((plan) =>
+    writtenBy(plan).some((one) => filled.includes(one)) ? plan.name : [],
+  );
+
+/** Stops the writers, and lets none start until the move has ended. The move fails if a host or the path is gone after `ms`. */
+function copy(mesh: Mesh, move: Move, ms: Millis): void {
+  const { from, to, volumes, filled } = move;
+  const { agent, engine } = from;
+  const release = (): void => {
+    if (from.agent === agent) for (const name of filled) engine.frozen.delete(name);
+  };
+  for (const name of filled) engine.frozen.add(name);
+  for (const name of writersOf(move)) halt(engine, name);
+  after(mesh.world, ms, () => {
+    if (from.agent !== agent || !canCopy(mesh, from, to) || writersOf(move).length > 0) return release();
+    for (const name of filled) {
+      to.engine.volumes.set(name, mesh.world.now);
+      to.engine.spare.delete(name);
+    }
+    command(mesh, from, { command: 'moveVolumes', moved: volumes, host: to.id }, ({ ok }) => {
+      release();
+      if (!ok) return;
+      countRare(mesh.world, 'volume moved');
+      for (const name of filled) engine.spare.add(name);
+    });
+  });
+}
