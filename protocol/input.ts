@@ -41,6 +41,8 @@ export type Command =
       services: ServiceSpec[];
       prune?: boolean;
       exact?: boolean;
+      /** names of services that each service succeeds, for a restore */
+      succeeds?: Record<string, string[]>;
       /** set by Docker's clients, which give one service at a time */
       edit?: Edit;
       /** content of configs and secrets that the services use */
@@ -90,7 +92,10 @@ export type Command =
   | { command: 'useVolume'; volume: string; host: string; isThere: boolean; isShared?: boolean }
   /** `host` has just got all files of these volumes, which were on this host */
   | { command: 'moveVolumes'; moved: string[]; host: HostId }
-  | { command: 'forgetVolume'; volume: string; host: string }
+  /** without `host`: ends the wait for a lost volume */
+  | { command: 'forgetVolume'; volume: string; host?: string | undefined }
+  /** no host has this volume of a backup; `hostName`: the host that had it */
+  | { command: 'loseVolume'; volume: string; hostName: string; isShared?: boolean }
   /** this copy was deleted */
   | { command: 'endVolume'; volume: string; host: HostId }
   /** this host has deleted its copy of a volume */

@@ -1,11 +1,13 @@
 /** Compares a backup with what the mesh holds now and lists what a restore has to do. Pure. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Backup, BackupHost } from '../../protocol/contract/api.ts';
+import { digestOf, familiarImage, withoutDigest } from '../../protocol/contract/image-name.ts';
+import type { ServiceSpec } from '../../protocol/contract/spec.ts';
 import { type Change, findPresent, type Policy, type Present, verdict } from './change.ts';
 import type { StoredBackup } from './file.ts';
 import { fileChange, withoutVersions } from './files.ts';
 import { networkChange } from './networks.ts';
-import { volumeChange, volumeOf } from './volumes.ts';
+import { savedVolumes, volumeChange, volumeOf } from './volumes.ts';
 
 /**
  * Volumes come first: a service that is created before the host of its data is known would begin with an empty volume.
@@ -17,16 +19,13 @@ export const differences = (
   present: readonly Present[],
   policy: Policy,
 ): Change[] => {
-  const volumes = (stored.volumes ?? []).map((_, at) => volumeChange(stored, at, held, present, policy));
-  const lost = new Map(
-    volumes.flatMap(({ name, action, detail }) => (action === 'impossible' ? [[name, detail]] : [])),
-  );
-  const services = stored.services.map(({ spec }, at): Change => {
-    const change = serviceChange(stored, at, held, policy);
-    const missing = change.action === 'create' ? volumeOf(spec, lost.keys()) : undefined;
-    return missing === undefined
-      ? change
-      : { ...change, action: 'impossible', detail: lost.get(missing) ?? null };
+  const services = stored.services.map((_, at) => serviceChange(stored, at, held, policy));
+  const wanted = services
+    .filter(({ action }) => action === 'create' || action === 'update')
+    .map(({ at }) => stored.services[at]!.spec);
+  const volumes = savedVolumes(stored).map((saved, at) => {
+    const isWanted = wanted.some((spec) => volumeOf(spec, [saved.name]) !== undefined);
+    return { ...volumeChange(saved, held, present, policy, isWanted), at };
   });
   const hosts = byName(stored.hosts).map((at) => hostChange(stored, at, held, present, policy));
   const files = (stored.files ?? []).map((_, at) => fileChange(stored, at, held, policy));
@@ -48,8 +47,21 @@ const serviceChange = (
   }
   const now = held.services.find((service) => service.name === name);
   if (!now) return { ...change, action: 'create', differs: [] };
-  const differs = differingKeys(withoutVersions(spec), withoutVersions(now.spec));
+  const differs = differingKeys(withoutVersions(spec), withoutVersions(asSaved(now.spec, spec)));
   return { ...change, action: verdict(differs, stamp, now.stamp, policy), differs };
+};
+
+/** Takes away the digest that a restore has added to a tag, since that is no change by an operator. */
+const asSaved = (held: ServiceSpec, saved: ServiceSpec): ServiceSpec => {
+  const { TaskTemplate } = held;
+  const Image = saved.TaskTemplate?.ContainerSpec?.Image;
+  const isTag = typeof Image === 'string' && digestOf(Image) === null;
+  if (!isTag || familiarImage(withoutDigest(TaskTemplate.ContainerSpec.Image)) !== familiarImage(Image))
+    return held;
+  return {
+    ...held,
+    TaskTemplate: { ...TaskTemplate, ContainerSpec: { ...TaskTemplate.ContainerSpec, Image } },
+  };
 };
 
 /** Positions in the list, sorted by name, since the order of ids is random. */
@@ -67,8 +79,10 @@ const hostChange = (
   const availability = availabilityIn(hosts[at]);
   const change = { type: 'host' as const, name, at, detail: null };
   const host = findPresent(present, { id, name });
+  if (!host && policy.isSameMesh)
+    return { ...change, action: 'newer', differs: [], detail: 'it has left the mesh' };
   if (!host) {
-    const detail = 'the mesh has no host of this name: restore again once it has joined';
+    const detail = `the mesh has no host of this name: let it join, or add \`--host ${name}=NEW\` (\`--host ${name}=\` if it has no successor)`;
     return { ...change, action: 'impossible', differs: [], detail };
   }
   const now = held.hosts.find((other) => other.id === host.id);

@@ -29,6 +29,7 @@ const shape = z.object({
       name: z.string(),
       // The agent checks the rest of the specification before it writes anything.
       spec: z.custom<ServiceSpec>((value) => typeof value === 'object' && value !== null && 'Name' in value),
+      succeeds: z.array(z.string()).optional(),
       stamp,
     }),
   ),
@@ -44,7 +45,14 @@ const shape = z.object({
   ),
   volumes: z
     .array(
-      z.object({ name: z.string(), host: z.string(), hostName: z.string(), isShared: z.boolean(), stamp }),
+      z.object({
+        name: z.string(),
+        host: z.string(),
+        hostName: z.string(),
+        isShared: z.boolean(),
+        isLost: z.literal(true).optional(),
+        stamp,
+      }),
     )
     .optional(),
   files: z

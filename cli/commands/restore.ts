@@ -1,7 +1,7 @@
-/** `shoal restore FILE`: brings back services and host settings that the mesh has lost or holds in an older state. */
+/** `shoal restore FILE`: brings back what the mesh has lost or holds in an older state, and names what is still missing. */
 import { resolve } from 'node:path';
-import type { Backup, Envelope, HostInfo } from '../../protocol/contract/api.ts';
-import type { Change } from '../backup/change.ts';
+import type { Backup, HostInfo } from '../../protocol/contract/api.ts';
+import type { Result } from '../backup/carry-out.ts';
 import type { StoredBackup } from '../backup/file.ts';
 import { type Context, sayJson, tellFreshness } from '../context.ts';
 import { CommandError, EXIT } from '../failure.ts';
@@ -13,13 +13,13 @@ interface Options {
   dryRun?: boolean;
   overwrite?: boolean;
   force?: boolean;
+  host?: string[];
 }
 
-type Result = Change & { error: string | null };
+/** `waits`: why a restored service cannot start */
+type Shown = Result & { waits: string | null };
 
 const DEADLINE_MS = 30_000;
-/** result for a volume that its host does not have any more */
-const GONE = { action: 'impossible', detail: 'its host has lost it: tasks begin with an empty one' } as const;
 
 /**
  * Refuses the backup of another mesh if this mesh has services that the backup does not know. A second restore, after
@@ -33,97 +33,6 @@ const checkMesh = (stored: StoredBackup, held: Backup, force: boolean): void => 
   throw new CommandError({ code: 'BAD_REQUEST', message });
 };
 
-const restoreService = async (
-  context: Context,
-  stored: StoredBackup,
-  { at }: Change,
-  changes: readonly Change[],
-) => {
-  const { withSharers } = await import('../backup/volumes.ts');
-  return context.call('POST /deploy', { body: { services: withSharers(stored, at, changes), exact: true } });
-};
-
-const restoreHost = async (context: Context, { hosts }: StoredBackup, { at, host = '' }: Change) => {
-  const { availabilityIn, labelsToSet } = await import('../backup/difference.ts');
-  const stored = hosts[at]!;
-  const params = { host };
-  const answer = await context.call('POST /hosts/:host/labels', { params, body: labelsToSet(stored) });
-  const availability = availabilityIn(stored);
-  if (availability === null) return answer;
-  return context.call('POST /hosts/:host/availability', { params, body: { availability } });
-};
-
-const restoreFile = async (
-  context: Context,
-  { files = [] }: StoredBackup,
-  { at, action, differs }: Change,
-) => {
-  const { kind, name, stack, content, labels = {} } = files[at]!;
-  const label = () =>
-    context.call('POST /files/:kind/:name/labels', { params: { kind, name }, body: { labels } });
-  if (action === 'update' && !differs.includes('content')) return label();
-  const answer = await context.call('POST /files', { body: { kind, name, stack, ...content } });
-  return differs.includes('labels') || (action === 'create' && Object.keys(labels).length > 0)
-    ? label()
-    : answer;
-};
-
-const restoreNetwork = (context: Context, { networks = [] }: StoredBackup, { at }: Change) =>
-  context.call('POST /networks', { body: networks[at]! });
-
-/**
- * Records which host has the volume's data. Returns null if that host has lost the volume: tasks then begin with an
- * empty one.
- */
-const restoreVolume = async (context: Context, { volumes = [] }: StoredBackup, change: Change) => {
-  const { name: volume, host = '', at } = change;
-  const { isShared } = volumes[at]!;
-  try {
-    return await context.call('POST /volumes/:volume/use', { params: { volume }, body: { host, isShared } });
-  } catch (error) {
-    if (error instanceof CommandError && error.code === 'NOT_FOUND') return null;
-    throw error;
-  }
-};
-
-const restorerOf = ({ type }: Change) => {
-  if (type === 'service') return restoreService;
-  if (type === 'host') return restoreHost;
-  return type === 'network' ? restoreNetwork : restoreFile;
-};
-
-/** Restores one item after the other and records its error, so that a refused service does not stop the others. */
-const carryOut = async (context: Context, stored: StoredBackup, changes: readonly Change[]) => {
-  const results: Result[] = [];
-  const { volumeOf } = await import('../backup/volumes.ts');
-  let kept: Envelope<unknown>['kept'];
-  /** volumes whose host could not be recorded, with the reason */
-  const failed = new Map<string, string>();
-  const run = async (change: Change): Promise<Result> => {
-    if (change.action !== 'create' && change.action !== 'update') return { ...change, error: null };
-    if (change.type === 'volume') {
-      const answer = await restoreVolume(context, stored, change);
-      kept = answer?.kept ?? kept;
-      return answer ? { ...change, error: null } : { ...change, ...GONE, error: null };
-    }
-    const missing =
-      change.type === 'service' ? volumeOf(stored.services[change.at]!.spec, failed.keys()) : undefined;
-    if (missing !== undefined) return { ...change, error: `its data: ${failed.get(missing)}` };
-    kept = (await restorerOf(change)(context, stored, change, changes)).kept ?? kept;
-    return { ...change, error: null };
-  };
-  for (const change of changes) {
-    try {
-      results.push(await run(change));
-    } catch (error) {
-      if (!(error instanceof CommandError)) throw error;
-      if (change.type === 'volume') failed.set(change.name, error.message);
-      results.push({ ...change, error: error.message });
-    }
-  }
-  return { results, kept };
-};
-
 const DONE = {
   create: 'created',
   update: 'restored',
@@ -133,63 +42,103 @@ const DONE = {
 };
 const WOULD = { ...DONE, create: 'would be created', update: 'would be restored' };
 
-const textOf = (context: Context, results: readonly Result[], dryRun: boolean): string => {
+const textOf = (context: Context, results: readonly Shown[], dryRun: boolean): string => {
   const words = dryRun ? WOULD : DONE;
   // Volumes are "located", not "created": they exist already, and only the record of their host is restored.
   const located = dryRun ? 'would be located' : 'located';
-  const rows = results.map(({ type, name, action, differs, detail, error }) => [
-    type,
-    name,
-    error === null
-      ? type === 'volume' && action === 'create'
-        ? located
-        : words[action]
-      : { text: 'failed', paint: context.style.bad },
-    error ?? detail ?? differs.join(', '),
-  ]);
+  const rows = results.map(({ type, name, action, differs, detail, error, waits }) => {
+    const word = type === 'volume' && action === 'create' ? located : words[action];
+    const text = error === null ? `${word}${waits === null ? '' : ', cannot start'}` : 'failed';
+    return [
+      type,
+      name,
+      error === null ? text : { text, paint: context.style.bad },
+      error ?? waits ?? detail ?? differs.join(', '),
+    ];
+  });
   return rows.length === 0
     ? 'the backup holds no services and no settings of hosts'
     : table(['type', 'name', 'result', 'what'], rows, context.style);
 };
 
+/** Adds to the services that are now as in the backup why they cannot start. */
+const withWaits = async (
+  context: Context,
+  { services }: StoredBackup,
+  results: readonly Result[],
+  hosts: readonly HostInfo[],
+): Promise<Shown[]> => {
+  const { waitingServices } = await import('../backup/waiting.ts');
+  const restored = results.filter(
+    ({ type, action, error }) =>
+      type === 'service' && error === null && !['newer', 'impossible'].includes(action),
+  );
+  const specs = restored.map(({ at }) => services[at]!.spec);
+  const reasons = await waitingServices(
+    context,
+    specs,
+    hosts.filter(({ state }) => state === 'alive').length,
+  );
+  return results.map((result) => ({
+    ...result,
+    waits: (restored.includes(result) && reasons.get(result.name)) || null,
+  }));
+};
+
+const isMissing = ({ action, error, waits }: Shown): boolean =>
+  action === 'impossible' || error !== null || waits !== null;
+
 const restore = async (context: Context, file: string, options: Options): Promise<number> => {
   const { dryRun = false, overwrite = false, force = false } = options;
   const { readBackup } = await import('../backup/file.ts');
   const { differences } = await import('../backup/difference.ts');
-  const stored = readBackup(file === '-' ? file : resolve(context.io.cwd, file));
-  const { data: held } = await context.call('GET /backup', { deadlineMs: DEADLINE_MS });
-  checkMesh(stored, held, force);
+  const { withRenamedHosts } = await import('../backup/renamed.ts');
+  const { carryOut } = await import('../backup/carry-out.ts');
+  const read = readBackup(file === '-' ? file : resolve(context.io.cwd, file));
+  // Secrets can be compared only by their content, since a restored one has a new stamp.
+  const query = { keys: read.keys !== null };
+  const { data: held } = await context.call('GET /backup', { query, deadlineMs: DEADLINE_MS });
+  checkMesh(read, held, force);
   const hosts = await context.call('GET /hosts', {});
   const present = hosts.data.filter(({ state }: HostInfo) => state !== 'left');
-  const policy = { isSameMesh: stored.mesh === held.mesh, overwrite };
-  const changes = differences(stored, held, present, policy);
-  const outcome = dryRun
-    ? { results: changes.map((change) => ({ ...change, error: null })), kept: undefined }
-    : await carryOut(context, stored, changes);
-  const { results, kept } = outcome;
-  if (context.json) sayJson(context, { data: results.map(({ at: _at, ...shown }) => shown), dryRun });
+  const stored = withRenamedHosts(read, options.host ?? [], present);
+  const changes = differences(stored, held, present, { isSameMesh: stored.mesh === held.mesh, overwrite });
+  const { results, kept } = await carryOut(context, stored, changes, dryRun);
+  const shown = await withWaits(context, stored, results, present);
+  const missing = shown.filter(isMissing);
+  if (context.json) sayJson(context, { data: shown.map(({ at: _at, ...rest }) => rest), dryRun });
   else {
-    context.say(textOf(context, results, dryRun));
+    context.say(textOf(context, shown, dryRun));
     const saved = savedLine({ freshness: hosts.freshness, ...(kept && { kept }) });
     if (saved !== null) context.say(saved);
-    if (results.some(({ action }) => action === 'newer'))
+    if (shown.some(({ type, action }) => action === 'newer' && type !== 'volume') && !overwrite)
       context.tell('`--overwrite` also undoes changes that were made after the backup');
+    if (missing.length > 0)
+      context.tell(
+        `${missing.length} of ${shown.length} not back yet: do what the table says, then run this command again`,
+      );
     tellFreshness(context, hosts.freshness);
   }
-  return results.some(({ error }) => error !== null) ? EXIT.failed : EXIT.done;
+  return missing.length > 0 ? EXIT.failed : EXIT.done;
 };
 
 export const examples: CommandModule['examples'] = [
   ['shoal restore --dry-run mesh.json', 'show what would change'],
   ['shoal restore mesh.json', 'bring back what is missing'],
   ['shoal restore --overwrite mesh.json', 'also undo changes that were made after the backup'],
+  ['shoal restore --host h1=n1 --host h2=n2 mesh.json', 'restore on hosts with other names'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
   command
     .argument('<file>', 'a file that `shoal backup` wrote; - is standard input')
     .option('--dry-run', 'show what would change, but change nothing')
-    .option('--overwrite', 'also undo changes that were made after the backup')
+    .option('--overwrite', 'also undo changes that were made after the backup, except moves of volumes')
+    .option(
+      '--host <old=new>',
+      'give a new host the settings, volumes and constraints of a lost one; repeatable',
+      (pair: string, pairs: string[] = []) => [...pairs, pair],
+    )
     .option('--force', 'restore a backup of another mesh even if this mesh has services of its own')
     .action((file: string, options: Options) => act((context) => restore(context, file, options)));
 };

@@ -34,6 +34,8 @@ const stateOf = (volume: VolumeInfo, copy: Copy): string => {
 
 const rowsOf = (volume: VolumeInfo, isMeasured: boolean, { style }: Context): Cell[][] => {
   const service = volume.services.join(', ');
+  const lost = { text: 'lost: waits for `shoal volume restore`', paint: style.bad };
+  if (volume.lostOn !== undefined) return [[volume.name, '', service, '', ...(isMeasured ? [''] : []), lost]];
   if (volume.copies.length === 0)
     return [[volume.name, volume.host ?? '', service, '', ...(isMeasured ? [''] : []), 'not created yet']];
   return volume.copies.map((copy) => {
@@ -140,9 +142,14 @@ const use = async (context: Context, volume: string, host: string): Promise<void
   if (!context.json) tellResults(context, [answer.data]);
 };
 
-const forget = async (context: Context, volume: string, host: string): Promise<void> => {
-  const answer = await context.call('POST /volumes/:volume/forget', { params: { volume }, body: { host } });
+const forget = async (context: Context, volume: string, host: string | undefined): Promise<void> => {
+  const answer = await context.call('POST /volumes/:volume/forget', {
+    params: { volume },
+    body: host === undefined ? {} : { host },
+  });
   show(context, answer, ({ name, copies }) => {
+    if (host === undefined)
+      return `tasks wait for ${name} no more: they start empty where it was not restored`;
     const next = copies.find(({ isUsed }) => isUsed);
     const then = next ? `tasks have the copy on ${next.host}` : 'the next task begins with an empty volume';
     return `the copy of ${name} on ${host} counts no more: ${then}`;
@@ -213,6 +220,6 @@ export const define: CommandModule['define'] = (command, act) => {
     .argument('<host>', 'host that has it')
     .action((volume: string, host: string) => act((context) => use(context, volume, host)));
   onVolume(command, 'forget', 'give up the copy of a lost host, and begin with another one')
-    .requiredOption('--host <host>', 'the lost host')
-    .action((volume: string, { host }: { host: string }) => act((context) => forget(context, volume, host)));
+    .option('--host <host>', 'the lost host; not needed for a volume that `shoal restore` has not found')
+    .action((volume: string, { host }: { host?: string }) => act((context) => forget(context, volume, host)));
 };

@@ -11,6 +11,7 @@ import { unmetConstraint } from '../placement/constraints/expression.ts';
 import { isGlobal, replicasOf } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { homeOf, isCreated } from '../volumes/home.ts';
+import { isLostHome } from '../volumes/lost.ts';
 import { decideSharing, nameOfReplica, remoteVolumesOf, sourcesOf } from '../volumes/of-slot.ts';
 import { specsAfter } from '../volumes/search.ts';
 
@@ -69,7 +70,7 @@ const dataOf = (state: State, names: string[], found: Record<string, HostId[]>):
       : isFolder(volume)
         ? null
         : found[volume]?.[0];
-    return host ? { volume, host } : [];
+    return host && !isLostHome(host) ? { volume, host } : [];
   });
 
 function faultOf(state: State, spec: ServiceSpec, [first, ...others]: Data[]): string | null {

@@ -43,6 +43,7 @@ import { moveVolumes } from './move.ts';
 import { createNetwork, removeNetwork } from './networks.ts';
 import { refuseOtherFolder } from './other-folder.ts';
 import { restartTask } from './restart.ts';
+import { loseVolume, restoreSuccessions } from './restore.ts';
 import { rollbackService, scalingRefusal, updateService } from './update.ts';
 import { forgetVolume, freeRemoteVolumes, useVolume } from './volumes.ts';
 
@@ -67,6 +68,7 @@ export function carryOut(state: State, command: Command): unknown | Failure {
   const former = formerNameNotes(state, command);
   const result = execute(state, command);
   if (isFailure(result)) return result;
+  if (command.command === 'deploy') restoreSuccessions(state, command.succeeds);
   if (command.command === 'deploy') recordHandovers(state, result as DeployResult[], command.handovers);
   chooseHomes(state, findings?.found);
   addDataNotes(state, command, result, former);
@@ -167,6 +169,8 @@ function execute(state: State, command: Command): unknown | Failure {
       return moveVolumes(state, command.moved, command.host);
     case 'forgetVolume':
       return forgetVolume(state, command);
+    case 'loseVolume':
+      return loseVolume(state, command);
     case 'endVolume':
       return giveUpCopy(state, command.volume, command.host);
     case 'volumeArrived':

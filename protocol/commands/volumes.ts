@@ -1,4 +1,5 @@
 /** Carries out operators' decisions about the copies of a volume (rules D3, D5). */
+
 import { type Failure, failure } from '../contract/errors.ts';
 import type { HostId } from '../identity.ts';
 import type { Command } from '../input.ts';
@@ -9,6 +10,7 @@ import { isVolumeName, volumeOfId } from '../records/volume.ts';
 import { findHost, isFailure, notFound } from '../services/find.ts';
 import type { State } from '../state.ts';
 import { copiesOf, filledHome, giveUpCopy, homeOf, writeHome, writeSharing } from '../volumes/home.ts';
+import { giveUpLost, lostOn } from '../volumes/lost.ts';
 import { isRemoteVolume, unnamedUseOf } from '../volumes/of-slot.ts';
 
 type CommandOf<C extends Command['command']> = Extract<Command, { command: C }>;
@@ -50,6 +52,12 @@ export function forgetVolume(
   state: State,
   { volume, host: name }: CommandOf<'forgetVolume'>,
 ): Failure | null {
+  const former = lostOn(state, volume);
+  if (former !== null && (name ?? former) === former) return giveUpLost(state, volume);
+  if (former !== null)
+    return failure('BAD_REQUEST', `no host has ${volume}: leave out --host to start empty`);
+  if (name === undefined)
+    return failure('BAD_REQUEST', `${volume} waits for no restore: name the lost host with --host`);
   const host = findHolder(state, volume, name);
   if (isFailure(host)) return host;
   const standing = hostState(state, host);

@@ -6,7 +6,7 @@
 import type { Kept } from '../effect.ts';
 import type { HostId, MeshId } from '../identity.ts';
 import type { Load } from '../load.ts';
-import type { Backup, NetworkInput } from './backup.ts';
+import type { Backup, Located, LocateRequest, NetworkInput } from './backup.ts';
 import type { DomainRoutes } from './domains.ts';
 import type { Failure } from './errors.ts';
 import type { FileInput, StoredFile } from './files.ts';
@@ -24,6 +24,7 @@ import type {
 } from './sessions.ts';
 import type { ServiceChange, ServiceSpec } from './spec.ts';
 import type { EventGap, EventInfo, LogLine } from './streams.ts';
+import type { VolumeInfo } from './volume-info.ts';
 
 export type { Backup, BackupFile, BackupHost, BackupService, BackupVolume, NetworkInput } from './backup.ts';
 export type { HostInfo, HostState, NetworkInfo } from './hosts.ts';
@@ -38,6 +39,7 @@ export type {
   VolumeMoveRequest,
 } from './sessions.ts';
 export type { EventGap, EventInfo, LogLine } from './streams.ts';
+export type { VolumeInfo } from './volume-info.ts';
 
 export const API_PREFIX = '/shoal/v1';
 
@@ -75,10 +77,17 @@ export interface Routes extends DomainRoutes, ImageRoutes, OperationRoutes {
    * Creates or updates services, and answers before their tasks run. `prune` removes the stack's other
    * services. `files` has the content of configs and secrets, which are removed with their services. `exact`
    * also resets settings that compose files cannot express, and accepts keys that nothing applies, as older
-   * backups contain some.
+   * backups contain some. A restore also sends `succeeds`, as `BackupService` has it, by the services' names.
    */
   'POST /deploy': {
-    body: { stack?: string; services: ServiceSpec[]; prune?: boolean; exact?: boolean; files?: FileInput[] };
+    body: {
+      stack?: string;
+      services: ServiceSpec[];
+      prune?: boolean;
+      exact?: boolean;
+      succeeds?: Record<string, string[]>;
+      files?: FileInput[];
+    };
     out: DeployResult[];
   };
   /** Answers what such a deploy would do, and changes nothing. */
@@ -119,8 +128,10 @@ export interface Routes extends DomainRoutes, ImageRoutes, OperationRoutes {
     body: { host: string; isShared?: boolean };
     out: VolumeInfo & { notes?: string[] };
   };
-  /** Gives up the copy of a lost host, and deletes nothing. Refused while the host is heard. */
-  'POST /volumes/:volume/forget': { body: { host: string }; out: VolumeInfo & { notes?: string[] } };
+  /** Gives up the copy of a lost host, and deletes nothing. Refused while the host is heard. Without `host` it ends the wait for a lost volume. */
+  'POST /volumes/:volume/forget': { body: { host?: string }; out: VolumeInfo & { notes?: string[] } };
+  /** Looks for the files of a volume that a backup names. If they are not there, the volume is lost, and its tasks wait. */
+  'POST /volumes/:volume/locate': { body: LocateRequest; out: Located };
   /** Lists configs, secrets or registry logins, without their content. `:kind` is `config`, `secret` or `login`. */
   'GET /files/:kind': { out: StoredFile[] };
   /** Stores a config or secret. `updated` lists the services that get it by a rolling update. A restore gives `stack`, the owner. */
@@ -346,37 +357,6 @@ export interface UsageInfo {
     limitBytes: number | null;
   }[];
   silent: { host: string; reason: string }[];
-}
-
-/**
- * A named volume. Each replica of a service has one of its own: `shop_data`, `shop_data.2` ... A writable
- * bind mount counts as a volume too, named by its path.
- */
-export interface VolumeInfo {
-  name: string;
-  /** host on which its tasks run; null: none yet, or one volume on each host for a global service */
-  host: string | null;
-  hostId: HostId | null;
-  /** services that name it; the data of a task that was scaled away waits for the next one */
-  services: string[];
-  /** services whose tasks use the volume now */
-  usedBy: string[];
-  /** the volume is on a file server, which other hosts reach as well */
-  isRemote: boolean;
-  /** hosts with data; after a partition there may be several */
-  copies: {
-    host: string;
-    hostId: HostId;
-    state: HostState;
-    /** ISO time in UTC: since when the mesh knows this copy */
-    since: string;
-    /** tasks use this copy */
-    isUsed: boolean;
-    /** its host has just answered that the volume is not there */
-    isMissing?: boolean;
-    /** null: not measured */
-    bytes: number | null;
-  }[];
 }
 
 export interface WhyInfo {

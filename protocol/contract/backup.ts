@@ -30,6 +30,8 @@ export interface Backup {
 export interface BackupService {
   name: string;
   spec: ServiceSpec;
+  /** services that have left the compose file and write its volumes, so that the two never run together */
+  succeeds?: string[];
   stamp: number;
 }
 
@@ -70,5 +72,24 @@ export interface BackupVolume {
   hostName: string;
   /** all tasks share this volume, else each replica has its own */
   isShared: boolean;
+  /** no host has had its files since an earlier restore */
+  isLost?: true;
   stamp: number;
 }
+
+/** The volume of a backup, as a restore describes it. */
+export interface LocateRequest {
+  /** name of the host that had it */
+  hostName: string;
+  /** id of the host that takes that host's place */
+  host?: string;
+  isShared?: boolean;
+  /** each host has its own */
+  isGlobal?: boolean;
+  /** ISO time of the backup */
+  at: string;
+  dryRun?: boolean;
+}
+
+/** found: the host has its files · lost: its tasks wait · settled: tasks have it already, or an operator has let them start empty */
+export type Located = 'found' | 'lost' | 'settled';

@@ -18,6 +18,7 @@ import { hostPortsOf, isGlobal, reservationsOf, type Service } from '../services
 import { type Slot, slotIndex, slotService, splitClaimId } from '../slot.ts';
 import type { State } from '../state.ts';
 import { homesElsewhere } from '../volumes/home.ts';
+import { lostVolumesOf } from '../volumes/lost.ts';
 import { replacementOf } from '../volumes/replacement.ts';
 import { handsOver } from '../volumes/unnamed.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
@@ -209,6 +210,8 @@ export function dataElsewhere(
   except: readonly string[] = [],
 ): string | null {
   const service = state.services.get(slotService(slot));
+  const [lost] = service ? lostVolumesOf(state, service, slot) : [];
+  if (lost !== undefined) return `no host has the files of ${lost}`;
   const [home] = service ? homesElsewhere(state, service, slot, host, except) : [];
   // A task whose named volumes move goes with them.
   const other =

@@ -7,14 +7,19 @@ import { isLabelGroup, labelKey } from '../records/label.ts';
 import { entriesOf, latest } from '../records/table.ts';
 import { volumeId } from '../records/volume.ts';
 import type { State } from '../state.ts';
-import { heldSharing } from '../volumes/of-slot.ts';
+import { lostHome } from '../volumes/lost.ts';
+import { heldSharing, unnamedUseOf } from '../volumes/of-slot.ts';
+import { succeededBy } from '../volumes/writers.ts';
 import { listVolumes } from './volumes.ts';
 
 /** Lists the services. One-off commands (`shoal run`) are left out, since a restore would run them again. */
 export const backupServices = (state: State): BackupService[] =>
   [...state.services.values()]
     .filter((service) => !isOneOff(service))
-    .map(({ id, name, spec }) => ({ name, spec, stamp: stampOf(state, 'service', id) }))
+    .map(({ id, name, spec }) => {
+      const succeeds = succeededBy(state, id).flatMap((other) => state.services.get(other)?.name ?? []);
+      return { name, spec, ...(succeeds.length > 0 && { succeeds }), stamp: stampOf(state, 'service', id) };
+    })
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 
 /** Lists the hosts that operators have changed. */
@@ -32,15 +37,18 @@ export const backupHosts = (state: State): BackupHost[] =>
 
 /** Lists where the data of services is. Without this a restored service would begin with an empty volume on another host. */
 export const backupVolumes = (state: State): BackupVolume[] =>
-  listVolumes(state).flatMap(({ name, host, hostId, copies }) =>
-    host !== null && hostId !== null && copies.some(({ isUsed }) => isUsed)
-      ? {
-          ...{ name, host: hostId, hostName: host },
-          isShared: heldSharing(state, name) ?? false,
-          stamp: stampOf(state, 'volume', volumeId(name)),
-        }
-      : [],
-  );
+  listVolumes(state).flatMap(({ name, host, hostId, copies, lostOn }): BackupVolume[] => {
+    // No task of another mesh would mount a volume that has no name.
+    if (unnamedUseOf(state, name)) return [];
+    const rest = {
+      isShared: heldSharing(state, name) ?? false,
+      stamp: stampOf(state, 'volume', volumeId(name)),
+    };
+    if (lostOn !== undefined)
+      return [{ name, host: lostHome(lostOn), hostName: lostOn, isLost: true, ...rest }];
+    const hasData = host !== null && hostId !== null && copies.some(({ isUsed }) => isUsed);
+    return hasData ? [{ name, host: hostId, hostName: host, ...rest }] : [];
+  });
 
 export const backupNetworks = ({ table }: State): NetworkInput[] =>
   declaredNetworks(table)

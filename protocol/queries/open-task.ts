@@ -19,6 +19,7 @@ import { type Slot, slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
 import { isOut, lostHomeAdvice, volumesAt } from '../volumes/advice.ts';
 import { homesElsewhere } from '../volumes/home.ts';
+import { whyLost } from '../volumes/lost.ts';
 import { volumesOf } from '../volumes/of-slot.ts';
 
 /** Tells how the auction of a slot would end now. */
@@ -85,6 +86,8 @@ function whyOpen(
   { slot, blocked }: SlotView,
   forecast: Forecast,
 ): string | null {
+  const lost = whyLost(state, service, slot);
+  if (lost) return lost;
   const awaited = awaitedInSlot(state, service, slot);
   if (awaited) return reasonText(state, awaited);
   if (hasQueue(service) && !state.openSlots.has(slot))

@@ -1,4 +1,5 @@
 /** Describes volumes for operators: where their data is, and which services use it. */
+
 import type { VolumeInfo } from '../contract/api.ts';
 import { isFolder } from '../contract/folder.ts';
 import { hostName, hostState } from '../membership/view.ts';
@@ -6,19 +7,21 @@ import { isRemovedHost } from '../records/merge.ts';
 import type { State } from '../state.ts';
 import { copiesOf, filledHome, homeOf, homeSince } from '../volumes/home.ts';
 import { isOnEachHost, namesOfVolumes } from '../volumes/known.ts';
+import { lostOn } from '../volumes/lost.ts';
 import { isOfSource, isRemoteVolume, isUsedBy, madeOf, usersOf } from '../volumes/of-slot.ts';
 
 /** Volumes that have data, or a host that is to create them. */
 export const listVolumes = (state: State): VolumeInfo[] =>
   namesOfVolumes(state)
     .map((name) => volumeInfo(state, name))
-    .filter(({ host, copies }) => host !== null || copies.length > 0);
+    .filter(({ host, copies, lostOn }) => host !== null || copies.length > 0 || lostOn !== undefined);
 
 export function volumeInfo(state: State, name: string): VolumeInfo {
   const users = usersOf(state, name);
   const isEverywhere = isOnEachHost(state, name);
-  const home = isEverywhere ? null : homeOf(state, name);
-  const found = filledHome(state, name);
+  const former = lostOn(state, name);
+  const home = isEverywhere || former !== null ? null : homeOf(state, name);
+  const found = former === null ? filledHome(state, name) : null;
   const copies = copiesOf(state, name).map(({ row, body }) => ({ host: row.group, since: body.since }));
   // A copy that was found is recorded by its host once a task runs there.
   if (found !== null && !copies.some(({ host }) => host === found))
@@ -33,6 +36,7 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
       .map((service) => service.name)
       .sort(),
     isRemote: isRemoteVolume(state, name),
+    ...(former !== null && { lostOn: former }),
     copies: copies.map(({ host, since }) => ({
       host: hostName(state, host),
       hostId: host,
@@ -49,7 +53,8 @@ export function volumesLeftBy(state: State, services: readonly { id: string }[])
   const removed = new Set(services.map(({ id }) => id));
   return namesOfVolumes(state).filter((name) => {
     const users = usersOf(state, name);
-    const hasData = copiesOf(state, name).length > 0 || filledHome(state, name) !== null;
+    const hasData =
+      copiesOf(state, name).length > 0 || (filledHome(state, name) !== null && lostOn(state, name) === null);
     return hasData && users.length > 0 && users.every(({ id }) => removed.has(id));
   });
 }

@@ -22,16 +22,12 @@ const specOf = async (host: Host, service: string): Promise<ServiceSpec> =>
 
 const results = async (host: Host, ...args: string[]): Promise<string[]> => {
   const { code, out, err } = await on(host, 'restore', '--json', ...args);
-  expect({ code, err }).toEqual({ code: 0, err: '' });
   const { data }: { data: { name: string; action: string }[] } = JSON.parse(out);
+  expect({ code, err }).toEqual({
+    code: data.some(({ action }) => action === 'impossible') ? 1 : 0,
+    err: '',
+  });
   return data.map(({ name, action }) => `${name}: ${action}`);
-};
-
-/** Commands in the first block after that text in the manual, without `shoal`. */
-const documented = (after: RegExp): string[] => {
-  const page = readFileSync(join(import.meta.dirname, '../../docs/operate/backup-and-restore.md'), 'utf8');
-  const block = page.split(after)[1]?.split('```')[1] ?? '';
-  return [...block.matchAll(/^shoal (.*?) *(#.*)?$/gm)].map(([, command = '']) => command);
 };
 
 /** Makes a mesh of one host. */
@@ -197,26 +193,24 @@ describe('a restore', () => {
     expect(await get(fresh, '/secrets/token')).toMatchObject({ Spec: { Labels } });
   });
 
-  it('brings back everything after the loss of all hosts, by the commands in the manual', async () => {
+  it('brings back everything after the loss of all hosts, and ends with 1 until then', async () => {
     const before = await specOf(first, 'test_web');
     await endMesh();
     const [fresh, other] = [await createHost('fresh'), await createHost('other-fresh')];
     // Give the new hosts the names of the lost ones, by which they get their settings.
     await startAgent({ ...fresh, name: 'first' });
     await startAgent({ ...other, name: 'second' });
-    const [init, restore, invite, again, ...rest] = documented(/## All hosts are lost/);
-    const told = async (command = ''): Promise<string> => {
-      const { code, out } = await on(fresh, ...command.replace('FILE', file).split(' '));
-      expect(code, `${command}: ${out}`).toBe(0);
-      return out;
-    };
-    await told(init);
-    const restored = await told(restore);
-    expect(restored).toMatch(/host +first +restored +label disk/);
-    expect(restored).toMatch(/host +second +left out +the mesh has no host of this name/);
-    expect(await on(other, 'join', (await told(invite)).trim())).toMatchObject({ code: 0 });
-    expect(await told(again)).toMatch(/host +second +restored +availability/);
-    expect(rest).toEqual([]);
+    expect(await on(fresh, 'init')).toMatchObject({ code: 0 });
+    const early = await on(fresh, 'restore', file);
+    expect(early).toMatchObject({ code: 1, err: expect.stringContaining('1 of 4 not back yet') });
+    expect(early.out).toMatch(/host +first +restored +label disk/);
+    expect(early.out).toMatch(/host +second +left out +the mesh has no host of this name/);
+    expect(await on(other, 'join', await inviteOf(fresh))).toMatchObject({ code: 0 });
+    const again = await on(fresh, 'restore', file);
+    expect(again).toMatchObject({
+      code: 0,
+      out: expect.stringMatching(/host +second +restored +availability/),
+    });
     expect(await specOf(fresh, 'test_web')).toEqual(before);
     expect((await on(fresh, 'host', 'inspect', 'first')).out).toContain('disk: ssd');
     await until('both services run', async () => (await on(fresh, 'ps')).out.split('running').length === 3);

@@ -192,11 +192,22 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet }
     const fresh = await hostNamed('ant', 'fresh');
     await startAgent(fresh);
     expect(await on(fresh, 'init')).toMatchObject({ code: 0 });
-    expect(await on(fresh, 'restore', join(folder, 'backup.json'))).toMatchObject({ code: 0 });
+    const restore = async () => {
+      const args = ['--json', '--host', 'bee=', '--host', 'cat=', join(folder, 'backup.json')];
+      const rows: { name: string; action: string; error: string | null }[] = JSON.parse(
+        (await on(fresh, 'restore', ...args)).out,
+      ).data;
+      return rows.map(({ name, action, error }) => `${name}: ${error ?? action}`);
+    };
+    const lost = isRich ? ['blog_data: impossible'] : [];
+    expect((await restore()).filter((row) => !/: (create|update)$/.test(row))).toEqual(lost);
+    expect((await restore()).filter((row) => !row.endsWith(': same'))).toEqual(lost);
     hostIds.push(...((await json(fresh, 'hosts')).data as HostInfo[]).map(({ id }) => id));
     for (const command of commandsOf('inspect'))
       expect(specOf(await json(fresh, command))).toEqual(specOf(answers[command]!));
     expect((await on(fresh, 'host', 'inspect', 'ant')).out).toContain('rack: a');
-    if (isRich) await expectNewerKinds(fresh);
+    if (!isRich) return;
+    expect(await on(fresh, 'volume', 'forget', 'blog_data')).toMatchObject({ code: 0 });
+    await expectNewerKinds(fresh);
   });
 });

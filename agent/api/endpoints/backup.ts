@@ -1,4 +1,4 @@
-/** Returns a backup as one document: the desired state, and every row that this host stores. Also restores networks. */
+/** Returns a backup as one document: the desired state, and every row that this host stores. Also restores networks and the homes of volumes. */
 import { z } from 'zod';
 import type { Backup, BackupFile } from '../../../protocol/contract/api.ts';
 import { FILE_KINDS } from '../../../protocol/contract/files.ts';
@@ -18,6 +18,7 @@ import { VERSION } from '../../version.ts';
 import { labelsField, readBody } from '../body.ts';
 import { inputOf } from '../file-input.ts';
 import { command, type Handlers, memberOf } from '../handler.ts';
+import { locateVolume } from '../locate-volume.ts';
 
 const networkBody = z.strictObject({
   name: z.string(),
@@ -41,6 +42,7 @@ export const backup = {
     };
     return { data };
   },
+  'POST /volumes/:volume/locate': locateVolume,
   'POST /networks': (request) =>
     command(request, { command: 'createNetwork', network: readBody(networkBody, request.body) }),
 } satisfies Partial<Handlers>;

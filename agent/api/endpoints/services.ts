@@ -29,6 +29,7 @@ export const deployBody = z.strictObject({
   services: z.array(z.custom<ServiceSpec>((value) => typeof value === 'object' && value !== null)).min(1),
   prune: z.boolean().optional(),
   exact: z.boolean().optional(),
+  succeeds: z.record(z.string(), z.array(z.string()).max(100)).optional(),
   files: z.array(fileBody).optional(),
 });
 const updateBody = z.strictObject({

@@ -1,9 +1,11 @@
 /** Saves the files of a volume as a tar, and writes them back. */
+
 import { z } from 'zod';
 import { refuseUnnamed } from '../../../protocol/commands/volumes.ts';
 import type { RestoredTask } from '../../../protocol/contract/sessions.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { hostName } from '../../../protocol/membership/view.ts';
+import { hostForLost } from '../../../protocol/placement/lost-data.ts';
 import { isOneOff } from '../../../protocol/placement/one-off.ts';
 import { isWantedIn } from '../../../protocol/placement/rollout-rows.ts';
 import { desiredSlots, publishedClaim } from '../../../protocol/placement/slots.ts';
@@ -15,6 +17,7 @@ import { isGlobal } from '../../../protocol/services/read.ts';
 import { type Slot, slotIndex, slotService } from '../../../protocol/slot.ts';
 import type { State } from '../../../protocol/state.ts';
 import { isOnEachHost } from '../../../protocol/volumes/known.ts';
+import { lostOn, lostVolumesOf } from '../../../protocol/volumes/lost.ts';
 import { unnamedUseOf, usersOf, volumesOf } from '../../../protocol/volumes/of-slot.ts';
 import { remoteMoveVolume } from '../../calls/move-volume.ts';
 import { CallRefused } from '../../calls/opening.ts';
@@ -93,6 +96,9 @@ const tasksToRestart = (state: State, volume: string, host: HostId): RestoredTas
       ({ row, body }) => body.finished && service && isWantedIn(state, service, slot, row.group),
     );
     if (!service || isOneOff(service) || hasEnded) return [];
+    // The task goes on waiting for its other lost volumes, and that of a global service for `volume forget`.
+    if (lostVolumesOf(state, service, slot).some((name) => name !== volume || isGlobal(service.spec)))
+      return [];
     const containerId = publishedClaim(state, slot)?.body.containerId ?? null;
     return { serviceId: service.id, slot: slotIndex(slot), containerId };
   });
@@ -142,7 +148,9 @@ function hostOf(state: State, volume: string, action: VolumeRequest['action']): 
   }
   const found = used[0]?.hostId ?? hostId;
   if (found !== null && (action === 'write' || used.length > 0)) return found;
-  if (action === 'write') return state.self;
+  if (action === 'write') return hostForLost(state, volume) ?? state.self;
+  if (lostOn(state, volume) !== null)
+    throw new ApiError('NOT_FOUND', `${volume} is lost: no host has its files`);
   if (found !== null) throw new ApiError('NOT_FOUND', `${volume} has no data yet`);
   const known = listVolumes(state).map(({ name }) => name);
   const { code, message } = notFound('volume', volume, known);

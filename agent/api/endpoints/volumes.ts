@@ -72,7 +72,7 @@ export const volumes = {
     decide(request, {
       command: 'forgetVolume',
       volume: knownVolume(request).name,
-      ...readBody(hostBody, request.body),
+      ...readBody(hostBody.partial(), request.body),
     }),
 } satisfies Partial<Handlers>;
 

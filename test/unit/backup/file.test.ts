@@ -95,14 +95,14 @@ it('a restore does not compare stamps of another mesh', () => {
 
 it('a restore leaves out services and hosts that have no place in the mesh', () => {
   const twin = { ...BACKUP, services: [{ ...BACKUP.services[0]!, name: 'web~2' }] };
-  const policy = { isSameMesh: true, overwrite: false };
+  const policy = { isSameMesh: false, overwrite: false };
   expect(differences(twin, { services: [], hosts: [] }, [], policy).map(({ action }) => action)).toEqual([
     'impossible',
     'impossible',
   ]);
 });
 
-it('a restore names the host with the data first, and lets services wait for a host that is missing', () => {
+it('a restore looks for the data before it creates a service, on the host with the former name', () => {
   const Mounts = [{ Type: 'volume', Source: 'data', Target: '/data' }];
   const db = { Name: 'db', TaskTemplate: { ContainerSpec: { Image: 'db', Mounts } } };
   const stored = {
@@ -116,9 +116,22 @@ it('a restore names the host with the data first, and lets services wait for a h
     { type: 'volume', name: 'data.2', action: 'create', host: 'new' },
     { type: 'service', name: 'db', action: 'create' },
   ]);
-  const detail = expect.stringContaining('restore again once h2 has joined');
-  expect(changes([{ id: 'i1', name: 'h1' }])).toMatchObject([
-    { type: 'volume', action: 'impossible', detail },
-    { type: 'service', action: 'impossible', detail },
-  ]);
+  expect(changes([{ id: 'i1', name: 'h1' }])[0]).not.toHaveProperty('host');
+});
+
+it('a restore does not wait for a volume on a file server', () => {
+  const VolumeOptions = {
+    DriverConfig: { Name: 'local', Options: { type: 'nfs', o: 'addr=nas', device: ':/data' } },
+  };
+  const Mounts = [{ Type: 'volume', Source: 'data', Target: '/data', VolumeOptions }];
+  const db = { Name: 'db', TaskTemplate: { ContainerSpec: { Image: 'db', Mounts } } };
+  const stored = {
+    ...{ ...BACKUP, hosts: [], services: [{ name: 'db', spec: db, stamp: 5 }] },
+    volumes: [{ name: 'data', host: 'i2', hostName: 'h2', isShared: true, stamp: 5 }],
+  };
+  const changes = differences(stored, { services: [], hosts: [] }, [], {
+    isSameMesh: false,
+    overwrite: false,
+  });
+  expect(changes).toMatchObject([{ type: 'service', action: 'create' }]);
 });

@@ -1,0 +1,5 @@
+/** Words the ways to end the wait for a lost volume, for the agent and the command line. */
+export const lostAdvice = (volume: string, isOnEachHost: boolean): string =>
+  isOnEachHost
+    ? `run \`shoal volume restore ${volume} --host HOST < FILE\` for each host that had data, then \`shoal volume forget ${volume}\``
+    : `run \`shoal volume restore ${volume} < FILE\`, or start empty by \`shoal volume forget ${volume}\``;
