@@ -5,17 +5,28 @@ import type { Context } from './context.ts';
 import { carryVolume } from './copy/volume.ts';
 import { CommandError } from './failure.ts';
 
-const dataOn = async (context: Context, hostId: string): Promise<VolumeInfo[]> => {
+const usedOn = async (context: Context, hostId: string): Promise<VolumeInfo[]> => {
   const { data } = await context.call('GET /volumes', {});
   return data.filter(
     ({ hostId: home, usedBy, isRemote }) => home === hostId && usedBy.length > 0 && !isRemote,
   );
 };
 
+/** Names the volumes without a name that tasks leave behind on a drained host. */
+const tellLeftBehind = (context: Context, host: { name: string }, volumes: readonly VolumeInfo[]): void => {
+  for (const { name, unnamed } of volumes)
+    if (unnamed)
+      context.tell(
+        `${unnamed.task} begins with an empty ${unnamed.path} if another host takes it: its files stay in volume ${name} on ${host.name}`,
+      );
+};
+
 /** Names the tasks that wait until the host is active again, and what would move them. */
 export const tellStaying = async (context: Context, host: { id: string; name: string }): Promise<void> => {
   // The host is drained by now, so ignore a failure of this request.
-  const staying = await dataOn(context, host.id).catch(() => []);
+  const used = await usedOn(context, host.id).catch(() => []);
+  tellLeftBehind(context, host, used);
+  const staying = used.filter(({ unnamed }) => !unnamed);
   for (const { name, usedBy } of staying) {
     const advice = isFolder(name)
       ? 'a bind mount stays with its host, a named volume could move'
@@ -30,7 +41,7 @@ export const tellStaying = async (context: Context, host: { id: string; name: st
 export const moveData = async (context: Context, host: { id: string; name: string }): Promise<void> => {
   // Volumes of one task move together, so list the volumes again after each move.
   for (;;) {
-    const [next] = await dataOn(context, host.id);
+    const next = (await usedOn(context, host.id)).find(({ unnamed }) => !unnamed);
     if (!next) return;
     try {
       await carryVolume(context, next.name);

@@ -12,6 +12,7 @@ import { oneLine } from '../output.ts';
 import { replaceCompose } from '../replace-compose.ts';
 import { settle, type WaitOptions, withWaitOptions } from '../settle.ts';
 import { table } from '../table.ts';
+import { listUnnamed, tellUnnamed } from '../unnamed-notes.ts';
 import { type CommandModule, collect } from './command.ts';
 
 type Options = {
@@ -102,12 +103,15 @@ const deploy = async (context: Context, stackName: string | undefined, options: 
     );
   }
   if (options.dryRun) return showPlan(context, body);
+  const unnamed = options.detach ? null : await listUnnamed(context);
   const envelope = await context.call('POST /deploy', { body });
   if (!context.json) tellResults(context, envelope.data);
   tellLeftovers(context, envelope.notInFile ?? []);
   if (!context.json || options.detach) show(context, envelope, (results) => resultTable(context, results));
   if (options.detach) return EXIT.done;
-  return settle(context, wantedOf(services, envelope.data), options, envelope);
+  const code = await settle(context, wantedOf(services, envelope.data), options, envelope);
+  await tellUnnamed(context, unnamed, envelope.data);
+  return code;
 };
 
 export const examples: CommandModule['examples'] = [

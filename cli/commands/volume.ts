@@ -23,10 +23,16 @@ type Copy = VolumeInfo['copies'][number];
  * alive.
  */
 const stateOf = (volume: VolumeInfo, copy: Copy): string => {
+  const { unnamed } = volume;
   const parts = [
+    unnamed ? `${unnamed.isFormer ? 'former ' : ''}${unnamed.path} of ${unnamed.task}` : '',
     copy.isMissing ? 'missing on its host' : '',
     copy.isUsed ? '' : 'other copy',
-    volume.usedBy.length > 0 ? '' : volume.services.length > 0 ? 'waits for its task' : 'no service',
+    volume.usedBy.length > 0 || unnamed?.isFormer
+      ? ''
+      : volume.services.length > 0
+        ? 'waits for its task'
+        : 'no service',
     copy.state === 'alive' ? '' : `host ${copy.state}`,
   ];
   return parts.filter((part) => part !== '').join(', ');

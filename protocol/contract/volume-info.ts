@@ -17,6 +17,8 @@ export interface VolumeInfo {
   usedBy: string[];
   /** the volume is on a file server, which other hosts reach as well */
   isRemote: boolean;
+  /** only for a volume without a name; `isFormer`: its task has gone on without it, so `prune` deletes it */
+  unnamed?: { task: string; path: string; isFormer: boolean };
   /** set while tasks wait for the files of a restored backup: the name of the host that had them; empty for a global service */
   lostOn?: string;
   /** hosts with data; after a partition there may be several */

@@ -37,18 +37,21 @@ export const backupHosts = (state: State): BackupHost[] =>
 
 /** Lists where the data of services is. Without this a restored service would begin with an empty volume on another host. */
 export const backupVolumes = (state: State): BackupVolume[] =>
-  listVolumes(state).flatMap(({ name, host, hostId, copies, lostOn }): BackupVolume[] => {
-    // No task of another mesh would mount a volume that has no name.
-    if (unnamedUseOf(state, name)) return [];
-    const rest = {
-      isShared: heldSharing(state, name) ?? false,
-      stamp: stampOf(state, 'volume', volumeId(name)),
-    };
-    if (lostOn !== undefined)
-      return [{ name, host: lostHome(lostOn), hostName: lostOn, isLost: true, ...rest }];
-    const hasData = host !== null && hostId !== null && copies.some(({ isUsed }) => isUsed);
-    return hasData ? [{ name, host: hostId, hostName: host, ...rest }] : [];
-  });
+  // No task would follow a volume without a name to a new host.
+  listVolumes(state)
+    .filter(({ unnamed }) => !unnamed)
+    .flatMap(({ name, host, hostId, copies, lostOn }): BackupVolume[] => {
+      // No task of another mesh would mount a volume that has no name.
+      if (unnamedUseOf(state, name)) return [];
+      const rest = {
+        isShared: heldSharing(state, name) ?? false,
+        stamp: stampOf(state, 'volume', volumeId(name)),
+      };
+      if (lostOn !== undefined)
+        return [{ name, host: lostHome(lostOn), hostName: lostOn, isLost: true, ...rest }];
+      const hasData = host !== null && hostId !== null && copies.some(({ isUsed }) => isUsed);
+      return hasData ? [{ name, host: hostId, hostName: host, ...rest }] : [];
+    });
 
 export const backupNetworks = ({ table }: State): NetworkInput[] =>
   declaredNetworks(table)

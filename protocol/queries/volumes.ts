@@ -8,7 +8,7 @@ import type { State } from '../state.ts';
 import { copiesOf, filledHome, homeOf, homeSince } from '../volumes/home.ts';
 import { isOnEachHost, namesOfVolumes } from '../volumes/known.ts';
 import { lostOn } from '../volumes/lost.ts';
-import { isOfSource, isRemoteVolume, isUsedBy, madeOf, usersOf } from '../volumes/of-slot.ts';
+import { isOfSource, isRemoteVolume, isUsedBy, madeOf, unnamedUseOf, usersOf } from '../volumes/of-slot.ts';
 
 /** Volumes that have data, or a host that is to create them. */
 export const listVolumes = (state: State): VolumeInfo[] =>
@@ -26,6 +26,7 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
   // A copy that was found is recorded by its host once a task runs there.
   if (found !== null && !copies.some(({ host }) => host === found))
     copies.push({ host: found, since: homeSince(state, name) });
+  const use = unnamedUseOf(state, name);
   return {
     name,
     host: home === null ? null : hostName(state, home),
@@ -37,6 +38,7 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
       .sort(),
     isRemote: isRemoteVolume(state, name),
     ...(former !== null && { lostOn: former }),
+    ...(use && { unnamed: { task: use.task, path: use.path, isFormer: use.isFormer } }),
     copies: copies.map(({ host, since }) => ({
       host: hostName(state, host),
       hostId: host,
