@@ -23,8 +23,11 @@ class SlowestFirst extends BaseSequencer {
   }
 }
 
+/** Agents of tests watch new tasks for half a second. Tests of the watch itself give `--monitor`. */
+const SHORT_WATCH = { SHOAL_MONITOR: '0.5' };
+
 const project = (name: string, include: string[], over: object) => ({
-  test: { name, include, setupFiles: ['test/seed.ts'], ...TIMEOUTS, ...over },
+  test: { name, include, setupFiles: ['test/seed.ts'], ...TIMEOUTS, env: SHORT_WATCH, ...over },
 });
 
 /** Tests that compute: one file for each core. By default, vitest leaves one core free: half of a small machine. */

@@ -48,6 +48,7 @@ function roleOf(identity: Identity, crypto: Parameters<typeof verifyChain>[2]): 
 export function configOf(settings: Settings, dns: Dns): Config {
   const resolver = resolverOfContainers(dns);
   const containerDns = resolver !== undefined && settings.engine.startsWith('unix:') ? [resolver] : [];
-  const { domain, seeds, rebalances } = settings;
-  return { ...defaultConfig(), domain, containerDns, hasSeeds: seeds.length > 0, rebalances };
+  const { domain, seeds, rebalances, monitorMs } = settings;
+  const watches = monitorMs === null ? {} : { firstTaskMs: monitorMs, laterTaskMs: monitorMs };
+  return { ...defaultConfig(watches), domain, containerDns, hasSeeds: seeds.length > 0, rebalances };
 }

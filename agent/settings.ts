@@ -41,6 +41,8 @@ export interface Settings {
   /** null: choose a range that overlaps no route of this host */
   networkRange: Range | null;
   rebalances: boolean;
+  /** how long new tasks are watched if neither service nor command says so; null: as the protocol's defaults say */
+  monitorMs: number | null;
   logLevel: string;
 }
 
@@ -87,6 +89,11 @@ export const FLAGS = {
     type: 'string',
     help: 'whether tasks move from and to this host to even out the hosts',
     value: 'on|off',
+  },
+  monitor: {
+    type: 'string',
+    help: 'how long new tasks are watched by default, instead of 10 s for the first and 5 s for the others',
+    value: 'SECONDS',
   },
   'log-level': { type: 'string', help: 'lowest level to log: debug, info, warn or error', value: 'LEVEL' },
   help: { type: 'boolean', help: 'show this', value: '' },
@@ -213,8 +220,15 @@ function check(raw: Raw): Settings {
     network: oneOf('--network', one('network'), ['auto', 'vxlan', 'host-gw', 'none']),
     networkRange: one('network-range') === '' ? null : checkRange(one('network-range')),
     rebalances: oneOf('--rebalance', one('rebalance'), ['on', 'off']) === 'on',
+    monitorMs: one('monitor') === '' ? null : seconds('--monitor', one('monitor')),
     logLevel: oneOf('--log-level', one('log-level'), ['debug', 'info', 'warn', 'error', 'silent']),
   };
+}
+
+function seconds(flag: string, text: string): number {
+  const [, number] = /^(\d{1,5}(?:\.\d+)?)s?$/.exec(text) ?? [];
+  if (number !== undefined) return Math.round(Number(number) * 1000);
+  throw new SettingsError(`${flag} ${text}: give a number of seconds, such as 30`);
 }
 
 function seed(text: string, port: number): Address {

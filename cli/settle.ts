@@ -2,6 +2,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { Envelope } from '../protocol/contract/api.ts';
 import type { Standing, Wanted } from '../protocol/contract/standing.ts';
+import { DEFAULT_TIMEOUT_MS } from '../protocol/contract/waiting.ts';
 import { taskTable } from './commands/ps.ts';
 import { type Context, sayJson } from './context.ts';
 import { waitForServices } from './converge.ts';
@@ -17,7 +18,13 @@ export interface WaitOptions {
   detach?: boolean;
 }
 
-const DEFAULT_TIMEOUT_MS = 60_000;
+/** Options of commands that make a release, and wait for it. */
+export interface ReleaseOptions {
+  timeout?: number;
+  monitor?: number;
+  detach?: boolean;
+}
+
 /** limit for each service: more lines would push other services off the screen */
 const SHOWN_TASKS = 8;
 
@@ -35,6 +42,25 @@ export const withWaitOptions = (command: Command): Command =>
         .default(DEFAULT_TIMEOUT_MS, '60s'),
     )
     .option('-d, --detach', 'do not wait');
+
+export const withReleaseOptions = (command: Command): Command =>
+  command
+    .option(
+      '--timeout <duration>',
+      'longest time to wait (default: 60s after the last progress)',
+      parseTimeout,
+    )
+    .option(
+      '--monitor <duration>',
+      'how long to watch new tasks (default: 10s the first, 5s the others)',
+      parseTimeout,
+    )
+    .option('-d, --detach', 'do not wait');
+
+/** The agents watch the tasks of an update, so they must hear of `--monitor`. */
+export const monitorQuery = ({ monitor }: ReleaseOptions): { monitorMs?: number } => ({
+  monitorMs: monitor === undefined ? undefined : Math.round(monitor),
+});
 
 const standingLine = ({ name, running, desired, update, progress }: Standing): string =>
   [`${name}: ${running} of ${desired} run`, update, progress && oneLine(progress)]
@@ -62,24 +88,41 @@ const sayEnd = (
     return;
   }
   const late = standings.filter((standing) => !standing.isDone);
+  const lost = late.filter(({ isLost }) => isLost);
   const troubled = late.flatMap((standing) => standing.troubled);
   if (troubled.length > 0) context.say(taskTable(troubled, context));
-  const what = late.every(({ running, desired }) => running >= desired) ? 'not done' : 'not all tasks run';
-  context.tell(`shoal: ${what} after ${span(waitedMs)}: ${late.map(standingLine).join('; ')}`);
-  const over = late.find(({ isLost }) => isLost)?.troubled.find(({ state }) => state === 'failed');
-  const paused = late.filter(({ update }) => update === 'paused');
+  // Services that were merely on their way say nothing about the cause.
+  const causes = lost.length > 0 ? lost : late;
+  const what = causes.every(({ running, desired }) => running >= desired) ? 'not done' : 'not all tasks run';
+  context.tell(`shoal: ${what} after ${span(waitedMs)}: ${causes.map(causeLine).join('; ')}`);
+  const advice = adviceFor(causes);
+  if (advice) context.tell(advice);
+};
+
+/** Logs of CI often show only standard error, so this line repeats why the first task does not run. */
+const causeLine = (standing: Standing): string => {
+  const told = standing.troubled.find(({ message, isFormer }) => message && !isFormer);
+  const isSaid = standing.update === 'paused' && standing.progress !== null;
+  return told && !isSaid
+    ? `${standingLine(standing)} (${told.name}: ${oneLine(told.message ?? '')})`
+    : standingLine(standing);
+};
+
+const adviceFor = (causes: readonly Standing[]): string | undefined => {
+  const troubled = causes.flatMap((standing) => standing.troubled);
+  const over = troubled.find(
+    ({ state, exitCode, isFormer }) => state === 'failed' && exitCode !== null && !isFormer,
+  );
+  const paused = causes.filter(({ update }) => update === 'paused');
+  if (causes.some(({ isReplaced }) => isReplaced)) return '`shoal events` shows what has happened';
+  if (over)
+    return `\`shoal logs ${over.name}\` shows its output, and \`shoal update --force ${over.service}\` runs it again`;
   if (paused.some(({ progress }) => progress !== null))
-    context.tell('repeat this to let the update go on, or go back with `shoal rollback`');
-  else if (paused.length > 0)
-    context.tell('the update has stopped, and the old version runs: deploy another one');
-  else if (over)
-    context.tell(
-      `\`shoal logs ${over.name}\` shows its output, and \`shoal update --force ${over.service}\` runs it again`,
-    );
-  else if (late.some(({ wentBack }) => wentBack))
-    context.tell('the version before runs: repeat this to try the new one again');
-  else if (troubled[0])
-    context.tell(`\`shoal why ${troubled[0].name}\` shows the reason; shoal keeps trying`);
+    return 'repeat this to let the update go on, or go back with `shoal rollback`';
+  if (paused.length > 0) return 'the update has stopped, and the old version runs: deploy another one';
+  if (causes.some(({ wentBack }) => wentBack))
+    return 'the version before runs: repeat this to try the new one again';
+  return troubled[0] && `\`shoal why ${troubled[0].name}\` shows the reason; shoal keeps trying`;
 };
 
 /** One line for the service and one for each of its tasks that does not run. */
@@ -89,10 +132,11 @@ const progressLines = (standing: Standing): string[] => {
   return [standingLine(standing), ...shown.map(taskLine), ...(rest > 0 ? [`  and ${rest} more`] : [])];
 };
 
-const wait = async (context: Context, wanted: Wanted[], timeoutMs: number) => {
+const wait = async (context: Context, wanted: Wanted[], { timeout, monitor }: ReleaseOptions) => {
+  const limits = { timeoutMs: timeout, monitorMs: monitor };
   const start = performance.now();
   const standings = await detachable(context, (progress) =>
-    waitForServices(context, wanted, timeoutMs, (seen) => progress.show(seen.flatMap(progressLines))),
+    waitForServices(context, wanted, limits, (seen) => progress.show(seen.flatMap(progressLines))),
   );
   const isDone = standings.every((standing) => standing.isDone);
   return { standings, isDone, waitedMs: performance.now() - start };
@@ -105,10 +149,10 @@ const wait = async (context: Context, wanted: Wanted[], timeoutMs: number) => {
 export const settle = async (
   context: Context,
   wanted: Wanted[],
-  waitOptions: WaitOptions,
+  waitOptions: ReleaseOptions,
   envelope: Envelope<unknown>,
 ): Promise<number> => {
-  const { standings, isDone, waitedMs } = await wait(context, wanted, waitOptions.timeout);
+  const { standings, isDone, waitedMs } = await wait(context, wanted, waitOptions);
   const tasks = standings.flatMap(({ troubled }) => troubled);
   if (context.json) sayJson(context, { ...envelope, converged: isDone, tasks });
   else sayEnd(context, standings, isDone, waitedMs);

@@ -68,8 +68,10 @@ export const DEFAULTS = {
   restartCeilingMs: 60_000,
   /** a container that has run this long starts again with the first pause */
   steadyMs: 10_000,
-  /** the first new task of an update runs this long before the next one is replaced, since many faults show at once */
-  firstTaskMs: 1_000,
+  /** the first new task of an update is watched this long: a JVM or a Python program with a bad setting ends within it (rule C28) */
+  firstTaskMs: 10_000,
+  /** every later one is watched this long, as by Swarm */
+  laterTaskMs: 5_000,
   /**
    * after this many failures within the window, a host leaves the service to other hosts for the rest of the
    * window

@@ -28,7 +28,7 @@ export type ProbeOutcome = 'open' | 'refused' | 'timeout' | 'unreachable';
 /**
  * A command of an operator. The answer is a `reply` effect with the same request id. `tags`: the digests that
  * registries have just reported for the command's images (see commands/pin.ts). `volumes`: which hosts have
- * the volumes that it needs (see volumes/search.ts).
+ * the volumes that it needs (see volumes/search.ts). `monitorMs`: how long new tasks are watched (rule C28).
  */
 export type Command =
   /**
@@ -49,11 +49,12 @@ export type Command =
       files?: Content[];
       /** unnamed volumes of a Compose project on this host, which the deploy replaces */
       handovers?: Handover[];
+      monitorMs?: Millis;
       tags?: TagFindings;
       volumes?: VolumeFindings;
     }
   /** `stack`: the stack that the file belongs to, when a backup is restored */
-  | { command: 'setFile'; file: Content; stack: string | null }
+  | { command: 'setFile'; file: Content; stack: string | null; monitorMs?: Millis }
   | { command: 'removeFile'; kind: FileKind; name: string }
   /** `bytes` null: the content stays. `version`: the one that the client has read; null: the file must be new */
   | {
@@ -74,11 +75,12 @@ export type Command =
       command: 'update';
       service: string;
       change: ServiceChange;
+      monitorMs?: Millis;
       tags?: TagFindings;
       volumes?: VolumeFindings;
     }
   /** `to`: number of a former version; absent: the one before the last change */
-  | { command: 'rollback'; service: string; to?: number }
+  | { command: 'rollback'; service: string; to?: number; monitorMs?: Millis }
   /** replace the container of a task on this host */
   | { command: 'restartTask'; slot: Slot }
   | { command: 'removeServices'; services: string[] }

@@ -2,6 +2,7 @@
  * Computes anew, after every input, whatever the input may have changed: hosts, services, claims, containers
  * and DNS records. Repeats this until nothing more changes.
  */
+import { advanceReleases } from './commands/release.ts';
 import { endUnneeded } from './files/needed.ts';
 import { shareKeys } from './files/readers.ts';
 import { releaseAside, retryOrphans } from './gossip/apply.ts';
@@ -160,6 +161,7 @@ function settleRound(state: State, touched: Set<string>): void {
     refreshStanding(state, service.ownName);
   }
   settleSlots(state, slots, ids, touched);
+  advanceReleases(state);
 }
 
 const isDirty = ({ dirty }: State): boolean =>

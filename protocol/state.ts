@@ -9,9 +9,9 @@ import type { ZoneState } from './naming/state.ts';
 import type { NetworkState } from './network/state.ts';
 import type { Order } from './placement/order.ts';
 import type { Rest } from './placement/rest.ts';
+import type { Watch } from './placement/watch.ts';
 import type { Random } from './random.ts';
 import type { LocalState } from './reconcile/local.ts';
-import type { Watch } from './reconcile/watch-update.ts';
 import type { Row, RowKey } from './records/row.ts';
 import type { Table } from './records/table.ts';
 import type { Written } from './records/written.ts';
@@ -81,7 +81,7 @@ export interface State {
   nextReviewAt: Millis;
   /** services to evaluate again even without a change, and when */
   standby: Map<string, Millis>;
-  /** updates that this host watches as their steward, by service */
+  /** updates that this host watches, by service */
   watches: Map<string, Watch>;
   workDueAt: Millis;
   dirty: Dirty;
@@ -128,6 +128,8 @@ interface Out {
   mustPersist: boolean;
   /** own rows, from which events are derived */
   written: Written[];
+  /** set while rows are written with the stamp of an earlier command */
+  asOf?: Hlc;
   effects: Effect[];
 }
 

@@ -8,3 +8,8 @@ export function wholeNumber(query: URLSearchParams, name: string): number | unde
   if (Number.isSafeInteger(value) && value >= 0) return value;
   throw new ApiError('BAD_REQUEST', `${name}=${text}: give a whole number`);
 }
+
+/** Reads how long a command wants new tasks watched. */
+export const monitorIn = (query: URLSearchParams): { monitorMs?: number } => ({
+  monitorMs: wholeNumber(query, 'monitorMs'),
+});

@@ -1,7 +1,9 @@
 /** What replacements of Compose projects need on this host: the engine, and a journal that outlives the agent (rule D17). */
+
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Wanted } from '../../protocol/contract/standing.ts';
+import type { WaitLimits } from '../../protocol/contract/waiting.ts';
 import type { ComposeContainer } from '../../protocol/volumes/compose-project.ts';
 import { type Connection, connectDocker } from '../engine/docker/connection.ts';
 import { readEngineUrl } from '../engine/url.ts';
@@ -17,7 +19,7 @@ export interface Entry {
   containers: ComposeContainer[];
   /** ids of the containers whose stop was asked for last */
   stopping: string[];
-  timeoutMs: number;
+  limits: WaitLimits;
   /** the deployed services; null before the deploy, and once the replacement is being undone */
   wanted: Wanted[] | null;
 }

@@ -1,4 +1,5 @@
 /** Replaces a Compose project on this host by a stack, or leaves the project as it was (rule D17). */
+
 import { realpath } from 'node:fs/promises';
 import {
   planReplacement,
@@ -9,6 +10,7 @@ import { isFolder } from '../../protocol/contract/folder.ts';
 import type { Replacement } from '../../protocol/contract/operations.ts';
 import type { DeployResult } from '../../protocol/contract/results.ts';
 import { wantedOf } from '../../protocol/contract/standing.ts';
+import type { WaitLimits } from '../../protocol/contract/waiting.ts';
 import { isFailure } from '../../protocol/services/find.ts';
 import {
   type ComposeContainer,
@@ -37,7 +39,7 @@ import { untilRunning } from './watch.ts';
 export const replaceCompose =
   (member: Member, body: unknown): Operation<Answer<Replacement>> =>
   async (report) => {
-    const { deploy, timeoutMs, dryRun } = readRequest(body);
+    const { deploy, limits, dryRun } = readRequest(body);
     const { docker } = member.compose;
     if (!docker) throw new ApiError('NOT_FOUND', 'this host has no Docker, and so no Compose project');
     return alone(member, deploy.stack, async () => {
@@ -48,7 +50,7 @@ export const replaceCompose =
       report({ step: 'getting the images' });
       await prepareImages(member, first, report);
       // Plan again, since a pull may have taken hours.
-      return carryOut(member, docker, await plan(member, docker, given), timeoutMs, report);
+      return carryOut(member, docker, await plan(member, docker, given), limits, report);
     });
   };
 
@@ -57,12 +59,12 @@ export function resumeReplacements(member: Member): void {
   const { docker, journal, log } = member.compose;
   if (!docker) return;
   for (const entry of journal.entries()) {
-    const { stack, wanted, timeoutMs } = entry;
+    const { stack, wanted, limits } = entry;
     log('info', `going on with the replacement of the Compose project ${stack}`);
     const silent: Report = () => undefined;
     const rest = async (): Promise<void> => {
       if (!wanted) throw new Error('the agent ended before the stack ran');
-      await untilRunning(member, wanted, timeoutMs, silent);
+      await untilRunning(member, wanted, limits, silent);
     };
     alone(member, stack, () => orUndo(member, docker, entry, silent, rest)).catch(() => undefined);
   }
@@ -123,12 +125,12 @@ async function carryOut(
   member: Member,
   docker: Connection,
   planned: ReplacePlan,
-  timeoutMs: number,
+  limits: WaitLimits,
   report: Report,
 ): Promise<Answer<Replacement>> {
   const { command: deploy, containers } = planned;
   const { journal } = member.compose;
-  const entry: Entry = { stack: deploy.stack, containers, stopping: [], timeoutMs, wanted: null };
+  const entry: Entry = { stack: deploy.stack, containers, stopping: [], limits, wanted: null };
   const update = (change: Partial<Entry>): void => journal.write(Object.assign(entry, change));
   journal.write(entry);
   return orUndo(member, docker, entry, report, async () => {
@@ -147,7 +149,7 @@ async function carryOut(
     const wanted = wantedOf(deploy.services, answer.data);
     update({ stopping: [], wanted });
     for (const note of answer.data.flatMap(({ notes = [] }) => notes)) report({ note });
-    await untilRunning(member, wanted, timeoutMs, report);
+    await untilRunning(member, wanted, limits, report);
     return { ...answer, data: resultOf(member, planned, answer.data) };
   });
 }

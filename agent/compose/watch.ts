@@ -1,5 +1,11 @@
 /** Waits until the tasks that replace a Compose project run. */
-import { judge, type Standing, type Wanted } from '../../protocol/contract/standing.ts';
+import type { Standing, Wanted } from '../../protocol/contract/standing.ts';
+import {
+  createWait,
+  DEFAULT_TIMEOUT_MS,
+  type Look,
+  type WaitLimits,
+} from '../../protocol/contract/waiting.ts';
 import { serviceInfo } from '../../protocol/queries/services.ts';
 import { tasksOf } from '../../protocol/queries/tasks.ts';
 import type { State } from '../../protocol/state.ts';
@@ -8,18 +14,13 @@ import type { Member } from '../member.ts';
 import type { Report } from '../operation.ts';
 
 const LOOK_MS = 250;
-/** The same containers must run for this long. A program without a health check may count as running just before it fails. */
-const STEADY_MS = 5_000;
 
-function look(state: State, wanted: readonly Wanted[]): { standings: Standing[]; containers: string } {
-  const seen = wanted.map((one) => {
-    const service = state.services.get(one.result.id);
-    const tasks = service ? tasksOf(state, service) : [];
-    return { standing: judge(one, service && serviceInfo(state, service), tasks), tasks };
-  });
+function look(state: State, wanted: readonly Wanted[]): Look {
+  const services = wanted.flatMap(({ result }) => state.services.get(result.id) ?? []);
   return {
-    standings: seen.map(({ standing }) => standing),
-    containers: seen.flatMap(({ tasks }) => tasks.map(({ containerId }) => containerId)).join(),
+    ageOf: (time) => Date.now() - Date.parse(time),
+    services: services.map((service) => serviceInfo(state, service)),
+    tasks: services.flatMap((service) => tasksOf(state, service)),
   };
 }
 
@@ -34,31 +35,31 @@ const troubles = (standings: readonly Standing[]): string[] => [
     .map(({ name, running, desired, progress }) => `${name}: ${progress ?? `${running} of ${desired} run`}`),
 ];
 
-/** Resolves when all tasks run steadily. Throws one line if a task has failed for good, or after `timeoutMs`. */
+/** Resolves when all tasks run steadily. Throws one line if a task has failed for good, or the time is up. */
 export async function untilRunning(
   { loop, compose: { closing } }: Member,
   wanted: readonly Wanted[],
-  timeoutMs: number,
+  limits: WaitLimits,
   report: Report,
 ): Promise<void> {
-  const end = performance.now() + timeoutMs;
-  let steady = { containers: '', since: performance.now() };
+  // The project can only come back now, so a health check is not proof enough.
+  const judgeNow = createWait(wanted, { ...limits, watchesAll: true });
   let last: string | undefined;
   for (;;) {
     closing.throwIfAborted();
-    const { standings, containers } = loop.read((state) => look(state, wanted));
-    const now = performance.now();
+    const { standings, isOver } = judgeNow(
+      performance.now(),
+      loop.read((state) => look(state, wanted)),
+    );
     const lines = troubles(standings);
-    const isDone = standings.every((standing) => standing.isDone);
     report({ progress: lines });
-    last = lines[0] ?? last;
-    const isLate = now >= end && (!isDone || (containers !== steady.containers && now >= end + STEADY_MS));
-    if (!isDone || containers !== steady.containers) steady = { containers, since: now };
-    else if (now - steady.since >= STEADY_MS) return;
+    last = troubles(standings.filter(({ isWatched }) => !isWatched))[0] ?? last;
+    if (isOver && standings.every(({ isDone }) => isDone)) return;
     const lost = standings.filter(({ isLost }) => isLost);
     if (lost.length > 0) throw new Error(troubles(lost)[0]);
-    if (isLate)
-      throw new Error(`not all tasks ran within ${timeoutMs / 1000} s (${last ?? 'containers keep ending'})`);
+    const seconds = (limits.timeoutMs ?? DEFAULT_TIMEOUT_MS) / 1000;
+    if (isOver)
+      throw new Error(`not all tasks ran within ${seconds} s (${last ?? 'containers keep ending'})`);
     await delay(LOOK_MS, closing);
   }
 }

@@ -10,7 +10,7 @@ import { showPlan } from '../dry-run.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
 import { oneLine } from '../output.ts';
 import { replaceCompose } from '../replace-compose.ts';
-import { settle, type WaitOptions, withWaitOptions } from '../settle.ts';
+import { monitorQuery, type ReleaseOptions, settle, withReleaseOptions } from '../settle.ts';
 import { table } from '../table.ts';
 import { listUnnamed, tellUnnamed } from '../unnamed-notes.ts';
 import { type CommandModule, collect } from './command.ts';
@@ -24,7 +24,7 @@ type Options = {
   replaceCompose?: boolean;
   /** false: `--no-build` */
   build?: boolean;
-} & WaitOptions;
+} & ReleaseOptions;
 
 /** Reads the compose files. The parser is imported here, since it would slow down every other command. */
 const load = async ({ io }: Context, stack: string | undefined, { file, envFile, profile }: Options) => {
@@ -97,14 +97,14 @@ const deploy = async (context: Context, stackName: string | undefined, options: 
   const { prune } = options;
   const body = { stack, services, ...(files.length > 0 && { files }), ...(prune && { prune }) };
   if (options.replaceCompose) {
-    const request = { ...body, timeoutMs: options.timeout, dryRun: options.dryRun };
+    const request = { ...body, timeoutMs: options.timeout, ...monitorQuery(options), dryRun: options.dryRun };
     return replaceCompose(context, request, options.detach ?? false, (results) =>
       resultTable(context, results),
     );
   }
   if (options.dryRun) return showPlan(context, body);
   const unnamed = options.detach ? null : await listUnnamed(context);
-  const envelope = await context.call('POST /deploy', { body });
+  const envelope = await context.call('POST /deploy', { body, query: monitorQuery(options) });
   if (!context.json) tellResults(context, envelope.data);
   tellLeftovers(context, envelope.notInFile ?? []);
   if (!context.json || options.detach) show(context, envelope, (results) => resultTable(context, results));
@@ -124,7 +124,7 @@ export const examples: CommandModule['examples'] = [
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
-  withWaitOptions(command)
+  withReleaseOptions(command)
     .argument('[stack]', "name of the stack (default: `name:` in the file, else the folder's name)")
     .option('-f, --file <file>', 'compose file, - for standard input; later files win (repeatable)', collect)
     .option('--profile <name>', 'also deploy services of this profile, * for all (repeatable)', collect)

@@ -1,6 +1,6 @@
 /** `shoal rollback SERVICE`: returns a service to the image and container settings of an earlier version. */
 import { InvalidArgumentError } from 'commander';
-import { type WaitOptions, withWaitOptions } from '../settle.ts';
+import { monitorQuery, type ReleaseOptions, withReleaseOptions } from '../settle.ts';
 import type { CommandModule } from './command.ts';
 import { follow } from './update.ts';
 
@@ -16,18 +16,22 @@ export const examples: CommandModule['examples'] = [
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
-  withWaitOptions(command)
+  withReleaseOptions(command)
     .argument('<service>', 'name of the service')
     .option(
       '--to <number>',
       'version number from `shoal history` (default: the version before the last change)',
       parseNumber,
     )
-    .action((service: string, options: WaitOptions & { to?: number }) =>
+    .action((service: string, options: ReleaseOptions & { to?: number }) =>
       act((context) => {
         const { to } = options;
         const body = to === undefined ? {} : { to };
-        const answer = context.call('POST /services/:service/rollback', { params: { service }, body });
+        const answer = context.call('POST /services/:service/rollback', {
+          params: { service },
+          body,
+          query: monitorQuery(options),
+        });
         return follow(context, answer, options);
       }),
     );

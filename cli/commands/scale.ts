@@ -55,7 +55,7 @@ const scale = async (
     const { data } = await context.call('GET /services/:service', { params: { service: id } });
     return { result: { id, service: name, result: 'updated', changed: ['Mode'] }, spec: data.spec };
   });
-  return settle(context, await Promise.all(wanted), waitOptions, envelope);
+  return settle(context, await Promise.all(wanted), { ...waitOptions, monitor: 0 }, envelope);
 };
 
 export const examples: CommandModule['examples'] = [

@@ -6,11 +6,11 @@ import { InvalidArgumentError } from 'commander';
 import type { DeployResult, Envelope } from '../../protocol/contract/api.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT, UsageError } from '../failure.ts';
-import { settle, type WaitOptions, withWaitOptions } from '../settle.ts';
+import { monitorQuery, type ReleaseOptions, settle, withReleaseOptions } from '../settle.ts';
 import { type CommandModule, collect } from './command.ts';
 import { resultTable, tellResults } from './deploy.ts';
 
-interface Options extends WaitOptions {
+interface Options extends ReleaseOptions {
   image?: string;
   env?: string[];
   envRm?: string[];
@@ -32,7 +32,7 @@ const parseVariable = (text: string, earlier: string[] | undefined): string[] =>
 export const follow = async (
   context: Context,
   answer: Promise<Envelope<DeployResult>>,
-  waitOptions: WaitOptions,
+  waitOptions: ReleaseOptions,
 ): Promise<number> => {
   const envelope = await answer;
   const result = envelope.data;
@@ -56,13 +56,17 @@ const severalOf = async (context: Context, names: readonly string[]): Promise<st
 };
 
 /** Updates one service after the other. After a failure, lists the services that were already updated. */
-const replaceAll = async (context: Context, services: readonly string[], waitOptions: WaitOptions) => {
+const replaceAll = async (context: Context, services: readonly string[], waitOptions: ReleaseOptions) => {
   const results: DeployResult[] = [];
   let last: Envelope<DeployResult> | undefined;
   try {
     for (const service of services) {
       const body = { force: true };
-      last = await context.call('POST /services/:service/update', { params: { service }, body });
+      last = await context.call('POST /services/:service/update', {
+        params: { service },
+        body,
+        query: monitorQuery(waitOptions),
+      });
       results.push(last.data);
     }
   } catch (error) {
@@ -79,7 +83,7 @@ const replaceAll = async (context: Context, services: readonly string[], waitOpt
 export const settleAll = async (
   context: Context,
   results: readonly DeployResult[],
-  waitOptions: WaitOptions,
+  waitOptions: ReleaseOptions,
   envelope: Envelope<unknown>,
 ): Promise<number> => {
   const wanted = results.map(async (result) => {
@@ -99,7 +103,11 @@ const update = async (context: Context, names: readonly string[], options: Optio
   if (several) return replaceAll(context, several, options);
   const [service = ''] = names;
   if (names.length > 1) throw new UsageError('several services need --force, without any other change');
-  const answer = context.call('POST /services/:service/update', { params: { service }, body });
+  const answer = context.call('POST /services/:service/update', {
+    params: { service },
+    body,
+    query: monitorQuery(options),
+  });
   return follow(context, answer, options);
 };
 
@@ -110,7 +118,7 @@ export const examples: CommandModule['examples'] = [
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
-  withWaitOptions(command)
+  withReleaseOptions(command)
     .argument('<names...>', 'name of the service; with --force alone also several names, a STACK or a HOST')
     .option('--image <image>', 'run this image')
     .option('--env <NAME=value>', 'set an environment variable (repeatable)', parseVariable)

@@ -6,7 +6,7 @@ import { settleAll } from '../commands/update.ts';
 import { type Context, show } from '../context.ts';
 import { CommandError, EXIT } from '../failure.ts';
 import { bytes, since } from '../output.ts';
-import { type WaitOptions, withWaitOptions } from '../settle.ts';
+import { monitorQuery, type ReleaseOptions, withReleaseOptions } from '../settle.ts';
 import { table } from '../table.ts';
 import { readContent } from './read.ts';
 
@@ -18,7 +18,7 @@ const EMPTY = 'nothing was changed; look whether the command before the pipe has
 const set = async (
   context: Context,
   { kind, name, file }: { kind: Kind; name: string; file: string | undefined },
-  waitOptions: WaitOptions,
+  waitOptions: ReleaseOptions,
 ): Promise<number> => {
   const content = Buffer.from(await readContent(context, { kind, name, file }));
   if (content.length === 0)
@@ -27,7 +27,7 @@ const set = async (
       message: `the content of ${kind} ${name} is empty: ${EMPTY}`,
     });
   const body = { kind, name, content: content.toString('base64') };
-  const envelope = await context.call('POST /files', { body });
+  const envelope = await context.call('POST /files', { body, query: monitorQuery(waitOptions) });
   // `echo` adds a line break, which would become part of the password.
   if (kind === 'secret' && (file ?? '-') === '-' && /^[^\n]+\n$/.test(content.toString('latin1')))
     context.tell(`note: ${name} ends with a line break, since the input does; \`printf %s\` writes none`);
@@ -72,11 +72,11 @@ export const fileCommands = (kind: Kind): CommandModule => ({
   ],
   define(command, act) {
     command.helpCommand('help [command]', 'show the help of a command');
-    withWaitOptions(command.command('set'))
+    withReleaseOptions(command.command('set'))
       .description(`store a ${kind}; services that use it get the new content, one task after the other`)
       .argument('<name>', `name of the ${kind}`)
       .argument('[file]', 'file with the content; - is standard input (default: ask for it)')
-      .action((name: string, file: string | undefined, waitOptions: WaitOptions) =>
+      .action((name: string, file: string | undefined, waitOptions: ReleaseOptions) =>
         act((context) => set(context, { kind, name, file }, waitOptions)),
       );
     command

@@ -25,9 +25,9 @@ export const ownClaim = (
 export function updateClaim(state: State, { row, body }: ClaimEntry, patch: Partial<Claim>): void {
   const next = fitted({ ...body, ...patch });
   if (sameValue(next, body)) return;
-  // Ids of the image may become known later. That is no change of the task, so `since` stays.
-  const { imageId, digests } = body;
-  const since = sameValue({ ...next, imageId, digests }, body) ? body.since : state.wall;
+  // These facts may become known later. That is no change of the task, so `since` stays.
+  const { imageId, digests, isChecked } = body;
+  const since = sameValue({ ...next, imageId, digests, isChecked }, body) ? body.since : state.wall;
   writeClaim(state, row.id, row.group, { ...next, since });
 }
 

@@ -3,15 +3,18 @@
 import type { DeployResult } from '../contract/api.ts';
 import { type Failure, failure } from '../contract/errors.ts';
 import { type ServiceSpec, STACK_LABEL } from '../contract/spec.ts';
+import { makesVersion } from '../contract/standing.ts';
 import type { Command } from '../input.ts';
 import { isOneOff } from '../placement/one-off.ts';
-import { isGivenUp, updateFailures } from '../placement/rollout-rows.ts';
-import { desiredSlots } from '../placement/slots.ts';
+import { isStopped } from '../placement/rollout-rows.ts';
+import { viewsOf } from '../placement/watch.ts';
+import { updateInfo } from '../queries/update.ts';
 import { volumesLeftBy } from '../queries/volumes.ts';
 import { ADDRESSES_GROUP, saysVip, storedBlock } from '../services/addresses.ts';
 import { changesOf } from '../services/changes.ts';
 import { checkImage, checkSpec, checkStored } from '../services/check.ts';
 import { isFailure } from '../services/find.ts';
+import { NEXT_GROUP, nextReleaseOf } from '../services/next-release.ts';
 import { withMeshSocket } from '../services/options/mesh-socket.ts';
 import { isJob, otherKeysOf, type Service } from '../services/read.ts';
 import {
@@ -19,7 +22,7 @@ import {
   misfitOf,
   removeService,
   resumeUpdate,
-  writeChanges,
+  writeGroup,
   writePin,
 } from '../services/write.ts';
 import type { State } from '../state.ts';
@@ -35,6 +38,16 @@ import { prepareFiles } from './new-files.ts';
 import { type Settled, serviceNamed, settleTag } from './pin.ts';
 import { placementNotes } from './placement-notes.ts';
 import { refusePorts, settlePorts } from './ports.ts';
+import {
+  awaitedBy,
+  DROPPED,
+  dropRelease,
+  misfitOfRelease,
+  olderHostNotes,
+  type Renewal,
+  writeRelease,
+} from './release.ts';
+import { renewalOf, withRerun } from './renewal.ts';
 import { refuseOrder } from './start-order.ts';
 import { leftOver, noteSuccession, writerNotes } from './writers.ts';
 
@@ -57,7 +70,11 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
     const given = chooseVersions(state, settlePorts(state, inStack(result.spec, stack)), prepared.ids, exact);
     if (isFailure(given)) return given;
     const wanted = asStored(state, given, command);
-    const misfit = otherStack(wanted, command) ?? checkImage(given) ?? misfitOf(state, wanted.spec);
+    const misfit =
+      otherStack(wanted, command) ??
+      checkImage(given) ??
+      misfitOf(state, wanted.spec) ??
+      misfitOfRelease(state, wanted);
     if (misfit) return failure('BAD_SPEC', misfit);
     checked.push(wanted);
   }
@@ -71,8 +88,10 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
   prepared.write();
   const ended = prune ? removeOthers(state, stack, checked) : [];
   const taken = takenBlocks(state);
+  // Docker's clients give one service at a time, and a backup has no order.
+  const renewal = exact || command.edit ? null : renewalOf(state, checked, command.volumes?.found);
   const results = checked.map((wanted) =>
-    withAddresses(state, deployOne(state, wanted, command.volumes), wanted, command, taken),
+    withAddresses(state, deployOne(state, wanted, command.volumes, renewal), wanted, command, taken),
   );
   const left = stack === null || prune ? [] : leftOver(state, stack, specs);
   const removed = ended.map(({ id }) => id);
@@ -89,7 +108,8 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
     ];
   }
   const [first] = results;
-  const notes = addressNotes(state, checked);
+  const isOrdered = results.some(({ id }) => nextReleaseOf(state.table, id)?.spec);
+  const notes = [...addressNotes(state, checked), ...(renewal && isOrdered ? olderHostNotes(state) : [])];
   if (first && notes.length > 0) first.notes = [...(first.notes ?? []), ...notes];
   return [...results, ...ended];
 }
@@ -134,14 +154,17 @@ function asStored(state: State, given: ServiceSpec, { exact, edit, tags = {} }: 
   // Docker's clients send the whole specification to scale a service, which must replace no container.
   const isRollback = typeof edit === 'object' && edit.isRollback;
   const isKept = exact || isRollback || (edit && sameValue(wanted.TaskTemplate, held?.spec.TaskTemplate));
-  return { held, ...settleTag(state, held, isKept ? wanted : withMeshSocket(wanted), tags) };
+  const settled = settleTag(state, held, isKept ? wanted : withMeshSocket(wanted), tags);
+  return { held, ...settled, spec: exact || edit ? settled.spec : withRerun(state, held, settled.spec) };
 }
 
 function deployOne(
   state: State,
   { held, spec, pin, note }: Checked,
   volumes: VolumeFindings | undefined,
+  renewal: Renewal | null,
 ): DeployResult {
+  const awaits = renewal ? awaitedBy(state, spec, renewal) : [];
   const notes = [
     ...(note === null ? [] : [note]),
     ...silenceNotes(state, spec, volumes),
@@ -152,11 +175,16 @@ function deployOne(
   const ofVolumes = volumeNotes(state, held?.spec, spec);
   if (!held) {
     const id = createService(state, spec);
+    if (awaits.length > 0) writeGroup(state, id, NEXT_GROUP, { awaits });
     return { ...about, id, result: 'created', changed: [], changes: [], notes: [...notes, ...ofVolumes] };
   }
   const changes = changesOf(held.spec, spec);
-  const changed = writeChanges(state, held.id, spec);
+  const changed = writeRelease(state, held, spec, awaits, renewal?.found);
   if (pin !== null) writePin(state, held.id, pin);
+  if (renewal && !makesVersion(changed) && dropRelease(state, held)) {
+    changed.push(NEXT_GROUP);
+    changes.push(DROPPED);
+  }
   if (changed.length === 0 && isPaused(state, held)) {
     const group = resumeUpdate(state, held);
     return { ...about, id: held.id, result: 'updated', changed: [group], changes: ['the update goes on'] };
@@ -170,7 +198,9 @@ function deployOne(
 
 /** Returns true if new tasks have failed, so that the update waits for an operator. */
 const isPaused = (state: State, service: Service): boolean =>
-  isGivenUp(service, updateFailures(state, service).slots.size, desiredSlots(state, service).length);
+  updateInfo(state, service, viewsOf(state, service)).update === 'paused' &&
+  !isStopped(state, service) &&
+  !service.next?.spec;
 
 /** Keeps settings that compose files cannot express. Otherwise each deploy would reset them. */
 function withUnsaid({ spec: held }: Service, given: ServiceSpec): ServiceSpec {

@@ -3,13 +3,14 @@
  * real deploy.
  */
 import { isLost } from '../claims/status.ts';
+import { reasonText } from '../claims/texts.ts';
 import type { Failure } from '../contract/errors.ts';
 import type { DeployPlan, DeployResult, PlannedTask } from '../contract/results.ts';
 import type { HostId } from '../identity.ts';
 import type { Command } from '../input.ts';
 import { hostName } from '../membership/view.ts';
 import { type Nomination, nominate } from '../placement/nominate.ts';
-import { createOrder } from '../placement/order.ts';
+import { createOrder, waitFor } from '../placement/order.ts';
 import { desiredSlots, type SlotView, viewSlot } from '../placement/slots.ts';
 import { taskName } from '../placement/task-name.ts';
 import { whyNowhere } from '../queries/open-task.ts';
@@ -18,10 +19,12 @@ import { copyTable, entriesOf, entriesOfService } from '../records/table.ts';
 import { differencesOf } from '../services/differences.ts';
 import { isFailure } from '../services/find.ts';
 import { groupSlots, leaderOf } from '../services/groups.ts';
+import { nextReleaseOf } from '../services/next-release.ts';
 import { readService, type Service } from '../services/read.ts';
 import type { Slot } from '../slot.ts';
 import type { State } from '../state.ts';
 import { carryOut } from './execute.ts';
+import { putInPlace } from './release.ts';
 import { readOnlyRefusal } from './state.ts';
 
 export function planDeploy(
@@ -32,7 +35,12 @@ export function planDeploy(
   const after = copyOf(state);
   const results = carryOut(after, command) as DeployResult[] | Failure;
   if (isFailure(results)) return results;
+  const waits = new Map<string, string>();
   for (const { id } of results) {
+    const next = nextReleaseOf(after.table, id);
+    const [first] = next?.spec ? next.awaits : [];
+    if (next) putInPlace(after, id, next);
+    if (first) waits.set(id, reasonText(state, waitFor(first)));
     const service = readService(after.table, id);
     if (service) after.services.set(id, service);
     else after.services.delete(id);
@@ -49,6 +57,9 @@ export function planDeploy(
   for (const [id, planned] of tasks) planned.push(...tasksAfter(state, after, id));
   return results.map((result) => ({
     ...result,
+    ...(waits.has(result.id) && {
+      notes: [...(result.notes ?? []), `the new release of ${result.service} ${waits.get(result.id)}`],
+    }),
     differences: differencesOf(state.services.get(result.id)?.spec, after.services.get(result.id)?.spec),
     tasks: tasks.get(result.id) ?? [],
   }));

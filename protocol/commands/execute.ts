@@ -42,6 +42,7 @@ import { leave } from './leave.ts';
 import { moveVolumes } from './move.ts';
 import { createNetwork, removeNetwork } from './networks.ts';
 import { refuseOtherFolder } from './other-folder.ts';
+import { completeResults } from './renewal.ts';
 import { restartTask } from './restart.ts';
 import { loseVolume, restoreSuccessions } from './restore.ts';
 import { rollbackService, scalingRefusal, updateService } from './update.ts';
@@ -70,6 +71,7 @@ export function carryOut(state: State, command: Command): unknown | Failure {
   if (isFailure(result)) return result;
   if (command.command === 'deploy') restoreSuccessions(state, command.succeeds);
   if (command.command === 'deploy') recordHandovers(state, result as DeployResult[], command.handovers);
+  completeResults(state, command, result);
   chooseHomes(state, findings?.found);
   addDataNotes(state, command, result, former);
   return result;

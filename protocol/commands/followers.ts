@@ -5,10 +5,12 @@
 
 import type { DeployResult } from '../contract/api.ts';
 import type { Failure } from '../contract/errors.ts';
+import { makesVersion } from '../contract/standing.ts';
 import { isFailure } from '../services/find.ts';
-import { GROUPS, readService, type Service } from '../services/read.ts';
-import { writeChanges } from '../services/write.ts';
+import { nextReleaseOf } from '../services/next-release.ts';
+import { idOfName, readService, type Service } from '../services/read.ts';
 import type { State } from '../state.ts';
+import { awaitedBy, writeRelease } from './release.ts';
 
 /** Restarts the dependants of deployed services, and adds them to the results of the deploy. */
 export function restartAfterDeploy(
@@ -62,14 +64,15 @@ function restartFollowers(state: State, results: readonly DeployResult[]): Deplo
 }
 
 const isReplaced = ({ result, changed }: DeployResult): boolean =>
-  result === 'updated' && (changed.includes(GROUPS.task) || changed.includes(GROUPS.hostPorts));
+  result === 'updated' && makesVersion(changed);
 
-function restart(state: State, { id, name, ownName, spec }: Service, after: string): DeployResult {
+function restart(state: State, follower: Service, after: string): DeployResult {
+  const { id, name, ownName, spec } = follower;
   const ForceUpdate = (spec.TaskTemplate.ForceUpdate ?? 0) + 1;
-  const changed = writeChanges(state, id, {
-    ...spec,
-    Name: ownName,
-    TaskTemplate: { ...spec.TaskTemplate, ForceUpdate },
-  });
+  const forced = { ...spec, Name: ownName, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate } };
+  // The restart must not come before a release that still waits.
+  const next = nextReleaseOf(state.table, idOfName(state.table, after) ?? '');
+  const awaits = next?.spec ? awaitedBy(state, forced, { names: new Set([after]), since: next.stamp }) : [];
+  const changed = writeRelease(state, follower, forced, awaits);
   return { service: name, id, result: 'updated', changed, changes: [`restart after ${after}`] };
 }

@@ -14,6 +14,7 @@ import { changesOf } from '../services/changes.ts';
 import { checkImage, checkStored } from '../services/check.ts';
 import { findService, isFailure } from '../services/find.ts';
 import { historyOf, previousVersion, versionNumbered, withMade } from '../services/history.ts';
+import { NEXT_GROUP } from '../services/next-release.ts';
 import { isGlobal, type Service, scaledTo } from '../services/read.ts';
 import { misfitOf, writeChanges, writePin } from '../services/write.ts';
 import type { State } from '../state.ts';
@@ -22,6 +23,7 @@ import { silenceNotes } from '../volumes/search.ts';
 import { swapNotes } from './empty-start.ts';
 import { refuseLostFiles } from './files.ts';
 import { settleTag } from './pin.ts';
+import { DROPPED, dropRelease } from './release.ts';
 
 export function updateService(
   state: State,
@@ -65,6 +67,15 @@ export const scalingRefusal = (service: Service): Failure | null =>
 export function rollbackService(state: State, name: string, to?: number): DeployResult | Failure {
   const service = findService(state, name);
   if (isFailure(service)) return service;
+  // The last change is the release that still waits.
+  if (to === undefined && dropRelease(state, service))
+    return {
+      service: service.name,
+      id: service.id,
+      result: 'updated',
+      changed: [NEXT_GROUP],
+      changes: [DROPPED],
+    };
   const made =
     to === undefined ? previousVersion(state.table, service.id) : versionNumbered(state, service.id, to);
   if (!made) return failure('BAD_REQUEST', `${service.name} has no ${missing(state, service, to)}`);

@@ -14,7 +14,8 @@ import type { HostInfo, HostState, NetworkInfo } from './hosts.ts';
 import type { ImageRoutes } from './images.ts';
 import type { DnsAnswer, DnsPlaces } from './names.ts';
 import type { OperationRoutes } from './operations.ts';
-import type { DeployPlan, DeployResult, VersionInfo } from './results.ts';
+import type { DeployPlan, DeployResult, Monitor, VersionInfo } from './results.ts';
+import type { ServiceDetail, ServiceInfo, TaskInfo, TaskState } from './services.ts';
 import type {
   CopyRequest,
   ExecRequest,
@@ -30,6 +31,7 @@ export type { Backup, BackupFile, BackupHost, BackupService, BackupVolume, Netwo
 export type { HostInfo, HostState, NetworkInfo } from './hosts.ts';
 export type { DnsAnswer, DnsPlaces } from './names.ts';
 export type { DeployPlan, DeployResult, Difference, PlannedTask, VersionInfo } from './results.ts';
+export type { ServiceDetail, ServiceInfo, TaskInfo, TaskState } from './services.ts';
 export type {
   CopyRequest,
   ExecRequest,
@@ -80,6 +82,7 @@ export interface Routes extends DomainRoutes, ImageRoutes, OperationRoutes {
    * backups contain some. A restore also sends `succeeds`, as `BackupService` has it, by the services' names.
    */
   'POST /deploy': {
+    query: Monitor;
     body: {
       stack?: string;
       services: ServiceSpec[];
@@ -102,9 +105,9 @@ export interface Routes extends DomainRoutes, ImageRoutes, OperationRoutes {
   /** Sets the number of replicas. `notes` are remarks for the operator, as after a deploy. */
   'POST /services/:service/scale': { body: { replicas: number }; out: ServiceInfo & { notes?: string[] } };
   /** Changes the image, environment or replicas of a service. */
-  'POST /services/:service/update': { body: ServiceChange; out: DeployResult };
+  'POST /services/:service/update': { query: Monitor; body: ServiceChange; out: DeployResult };
   /** Rolls a service back to version `to` of its history; by default to the version before the last change. */
-  'POST /services/:service/rollback': { body: { to?: number }; out: DeployResult };
+  'POST /services/:service/rollback': { query: Monitor; body: { to?: number }; out: DeployResult };
   /** Lists the versions of a service, newest first. The first one is the present version. */
   'GET /services/:service/history': { out: VersionInfo[] };
   /** Removes a service. `volumes` names the volumes that no service uses any more; their data stays. */
@@ -136,6 +139,7 @@ export interface Routes extends DomainRoutes, ImageRoutes, OperationRoutes {
   'GET /files/:kind': { out: StoredFile[] };
   /** Stores a config or secret. `updated` lists the services that get it by a rolling update. A restore gives `stack`, the owner. */
   'POST /files': {
+    query: Monitor;
     body: FileInput & { stack?: string | null };
     out: StoredFile & { updated: DeployResult[] };
   };
@@ -250,78 +254,6 @@ export interface Membership {
   mesh: MeshId;
   host: string;
   id: HostId;
-}
-
-export interface ServiceInfo {
-  id: string;
-  name: string;
-  stack: string | null;
-  mode: 'replicated' | 'global' | 'replicated-job' | 'global-job';
-  /** name that people use, `nginx:1.29` */
-  image: string;
-  /** digest that all tasks run, `sha256:...`; null: each host runs its own image of that name; absent from older agents */
-  digest?: string | null;
-  running: number;
-  desired: number;
-  ports: string[];
-  /** grows with every change, see rule R4 */
-  version: number;
-  /** id of an older service that has the same name and keeps it; else null (rule R3) */
-  conflict: string | null;
-  update: 'updating' | 'paused' | null;
-  /**
-   * what the update does now, or why it has paused or rolled back, in one line; null if there is nothing to
-   * say; absent from older agents
-   */
-  progress?: string | null;
-  /** the service has rolled back automatically, since the new version has failed */
-  wentBack?: boolean;
-  /** first task that does not run as wanted, and why; null if all do or nothing is known yet */
-  message: string | null;
-}
-
-export interface ServiceDetail extends ServiceInfo {
-  spec: ServiceSpec;
-  createdAt: string;
-  updatedAt: string;
-  tasks: TaskInfo[];
-}
-
-export type TaskState =
-  | 'pending'
-  | 'bidding'
-  | 'pulling'
-  | 'starting'
-  | 'running'
-  | 'unhealthy'
-  | 'finished'
-  | 'failed'
-  /** ended on purpose: scaled down, replaced or moved; its message says which */
-  | 'stopped'
-  | 'stopping'
-  | 'lost';
-
-export interface TaskInfo {
-  /** `web.3`, for a global service `web.HOST` */
-  name: string;
-  service: string;
-  serviceId: string;
-  slot: string;
-  host: string | null;
-  hostId: HostId | null;
-  state: TaskState;
-  image: string;
-  /** digest of the service when the task was started */
-  digest?: string | null;
-  /** time of the last change, by the clock of the task's host */
-  since: string | null;
-  containerId: string | null;
-  ports: string[];
-  address: string | null;
-  /** exit code of a task that has ended for good; -1: not known, as when it never started; absent from older agents */
-  exitCode?: number | null;
-  /** one line that explains a state other than `running`, or warns about a running task */
-  message: string | null;
 }
 
 /**

@@ -8,7 +8,7 @@ import type { ServiceSpec } from './spec.ts';
 export interface OperationRoutes {
   /**
    * Replaces the running Compose project named `stack` by these services, on whatever host it runs. If they do not run within
-   * `timeoutMs` (default 60 s), the stack is removed and the project starts again. `dryRun` changes nothing.
+   * `timeoutMs` (default: 60 s after the last progress) and for `monitorMs`, the stack is removed and the project starts again. `dryRun` changes nothing.
    */
   'POST /deploy/replace-compose': { body: ReplaceRequest; out: OperationLine<Replacement> };
 }
@@ -25,6 +25,7 @@ export interface ReplaceRequest {
   files?: FileInput[];
   prune?: boolean;
   timeoutMs?: number;
+  monitorMs?: number;
   dryRun?: boolean;
 }
 

@@ -1,5 +1,10 @@
 /** Answers of the API about changes and versions of services. */
 
+export interface Monitor {
+  /** how long the new tasks of this command are watched, in place of `UpdateConfig.Monitor` */
+  monitorMs?: number;
+}
+
 export interface DeployResult {
   service: string;
   id: string;
@@ -10,6 +15,8 @@ export interface DeployResult {
   notes?: string[];
   /** changes in words: `image web:1 -> web:2`; absent from agents of 0.1.0 */
   changes?: string[];
+  /** the release that the command has asked for, as in `ServiceInfo`; absent from older agents */
+  release?: string;
 }
 
 /** The changes that a deploy would make to one service. */

@@ -1,4 +1,4 @@
-/** Judges from the API's answers whether deployed services run. The command line and the agent wait by the same rules. */
+/** Judges from the API's answers whether a deployed service runs as its command has asked. */
 import type { DeployResult, ServiceInfo, TaskInfo } from './api.ts';
 import type { ServiceSpec } from './spec.ts';
 
@@ -17,6 +17,10 @@ export interface Standing {
   isDone: boolean;
   /** true if the service can no longer become done */
   isLost: boolean;
+  /** a later command has asked for another release */
+  isReplaced: boolean;
+  /** nothing is missing for now but the end of a watch */
+  isWatched: boolean;
   update: ServiceInfo['update'];
   /** what the update does now, or why it has failed; null if there is nothing to say */
   progress: string | null;
@@ -24,45 +28,56 @@ export interface Standing {
   wentBack: boolean;
   /** tasks that do not run, or run an old version because the new one failed */
   troubled: TaskInfo[];
+  /** tasks of the wanted release that run or have finished */
+  arrived: TaskInfo[];
+  /** running tasks of a job whose end other services wait for */
+  jobs: TaskInfo[];
 }
 
 /** Changes of these field groups make a new version of a service. */
 const NEW_VERSION = new Set(['TaskTemplate', 'HostPorts']);
 
+export const makesVersion = (groups: readonly string[]): boolean =>
+  groups.some((one) => NEW_VERSION.has(one));
+
 const isSettled = ({ state }: TaskInfo): boolean => state === 'running' || state === 'finished';
 
-/** Judges one service. A service that the agent does not list yet runs nothing. */
+/** Judges one service. A service that the agent does not list yet, or only in an earlier release, runs nothing. */
 export const judge = (
   { result, spec }: Wanted,
-  service: ServiceInfo | undefined,
+  listed: ServiceInfo | undefined,
   tasks: TaskInfo[],
 ): Standing => {
+  const [asked, known] = [result.release ?? listed?.release ?? '', listed?.release ?? result.release ?? ''];
+  const service = known < asked ? undefined : listed;
   // Do not wait for old tasks that are still stopping.
-  const own = tasks.filter(({ serviceId, state }) => serviceId === result.id && state !== 'stopping');
-  const running = service?.running ?? 0;
-  const desired = service?.desired ?? 0;
-  const update = service?.update ?? null;
-  const troubled = own.filter((task) => !isSettled(task) || (update === 'paused' && task.message !== null));
+  const own = tasks.filter(({ serviceId, state }) => service?.id === serviceId && state !== 'stopping');
+  const { running = 0, desired = 0, update = null, progress = null } = service ?? {};
+  const troubled = own.filter(
+    (task) => !isSettled(task) || (update === 'paused' && task.message !== null && task.message !== progress),
+  );
+  const arrived = own.filter((task) => isSettled(task) && !task.isFormer);
+  const jobs = service?.isAwaited ? arrived.filter(({ state }) => state === 'running') : [];
   // Ignore an earlier rollback if this command made no new version: the service is then as the command asked.
-  const hasFailed = service?.wentBack === true && result.changed.some((group) => NEW_VERSION.has(group));
-  const neverRestarts = spec.TaskTemplate.RestartPolicy?.Condition === 'none';
+  const wentBack = service?.wentBack === true && makesVersion(result.changed);
+  const isReplaced = known > asked;
+  const isOver = ({ state, isFormer, exitCode }: TaskInfo): boolean =>
+    state === 'failed' &&
+    !isFormer &&
+    (typeof exitCode === 'number' || spec.TaskTemplate.RestartPolicy?.Condition === 'none');
+  const isLost = isReplaced || update === 'paused' || (wentBack && update === null) || troubled.some(isOver);
+  const isComplete = update === null && troubled.length === 0 && jobs.length === 0 && running >= desired;
   return {
     name: service?.name ?? result.service,
-    running,
-    finished: own.filter(({ state }) => state === 'finished').length,
-    desired,
-    isDone:
-      service !== undefined && update === null && !hasFailed && troubled.length === 0 && running >= desired,
-    isLost:
-      update === 'paused' ||
-      (hasFailed && update === null) ||
-      (neverRestarts && troubled.some(({ state }) => state === 'failed')),
-    update,
-    progress: service?.progress ?? null,
-    wentBack: hasFailed,
-    troubled,
+    ...{ running, desired, update, wentBack, troubled, arrived, jobs, isLost, isReplaced },
+    finished: arrived.filter(({ state }) => state === 'finished').length,
+    isDone: service !== undefined && isComplete && !isLost,
+    isWatched: service?.isWatched === true,
+    progress: isReplaced ? 'another command has changed it meanwhile' : (progress ?? jobText(jobs)),
   };
 };
+
+const jobText = (jobs: readonly TaskInfo[]): string | null => (jobs.length > 0 ? 'has not ended yet' : null);
 
 /** Pairs the specifications of a deploy with its results. */
 export const wantedOf = (specs: readonly ServiceSpec[], results: readonly DeployResult[]): Wanted[] =>

@@ -1,7 +1,7 @@
 /** Makes events of updates from the steward's row. */
 
 import { happened } from '../events.ts';
-import { isGivenUp } from '../placement/rollout-rows.ts';
+import { isPausedBy } from '../placement/rollout-rows.ts';
 import { desiredSlots } from '../placement/slots.ts';
 import type { Entry } from '../records/kind.ts';
 import type { RolloutBody } from '../records/rollout.ts';
@@ -18,7 +18,7 @@ export function tellRollout(state: State, before: RolloutBody | undefined, after
   const isPausedIn = (body: RolloutBody | undefined): boolean => {
     const isJudged = body?.generation === generation && body.failed?.config === failed?.config;
     const failures = (isJudged && body.failed?.slots.length) || 0;
-    return service !== undefined && isGivenUp(service, failures, desiredSlots(state, service).length);
+    return service !== undefined && isPausedBy(service, failures, desiredSlots(state, service).length);
   };
   if (failed && isPausedIn(after.body) && !isPausedIn(before))
     return happened(state, { kind: 'rollout.paused', ...about, cause: failed.why });

@@ -12,6 +12,7 @@ import { REMOVED } from '../records/service.ts';
 import { entryOf } from '../records/table.ts';
 import { changesOfMade, inWords } from '../services/changes.ts';
 import { isOfThePast, PREVIOUS_GROUP, readMade } from '../services/history.ts';
+import { NEXT_GROUP } from '../services/next-release.ts';
 import { GROUPS, readService } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { type Hlc, hlcFromWall, stampText } from '../time.ts';
@@ -22,9 +23,9 @@ import { groupName, serviceName } from './names.ts';
 import { tellOverwritten } from './overwritten.ts';
 
 const TOLD = new Set(['service', 'node', 'member']);
-/** True for rows that are kept for a rollback or that describe what runs: they are no changes. */
-const isUntold = (group: string): boolean =>
-  group === GROUPS.pin || group === SUCCEEDS_GROUP || group === SHARES_GROUP || isOfThePast(group);
+/** True for rows that are kept for a rollback or a later release, or that describe what runs: they are no changes. */
+const isUntold = (group: string): boolean => UNTOLD.has(group) || isOfThePast(group);
+const UNTOLD = new Set([GROUPS.pin, GROUPS.monitor, SUCCEEDS_GROUP, SHARES_GROUP, NEXT_GROUP]);
 
 export function tellRows(state: State, rows: Row[]): void {
   // Most steps bring no such row.

@@ -35,7 +35,11 @@ export function endUnneeded(state: State): void {
  */
 export function unneededVersions(state: State): Version[] {
   const services = [...state.services.values()];
-  const used = new Set(services.flatMap(({ spec }) => usesOf(spec).map(({ id }) => id)));
+  const used = new Set(
+    services
+      .flatMap(({ spec, next }) => [...usesOf(spec), ...usesOf(next?.spec ?? spec)])
+      .map(({ id }) => id),
+  );
   const past = new Set(
     services.flatMap(({ id }) =>
       keptVersions(state.table, id).flatMap(({ task }) =>

@@ -39,6 +39,7 @@ function needsOf({ table, services }: State, service: string): Need[] {
   const groups = new Set(entriesOf(table, 'service', service).map(({ row }) => row.group));
   return [
     ...needOf(services.get(service)?.spec.TaskTemplate, 'current'),
+    ...needOf(services.get(service)?.next?.spec?.TaskTemplate, 'current'),
     ...needOf(written && pinnedTask(table, service, written), 'current'),
     ...[...groups].filter(isOfThePast).flatMap((group) => {
       const { task } = Object(latest(table, 'service', service, group)?.body.value);

@@ -6,8 +6,9 @@
 
 import type { Condition, Dependency } from '../contract/depends-on.ts';
 import type { ReasonOf } from '../reasons/reason.ts';
-import { ranTerm } from '../records/claim.ts';
-import { entriesOf } from '../records/table.ts';
+import { type ClaimBody, ranTerm } from '../records/claim.ts';
+import type { Generation } from '../records/generation.ts';
+import { entriesOf, entriesOfService } from '../records/table.ts';
 import type { Service } from '../services/read.ts';
 import type { Slot } from '../slot.ts';
 import { lookAgainAt, type State } from '../state.ts';
@@ -21,9 +22,15 @@ export interface Order {
   dependants: Map<string, Set<string>>;
   /** the state of each dependency, by name; absent if this host has never known that service */
   standings: Map<string, Standing>;
+  /** ids of the services whose next release may wait, each with what it waited for at the last look; undefined: not looked at yet */
+  releases: Map<string, ReasonOf<'waits-for'> | null | undefined>;
 }
 
-export const createOrder = (): Order => ({ dependants: new Map(), standings: new Map() });
+export const createOrder = (): Order => ({
+  dependants: new Map(),
+  standings: new Map(),
+  releases: new Map(),
+});
 
 /** The services of one deploy have all arrived after this time, unless some were removed. */
 const ARRIVAL_MS: Millis = 60_000;
@@ -33,6 +40,10 @@ const ARRIVAL_MS: Millis = 60_000;
  * may arrive one after the other, so a new service also waits for a dependency that does not exist yet.
  */
 function awaitedByNew(state: State, service: Service): ReasonOf<'waits-for'> | null {
+  // The former release of a dependency may meet its condition, but the first tasks need the new one (rule C27).
+  const [first] = service.next && !service.next.spec ? service.next.awaits : [];
+  const seen = state.order.releases.get(service.id);
+  if (first && seen !== null && !hasRun(state, service, service.generation)) return seen ?? waitFor(first);
   const missing = service.dependsOn.find((one) => one.required && !state.order.standings.has(one.service));
   const leftMs = Math.min(ARRIVAL_MS, service.createdAt + ARRIVAL_MS - state.wall);
   if (!missing || leftMs <= 0) return awaitedByKnown(state, service);
@@ -44,15 +55,33 @@ function awaitedByNew(state: State, service: Service): ReasonOf<'waits-for'> | n
  * Like `awaitedByNew`, for a task that ran before its host lost power. Does not wait for services that were
  * removed since.
  */
-export function awaitedByKnown({ order }: State, service: Service): ReasonOf<'waits-for'> | null {
+export function awaitedByKnown(state: State, service: Service): ReasonOf<'waits-for'> | null {
+  // The dependencies are on their way to a release that these tasks do not belong to (rule C27).
+  if (service.next?.spec) return null;
   const unmet = service.dependsOn.find((one) => {
-    const standing = order.standings.get(one.service);
-    return standing && !standing[one.condition] && (one.required || !standing.hasFailed);
+    const standing = state.order.standings.get(one.service);
+    if (!standing || standing[one.condition] || (!one.required && standing.hasFailed)) return false;
+    // A job that runs again, or fails in a later release, keeps no version waiting that has run before.
+    return one.condition !== 'service_completed_successfully' || !hasRun(state, service, service.generation);
   });
   return unmet ? waitFor(unmet) : null;
 }
 
-const waitFor = ({ service, condition }: Dependency): ReasonOf<'waits-for'> => ({
+/** Returns true if a task of the service has run and is still wanted. `generation`: only tasks of that one count. */
+export const hasRun = ({ table }: State, service: Service, generation?: Generation): boolean =>
+  entriesOfService(table, service.id).some(
+    ({ row, body }) =>
+      row.kind === 'claim' &&
+      (generation === undefined || row.group === generation || service.alike.includes(row.group)) &&
+      !isOfNoRun(body as ClaimBody),
+  );
+
+const isOfNoRun = (body: ClaimBody): boolean => ranTerm(body) < 0 || body.reason?.kind === 'scaled-down';
+
+export const waitFor = ({
+  service,
+  condition,
+}: Pick<Dependency, 'service' | 'condition'>): ReasonOf<'waits-for'> => ({
   kind: 'waits-for',
   service,
   condition,
@@ -66,8 +95,7 @@ const waitFor = ({ service, condition }: Dependency): ReasonOf<'waits-for'> => (
 const isNewTask = (state: State, slot: Slot): boolean =>
   entriesOf(state.table, 'claim', slot).every(
     ({ row, body }) =>
-      ranTerm(body) < 0 ||
-      body.reason?.kind === 'scaled-down' ||
+      isOfNoRun(body) ||
       (row.origin !== state.self && (state.membership.peers.get(row.origin)?.heardAt ?? null) === null),
   );
 

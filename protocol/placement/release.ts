@@ -20,6 +20,7 @@ import { probeRival } from './rivals.ts';
 import { isWantedIn } from './rollout-rows.ts';
 import type { SlotView } from './slots.ts';
 import { isWithLeader } from './together.ts';
+import { keepsOldTasks } from './watch.ts';
 
 export function reasonToRelease(
   state: State,
@@ -33,7 +34,7 @@ export function reasonToRelease(
   const isOfJob = own.body.finished || isAtWork(service, own.body);
   if (!desired && isOfJob && isGlobal(service.spec) && isDrained(state, state.self)) return null;
   if (!desired) return reasonOfUnwanted(state, service);
-  if (!isWantedIn(state, service, view.slot, own.row.group)) return replacedByNew(state, view, own);
+  if (!isWantedIn(state, service, view.slot, own.row.group)) return replacedByNew(state, service, view, own);
   const rival = view.holder;
   // The holder has offered the task to this host, and decides itself which of the two stays (rule C41).
   if (rival && successorOf(state, rival) === own) return null;
@@ -54,8 +55,8 @@ export function reasonOfUnwanted(state: State, service: Service): Reason {
 const isLeaving = (state: State, own: ClaimEntry): boolean =>
   isDrained(state, state.self) && claimStatus(state, own).counts;
 
-/** Releases a claim of an older version once the slot's new container serves. Bids of older versions end at once. */
-function replacedByNew(state: State, view: SlotView, own: ClaimEntry): Reason | null {
+/** Releases a claim of an older version once the slot's new container serves and the update is trusted (rule C28). Bids of older versions end at once. */
+function replacedByNew(state: State, service: Service, view: SlotView, own: ClaimEntry): Reason | null {
   if (own.body.run === RUN.bidding || hasNoContainerYet(state, own)) return { kind: 'outdated' };
   if (own.body.finished) return view.holder ? { kind: 'replaced', by: view.holder.row.origin } : null;
   const next = view.holder;
@@ -63,6 +64,7 @@ function replacedByNew(state: State, view: SlotView, own: ClaimEntry): Reason | 
   // A claim may still say "healthy" although its host, or its container, has ended.
   if (next?.body.run !== RUN.healthy || !claimStatus(state, next).serves)
     return outrankedByOld(state, view, own);
+  if (view.older.includes(own) && keepsOldTasks(state, service)) return outrankedByOld(state, view, own);
   return { kind: 'replaced', by: next.row.origin };
 }
 

@@ -51,6 +51,10 @@ export function isGivenUp(service: Service, failed: number, tasks: number): bool
   return (onFailure === 'pause' || onFailure === 'rollback') && failed > maxFailureRatio * tasks;
 }
 
+/** Returns true if the update goes no further for now. Without a failure action it goes on once its tasks recover. */
+export const isPausedBy = (service: Service, failed: number, tasks: number): boolean =>
+  updatePolicyOf(service).onFailure === 'wait' ? failed > 0 : isGivenUp(service, failed, tasks);
+
 /**
  * Returns true if claims of this generation run what the service wants in this slot. An older generation with
  * the same content counts as well (rule C23), until a later update is complete or a steward lets the slot

@@ -27,6 +27,7 @@ export function learnService(state: State, service: Service): void {
   const before = state.services.get(service.id);
   state.services.set(service.id, service);
   noteDependencies(state, before, service);
+  if (service.next) state.order.releases.set(service.id, undefined);
 }
 
 /** Records the service's `depends_on` targets. `after` is undefined if the service was removed. */

@@ -4,12 +4,14 @@ import { reasonText } from '../claims/texts.ts';
 import type { ServiceDetail, ServiceInfo } from '../contract/api.ts';
 import { digestOf, withoutDigest } from '../contract/image-name.ts';
 import { lostPort } from '../network/entries.ts';
+import { hasEndedBadly } from '../placement/awaited.ts';
 import { formerInSlot } from '../placement/rollout-rows.ts';
 import { desiredSlots, lastResortIn, type SlotView, viewSlot } from '../placement/slots.ts';
 import { updatedBefore } from '../placement/standings.ts';
-import { type ClaimBody, RUN } from '../records/claim.ts';
+import { RUN } from '../records/claim.ts';
 import { modeOf } from '../services/parts.ts';
-import { portsOf, type Service } from '../services/read.ts';
+import { portsOf, releaseOf, type Service } from '../services/read.ts';
+import { watchTimesOf } from '../services/update-policy.ts';
 import type { State } from '../state.ts';
 import type { Millis } from '../time.ts';
 import { tasksOf, tasksOfSlot } from './tasks.ts';
@@ -19,7 +21,7 @@ export function serviceInfo(state: State, service: Service): ServiceInfo {
   const views = desiredSlots(state, service).map((slot) => viewSlot(state, service, slot));
   const running = views.filter((v) =>
     [v.holder ?? lastResortIn(state, v.slot), ...v.older, ...v.leaving].some(
-      (c) => c?.body.run === RUN.healthy && !hasFailed(c.body),
+      (c) => c?.body.run === RUN.healthy && !hasEndedBadly(c.body),
     ),
   );
   return {
@@ -37,12 +39,21 @@ export function serviceInfo(state: State, service: Service): ServiceInfo {
     version: service.version,
     conflict: service.conflict,
     ...updateInfo(state, service, views),
+    release: releaseOf(service),
+    monitorMs: watchTimesOf(service, state.config.tunables).laterMs,
+    isAwaited: isAwaitedJob(state, service),
     message: troubleOf(state, service, views),
   };
 }
 
-/** A finished job counts as done, but not if it has failed. */
-const hasFailed = ({ finished, exitCode }: ClaimBody): boolean => finished && exitCode !== 0;
+/** Returns true if another service waits for this one to complete, in its present or its next release. */
+function isAwaitedJob({ order, services }: State, { ownName }: Service): boolean {
+  const waiting = [...(order.dependants.get(ownName) ?? []), ...order.releases.keys()];
+  return waiting
+    .flatMap((id) => services.get(id) ?? [])
+    .flatMap(({ dependsOn, next }) => [...dependsOn, ...(next?.awaits ?? [])])
+    .some(({ service, condition }) => service === ownName && condition === 'service_completed_successfully');
+}
 
 /** Most slots that are explained: each needs an auction, and the first ones speak for the others. */
 const MOST_LOOKED_AT = 3;
@@ -55,7 +66,7 @@ function troubleOf(state: State, service: Service, views: SlotView[]): string | 
   const troubled = views
     .filter(
       ({ slot, holder }) =>
-        holder?.body.run !== RUN.healthy || hasFailed(holder.body) || formerInSlot(state, service, slot),
+        holder?.body.run !== RUN.healthy || hasEndedBadly(holder.body) || formerInSlot(state, service, slot),
     )
     .slice(0, MOST_LOOKED_AT);
   for (const { slot } of troubled) {

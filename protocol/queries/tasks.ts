@@ -116,6 +116,8 @@ function taskInfo(state: State, service: Service, entry: ClaimEntry): TaskInfo {
     ports: body.run >= RUN.started ? [...ports, ...shared] : ports,
     address: body.address,
     exitCode: body.finished ? (body.exitCode ?? -1) : null,
+    isFormer: service.next?.spec !== undefined || !isWantedIn(state, service, row.id, row.group),
+    hasHealthCheck: body.isChecked === true,
     message: whyLost(state, entry) ?? messageOf(state, body) ?? failedUpdate(state, service, entry),
   };
 }

@@ -1,31 +1,63 @@
 /** Says what the update of a service does now, and why, from the rows that all hosts hold. */
 
+import type { ClaimEntry } from '../claims/order.ts';
+import { reasonText } from '../claims/texts.ts';
 import type { ServiceInfo } from '../contract/api.ts';
+import { clockOffset } from '../membership/clocks.ts';
+import { unmetOf } from '../placement/awaited.ts';
+import { waitFor } from '../placement/order.ts';
 import { obstacleToReturn, versionBefore } from '../placement/return.ts';
-import { allowedSlots, isGivenUp, isStopped, isUnsure, updateFailures } from '../placement/rollout-rows.ts';
+import {
+  allowedSlots,
+  isGivenUp,
+  isPausedBy,
+  isStopped,
+  isUnsure,
+  updateFailures,
+} from '../placement/rollout-rows.ts';
 import type { SlotView } from '../placement/slots.ts';
 import { RUN } from '../records/claim.ts';
 import { isComplete } from '../records/rollout.ts';
 import { entriesOfService } from '../records/table.ts';
+import type { NextRelease } from '../services/next-release.ts';
 import type { Service } from '../services/read.ts';
-import { updatePolicyOf } from '../services/update-policy.ts';
+import { updatePolicyOf, watchTimesOf } from '../services/update-policy.ts';
 import type { State } from '../state.ts';
 import type { Millis } from '../time.ts';
 
-type Update = Required<Pick<ServiceInfo, 'update' | 'progress' | 'wentBack'>>;
+type Update = Required<Pick<ServiceInfo, 'update' | 'progress' | 'wentBack' | 'isWatched'>>;
 
 export function updateInfo(state: State, service: Service, views: readonly SlotView[]): Update {
-  const wentBack = service.back !== undefined;
+  const about = { wentBack: service.back !== undefined, isWatched: false };
+  if (service.next?.spec) return { ...nextInfo(state, service.next), wentBack: false, isWatched: false };
   const failures = updateFailures(state, service);
-  const isPaused = isGivenUp(service, failures.slots.size, views.length);
-  if (isPaused) return { update: 'paused', progress: whyPaused(state, service, failures.why), wentBack };
-  if (isStopped(state, service)) return { update: 'paused', progress: null, wentBack };
-  const update = isUnderWay(state, service, views) ? 'updating' : null;
-  const steps = update && stepText(state, service, views);
-  const progress = service.back
-    ? `${returnText(service, update !== null)}${steps ? `; ${steps}` : ''}`
-    : steps;
-  return { update, progress, wentBack };
+  if (isGivenUp(service, failures.slots.size, views.length))
+    return { ...about, update: 'paused', progress: whyPaused(state, service, failures.why) };
+  if (isStopped(state, service)) return { ...about, update: 'paused', progress: null };
+  const isUpdating = isUnderWay(state, service, views);
+  if (isUpdating && isPausedBy(service, failures.slots.size, views.length))
+    return {
+      ...about,
+      update: 'paused',
+      progress: `the update waits for a task that has failed: ${failures.why}`,
+    };
+  const steps = isUpdating ? stepOf(state, service, views) : undefined;
+  const texts = [service.back && returnText(service, isUpdating), steps?.text].filter((text) => text);
+  return {
+    ...about,
+    update: isUpdating ? 'updating' : null,
+    progress: texts.join('; ') || null,
+    isWatched: steps?.isWatched ?? false,
+  };
+}
+
+/** Says what a release waits for (rule C27). */
+function nextInfo(state: State, next: NextRelease): Pick<Update, 'update' | 'progress'> {
+  const unmet = unmetOf(state, next);
+  if (unmet?.hasFailed)
+    return { update: 'paused', progress: `keeps its present release, since ${unmet.service} has failed` };
+  const awaited = unmet ? reasonText(state, waitFor(unmet)) : 'waits for an operator host to begin it';
+  return { update: 'updating', progress: `the new release ${awaited}` };
 }
 
 function whyPaused(state: State, service: Service, why: string | null): string {
@@ -44,8 +76,9 @@ const returnText = ({ back }: Service, isOnItsWay: boolean): string =>
 function isUnderWay(state: State, service: Service, views: readonly SlotView[]): boolean {
   if (isComplete(state.table, service.id, service.generation)) return false;
   if (views.some((view) => view.older.length > 0 || isUnsure(state, view))) return true;
-  const { monitorMs } = updatePolicyOf(service);
-  return monitorMs > 0 && service.alike.length === 0 && hasFormerTasks(state, service);
+  // No steward notes the end of an update that keeps containers of an equal version (rule C23).
+  const keepsAlike = views.some(({ holder }) => holder && service.alike.includes(holder.row.group));
+  return !keepsAlike && hasFormerTasks(state, service);
 }
 
 const hasFormerTasks = (state: State, service: Service): boolean =>
@@ -53,19 +86,35 @@ const hasFormerTasks = (state: State, service: Service): boolean =>
     ({ row }) => row.kind === 'claim' && row.group < service.generation,
   );
 
-/** Null for updates that follow the default, which only wait for their tasks. */
-function stepText(state: State, service: Service, views: readonly SlotView[]): string | null {
-  const { onFailure, delayMs, monitorMs } = updatePolicyOf(service);
-  if (onFailure === 'wait') return null;
+function stepOf(
+  state: State,
+  service: Service,
+  views: readonly SlotView[],
+): { text: string; isWatched: boolean } {
+  const { delayMs } = updatePolicyOf(service);
+  const { firstMs, laterMs } = watchTimesOf(service, state.config.tunables);
   const allowed = allowedSlots(state, service);
-  const isNew = (view: SlotView): boolean =>
-    view.older.length === 0 &&
-    view.holder?.row.group === service.generation &&
-    view.holder.body.run === RUN.healthy;
-  const done = views.filter(isNew).length;
-  if (done === views.length) return `watches the new tasks for ${seconds(monitorMs)}`;
-  const isWaiting = delayMs > 0 && views.every((view) => !allowed.has(view.slot) || isNew(view));
-  return `${done} of ${views.length} replaced${isWaiting ? `, waits ${seconds(delayMs)} after each` : ''}`;
+  const serves = ({ holder }: SlotView): boolean =>
+    holder?.row.group === service.generation && holder.body.run === RUN.healthy;
+  const serving = views.filter(serves);
+  const ages = serving.flatMap(({ holder }) => (holder && !holder.body.finished ? ageOf(state, holder) : []));
+  const isCalm = views.every((view) => serves(view) || (view.older.length > 0 && !allowed.has(view.slot)));
+  if (isCalm && ages.length > 0 && ages.every((ms) => ms < firstMs) && serving.length <= allowed.size)
+    return { text: `watches the first new task for ${seconds(firstMs)}`, isWatched: true };
+  const done = serving.filter(({ older }) => older.length === 0).length;
+  if (done === views.length)
+    return {
+      text: `watches the new tasks for ${seconds(laterMs)}`,
+      isWatched: ages.some((ms) => ms < laterMs),
+    };
+  const pause = isCalm && delayMs > 0 ? `, waits ${seconds(delayMs)} after each` : '';
+  return { text: `${done} of ${views.length} replaced${pause}`, isWatched: false };
+}
+
+/** Returns how long a claim has been as it is, by the clock of its host as far as that is known here. */
+function ageOf(state: State, { row, body }: ClaimEntry): Millis {
+  const peer = state.membership.peers.get(row.origin);
+  return Math.max(0, Math.round(state.wall + ((peer && clockOffset(state, peer)) ?? 0) - body.since));
 }
 
 const seconds = (ms: Millis): string => `${Math.round(ms / 100) / 10} s`;

@@ -118,6 +118,7 @@ function onRunning(
     engineStart: state.local.engine?.startId ?? entry.body.engineStart,
     container: seen.name,
     containerId: seen.id,
+    isChecked: seen.health !== 'none' || undefined,
     imageId: seen.image?.id,
     digests: digestOf(entry.body.image) === null ? seen.image?.digests : undefined,
     address: seen.address ?? sharedAddress(state, service, work),

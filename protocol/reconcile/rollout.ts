@@ -5,7 +5,7 @@
 
 import { claimStatus } from '../claims/status.ts';
 import { shorten } from '../contract/shorten.ts';
-import { isUnattended } from '../membership/endpoints.ts';
+import { claimsOfHost, isUnattended } from '../membership/endpoints.ts';
 import { liveHosts } from '../membership/view.ts';
 import { candidatesOf, itemOf } from '../placement/candidates.ts';
 import { firstRefusal } from '../placement/constraints/index.ts';
@@ -19,8 +19,17 @@ import {
   type UpdateFailures,
   updateFailures,
 } from '../placement/rollout-rows.ts';
-import { desiredSlots, type SlotView, viewSlot } from '../placement/slots.ts';
+import type { SlotView } from '../placement/slots.ts';
 import { updatedBefore } from '../placement/standings.ts';
+import {
+  failureOf,
+  isAnyShaky,
+  isRecent,
+  isShaky,
+  viewsOf,
+  type Watch,
+  watchUpdate,
+} from '../placement/watch.ts';
 import { hash32 } from '../random.ts';
 import { MAX_LINE, RUN } from '../records/claim.ts';
 import { isComplete, nextReturn, type RolloutBody } from '../records/rollout.ts';
@@ -28,10 +37,9 @@ import { entriesOfService, ownerBody } from '../records/table.ts';
 import { writeRow } from '../records/write.ts';
 import type { Service } from '../services/read.ts';
 import { type UpdatePolicy, updatePolicyOf } from '../services/update-policy.ts';
-import type { Slot } from '../slot.ts';
+import { type Slot, slotService } from '../slot.ts';
 import { lookAgainAt, type State } from '../state.ts';
-import type { Millis } from '../time.ts';
-import { failureOf, isRecent, isShaky, type Watch, watchUpdate } from './watch-update.ts';
+import { sameValue } from '../wire/same.ts';
 
 const ABOVE_HASHES = 2 ** 32;
 
@@ -52,13 +60,15 @@ export function stewardOf(state: State, service: string): string {
  */
 export function driveRollout(state: State, service: Service): void {
   if (!state.local.isReady || !hasOldRows(state, service)) return;
-  if (stewardOf(state, service.id) !== state.self || updatedBefore(state, service) !== null) return;
-  const views = desiredSlots(state, service).map((slot) => viewSlot(state, service, slot));
+  const isSteward = stewardOf(state, service.id) === state.self;
+  if (!(isSteward || runsOldTask(state, service)) || updatedBefore(state, service) !== null) return;
+  const views = viewsOf(state, service);
   const watched = { views, policy: updatePolicyOf(service), watch: watchUpdate(state, service, views) };
+  if (!isSteward) return;
   const failed = noteFailures(state, service, watched);
   if (isGivenUp(service, failed.slots.size, views.length))
     return watched.policy.onFailure === 'rollback' ? goBack(state, service, failed) : undefined;
-  if (isStopped(state, service)) return;
+  if (isStopped(state, service) || isAnyShaky(state, service, watched.watch)) return;
   const outdated = views.filter((view) => view.older.length > 0);
   if (outdated.length === 0) return noteComplete(state, service, watched);
   const allowed = allowedSlots(state, service);
@@ -71,6 +81,11 @@ export function driveRollout(state: State, service: Service): void {
   const next = waiting.slice(0, Math.max(0, watched.policy.parallelism - busy.length));
   if (next.length > 0) allow(state, service, next);
 }
+
+const runsOldTask = (state: State, { id, generation }: Service): boolean =>
+  claimsOfHost(state, state.self).some(
+    ({ row, body }) => row.group < generation && body.run >= RUN.started && slotService(row.id) === id,
+  );
 
 interface Watched {
   views: readonly SlotView[];
@@ -87,37 +102,31 @@ function isBusy(
   allowed: ReadonlySet<Slot>,
 ): boolean {
   const isNew = allowed.has(view.slot) || view.older.length === 0 || view.holder !== undefined;
-  if (isNew && isShaky(state, service, watch, view.slot)) return true;
   if (isNew && !isMoved(state, view)) return isOnItsWay(state, service, view);
-  const isFirst = watch.healthyAt.size === 1;
-  const pauseMs = Math.max(policy.delayMs, isFirst ? firstTaskMs(state, policy) : 0);
-  return allowed.has(view.slot) && isRecent(state, service, watch, view.slot, pauseMs);
+  return (
+    allowed.has(view.slot) && (!watch.isProven || isRecent(state, service, watch, view.slot, policy.delayMs))
+  );
 }
 
-/**
- * Returns how long the first new task must stay healthy before the update goes on. If a failure would stop
- * the update, that is at least the `monitor` period.
- */
-const firstTaskMs = ({ config }: State, { onFailure, monitorMs }: UpdatePolicy): Millis =>
-  Math.max(config.tunables.firstTaskMs, onFailure === 'continue' ? 0 : monitorMs);
-
 /** Records that all tasks have the wanted version, once none of them is watched for failures any more. */
-function noteComplete(state: State, service: Service, { views, policy, watch }: Watched): void {
+function noteComplete(state: State, service: Service, { views, watch }: Watched): void {
   // Write no floor while an older generation is wanted again, as after a rollback. The floor would void its claims.
   const isAlike = views.some(({ holder }) => holder && service.alike.includes(holder.row.group));
   if (isAlike || isComplete(state.table, service.id, service.generation)) return;
   if (!views.every((view) => isMoved(state, view))) return;
-  if (views.some(({ slot }) => isRecent(state, service, watch, slot, policy.monitorMs))) return;
+  const isWatched = ({ slot }: SlotView): boolean =>
+    isRecent(state, service, watch, slot, watch.isProven ? watch.laterMs : watch.firstMs);
+  if (views.some(isWatched)) return;
   writeUpdate(state, service, { slots: [], floor: service.generation });
 }
 
-/** Records which new tasks have failed, for services that set a `failure_action`. */
+/** Records which new tasks have failed. */
 function noteFailures(state: State, service: Service, { views, policy, watch }: Watched): UpdateFailures {
-  if (policy.onFailure === 'wait') return NO_FAILURES;
+  if (policy.onFailure === 'wait') forgetRecovered(state, service, watch);
   const known = updateFailures(state, service);
   const news = views
     .filter(({ slot }) => !known.slots.has(slot))
-    .map((view) => ({ slot: view.slot, why: failureOf(state, service, watch, view, policy) }))
+    .map((view) => ({ slot: view.slot, why: failureOf(state, service, watch, view) }))
     .filter(({ why }) => why !== null);
   const [first] = news;
   if (!first) return known;
@@ -127,7 +136,14 @@ function noteFailures(state: State, service: Service, { views, policy, watch }: 
   return { slots: new Set(slots), why };
 }
 
-const NO_FAILURES: UpdateFailures = { slots: new Set(), why: null };
+/** Without a failure action a failure counts only until its task has recovered. */
+function forgetRecovered(state: State, service: Service, watch: Watch): void {
+  const own = ownUpdate(state, service);
+  if (own?.generation !== service.generation || own.failed?.config !== watch.config) return;
+  const slots = own.failed.slots.filter((slot) => isShaky(watch, slot));
+  if (!sameValue(slots, own.failed.slots))
+    writeUpdate(state, service, { failed: slots.length > 0 ? { ...own.failed, slots } : undefined });
+}
 
 /**
  * Rolls the whole service back to its former version, unless `obstacleToReturn` finds a reason to wait (rule

@@ -98,6 +98,8 @@ const shape = object({
   /** the image's id on this host, and its digests in registries if the name has none */
   imageId: optional(text(100)),
   digests: optional(list(text(150), MAX_DIGESTS)),
+  /** true if the container has a health check */
+  isChecked: optional(flag),
   container: nullable(text(300)),
   containerId: nullable(text(100)),
   address: nullable(text(60)),
@@ -122,7 +124,9 @@ const shape = object({
   why: optional(why),
 });
 type Shape = ReturnType<typeof shape>;
-export type ClaimBody = Omit<Shape, keyof Reasons | keyof Lines> & Partial<Reasons> & Lines;
+export type ClaimBody = Omit<Shape, keyof Reasons | keyof Lines | 'isChecked'> &
+  Partial<Reasons & Pick<Shape, 'isChecked'>> &
+  Lines;
 
 const parse = (value: unknown, path: string): ClaimBody => {
   const body = shape(value, path);

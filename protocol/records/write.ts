@@ -3,7 +3,7 @@
 import type { Tunables } from '../config.ts';
 import { invariant } from '../invariants.ts';
 import { log, type State } from '../state.ts';
-import { hlcTick } from '../time.ts';
+import { type Hlc, hlcTick } from '../time.ts';
 import { encode } from '../wire/codec.ts';
 import { noteChange, queuePersist, queueRemove } from './changed.ts';
 import { type Bodies, KINDS, type Kind } from './index.ts';
@@ -11,7 +11,7 @@ import { mergeRow } from './merge.ts';
 import type { Row } from './row.ts';
 import { MAX_NAME, rowKey } from './row.ts';
 import { signRow } from './sign.ts';
-import { entriesOf } from './table.ts';
+import { entriesOf, latest } from './table.ts';
 import { heldBefore } from './written.ts';
 
 /**
@@ -44,12 +44,15 @@ export function writeAt<K extends Kind>(
   const encoded = encode(body);
   const misfit = misfitOf(state.config.tunables, group, encoded.length);
   if (misfit) return log(state, 'error', `own ${kind} row not written: ${misfit}`, { id, group });
+  const { asOf } = state.out;
+  if (asOf !== undefined && (latest(state.table, kind, id, group)?.row.hlc ?? 0) > asOf) return;
   state.meta.seq += 1;
-  const { epoch, seq, hlc } = state.meta;
+  const { epoch, seq } = state.meta;
+  const hlc = asOf ?? state.meta.hlc;
   const unsigned = { kind, id, group, origin: state.self, hlc, epoch, seq, body: encoded };
   const row = signRow(state.crypto, state.identity.mesh, unsigned);
   const before = heldBefore(state, kind, id, group);
-  if (KINDS[kind].writer === 'operator')
+  if (KINDS[kind].writer === 'operator' && asOf === undefined)
     invariant(isLatest(state, row), 'a write is stamped later than what it read');
   const result = mergeRow(state.table, row);
   if (result.outcome === 'refused') throw new Error(`own ${kind} row refused: ${result.why}`);
@@ -63,6 +66,16 @@ export function writeAt<K extends Kind>(
   state.out.mustPersist = true;
   state.gossip.outbox.set(rowKey(row), row);
   noteChange(state, row);
+}
+
+/** Lets `write` finish an earlier command. Its rows get that command's stamp, and groups that have changed since stay. */
+export function writingAsOf(state: State, stamp: Hlc, write: () => void): void {
+  state.out.asOf = stamp;
+  try {
+    write();
+  } finally {
+    state.out.asOf = undefined;
+  }
 }
 
 /** Returns why other hosts would refuse a row with this body, and every message that contains it; null if it fits. */

@@ -19,11 +19,12 @@ import { timesReturned } from '../records/rollout.ts';
 import { REMOVED, type ServiceBody } from '../records/service.ts';
 import { entriesOf, hasEntry, idsOf, latest, type Table } from '../records/table.ts';
 import { type Slot, slotOf } from '../slot.ts';
-import { hlcWall, type Millis } from '../time.ts';
+import { hlcWall, type Millis, stampedAt, stampText } from '../time.ts';
 import { canHaveAddresses, storedBlock } from './addresses.ts';
 import { isReadable } from './check.ts';
 import { alikeGenerations, type GoneBack, goneBack, withMade } from './history.ts';
 import { withNeeds, withoutNeeds } from './needs.ts';
+import { type NextRelease, nextReleaseOf } from './next-release.ts';
 import { requirementsOf } from './options/index.ts';
 import { isGlobal, isObject, PIN_GROUP, pinnedTask, portsOf, replicasOf } from './parts.ts';
 
@@ -54,6 +55,8 @@ export const GROUPS = {
    * `of` was written, and a new template would replace the containers.
    */
   pin: PIN_GROUP,
+  /** milliseconds of `--monitor`, for the version of the same command */
+  monitor: 'Monitor',
   /** keys that this version does not know, kept for versions that do */
   other: 'Other',
 } as const;
@@ -79,6 +82,10 @@ export interface Service {
   slots: readonly Slot[];
   /** services that must run, be healthy or have finished before this one starts for the first time */
   dependsOn: readonly Dependency[];
+  /** the release that waits for its dependencies (rule C27) */
+  next: NextRelease | undefined;
+  /** how long new tasks are watched, if the command that made this version has said so (rule C28) */
+  monitorMs: Millis | undefined;
   /** block of the addresses that outlive its containers; null: it has none (rule L3) */
   block: Block | null;
   version: number;
@@ -125,6 +132,8 @@ export function readService(table: Table, id: string): Service | undefined {
       ? []
       : Array.from({ length: replicasOf(spec) }, (_, index) => slotOf(id, index + 1)),
     dependsOn: readDependsOn(spec.Labels?.[DEPENDS_ON_LABEL] ?? '') ?? [],
+    next: nextReleaseOf(table, id),
+    monitorMs: askedMonitor(table, id, generation),
     // Services of one name have the same block, which the older one keeps together with the name.
     block: named.conflict === null && canHaveAddresses(spec) ? storedBlock(table, id) : null,
     version: versionOf(entries, timesReturned(table, id)),
@@ -132,6 +141,12 @@ export function readService(table: Table, id: string): Service | undefined {
     updatedAt: hlcWall(Math.max(...entries.map((entry) => entry.row.hlc))),
     readAt: table.servicesChangedAt,
   };
+}
+
+function askedMonitor(table: Table, id: string, generation: Generation): Millis | undefined {
+  const entry = latest(table, 'service', id, GROUPS.monitor);
+  const ms = entry && entry.row.hlc >= stampedAt(generation) && entry.body.value;
+  return typeof ms === 'number' && ms >= 0 && Number.isFinite(ms) ? ms : undefined;
 }
 
 /** True if reading the service again would give the same result. Rows of other services can only change who has the name. */
@@ -237,6 +252,10 @@ export const otherKeysOf = (spec: ServiceSpec): Record<string, unknown> =>
 
 export const hostPortsOf = (spec: ServiceSpec): PortConfig[] =>
   portsOf(spec).filter((port) => port.PublishMode === 'host');
+
+/** Identifies the latest release that a command has asked for, whether it still waits or not. Later ones are greater. */
+export const releaseOf = ({ generation, next }: Service): string =>
+  stampText(next?.spec ? next.stamp : stampedAt(generation), '').slice(0, 11);
 
 /** The service's name within its stack: `web` for `shop_web`. */
 export const shortName = (service: Pick<Service, 'name' | 'stack'>): string =>

@@ -1,5 +1,6 @@
 /** Reads how a service is to be updated: Docker's UpdateConfig, or RollbackConfig during a rollback. */
 
+import type { Tunables } from '../config.ts';
 import { fromNanos, type Millis } from '../time.ts';
 import { type Check, integer, object, oneOf, optional, readStored, ShapeError } from '../wire/shape.ts';
 import { isJob } from './parts.ts';
@@ -29,8 +30,8 @@ export interface UpdatePolicy {
   parallelism: number;
   /** pause after each task */
   delayMs: Millis;
-  /** failures of a new task count this long after it has become healthy */
-  monitorMs: Millis;
+  /** how long new tasks are watched; undefined: as long as by default */
+  monitorMs: Millis | undefined;
   /** `wait`: the update goes on once the task is healthy after all */
   onFailure: 'wait' | 'pause' | 'continue' | 'rollback';
   /** share of the tasks that may fail before the failure action applies */
@@ -43,13 +44,11 @@ export interface UpdatePolicy {
 const DEFAULT: UpdatePolicy = {
   parallelism: 1,
   delayMs: 0,
-  monitorMs: 0,
+  monitorMs: undefined,
   onFailure: 'wait',
   maxFailureRatio: 0,
   isStopFirst: false,
 };
-/** Docker's default for `Monitor`. Docker's defaults apply to services that have any update setting. */
-const MONITOR_NANOS = 5e9;
 
 /** An update to a former version is a rollback, whether an operator or a failed update caused it. */
 export const configGroupOf = ({ alike }: Pick<Service, 'alike'>): 'UpdateConfig' | 'RollbackConfig' =>
@@ -62,13 +61,26 @@ export function updatePolicyOf(service: Pick<Service, 'spec' | 'alike'>): Update
   const isStopFirst = config?.Order === 'stop-first' || isJob(service.spec);
   if (!config || Object.values(config).every((value) => value === undefined))
     return { ...DEFAULT, isStopFirst };
+  // Docker's defaults apply to services that have any update setting.
   const { Parallelism = 1, Delay = 0, Monitor, FailureAction = 'pause', MaxFailureRatio = 0 } = config;
   return {
     parallelism: Parallelism || Number.POSITIVE_INFINITY,
     delayMs: fromNanos(Delay),
-    monitorMs: fromNanos(Monitor || MONITOR_NANOS),
+    monitorMs: Monitor ? fromNanos(Monitor) : undefined,
     onFailure: FailureAction,
     maxFailureRatio: MaxFailureRatio,
     isStopFirst,
   };
+}
+
+export interface WatchTimes {
+  /** the first new task of an update is watched this long after it has become healthy */
+  firstMs: Millis;
+  /** the same for every later one, and for the tasks of a first deploy */
+  laterMs: Millis;
+}
+
+export function watchTimesOf(service: Service, { firstTaskMs, laterTaskMs }: Tunables): WatchTimes {
+  const asked = service.monitorMs ?? updatePolicyOf(service).monitorMs;
+  return { firstMs: asked ?? firstTaskMs, laterMs: asked ?? laterTaskMs };
 }

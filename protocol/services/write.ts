@@ -37,23 +37,29 @@ export function createService(state: State, spec: ServiceSpec): string {
   return id;
 }
 
-/** Writes only the groups that differ, and returns their names. */
-export function writeChanges(state: State, id: string, spec: ServiceSpec): string[] {
+/** Returns the groups that differ from what is stored, with their new values. */
+function differing(state: State, id: string, spec: ServiceSpec): [group: string, value: unknown][] {
   const wanted = groupsOf(spec);
   for (const entry of entriesOf(state.table, 'service', id)) {
     const { group } = entry.row;
     if (isLabelGroup(group) && !wanted.has(group)) wanted.set(group, null);
   }
-  const changed: string[] = [];
+  const returned = keepsReturn(state, id, spec);
+  return [...wanted].filter(
+    ([group, value]) => !(returned(group) ?? sameValue(heldIn(state, id, group) ?? null, value ?? null)),
+  );
+}
+
+export const groupsToWrite = (state: State, id: string, spec: ServiceSpec): string[] =>
+  differing(state, id, spec).map(([group]) => group);
+
+/** Writes only the groups that differ, and returns their names. */
+export function writeChanges(state: State, id: string, spec: ServiceSpec): string[] {
   const before = madeOf(state.table, id);
   const former = before && formerRow(state, id);
-  const returned = keepsReturn(state, id, spec);
-  for (const [group, value] of wanted) {
-    const isSame = sameValue(heldIn(state, id, group) ?? null, value ?? null);
-    if (returned(group) ?? isSame) continue;
-    writeGroup(state, id, group, value ?? null);
-    changed.push(group);
-  }
+  const groups = differing(state, id, spec);
+  for (const [group, value] of groups) writeGroup(state, id, group, value ?? null);
+  const changed = groups.map(([group]) => group);
   const after = madeOf(state.table, id);
   if (before === null || after === null || isOnlyForced(before, after)) return changed;
   writeGroup(state, id, PREVIOUS_GROUP, { ...before, task: withNeeds(before.task) });

@@ -90,6 +90,8 @@ async function main(args: string[]): Promise<number> {
     say(`bench: this needs real hosts, but ${ready.why}`);
     return 1;
   }
+  // Benchmarks measure until the containers run, and leave out the watch that follows.
+  process.env['SHOAL_MONITOR'] = '0';
   for (const name of names) await runBench(name, BENCHES[name]!, runs);
   return 0;
 }

@@ -103,7 +103,7 @@ describe('the wait after a deploy', () => {
     expect(out).toMatch(/shop_web\.2 +alpha +pending .* why pending\n/);
     expect(out).not.toMatch(/shop_web\.1 /);
     expect(err).toMatch(
-      /^shoal: not all tasks run after 0\.\d s: shop_web: 1 of 2 run\n`shoal why shop_web\.2` shows the reason/,
+      /^shoal: not all tasks run after 0\.\d s: shop_web: 1 of 2 run \(shop_web\.2: why pending\)\n`shoal why shop_web\.2` shows the reason/,
     );
   });
 

@@ -52,7 +52,7 @@ export const spawnAgent = (
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('SHOAL_')));
   const child = spawn(host.launcher ?? LAUNCHER, ['agent', ...args, ...where], {
     // How many tasks have moved to a host that came would depend on the speed of the machine.
-    env: { ...env, SHOAL_REBALANCE: 'off', ...extra },
+    env: { ...env, SHOAL_REBALANCE: 'off', SHOAL_MONITOR: process.env['SHOAL_MONITOR'], ...extra },
     stdio: ['ignore', stdout, 'pipe'],
   });
   running.add(child);

@@ -19,7 +19,8 @@ export async function startAgent(state: BedState, index: number, launch: AgentLa
   rmSync(host.shoalSocket, { force: true });
   const cwd = launch.tree ?? REPO;
   // Rebalancing is off unless a flag asks for it: what has moved by some step of a test would depend on the speed of the machine.
-  const env = { SHOAL_REBALANCE: 'off', ...launch.env };
+  // Tests and benchmarks shorten the watch of new tasks; `npm run hosts` keeps its default.
+  const env = { SHOAL_REBALANCE: 'off', SHOAL_MONITOR: process.env['SHOAL_MONITOR'] ?? '', ...launch.env };
   const argv = [join(cwd, 'cli/shoal'), 'agent', ...flagsOf(host), ...launch.extraFlags];
   const pid = await startInside(initPid, {
     argv,

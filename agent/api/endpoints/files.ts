@@ -1,4 +1,5 @@
 /** Endpoints for configs, secrets and logins. No answer contains their content. */
+
 import { z } from 'zod';
 import { FILE_KINDS, type FileKind, type StoredFile } from '../../../protocol/contract/files.ts';
 import { listFiles } from '../../../protocol/queries/files.ts';
@@ -8,6 +9,7 @@ import { firstLineOf } from '../../error-text.ts';
 import { labelsField, readBody } from '../body.ts';
 import { contentOf, fileBody } from '../file-input.ts';
 import { ApiError, command, type Handlers, memberOf, type Request, read } from '../handler.ts';
+import { monitorIn } from '../query.ts';
 
 const setBody = fileBody.extend({ stack: z.string().nullable().optional() });
 
@@ -40,7 +42,12 @@ export const files = {
   },
   'POST /files': (request) => {
     const { stack = null, ...file } = readBody(setBody, request.body);
-    return command(request, { command: 'setFile', file: contentOf(file), stack });
+    return command(request, {
+      command: 'setFile',
+      file: contentOf(file),
+      stack,
+      ...monitorIn(request.query),
+    });
   },
   'POST /files/:kind/:name/labels': (request) => {
     const { labels } = readBody(labelsBody, request.body);

@@ -17,6 +17,7 @@ import { readBody } from '../body.ts';
 import { contentOf, fileBody } from '../file-input.ts';
 import { findVolumes } from '../find-volumes.ts';
 import { type Answer, ApiError, command, type Handlers, memberOf, type Request, read } from '../handler.ts';
+import { monitorIn } from '../query.ts';
 import { findTags } from '../tags.ts';
 import { withUnnamedNotes } from '../unnamed-notes.ts';
 
@@ -85,12 +86,14 @@ export const services = {
       command: 'update',
       service: request.params['service'] ?? '',
       change: readBody(updateBody, request.body),
+      ...monitorIn(request.query),
     }),
   'POST /services/:service/rollback': (request) =>
     command(request, {
       command: 'rollback',
       service: request.params['service'] ?? '',
       ...readBody(rollbackBody, request.body ?? {}),
+      ...monitorIn(request.query),
     }),
   'GET /services/:service/history': async (request) => ({
     data: read(request, (state) => historyOf(state, namedService(state, request.params['service'] ?? '').id)),
@@ -122,9 +125,9 @@ function addNotes([first]: DeployResult[], notes: string[]): void {
   if (first) first.notes = [...(first.notes ?? []), ...notes];
 }
 
-function deployIn({ body }: Request): Extract<Command, { command: 'deploy' }> {
+function deployIn({ body, query }: Request): Extract<Command, { command: 'deploy' }> {
   const { stack = null, files = [], ...wanted } = readBody(deployBody, body);
-  return { command: 'deploy', stack, ...wanted, files: files.map(contentOf) };
+  return { command: 'deploy', stack, ...wanted, files: files.map(contentOf), ...monitorIn(query) };
 }
 
 /** Lists services of the stack that the deployed file no longer contains. They run until an operator removes them. */

@@ -120,8 +120,11 @@ describe('an update to an image that no engine can pull', () => {
 
   it('has its reason in the list of tasks, while the old tasks serve', () => {
     runUntilTrue(mesh, 30_000, () => shown(mesh).some((line) => why.test(line)));
-    const serving = shown(mesh).filter((line) => line.endsWith('running: null'));
-    expect(serving).toEqual(['web.1 running: null', 'web.2 running: null']);
+    const serving = shown(mesh).filter((line) => line.includes(' running: '));
+    expect(serving).toEqual([
+      expect.stringMatching(/^web\.1 running: the update waits/),
+      'web.2 running: null',
+    ]);
     expect(shown(mesh)).toHaveLength(3);
   });
 
@@ -130,7 +133,7 @@ describe('an update to an image that no engine can pull', () => {
     const [service] = [...state.services.values()];
     expect(serviceInfo(state, service!)).toMatchObject({
       running: 2,
-      update: 'updating',
+      update: 'paused',
       message: expect.stringMatching(why),
     });
     const tried = whyService(state, service!, null).filter(({ message }) => message !== null);

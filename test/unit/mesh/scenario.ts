@@ -5,9 +5,11 @@ import { faults } from '../../../sim/checks/index.ts';
 import type { Host } from '../../../sim/host.ts';
 import { createMesh, type Mesh, type MeshOptions, runFor, runUntilTrue, stateOf } from '../../../sim/mesh.ts';
 
+const SHORT_WATCH = { firstTaskMs: 1_000, laterTaskMs: 500 };
+
 /** Makes a mesh and waits until its hosts have found each other. */
 export function readyMesh(hosts: number, options: Partial<MeshOptions> = {}): Mesh {
-  const mesh = createMesh({ hosts, ...options });
+  const mesh = createMesh({ hosts, ...options, tunables: { ...SHORT_WATCH, ...options.tunables } });
   atRest(mesh, 10_000);
   return mesh;
 }

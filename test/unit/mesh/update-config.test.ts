@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { DEFAULTS } from '../../../protocol/config.ts';
 import type { DeployResult, ServiceInfo } from '../../../protocol/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { publishSelf } from '../../../protocol/membership/self.ts';
@@ -25,6 +26,8 @@ import {
 import { atRest, claimsOf, hostOf, idsOf, readyMesh, starts } from './scenario.ts';
 
 const SECOND = 1e9;
+/** The whole watch, for versions that fail some seconds after their start. */
+const tunables = { firstTaskMs: DEFAULTS.firstTaskMs, laterTaskMs: DEFAULTS.laterTaskMs };
 
 const image = (name: string): Partial<ImageModel> =>
   name === 'web:sick' ? { healthyMs: null } : name === 'web:bad' ? { exitMs: 2_000, exitCode: 3 } : {};
@@ -92,7 +95,7 @@ describe('an update', () => {
   });
 
   it('that went back is tried again when the same version is deployed again', () => {
-    const mesh = readyMesh(2, { image });
+    const mesh = readyMesh(2, { image, tunables });
     const UpdateConfig = { FailureAction: 'rollback' } as const;
     deploy(mesh, hostOf(mesh, 1), web('web:1', 2, { UpdateConfig }));
     atRest(mesh, 10_000);
@@ -109,7 +112,7 @@ describe('an update', () => {
   });
 
   it('stops with failure_action pause, and goes on when it is deployed again', () => {
-    const mesh = readyMesh(2, { image });
+    const mesh = readyMesh(2, { image, tunables });
     const UpdateConfig = { FailureAction: 'pause', Parallelism: 1 } as const;
     deploy(mesh, hostOf(mesh, 1), web('web:1', 3, { UpdateConfig }));
     atRest(mesh, 10_000);
@@ -122,7 +125,10 @@ describe('an update', () => {
   });
 
   it('stops with one task replaced if the new version ends some seconds after each start', () => {
-    const mesh = readyMesh(2, { image: (name) => (name === 'web:2' ? { exitMs: 3_000, exitCode: 1 } : {}) });
+    const mesh = readyMesh(2, {
+      tunables,
+      image: (name) => (name === 'web:2' ? { exitMs: 3_000, exitCode: 1 } : {}),
+    });
     const version = (Image: string): ServiceSpec =>
       serviceSpec('web', 3, {
         TaskTemplate: { ContainerSpec: { Image } },
@@ -154,7 +160,7 @@ describe('an update', () => {
 
   it('goes on with failure_action continue, and within max_failure_ratio', () => {
     for (const UpdateConfig of [{ FailureAction: 'continue' }, { MaxFailureRatio: 1 }] as const) {
-      const mesh = readyMesh(2, { image });
+      const mesh = readyMesh(2, { image, tunables });
       deploy(mesh, hostOf(mesh, 1), web('web:1', 3, { UpdateConfig }));
       atRest(mesh, 10_000);
       deploy(mesh, hostOf(mesh, 1), web('web:sick', 3, { UpdateConfig }));
@@ -177,7 +183,7 @@ describe('an update', () => {
     const steward = stewardOf(stateOf(hostOf(mesh, 1)), infoOf(mesh).id);
     const [other] = mesh.hosts.filter(({ id }) => id !== steward);
     killAgent(mesh.hosts.find(({ id }) => id === steward)!);
-    runFor(mesh, 15_000);
+    runFor(mesh, 9_000);
     const updated = (): number =>
       tasksOf(stateOf(other!), [...stateOf(other!).services.values()][0]!).filter(
         (task) => task.image === 'web:2' && task.state === 'running',

@@ -232,7 +232,7 @@ describe('an update', () => {
     expect(allowedSlots(state, service!).size).toBe(1);
   });
 
-  it('to a version that ends soon after each start replaces no second task, also without a health check', () => {
+  it('to a version that ends soon after each start ends no old task, also without a health check', () => {
     const image = (name: string): Partial<ImageModel> =>
       name === 'web:2' ? { exitMs: 300, exitCode: 1 } : {};
     const mesh = readyMesh(1, { image });
@@ -245,7 +245,7 @@ describe('an update', () => {
         ({ plan, seen }) => plan.image === 'web:1' && seen.state === 'running',
       ),
     );
-    expect(old).toHaveLength(5);
+    expect(old).toHaveLength(6);
   });
 
   it('to a version that never gets healthy stops at its first task, and the others serve on', () => {

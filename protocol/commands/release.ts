@@ -1,0 +1,157 @@
+/**
+ * Holds the new release of a service back until the new releases of its dependencies meet their conditions, and
+ * then puts it in place (rule C27).
+ */
+import { DEPENDS_ON_LABEL, readDependsOn } from '../contract/depends-on.ts';
+import type { ServiceSpec } from '../contract/spec.ts';
+import { makesVersion } from '../contract/standing.ts';
+import type { HostId } from '../identity.ts';
+import { hostBody, hostName, hostState, knownHosts, liveHosts } from '../membership/view.ts';
+import { unmetOf } from '../placement/awaited.ts';
+import { hasRun, waitFor } from '../placement/order.ts';
+import { hash32 } from '../random.ts';
+import type { ReasonOf } from '../reasons/reason.ts';
+import { rowMisfit, writingAsOf } from '../records/write.ts';
+import { RELEASES } from '../services/needs.ts';
+import { type Awaited, NEXT_GROUP, type NextRelease, type NextValue } from '../services/next-release.ts';
+import { modeOf } from '../services/parts.ts';
+import { GROUPS, idOfName, readService, type Service } from '../services/read.ts';
+import { beginCommand, groupsToWrite, writeChanges, writeGroup, writeMode } from '../services/write.ts';
+import type { State } from '../state.ts';
+import { type Hlc, stampedAt } from '../time.ts';
+import { isOfSource, sourcesOf } from '../volumes/of-slot.ts';
+import { sameValue } from '../wire/same.ts';
+import { chooseHomes } from './homes.ts';
+
+/** The services whose containers one deploy renews, by name, and the stamp at which it began. */
+export interface Renewal {
+  names: ReadonlySet<string>;
+  since: Hlc;
+  found?: NextValue['found'];
+}
+
+/** Returns what the new release of a service must wait for. */
+export function awaitedBy(state: State, spec: ServiceSpec, { names, since }: Renewal): Awaited[] {
+  const dependsOn = readDependsOn(spec.Labels?.[DEPENDS_ON_LABEL] ?? '') ?? [];
+  return dependsOn.flatMap(({ service, condition, required }) => {
+    if (names.has(service)) return { service, condition, required, since };
+    // A job of an earlier deploy may still be running, or waiting for its own turn.
+    const job = condition === 'service_completed_successfully' && serviceNamed(state, service);
+    return job ? { service, condition, required, since: stampedAt(job.generation) } : [];
+  });
+}
+
+const serviceNamed = ({ table }: State, name: string): Service | undefined =>
+  readService(table, idOfName(table, name) ?? '');
+
+/** Writes a changed specification, or holds it back. Returns the field groups that change, now or later. */
+export function writeRelease(
+  state: State,
+  held: Service,
+  spec: ServiceSpec,
+  awaits: Awaited[],
+  found?: NextValue['found'],
+): string[] {
+  const groups = groupsToWrite(state, held.id, spec);
+  if (awaits.length === 0 || !makesVersion(groups)) return writeChanges(state, held.id, spec);
+  if (!hasRun(state, held)) {
+    writeGroup(state, held.id, NEXT_GROUP, { awaits });
+    return writeChanges(state, held.id, spec);
+  }
+  const own = Object.entries(found ?? {}).filter(([name]) =>
+    sourcesOf(spec).some((one) => isOfSource(one, name)),
+  );
+  writeGroup(state, held.id, NEXT_GROUP, {
+    awaits,
+    spec,
+    found: Object.fromEntries(own),
+  } satisfies NextValue);
+  // Scaling waits for nothing: further tasks start in the present release.
+  if (spec.Mode && groups.includes(GROUPS.mode) && modeOf(spec) === modeOf(held.spec))
+    writeMode(state, held.id, spec.Mode);
+  return groups;
+}
+
+/** A release that waits stands in one row. Returns why it would not fit, or null. */
+export function misfitOfRelease(
+  state: State,
+  { held, spec }: { held?: Service; spec: ServiceSpec },
+): string | null {
+  const order = spec.Labels?.[DEPENDS_ON_LABEL];
+  if (!held || order === undefined) return null;
+  const room = { spec, awaits: ' '.repeat(4 * order.length + FOUND_BYTES) };
+  const misfit = rowMisfit(state.config.tunables, NEXT_GROUP, room);
+  return (
+    misfit && `service ${spec.Name} is too large for depends_on (${misfit}): move long values into a config`
+  );
+}
+
+/** Room for the hosts that have the release's new volumes. */
+const FOUND_BYTES = 2_000;
+
+/** Gives up a release that waits. Returns false if there is none. */
+export function dropRelease(state: State, { id, next }: Service): boolean {
+  if (next?.spec) writeGroup(state, id, NEXT_GROUP, null);
+  return next?.spec !== undefined;
+}
+
+export const DROPPED = 'the release that waited is dropped';
+
+/** Puts the releases in place that need not wait any more, and wakes first tasks that have waited. */
+export function advanceReleases(state: State): void {
+  const { releases } = state.order;
+  for (const [id, before] of releases) {
+    const service = state.services.get(id);
+    const next = service?.next;
+    if (!next || (!next.spec && hasRun(state, service, service.generation))) {
+      releases.delete(id);
+      continue;
+    }
+    const unmet = unmetOf(state, next);
+    if (!next.spec) noteAwaited(state, id, before, unmet && waitFor(unmet));
+    // Rows of a newer command may be on their way to a host that has just started.
+    else if (!unmet && state.local.isReady && releaserOf(state, id, next) === state.self) {
+      releases.delete(id);
+      putInPlace(state, id, next);
+    }
+  }
+}
+
+function noteAwaited(state: State, id: string, before: unknown, awaited: ReasonOf<'waits-for'> | null): void {
+  if (before !== undefined && sameValue(before, awaited)) return;
+  state.order.releases.set(id, awaited);
+  state.atRest.delete(id);
+  state.dirty.services.add(id);
+}
+
+/** Writes the release with the stamp of its deploy, so that it overwrites no later command. */
+export function putInPlace(state: State, id: string, { spec, stamp, found }: NextRelease): void {
+  if (!spec) return;
+  writingAsOf(state, stamp, () => writeChanges(state, id, spec));
+  beginCommand(state);
+  chooseHomes(state, found);
+}
+
+/** Returns the host that took the deploy, or while that one is away, another operator host that knows such releases. */
+function releaserOf(state: State, id: string, { origin }: NextRelease): HostId | undefined {
+  const able = liveHosts(state).filter(
+    (host) => state.gossip.members.get(host)?.role === 'operator' && knowsReleases(state, host),
+  );
+  const weigh = (host: HostId): number => (host === origin ? 2 ** 32 : hash32(`${id}^${host}`));
+  return able.toSorted((a, b) => weigh(b) - weigh(a))[0];
+}
+
+const knowsReleases = (state: State, host: HostId): boolean =>
+  hostBody(state, host)?.meets?.includes(RELEASES) ?? false;
+
+/** Warns of members that know no releases that wait. */
+export function olderHostNotes(state: State): string[] {
+  const older = knownHosts(state)
+    .filter((host) => hostState(state, host) !== 'left' && !knowsReleases(state, host))
+    .map((host) => hostName(state, host))
+    .sort();
+  if (older.length === 0) return [];
+  return [
+    `older hosts (${older.join(', ')}) keep the order of depends_on only at a first deploy: upgrade them, and until then deploy on a newer host`,
+  ];
+}

@@ -1,0 +1,61 @@
+/** Finds the services whose containers a deploy renews, and completes the results of commands that make releases. */
+import type { DeployResult } from '../contract/results.ts';
+import type { ServiceSpec } from '../contract/spec.ts';
+import { makesVersion } from '../contract/standing.ts';
+import type { Command } from '../input.ts';
+import { hasEndedBadly } from '../placement/awaited.ts';
+import { wantedClaims } from '../placement/rollout-rows.ts';
+import { desiredSlots } from '../placement/slots.ts';
+import { GROUPS, readService, releaseOf, type Service } from '../services/read.ts';
+import { groupsToWrite, writeGroup } from '../services/write.ts';
+import type { State } from '../state.ts';
+import { DROPPED, type Renewal } from './release.ts';
+
+interface Given {
+  spec: ServiceSpec;
+  held: Service | undefined;
+}
+
+/** New services are left out: they have no former release that could be taken for the new one. */
+export const renewalOf = (state: State, given: readonly Given[], found: Renewal['found']): Renewal => ({
+  names: new Set(
+    given.flatMap(({ held, spec }) =>
+      held && makesVersion(groupsToWrite(state, held.id, spec)) ? spec.Name : [],
+    ),
+  ),
+  since: state.meta.hlc,
+  found,
+});
+
+/** Returns the specification so that a task which has failed for good runs again, although the file is unchanged. */
+export function withRerun(state: State, held: Service | undefined, spec: ServiceSpec): ServiceSpec {
+  const hasFailed =
+    held &&
+    desiredSlots(state, held).some((slot) =>
+      wantedClaims(state, held, slot).some(({ body }) => hasEndedBadly(body)),
+    );
+  if (!hasFailed || makesVersion(groupsToWrite(state, held.id, spec))) return spec;
+  const { TaskTemplate } = spec;
+  return { ...spec, TaskTemplate: { ...TaskTemplate, ForceUpdate: (TaskTemplate.ForceUpdate ?? 0) + 1 } };
+}
+
+/** Adds its release to each result, and stores how long the command wants new tasks watched (rule C28). */
+export function completeResults(state: State, command: Command, answer: unknown): void {
+  const monitorMs = 'monitorMs' in command ? command.monitorMs : undefined;
+  for (const result of resultsIn(command, answer)) {
+    if (monitorMs !== undefined && (result.result === 'created' || result.result === 'updated'))
+      writeGroup(state, result.id, GROUPS.monitor, monitorMs);
+    const after = readService(state.table, result.id);
+    if (!after) continue;
+    result.release = releaseOf(after);
+    const isDropped = state.services.get(result.id)?.next?.spec && !after.next?.spec;
+    if (isDropped && command.command !== 'deploy' && !result.changes?.includes(DROPPED))
+      result.notes = [...(result.notes ?? []), `${result.service}: ${DROPPED}; deploy it again`];
+  }
+}
+
+function resultsIn({ command }: Command, answer: unknown): DeployResult[] {
+  if (command === 'deploy') return answer as DeployResult[];
+  if (command === 'setFile') return (answer as { updated: DeployResult[] }).updated;
+  return command === 'update' || command === 'rollback' ? [answer as DeployResult] : [];
+}

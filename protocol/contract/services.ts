@@ -1,0 +1,86 @@
+/** Answers of the API about services and their tasks. */
+import type { HostId } from '../identity.ts';
+import type { ServiceSpec } from './spec.ts';
+
+export interface ServiceInfo {
+  id: string;
+  name: string;
+  stack: string | null;
+  mode: 'replicated' | 'global' | 'replicated-job' | 'global-job';
+  /** name that people use, `nginx:1.29` */
+  image: string;
+  /** digest that all tasks run, `sha256:...`; null: each host runs its own image of that name; absent from older agents */
+  digest?: string | null;
+  running: number;
+  desired: number;
+  ports: string[];
+  /** grows with every change, see rule R4 */
+  version: number;
+  /** id of an older service that has the same name and keeps it; else null (rule R3) */
+  conflict: string | null;
+  update: 'updating' | 'paused' | null;
+  /**
+   * what the update does now, or why it has paused or rolled back, in one line; null if there is nothing to
+   * say; absent from older agents
+   */
+  progress?: string | null;
+  /** the service has rolled back automatically, since the new version has failed */
+  wentBack?: boolean;
+  /** the update only waits for the end of a watch; absent from older agents, like the next three */
+  isWatched?: boolean;
+  /** the latest release that a command has asked for; a later one sorts after it */
+  release?: string;
+  /** how long a new task must run before a command trusts it */
+  monitorMs?: number;
+  /** another service waits for this job to complete */
+  isAwaited?: boolean;
+  /** first task that does not run as wanted, and why; null if all do or nothing is known yet */
+  message: string | null;
+}
+
+export interface ServiceDetail extends ServiceInfo {
+  spec: ServiceSpec;
+  createdAt: string;
+  updatedAt: string;
+  tasks: TaskInfo[];
+}
+
+export type TaskState =
+  | 'pending'
+  | 'bidding'
+  | 'pulling'
+  | 'starting'
+  | 'running'
+  | 'unhealthy'
+  | 'finished'
+  | 'failed'
+  /** ended on purpose: scaled down, replaced or moved; its message says which */
+  | 'stopped'
+  | 'stopping'
+  | 'lost';
+
+export interface TaskInfo {
+  /** `web.3`, for a global service `web.HOST` */
+  name: string;
+  service: string;
+  serviceId: string;
+  slot: string;
+  host: string | null;
+  hostId: HostId | null;
+  state: TaskState;
+  image: string;
+  /** digest of the service when the task was started */
+  digest?: string | null;
+  /** time of the last change, by the clock of the task's host */
+  since: string | null;
+  containerId: string | null;
+  ports: string[];
+  address: string | null;
+  /** exit code of a task that has ended for good; -1: not known, as when it never started; absent from older agents */
+  exitCode?: number | null;
+  /** true if it does not run the latest release; absent from older agents and while no host has it, like the next */
+  isFormer?: boolean;
+  hasHealthCheck?: boolean;
+  /** one line that explains a state other than `running`, or warns about a running task */
+  message: string | null;
+}

@@ -1,0 +1,62 @@
+/**
+ * The release that a deploy has asked for, and that waits for the new releases of the services that it depends
+ * on (rule C27). It stands in a field group of its own, so the service keeps its present specification meanwhile.
+ */
+import { CONDITIONS, type Dependency } from '../contract/depends-on.ts';
+import type { ServiceSpec } from '../contract/spec.ts';
+import type { HostId } from '../identity.ts';
+import { currentGeneration } from '../records/generation.ts';
+import { latest, type Table } from '../records/table.ts';
+import { type Hlc, stampedAt } from '../time.ts';
+import { dictionary, flag, integer, list, object, oneOf, optional, plain, text } from '../wire/shape.ts';
+import { isReadable } from './check.ts';
+
+export const NEXT_GROUP = 'NextRelease';
+
+/** A dependency whose release must be at least as new as `since`. */
+export interface Awaited extends Omit<Dependency, 'restart'> {
+  since: Hlc;
+}
+
+export interface NextValue {
+  awaits: Awaited[];
+  /** absent if the service had never run: its specification is in place, and its first tasks wait */
+  spec?: ServiceSpec;
+  /** hosts that had the release's new volumes at the time of the deploy (rule D3) */
+  found?: Record<string, HostId[]>;
+}
+
+export interface NextRelease extends NextValue {
+  stamp: Hlc;
+  /** the host that took the deploy */
+  origin: HostId;
+}
+
+const shape = object({
+  awaits: list(
+    object({ service: text(300), condition: oneOf(...CONDITIONS), required: flag, since: integer() }),
+  ),
+  spec: optional(plain),
+  found: optional(dictionary(list(text(40)), 10_000)),
+});
+
+/** Undefined if nothing waits: the release is in place by now, or a later command has changed the containers. */
+export function nextReleaseOf(table: Table, id: string): NextRelease | undefined {
+  const entry = latest(table, 'service', id, NEXT_GROUP);
+  const value = entry && readValue(entry.body.value);
+  if (!entry || !value) return undefined;
+  const { hlc: stamp, origin } = entry.row;
+  const present = stampedAt(currentGeneration(table, id));
+  return (value.spec ? stamp > present : stamp >= present) ? { ...value, stamp, origin } : undefined;
+}
+
+/** Members may write anything, so an unreadable value counts as none. */
+function readValue(value: unknown): NextValue | undefined {
+  try {
+    const { awaits, spec, found } = shape(value, NEXT_GROUP);
+    if (spec === undefined) return { awaits };
+    return isReadable(spec) ? { awaits, spec, found } : undefined;
+  } catch {
+    return undefined;
+  }
+}

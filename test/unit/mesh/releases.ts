@@ -1,0 +1,57 @@
+/** A stack for scenarios of releases: a migration before an app before a proxy. The names of images say how they behave. */
+
+import { DEFAULTS } from '../../../protocol/config.ts';
+import { DEPENDS_ON_LABEL } from '../../../protocol/contract/depends-on.ts';
+import type { DeployResult } from '../../../protocol/contract/results.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { listServices } from '../../../protocol/queries/services.ts';
+import { type ImageModel, running } from '../../../protocol/rehearse/engine.ts';
+import type { Host } from '../../../sim/host.ts';
+import { alive, commandOk, type Mesh, type MeshOptions, stateOf } from '../../../sim/mesh.ts';
+import { readyMesh } from './scenario.ts';
+
+/** `NAME:ok-5` ends with 0 after 5 s, `NAME:fail-8` with 1 after 8 s, `NAME:slow-9` is healthy after 9 s. */
+function image(name: string): Partial<ImageModel> {
+  const [, how, seconds] = /:(ok|fail|slow)-([\d.]+)/.exec(name) ?? [];
+  const ms = Number(seconds) * 1000;
+  if (how === 'slow') return { healthyMs: ms };
+  return how ? { exitMs: ms, exitCode: how === 'ok' ? 0 : 1, lastLine: `${name} says why` } : {};
+}
+
+const { firstTaskMs, laterTaskMs } = DEFAULTS;
+
+export const releaseMesh = (hosts = 3, more: Partial<MeshOptions> = {}): Mesh =>
+  readyMesh(hosts, { image, tunables: { firstTaskMs, laterTaskMs }, ...more });
+
+export const service = (Image: string, replicas = 1, dependsOn?: string): ServiceSpec => ({
+  Name: Image.slice(0, Image.indexOf(':')),
+  ...(dependsOn && { Labels: { [DEPENDS_ON_LABEL]: dependsOn } }),
+  TaskTemplate: {
+    ContainerSpec: { Image, ...(Image.includes('slow') && { Healthcheck: { Test: ['CMD', 'true'] } }) },
+    ...(Image.startsWith('migrate') && { RestartPolicy: { Condition: 'none' } }),
+  },
+  Mode: { Replicated: { Replicas: replicas } },
+});
+
+export const AFTER_MIGRATION = 'migrate:service_completed_successfully';
+
+export const shop = (migration: string, app: string, replicas = 2): ServiceSpec[] => [
+  service(`app:${app}`, replicas, AFTER_MIGRATION),
+  service(`migrate:${migration}`),
+];
+
+export function release(mesh: Mesh, host: Host, services: ServiceSpec[], monitorMs?: number): DeployResult[] {
+  const { result } = commandOk(mesh, host, { command: 'deploy', stack: null, services, monitorMs });
+  return (result?.ok ? result.data : []) as DeployResult[];
+}
+
+/** Images of the running containers of a service. */
+export const imagesOf = (mesh: Mesh, name: string): string[] =>
+  mesh.hosts
+    .flatMap(({ engine }) => running(engine).map(({ name: container }) => engine.containers.get(container)))
+    .flatMap((container) => container?.plan.image ?? [])
+    .filter((one) => one.startsWith(`${name}:`))
+    .sort();
+
+export const infoOf = (mesh: Mesh, name: string) =>
+  listServices(stateOf(alive(mesh)[0]!)).find((one) => one.name === name);
