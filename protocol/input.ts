@@ -4,7 +4,7 @@ import type { Edit } from './commands/edit-service.ts';
 import type { TagFindings } from './commands/pin.ts';
 import type { FileKind } from './contract/files.ts';
 import type { Route } from './contract/route.ts';
-import type { ServiceChange, ServiceSpec } from './contract/spec.ts';
+import type { PullChoice, ServiceChange, ServiceSpec } from './contract/spec.ts';
 import type { EngineEvent } from './engine.ts';
 import type { Content } from './files/content.ts';
 import type { HeartbeatReport } from './heartbeat/types.ts';
@@ -49,6 +49,7 @@ export type Command =
       files?: Content[];
       /** unnamed volumes of a Compose project on this host, which the deploy replaces */
       handovers?: Handover[];
+      pull?: PullChoice;
       monitorMs?: Millis;
       tags?: TagFindings;
       volumes?: VolumeFindings;

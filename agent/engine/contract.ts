@@ -1,5 +1,6 @@
 import type { Readable } from 'node:stream';
 import type { TagFinding } from '../../protocol/commands/pin.ts';
+import type { TagQuery } from '../../protocol/commands/tags.ts';
 import type { ContainerOptions, EngineEvent, EngineOp, Writer } from '../../protocol/engine.ts';
 import type { CopyOptions } from './copy.ts';
 import type { Dial } from './docker/dial.ts';
@@ -8,6 +9,9 @@ import type { ExecOptions, ExecSession } from './exec.ts';
 import type { Usage } from './host-usage.ts';
 import type { Owner } from './owner.ts';
 import type { Timing } from './timing.ts';
+
+/** `description`: the engine's answer about the image, for clients of Docker's API */
+export type TagAnswer = TagFinding & { description?: unknown };
 
 /** A container uses the volume that was to be deleted. */
 export class VolumeInUse extends Error {}
@@ -96,10 +100,10 @@ export interface Engine {
   /** Runs a command in one of our running containers. Rejects with one line if it cannot start. */
   exec(containerName: string, options: ExecOptions): Promise<ExecSession>;
   /**
-   * Resolves a tag to its digest at the registry. Never throws, and answers within a few seconds. Null: this engine
-   * has no images.
+   * Resolves a tag to its digest at the registry. Never throws, and answers within 17 s. `login` wins over the stored
+   * logins. Null: this engine has no images.
    */
-  readTag(image: string): Promise<TagFinding | null>;
+  readTag(query: TagQuery, login?: object): Promise<TagAnswer | null>;
   /** Asks a registry whether it accepts a login. Rejects with one line if not. */
   checkLogin(login: RegistryLogin): Promise<LoginCheck>;
   /** Reads or writes files of one of our containers, see `copy.ts`. Rejects with one line if that is impossible. */

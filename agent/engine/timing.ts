@@ -21,7 +21,9 @@ export const TIMING = {
   pullIdleMs: 120_000,
   /** a pull may make no progress for this long if its registry answers: it may be queued behind other pulls */
   pullStuckMs: 1_800_000,
-  /** for resolving a tag at its registry; short, since a deploy waits for the answer */
+  /** for resolving a tag at a registry that is answering, or from which a service's release came */
+  tagLongMs: 15_000,
+  /** the same for an image that may be in no registry; short, since a deploy waits for the answer */
   tagMs: 2_000,
   /** the same for a registry that did not answer the last time */
   tagAgainMs: 300,

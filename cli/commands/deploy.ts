@@ -1,6 +1,6 @@
 /** `shoal deploy [-f FILE]... [STACK]`: translates compose files, deploys their services, and waits until they run. */
 import type { DeployResult } from '../../protocol/contract/api.ts';
-import type { ServiceSpec } from '../../protocol/contract/spec.ts';
+import type { PullChoice, ServiceSpec } from '../../protocol/contract/spec.ts';
 import { wantedOf } from '../../protocol/contract/standing.ts';
 import { placeOf } from '../compose/read/position.ts';
 import { ComposeError, type Remark } from '../compose/report.ts';
@@ -9,6 +9,7 @@ import { type Context, show } from '../context.ts';
 import { showPlan } from '../dry-run.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
 import { oneLine } from '../output.ts';
+import { pullOption } from '../pull-option.ts';
 import { replaceCompose } from '../replace-compose.ts';
 import { monitorQuery, type ReleaseOptions, settle, withReleaseOptions } from '../settle.ts';
 import { table } from '../table.ts';
@@ -20,6 +21,7 @@ type Options = {
   envFile?: string[];
   profile?: string[];
   prune?: boolean;
+  pull?: PullChoice;
   dryRun?: boolean;
   replaceCompose?: boolean;
   /** false: `--no-build` */
@@ -94,8 +96,14 @@ const deploy = async (context: Context, stackName: string | undefined, options: 
   const { stack, services: given, files, builds, notes } = await load(context, stackName, options);
   tellNotes(context, notes);
   const services = await withBuilt(context, given, builds, options);
-  const { prune } = options;
-  const body = { stack, services, ...(files.length > 0 && { files }), ...(prune && { prune }) };
+  const { prune, pull } = options;
+  const body = {
+    stack,
+    services,
+    ...(files.length > 0 && { files }),
+    ...(prune && { prune }),
+    ...(pull && { pull }),
+  };
   if (options.replaceCompose) {
     const request = { ...body, timeoutMs: options.timeout, ...monitorQuery(options), dryRun: options.dryRun };
     return replaceCompose(context, request, options.detach ?? false, (results) =>
@@ -132,6 +140,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('--prune', 'remove services of this stack that the files no longer have')
     .option('--build', 'build all images, also those that this machine has')
     .option('--no-build', 'build no image, and keep the present ones')
+    .addOption(pullOption())
     .option('--replace-compose', 'stop the Compose project of this name; it returns if the tasks fail')
     .option('--dry-run', 'show what would happen, and change nothing')
     .action((stack: string | undefined, options: Options) =>

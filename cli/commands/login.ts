@@ -3,6 +3,7 @@ import { buffer } from 'node:stream/consumers';
 import { type Context, show } from '../context.ts';
 import { UsageError } from '../failure.ts';
 import { ask, askHidden } from '../files/read.ts';
+import { expiryWarning } from '../login-expiry.ts';
 import type { CommandModule } from './command.ts';
 
 /** Docker's own registry, as with `docker login`. */
@@ -35,6 +36,8 @@ const login = async (context: Context, registry: string, options: Options): Prom
   const envelope = await context.call('POST /logins', { body });
   const { unchecked } = envelope.data;
   if (unchecked !== null) context.tell(`note: the login is stored unchecked, since ${unchecked}`);
+  const warning = expiryWarning(registry, username, password);
+  if (warning) context.tell(`warning: ${warning}`);
   show(context, envelope, () => `all hosts pull from ${registry} as ${username}`);
 };
 

@@ -4,14 +4,17 @@
  */
 import { InvalidArgumentError } from 'commander';
 import type { DeployResult, Envelope } from '../../protocol/contract/api.ts';
+import type { PullChoice } from '../../protocol/contract/spec.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT, UsageError } from '../failure.ts';
+import { pullOption } from '../pull-option.ts';
 import { monitorQuery, type ReleaseOptions, settle, withReleaseOptions } from '../settle.ts';
 import { type CommandModule, collect } from './command.ts';
 import { resultTable, tellResults } from './deploy.ts';
 
 interface Options extends ReleaseOptions {
   image?: string;
+  pull?: PullChoice;
   env?: string[];
   envRm?: string[];
   replicas?: number;
@@ -94,8 +97,10 @@ export const settleAll = async (
 };
 
 const update = async (context: Context, names: readonly string[], options: Options): Promise<number> => {
-  const { image, env: envAdd, envRm: envRemove, replicas, force } = options;
-  const body = { image, envAdd, envRemove, replicas, force };
+  const { image, env: envAdd, envRm: envRemove, replicas, force, pull } = options;
+  const body = { image, pull, envAdd, envRemove, replicas, force };
+  if (pull && image === undefined)
+    throw new UsageError('--pull needs --image: only a new image is looked up');
   const given = Object.values(body).filter((value) => value !== undefined);
   if (given.length === 0)
     throw new UsageError('there is nothing to change: give --image, --env, --env-rm, --replicas or --force');
@@ -121,6 +126,7 @@ export const define: CommandModule['define'] = (command, act) => {
   withReleaseOptions(command)
     .argument('<names...>', 'name of the service; with --force alone also several names, a STACK or a HOST')
     .option('--image <image>', 'run this image')
+    .addOption(pullOption())
     .option('--env <NAME=value>', 'set an environment variable (repeatable)', parseVariable)
     .option('--env-rm <NAME>', 'remove an environment variable (repeatable)', collect)
     .option('--replicas <n>', 'run this many tasks', parseReplicas)

@@ -1,7 +1,7 @@
 /** Keeps a deploy from starting a task on an empty volume unnoticed, while its data may exist under another name or on another host (rule D20). */
 import { type Failure, failure } from '../contract/errors.ts';
 import { isFolder } from '../contract/folder.ts';
-import { familiarImage } from '../contract/image-name.ts';
+import { repositoryOf } from '../contract/image-name.ts';
 import type { DeployResult } from '../contract/results.ts';
 import { type ServiceSpec, STACK_LABEL } from '../contract/spec.ts';
 import type { Command } from '../input.ts';
@@ -13,7 +13,7 @@ import type { State } from '../state.ts';
 import { homeOf, isCreated } from '../volumes/home.ts';
 import { sourcesByTarget, sourcesOf } from '../volumes/of-slot.ts';
 import { filledHosts, specsAfter, type VolumeFindings } from '../volumes/search.ts';
-import { serviceNamed } from './pin.ts';
+import { imageIn, serviceNamed } from './pin.ts';
 
 /** Refuses a deploy with an `external` volume that no host has, as Compose does. A misspelt name would start a database empty. */
 export function refuseAbsent(state: State, { absent = [], silent }: VolumeFindings): Failure | null {
@@ -119,14 +119,11 @@ function formerNames(
 function mayBeFormerSelf(other: Service, { spec, stack }: NewMount, specs: readonly ServiceSpec[]): boolean {
   if (other.ownName === spec.Name) return true;
   if (stack === null || isOneOff(other) || isGlobal(other.spec)) return false;
-  if (repositoryOf(other.spec) !== repositoryOf(spec)) return false;
+  if (repositoryOf(imageIn(other.spec)) !== repositoryOf(imageIn(spec))) return false;
   return other.stack === stack
     ? specs.every(({ Name }) => Name !== other.ownName)
     : shortName(other) === shortName({ name: spec.Name, stack });
 }
-
-const repositoryOf = ({ TaskTemplate }: ServiceSpec): string =>
-  familiarImage(TaskTemplate.ContainerSpec.Image.replace(/@.*/, '')).replace(/:[^:/]*$/, '');
 
 const MOST_NAMED = 3;
 

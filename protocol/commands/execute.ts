@@ -45,6 +45,7 @@ import { refuseOtherFolder } from './other-folder.ts';
 import { completeResults } from './renewal.ts';
 import { restartTask } from './restart.ts';
 import { loseVolume, restoreSuccessions } from './restore.ts';
+import { refuseTags } from './tags.ts';
 import { rollbackService, scalingRefusal, updateService } from './update.ts';
 import { forgetVolume, freeRemoteVolumes, useVolume } from './volumes.ts';
 
@@ -125,12 +126,13 @@ function execute(state: State, command: Command): unknown | Failure {
     case 'deploy':
       return restartAfterDeploy(
         state,
-        command.edit ? editService(state, command, command.edit) : deploy(state, command),
+        refuseTags(state, command) ??
+          (command.edit ? editService(state, command, command.edit) : deploy(state, command)),
       );
     case 'scale':
       return scale(state, command);
     case 'update':
-      return restartAfterUpdate(state, updateService(state, command));
+      return restartAfterUpdate(state, refuseTags(state, command) ?? updateService(state, command));
     case 'rollback':
       return restartAfterUpdate(state, rollbackService(state, command.service, command.to));
     case 'restartTask':

@@ -3,13 +3,9 @@
  * would run different releases once the tag moves.
  */
 
-import { digestOf, familiarImage, imageFault, isImageId, withoutDigest } from '../contract/image-name.ts';
-import { PULL_POLICY_LABEL, type ServiceSpec } from '../contract/spec.ts';
-import type { Command } from '../input.ts';
+import { digestOf, familiarImage, isImageId, withoutDigest } from '../contract/image-name.ts';
+import type { ServiceSpec } from '../contract/spec.ts';
 import { runningClaims } from '../placement/slots.ts';
-import { checkStored } from '../services/check.ts';
-import { findService, isFailure } from '../services/find.ts';
-import { isBuilt } from '../services/options/built.ts';
 import type { Service } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
@@ -17,43 +13,20 @@ import { sameValue } from '../wire/same.ts';
 /**
  * The digest of a tag, or why there is none. `platforms`: those of the registry's image, such as `linux/amd64` and
  * `linux/arm/v7`; absent if unknown. `isLocal`: the host that asked has the image, but not from a registry.
+ * `isPresent`: it has the image, from wherever.
  */
-export type TagFinding = { digest: string; platforms?: string[] } | { why: string; isLocal: boolean };
+export type TagFinding =
+  | { digest: string; platforms?: string[] }
+  | { why: string; isLocal: boolean; isPresent?: boolean };
 /** findings by image name, as written in the command */
 export type TagFindings = Record<string, TagFinding>;
-
-/** Images whose tags must be looked up before this command. Only deploys and new images need that. */
-export function tagsToRead(state: State, command: Command): string[] {
-  const images = command.command === 'deploy' ? command.services.map((spec) => deployedTag(state, spec)) : [];
-  if (command.command === 'update' && command.change.image !== undefined) {
-    const service = findService(state, command.service);
-    if (!isFailure(service)) images.push(tagIn(service, service.spec, command.change.image));
-  }
-  return [...new Set(images.filter((image) => image !== null))];
-}
-
-function deployedTag(state: State, candidate: unknown): string | null {
-  const checked = checkStored(candidate);
-  if ('why' in checked) return null;
-  const { spec } = checked;
-  return tagIn(serviceNamed(state, spec.Name), spec, spec.TaskTemplate.ContainerSpec.Image);
-}
 
 export const serviceNamed = (state: State, name: string): Service | undefined =>
   [...state.services.values()].find((service) => service.name === name);
 
-function tagIn(held: Service | undefined, spec: ServiceSpec, image: string): string | null {
-  const { Labels } = spec;
-  const isOwn = isBuilt(spec) && image === imageIn(spec);
-  if (imageFault(image) !== null || isFixed(image) || isOwn) return null;
-  const policy = Labels?.[PULL_POLICY_LABEL];
-  if (policy === 'never' || (policy === 'missing' && held && isOfTag(imageIn(held.spec), image))) return null;
-  return image;
-}
-
-const isFixed = (image: string): boolean => digestOf(image) !== null || isImageId(image);
-const imageIn = (spec: ServiceSpec): string => spec.TaskTemplate.ContainerSpec.Image;
-const isOfTag = (image: string, tag: string): boolean =>
+export const isFixed = (image: string): boolean => digestOf(image) !== null || isImageId(image);
+export const imageIn = (spec: ServiceSpec): string => spec.TaskTemplate.ContainerSpec.Image;
+export const isOfTag = (image: string, tag: string): boolean =>
   familiarImage(withoutDigest(image)) === familiarImage(tag);
 
 export interface Settled {
@@ -68,7 +41,7 @@ export interface Settled {
 }
 
 /**
- * Adds the digest of its tag to a specification. Without an answer of the registry the service keeps its present digest.
+ * Adds the digest of its tag to a specification. If the tag was not looked up, the service keeps its present digest.
  */
 export function settleTag(
   state: State,

@@ -23,7 +23,7 @@ import type {
   VolumeDataRequest,
   VolumeMoveRequest,
 } from './sessions.ts';
-import type { ServiceChange, ServiceSpec } from './spec.ts';
+import type { PullChoice, ServiceChange, ServiceSpec } from './spec.ts';
 import type { EventGap, EventInfo, LogLine } from './streams.ts';
 import type { VolumeInfo } from './volume-info.ts';
 
@@ -87,6 +87,7 @@ export interface Routes extends DomainRoutes, ImageRoutes, OperationRoutes {
       stack?: string;
       services: ServiceSpec[];
       prune?: boolean;
+      pull?: PullChoice;
       exact?: boolean;
       succeeds?: Record<string, string[]>;
       files?: FileInput[];
@@ -95,7 +96,13 @@ export interface Routes extends DomainRoutes, ImageRoutes, OperationRoutes {
   };
   /** Answers what such a deploy would do, and changes nothing. */
   'POST /deploy/plan': {
-    body: { stack?: string; services: ServiceSpec[]; prune?: boolean; files?: FileInput[] };
+    body: {
+      stack?: string;
+      services: ServiceSpec[];
+      prune?: boolean;
+      pull?: PullChoice;
+      files?: FileInput[];
+    };
     out: DeployPlan[];
   };
   /** Lists all services, or those of one stack. */

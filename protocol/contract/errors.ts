@@ -14,6 +14,7 @@ const TABLE = {
   BUSY: 503,
   TIMED_OUT: 504,
   UNREACHABLE: 502,
+  REGISTRY_FAILED: 502,
   INTERNAL: 500,
 } as const;
 

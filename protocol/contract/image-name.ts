@@ -19,6 +19,10 @@ export function withoutDigest(image: string): string {
   return tagged.lastIndexOf(':') > tagged.lastIndexOf('/') ? tagged : image;
 }
 
+/** Removes tag and digest: `nginx` for `docker.io/library/nginx:1.29`. */
+export const repositoryOf = (image: string): string =>
+  familiarImage(image.replace(/@.*/, '')).replace(/:[^:/]*$/, '');
+
 /** Registry at the start of a name; null means Docker's own. */
 export function registryIn(image: string): string | null {
   const [first = '', ...rest] = image.split('/');

@@ -3,7 +3,7 @@ import type { Envelope } from './api.ts';
 import type { Failure } from './errors.ts';
 import type { FileInput } from './files.ts';
 import type { DeployPlan, DeployResult } from './results.ts';
-import type { ServiceSpec } from './spec.ts';
+import type { PullChoice, ServiceSpec } from './spec.ts';
 
 export interface OperationRoutes {
   /**
@@ -24,6 +24,7 @@ export interface ReplaceRequest {
   services: ServiceSpec[];
   files?: FileInput[];
   prune?: boolean;
+  pull?: PullChoice;
   timeoutMs?: number;
   monitorMs?: number;
   dryRun?: boolean;

@@ -146,9 +146,15 @@ export const INTERNAL_OPTION = 'shoal.internal';
  */
 export const namesIn = (path: string): string[] => path.split(/(?<!\.shoal)\./);
 
+/** Values of `--pull`, which takes the place of `pull_policy` for the lookups of one command. */
+export const PULL_CHOICES = ['always', 'missing', 'never'] as const;
+export type PullChoice = (typeof PULL_CHOICES)[number];
+
 /** Changes of `shoal update`. Missing keys change nothing. */
 export interface ServiceChange {
   image?: string;
+  /** says whether the tag of `image` is looked up */
+  pull?: PullChoice;
   /** variables to set, NAME=value */
   envAdd?: string[];
   /** names of variables to remove; missing ones are no error */

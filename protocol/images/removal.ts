@@ -1,6 +1,6 @@
 /** Decides which images a host removes (rule N22). */
 import type { Tunables } from '../config.ts';
-import { familiarImage } from '../contract/image-name.ts';
+import { familiarImage, repositoryOf } from '../contract/image-name.ts';
 import type { ImageInfo } from '../contract/images.ts';
 import { type DiskSpace, diskLoad } from '../load.ts';
 import type { Millis } from '../time.ts';
@@ -49,9 +49,6 @@ export function withNeeds(
     heldUntil: needs.some(({ version }) => version === 'current') ? 0 : note.heldUntil,
   };
 }
-
-const repositoryOf = (name: string): string =>
-  familiarImage(name.split('@')[0] ?? '').replace(/:[^:/]*$/, '');
 
 /** The engine adds digests by itself, at a pull or a push. So a digest counts as a user's only in another repository. */
 const isOwnName = ({ names }: Brought, name: string): boolean =>

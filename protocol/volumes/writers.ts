@@ -2,7 +2,7 @@
  * Decides whether a running container that writes a task's volume keeps the task from starting (rule D16). The engine lists such
  * containers right before each start, since most of them are none of this host's tasks.
  */
-import { familiarImage } from '../contract/image-name.ts';
+import { repositoryOf } from '../contract/image-name.ts';
 import { ONE_OFF_LABEL, OTHER_WRITERS_LABEL, type ServiceSpec, STACK_LABEL } from '../contract/spec.ts';
 import type { SoleWriter, Writer } from '../engine.ts';
 import { latest } from '../records/table.ts';
@@ -118,6 +118,3 @@ function causeOf(task: SoleWriter, { container, image, claim, service, stack }: 
     ? 'it runs the same image, so stop it first, or write `x-shoal: {allow_other_writers: true}`'
     : null;
 }
-
-const repositoryOf = (image: string): string =>
-  familiarImage(image.replace(/@.*/, '')).replace(/:[^:/]*$/, '');

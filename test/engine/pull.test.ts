@@ -8,7 +8,6 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { type Connection, connectDocker } from '../../agent/engine/docker/connection.ts';
 import { makePresent } from '../../agent/engine/docker/image.ts';
 import { puller } from '../../agent/engine/docker/pull.ts';
-import { tagReader } from '../../agent/engine/docker/registry.ts';
 import { TIMING } from '../../agent/engine/timing.ts';
 import { eventually } from './dockerd.ts';
 
@@ -237,27 +236,4 @@ test('pull_policy: `always` pulls an image that is there, `never` pulls none', a
     'image web is not on this host, and its pull_policy is never',
   );
   expect(pulls).toBe(1);
-});
-
-test('a tag is read within seconds, and a silent registry gets one question at a time', async () => {
-  const timing = { ...TIMING, tagMs: 1_500, tagAgainMs: 50, tagRestMs: 500 };
-  const read = tagReader(connection, timing);
-  answerRegistry = (answer) => answer.end('{"Descriptor":{"digest":"sha256:1"}}');
-  expect(await read('reg.test/web')).toEqual({ digest: 'sha256:1' });
-  answerRegistry = (answer) => answer.writeHead(404).end('{"message":"manifest unknown"}');
-  expect(await read('reg.test/web')).toEqual({ why: 'manifest unknown', isLocal: false });
-  const unanswered: ServerResponse[] = [];
-  answerRegistry = (answer) => void unanswered.push(answer);
-  const images = ['web', 'db', 'cache'].map((name) => `reg.test/${name}`);
-  for (const { why } of (await Promise.all(images.map(read))) as { why: string }[])
-    expect(why).toContain('1.5 s');
-  await Promise.all(images.map(read));
-  expect(unanswered).toHaveLength(1);
-  answerRegistry = (answer) => answer.end('{"Descriptor":{"digest":"sha256:2"}}');
-  for (const answer of unanswered) answer.writeHead(500).end('{"message":"lookup reg.test: no such host"}');
-  await eventually(
-    'the registry is asked again',
-    180_000,
-    async () => 'digest' in (await read('reg.test/web')),
-  );
 });

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { planDeploy } from '../../../protocol/commands/dry-run.ts';
 import type { TagFindings } from '../../../protocol/commands/pin.ts';
 import type { DeployResult, ServiceInfo } from '../../../protocol/contract/api.ts';
-import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { PULL_CHOICES, type ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { isOneOff } from '../../../protocol/placement/one-off.ts';
 import { listServices, serviceDetail } from '../../../protocol/queries/services.ts';
@@ -30,11 +30,13 @@ export const deployBody = z.strictObject({
   services: z.array(z.custom<ServiceSpec>((value) => typeof value === 'object' && value !== null)).min(1),
   prune: z.boolean().optional(),
   exact: z.boolean().optional(),
+  pull: z.enum(PULL_CHOICES).optional(),
   succeeds: z.record(z.string(), z.array(z.string()).max(100)).optional(),
   files: z.array(fileBody).optional(),
 });
 const updateBody = z.strictObject({
   image: z.string().min(1).optional(),
+  pull: z.enum(PULL_CHOICES).optional(),
   envAdd: z.array(z.string().regex(/^[^=\s]+=/, 'write NAME=value')).optional(),
   envRemove: z.array(z.string()).optional(),
   replicas: z.number().int().min(0).optional(),

@@ -1,9 +1,12 @@
 /** Looks up images for clients, and reads the logins that they send along. */
 import { z } from 'zod';
+import type { TagFinding, TagFindings } from '../../../protocol/commands/pin.ts';
+import { clientQuery } from '../../../protocol/commands/tags.ts';
 import { familiarImage, imageFault, registryIn } from '../../../protocol/contract/image-name.ts';
 import type { Content } from '../../../protocol/files/content.ts';
 import { isDenied } from '../../engine/docker/registry-login.ts';
-import { askEngine, passToEngine } from '../engine.ts';
+import type { Member } from '../../member.ts';
+import { passToEngine } from '../engine.ts';
 import { DockerError, type DockerRequest, type DockerRoutes } from '../handler.ts';
 
 const part = z.string().nullish();
@@ -18,30 +21,57 @@ function parseLogin(header: string): z.infer<typeof loginForm> {
   }
 }
 
-/**
- * Returns the request's login for this image's registry, as `shoal login` stores it. Clients without a login send
- * `{}`.
- */
-export function loginsIn({ message }: DockerRequest, image: string): Content[] {
+/** Returns the login that the request carries. Clients without a login send `{}`. */
+export function loginIn({ message }: DockerRequest): object | undefined {
   const login = parseLogin(String(message.headers['x-registry-auth'] ?? ''));
-  if (!login.password && !login.identitytoken && !login.registrytoken) return [];
+  return login.password || login.identitytoken || login.registrytoken ? login : undefined;
+}
+
+/** Returns the request's login for this image's registry, as `shoal login` stores it. */
+export function loginsIn(request: DockerRequest, image: string): Content[] {
+  const login = loginIn(request);
+  if (!login) return [];
   const bytes = new TextEncoder().encode(JSON.stringify(login));
   return [{ kind: 'login', name: registryIn(familiarImage(image)) ?? 'docker.io', bytes, isFolder: false }];
 }
 
+/** A client sends its update right after its lookup. */
+const FAILURE_MS = 10_000;
+/** lookups of clients that have just failed, by image */
+const failures = new WeakMap<Member, Map<string, TagFinding>>();
+
+function noteLookup(member: Member, image: string, found: TagFinding): void {
+  const failed = failures.get(member) ?? new Map<string, TagFinding>();
+  failures.set(member, failed);
+  failed.delete(image);
+  if (!('why' in found)) return;
+  failed.set(image, found);
+  setTimeout(() => failed.get(image) === found && failed.delete(image), FAILURE_MS).unref();
+}
+
+/**
+ * Returns a client's failed lookup of this image, once. Docker's clients only warn after it, and send the bare tag, which
+ * looks like `--no-resolve-image`.
+ */
+export function takeFailedLookup(member: Member, image: string): TagFindings | undefined {
+  const found = failures.get(member)?.get(familiarImage(image));
+  failures.get(member)?.delete(familiarImage(image));
+  return found && { [image]: found };
+}
+
 export const REGISTRY: DockerRoutes = {
-  /**
-   * An engine waits half a minute for a silent registry. So the agent asks first, with its short timeout and the
-   * mesh's logins.
-   */
+  /** An engine waits half a minute for a silent registry, and knows no logins of the mesh. So the agent looks the tag up. */
   'GET /distribution/*name/json': async (request) => {
     const image = request.params['name'] ?? '';
     const fault = imageFault(image);
     if (fault) throw new DockerError(400, fault);
-    const found = loginsIn(request, image).length === 0 && (await request.host.member?.engine.readTag(image));
+    const { member } = request.host;
+    if (!member) return passToEngine(request);
+    const query = member.loop.read((state) => clientQuery(state, image));
+    const found = await member.engine.readTag(query, loginIn(request));
     if (!found) return passToEngine(request);
+    noteLookup(member, familiarImage(image), found);
     if ('why' in found) throw new DockerError(isDenied(found.why) ? 403 : 500, `${image}: ${found.why}`);
-    const digestAlone = { Descriptor: { digest: found.digest }, Platforms: [] };
-    return { body: await askEngine(request, request.path).catch(() => digestAlone) };
+    return { body: found.description ?? { Descriptor: { digest: found.digest }, Platforms: [] } };
   },
 };

@@ -18,7 +18,7 @@ import { withUnnamedNotes } from '../../api/unnamed-notes.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, type Reply } from '../handler.ts';
 import { look, order, refusal, swarmMember } from './core.ts';
 import { bodyOf, versionIn } from './input.ts';
-import { loginsIn } from './registry.ts';
+import { loginIn, loginsIn, takeFailedLookup } from './registry.ts';
 import { namedService } from './services.ts';
 
 async function create(request: DockerRequest): Promise<Reply> {
@@ -81,9 +81,10 @@ async function store(
   const member = swarmMember(request);
   const files = loginsIn(request, imageOf(spec));
   const wanted = { command: 'deploy', stack: null, services: [spec], files, edit } satisfies Command;
+  const failed = edit === 'new' || edit.isRollback ? undefined : takeFailedLookup(member, imageOf(spec));
   const [volumes, tags] = await Promise.all([
     findVolumes(member, wanted),
-    asksRegistry ? findTags(member, wanted) : {},
+    failed ?? (asksRegistry ? findTags(member, wanted, loginIn(request)) : {}),
   ]);
   const [stored] = await order<[DeployResult]>(request, { ...wanted, volumes, tags });
   const [result = stored] = await withUnnamedNotes(member, [spec], [stored], unnamedWarning);

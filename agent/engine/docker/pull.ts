@@ -35,7 +35,7 @@ export function puller(
     const watch = watchSilence(
       image,
       () => moves,
-      () => askRegistry(connection, image, timing.callMs, logins),
+      () => askRegistry(connection, image, timing.callMs, { login, note }),
       timing,
     );
     void watch.gaveUp.then(() => abort.abort());

@@ -28,6 +28,7 @@ const ERRORS: Record<ErrorCode, string> = {
   NOT_RUNNING: 'The request needs a task that runs.',
   INTERNAL: 'An unexpected error. The log of the agent may say more.',
   UNREACHABLE: 'Another host that is needed does not answer.',
+  REGISTRY_FAILED: 'The registry of a running release gave no digest for a tag. Nothing was stored.',
   NOT_A_MEMBER: 'This host is in no mesh.',
   CLOCK_OFF: "The clock of this host differs too much from the other hosts' clocks.",
   BUSY: 'The object is in use, or the agent is at one of its limits.',

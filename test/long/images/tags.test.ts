@@ -77,16 +77,16 @@ describe.skipIf(!ready.ok)('images of a registry', () => {
     });
   });
 
-  it('stay at their release while the registry does not answer, and the answer says so', async () => {
+  it('are not deployed while their registry is down', async () => {
     await registry.push(1, 'kept', 'release-1');
     await deploy('kept');
     const before = await idsNow();
     await registry.push(1, 'kept', 'release-2');
     await registry.stop();
     const file = join(bed.host(1).dir, `${STACK}.yml`);
-    const { err, out } = await scene.cli(bed.host(1), 'deploy', '-f', file, STACK);
-    expect(out).toContain('unchanged');
-    expect(err).toMatch(/note: shop_app keeps its present release of \S+\/kept:latest .*refused/);
+    const { code, err } = await scene.cli(bed.host(1), 'deploy', '-f', file, STACK);
+    expect(code).toBe(1);
+    expect(err).toMatch(/nothing was changed: .*\/kept:latest of shop_app .*refused/);
     expect(await idsNow()).toEqual(before);
     await registry.start();
     await deploy('kept');

@@ -1,11 +1,12 @@
 // All containers of a service run the same release of a tag, which each deploy looks up (rules N4, N5).
 import { describe, expect, it } from 'vitest';
-import { type TagFinding, tagsToRead } from '../../../protocol/commands/pin.ts';
+import type { TagFinding } from '../../../protocol/commands/pin.ts';
+import { tagsToRead } from '../../../protocol/commands/tags.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { serviceDetail } from '../../../protocol/queries/services.ts';
 import type { Service } from '../../../protocol/services/read.ts';
-import { commandOk, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { command, commandOk, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh.ts';
 import { atRest, hostOf, idsOf, readyMesh, starts } from './scenario.ts';
 
 const digest = (letter: string): string => `sha256:${letter.repeat(64)}`;
@@ -66,18 +67,10 @@ describe('a tag', () => {
     expect(planned(mesh)).toEqual([`reg.test/app:latest@${ONE}`]);
   });
 
-  it('keeps its release with a note while the registry does not answer', () => {
+  it('keeps its release through changes that look nothing up', () => {
     const { mesh } = meshWith();
     deployed(mesh, { digest: ONE });
-    const { result, notes } = deployed(mesh, SILENT);
-    expect([result, notes]).toEqual([
-      'unchanged',
-      [
-        expect.stringMatching(
-          /^app keeps its present release of reg\.test\/app:latest .*connection refused\)$/,
-        ),
-      ],
-    ]);
+    expect(deployed(mesh, null).result).toBe('unchanged');
     commandOk(mesh, hostOf(mesh, 1), { command: 'scale', service: 'app', replicas: 5 });
     commandOk(mesh, hostOf(mesh, 3), { command: 'update', service: 'app', change: { force: true } });
     atRest(mesh, 60_000);
@@ -93,6 +86,59 @@ describe('a tag', () => {
     expect(imageOf(mesh)).toBe('reg.test/app');
     expect(deployed(mesh, SILENT).notes).toHaveLength(1);
     expect(imageOf(mesh)).toBe('reg.test/app');
+  });
+});
+
+describe('a registry that gives no digest', () => {
+  const LOCAL = { ...SILENT, isLocal: true, isPresent: true };
+  const answer = (mesh: Mesh, what: Command): string => {
+    const answered = command(mesh, hostOf(mesh, 1), what);
+    atRest(mesh, 60_000);
+    const { result } = answered;
+    return result?.ok ? 'stored' : (result?.failure.message ?? '');
+  };
+  const deploying = (image: string, finding: TagFinding, more = {}): Command => ({
+    command: 'deploy',
+    stack: null,
+    services: [serviceSpec('other', 1), app({}, image)],
+    tags: { [image]: finding },
+    ...more,
+  });
+
+  it('stops all of a deploy or update if the release came from it', () => {
+    const { mesh } = meshWith();
+    deployed(mesh, { digest: ONE });
+    const ways = /^nothing was changed: .*connection refused.*`--pull missing`.*`pull_policy: missing`/;
+    for (const image of ['reg.test/app', 'reg.test/app:2', 'reg.test/renamed']) {
+      expect(answer(mesh, deploying(image, SILENT))).toMatch(ways);
+      const tags = { [image]: SILENT };
+      expect(answer(mesh, { command: 'update', service: 'app', change: { image }, tags })).toMatch(ways);
+    }
+    expect(answer(mesh, deploying('reg.test/app:2', LOCAL))).toMatch(ways);
+    expect(answer(mesh, deploying('reg.test/app:2', SILENT, { pull: 'missing' }))).toMatch(/load the image/);
+    expect(stateOf(hostOf(mesh, 1)).services.size).toBe(1);
+    expect(imageOf(mesh)).toBe(`reg.test/app:latest@${ONE}`);
+  });
+
+  it.each([
+    ['reg.test/app', SILENT, { pull: 'missing' }],
+    ['reg.test/app:2', { ...SILENT, isPresent: true }, { pull: 'missing' }],
+    ['reg.test/app:2', SILENT, { pull: 'never' }],
+    ['reg.test/loaded', LOCAL, {}],
+    ['other.test/app', SILENT, {}],
+  ])('does not stop %s with %j and %j', (image, finding, more) => {
+    const { mesh } = meshWith();
+    deployed(mesh, { digest: ONE });
+    expect(answer(mesh, deploying(image, finding, more))).toBe('stored');
+  });
+
+  it.each([
+    ['id-1', /^nothing was changed/],
+    [ONE, /^stored/],
+  ])('stops a service without a digest only if its image was pulled: id %s', (id, expected) => {
+    const { mesh } = meshWith({ id, digests: [ONE] });
+    deployed(mesh, null);
+    expect(answer(mesh, deploying('reg.test/app', SILENT))).toMatch(expected);
   });
 });
 
@@ -181,7 +227,8 @@ describe('a service without a digest, as 0.1.0 stored them', () => {
 
 it('only commands with a new image ask a registry, and `pull_policy` can forbid it', () => {
   const { mesh } = meshWith();
-  const asked = (what: Command): string[] => tagsToRead(stateOf(hostOf(mesh, 1)), what);
+  const asked = (what: Command): string[] =>
+    tagsToRead(stateOf(hostOf(mesh, 1)), what).map(({ image }) => image);
   const deploying = (policy: string, image?: string): Command => ({
     command: 'deploy',
     stack: null,
