@@ -100,7 +100,8 @@ const REASONS: Readonly<Record<string, string>> = {
 };
 
 const isQuestion = (route: string): boolean => route.startsWith('GET ');
-const isChange = (route: string): boolean => !isQuestion(route) && route !== 'POST /deploy/plan';
+const isChange = (route: string): boolean =>
+  !isQuestion(route) && !/^POST \/deploy\/(plan|local-files)$/.test(route);
 
 const FORBIDDEN = ['EACCES', 'EPERM'];
 

@@ -46,6 +46,8 @@ export interface Context extends Client {
   io: Io;
   /** socket of the agent on this machine */
   socket: string;
+  /** `ssh://...` as the user wrote it; null: the agent is on this machine */
+  remote: string | null;
   json: boolean;
   /** style for `say` */
   style: Style;
@@ -81,6 +83,7 @@ export const createContext = (io: Io, options: GlobalOptions, isHere = false): C
   return {
     io,
     socket,
+    remote: options.host ?? ((!isHere && options.socket === undefined && io.env.SHOAL_HOST) || null),
     json: options.json ?? false,
     style: createStyle(io.stdout, io.env),
     tellStyle: createStyle(io.stderr, io.env),

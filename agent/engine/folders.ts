@@ -1,7 +1,7 @@
 /** Host folders that tasks write to through bind mounts. */
-import { existsSync, mkdirSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, opendirSync, statSync } from 'node:fs';
+import { isEmptyFolder } from '../../protocol/contract/empty-folder.ts';
 import type { StoredVolume } from './contract.ts';
-import { isEmptyFolder } from './empty-folder.ts';
 import { missingVolume } from './missing-volume.ts';
 import { mendFolder } from './replace-folder.ts';
 
@@ -31,4 +31,4 @@ export const listFolders = (paths: readonly string[]): StoredVolume[] =>
 
 /** Marks a listed volume whose folder holds no data. */
 export const emptiness = (folder: string): Pick<StoredVolume, 'isEmpty'> =>
-  isEmptyFolder(folder) ? { isEmpty: true } : {};
+  isEmptyFolder(folder, opendirSync) ? { isEmpty: true } : {};

@@ -2,12 +2,14 @@
 import type { DeployResult } from '../../protocol/contract/api.ts';
 import type { PullChoice, ServiceSpec } from '../../protocol/contract/spec.ts';
 import { wantedOf } from '../../protocol/contract/standing.ts';
+import { withClientProxies } from '../client-proxies.ts';
 import { placeOf } from '../compose/read/position.ts';
 import { ComposeError, type Remark } from '../compose/report.ts';
 import type { ImageBuild } from '../compose/resolve/builds.ts';
 import { type Context, show } from '../context.ts';
 import { showPlan } from '../dry-run.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
+import { checkLocalFiles } from '../local-files.ts';
 import { oneLine } from '../output.ts';
 import { pullOption } from '../pull-option.ts';
 import { replaceCompose } from '../replace-compose.ts';
@@ -93,17 +95,14 @@ const withBuilt = async (
 };
 
 const deploy = async (context: Context, stackName: string | undefined, options: Options): Promise<number> => {
-  const { stack, services: given, files, builds, notes } = await load(context, stackName, options);
+  const { stack, services: written, files, builds, binds, notes } = await load(context, stackName, options);
   tellNotes(context, notes);
-  const services = await withBuilt(context, given, builds, options);
+  const given = withClientProxies(context, stack, written);
   const { prune, pull } = options;
-  const body = {
-    stack,
-    services,
-    ...(files.length > 0 && { files }),
-    ...(prune && { prune }),
-    ...(pull && { pull }),
-  };
+  const rest = { stack, ...(files.length > 0 && { files }), ...(prune && { prune }) };
+  await checkLocalFiles(context, { ...rest, services: given }, binds);
+  const services = await withBuilt(context, given, builds, options);
+  const body = { ...rest, services, ...(pull && { pull }) };
   if (options.replaceCompose) {
     const request = { ...body, timeoutMs: options.timeout, ...monitorQuery(options), dryRun: options.dryRun };
     return replaceCompose(context, request, options.detach ?? false, (results) =>

@@ -22,7 +22,7 @@ import { applyContainerNames, applyLinks } from './resolve/container-names.ts';
 import { readEnvFiles } from './resolve/env-files.ts';
 import { readFiles } from './resolve/files.ts';
 import { dropFixedResolvers } from './resolve/fixed-resolvers.ts';
-import { resolveFolders } from './resolve/folders.ts';
+import { type BindSource, resolveFolders } from './resolve/folders.ts';
 import { selectProfiles } from './resolve/profiles.ts';
 import { resolveShares } from './resolve/shares.ts';
 import { resolveStartOrder } from './resolve/start-order.ts';
@@ -41,6 +41,7 @@ export interface Loaded {
   files: FileInput[];
   /** images to build first */
   builds: ImageBuild[];
+  binds: BindSource[];
   notes: Remark[];
 }
 
@@ -108,7 +109,7 @@ export const loadCompose = (options: LoadOptions): Loaded => {
   const home = options.env['HOME'];
   resolveVolumes(project, report);
   takeFilesAlong(project, report);
-  resolveFolders(project, home, report);
+  const binds = resolveFolders(project, home, report);
   readEnvFiles(project, { cwd: options.cwd, home, report });
   resolveShares(project, report);
   dropFixedResolvers(project, report);
@@ -127,6 +128,7 @@ export const loadCompose = (options: LoadOptions): Loaded => {
     services,
     files: contents,
     builds: buildsOf(project, stack),
+    binds,
     notes: joined(report, report.notes),
   };
 };

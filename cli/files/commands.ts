@@ -9,28 +9,32 @@ import { bytes, since } from '../output.ts';
 import { monitorQuery, type ReleaseOptions, withReleaseOptions } from '../settle.ts';
 import { table } from '../table.ts';
 import { readContent } from './read.ts';
+import { meantName, tellIfDeclared } from './short-name.ts';
 
 type Kind = 'config' | 'secret';
+type SetOptions = ReleaseOptions & { standalone?: boolean };
 
 /** Advice for empty input. A command that fails before a pipe writes nothing, and all services would get an empty file. */
 const EMPTY = 'nothing was changed; look whether the command before the pipe has failed';
 
 const set = async (
   context: Context,
-  { kind, name, file }: { kind: Kind; name: string; file: string | undefined },
-  waitOptions: ReleaseOptions,
+  { kind, name: given, file }: { kind: Kind; name: string; file: string | undefined },
+  { standalone, ...waitOptions }: SetOptions,
 ): Promise<number> => {
-  const content = Buffer.from(await readContent(context, { kind, name, file }));
+  const content = Buffer.from(await readContent(context, { kind, name: given, file }));
   if (content.length === 0)
     throw new CommandError({
       code: 'BAD_REQUEST',
-      message: `the content of ${kind} ${name} is empty: ${EMPTY}`,
+      message: `the content of ${kind} ${given} is empty: ${EMPTY}`,
     });
+  const name = standalone ? given : await meantName(context, kind, given);
   const body = { kind, name, content: content.toString('base64') };
   const envelope = await context.call('POST /files', { body, query: monitorQuery(waitOptions) });
   // `echo` adds a line break, which would become part of the password.
   if (kind === 'secret' && (file ?? '-') === '-' && /^[^\n]+\n$/.test(content.toString('latin1')))
     context.tell(`note: ${name} ends with a line break, since the input does; \`printf %s\` writes none`);
+  tellIfDeclared(context, envelope.data);
   const { updated } = envelope.data;
   const isOver = waitOptions.detach === true || updated.length === 0;
   if (!context.json || isOver)
@@ -74,9 +78,10 @@ export const fileCommands = (kind: Kind): CommandModule => ({
     command.helpCommand('help [command]', 'show the help of a command');
     withReleaseOptions(command.command('set'))
       .description(`store a ${kind}; services that use it get the new content, one task after the other`)
-      .argument('<name>', `name of the ${kind}`)
+      .argument('<name>', `name of the ${kind}, in the mesh or in its compose file`)
       .argument('[file]', 'file with the content; - is standard input (default: ask for it)')
-      .action((name: string, file: string | undefined, waitOptions: ReleaseOptions) =>
+      .option('--standalone', `take the name as it is, even if a stack has a ${kind} of that short name`)
+      .action((name: string, file: string | undefined, waitOptions: SetOptions) =>
         act((context) => set(context, { kind, name, file }, waitOptions)),
       );
     command

@@ -48,6 +48,7 @@ import {
   writeRelease,
 } from './release.ts';
 import { renewalOf, withRerun } from './renewal.ts';
+import { setByHandNotes } from './set-by-hand.ts';
 import { refuseOrder } from './start-order.ts';
 import { leftOver, noteSuccession, writerNotes } from './writers.ts';
 
@@ -85,6 +86,7 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
       refusePorts(state, specs, stack, prune) ??
       refuseNames(state, specs, prune ? stack : null));
   if (fault) return fault;
+  const byHand = exact ? [] : setByHandNotes(state, files, prepared.ids, specs);
   prepared.write();
   const ended = prune ? removeOthers(state, stack, checked) : [];
   const taken = takenBlocks(state);
@@ -103,6 +105,7 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
     if (stack !== null) noteSuccession(state, result.id, spec, held?.spec, left);
     result.notes = [
       ...(result.notes ?? []),
+      ...(byHand[at] ?? []),
       ...(exact ? [] : replicaNotes(state, held?.spec, spec, specs)),
       ...writerNotes(state, result.id, command.volumes, removed),
     ];

@@ -69,7 +69,7 @@ const isFollower = (state: State, id: string): boolean =>
   state.services.get(id)?.slots.some((slot) => leaderOf(state, slot) !== slot) ?? false;
 
 /** Copies every part of the state that commands and placement change. */
-const copyOf = (state: State): State => ({
+export const copyOf = (state: State): State => ({
   ...state,
   meta: { ...state.meta },
   random: { ...state.random },

@@ -1,6 +1,6 @@
 /**
- * Returns warnings for a deploy: no host meets a service's constraints, or its update cannot be
- * `start-first`.
+ * Returns warnings for a deploy: no host meets a service's constraints, its update cannot be
+ * `start-first`, or engines leave out one of its options.
  */
 import type { ServiceSpec } from '../contract/spec.ts';
 import { knownHosts, liveHosts } from '../membership/view.ts';
@@ -8,10 +8,12 @@ import { bareCandidate } from '../placement/candidates.ts';
 import { unmetConstraint, unmetEverywhere } from '../placement/constraints/expression.ts';
 import type { State } from '../state.ts';
 import { isExclusive } from '../volumes/replacement.ts';
+import { droppedOptionNotes } from './dropped-options.ts';
 
 export const placementNotes = (state: State, spec: ServiceSpec): string[] => [
   ...constraintNotes(state, spec),
   ...orderNotes(spec),
+  ...droppedOptionNotes(state, spec),
 ];
 
 function constraintNotes(state: State, { Name, TaskTemplate }: ServiceSpec): string[] {

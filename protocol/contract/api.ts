@@ -12,6 +12,7 @@ import type { Failure } from './errors.ts';
 import type { FileInput, StoredFile } from './files.ts';
 import type { HostInfo, HostState, NetworkInfo } from './hosts.ts';
 import type { ImageRoutes } from './images.ts';
+import type { LocalFileRoutes } from './local-files.ts';
 import type { DnsAnswer, DnsPlaces } from './names.ts';
 import type { OperationRoutes } from './operations.ts';
 import type { DeployPlan, DeployResult, Monitor, VersionInfo } from './results.ts';
@@ -49,7 +50,7 @@ export const API_PREFIX = '/shoal/v1';
  * All routes: `METHOD path` with its query or body, and with `out`, the type of `data` in the answer. Each route needs a comment,
  * which `npm run docs` writes into docs/reference/api.md.
  */
-export interface Routes extends DomainRoutes, ImageRoutes, OperationRoutes {
+export interface Routes extends DomainRoutes, LocalFileRoutes, ImageRoutes, OperationRoutes {
   /** Returns the agent's version, host and mesh. Answers also before the host has joined a mesh. */
   'GET /ping': { out: Ping };
   /** Makes this host the first of a new mesh. */

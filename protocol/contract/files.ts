@@ -50,6 +50,8 @@ export interface StoredFile {
   name: string;
   /** stack whose compose file has it; null: made by a command */
   stack: string | null;
+  /** stack whose compose file has it, also if a command has set the newest content */
+  declaredBy?: string | undefined;
   /** id of the newest version */
   version: string;
   /** ISO time in UTC: when that version was made */

@@ -9,7 +9,7 @@ import type { State } from '../state.ts';
 import { encode } from '../wire/codec.ts';
 import { passDetailsOn } from './details.ts';
 import { openKey, writeKeys } from './keys.ts';
-import { newestOf, PIECE_BYTES, readVersion, type Version } from './versions.ts';
+import { declaringStack, newestOf, PIECE_BYTES, readVersion, type Version } from './versions.ts';
 
 export interface Content {
   kind: FileKind;
@@ -35,7 +35,9 @@ export function writeVersion(
   const key = isSecret({ kind }) ? state.crypto.textKey(encode([id, state.crypto.hash(bytes)])) : null;
   const before = newestOf(state.table, kind, name);
   if (before) passDetailsOn(state, before.id, id);
-  write(FILE_GROUPS.about, { kind, name, stack, bytes: bytes.length, pieces, isFolder });
+  const formerStack = stack === null ? declaringStack(state.table, kind, name) : undefined;
+  const about = { kind, name, stack, bytes: bytes.length, pieces, isFolder };
+  write(FILE_GROUPS.about, { ...about, ...(formerStack !== undefined && { formerStack }) });
   if (key) writeKeys(state, id, key, readers);
   for (let at = 0; at < pieces; at++) {
     const piece = bytes.slice(at * PIECE_BYTES, (at + 1) * PIECE_BYTES);

@@ -4,7 +4,7 @@ import { FILE_GROUPS } from '../records/file.ts';
 import { REMOVED } from '../records/service.ts';
 import { hasEntry, idsOf, latest, type Table } from '../records/table.ts';
 import { stampedAt } from '../time.ts';
-import { flag, integer, nullable, object, oneOf, text } from '../wire/shape.ts';
+import { flag, integer, nullable, object, oneOf, optional, text } from '../wire/shape.ts';
 
 /** Each piece fits into one row. */
 export const PIECE_BYTES = 60 * 1024;
@@ -15,6 +15,8 @@ const shape = object({
   name: text(300),
   /** the stack whose compose file declares this file; the file is removed with the services that use it */
   stack: nullable(text(100)),
+  /** the stack of an earlier version, if a command has set this one */
+  formerStack: optional(text(100)),
   // A reader allocates all bytes at once, so no member may declare more than the pieces can hold.
   bytes: integer(0, MOST_PIECES * PIECE_BYTES),
   pieces: integer(0, MOST_PIECES),
@@ -53,6 +55,10 @@ export function readVersion(table: Table, id: string): Version | undefined {
     return undefined;
   }
 }
+
+/** Returns the stack whose compose file declares this file, also after commands have set its content. */
+export const declaringStack = (table: Table, kind: FileKind, name: string): string | undefined =>
+  versionsOf(table, kind, name).flatMap(({ stack, formerStack }) => stack ?? formerStack ?? [])[0];
 
 export const versionsOf = (table: Table, kind: FileKind, name: string): Version[] =>
   versions(table).filter((version) => version.kind === kind && version.name === name);

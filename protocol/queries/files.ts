@@ -1,7 +1,7 @@
 /** Describes configs, secrets and logins for operators, never with their content. */
 import type { FileKind, StoredFile } from '../contract/files.ts';
 import { usesOf } from '../files/uses.ts';
-import { type Version, versions } from '../files/versions.ts';
+import { declaringStack, type Version, versions } from '../files/versions.ts';
 import type { State } from '../state.ts';
 import { hlcWall, LAST_DATE_MS, stampedAt } from '../time.ts';
 
@@ -19,6 +19,7 @@ export const fileInfo = (state: State, { id, kind, name, stack, bytes }: Version
   kind,
   name,
   stack,
+  declaredBy: declaringStack(state.table, kind, name),
   version: id,
   at: new Date(Math.min(LAST_DATE_MS, hlcWall(stampedAt(id)))).toISOString(),
   bytes,

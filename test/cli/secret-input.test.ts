@@ -31,7 +31,7 @@ it('a secret in place of a file is not repeated', async () => {
 });
 
 it('a secret that is typed is stored, and not shown', async () => {
-  agent.answers = { 'POST /files': () => ({ updated: [] }) };
+  agent.answers = { 'GET /files/:kind': () => [], 'POST /files': () => ({ updated: [] }) };
   const stdin = Object.assign(new PassThrough(), { isTTY: true });
   stdin.end('opensesame\r');
   const { code, out, err } = await shoal(['secret', 'set', 'db'], { socket: agent.socket, stdin });
@@ -39,7 +39,7 @@ it('a secret that is typed is stored, and not shown', async () => {
   expect(out).toMatch(/^secret db is stored\n/);
   expect(out).not.toContain('opensesame');
   const content = Buffer.from('opensesame').toString('base64');
-  expect(agent.asked[0]?.body).toEqual({ kind: 'secret', name: 'db', content });
+  expect(agent.asked.at(-1)?.body).toEqual({ kind: 'secret', name: 'db', content });
 });
 
 it('the end of the input cancels a question', async () => {

@@ -14,6 +14,7 @@ import { beginExec } from './exec.ts';
 import { files } from './files.ts';
 import { hosts } from './hosts.ts';
 import { beginImageData, images } from './images.ts';
+import { localFiles } from './local-files.ts';
 import { streamLogs } from './logs.ts';
 import { membership } from './membership.ts';
 import { names } from './names.ts';
@@ -30,6 +31,7 @@ export const HANDLERS = {
   ...backup,
   ...hosts,
   ...services,
+  ...localFiles,
   ...tasks,
   ...names,
   ...usage,

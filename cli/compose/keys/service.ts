@@ -152,6 +152,7 @@ export const SERVICE_KEYS: Keys<ServiceDraft> = {
   platform: created('platform', readPlatform),
   ports: field('ports', readPorts),
   post_start: refused('do it in the entrypoint'),
+  pre_start: refused('run it with `shoal run` before the deploy, or as a service that depends_on waits for'),
   pre_stop: refused('do it in the program, on its stop signal'),
   privileged: option('ContainerSpec.Labels.shoal.privileged', (value, scope) =>
     readFlag(value, scope) ? 'true' : undefined,

@@ -1,6 +1,6 @@
 /** Checks what one key of a service alone cannot tell: contradictions, missing networks and volumes, long names. */
 import type { ProjectDraft, ServiceDraft } from '../draft.ts';
-import { problem, type Report } from '../report.ts';
+import { note, problem, type Report } from '../report.ts';
 import { builtImage } from './builds.ts';
 import { noteExposedPort } from './exposed-port.ts';
 import { contradictions } from './limits.ts';
@@ -29,6 +29,13 @@ const checkUses = (draft: ServiceDraft, key: string, project: ProjectDraft, repo
   }
 };
 
+/** A container has one mount at each path, and `volumes` wins. */
+const noteHiddenTmpfs = ({ tmpfs = [], volumes = [] }: ServiceDraft, key: string, report: Report): void => {
+  for (const { at, target } of tmpfs)
+    if (volumes.some((mount) => mount.target === target))
+      note(report, at, `${key}.tmpfs`, `no effect, since volumes mounts ${target} too`);
+};
+
 /** Returns the image of the service; undefined, with a problem, if it has none. */
 export const checkService = (
   stack: string,
@@ -48,6 +55,7 @@ export const checkService = (
     problem(report, at, `${key}.pull_policy`, 'build needs the key build; write always, missing or never');
   checkCount(draft, key, report);
   checkUses(draft, key, project, report);
+  noteHiddenTmpfs(draft, key, report);
   noteExposedPort(draft, key, report);
   const image = draft.image ?? (build && builtImage(stack, name));
   if (image === undefined) problem(report, at, key, 'expected image, the image to run');

@@ -1,6 +1,7 @@
 /** Resolves the paths of bind mounts, and notes which mounts tie services to hosts. */
 import { join, resolve } from 'node:path';
 import { isSystemPath } from '../../../protocol/contract/folder.ts';
+import type { LocalFile } from '../../../protocol/contract/local-files.ts';
 import type { MountDraft, ProjectDraft } from '../draft.ts';
 import { note, problem, type Report } from '../report.ts';
 
@@ -10,6 +11,9 @@ interface Use {
   /** the path as the file has it */
   written: string;
 }
+
+/** The source of a bind mount that does not travel with its service. */
+export type BindSource = Pick<LocalFile, 'path' | 'written' | 'isOfProject'>;
 
 /** In the files `~` means `home`, and messages show paths from `cwd`. */
 export interface Caller {
@@ -29,11 +33,12 @@ export const absolutePath = (
   return user === '' && home ? resolve(join(home, below)) : undefined;
 };
 
+/** Returns each source once. */
 export const resolveFolders = (
   { services }: ProjectDraft,
   home: string | undefined,
   report: Report,
-): void => {
+): BindSource[] => {
   const uses = [...services].flatMap(([service, { volumes = [] }]) =>
     volumes
       .filter(({ type }) => type === 'bind')
@@ -51,6 +56,12 @@ export const resolveFolders = (
       );
   }
   noteFolders(uses, report);
+  const sources = uses.map(({ mount: { source: path, folder }, written }): BindSource => {
+    const isOfProject = written.startsWith('.') || `${path}/`.startsWith(`${resolve(folder)}/`);
+    return { path, written, isOfProject };
+  });
+  const wanted = sources.filter(({ path, isOfProject }) => isOfProject || !isSystemPath(path));
+  return [...new Map(wanted.map((source) => [source.path, source])).values()];
 };
 
 const MOST_NAMED = 5;

@@ -11,6 +11,7 @@ const VOLUMES = see('Volumes and bind mounts', 'volumes.md');
 const DRIVERS = see('NFS and volume drivers', 'volumes.md#nfs-and-volume-drivers');
 const VARIABLES = see('Environment variables', 'deploy.md#environment-variables');
 const WHICH_FILES = see('Which files are read', 'deploy.md#which-files-are-read');
+const CGROUP_V1 = 'Only on hosts with cgroup v1. The deploy notes that.';
 const RESTARTS = see('Restart policies', 'health-checks.md#restart-policies');
 const PLACEMENT = see('Placement', 'placement.md#other-options');
 const LABELS = 'See [Labels](labels.md#labels-of-services).';
@@ -37,8 +38,11 @@ export const REMARKS: Record<string, Record<string, string>> = {
     extends: WHICH_FILES,
     gpus: DEVICES,
     healthcheck: `An unhealthy container is replaced. ${see('Health checks', 'health-checks.md')}`,
+    'healthcheck.start_interval': 'Needs Docker 25 and `start_period`. The deploy names older hosts.',
     image: see('Tags and digests', 'images-and-registries.md#tags-and-digests'),
     ipc: TOGETHER,
+    mem_swappiness: CGROUP_V1,
+    oom_kill_disable: CGROUP_V1,
     isolation: 'Only `default`.',
     labels: LABELS,
     links: ALIASES,

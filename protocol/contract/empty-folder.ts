@@ -1,6 +1,10 @@
 /** Tells a folder with data from one that a checkout or Docker has merely made. */
-import { opendirSync } from 'node:fs';
-import { join } from 'node:path';
+
+/** The part of Node's `opendirSync` that the search needs. */
+type Open = (path: string) => {
+  readSync(): { name: string; isDirectory(): boolean } | null;
+  closeSync(): void;
+};
 
 /** Files that keep an empty folder in git, and those that systems put there. */
 const PLACEHOLDER =
@@ -8,16 +12,16 @@ const PLACEHOLDER =
 /** A folder with more entries counts as filled, so that the search ends soon. */
 const MOST_ENTRIES = 100;
 
-/** True if the folder has only placeholders and empty folders. False for a file, and for a folder that the agent may not read. */
-export function isEmptyFolder(path: string): boolean {
+/** True if the folder has only placeholders and empty folders. False for a file, and for a folder that cannot be read. */
+export function isEmptyFolder(path: string, open: Open): boolean {
   let entries = 0;
   const isEmpty = (folder: string): boolean => {
-    const dir = opendirSync(folder);
+    const dir = open(folder);
     try {
       for (let entry = dir.readSync(); entry; entry = dir.readSync()) {
         if (++entries > MOST_ENTRIES) return false;
         if (PLACEHOLDER.test(entry.name)) continue;
-        if (!entry.isDirectory() || !isEmpty(join(folder, entry.name))) return false;
+        if (!entry.isDirectory() || !isEmpty(`${folder}/${entry.name}`)) return false;
       }
       return true;
     } finally {

@@ -1,0 +1,35 @@
+/** The API that compares the sources of bind mounts on the client's machine with those on the hosts. */
+import type { FileInput } from './files.ts';
+import type { ServiceSpec } from './spec.ts';
+
+export interface LocalFileRoutes {
+  /**
+   * Refuses with BAD_SPEC if a task of this deploy would get an empty folder in place of the client's files. Changes nothing.
+   * `notes` name the mounts for which tasks get a host's files instead of the client's.
+   */
+  'POST /deploy/local-files': {
+    body: {
+      stack: string;
+      services: ServiceSpec[];
+      prune?: boolean;
+      files?: FileInput[];
+      local: LocalFile[];
+    };
+    out: { notes: string[] };
+  };
+}
+
+/** The source of a bind mount that is a file, or a folder with files, on the client's machine. */
+export interface LocalFile {
+  path: string;
+  /** the path as the compose file has it */
+  written: string;
+  isFile: boolean;
+  /** the path is relative, or lies in the folder of the compose file */
+  isOfProject: boolean;
+  /** `DEVICE:INODE:BIRTH`, by which the agent tells whether it sees the same file as the client */
+  inode: string;
+}
+
+export const inodeOf = ({ dev, ino, birthtimeMs }: Record<'dev' | 'ino' | 'birthtimeMs', number>): string =>
+  `${dev}:${ino}:${birthtimeMs}`;
