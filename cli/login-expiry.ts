@@ -35,7 +35,7 @@ export function expiryWarning(registry: string, username: string, password: stri
   if (!kind) return null;
   const config = JSON.stringify({ credHelpers: { [registry]: kind.helper } });
   const fix = kind.helper
-    ? `install docker-credential-${kind.helper} on each host, and write ${config} into /root/.docker/config.json there`
+    ? `install docker-credential-${kind.helper} on each host, and write ${config} into root's ~/.docker/config.json there`
     : 'log in with a token that lasts, or install a credential helper on each host';
   return `this token expires ${kind.life}, and then deploys fail and no host can pull after a failover: ${fix}`;
 }

@@ -24,6 +24,7 @@ export interface TagQuery {
 
 /** A tag that a command gives to a service. */
 interface Use {
+  service: string;
   image: string;
   held: Service | undefined;
   policy: string | undefined;
@@ -43,7 +44,12 @@ export function tagsToRead(state: State, command: Command): TagQuery[] {
 
 /** Makes the query for a client of Docker's API, which does not say for which service it asks. */
 export function clientQuery(state: State, image: string): TagQuery {
-  const uses = [...state.services.values()].map((held) => ({ image, held, policy: undefined }));
+  const uses = [...state.services.values()].map((held) => ({
+    service: held.name,
+    image,
+    held,
+    policy: undefined,
+  }));
   const { need } = queryOf(state, image, uses);
   return { image, ...(need && { need }) };
 }
@@ -74,7 +80,12 @@ function useOf(held: Service | undefined, spec: ServiceSpec, image: string, pull
   if (imageFault(image) !== null || isFixed(image) || isOwn) return [];
   const written = spec.Labels?.[PULL_POLICY_LABEL];
   // Hosts pull nothing for a service with `never`, so they could not get a new digest.
-  const use = { image, held, policy: written === 'never' ? written : (pull ?? written) };
+  const use = {
+    service: held?.name ?? spec.Name,
+    image,
+    held,
+    policy: written === 'never' ? written : (pull ?? written),
+  };
   return use.policy === 'never' || (use.policy === 'missing' && isSameTag(use)) ? [] : [use];
 }
 
@@ -102,17 +113,20 @@ export function refuseTags(
   if (command.command === 'deploy' && command.exact) return null;
   const findings = new Map(Object.entries(command.tags ?? {}));
   if (![...findings.values()].some((finding) => 'why' in finding)) return null;
+  const replacesCompose = command.command === 'deploy' && command.handovers !== undefined;
   const failed = usesIn(state, command).flatMap((use) => {
     const [finding, need] = [findings.get(use.image), needOf(state, use)];
-    if (!finding || !('why' in finding) || !need) return [];
-    const isThere = finding.isLocal || (use.policy === 'missing' && finding.isPresent);
-    return need === 'unlessLocal' && isThere ? [] : [{ ...use, why: finding.why }];
+    if (!finding || !('why' in finding)) return [];
+    const willDo = finding.isLocal || (use.policy === 'missing' && finding.isPresent);
+    // The present release of a Compose project is the image that its host has.
+    const hasRelease = need === 'unlessLocal' || (replacesCompose && !use.held && finding.isPresent);
+    return need === 'always' || (hasRelease && !willDo) ? [{ ...use, why: finding.why }] : [];
   });
   const [first] = failed;
   if (!first) return null;
   const others = [...new Set(failed.map(({ image }) => familiarImage(image)))].slice(1);
   const also = others.length > 0 ? `, nor for ${others.join(', ')}` : '';
-  const fault = `the registry gave no digest for ${familiarImage(first.image)} of ${first.held?.name} (${first.why})${also}`;
+  const fault = `the registry gave no digest for ${familiarImage(first.image)} of ${first.service} (${first.why})${also}`;
   const isDockers = command.command === 'deploy' && command.edit !== undefined;
   return failure('REGISTRY_FAILED', `nothing was changed: ${fault}; ${wayOut(failed, isDockers)}`);
 }
@@ -121,7 +135,8 @@ function wayOut(failed: readonly Use[], isDockers: boolean): string {
   const missing = isDockers
     ? `give the service the label ${PULL_POLICY_LABEL}=missing`
     : 'add `--pull missing` or write `pull_policy: missing`';
-  if (failed.every(isSameTag)) return `try again, or ${missing} if the present release will do`;
+  if (failed.every((use) => !use.held || isSameTag(use)))
+    return `try again, or ${missing} if the present release will do`;
   if (failed.some(({ policy }) => policy === 'missing'))
     return 'correct the tag, try again, or load the image on the hosts, this one too';
   return `correct the tag or try again; if the hosts have the image already, ${missing}`;

@@ -2,7 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { type Bed, ok, WEB_IMAGE } from '../../hosts/bed.ts';
+import { type Bed, ok, until, WEB_IMAGE } from '../../hosts/bed.ts';
+import { compose, composeAvailable } from '../../hosts/compose.ts';
 import { dockerAt } from '../../hosts/docker-cli.ts';
 import { type Registry, registryAvailable, registryOf } from '../../hosts/registry.ts';
 import { type Relay, relayOf } from '../../hosts/registry-relay.ts';
@@ -10,6 +11,7 @@ import * as scene from '../../hosts/scenario.ts';
 
 const ready = await registryAvailable();
 if (!ready.ok) console.warn(`left out: lookups of tags, because ${ready.why}`);
+const hasCompose = ready.ok && (await composeAvailable()).ok;
 
 const NAMES = ['a', 'b', 'c'];
 const WAYS_OUT = /nothing was changed: .*`--pull missing`.*`pull_policy: missing`/;
@@ -125,6 +127,32 @@ describe.skipIf(!ready.ok)('lookups of tags', () => {
     ok(await update('c'));
     expect(relay.pulls()).toBe(pulls);
     ok(await update('c:2', '--no-resolve-image'));
+  });
+
+  it.skipIf(!hasCompose)('leave a Compose project running while its registry refuses', async () => {
+    writeFileSync(file, JSON.stringify({ name: 'old', services: { a: { image: `${relay.address}/a` } } }));
+    await compose(bed, 1, bed.host(1).dir, '-f', file, 'up', '--detach');
+    const replace = (...flags: string[]) => shoal('deploy', '-f', file, '--replace-compose', ...flags);
+    relay.behave({ status: 429 });
+    expect(await replace()).toMatchObject({ code: 1, err: expect.stringMatching(WAYS_OUT) });
+    expect(ok(await bed.docker(1, 'ps', '--format', '{{.Names}}'))).toMatch(/^old[-_]a[-_]1$/m);
+    expect(await replace('--pull', 'missing')).toMatchObject({ code: 0 });
+  });
+
+  it("trust the CA of the engine's certs.d", async () => {
+    const { address: ip, dir } = bed.host(1);
+    const address = `${ip}:5443`;
+    const script = `cd ${dir} && mkdir -p /etc/docker && mount -t tmpfs tmpfs /etc/docker &&
+      openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=test -addext subjectAltName=IP:${ip} -keyout key -out crt &&
+      mkdir -p /etc/docker/certs.d/${address} && cp crt /etc/docker/certs.d/${address}/ca.crt &&
+      export REGISTRY_HTTP_ADDR=${address} REGISTRY_HTTP_TLS_CERTIFICATE=crt REGISTRY_HTTP_TLS_KEY=key &&
+      { docker-registry serve ../registry-5000/registry.json >>/run/registry.log 2>&1 </dev/null & }`;
+    ok(await bed.exec(1, ['sh', '-c', script]));
+    const listens = async () => (await bed.exec(1, ['busybox', 'nc', '-w', '2', ip, '5443'])).code === 0;
+    await until('the registry listens', scene.HEAL_MS, listens);
+    writeFileSync(file, JSON.stringify({ services: { b: { image: `${address}/b` } } }));
+    expect(await shoal('deploy', '-d', '-f', file, 'tls')).toMatchObject({ code: 0, err: '' });
+    expect((await stored()).find(({ name }) => name === 'tls_b')?.digest).toMatch(/^sha256:/);
   });
 
   it('do not stop an image that was loaded', async () => {
