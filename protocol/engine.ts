@@ -197,6 +197,8 @@ export interface ObservedContainer {
   joined?: string;
   /** absent: it has no volume without a name */
   unnamed?: UnnamedVolume[];
+  /** by `volumes_from` it may have a volume without a name that must outlive it */
+  borrowsData?: true;
   /** published ports, with the numbers that the engine chose */
   ports: ObservedPort[];
 }

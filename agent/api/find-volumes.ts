@@ -59,8 +59,13 @@ async function findCopies(member: Member, wanted: Command): Promise<VolumeFindin
     Object.fromEntries(
       names.map((name) => [name, some.filter((copy) => copy.name === name).map(({ host }) => host)]),
     );
+  const without = (name: string): string[] =>
+    asked.flatMap((one) =>
+      'answer' in one && one.answer.every((copy) => copy.name !== name) ? one.host : [],
+    );
   return {
     found: hostsOf(copies),
+    lacking: Object.fromEntries(external.map((name) => [name, without(name)])),
     empty: hostsOf(copies.filter(({ isEmpty }) => isEmpty)),
     absent: external.filter((name) => copies.every((copy) => copy.name !== name)),
     ofCompose: copies

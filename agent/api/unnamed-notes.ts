@@ -1,20 +1,21 @@
 /** Names the paths at which a deploy gives services volumes without a name, as far as this host has their images (rule D18). */
 import type { DeployResult } from '../../protocol/contract/api.ts';
 import type { ServiceSpec } from '../../protocol/contract/spec.ts';
-import { unnamedNote } from '../../protocol/contract/unnamed-note.ts';
+import { makesVersion } from '../../protocol/contract/standing.ts';
+import { filledNote, unnamedNote } from '../../protocol/contract/unnamed-note.ts';
 import { isOneOff } from '../../protocol/placement/one-off.ts';
 import { containerOptions } from '../../protocol/services/options/index.ts';
 import { joinsOf } from '../../protocol/services/options/joins.ts';
 import { isJob } from '../../protocol/services/read.ts';
 import { slotService } from '../../protocol/slot.ts';
-import { allUnnamed } from '../../protocol/volumes/unnamed.ts';
+import { allUnnamed, isScratchPath } from '../../protocol/volumes/unnamed.ts';
 import { settledWithin } from '../engine/pace.ts';
 import type { Member } from '../member.ts';
 
 /** A busy engine must not delay the answer. The command names the paths later then. */
 const LOOK_MS = 2_000;
 
-/** Adds the notes to the results of a deploy. A path that the service has already is not named again. */
+/** Adds the notes to the results of a deploy. A kept path is named once, and a path that begins anew at each update. */
 export async function withUnnamedNotes<R extends DeployResult>(
   { engine, loop }: Member,
   specs: readonly ServiceSpec[],
@@ -26,10 +27,13 @@ export async function withUnnamedNotes<R extends DeployResult>(
     const spec = specs.find(({ Name }) => Name === result.service);
     if (!spec || !['created', 'updated'].includes(result.result) || !mayTell(spec)) return result;
     const paths =
-      (await engine.keptPaths?.(spec.TaskTemplate.ContainerSpec.Image, containerOptions(spec))) ?? [];
-    const notes = paths
-      .filter((path) => !known.some((one) => one.path === path && slotService(one.slot) === result.id))
-      .map((path) => noteOf(result.service, path));
+      (await engine.unnamedPaths?.(spec.TaskTemplate.ContainerSpec.Image, containerOptions(spec))) ?? [];
+    const isRenewed = result.result === 'created' || makesVersion(result.changed);
+    const notes = [...paths].flatMap(([path, isKept]) => {
+      if (known.some((one) => one.path === path && slotService(one.slot) === result.id)) return [];
+      if (isKept) return noteOf(result.service, path);
+      return isRenewed && mayHoldData(path) ? filledNote(result.service, path) : [];
+    });
     return notes.length === 0 ? result : { ...result, notes: [...(result.notes ?? []), ...notes] };
   };
   return Promise.all(
@@ -39,6 +43,8 @@ export async function withUnnamedNotes<R extends DeployResult>(
     }),
   );
 }
+
+const mayHoldData = (path: string): boolean => !isScratchPath(path) && !path.endsWith('/node_modules');
 
 /** Jobs keep no such volumes, and only its host knows which paths a task gets from another container. */
 const mayTell = (spec: ServiceSpec): boolean =>

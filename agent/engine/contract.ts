@@ -138,8 +138,8 @@ export interface Engine {
   freezeVolume(name: string, means?: FreezeMeans): Promise<VolumeFreeze>;
   /** Lists the running containers that write these volumes, of any owner. Absent: the engine cannot tell. */
   writers?(volumes: readonly string[]): Promise<Writer[]>;
-  /** Lists the paths at which a container would get volumes without a name that outlive updates. Empty if the image is not here. */
-  keptPaths?(image: string, options: ContainerOptions): Promise<string[]>;
+  /** Tells for each path at which a container would get a volume without a name whether that outlives updates. Empty if the image is not here. */
+  unnamedPaths?(image: string, options: ContainerOptions): Promise<Map<string, boolean>>;
   /** Connects to the engine's Docker API. Absent: the engine has none. */
   dial?: Dial;
   /** Closes connections and watchers, and leaves all containers alone. */

@@ -20,7 +20,7 @@ import { puller } from './docker/pull.ts';
 import { startContainer } from './docker/start.ts';
 import { stopContainer } from './docker/stop.ts';
 import { tagReader } from './docker/tags.ts';
-import { keptPaths } from './docker/unnamed.ts';
+import { pathsOfImage } from './docker/unnamed.ts';
 import { dockerUsage } from './docker/usage.ts';
 import { listVolumes, removeVolume, volumeFolder } from './docker/volumes.ts';
 import { watchDocker } from './docker/watch.ts';
@@ -123,7 +123,8 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     usage: usageReader(),
     containerUsage: () => dockerUsage(connection, observer),
     volumes: (names, isMeasured, keys) => listVolumes(connection, names, isMeasured, timing, keys),
-    keptPaths: (image, options) => keptPaths({ connection, owner, callMs: timing.callMs }, image, options),
+    unnamedPaths: (image, options) =>
+      pathsOfImage({ connection, owner, callMs: timing.callMs }, image, options),
     writers: (names) => listWriters(connection, names, timing.callMs),
     removeVolume: (name) => removeVolume(connection, owner, name, timing.removeMs),
     volumeFolder: (name) => volumeFolder(connection, name, owner, timing.createMs),

@@ -7,7 +7,7 @@ import { type Change, findPresent, type Policy, type Present, verdict } from './
 import type { StoredBackup } from './file.ts';
 import { fileChange, withoutVersions } from './files.ts';
 import { networkChange } from './networks.ts';
-import { savedVolumes, volumeChange, volumeOf } from './volumes.ts';
+import { leftAside, savedVolumes, volumeChange, volumeOf } from './volumes.ts';
 
 /**
  * Volumes come first: a service that is created before the host of its data is known would begin with an empty volume.
@@ -39,16 +39,22 @@ const serviceChange = (
   held: Pick<Backup, 'services'>,
   policy: Policy,
 ): Change => {
-  const { name, spec, stamp } = services[at]!;
+  const { name, spec, stamp, unnamed } = services[at]!;
   const change = { type: 'service' as const, name, at, detail: null };
   if (name !== spec.Name) {
     const detail = `another service had the name ${spec.Name}: deploy this one again under a new name`;
     return { ...change, action: 'impossible', differs: [], detail };
   }
   const now = held.services.find((service) => service.name === name);
-  if (!now) return { ...change, action: 'create', differs: [] };
+  if (!now) {
+    const detail = unnamed
+      ? `it begins with an empty ${unnamed.join(', ')}, since that volume had no name`
+      : null;
+    return { ...change, action: 'create', differs: [], detail };
+  }
   const differs = differingKeys(withoutVersions(spec), withoutVersions(asSaved(now.spec, spec)));
-  return { ...change, action: verdict(differs, stamp, now.stamp, policy), differs };
+  const action = verdict(differs, stamp, now.stamp, policy);
+  return { ...change, action, differs, detail: action === 'update' ? leftAside(now.spec, spec) : null };
 };
 
 /** Takes away the digest that a restore has added to a tag, since that is no change by an operator. */

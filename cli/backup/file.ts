@@ -30,6 +30,7 @@ const shape = z.object({
       // The agent checks the rest of the specification before it writes anything.
       spec: z.custom<ServiceSpec>((value) => typeof value === 'object' && value !== null && 'Name' in value),
       succeeds: z.array(z.string()).optional(),
+      unnamed: z.array(z.string()).optional(),
       stamp,
     }),
   ),

@@ -19,6 +19,12 @@ function mountsOf(spec: ServiceSpec): { source: string; isRemote: boolean }[] {
 
 const dataOf = (spec: ServiceSpec): string[] => mountsOf(spec).map(({ source }) => source);
 
+/** Names the volumes that a service loses when it returns to its saved specification (rule D20). */
+export function leftAside(held: ServiceSpec, saved: ServiceSpec): string | null {
+  const left = dataOf(held).filter((source) => !dataOf(saved).includes(source));
+  return left.length > 0 ? `it no longer mounts ${left.join(', ')}, where its latest data stays` : null;
+}
+
 const isGlobal = ({ Mode }: ServiceSpec): boolean => (Mode?.Global ?? Mode?.GlobalJob ?? null) !== null;
 
 const isOfSource = (source: string, volume: string): boolean =>
@@ -75,6 +81,10 @@ export function volumeChange(
     return saved.isGlobal ? { ...change, action: 'same' } : { ...change, action: 'newer', detail: 'deleted' };
   if (!now || now.isLost || saved.isGlobal)
     return { ...change, action: 'create', ...(found && { host: found.id }) };
+  if (!isSameMesh && now.beganEmpty && !saved.isLost) {
+    const detail = `a deploy has created it empty on ${now.hostName}: run \`shoal volume restore ${name} < FILE\`, or \`shoal volume use ${name} ${now.hostName}\` to keep its present files`;
+    return { ...change, action: 'impossible', detail };
+  }
   // `volume restore` has come first, and could not know that the replicas share this volume.
   if (!isSameMesh && isWanted && saved.isShared && !now.isShared)
     return { ...change, action: 'update', differs: ['sharing'], host: now.host };

@@ -16,6 +16,11 @@ const defaultName = ({ host, at }: Backup): string =>
 const backup = async (context: Context, file: string | undefined, keys: boolean): Promise<void> => {
   const { backupText, writeBackup } = await import('../backup/file.ts');
   const { data, freshness } = await context.call('GET /backup', { query: { keys }, deadlineMs: DEADLINE_MS });
+  for (const { name, unnamed = [] } of data.services)
+    for (const path of unnamed)
+      context.tell(
+        `note: ${name} keeps ${path} in a volume without a name, so a restored service starts empty and waits for no data: mount a named volume there`,
+      );
   if (file === '-') {
     context.io.stdout.write(backupText(data));
     return;

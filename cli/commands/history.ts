@@ -20,7 +20,7 @@ const row = ({ number, at, by, image, changes, current, failed, isImageGone }: V
   [...changes, ...(failed === undefined ? [] : [`failed: ${failed}`])].join('; '),
 ];
 
-async function withGoneImages(context: Context, versions: VersionInfo[]): Promise<Version[]> {
+export async function withGoneImages(context: Context, versions: VersionInfo[]): Promise<Version[]> {
   if (versions.every(({ builtId }) => builtId === undefined)) return versions;
   const held = await context.call('GET /images', { deadlineMs: IMAGES_MS }).catch((error) => {
     if (!(error instanceof CommandError)) throw error;

@@ -1,7 +1,10 @@
 /** `shoal rollback SERVICE`: returns a service to the image and container settings of an earlier version. */
 import { InvalidArgumentError } from 'commander';
+import type { Context } from '../context.ts';
+import { CommandError } from '../failure.ts';
 import { monitorQuery, type ReleaseOptions, withReleaseOptions } from '../settle.ts';
 import type { CommandModule } from './command.ts';
+import { withGoneImages } from './history.ts';
 import { follow } from './update.ts';
 
 const parseNumber = (text: string): number => {
@@ -9,6 +12,18 @@ const parseNumber = (text: string): number => {
     throw new InvalidArgumentError('Expected a version number from `shoal history`.');
   return Number(text);
 };
+
+/** Refuses a version whose built image no host has, since its tasks would wait for ever (rule N22). */
+export async function refuseGoneImage(context: Context, service: string, to: number): Promise<void> {
+  const { data } = await context.call('GET /services/:service/history', { params: { service } });
+  const [version] = await withGoneImages(
+    context,
+    data.filter(({ number, current }) => number === to && !current),
+  );
+  if (!version?.isImageGone) return;
+  const message = `no host has ${version.image}, the built image of version ${to}: choose another version of \`shoal history ${service}\`, or build its sources again by \`shoal deploy --build\``;
+  throw new CommandError({ code: 'NOT_FOUND', message });
+}
 
 export const examples: CommandModule['examples'] = [
   ['shoal rollback shop_web', 'return to the image, environment and ports before the last change'],
@@ -24,8 +39,9 @@ export const define: CommandModule['define'] = (command, act) => {
       parseNumber,
     )
     .action((service: string, options: ReleaseOptions & { to?: number }) =>
-      act((context) => {
+      act(async (context) => {
         const { to } = options;
+        if (to !== undefined) await refuseGoneImage(context, service, to);
         const body = to === undefined ? {} : { to };
         const answer = context.call('POST /services/:service/rollback', {
           params: { service },

@@ -145,6 +145,15 @@ function passedOverNotes(state: State, spec: ServiceSpec, findings: VolumeFindin
   });
 }
 
+/** Names the hosts on which the tasks of a global service do not find its `external` volume. */
+function lackingNotes(state: State, spec: ServiceSpec, { lacking = {} }: VolumeFindings): string[] {
+  return [...new Set(isGlobal(spec) ? sourcesOf(spec) : [])].flatMap((source) => {
+    const names = (lacking[source] ?? []).map((host) => hostName(state, host)).sort();
+    if (names.length === 0) return [];
+    return `${spec.Name}: external volume ${source} does not exist on ${names.join(', ')}, so a task there starts with an empty one`;
+  });
+}
+
 /** Adds the notes of this file to the results of a deploy, once its homes are chosen. `former`: see `formerNameNotes`. */
 export function addDataNotes(
   state: State,
@@ -155,7 +164,10 @@ export function addDataNotes(
   if (command.command !== 'deploy') return;
   for (const spec of specsAfter(state, command)) {
     const result = (results as DeployResult[]).find(({ service }) => service === spec.Name);
-    const passedOver = command.volumes ? passedOverNotes(state, spec, command.volumes) : [];
-    if (result) result.notes = [...(result.notes ?? []), ...(former.get(spec.Name) ?? []), ...passedOver];
+    const { volumes } = command;
+    const ofHosts = volumes
+      ? [...passedOverNotes(state, spec, volumes), ...lackingNotes(state, spec, volumes)]
+      : [];
+    if (result) result.notes = [...(result.notes ?? []), ...(former.get(spec.Name) ?? []), ...ofHosts];
   }
 }

@@ -32,6 +32,8 @@ export interface BackupService {
   spec: ServiceSpec;
   /** services that have left the compose file and write its volumes, so that the two never run together */
   succeeds?: string[];
+  /** paths at which its tasks keep files in volumes without a name, which no restore brings back */
+  unnamed?: string[];
   stamp: number;
 }
 
@@ -74,6 +76,8 @@ export interface BackupVolume {
   isShared: boolean;
   /** no host has had its files since an earlier restore */
   isLost?: true;
+  /** a task has created it empty, and no operator has restored or chosen its data since */
+  beganEmpty?: true;
   stamp: number;
 }
 

@@ -11,6 +11,10 @@ export function unnamedNote(service: string, path: string): string {
   return `${fact(service, path)}. For a new, empty named volume write \`${key}:${path}\` under its volumes, and \`${key}:\` under volumes of the file`;
 }
 
+/** A database whose image brings seed data looks like a folder of code, so only the operator can tell. */
+export const filledNote = (service: string, path: string): string =>
+  `${service}: each update deletes what tasks have written in ${path}, since the image has files there. If that is data, mount a named volume at this path`;
+
 /** The same note for Docker's clients, which may have no compose file. */
 export const unnamedWarning = (service: string, path: string): string =>
   `${fact(service, path)}. For a new, empty named volume mount \`source=${keyOf(service, path)},target=${path}\``;

@@ -6,21 +6,33 @@ import { isOneOff } from '../placement/one-off.ts';
 import { isLabelGroup, labelKey } from '../records/label.ts';
 import { entriesOf, latest } from '../records/table.ts';
 import { volumeId } from '../records/volume.ts';
+import { slotService } from '../slot.ts';
 import type { State } from '../state.ts';
-import { lostHome } from '../volumes/lost.ts';
+import { filledHome } from '../volumes/home.ts';
+import { isGivenUpSince, lostHome } from '../volumes/lost.ts';
 import { heldSharing, unnamedUseOf } from '../volumes/of-slot.ts';
+import { allUnnamed } from '../volumes/unnamed.ts';
 import { succeededBy } from '../volumes/writers.ts';
 import { listVolumes } from './volumes.ts';
 
 /** Lists the services. One-off commands (`shoal run`) are left out, since a restore would run them again. */
-export const backupServices = (state: State): BackupService[] =>
-  [...state.services.values()]
+export function backupServices(state: State): BackupService[] {
+  const inUse = allUnnamed(state).filter(({ volume, isFormer }) => !isFormer && unnamedUseOf(state, volume));
+  return [...state.services.values()]
     .filter((service) => !isOneOff(service))
     .map(({ id, name, spec }) => {
       const succeeds = succeededBy(state, id).flatMap((other) => state.services.get(other)?.name ?? []);
-      return { name, spec, ...(succeeds.length > 0 && { succeeds }), stamp: stampOf(state, 'service', id) };
+      const unnamed = [...new Set(inUse.flatMap(({ slot, path }) => (slotService(slot) === id ? path : [])))];
+      return {
+        name,
+        spec,
+        ...(succeeds.length > 0 && { succeeds }),
+        ...(unnamed.length > 0 && { unnamed }),
+        stamp: stampOf(state, 'service', id),
+      };
     })
     .sort((a, b) => (a.name < b.name ? -1 : 1));
+}
 
 /** Lists the hosts that operators have changed. */
 export const backupHosts = (state: State): BackupHost[] =>
@@ -41,8 +53,6 @@ export const backupVolumes = (state: State): BackupVolume[] =>
   listVolumes(state)
     .filter(({ unnamed }) => !unnamed)
     .flatMap(({ name, host, hostId, copies, lostOn }): BackupVolume[] => {
-      // No task of another mesh would mount a volume that has no name.
-      if (unnamedUseOf(state, name)) return [];
       const rest = {
         isShared: heldSharing(state, name) ?? false,
         stamp: stampOf(state, 'volume', volumeId(name)),
@@ -50,7 +60,10 @@ export const backupVolumes = (state: State): BackupVolume[] =>
       if (lostOn !== undefined)
         return [{ name, host: lostHome(lostOn), hostName: lostOn, isLost: true, ...rest }];
       const hasData = host !== null && hostId !== null && copies.some(({ isUsed }) => isUsed);
-      return hasData ? [{ name, host: hostId, hostName: host, ...rest }] : [];
+      const beganEmpty = filledHome(state, name) === null && !isGivenUpSince(state, name, 0);
+      return hasData
+        ? [{ name, host: hostId, hostName: host, ...(beganEmpty && { beganEmpty }), ...rest }]
+        : [];
     });
 
 export const backupNetworks = ({ table }: State): NetworkInput[] =>

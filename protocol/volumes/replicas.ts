@@ -1,9 +1,11 @@
 /** Tells an operator which replicas share a volume and which have one each (rule D9). */
 import type { ServiceSpec } from '../contract/spec.ts';
 import { hasTemplate } from '../contract/templates.ts';
-import { isGlobal, replicasOf } from '../services/read.ts';
+import { isRemovedService } from '../records/service.ts';
+import { idOfName, isGlobal, replicasOf } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { decideSharing, heldSharing, nameOfReplica, ownVolumesOf, sourcesOf } from './of-slot.ts';
+import { succeededBy } from './writers.ts';
 
 /**
  * Call this before the command chooses homes. `held`: the service's specification so far. `changed`: all
@@ -16,9 +18,11 @@ export function replicaNotes(
   changed: readonly ServiceSpec[] = [spec],
 ): string[] {
   if (isGlobal(spec)) return [];
-  const others = [...state.services.values()].filter(({ ownName }) =>
-    changed.every(({ Name }) => Name !== ownName),
-  );
+  // A service that is removed or renamed shares nothing with its successor.
+  const former = succeededBy(state, idOfName(state.table, spec.Name) ?? '');
+  const others = [...state.services.values()]
+    .filter(({ id }) => !former.includes(id) && !isRemovedService(state.table, id))
+    .filter(({ ownName }) => changed.every(({ Name }) => Name !== ownName));
   const all = [...changed, ...others.map((other) => other.spec)];
   // A name with `{{.Task.Slot}}` asks for one volume a replica.
   const sources = [...new Set(sourcesOf(spec))].filter((source) => !hasTemplate(source));

@@ -22,6 +22,8 @@ export interface VolumeFindings {
   empty?: Record<string, HostId[]>;
   /** `external` volumes of a deploy that no host has */
   absent?: string[];
+  /** hosts that lack an `external` volume of a deploy, by its name */
+  lacking?: Record<string, HostId[]>;
   /** volumes of Compose projects that have the key of a new volume, whatever the name of the project */
   ofCompose?: { name: string; host: HostId }[];
   /** hosts that did not answer */

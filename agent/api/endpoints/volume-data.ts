@@ -16,6 +16,7 @@ import { findHost, isFailure, notFound } from '../../../protocol/services/find.t
 import { isGlobal } from '../../../protocol/services/read.ts';
 import { type Slot, slotIndex, slotService } from '../../../protocol/slot.ts';
 import type { State } from '../../../protocol/state.ts';
+import { filledHome, holdersOf } from '../../../protocol/volumes/home.ts';
 import { isOnEachHost } from '../../../protocol/volumes/known.ts';
 import { lostOn, lostVolumesOf } from '../../../protocol/volumes/lost.ts';
 import { unnamedUseOf, usersOf, volumesOf } from '../../../protocol/volumes/of-slot.ts';
@@ -70,12 +71,21 @@ export async function beginVolumeData(request: Request): Promise<ExecSession> {
     },
     async exitCode() {
       const code = await session.exitCode();
-      if (code === 0 && becomesHome)
+      const isChosen =
+        becomesHome || (found.role === 'operator' && read(request, (state) => beganEmpty(state, volume)));
+      if (code === 0 && isChosen)
         await command(request, { command: 'useVolume', volume, host: found.hostId, isThere: true });
       return code;
     },
   };
 }
+
+/** True for the only copy of a volume that a task has created. `shoal restore` reports such a volume until its files are restored (rule D22). */
+const beganEmpty = (state: State, volume: string): boolean =>
+  filledHome(state, volume) === null &&
+  holdersOf(state, volume).length <= 1 &&
+  !isOnEachHost(state, volume) &&
+  !unnamedUseOf(state, volume);
 
 /** The slots that have the volume. A global service has other data on each host, so only its slot on `host` counts. */
 const slotsWithVolume = (state: State, volume: string, host: HostId): Slot[] =>

@@ -15,7 +15,7 @@ import {
 import { CallFailed, type Connection, isStatus } from './connection.ts';
 import { lastLineReader } from './last-line.ts';
 import { type Pauses, pauseBook } from './pauses.ts';
-import { unnamedIn, type WithMounts } from './unnamed.ts';
+import { borrowsData, unnamedIn, type WithMounts } from './unnamed.ts';
 
 type Networks = Record<string, { IPAddress: string }>;
 type Bindings = Record<string, { HostIp?: string; HostPort?: string }[] | null> | null | undefined;
@@ -109,6 +109,7 @@ export function dockerObserver(
       container.image = { id: found.Image, digests: await digestsOf(found.Image) };
       const unnamed = await unnamedIn({ connection, owner, callMs }, found);
       if (unnamed.length > 0) container.unnamed = unnamed;
+      if (borrowsData(found)) container.borrowsData = true;
       return { kind: 'ours', container };
     } catch (err) {
       if (isStatus(err, 404)) return { kind: 'absent' };

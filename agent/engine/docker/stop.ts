@@ -59,14 +59,14 @@ async function signalStop(
 /** Kills and removes a container with its volumes without a name, except those that are kept (rule D18). It may be gone already. */
 export async function removeContainer(
   connection: Connection,
-  { id, name, unnamed = [] }: Target & Pick<ObservedContainer, 'unnamed'>,
+  { id, name, unnamed = [], borrowsData }: Target & Pick<ObservedContainer, 'unnamed' | 'borrowsData'>,
   ms: number,
 ): Promise<void> {
   try {
     await connection.call(`remove container ${name}`, ms, {
       method: 'DELETE',
       path: `/containers/${id}`,
-      query: { force: '1', v: unnamed.some(({ isKept }) => isKept) ? '0' : '1' },
+      query: { force: '1', v: borrowsData || unnamed.some(({ isKept }) => isKept) ? '0' : '1' },
     });
   } catch (err) {
     if (!isStatus(err, 404)) throw err;

@@ -15,6 +15,8 @@ import { isKeptPath } from './image-files.ts';
 
 /** label with the paths of a container's volumes without a name, as JSON: true for those that outlive updates */
 const UNNAMED_LABEL = 'shoal.unnamed';
+/** label of a container with `volumes_from`: whether one of those volumes has no name and outlives updates */
+const BORROWS_LABEL = 'shoal.borrows-data';
 
 /** The fields that are read from Docker's description of a container. */
 export interface WithMounts {
@@ -61,16 +63,33 @@ async function show<T>({ connection, callMs }: Lookup, path: string): Promise<T 
   }
 }
 
-/** Lists the paths at which a container has a named volume, a bind mount, a tmpfs or a volume of another container. */
-async function takenPaths(lookup: Lookup, { Mounts, Tmpfs, VolumesFrom }: MountOptions): Promise<string[]> {
-  const others = await Promise.all(
+async function lendersOf(lookup: Lookup, { VolumesFrom }: MountOptions): Promise<WithMounts[]> {
+  const found = await Promise.all(
     (VolumesFrom ?? []).map((from) => show<WithMounts>(lookup, `/containers/${from.split(':')[0]}/json`)),
   );
+  return found.filter((one) => one !== null);
+}
+
+/** True if `docker rm -v` of this container could delete a kept volume of another one. Containers of older agents have no label. */
+export const borrowsData = ({ Config, HostConfig }: WithMounts): boolean =>
+  (HostConfig.VolumesFrom ?? []).length > 0 && Config.Labels?.[BORROWS_LABEL] !== 'false';
+
+async function borrowsLabel(lookup: Lookup, options: MountOptions): Promise<Labels> {
+  const lenders = await lendersOf(lookup, options);
+  const volumes = await Promise.all(lenders.map((one) => unnamedIn(lookup, one)));
+  const hasData = lenders.some(borrowsData) || volumes.flat().some(({ isKept }) => isKept);
+  return lenders.length > 0 ? { [BORROWS_LABEL]: String(hasData) } : {};
+}
+
+/** Lists the paths at which a container has a named volume, a bind mount, a tmpfs or a volume of another container. */
+async function takenPaths(lookup: Lookup, options: MountOptions): Promise<string[]> {
+  const { Mounts, Tmpfs } = options;
+  const others = await lendersOf(lookup, options);
   const anonymous = (Mounts ?? []).filter(isAnonymous).map(({ Target }) => clean(Target));
   return [
     ...(Mounts ?? []).map(({ Target }) => Target),
     ...Object.keys(Tmpfs ?? {}),
-    ...others.flatMap((other) => other?.Mounts ?? []).map(({ Destination }) => Destination),
+    ...others.flatMap((other) => other.Mounts ?? []).map(({ Destination }) => Destination),
   ]
     .map(clean)
     .filter((path) => !anonymous.includes(path));
@@ -119,9 +138,13 @@ async function unnamedPaths(
   return kept;
 }
 
-export async function keptPaths(lookup: Lookup, image: string, options: ContainerOptions): Promise<string[]> {
+export async function pathsOfImage(
+  lookup: Lookup,
+  image: string,
+  options: ContainerOptions,
+): Promise<Map<string, boolean>> {
   const paths = isImageReference(image) ? await unnamedPaths(lookup, image, options.HostConfig ?? {}) : null;
-  return [...(paths ?? [])].flatMap(([path, isKept]) => (isKept ? path : []));
+  return paths ?? new Map();
 }
 
 /** Returns the plan with mounts of the volumes that the container takes over. Docker creates the others. */
@@ -145,7 +168,11 @@ export async function withUnnamed(lookup: Lookup, plan: ContainerPlan): Promise<
   const label = Object.fromEntries([...paths].map(([path, isKept]) => [path, isKept && unnamed.mayKeep]));
   return {
     ...plan,
-    labels: { ...plan.labels, [UNNAMED_LABEL]: JSON.stringify(label) },
+    labels: {
+      ...plan.labels,
+      ...(await borrowsLabel(lookup, given)),
+      [UNNAMED_LABEL]: JSON.stringify(label),
+    },
     options: { ...options, HostConfig: { ...options.HostConfig, Mounts } },
   };
 }

@@ -13,7 +13,7 @@ import { mendFolder, useFolder } from '../replace-folder.ts';
 import type { Timing } from '../timing.ts';
 import { CallFailed, type Connection, field, isStatus } from './connection.ts';
 import { removeContainer } from './stop.ts';
-import { unnamedIn, type WithMounts } from './unnamed.ts';
+import { borrowsData, unnamedIn, type WithMounts } from './unnamed.ts';
 
 /**
  * Makes sure that the container's volumes exist. Docker would silently create a missing volume, and a database
@@ -182,6 +182,10 @@ async function removeEnded(connection: Connection, owner: Owner, volume: string,
       path: `/containers/${user.Id}/json`,
     });
     const unnamed = await unnamedIn({ connection, owner, callMs: ms }, found);
-    await removeContainer(connection, { id: user.Id, name: nameOf(user), unnamed }, ms);
+    await removeContainer(
+      connection,
+      { id: user.Id, name: nameOf(user), unnamed, ...(borrowsData(found) && { borrowsData: true }) },
+      ms,
+    );
   }
 }

@@ -64,6 +64,7 @@ const ON_CONTAINERS: Labels = {
   'shoal.mesh': 'id of the mesh; an agent touches only containers of its own mesh and host',
   'shoal.claim': 'the slot and the version of the service that the container runs',
   'shoal.container': 'the name that the container was created with',
+  'shoal.borrows-data': '`true` if `volumes_from` gives it a volume without a name that outlives updates',
   'shoal.unnamed': 'the paths of its volumes without a name, as JSON: `true` for those that outlive updates',
   'shoal.joined': 'the containers whose network, processes or volumes this one shares, if any',
 };

@@ -122,3 +122,10 @@ it('the advice on a lost volume names the older copy, and no command that delete
   expect(message()).toContain('waits for h3, which has its data but is no longer in the mesh');
   expect(message()).toMatch(older);
 });
+
+it('a global service names the hosts that lack its external volume', () => {
+  const mesh = readyMesh(2);
+  const spec = { ...db('s_db', 'data'), Mode: { Global: {} } };
+  const findings = { found: {}, silent: [], lacking: { data: [hostOf(mesh, 2).id] } };
+  expect(deployed(mesh, 's', spec, findings)).toContain('external volume data does not exist on h2, so');
+});

@@ -137,3 +137,12 @@ it('replicas that ask for one volume later get the first one, and the others kee
   expect(mounted(mesh)).toEqual(['data', 'data', 'data']);
   expect(volumes(mesh)).toEqual(before);
 });
+
+it.each([false, true])('a rename that adds replicas says that each has a volume (prune: %s)', (prune) => {
+  const mesh = readyMesh(1);
+  const deployed = (spec: ServiceSpec): string =>
+    notesOf(commandOk(mesh, hostOf(mesh, 1), { command: 'deploy', stack: 's', services: [spec], prune }));
+  deployed(using('s_old', 1));
+  atRest(mesh, 10_000);
+  expect(deployed(using('s_db', 2))).toContain('s_db: each replica has a volume of its own');
+});

@@ -1,0 +1,52 @@
+/** Volumes without a name are not deleted unsaid (rule D18), against stubs of Docker and of the agent. */
+import { expect, it } from 'vitest';
+import { withUnnamedNotes } from '../../../agent/api/unnamed-notes.ts';
+import type { Connection } from '../../../agent/engine/docker/connection.ts';
+import { removeContainer } from '../../../agent/engine/docker/stop.ts';
+import { borrowsData, withUnnamed } from '../../../agent/engine/docker/unnamed.ts';
+import type { Member } from '../../../agent/member.ts';
+import type { ContainerPlan } from '../../../protocol/engine.ts';
+
+const HostConfig = { VolumesFrom: ['lender:ro'] };
+const plan: ContainerPlan = {
+  ...{ name: 'web.1.a', claim: 'web.1|g', image: 'web:1', labels: {}, options: { HostConfig } },
+  ...{ env: [], ports: [], dns: [], dnsSearch: [], unnamed: { inherited: [], mayKeep: true } },
+};
+
+it.each([
+  ['stays if it outlives updates', true, '0'],
+  ['goes if it does not', false, '1'],
+])("a volume of `volumes_from`, at its last container's removal, %s", async (_, isKept, v) => {
+  const lender = {
+    Mounts: [{ Type: 'volume', Name: 'a'.repeat(64), Destination: '/data' }],
+    Config: { Labels: { 'shoal.unnamed': JSON.stringify({ '/data': isKept }) } },
+    HostConfig: {},
+  };
+  const removals: unknown[] = [];
+  const call = async (_what: string, _ms: number, request: { method?: string; query?: object }) => {
+    if (request.method === 'DELETE') removals.push(request.query);
+    return lender;
+  };
+  const connection = { call } as unknown as Connection;
+  const { labels } = await withUnnamed(
+    { connection, owner: { mesh: () => 'm', host: 'h' }, callMs: 1 },
+    plan,
+  );
+  const borrows = borrowsData({ Image: 'web', Config: { Labels: labels }, HostConfig });
+  await removeContainer(connection, { id: 'id', name: plan.name, ...(borrows && { borrowsData: true }) }, 1);
+  expect(removals).toEqual([{ force: '1', v }]);
+});
+
+it('a deploy that makes new containers names the paths that the image fills, unless they hold no data', async () => {
+  const paths = ['/var/lib/mysql', '/app/node_modules', '/tmp'].map((path) => [path, false] as const);
+  const member = { engine: { unnamedPaths: async () => new Map(paths) }, loop: { read: () => [] } };
+  const notesOf = async (changed: string) => {
+    const spec = { Name: 'db', TaskTemplate: { ContainerSpec: { Image: 'seeded:1' } } };
+    const result = { service: 'db', id: 's', result: 'updated' as const, changed: [changed], notes: [] };
+    return (await withUnnamedNotes(member as unknown as Member, [spec], [result]))[0]?.notes;
+  };
+  expect(await notesOf('TaskTemplate')).toEqual([
+    expect.stringContaining('each update deletes what tasks have written in /var/lib/mysql'),
+  ]);
+  expect(await notesOf('Mode')).toEqual([]);
+});
