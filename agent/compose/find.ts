@@ -45,7 +45,7 @@ export async function findProject(
   if (member.loop.read((state) => state.gossip.members.get(host)?.role) === 'worker')
     throw new ApiError(
       'NOT_ALLOWED',
-      `the Compose project ${stack} runs on ${hostNames(member, [host])}, which joined as a worker and cannot deploy: let it join as an operator, or stop the project and deploy without --replace-compose`,
+      `the Compose project ${stack} runs on ${hostNames(member, [host])}, which joined as a worker and cannot deploy: let it join as an operator, or stop the project and deploy without --replace-compose, with a constraint to that host for services with unnamed volumes`,
     );
   return { host, others: running.filter((one) => one !== host) };
 }
