@@ -25,10 +25,10 @@ export const DEFAULT_SOCKET = '/run/shoal/shoal.sock';
 /** timeout of a read request, which the agent answers from memory */
 const DEADLINE_MS = 5_000;
 /**
- * timeout of a write request: the agent first waits up to 4.5 s for engines, registries and other hosts, and then for
- * its disk
+ * timeout of a write request: the agent first waits up to 17 s for registries, 4.5 s for engines and other hosts,
+ * and then for its disk
  */
-const CHANGE_DEADLINE_MS = 30_000;
+const CHANGE_DEADLINE_MS = 45_000;
 /** pause before a retry when the socket's queue of connections is full */
 const CROWD_MS = 50;
 
@@ -46,7 +46,7 @@ export type CallInput<R extends Route> = ([ParamNames<R>] extends [never]
   : { params: Record<ParamNames<R>, string> }) &
   (Routes[R] extends { query: infer Query } ? { query?: Query } : unknown) &
   (Routes[R] extends { body: infer Body } ? { body: Body } : unknown) & {
-    /** by default 5 s for a read request and 30 s for a write request */
+    /** by default 5 s for a read request and 45 s for a write request */
     deadlineMs?: number;
     /** aborts the call, which then rejects */
     abandon?: AbortSignal;

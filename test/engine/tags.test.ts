@@ -109,6 +109,7 @@ test('an image of the containerd store is local if the registry does not know it
   expect(await reader(PATIENT)({ image })).toMatchObject({ isLocal: true });
   answerHead = answerEngine = (answer) => answer.writeHead(429).end();
   expect(await reader(PATIENT)({ image })).toMatchObject({ isLocal: false, isPresent: true });
+  expect(engineAsked).toBe(0);
 });
 
 test('a registry that the agent cannot reach gets one lookup of the engine at a time', async () => {

@@ -61,8 +61,13 @@ export async function headDigest(image: string, visit: Visit): Promise<string> {
   throw refusal(answer);
 }
 
+const REFUSALS: Readonly<Record<number, string>> = {
+  404: 'its registry has no such tag',
+  429: 'its registry answered 429, too many requests',
+};
+
 const refusal = ({ status }: Answer): CallFailed =>
-  new CallFailed(status === 404 ? 'its registry has no such tag' : `its registry answered ${status}`, status);
+  new CallFailed(REFUSALS[status] ?? `its registry answered ${status}`, status);
 
 /** Answers a registry's challenge with the value of an Authorization header; null if there is none to give. */
 async function authorize(challenge: string, path: string, visit: Visit): Promise<string | null> {

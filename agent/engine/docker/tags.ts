@@ -123,6 +123,8 @@ async function ask(reader: Reader, lookup: Lookup, search: Search): Promise<Desc
   const remembered = reader.described.get(digest ?? digestOf(lookup.image) ?? '');
   if (remembered) return remembered;
   if (refusal && isUnknown(refusal) && mayBeLocal(origin) && !isNeeded) throw refusal;
+  // Docker 20.10 would try again for 10 s, against the same limit.
+  if (isStatus(refusal, 429)) throw refusal;
   const found = await askEngine(reader, lookup, search);
   if (reader.described.size >= MOST_DESCRIBED) reader.described.clear();
   reader.described.set(found.digest, found);
