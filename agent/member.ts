@@ -24,6 +24,7 @@ import { withDrain } from './domains/drain.ts';
 import { type Domains, openDomains } from './domains/open.ts';
 import { createDrivers } from './drivers.ts';
 import { type Connection, connectDocker } from './engine/docker/connection.ts';
+import type { Count } from './engine/docker/pull.ts';
 import { type Engine, localDocker, openEngine } from './engine/engine.ts';
 import { type EventRing, openEventRing } from './events.ts';
 import { loginsFrom, placesOf } from './files/from-core.ts';
@@ -31,6 +32,7 @@ import { withFiles } from './files/with-files.ts';
 import { type Heartbeat, startHeartbeat } from './heartbeat/index.ts';
 import { fetchImage } from './images/fetch.ts';
 import { type Images, openImages } from './images/open.ts';
+import { type Transfers, withTransfers } from './images/transfers.ts';
 import { withMesh } from './images/with-mesh.ts';
 import { createInbox } from './inbox.ts';
 import { checkListen } from './listen.ts';
@@ -76,7 +78,7 @@ export interface Member {
   firewall: FirewallCheck;
   domains: Domains;
   compose: ComposeHost;
-  images: Images;
+  images: Images & Transfers;
   identity: Identity;
   /**
    * Dials each address until a member has sent its member list. One connection is not enough: that peer may die
@@ -99,7 +101,7 @@ interface Parts {
     command: Loop['command'] | null;
     turned(): void;
     /** gets an image from another host */
-    fetchImage: ((image: string) => Promise<void>) | null;
+    fetchImage: ((image: string, count: Count) => Promise<void>) | null;
   };
   /** null until all parts run */
   member?: Member;
@@ -183,7 +185,7 @@ async function assemble(parts: Parts): Promise<Member> {
   parts.inbox.post = loop.post;
   parts.inbox.read = loop.read;
   parts.inbox.command = loop.command;
-  parts.inbox.fetchImage = (image) => fetchImage({ mesh, loop }, engine, image);
+  parts.inbox.fetchImage = (image, count) => fetchImage({ mesh, loop }, engine, image, count);
   closers.push(() => mesh.close());
   const domains: Domains = openDomains({ loop, mesh, identity, images }, docker, settings.dataDir, log);
   closers.push(async () => domains.close());
@@ -269,14 +271,14 @@ function connectOwnDocker({ settings, closers }: Parts): Connection | null {
 
 function openEngineAndImages(parts: Parts, docker: Connection | null): Pick<Member, 'engine' | 'images'> {
   const { settings, identity, inbox, log, closers } = parts;
-  const images = openImages(settings, inbox, log);
+  const images = withTransfers(openImages(settings, inbox, log));
   closers.push(async () => images.close());
   const withImages = withMesh(
     withDrain(openOwnEngine(parts, images), docker, inbox),
     images,
-    async (image) => {
+    async (image, count) => {
       if (!inbox.fetchImage) throw new Error('the agent is still starting');
-      await inbox.fetchImage(image);
+      await inbox.fetchImage(image, count);
     },
   );
   const inner = retirable(withFiles(withImages, placesOf(settings, identity.host, inbox)));

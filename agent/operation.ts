@@ -20,14 +20,15 @@ export async function runOperation<T>(
   write: (line: object) => Promise<void>,
 ): Promise<void> {
   let written = Promise.resolve();
-  let progress: string[] = [];
+  let progress: OperationNews = { progress: [] };
   const send = (line: object): void => {
     written = written.then(() => write(line)).catch(() => undefined);
   };
-  const timer = setInterval(() => send({ progress }), REPEAT_MS).unref();
+  const timer = setInterval(() => send(progress), REPEAT_MS).unref();
   const report: Report = (news) => {
-    if ('progress' in news && news.progress.join('\n') === progress.join('\n')) return;
-    if (!('note' in news)) progress = 'progress' in news ? news.progress : [];
+    if ('progress' in news && JSON.stringify(news) === JSON.stringify(progress)) return;
+    if ('progress' in news) progress = news;
+    if ('step' in news) progress = { progress: [] };
     send(news);
   };
   try {

@@ -1,9 +1,13 @@
 /** Waits until deployed services run. Asks the agent repeatedly and returns its last answer. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { cutOutputNote, followJobs } from '../protocol/contract/job-output.ts';
 import type { Standing, Wanted } from '../protocol/contract/standing.ts';
+import { rowsOf } from '../protocol/contract/wait-rows.ts';
 import { createWait, type Look, type WaitLimits } from '../protocol/contract/waiting.ts';
 import type { Context } from './context.ts';
 import { CommandError } from './failure.ts';
+import { harmless, type WaitDisplay } from './wait-display.ts';
 
 const POLL_MS = 250;
 
@@ -12,7 +16,7 @@ type Answers = Pick<Look, 'services' | 'tasks'>;
 const look = async (context: Context): Promise<Answers> => {
   const [services, tasks] = await Promise.all([
     context.call('GET /services', {}),
-    context.call('GET /tasks', {}),
+    context.call('GET /tasks', { query: { activity: true } }),
   ]);
   return { services: services.data, tasks: tasks.data };
 };
@@ -30,20 +34,38 @@ export const orLast = async <T>(look: Promise<T>, last: T): Promise<T> => {
   }
 };
 
-/** Ends when all services are done, one can no longer finish, or the time is up. `progress` gets the state after each poll. */
+const printOutput = async (context: Context, service: string, abandon: AbortSignal, display: WaitDisplay) => {
+  const query = { follow: true, untilEnd: true, latest: true };
+  for await (const { task, stream, line } of context.logs({ params: { service }, query, abandon }))
+    display.print(harmless(stream === 'shoal' ? `note: ${task}: ${line}` : `${task} | ${line}`));
+};
+
+/** Ends when all services are done, one can no longer finish, or the time is up. Prints the output of the jobs that others wait for. */
 export const waitForServices = async (
   context: Context,
   wanted: readonly Wanted[],
   limits: WaitLimits,
-  progress: (standings: Standing[]) => void,
+  display: WaitDisplay,
 ): Promise<Standing[]> => {
   const judgeNow = createWait(wanted, limits);
-  while (true) {
-    const answers = await orLast<Answers | null>(look(context), null);
-    const now = performance.now();
-    const { standings, isOver } = judgeNow(now, answers && { ...answers, ageOf });
-    progress(standings);
-    if (isOver) return standings;
-    await sleep(POLL_MS);
+  const over = new AbortController();
+  const jobs = followJobs(
+    (id) => printOutput(context, id, over.signal, display),
+    (ms) => sleep(ms, undefined, { ref: false }),
+  );
+  try {
+    while (true) {
+      const answers = await orLast<Answers | null>(look(context), null);
+      const { standings, isOver } = judgeNow(performance.now(), answers && { ...answers, ageOf });
+      jobs.see(standings);
+      if (isOver) {
+        for (const name of await jobs.end()) display.print(`note: ${cutOutputNote(name)}`);
+        return standings;
+      }
+      display.show(standings.flatMap(rowsOf));
+      await sleep(POLL_MS);
+    }
+  } finally {
+    over.abort();
   }
 };

@@ -1,10 +1,12 @@
-/** Shows an operation of the agent: its steps and notes on standard error, and its progress on a terminal. */
+/** Shows an operation of the agent: its steps and notes on standard error, with its progress and the output of its jobs. */
+
 import type { Envelope } from '../protocol/contract/api.ts';
 import type { OperationLine } from '../protocol/contract/operations.ts';
 import type { Context } from './context.ts';
 import { detachable } from './detachable.ts';
 import { CommandError } from './failure.ts';
 import { oneLine } from './output.ts';
+import { createWaitDisplay, harmless } from './wait-display.ts';
 
 const GOES_ON = 'the agent carries the change to its end by itself, and its log tells the result';
 
@@ -15,14 +17,16 @@ export const showOperation = <T>(
   isDetached: boolean,
 ): Promise<Envelope<T> | null> =>
   detachable(context, async (progress) => {
+    const display = createWaitDisplay(context, progress);
     let hasBegun = false;
     try {
       for await (const line of lines) {
         if ('result' in line) return line.result;
-        progress.show('progress' in line ? line.progress.map((text) => `  ${oneLine(text)}`) : []);
-        if ('note' in line) context.tell(`note: ${oneLine(line.note)}`);
+        if ('progress' in line) display.show(line.rows ?? []);
+        if ('output' in line) display.print(harmless(line.output));
+        if ('note' in line) display.print(`note: ${oneLine(line.note)}`);
         if (!('step' in line)) continue;
-        context.tell(oneLine(line.step));
+        display.print(oneLine(line.step));
         hasBegun = true;
         if (isDetached) return null;
       }

@@ -2,6 +2,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { Envelope } from '../protocol/contract/api.ts';
 import type { Standing, Wanted } from '../protocol/contract/standing.ts';
+import { taskText } from '../protocol/contract/wait-rows.ts';
 import { DEFAULT_TIMEOUT_MS } from '../protocol/contract/waiting.ts';
 import { taskTable } from './commands/ps.ts';
 import { type Context, sayJson } from './context.ts';
@@ -10,7 +11,7 @@ import { detachable } from './detachable.ts';
 import { parseMillis } from './duration.ts';
 import { EXIT } from './failure.ts';
 import { oneLine, span } from './output.ts';
-import { taskLine } from './task-line.ts';
+import { createWaitDisplay } from './wait-display.ts';
 
 /** Options of commands that wait. */
 export interface WaitOptions {
@@ -24,9 +25,6 @@ export interface ReleaseOptions {
   monitor?: number;
   detach?: boolean;
 }
-
-/** limit for each service: more lines would push other services off the screen */
-const SHOWN_TASKS = 8;
 
 const parseTimeout = (text: string): number => {
   const ms = parseMillis(/^\d+$/.test(text) ? `${text}s` : text);
@@ -43,13 +41,18 @@ export const withWaitOptions = (command: Command): Command =>
     )
     .option('-d, --detach', 'do not wait');
 
+const withPatientTimeout = (command: Command): Command =>
+  command.option(
+    '--timeout <duration>',
+    'longest time to wait (default: 60s after the last progress)',
+    parseTimeout,
+  );
+
+export const withScaleOptions = (command: Command): Command =>
+  withPatientTimeout(command).option('-d, --detach', 'do not wait');
+
 export const withReleaseOptions = (command: Command): Command =>
-  command
-    .option(
-      '--timeout <duration>',
-      'longest time to wait (default: 60s after the last progress)',
-      parseTimeout,
-    )
+  withPatientTimeout(command)
     .option(
       '--monitor <duration>',
       'how long to watch new tasks (default: 10s the first, 5s the others)',
@@ -101,11 +104,12 @@ const sayEnd = (
 
 /** Logs of CI often show only standard error, so this line repeats why the first task does not run. */
 const causeLine = (standing: Standing): string => {
-  const told = standing.troubled.find(({ message, isFormer }) => message && !isFormer);
+  const told = standing.troubled.find((task) => taskText(task) && !task.isFormer);
   const isSaid = standing.update === 'paused' && standing.progress !== null;
-  return told && !isSaid
-    ? `${standingLine(standing)} (${told.name}: ${oneLine(told.message ?? '')})`
-    : standingLine(standing);
+  if (!told || isSaid) return standingLine(standing);
+  const { isPulling, detail } = told.activity ?? {};
+  const why = `${isPulling ? `${told.host} pulls ` : ''}${taskText(told)}${detail ? `, ${detail}` : ''}`;
+  return `${standingLine(standing)} (${told.name}: ${oneLine(why)})`;
 };
 
 const adviceFor = (causes: readonly Standing[]): string | undefined => {
@@ -125,18 +129,11 @@ const adviceFor = (causes: readonly Standing[]): string | undefined => {
   return troubled[0] && `\`shoal why ${troubled[0].name}\` shows the reason; shoal keeps trying`;
 };
 
-/** One line for the service and one for each of its tasks that does not run. */
-const progressLines = (standing: Standing): string[] => {
-  const shown = standing.troubled.slice(0, SHOWN_TASKS);
-  const rest = standing.troubled.length - shown.length;
-  return [standingLine(standing), ...shown.map(taskLine), ...(rest > 0 ? [`  and ${rest} more`] : [])];
-};
-
 const wait = async (context: Context, wanted: Wanted[], { timeout, monitor }: ReleaseOptions) => {
   const limits = { timeoutMs: timeout, monitorMs: monitor };
   const start = performance.now();
   const standings = await detachable(context, (progress) =>
-    waitForServices(context, wanted, limits, (seen) => progress.show(seen.flatMap(progressLines))),
+    waitForServices(context, wanted, limits, createWaitDisplay(context, progress)),
   );
   const isDone = standings.every((standing) => standing.isDone);
   return { standings, isDone, waitedMs: performance.now() - start };

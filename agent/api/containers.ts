@@ -22,6 +22,8 @@ export interface TaskContainer {
   containerId: string;
   /** time of the last change in Unix ms, by the clock of its host */
   sinceMs: number;
+  /** true if it belongs to the latest release of its service */
+  isLatest: boolean;
 }
 
 export function containersOf(state: State, service: Service): TaskContainer[] {
@@ -32,7 +34,19 @@ export function containersOf(state: State, service: Service): TaskContainer[] {
     if (!host || !hostId || !containerId || !container) return [];
     const sinceMs = since === null ? 0 : Date.parse(since);
     const taskId = taskIdOf(slotOf(service.id, slot), container);
-    return [{ task: name, taskId, state: task.state, host, hostId, container, containerId, sinceMs }];
+    return [
+      {
+        task: name,
+        taskId,
+        state: task.state,
+        host,
+        hostId,
+        container,
+        containerId,
+        sinceMs,
+        isLatest: !task.isFormer,
+      },
+    ];
   });
 }
 

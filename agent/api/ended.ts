@@ -5,6 +5,7 @@ import { hostName, hostState, knownHosts } from '../../protocol/membership/view.
 import { taskName } from '../../protocol/placement/task-name.ts';
 import { awayWithTasks, type EndedContainer, endedContainers } from '../../protocol/queries/ended.ts';
 import { claimsOfOrigin } from '../../protocol/records/table.ts';
+import type { Service } from '../../protocol/services/read.ts';
 import { slotService } from '../../protocol/slot.ts';
 import type { State } from '../../protocol/state.ts';
 import { taskIdOf } from '../../protocol/task-id.ts';
@@ -98,10 +99,13 @@ async function endedOn(
   return Promise.race([remoteEnded(stream, service, peerOf(member, host)), tooLate]);
 }
 
+const isLatest = (service: Service | undefined, generation: string | undefined): boolean =>
+  service !== undefined && service.next?.spec === undefined && service.generation === generation;
+
 const sourceOf = (
   state: State,
   hostId: HostId,
-  { slot, container, containerId, endedMs }: EndedContainer,
+  { slot, container, containerId, endedMs, generation }: EndedContainer,
 ): TaskContainer => ({
   task: taskName(state, slot),
   taskId: taskIdOf(slot, container),
@@ -111,4 +115,5 @@ const sourceOf = (
   container,
   containerId,
   sinceMs: endedMs,
+  isLatest: isLatest(state.services.get(slotService(slot)), generation),
 });

@@ -93,7 +93,9 @@ function sourcesOf({ member, serviceId, query, ended }: Following): TaskContaine
   return member.loop.read((state) => {
     const service = state.services.get(serviceId);
     if (!service) return null;
-    const all = [...containersOf(state, service), ...ended.found(state)];
+    const all = [...containersOf(state, service), ...ended.found(state)].filter(
+      ({ isLatest }) => isLatest || !query.latest,
+    );
     const known = new Map(all.map((source) => [source.containerId, source]));
     return [...known.values()]
       .filter(({ task }) => query.slot === null || task === `${service.name}.${query.slot}`)

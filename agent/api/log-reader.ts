@@ -25,6 +25,8 @@ export interface LogQuery {
   untilEnd: boolean;
   /** read only tasks that have ended */
   previous: boolean;
+  /** read only containers of the latest release */
+  latest?: boolean;
   tail: number | undefined;
   sinceMs: number | undefined;
   /** hosts already reported as not answering, shared by all logs that are read together */

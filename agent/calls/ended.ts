@@ -1,7 +1,7 @@
 /** The call `ended`: which ended containers of a service another host still has. */
 import type { EndedContainer } from '../../protocol/queries/ended.ts';
 import { decode, encode } from '../../protocol/wire/codec.ts';
-import { integer, list, object, text } from '../../protocol/wire/shape.ts';
+import { integer, list, object, optional, text } from '../../protocol/wire/shape.ts';
 import type { CallStream } from '../mesh/mesh.ts';
 import { accept, begin, type Peer } from './opening.ts';
 
@@ -10,7 +10,13 @@ const request = object({ service: text(200) });
 const MOST = 2_000;
 const answer = object({
   containers: list(
-    object({ slot: text(200), container: text(300), containerId: text(100), endedMs: integer() }),
+    object({
+      slot: text(200),
+      container: text(300),
+      containerId: text(100),
+      endedMs: integer(),
+      generation: optional(text(80)),
+    }),
     MOST,
   ),
 });

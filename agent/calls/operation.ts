@@ -11,10 +11,20 @@ const PIECE_BYTES = 64 * 1024;
 /** The other agent sends a line every few seconds. */
 const SILENCE_MS = 30_000;
 
+const row = z.object({
+  name: z.string(),
+  host: z.string().nullable(),
+  state: z.string(),
+  message: z.string().nullable(),
+  detail: z.string().nullable(),
+  kind: z.enum(['done', 'watch', 'wait', 'failure']),
+});
+
 const line = z.union([
   z.object({ step: z.string() }),
   z.object({ note: z.string() }),
-  z.object({ progress: z.array(z.string()) }),
+  z.object({ progress: z.array(z.string()), rows: z.array(row).optional() }),
+  z.object({ output: z.string() }),
   z.object({ error: z.object({ code: z.string(), message: z.string() }) }),
   z.object({ result: z.looseObject({}) }),
 ]);

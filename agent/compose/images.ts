@@ -1,9 +1,11 @@
 /** Makes the images of a replacement present on the hosts that will run them, while the Compose project still serves. */
+
 import { z } from 'zod';
 import { serviceNamed, settleTag } from '../../protocol/commands/pin.ts';
 import type { ReplacePlan } from '../../protocol/commands/replace-compose.ts';
 import { cleanPath } from '../../protocol/contract/folder.ts';
 import { withoutDigest } from '../../protocol/contract/image-name.ts';
+import type { WaitRow } from '../../protocol/contract/wait-rows.ts';
 import type { HostId } from '../../protocol/identity.ts';
 import { pullOf } from '../../protocol/placement/images.ts';
 import { findHost, isFailure } from '../../protocol/services/find.ts';
@@ -21,6 +23,7 @@ import { loginsFrom } from '../files/from-core.ts';
 import { fetchImage } from '../images/fetch.ts';
 import type { Member } from '../member.ts';
 import type { Operation, Report } from '../operation.ts';
+import { everySeconds } from '../periodic.ts';
 
 const pullBody = z.object({
   image: z.string(),
@@ -38,14 +41,21 @@ interface Image {
 /** Makes an image present on this host. An engine other than Docker has no images. */
 export const prepareImage =
   (member: Member, body: unknown): Operation<Partial<Image>> =>
-  async () => {
+  async (report) => {
     const { image, policy, platform } = readBody(pullBody, body);
     const { docker } = member.compose;
     if (!docker) return {};
-    if (policy !== 'mesh') {
-      const pull = puller(docker, TIMING, loginsFrom(member.loop));
-      await makePresent(docker, image, TIMING.callMs, pull, { policy, platform });
-    } else if (!(await member.engine.hasImage(image))) await fetchImage(member, member.engine, image);
+    const { track, transferOf } = member.images;
+    const stop = everySeconds(1, () => report({ progress: [transferOf(image)?.text ?? ''] }));
+    await track(image, async (count) => {
+      if (policy !== 'mesh') {
+        const pull = puller(docker, TIMING, loginsFrom(member.loop), (_image, _origin, bring) =>
+          bring(count),
+        );
+        await makePresent(docker, image, TIMING.callMs, pull, { policy, platform });
+      } else if (!(await member.engine.hasImage(image)))
+        await fetchImage(member, member.engine, image, count);
+    }).finally(stop);
     const { Id, Config } = await docker.call<{ Id: string; Config?: { Volumes?: object | null } }>(
       `look for image ${image}`,
       TIMING.callMs,
@@ -66,10 +76,28 @@ export async function prepareImages(member: Member, plan: ReplacePlan, report: R
     }),
   );
   const begun = new Map<string, Promise<Partial<Image>>>();
+  const rows = new Map<string, WaitRow>();
+  const prepare = (key: string, host: HostId, pull: Pull): Promise<Partial<Image>> => {
+    const about = { name: withoutDigest(pull.image), host: peerOf(member, host).name, message: null };
+    const show = (detail: string | null, kind: WaitRow['kind']): void => {
+      rows.set(key, { ...about, state: kind === 'done' ? 'pulled' : 'pulling', detail, kind });
+      const all = [...rows.values()];
+      report({
+        progress: all.map((row) => `${row.name} on ${row.host}: ${row.detail ?? row.state}`),
+        rows: all,
+      });
+    };
+    const relay: Report = (news) =>
+      'progress' in news ? show(news.progress[0] || null, 'wait') : report(news);
+    return prepareAt(member, host, pull, relay).then((image) => {
+      show(null, 'done');
+      return image;
+    });
+  };
   await Promise.all(
     needed.map(async ({ name, host, pull }) => {
       const key = JSON.stringify([host, pull]);
-      if (!begun.has(key)) begun.set(key, prepareAt(member, host, pull, report));
+      if (!begun.has(key)) begun.set(key, prepare(key, host, pull));
       const image = await begun.get(key);
       if (image && host === member.identity.host) compare(plan, name, image, report);
     }),
@@ -109,7 +137,7 @@ async function prepareAt(member: Member, host: HostId, pull: Pull, report: Repor
     );
   try {
     const operation = host === member.identity.host ? prepareImage(member, pull) : await remote();
-    return await operation(() => undefined);
+    return await operation(report);
   } catch (error) {
     const fault = `${peer.name} did not get image ${withoutDigest(pull.image)}`;
     // An older agent does not know the call, and pulls when its task starts.

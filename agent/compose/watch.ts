@@ -1,5 +1,9 @@
 /** Waits until the tasks that replace a Compose project run. */
+import type { LogLine } from '../../protocol/contract/api.ts';
+import { cutOutputNote, followJobs } from '../../protocol/contract/job-output.ts';
+import { shorten } from '../../protocol/contract/shorten.ts';
 import type { Standing, Wanted } from '../../protocol/contract/standing.ts';
+import { rowsOf, taskText } from '../../protocol/contract/wait-rows.ts';
 import {
   createWait,
   DEFAULT_TIMEOUT_MS,
@@ -9,11 +13,16 @@ import {
 import { serviceInfo } from '../../protocol/queries/services.ts';
 import { tasksOf } from '../../protocol/queries/tasks.ts';
 import type { State } from '../../protocol/state.ts';
+import { withActivity } from '../api/activity.ts';
+import { followLogs } from '../api/follow-logs.ts';
 import { delay } from '../engine/pace.ts';
 import type { Member } from '../member.ts';
 import type { Report } from '../operation.ts';
 
 const LOOK_MS = 250;
+
+/** A message between hosts has a size limit. */
+const MOST_CHARACTERS = 16_000;
 
 function look(state: State, wanted: readonly Wanted[]): Look {
   const services = wanted.flatMap(({ result }) => state.services.get(result.id) ?? []);
@@ -29,7 +38,11 @@ const troubles = (standings: readonly Standing[]): string[] => [
   ...standings
     .flatMap(({ troubled }) => troubled)
     .toSorted((a, b) => Number(a.state === 'pending') - Number(b.state === 'pending'))
-    .map(({ name, state, message }) => `${name}: ${state}${message ? `, ${message}` : ''}`),
+    .map((task) =>
+      [`${task.name}: ${task.state}`, taskText(task), task.activity?.detail]
+        .filter((text) => text)
+        .join(', '),
+    ),
   ...standings
     .filter(({ isDone, troubled }) => !isDone && troubled.length === 0)
     .map(({ name, running, desired, progress }) => `${name}: ${progress ?? `${running} of ${desired} run`}`),
@@ -37,22 +50,53 @@ const troubles = (standings: readonly Standing[]): string[] => [
 
 /** Resolves when all tasks run steadily. Throws one line if a task has failed for good, or the time is up. */
 export async function untilRunning(
-  { loop, compose: { closing } }: Member,
+  member: Member,
   wanted: readonly Wanted[],
   limits: WaitLimits,
   report: Report,
 ): Promise<void> {
+  const over = new AbortController();
+  const write = async ({ task, line }: LogLine): Promise<void> =>
+    report({ output: `${task} | ${shorten(line, MOST_CHARACTERS)}` });
+  const jobs = followJobs(
+    (id) => followLogs(member, id, { ...WHOLE_RUN, silent: new Set() }, over.signal, write),
+    (ms) => delay(ms, AbortSignal.any([over.signal, member.compose.closing])),
+  );
+  try {
+    await watch(member, wanted, limits, (standings) => {
+      jobs.see(standings);
+      report({ progress: troubles(standings), rows: standings.flatMap(rowsOf) });
+    });
+  } finally {
+    // Undoing the replacement removes the containers, and with them the output of a failed job.
+    for (const name of await jobs.end()) report({ note: cutOutputNote(name) });
+    over.abort();
+  }
+}
+
+const WHOLE_RUN = {
+  ...{ slot: null, hostId: null, tail: undefined, sinceMs: undefined },
+  ...{ follow: true, untilEnd: true, latest: true, previous: false },
+};
+
+async function watch(
+  member: Member,
+  wanted: readonly Wanted[],
+  limits: WaitLimits,
+  see: (standings: Standing[]) => void,
+): Promise<void> {
+  const { closing } = member.compose;
   // The project can only come back now, so a health check is not proof enough.
   const judgeNow = createWait(wanted, { ...limits, watchesAll: true });
   let last: string | undefined;
   for (;;) {
     closing.throwIfAborted();
-    const { standings, isOver } = judgeNow(
-      performance.now(),
-      loop.read((state) => look(state, wanted)),
-    );
-    const lines = troubles(standings);
-    report({ progress: lines });
+    const seen = member.loop.read((state) => look(state, wanted));
+    const { standings, isOver } = judgeNow(performance.now(), {
+      ...seen,
+      tasks: withActivity(member, seen.tasks),
+    });
+    see(standings);
     last = troubles(standings.filter(({ isWatched }) => !isWatched))[0] ?? last;
     if (isOver && standings.every(({ isDone }) => isDone)) return;
     const lost = standings.filter(({ isLost }) => isLost);

@@ -1,14 +1,16 @@
 /** Fetches images that are in no registry from other hosts. */
+
 import { hostName, liveHosts } from '../../protocol/membership/view.ts';
 import { type Caller, peerOf, reach } from '../api/reach.ts';
 import { remoteImage } from '../calls/image.ts';
 import { expectDone } from '../engine/copy.ts';
+import type { Count } from '../engine/docker/pull.ts';
 import type { Engine, ExecSession } from '../engine/engine.ts';
 import { firstLineOf } from '../error-text.ts';
 import { takeImage } from './take.ts';
 
 /** Asks the live hosts in turn, and loads the image from the first host that has it. Rejects with one line. */
-export async function fetchImage(caller: Caller, engine: Engine, image: string): Promise<void> {
+export async function fetchImage(caller: Caller, engine: Engine, image: string, count: Count): Promise<void> {
   const hosts = caller.loop.read((state) =>
     liveHosts(state)
       .filter((host) => host !== state.self)
@@ -24,7 +26,7 @@ export async function fetchImage(caller: Caller, engine: Engine, image: string):
         const stream = await reach(caller, host, over.signal);
         const source = await remoteImage(stream, image, offered, peerOf(caller, host));
         hasBegun = true;
-        await carry(source, takeImage(engine, image, true));
+        await carry(source, takeImage(engine, image, true), (bytes) => count({ bytes, from: name }));
       } finally {
         over.abort();
       }
@@ -43,9 +45,18 @@ export async function fetchImage(caller: Caller, engine: Engine, image: string):
   throw new Error(`no other host has image ${image}${why}: deploy again with --build`);
 }
 
-async function carry(source: ExecSession, target: ExecSession): Promise<void> {
+async function carry(
+  source: ExecSession,
+  target: ExecSession,
+  count: (bytes: number) => void,
+): Promise<void> {
+  let carried = 0;
   try {
-    for await (const { bytes } of source.output) await target.write(bytes);
+    for await (const { bytes } of source.output) {
+      await target.write(bytes);
+      carried += bytes.length;
+      count(carried);
+    }
     await source.exitCode();
   } catch (error) {
     target.close();

@@ -3,7 +3,7 @@ import type { Envelope, Routes, ServiceInfo } from '../../protocol/contract/api.
 import type { Wanted } from '../../protocol/contract/standing.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT, UsageError } from '../failure.ts';
-import { settle, type WaitOptions, withWaitOptions } from '../settle.ts';
+import { type ReleaseOptions, settle, withScaleOptions } from '../settle.ts';
 import type { CommandModule } from './command.ts';
 import { tellResults } from './deploy.ts';
 
@@ -46,7 +46,7 @@ const order = async (context: Context, targets: readonly Target[]): Promise<Enve
 const scale = async (
   context: Context,
   targets: readonly Target[],
-  waitOptions: WaitOptions,
+  waitOptions: ReleaseOptions,
 ): Promise<number> => {
   const envelope = await order(context, targets);
   if (!context.json || waitOptions.detach) show(context, envelope, text);
@@ -65,9 +65,9 @@ export const examples: CommandModule['examples'] = [
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
-  withWaitOptions(command)
+  withScaleOptions(command)
     .argument('<targets...>', 'SERVICE=NUMBER')
-    .action((targets: string[], waitOptions: WaitOptions) =>
+    .action((targets: string[], waitOptions: ReleaseOptions) =>
       act((context) => scale(context, targets.map(parseTarget), waitOptions)),
     );
 };

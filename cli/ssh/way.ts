@@ -1,4 +1,5 @@
 /** Sends requests to an agent through ssh. They share a connection, since each new one costs a handshake. */
+import { setMaxListeners } from 'node:events';
 import { Agent } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { Way } from '../way.ts';
@@ -10,6 +11,8 @@ type Connected = (error: Error | null, connection?: Duplex) => void;
 export const bySsh = (address: SshAddress, env: NodeJS.ProcessEnv): Way => {
   // Ends every ssh, even one that is still connecting.
   const over = new AbortController();
+  // Each connection listens, and a wait keeps one open for the output of each job.
+  setMaxListeners(0, over.signal);
   const connect = (): Promise<Duplex> => connectBySsh(address, env, over.signal);
   /** connections that no request has used yet */
   const fresh: Duplex[] = [];
@@ -24,7 +27,10 @@ export const bySsh = (address: SshAddress, env: NodeJS.ProcessEnv): Way => {
       connection.resume();
       return true;
     },
-    reuseSocket: () => undefined,
+    /** Node adds an error listener each time a connection becomes free, and leaves its removal to this method. */
+    reuseSocket(connection: Duplex): void {
+      connection.removeAllListeners('error').on('error', () => undefined);
+    },
   });
   return {
     name: `ssh://${address.name}`,

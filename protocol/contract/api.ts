@@ -165,8 +165,11 @@ export interface Routes extends DomainRoutes, LocalFileRoutes, ImageRoutes, Oper
   };
   /** Removes a config, secret or login. Refused while a service uses it. */
   'DELETE /files/:kind/:name': { out: { removed: string } };
-  /** Lists tasks. `service` takes names as `GET /targets/:names` does; `all` adds the tasks that have ended. */
-  'GET /tasks': { query: { service?: string; host?: string; all?: boolean }; out: TaskInfo[] };
+  /** Lists tasks. `service` takes names as `GET /targets/:names` does; `all` adds the tasks that have ended. `activity` asks the hosts of starting tasks what these wait for; their answers come with later requests. */
+  'GET /tasks': {
+    query: { service?: string; host?: string; all?: boolean; activity?: boolean };
+    out: TaskInfo[];
+  };
   /**
    * Gives a task (SERVICE.SLOT) a new container. Answers once the host has begun; the old container serves until the new one is
    * healthy.
@@ -193,13 +196,15 @@ export interface Routes extends DomainRoutes, LocalFileRoutes, ImageRoutes, Oper
   'GET /dns': { out: DnsPlaces };
   /**
    * Streams the output of tasks. `:service` takes names as `GET /targets/:names` does. `follow` waits for new lines, with `untilEnd`
-   * only until the last task has ended. `previous` chooses ended tasks, `host` the tasks of one host. `sinceMs` is Unix time.
+   * only until the last task has ended. `previous` chooses ended tasks, `latest` those of the latest release,
+   * `host` the tasks of one host. `sinceMs` is Unix time.
    */
   'GET /services/:service/logs': {
     query: {
       follow?: boolean;
       untilEnd?: boolean;
       previous?: boolean;
+      latest?: boolean;
       tail?: number;
       sinceMs?: number;
       host?: string;

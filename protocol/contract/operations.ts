@@ -1,9 +1,11 @@
 /** Operations: long changes that the agent carries to their end, and whose progress it streams to a client. */
+
 import type { Envelope } from './api.ts';
 import type { Failure } from './errors.ts';
 import type { FileInput } from './files.ts';
 import type { DeployPlan, DeployResult } from './results.ts';
 import type { PullChoice, ServiceSpec } from './spec.ts';
+import type { WaitRow } from './wait-rows.ts';
 
 export interface OperationRoutes {
   /**
@@ -16,8 +18,15 @@ export interface OperationRoutes {
 /** A line in the answer of an operation. The last line has `result` or `error`. A line comes at least every 5 s. */
 export type OperationLine<T> = OperationNews | { result: Envelope<T> } | { error: Failure };
 
-/** `step` says what begins now, and `note` is a remark for the operator. `progress` replaces the lines of the last `progress`. */
-export type OperationNews = { step: string } | { note: string } | { progress: string[] };
+/**
+ * `step` says what begins now, and `note` is a remark for the operator. `progress` replaces the lines of the last
+ * `progress`, and `rows` says the same as a table. `output` is a line of a job, after the name of its task.
+ */
+export type OperationNews =
+  | { step: string }
+  | { note: string }
+  | { progress: string[]; rows?: WaitRow[] | undefined }
+  | { output: string };
 
 export interface ReplaceRequest {
   stack: string;

@@ -83,4 +83,17 @@ export interface TaskInfo {
   hasHealthCheck?: boolean;
   /** one line that explains a state other than `running`, or warns about a running task */
   message: string | null;
+  /** only on request, and once the host of a task that pulls or starts has answered */
+  activity?: Activity;
+}
+
+/** What a task does before it serves, as its host tells. */
+export interface Activity {
+  isPulling?: boolean | undefined;
+  /** the image that it waits for, or another condition of its start */
+  step?: string | undefined;
+  /** bytes of the image so far, or the last line of a container that is not healthy yet */
+  detail?: string | undefined;
+  /** grows while the image is downloaded or unpacked, and begins again with each attempt */
+  moves?: number | undefined;
 }

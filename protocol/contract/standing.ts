@@ -8,6 +8,7 @@ export interface Wanted {
 }
 
 export interface Standing {
+  id: string;
   name: string;
   /** includes finished tasks */
   running: number;
@@ -32,6 +33,8 @@ export interface Standing {
   arrived: TaskInfo[];
   /** running tasks of a job whose end other services wait for */
   jobs: TaskInfo[];
+  /** other services wait for this job, and it has begun a run that this command has asked for or waits for */
+  hasOutput: boolean;
 }
 
 /** Changes of these field groups make a new version of a service. */
@@ -42,11 +45,15 @@ export const makesVersion = (groups: readonly string[]): boolean =>
 
 const isSettled = ({ state }: TaskInfo): boolean => state === 'running' || state === 'finished';
 
-/** Judges one service. A service that the agent does not list yet, or only in an earlier release, runs nothing. */
+/**
+ * Judges one service. A service that the agent does not list yet, or only in an earlier release, runs nothing.
+ * `wasForward`: an earlier answer has shown the command's release before any rollback.
+ */
 export const judge = (
   { result, spec }: Wanted,
   listed: ServiceInfo | undefined,
   tasks: TaskInfo[],
+  wasForward = false,
 ): Standing => {
   const [asked, known] = [result.release ?? listed?.release ?? '', listed?.release ?? result.release ?? ''];
   const service = known < asked ? undefined : listed;
@@ -59,25 +66,36 @@ export const judge = (
   const arrived = own.filter((task) => isSettled(task) && !task.isFormer);
   const jobs = service?.isAwaited ? arrived.filter(({ state }) => state === 'running') : [];
   // Ignore an earlier rollback if this command made no new version: the service is then as the command asked.
-  const wentBack = service?.wentBack === true && makesVersion(result.changed);
+  const wentBack = service?.wentBack === true && (makesVersion(result.changed) || wasForward);
   const isReplaced = known > asked;
   const isOver = ({ state, isFormer, exitCode }: TaskInfo): boolean =>
     state === 'failed' &&
     !isFormer &&
     (typeof exitCode === 'number' || spec.TaskTemplate.RestartPolicy?.Condition === 'none');
   const isLost = isReplaced || update === 'paused' || (wentBack && update === null) || troubled.some(isOver);
-  const isComplete = update === null && troubled.length === 0 && jobs.length === 0 && running >= desired;
+  const hasFormer = own.some(({ state, isFormer }) => state === 'running' && isFormer);
+  const isComplete =
+    update === null && troubled.length + jobs.length === 0 && running >= desired && !hasFormer;
+  const isNew = result.result === 'created' || makesVersion(result.changed);
+  const hasBegun = own.some(({ isFormer, state }) => isFormer === false && (isNew || state !== 'finished'));
   return {
+    id: result.id,
+    hasOutput: service?.isAwaited === true && hasBegun && !isReplaced,
     name: service?.name ?? result.service,
     ...{ running, desired, update, wentBack, troubled, arrived, jobs, isLost, isReplaced },
     finished: arrived.filter(({ state }) => state === 'finished').length,
     isDone: service !== undefined && isComplete && !isLost,
     isWatched: service?.isWatched === true,
-    progress: isReplaced ? 'another command has changed it meanwhile' : (progress ?? jobText(jobs)),
+    progress: isReplaced
+      ? 'another command has changed it meanwhile'
+      : (progress ?? restText(jobs, hasFormer)),
   };
 };
 
-const jobText = (jobs: readonly TaskInfo[]): string | null => (jobs.length > 0 ? 'has not ended yet' : null);
+const restText = (jobs: readonly TaskInfo[], hasFormer: boolean): string | null => {
+  if (jobs.length > 0) return 'has not ended yet';
+  return hasFormer ? 'tasks of a former release still run' : null;
+};
 
 /** Pairs the specifications of a deploy with its results. */
 export const wantedOf = (specs: readonly ServiceSpec[], results: readonly DeployResult[]): Wanted[] =>

@@ -41,25 +41,26 @@ export function createWait(
   const watch = createWatch(limits);
   const isChanged = wanted.some(({ result }) => result.result !== 'unchanged');
   const known = new Set<string>();
+  const forward = new Set<string>();
+  const isProgress = createProgressCheck();
   const standingOf = (now: number, look: Look, one: Wanted): Standing => {
     const service = look.services.find(({ id }) => id === one.result.id);
-    const standing = judge(one, service, look.tasks);
+    const standing = judge(one, service, look.tasks, forward.has(one.result.id));
     if (!service) return known.has(one.result.id) ? { ...standing, ...REMOVED } : standing;
     known.add(service.id);
+    // A repeated command changes nothing, and yet waits for the update that the first one has begun.
+    if (service.wentBack === false && service.release === one.result.release) forward.add(service.id);
     return watch(now, look, one, service, standing);
   };
   let standings = wanted.map((one) => judge(one, undefined, []));
   let lastAt: number | undefined;
   let doneAt: number | undefined;
   let spentMs = 0;
-  let mostArrived = 0;
   return (now, look) => {
     standings = look
       ? wanted.map((one) => standingOf(now, look, one))
       : standings.map((standing) => ({ ...standing, ...UNANSWERED }));
-    const arrived = standings.reduce((sum, standing) => sum + standing.arrived.length, 0);
-    const isMoving = arrived > mostArrived || standings.some(({ jobs }) => jobs.length > 0);
-    mostArrived = Math.max(mostArrived, arrived);
+    const isMoving = isProgress(now, standings);
     if (isMoving && limits.timeoutMs === undefined) spentMs = 0;
     else if (!standings.some(({ isWatched }) => isWatched)) spentMs += now - (lastAt ?? now);
     lastAt = now;
@@ -67,6 +68,39 @@ export function createWait(
     const isStable = doneAt !== undefined && (!isChanged || now - doneAt >= SETTLE_MS);
     const isLate = spentMs >= (limits.timeoutMs ?? DEFAULT_TIMEOUT_MS);
     return { standings, isOver: isStable || isLate || standings.some(({ isLost }) => isLost) };
+  };
+}
+
+/** Attempts of a pull or a job that always count as progress. Otherwise one that fails again and again would hold the wait for ever. */
+const FREE_ATTEMPTS = 3;
+
+/** Returns a function that tells whether more tasks run, bytes of an image have moved, or an awaited job works. */
+function createProgressCheck(): (now: number, standings: readonly Standing[]) => boolean {
+  const counts = new Map<string, { last: number; attempts: number; best: number }>();
+  const begunAt = new Map<string, number>();
+  let mostArrived = 0;
+  /** `count` grows during an attempt. A later attempt counts once it has come twice as far as all before. */
+  const grows = (key: string, count: number): boolean => {
+    const { last, attempts, best } = counts.get(key) ?? { last: 0, attempts: 1, best: 0 };
+    const next = count < last ? { attempts: attempts + 1, best: Math.max(best, last) } : { attempts, best };
+    counts.set(key, { ...next, last: count });
+    return count !== last && (next.attempts <= FREE_ATTEMPTS || count > 2 * next.best);
+  };
+  return (now, standings) => {
+    const arrived = standings.reduce((sum, standing) => sum + standing.arrived.length, 0);
+    const hasMore = arrived > mostArrived;
+    mostArrived = Math.max(mostArrived, arrived);
+    const pulls = standings
+      .flatMap(({ troubled }) => troubled)
+      .filter(({ name, hostId, activity }) => activity?.moves && grows(`${name} ${hostId}`, activity.moves));
+    const jobs = standings
+      .flatMap((standing) => standing.jobs)
+      .filter(({ name, containerId }) => {
+        const since = begunAt.get(`${name} ${containerId}`) ?? now;
+        begunAt.set(`${name} ${containerId}`, since);
+        return grows(name, now - since + 1);
+      });
+    return hasMore || pulls.length + jobs.length > 0;
   };
 }
 

@@ -15,6 +15,8 @@ export interface EndedContainer {
   containerId: string;
   /** Unix ms by this host's clock; 0: not known */
   endedMs: number;
+  /** absent from older agents */
+  generation?: string | undefined;
 }
 
 /** True if all tasks of the service have ended for good. */
@@ -25,7 +27,7 @@ export const endedContainers = ({ local }: State, service: string): EndedContain
   [...local.containers.values()]
     .filter(({ state, claim }) => state === 'exited' && slotService(claim) === service)
     .map(({ id, name, claim, endedAt = 0 }) => ({
-      slot: splitClaimId(claim).slot,
+      ...splitClaimId(claim),
       container: name,
       containerId: id,
       endedMs: endedAt,

@@ -24,9 +24,10 @@ export function startWhenClear(state: State, wanted: Service, work: Work): void 
     return made;
   };
   const verdict = passGates(state, { service, work, claim, plan });
+  work.awaited = verdict !== 'go' && 'awaited' in verdict ? verdict.awaited : undefined;
   if (verdict === 'go') start(state, service, work, plan());
   else if (claim && 'release' in verdict) release(state, claim, verdict.release);
-  else if (claim && 'wait' in verdict && verdict.wait && verdict.wait.kind !== claim.body.reason?.kind)
+  else if (claim && 'wait' in verdict && verdict.wait.kind !== claim.body.reason?.kind)
     updateClaim(state, claim, { reason: verdict.wait });
 }
 

@@ -162,15 +162,42 @@ describe('the wait after a deploy', () => {
     expect(agent.asked.map(({ path }) => path)).toEqual(['/deploy']);
   });
 
-  it('shows its progress on a terminal, in lines that are redrawn', async () => {
+  it('shows its progress on a terminal, in a table that is redrawn', async () => {
     agent.answers = looks(['running', 'starting'], ['running', 'running']);
     const { err } = await shoal(['deploy'], { socket: agent.socket, cwd, isTerminal: true });
-    const erase = '\r\x1b[2K';
-    const up = `\x1b[1A${erase}`;
+    const erase = (lines: number): string => `\r\x1b[2K${'\x1b[1A\r\x1b[2K'.repeat(lines)}`;
     expect(err).toBe(
-      `shop_web: 1 of 2 run\n  shop_web.2  alpha  starting  why starting\n${erase}${up}${up}shop_web: 2 of 2 run\n${erase}${up}`,
+      [
+        'NAME        HOST   STATE       MESSAGE\n',
+        'shop_web    -      1 of 2 run  -\n',
+        `shop_web.2  alpha  starting    why starting\n${erase(3)}`,
+        `NAME      HOST  STATE\nshop_web  -     2 of 2 run\n${erase(2)}`,
+      ].join(''),
     );
   });
+
+  it.each([
+    ['created', 'shop_web.1 |   table red  users\n'],
+    ['unchanged', ''],
+  ] as const)(
+    'prints the output of an awaited job that is %s and has ended already',
+    async (how, printed) => {
+      agent.answers = {
+        'POST /deploy': () => [result({ result: how, changed: [] })],
+        'GET /services': () => [service({ running: 1, desired: 1, isAwaited: true })],
+        'GET /tasks': () => [task({ state: 'finished', exitCode: 0, isFormer: false })],
+        'GET /services/:service/logs': ({ query }, response) => {
+          const line = '  table \x1b[31mred\x1b]0;title\x07\r\x08 users';
+          const text = JSON.stringify({ task: 'shop_web.1', stream: 'stdout', line });
+          setTimeout(() => response.end(query.latest === 'true' ? `${text}\n` : ''), 700);
+          return WRITTEN;
+        },
+      };
+      const { code, out, err } = await deploy('--json');
+      expect({ code, err }).toEqual({ code: 0, err: printed });
+      expect(JSON.parse(out)).toMatchObject({ converged: true });
+    },
+  );
 });
 
 describe('--json', () => {

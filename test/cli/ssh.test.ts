@@ -1,4 +1,5 @@
 /** `shoal -H ssh://...`: commands for the agent of another machine, over ssh. */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -6,6 +7,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { createClient } from '../../cli/client.ts';
+import { readSshAddress } from '../../cli/ssh/address.ts';
+import { bySsh } from '../../cli/ssh/way.ts';
 import { createHost, deploy, endAll, type Host, LAUNCHER, on, startAgent } from './hosts.ts';
 import { type Ran, shoal } from './run.ts';
 import { type Sshd, startSshd, withoutSshd } from './sshd.ts';
@@ -95,6 +99,18 @@ describe.skipIf(withoutSshd)(`an agent behind sshd${withoutSshd ? ` (${withoutSs
     expect(sshd.connections()).toBeLessThan(3);
     const { out } = await remote('logs', '--no-prefix', 'shop_web');
     expect(out).toBe('from here\n');
+  });
+
+  it('leaves no listeners behind on a connection that many calls use', async () => {
+    const way = bySsh(readSshAddress(sshd.address, '-H'), { ...sshd.env });
+    const client = createClient(way);
+    const warnings: Error[] = [];
+    const note = (warning: Error) => warnings.push(warning);
+    process.on('warning', note);
+    for (let call = 0; call < 20; call++) await client.call('GET /ping', {});
+    client.close();
+    process.off('warning', note);
+    expect(warnings).toEqual([]);
   });
 
   it('runs commands in tasks, with their input, both outputs and exit code', async () => {

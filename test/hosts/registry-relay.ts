@@ -11,6 +11,8 @@ export interface Behaviour {
   delayMs?: number;
   /** answer to each request but the ping, such as 429 or 403 */
   status?: number;
+  /** speed of each layer's download; 0 stalls it, also in the middle */
+  bytesPerSecond?: number;
   /** accepts requests and never answers them */
   isSilent?: boolean;
 }

@@ -17,6 +17,7 @@ export async function streamLogs(request: Request, response: ServerResponse): Pr
     follow: query.get('follow') === 'true',
     untilEnd: query.get('untilEnd') === 'true',
     previous: query.get('previous') === 'true',
+    latest: query.get('latest') === 'true',
     tail: wholeNumber(query, 'tail'),
     sinceMs: wholeNumber(query, 'sinceMs'),
   };

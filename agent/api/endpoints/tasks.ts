@@ -9,8 +9,9 @@ import { tasksOf } from '../../../protocol/queries/tasks.ts';
 import { whyService } from '../../../protocol/queries/why.ts';
 import { findHost, findService, isFailure, notFound } from '../../../protocol/services/find.ts';
 import type { State } from '../../../protocol/state.ts';
+import { withActivity } from '../activity.ts';
 import { findTarget } from '../containers.ts';
-import { ApiError, type Handlers, read } from '../handler.ts';
+import { ApiError, type Handlers, memberOf, read } from '../handler.ts';
 import { restartTask } from '../restart-task.ts';
 import { findMeant, findTargets, isChosen } from '../targets.ts';
 
@@ -18,7 +19,8 @@ export const tasks = {
   'GET /tasks': async (request) => {
     const { query } = request;
     const all = query.get('all') === 'true';
-    return { data: read(request, (state) => listTasks(state, query.get('service'), query.get('host'), all)) };
+    const tasks = read(request, (state) => listTasks(state, query.get('service'), query.get('host'), all));
+    return { data: query.get('activity') === 'true' ? withActivity(memberOf(request), tasks) : tasks };
   },
   'POST /tasks/:task/restart': async (request) => ({ data: await restartTask(request) }),
   'GET /targets/:names': async (request) => ({

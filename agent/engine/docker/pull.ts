@@ -5,11 +5,24 @@ import { repositoryAndTag } from './image.ts';
 import { askRegistry } from './registry.ts';
 import { isDenied, loginFor, type StoredLogins } from './registry-login.ts';
 
+/** How far an image has come. */
+export interface Transfer {
+  bytes: number;
+  /** absent until the sizes of all layers are known */
+  totalBytes?: number | undefined;
+  /** name of the sending host; absent for a registry */
+  from?: string;
+  isUnpacking?: boolean;
+}
+
+/** Called whenever bytes have moved. */
+export type Count = (transfer: Transfer) => void;
+
 /** Runs `bring`, which makes an image present, and notes whether the image is new on this host. */
 export type WatchArrival = (
   image: string,
   origin: 'pulled' | 'built',
-  bring: () => Promise<void>,
+  bring: (count?: Count) => Promise<void>,
 ) => Promise<void>;
 
 /**
@@ -28,10 +41,10 @@ export function puller(
    */
   let moves = 0;
 
-  const pull = async (image: string, platform?: string): Promise<void> => {
+  const pull = async (image: string, platform?: string, count?: Count): Promise<void> => {
     const { login, note } = await loginFor(image, logins);
     const abort = new AbortController();
-    const progress = progressReader();
+    const progress = progressReader(count);
     const watch = watchSilence(
       image,
       () => moves,
@@ -57,7 +70,7 @@ export function puller(
     }
   };
   if (!watchArrival) return pull;
-  return (image, platform) => watchArrival(image, 'pulled', () => pull(image, platform));
+  return (image, platform) => watchArrival(image, 'pulled', (count) => pull(image, platform, count));
 }
 
 const CUT_OFF = "the engine's answer broke off in the middle of the pull";
@@ -112,7 +125,33 @@ interface Progress {
   end(): void;
 }
 
-function progressReader(): Progress {
+/** Returns a function that takes the engine's reports on the layers of a pull, and sums them up. */
+function byteCounter(count: Count): (layer: string, status: string, detail: unknown) => void {
+  const layers = new Map<string, { bytes: number; total: number | undefined }>();
+  const numberAt = (detail: unknown, key: string): number | undefined =>
+    Number(field(detail, key)) || undefined;
+  return (layer, status, detail) => {
+    const current = numberAt(detail, 'current');
+    const { bytes = 0, total } = layers.get(layer) ?? {};
+    if (status === 'Pulling fs layer') layers.set(layer, { bytes, total });
+    else if (status === 'Downloading')
+      layers.set(layer, { bytes: current ?? 0, total: numberAt(detail, 'total') });
+    else if (/^(Download complete|Pull complete|Extracting|Already exists)/.test(status))
+      layers.set(layer, { bytes: total ?? bytes, total: total ?? bytes });
+    if (current === undefined) return;
+    const all = [...layers.values()];
+    const sum = (key: 'bytes' | 'total'): number => all.reduce((before, one) => before + (one[key] ?? 0), 0);
+    const totalBytes = all.every((one) => one.total !== undefined) ? sum('total') : undefined;
+    count({
+      bytes: sum('bytes'),
+      totalBytes,
+      isUnpacking: status === 'Extracting' && sum('bytes') === totalBytes,
+    });
+  };
+}
+
+function progressReader(count: Count = () => undefined): Progress {
+  const addUp = byteCounter(count);
   /** the last report for each layer; engines repeat it while nothing arrives */
   const layers = new Map<string, string>();
   let rest = '';
@@ -125,6 +164,7 @@ function progressReader(): Progress {
     const state = `${text(said, 'status')} ${field(field(said, 'progressDetail'), 'current')}`;
     if (layers.get(layer) === state) return false;
     layers.set(layer, state);
+    addUp(layer, text(said, 'status') ?? '', field(said, 'progressDetail'));
     return true;
   }
 

@@ -16,10 +16,10 @@ export interface Start {
   plan(): ContainerPlan;
 }
 
-/** `wait`: the gates are asked again after the next input; its claim shows the reason, if there is one. `release`: this host gives the task up. */
-export type Verdict = 'go' | { wait: Reason | null } | { release: Reason };
+/** `wait`: the gates are asked again after the next input; its claim shows the reason. `awaited`: the same, without a change to the claim. `release`: this host gives the task up. */
+export type Verdict = 'go' | { wait: Reason } | { awaited: string } | { release: Reason };
 
 export type Gate = (state: State, start: Start) => Verdict;
 
-/** A wait of moments, which needs no reason in the claim. */
-export const WAIT: Verdict = { wait: null };
+/** A short wait, which needs no reason in the claim. A command that waits asks the host, and shows `waits for AWAITED`. */
+export const waitFor = (awaited: string): Verdict => ({ awaited });

@@ -20,12 +20,12 @@ import { replacementOf } from '../../volumes/replacement.ts';
 import { handsOver } from '../../volumes/unnamed.ts';
 import { failWork } from '../failed.ts';
 import { stopGraceOf } from '../plan.ts';
-import { type Gate, WAIT } from './gate.ts';
+import { type Gate, waitFor } from './gate.ts';
 
 /** Waits while the containers that block the new one are being stopped. */
 export const makeWay: Gate = (state, { service, work, plan }) => {
   const writes = replacementOf(service, handsOver(state, work.slot, state.self)).needsData;
-  if (writes && stopStarting(state, work)) return WAIT;
+  if (writes && stopStarting(state, work)) return waitFor('its other container to end');
   const wanted = new Set(
     plan()
       .ports.filter((p) => p.published > 0)
@@ -46,7 +46,9 @@ export const makeWay: Gate = (state, { service, work, plan }) => {
     .filter(usesData)
     .flatMap((seen) => [...writtenBy(state, service, seen), ...unnamedIn(seen)]);
   stopBlocking(state, work, blocking, writes ? 'data-needed' : 'port-needed');
-  return WAIT;
+  return waitFor(
+    `the end of ${blocking.map(({ name }) => name).join(', ')}, whose ${writes ? 'volumes' : 'port'} it needs`,
+  );
 };
 
 function writtenBy(state: State, service: Service, { claim }: ObservedContainer): string[] {

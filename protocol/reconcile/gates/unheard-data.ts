@@ -5,7 +5,7 @@ import { isGlobal } from '../../services/read.ts';
 import type { State } from '../../state.ts';
 import { isCreated } from '../../volumes/home.ts';
 import { volumesOf } from '../../volumes/of-slot.ts';
-import { type Gate, WAIT } from './gate.ts';
+import { type Gate, waitFor } from './gate.ts';
 
 /** Waits before a task creates a volume that a failed host may have: after a partition, the rows about data follow those of its service (rule D23). */
 export const unheardData: Gate = (state, { service, work }) => {
@@ -14,7 +14,7 @@ export const unheardData: Gate = (state, { service, work }) => {
   work.createsAt ??= state.now + state.config.tunables.massGraceMs;
   if (state.now >= work.createsAt) return 'go';
   work.dueAt = work.createsAt;
-  return WAIT;
+  return waitFor('news of a failed host that may have its volume');
 };
 
 /** True if no copy is known, but the choice of the home is still on its way, or the host that made it or got it seems to have failed. */

@@ -6,7 +6,7 @@ import { createWait, type WaitLimits } from '../../../protocol/contract/waiting.
 import { listServices } from '../../../protocol/queries/services.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
 import { commandOk, type Mesh, runFor, stateOf } from '../../../sim/mesh.ts';
-import { imagesOf, release, releaseMesh, service, shop } from './releases.ts';
+import { AFTER_MIGRATION, imagesOf, release, releaseMesh, service, shop } from './releases.ts';
 import { hostOf } from './scenario.ts';
 
 /** Deploys and waits as the command line does. `meanwhile` runs after the first look. */
@@ -83,4 +83,22 @@ it.each(['update', 'remove'])('ends badly when another command comes to %s the s
     isGood: false,
     text: expect.stringContaining('another command has'),
   });
+});
+
+it('a repeated deploy ends badly if the update that it finds under way goes back', () => {
+  const mesh = releaseMesh(1);
+  const web = (image: string): ServiceSpec[] => [
+    { ...service(image), UpdateConfig: { FailureAction: 'rollback' } },
+  ];
+  deployAndWait(mesh, web('web:1'));
+  release(mesh, hostOf(mesh, 1), web('web:fail-8'));
+  expect(deployAndWait(mesh, web('web:fail-8')).isGood).toBe(false);
+});
+
+it('gives up on an awaited job that fails again and again', () => {
+  const mesh = releaseMesh(1);
+  const job = service('migrate:fail-5');
+  job.TaskTemplate.RestartPolicy = { Condition: 'on-failure', Delay: 1e9 };
+  const { isGood, seconds } = deployAndWait(mesh, [job, service('app:1', 1, AFTER_MIGRATION)]);
+  expect({ isGood, isInTime: seconds < 150 }).toEqual({ isGood: false, isInTime: true });
 });

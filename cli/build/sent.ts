@@ -1,0 +1,31 @@
+/** Shows how much of an image has gone to the agent. */
+import type { Context } from '../context.ts';
+import { bytes } from '../output.ts';
+import { createProgress } from '../progress.ts';
+import { createWaitDisplay } from '../wait-display.ts';
+
+const SHOW_MS = 250;
+
+export async function* shownAsSent(
+  context: Context,
+  name: string,
+  archive: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
+  const progress = createProgress(context.io);
+  const display = createWaitDisplay(context, progress);
+  let sent = 0;
+  let shownAt = performance.now();
+  try {
+    for await (const piece of archive) {
+      yield piece;
+      sent += piece.length;
+      if (performance.now() - shownAt < SHOW_MS) continue;
+      shownAt = performance.now();
+      display.show([
+        { name, host: null, state: 'sending', message: null, detail: bytes(sent), kind: 'wait' },
+      ]);
+    }
+  } finally {
+    progress.clear();
+  }
+}

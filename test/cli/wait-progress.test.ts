@@ -1,0 +1,55 @@
+/** What a wait shows in a log, and how long it waits for an image. */
+import { expect, it } from 'vitest';
+import { plainLines } from '../../cli/wait-display.ts';
+import type { ServiceSpec } from '../../protocol/contract/spec.ts';
+import type { WaitRow } from '../../protocol/contract/wait-rows.ts';
+import { createWait, type WaitLimits } from '../../protocol/contract/waiting.ts';
+import { service, task } from './fake-agent.ts';
+
+const row = (over: Partial<WaitRow>): WaitRow => ({
+  ...{ name: 'web.1', host: 'h1', state: 'pulling', message: 'web:2', detail: null, kind: 'wait' },
+  ...over,
+});
+
+/** Returns the lines of a wait that has one row in each second. */
+function linesOf(seconds: number, rowAt: (second: number) => WaitRow): string[] {
+  const due = plainLines();
+  return Array.from({ length: seconds }, (_, second) => due(second * 1000, [rowAt(second)])).flat();
+}
+
+it('prints nothing for a quick deploy and its watch, and a failure at once', () => {
+  const kinds = (second: number) => row({ kind: second < 3 ? 'wait' : second < 18 ? 'watch' : 'done' });
+  expect(linesOf(20, kinds)).toEqual([]);
+  const failed = row({ kind: 'failure', state: 'failed', message: 'exited with code 1: no\rtable' });
+  expect(linesOf(3, () => failed)).toEqual(['web.1 on h1: failed, exited with code 1: no table']);
+});
+
+it('prints each change once, and bytes every five seconds while they move', () => {
+  const rowAt = (second: number) =>
+    second < 30 ? row({ detail: `${Math.min(second, 12)} MiB` }) : row({ state: 'starting', message: null });
+  expect(linesOf(60, rowAt)).toEqual([
+    'web.1 on h1: pulling, web:2, 5 MiB',
+    'web.1 on h1: pulling, web:2, 10 MiB',
+    'web.1 on h1: pulling, web:2, 12 MiB',
+    'web.1 on h1: starting',
+  ]);
+});
+
+const spec: ServiceSpec = { Name: 'shop_web', TaskTemplate: { ContainerSpec: { Image: 'web' } } };
+
+it.each<[string, (second: number) => number, WaitLimits, number]>([
+  ['60 s after the bytes have stalled', (second) => Math.min(second, 300), {}, 360],
+  ['at --timeout although bytes move', (second) => second, { timeoutMs: 90_000 }, 90],
+  ['when a pull fails for the fourth time', (second) => (second % 10) + 1, {}, 89],
+])('the wait runs out %s', (_, movesAt, limits, expected) => {
+  const result = { id: 's1', service: 'shop_web', result: 'created' as const, changed: [] };
+  const judgeNow = createWait([{ result, spec }], limits);
+  const lookAt = (second: number) => ({
+    ageOf: () => 0,
+    services: [service({ running: 0, desired: 1 })],
+    tasks: [task({ state: 'starting', activity: { isPulling: true, moves: movesAt(second) } })],
+  });
+  let second = 0;
+  while (second < 1000 && !judgeNow(second * 1000, lookAt(second)).isOver) second++;
+  expect(second).toBe(expected);
+});
