@@ -29,6 +29,8 @@ export interface BedOptions {
   flags?: string[];
   /** hosts with a Docker much newer than the machine's own. Default: none; all with SHOAL_TEST_DOCKER=newer. */
   newerDocker?: number[];
+  /** hosts with the newer Docker and the containerd image store, Docker 29's default. Default: none; all with SHOAL_TEST_DOCKER=containerd. */
+  containerdStore?: number[];
   /** real programs whose images every host gets, under the names of the official images */
   apps?: readonly App[];
 }
@@ -103,7 +105,8 @@ export async function raiseBed(options: BedOptions): Promise<Bed> {
   await tearDown(name);
   const indexes = Array.from({ length: hosts }, (_, at) => at + 1);
   const { newerDocker = process.env.SHOAL_TEST_DOCKER === 'newer' ? indexes : [] } = options;
-  if (newerDocker.length > 0) await fetchNewerDocker();
+  const { containerdStore = process.env.SHOAL_TEST_DOCKER === 'containerd' ? indexes : [] } = options;
+  if (newerDocker.length + containerdStore.length > 0) await fetchNewerDocker();
   const subnet = states.takeSubnet(name);
   mkdirSync(states.bedDir(name), { recursive: true });
   const agent = agents ? { agent: { extraFlags: flags, env: {} } } : {};
@@ -115,7 +118,8 @@ export async function raiseBed(options: BedOptions): Promise<Bed> {
     hosts: indexes.map((index) => ({
       index,
       address: network.firstAddress(subnet, index),
-      newerDocker: newerDocker.includes(index),
+      newerDocker: newerDocker.includes(index) || containerdStore.includes(index),
+      containerdStore: containerdStore.includes(index),
       cut: false,
       loss: 0,
       ...agent,

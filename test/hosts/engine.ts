@@ -35,6 +35,7 @@ export async function startEngine(state: BedState, index: number): Promise<void>
     // The groups lie in a folder of the bed, so that what a killed host leaves there can be found.
     ...['--exec-opt', 'native.cgroupdriver=cgroupfs', '--cgroup-parent', `/${cgroupOf(state.name, index)}`],
     ...['--log-level', 'warn'],
+    ...(hostStateOf(state, index).containerdStore ? ['--feature', 'containerd-snapshotter=true'] : []),
   ];
   const pid = await startInside(initPid, { argv, logFile: host.engineLogFile, cwd: '/', env: ENGINE_ENV });
   update(state.name, index, (it) => {

@@ -34,6 +34,8 @@ function number(text: string): number {
   return Number(found);
 }
 
+type UpOptions = { agents: boolean; network?: string; apps?: true; containerd?: string };
+
 /** A wrong command line: exit code 2. */
 class UsageError extends Error {}
 
@@ -42,20 +44,25 @@ program
   .argument('[hosts]', 'how many', '5')
   .option('--no-agents', 'engines only')
   .option('--network <kind>', 'of the containers: vxlan, host-gw or none')
+  .option('--containerd <hosts>', 'as 2,3: these have a newer Docker with the containerd image store')
   .option('--apps', `with images of ${ALL_APPS.join(', ')}, made once from Debian's packages`)
   .description('raise hosts, each with an agent, in one mesh')
-  .action(async (count: string, options: { agents: boolean; network?: string; apps?: true }) => {
+  .action(async (count: string, options: UpOptions) => {
     const { agents, network } = options;
     if (existsSync(`${bedDir(bedName())}/bed.json`)) {
       throw new Error(`bed ${bedName()} is up: take it down first, or give --name NAME before 'up'`);
     }
+    const containerdStore = options.containerd?.split(',').map(number);
+    if (containerdStore?.some((index) => index > number(count)))
+      throw new UsageError(`--containerd ${options.containerd}: there are only ${count} hosts`);
+    const stores = containerdStore && { containerdStore };
     const ready = await setUp(console.log);
     if (!ready.ok) throw new Error(ready.why);
     const started = performance.now();
     const flags = ['--rebalance', 'on', ...(network === undefined ? [] : ['--network', network])];
     const apps = options.apps ? ALL_APPS : [];
     if (options.apps) console.log(`images: ${apps.map((app) => APPS[app].tags[0]).join(' ')}`);
-    const raised = await raiseBed({ name: bedName(), hosts: number(count), agents, flags, apps });
+    const raised = await raiseBed({ name: bedName(), hosts: number(count), agents, flags, apps, ...stores });
     await prepareImages(raised);
     if (agents) await formMesh(raised);
     console.log(`${count} hosts up in ${((performance.now() - started) / 1000).toFixed(1)} s\n${HINTS}`);

@@ -26,6 +26,8 @@ const hostState = z.object({
   index: z.number(),
   address: z.string(),
   newerDocker: z.boolean(),
+  /** true: its Docker keeps images in the containerd image store */
+  containerdStore: z.boolean().optional(),
   /** The host's first process while it has power; absent when it is off. */
   initPid: z.number().optional(),
   enginePid: z.number().optional(),

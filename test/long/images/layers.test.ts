@@ -24,8 +24,6 @@ const hasHistory = (await run(['git', '-C', REPO, 'cat-file', '-e', OLD])).code 
 const BASE = Number(process.env.SHOAL_TEST_BASE_MB ?? 20) * 1e6;
 const LITTLE = 1e6;
 const HOSTS = [1, 2, 3];
-const CONTAINERD = `mkdir -p /etc/docker && mount -t tmpfs tmpfs /etc/docker &&
-  echo '{"features": {"containerd-snapshotter": true}}' > /etc/docker/daemon.json`;
 
 let bed: Bed;
 let cwd: string;
@@ -94,10 +92,7 @@ async function deploy(
 
 describe.skipIf(!ready.ok)('an image with one changed line', () => {
   beforeAll(async () => {
-    bed = await mesh('layers', 3, { newerDocker: [2, 3] });
-    await bed.stopEngine(3);
-    ok(await bed.exec(3, ['sh', '-c', CONTAINERD]));
-    await bed.startEngine(3);
+    bed = await mesh('layers', 3, { newerDocker: [2], containerdStore: [3] });
     expect((await bed.docker(3, 'info')).stdout).toContain('io.containerd.snapshotter');
     cwd = join(bed.host(1).dir, 'site');
     mkdirSync(cwd);
