@@ -17,6 +17,7 @@ import { serveLogs } from './calls/logs.ts';
 import { serveMoveVolume } from './calls/move-volume.ts';
 import { refuse } from './calls/opening.ts';
 import { serveOperation } from './calls/operation.ts';
+import { servePlatforms } from './calls/platforms.ts';
 import { serveEntry, serveProxy } from './calls/proxy.ts';
 import { serveRestart } from './calls/restart.ts';
 import { serveUsage } from './calls/usage.ts';
@@ -100,6 +101,7 @@ const CALLS: Record<string, Serve> = {
   image: ({ engine }, _from, request, stream) => serveImage(engine, request, stream),
   images: (context, from, request, stream) =>
     serveImages(context.images, context.isOperator(from), request, stream),
+  platforms: (context, _from, request, stream) => servePlatforms(started(context).images, request, stream),
   composeProject: (context, from, request, stream) =>
     serveComposeProject(
       (stack) => presenceOf(started(context).compose.docker, stack),

@@ -2,6 +2,7 @@
 
 import type { Edit } from './commands/edit-service.ts';
 import type { TagFindings } from './commands/pin.ts';
+import type { PlatformFindings } from './commands/platforms.ts';
 import type { FileKind } from './contract/files.ts';
 import type { Route } from './contract/route.ts';
 import type { PullChoice, ServiceChange, ServiceSpec } from './contract/spec.ts';
@@ -52,6 +53,7 @@ export type Command =
       pull?: PullChoice;
       monitorMs?: Millis;
       tags?: TagFindings;
+      platforms?: PlatformFindings;
       volumes?: VolumeFindings;
     }
   /** `stack`: the stack that the file belongs to, when a backup is restored */
@@ -78,6 +80,7 @@ export type Command =
       change: ServiceChange;
       monitorMs?: Millis;
       tags?: TagFindings;
+      platforms?: PlatformFindings;
       volumes?: VolumeFindings;
     }
   /** `to`: number of a former version; absent: the one before the last change */

@@ -22,6 +22,7 @@ import { sourcesOf } from '../../protocol/volumes/of-slot.ts';
 import { specsAfter } from '../../protocol/volumes/search.ts';
 import { findVolumes } from '../api/find-volumes.ts';
 import { type Answer, ApiError, commandAt } from '../api/handler.ts';
+import { findPlatforms } from '../api/platforms.ts';
 import { findTags } from '../api/tags.ts';
 import type { Connection } from '../engine/docker/connection.ts';
 import { isKeptPath } from '../engine/docker/image-files.ts';
@@ -43,7 +44,8 @@ export const replaceCompose =
     const { docker } = member.compose;
     if (!docker) throw new ApiError('NOT_FOUND', 'this host has no Docker, and so no Compose project');
     return alone(member, deploy.stack, async () => {
-      const given = { ...deploy, tags: await findTags(member, deploy) };
+      const tags = await findTags(member, deploy);
+      const given = { ...deploy, tags, platforms: await findPlatforms(member, deploy, tags) };
       const first = await plan(member, docker, given);
       for (const note of first.notes) report({ note });
       if (dryRun) return { data: resultOf(member, first, first.services) };

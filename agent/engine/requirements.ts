@@ -1,14 +1,12 @@
 /** Finds the host requirements of services that this host does not meet: paths, GPUs, runtimes and platforms. */
 import { stat } from 'node:fs/promises';
+import { emulatorNames, type Machine, runsOn } from '../../protocol/contract/platform.ts';
 import type { Requirement } from '../../protocol/engine.ts';
 import { settledWithin } from './pace.ts';
 
 /** Facts that only the engine knows. */
-export interface Traits {
+export interface Traits extends Machine {
   runtimes: readonly string[];
-  os: string;
-  /** in the words of the engine or of Docker's platforms: `x86_64`, `arm64` */
-  arch: string;
 }
 
 type Look = (path: string) => Promise<boolean>;
@@ -76,36 +74,10 @@ async function hasGpu(exists: Look): Promise<boolean> {
   return false;
 }
 
-/** Names that engines, image platforms and QEMU use for the same architecture. */
-const PROCESSORS = [
-  ['amd64', 'x86_64'],
-  ['arm64', 'aarch64'],
-  ['386', 'i386', 'i686'],
-  ['arm', 'armv7l', 'armv6l', 'armhf'],
-];
-const namesOf = (arch: string): string[] => PROCESSORS.find((names) => names.includes(arch)) ?? [arch];
-/** Architectures that also run the programs of their 32-bit predecessor. */
-const OLDER: Record<string, string> = { amd64: '386', arm64: 'arm' };
-
-/** `platform`: `linux/arm64`, `linux/arm/v7`, or one part alone. */
-export function isFor(platform: string, { os, arch }: Pick<Traits, 'os' | 'arch'>): boolean {
-  const [wantedOs, wanted] = partsOf(platform);
-  return (wantedOs ?? os) === os && (wanted === undefined || namesOf(wanted).includes(arch));
-}
-
-function partsOf(platform: string): [os: string | undefined, arch: string | undefined] {
-  const [first = '', second] = platform.toLowerCase().split('/');
-  return SYSTEMS.includes(first) ? [first, second] : [undefined, first];
-}
-
 /** Another architecture counts if this CPU runs its programs natively, or if QEMU emulates it through binfmt_misc. */
 async function canRun(platform: string, traits: Traits, exists: Look): Promise<boolean> {
-  const [os, wanted] = partsOf(platform);
-  if (isFor(platform, traits)) return true;
-  if (wanted === undefined || (os !== undefined && os !== traits.os)) return false;
-  const names = namesOf(wanted);
-  if (names.includes(OLDER[namesOf(traits.arch)[0] ?? ''] ?? '')) return true;
-  for (const name of names) if (await exists(`/proc/sys/fs/binfmt_misc/qemu-${name}`)) return true;
+  if (runsOn(platform, traits)) return true;
+  for (const name of emulatorNames(platform, traits))
+    if (await exists(`/proc/sys/fs/binfmt_misc/qemu-${name}`)) return true;
   return false;
 }
-const SYSTEMS = ['linux', 'windows', 'darwin', 'freebsd'];

@@ -12,12 +12,14 @@ import type { Settings } from '../settings.ts';
 import { type Arrivals, noteArrivals } from './arrivals.ts';
 import { type Cleanup, openCleanup } from './cleanup.ts';
 import { type Ledger, openLedger } from './ledger.ts';
+import { type HostPlatforms, hostPlatforms } from './platforms.ts';
 
 const LOOK_EVERY_S = 2;
 
 export interface Images extends Arrivals, Pick<Cleanup, 'list' | 'prune'> {
   /** Gives a built image its name again if the engine has it only by its id, as after `docker system prune -a`. False: it has no such image. */
   nameAgain(image: string): Promise<boolean>;
+  platforms(images: readonly string[]): Promise<HostPlatforms>;
   close(): void;
 }
 
@@ -29,6 +31,7 @@ const NO_IMAGES: Images = {
   list: nothing,
   prune: nothing,
   nameAgain: async () => false,
+  platforms: async () => ({ copies: [], emulated: [] }),
   close: () => undefined,
 };
 
@@ -53,6 +56,7 @@ export function openImages(
     ...noteArrivals(store, ledger, review),
     list,
     prune,
+    platforms: (images) => hostPlatforms(connection, images),
     async nameAgain(image) {
       const isFound = await nameById(store, ledger, read, image);
       if (isFound) log('info', `image ${image} had lost its name, and has it again`);

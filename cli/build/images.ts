@@ -5,6 +5,7 @@
 import { Readable } from 'node:stream';
 import { sharedLayers } from '../../protocol/contract/image-archive.ts';
 import { familiarImage } from '../../protocol/contract/image-name.ts';
+import { isFor, machineOf } from '../../protocol/contract/platform.ts';
 import { BUILT_ID_LABEL, type ServiceSpec } from '../../protocol/contract/spec.ts';
 import type { ImageBuild } from '../compose/resolve/builds.ts';
 import type { Context, Io } from '../context.ts';
@@ -12,6 +13,7 @@ import { joinCopy } from '../copy/there.ts';
 import { CommandError } from '../failure.ts';
 import { oneLine } from '../output.ts';
 import { imageArchive, mustDocker, NoDocker, runDocker } from './docker.ts';
+import { askedPlatform, askFit, otherPlatform } from './platform.ts';
 
 /** `missing`: build only images that this machine does not have, as `docker compose up` does. `dry`: change nothing. */
 export type BuildMode = 'missing' | 'always' | 'never' | 'dry';
@@ -20,6 +22,8 @@ interface Found {
   id: string;
   /** digests of its layers, from the bottom up */
   layers: string[];
+  /** such as `linux/amd64`; empty if the engine does not tell */
+  platform: string;
   /** a registry has the image, so hosts pull it themselves */
   isPublic: boolean;
   /** this command has built the image; otherwise a user may have loaded it */
@@ -30,15 +34,17 @@ interface Found {
 const BUILT_LABEL = 'shoal.image';
 const LETTERS = 12;
 
-const find = async (context: Context, image: string): Promise<Found | null> => {
+const find = async (context: Context, { image, isNamed }: ImageBuild): Promise<Found | null> => {
   const { code, out, err } = await runDocker(context.io, { args: ['image', 'inspect', image] });
   if (code === 0) {
-    const [{ Id, RepoDigests, Config, RootFS }] = JSON.parse(out);
+    const [{ Id, RepoDigests, Config, RootFS, Os, Architecture, Variant }] = JSON.parse(out);
     const labels: object = Config?.Labels ?? {};
     const isBuilt = Object.keys(labels).some(
       (key) => key === BUILT_LABEL || key === 'com.docker.compose.service',
     );
-    return { id: Id, layers: RootFS?.Layers ?? [], isPublic: !isBuilt && (RepoDigests?.length ?? 0) > 0 };
+    const platform = [Os, Architecture, Architecture === 'arm' && Variant].filter(Boolean).join('/');
+    const isPublic = isNamed && !isBuilt && (RepoDigests?.length ?? 0) > 0;
+    return { id: Id, layers: RootFS?.Layers ?? [], platform, isPublic };
   }
   if (/no such (image|object)/i.test(err)) return null;
   throw new NoDocker(err.trim().split('\n')[0]);
@@ -63,26 +69,54 @@ const hidden = (flags: readonly string[], { env }: Io): { flags: string[]; env: 
   return { flags: rest, env: values };
 };
 
-const build = async ({ io }: Context, wanted: ImageBuild): Promise<void> => {
-  const { image, context, dockerfile, inline } = wanted;
-  const { flags, env } = hidden(wanted.flags, io);
+/** In the containerd image store an attestation is part of the image's id, and differs at each build. */
+const SAME_ID = { BUILDX_NO_DEFAULT_ATTESTATIONS: '1' };
+
+const build = async (context: Context, wanted: ImageBuild, users: ServiceSpec[]): Promise<void> => {
+  const { image, dockerfile, inline } = wanted;
+  const { flags, env } = hidden(wanted.flags, context.io);
+  const platform = askedPlatform(context, wanted) ? undefined : await otherPlatform(context, users);
+  if (platform) context.tell(`building ${image} for ${platform}, the platform of its hosts`);
   const file = inline === undefined ? (dockerfile ?? []) : '-';
   const args = ['build', '--tag', image, '--label', `${BUILT_LABEL}=${image}`, ...flags];
-  args.push(...[file].flat().flatMap((path) => ['--file', path]), context);
-  await mustDocker(io, { args, input: inline, env, isShown: true }, `${image} was not built`);
+  if (platform) args.push('--platform', platform);
+  args.push(...[file].flat().flatMap((path) => ['--file', path]), wanted.context);
+  const how = ` for ${platform}, which needs base images for it, and QEMU or a machine with that processor`;
+  const options = { args, input: inline, env: { ...env, ...SAME_ID }, isShown: true };
+  await mustDocker(context.io, options, `${image} was not built${platform ? how : ''}`);
+};
+
+const usersOf = (services: readonly ServiceSpec[], image: string): ServiceSpec[] =>
+  services.filter(({ TaskTemplate }) => familiarImage(TaskTemplate.ContainerSpec.Image) === image);
+
+/** Returns why the hosts cannot run this image, or null. */
+const faultOf = async (context: Context, { image }: ImageBuild, users: ServiceSpec[], found: Found) =>
+  (await askFit(context, withImage(users, image, exactName(image, found.id), found.id), found.platform))
+    .fault;
+
+/** An image that is here for another platform counts as missing. */
+const suits = async (context: Context, wanted: ImageBuild, users: ServiceSpec[], held: Found) => {
+  if (held.isPublic || held.platform === '') return true;
+  const asked = askedPlatform(context, wanted);
+  return asked ? isFor(asked, machineOf(held.platform)) : !(await faultOf(context, wanted, users, held));
 };
 
 /** Finds, pulls or builds the image on this machine. Returns null if the image is missing and `mode` forbids a build. */
-const provide = async (context: Context, wanted: ImageBuild, mode: BuildMode): Promise<Found | null> => {
+const provide = async (
+  context: Context,
+  wanted: ImageBuild,
+  users: ServiceSpec[],
+  mode: BuildMode,
+): Promise<Found | null> => {
   const { image, isNamed, isAlways } = wanted;
   const isForced = mode === 'always' || (isAlways && mode === 'missing');
-  const held = await find(context, image);
-  if (held && !isForced) return held;
+  const held = await find(context, wanted);
+  if (held && !isForced && (mode === 'never' || (await suits(context, wanted, users, held)))) return held;
   if (mode === 'never' || mode === 'dry') return null;
-  const isPulled =
-    isNamed && !isForced && (await runDocker(context.io, { args: ['pull', '--quiet', image] })).code === 0;
-  if (!isPulled) await build(context, wanted);
-  const found = await find(context, image);
+  const mayPull = isNamed && !isForced && !held;
+  const isPulled = mayPull && (await runDocker(context.io, { args: ['pull', '--quiet', image] })).code === 0;
+  if (!isPulled) await build(context, wanted, users);
+  const found = await find(context, wanted);
   return found && { ...found, isNew: !isPulled };
 };
 
@@ -167,7 +201,7 @@ export const buildImages = async (
   let services = [...given];
   for (const wanted of builds) {
     const { image } = wanted;
-    const found = await provide(context, wanted, mode).catch((error) => {
+    const found = await provide(context, wanted, usersOf(services, image), mode).catch((error) => {
       if (!(error instanceof NoDocker)) throw error;
       if (mode === 'never' || mode === 'dry') return null;
       const names = builds.map((one) => one.image).join(', ');
@@ -179,6 +213,9 @@ export const buildImages = async (
       );
     });
     if (found?.isPublic) continue;
+    const fault =
+      found && mode !== 'dry' ? await faultOf(context, wanted, usersOf(services, image), found) : null;
+    if (fault) throw new CommandError({ code: 'BAD_SPEC', message: fault });
     const exact = found && exactName(image, found.id);
     if (exact && mode !== 'dry') {
       await mustDocker(context.io, { args: ['tag', found.id, exact] }, image);

@@ -37,6 +37,7 @@ import { chooseVersions } from './files.ts';
 import { prepareFiles } from './new-files.ts';
 import { type Settled, serviceNamed, settleTag } from './pin.ts';
 import { placementNotes } from './placement-notes.ts';
+import { refuseProcessors, storePlatforms } from './platforms.ts';
 import { refusePorts, settlePorts } from './ports.ts';
 import {
   awaitedBy,
@@ -84,6 +85,7 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
     ? null
     : (refuseOrder(state, specs) ??
       refusePorts(state, specs, stack, prune) ??
+      refuseProcessors(state, checked, command.platforms) ??
       refuseNames(state, specs, prune ? stack : null));
   if (fault) return fault;
   const byHand = exact ? [] : setByHandNotes(state, files, prepared.ids, specs);
@@ -107,6 +109,7 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
       ...(result.notes ?? []),
       ...(byHand[at] ?? []),
       ...(exact ? [] : replicaNotes(state, held?.spec, spec, specs)),
+      ...storePlatforms(state, result.id, checked[at]!, command.platforms),
       ...writerNotes(state, result.id, command.volumes, removed),
     ];
   }

@@ -1,4 +1,5 @@
 /** Changes one service, and rolls its containers back to an earlier version. */
+
 import type { DeployResult } from '../contract/api.ts';
 import { type Failure, failure } from '../contract/errors.ts';
 import {
@@ -23,11 +24,12 @@ import { silenceNotes } from '../volumes/search.ts';
 import { swapNotes } from './empty-start.ts';
 import { refuseLostFiles } from './files.ts';
 import { settleTag } from './pin.ts';
+import { refuseProcessors, storePlatforms } from './platforms.ts';
 import { DROPPED, dropRelease } from './release.ts';
 
 export function updateService(
   state: State,
-  { service: name, change, tags = {}, volumes }: Extract<Command, { command: 'update' }>,
+  { service: name, change, tags = {}, platforms, volumes }: Extract<Command, { command: 'update' }>,
 ): DeployResult | Failure {
   const service = findService(state, name);
   if (isFailure(service)) return service;
@@ -46,8 +48,10 @@ export function updateService(
   const notes = [...silenceNotes(state, spec, volumes), ...replicaNotes(state, service.spec, spec)];
   if (change.image === undefined) return withNotes(write(state, service, spec), notes);
   const settled = settleTag(state, service, spec, tags);
-  const result = write(state, service, settled.spec);
+  const wanted = { ...settled, held: service };
+  const result = refuseProcessors(state, [wanted], platforms) ?? write(state, service, settled.spec);
   if (isFailure(result)) return result;
+  notes.push(...storePlatforms(state, service.id, wanted, platforms));
   if (settled.pin !== null) writePin(state, service.id, settled.pin);
   return withNotes(result, settled.note === null ? notes : [settled.note, ...notes]);
 }

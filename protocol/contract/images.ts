@@ -1,4 +1,5 @@
 /** The API of the images on hosts. */
+import type { ServiceSpec } from './spec.ts';
 
 export interface ImageRoutes {
   /** Lists the images of all hosts that shoal has brought, or that a service names. */
@@ -9,6 +10,15 @@ export interface ImageRoutes {
   'GET /images/:image': { out: { isHere: boolean; chains?: string[] } };
   /** Says that shoal has built this image under the name `tag`, so that this host removes it once nothing needs it. */
   'POST /images/:image/built': { body: { tag: string }; out: { image: string } };
+  /** Tells which platform to build the image of these services for, and whether their hosts can run an image for `platform`. Changes nothing. */
+  'POST /images/fit': { body: { services: ServiceSpec[]; platform?: string }; out: ImageFit };
+}
+
+export interface ImageFit {
+  /** platforms that each of the services has a host for, the most common one first */
+  platforms: string[];
+  /** why a deploy would be refused, in one line */
+  fault: string | null;
 }
 
 export interface ImageList {

@@ -3,6 +3,7 @@
  * operator had seen the other's edit. Only this host can be certain of that, so only this host reports the
  * loss.
  */
+
 import { type Happening, happened } from '../events.ts';
 import { readContent } from '../files/content.ts';
 import { detailsOf } from '../files/details.ts';
@@ -13,6 +14,7 @@ import { FILE_GROUPS } from '../records/file.ts';
 import type { Row } from '../records/row.ts';
 import { entryOf, latest } from '../records/table.ts';
 import { isOfThePast } from '../services/history.ts';
+import { PLATFORMS_GROUP } from '../services/platforms.ts';
 import { GROUPS } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
@@ -33,7 +35,8 @@ function lossOf(state: State, row: Row): Happening | undefined {
     if (id === state.identity.mesh) return { kind: 'mesh.overwritten', detail };
     return { kind: 'host.overwritten', host: id, detail, by: state.self };
   }
-  if (kind !== 'service' || group === GROUPS.pin || isOfThePast(group)) return undefined;
+  if (kind !== 'service' || group === GROUPS.pin || group === PLATFORMS_GROUP || isOfThePast(group))
+    return undefined;
   if (group === FILE_GROUPS.about || group === FILE_GROUPS.details) return fileLoss(state, row);
   if (group === NETWORK_GROUP) return networkLoss(state, row);
   const service = losesToOwn(state, kind, row) ? serviceName(state, id) : undefined;

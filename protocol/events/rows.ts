@@ -13,6 +13,7 @@ import { entryOf } from '../records/table.ts';
 import { changesOfMade, inWords } from '../services/changes.ts';
 import { isOfThePast, PREVIOUS_GROUP, readMade } from '../services/history.ts';
 import { NEXT_GROUP } from '../services/next-release.ts';
+import { PLATFORMS_GROUP } from '../services/platforms.ts';
 import { GROUPS, readService } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { type Hlc, hlcFromWall, stampText } from '../time.ts';
@@ -25,7 +26,14 @@ import { tellOverwritten } from './overwritten.ts';
 const TOLD = new Set(['service', 'node', 'member']);
 /** True for rows that are kept for a rollback or a later release, or that describe what runs: they are no changes. */
 const isUntold = (group: string): boolean => UNTOLD.has(group) || isOfThePast(group);
-const UNTOLD = new Set([GROUPS.pin, GROUPS.monitor, SUCCEEDS_GROUP, SHARES_GROUP, NEXT_GROUP]);
+const UNTOLD = new Set([
+  GROUPS.pin,
+  GROUPS.monitor,
+  SUCCEEDS_GROUP,
+  SHARES_GROUP,
+  NEXT_GROUP,
+  PLATFORMS_GROUP,
+]);
 
 export function tellRows(state: State, rows: Row[]): void {
   // Most steps bring no such row.

@@ -74,8 +74,7 @@ const shape = object({
           list(object({ Spread: optional(object({ SpreadDescriptor: text(200) })) }), 20),
         ),
         MaxReplicas: optional(integer()),
-        // Docker's clients list the platforms of the image here. Engines pull no image for another platform,
-        // so nothing has to be enforced.
+        // Docker's clients list the platforms of the image here; `commands/platforms.ts` reads them.
         Platforms: anything,
       }),
     ),

@@ -10,6 +10,7 @@ import type { State } from '../state.ts';
 import { type Hlc, hlcWall, stampedAt } from '../time.ts';
 import { isReadable } from './check.ts';
 import { previousVersion, withMade } from './history.ts';
+import { PLATFORMS_GROUP } from './platforms.ts';
 import { GROUPS, type Service } from './read.ts';
 import { writeGroup } from './write.ts';
 
@@ -27,7 +28,9 @@ interface LastEdit {
 
 /** Describes the last change by an operator, with whatever client. */
 export function lastEdit(table: Table, { id, spec, back, alike, generation }: Service): LastEdit {
-  const rows = entriesOf(table, 'service', id).filter(({ row }) => row.group !== GROUPS.pin);
+  const rows = entriesOf(table, 'service', id).filter(
+    ({ row }) => row.group !== GROUPS.pin && row.group !== PLATFORMS_GROUP,
+  );
   const stamp = Math.max(...rows.map(({ row }) => row.hlc));
   if (back && back.at >= hlcWall(stamp))
     return { stamp, before: undefined, isRollback: true, hasFailed: true };

@@ -27,6 +27,7 @@ import { withNeeds, withoutNeeds } from './needs.ts';
 import { type NextRelease, nextReleaseOf } from './next-release.ts';
 import { requirementsOf } from './options/index.ts';
 import { isGlobal, isObject, PIN_GROUP, pinnedTask, portsOf, replicasOf } from './parts.ts';
+import { platformConstraints } from './platforms.ts';
 
 export {
   concurrencyOf,
@@ -69,7 +70,7 @@ export interface Service {
   ownName: string;
   stack: string | null;
   spec: ServiceSpec;
-  /** constraints of the specification, and those for options that hosts of 0.1.0 do not apply (`needs.ts`) */
+  /** constraints of the specification, that for the image's platforms, and those for options that hosts of 0.1.0 do not apply (`needs.ts`) */
   constraints: readonly string[];
   /** what a host must have for its tasks */
   requirements: readonly Requirement[];
@@ -122,8 +123,10 @@ export function readService(table: Table, id: string): Service | undefined {
     ownName,
     stack: spec.Labels?.[STACK_LABEL] ?? null,
     spec,
-    constraints:
-      (back ? withNeeds(spec.TaskTemplate, spec) : stored.TaskTemplate).Placement?.Constraints ?? [],
+    constraints: [
+      ...((back ? withNeeds(spec.TaskTemplate, spec) : stored.TaskTemplate).Placement?.Constraints ?? []),
+      ...platformConstraints(table, id, spec),
+    ],
     requirements: requirementsOf(spec),
     generation: back ? returnedGeneration(generation) : generation,
     back,

@@ -13,7 +13,8 @@ echo "$*" >> "$IMAGES/log"
 case "$1 $2" in
   "image inspect")
     test -f "$IMAGES/$3" || { echo "Error: No such image: $3" >&2; exit 1; }
-    echo '[{"Id": "sha256:0123456789abcdef", "RepoDigests": [], "Config": {}}]';;
+    echo '[{"Id": "sha256:0123456789abcdef", "RepoDigests": [], "Config": {}, "Os": "linux", "Architecture": "arm64"}]';;
+  version*) echo linux/arm64;;
   "pull --quiet") echo "denied" >&2; exit 1;;
   build*) touch "$IMAGES/$3"; cat > "$IMAGES/stdin"; echo "built $LEVEL";;
   tag*) touch "$IMAGES/$3";;
@@ -111,4 +112,22 @@ it('says what to do where no Docker is', async () => {
   expect((await deploy('--no-build')).err).toBe(
     'shoal: shop-web:latest was never built: leave out --no-build\n',
   );
+});
+
+it('builds for the processor of the hosts, unless one of them has that of this machine', async () => {
+  agent.answers['POST /images/fit'] = () => ({ platforms: ['linux/amd64'], fault: null });
+  expect((await deploy('--build')).err).toContain('building shop-web:latest for linux/amd64');
+  expect(asked()[0]).toContain('--platform linux/amd64');
+  agent.answers['POST /images/fit'] = () => ({ platforms: ['linux/amd64', 'linux/arm64'], fault: null });
+  await deploy('--build');
+  expect(asked()[0]).not.toContain('--platform');
+});
+
+it('sends and deploys nothing if the hosts cannot run what was built', async () => {
+  agent.answers['POST /images/fit'] = ({ body }) => ({
+    platforms: [],
+    fault: Object(body).platform === 'linux/arm64' ? 'no host has such a processor' : null,
+  });
+  expect(await deploy()).toMatchObject({ code: 1, err: 'built 1\nshoal: no host has such a processor\n' });
+  expect(agent.asked.map(({ path }) => path).filter((path) => path !== '/images/fit')).toEqual([]);
 });

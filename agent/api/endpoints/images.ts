@@ -1,7 +1,11 @@
 /** Endpoints that receive locally built images, and that list and prune the images of all hosts. */
 import { z } from 'zod';
-import type { ImageList } from '../../../protocol/contract/images.ts';
+import { serviceNamed } from '../../../protocol/commands/pin.ts';
+import { hostsFor, processorFault } from '../../../protocol/commands/platforms.ts';
+import type { ImageFit, ImageList } from '../../../protocol/contract/images.ts';
+import { platformOf } from '../../../protocol/contract/platform.ts';
 import { hostName } from '../../../protocol/membership/view.ts';
+import { checkSpec } from '../../../protocol/services/check.ts';
 import { remoteImages } from '../../calls/images.ts';
 import type { ExecSession } from '../../engine/engine.ts';
 import { firstLineOf } from '../../error-text.ts';
@@ -10,6 +14,7 @@ import type { Member } from '../../member.ts';
 import { askHosts, presentHosts } from '../ask-hosts.ts';
 import { readBody } from '../body.ts';
 import { ApiError, type Handlers, memberOf, type Request } from '../handler.ts';
+import { findEmulated } from '../platforms.ts';
 
 /** Timeouts for a host's answer. The result names the hosts that are left out. */
 const LIST_MS = 12_000;
@@ -37,7 +42,31 @@ async function onAllHosts(member: Member, isPruned: boolean): Promise<ImageList>
   };
 }
 
+const fitBody = z.strictObject({ services: z.array(z.unknown()), platform: z.string().max(100).optional() });
+
+/** Skips wrong specifications: the deploy names their faults. */
+async function fitOf(member: Member, { services, platform }: z.infer<typeof fitBody>): Promise<ImageFit> {
+  const specs = services.map(checkSpec).flatMap((checked) => ('spec' in checked ? checked.spec : []));
+  const emulated = await findEmulated(member, specs);
+  return member.loop.read((state) => {
+    const faults = specs.map((spec) => {
+      const images = platform ? { [spec.TaskTemplate.ContainerSpec.Image]: [platform] } : {};
+      const wanted = { spec, held: serviceNamed(state, spec.Name), pin: null };
+      return processorFault(state, wanted, { images, ...emulated });
+    });
+    const ofEach = specs
+      .map((spec) => hostsFor(state, spec).flatMap((host) => (host.arch ? platformOf(host) : [])))
+      .filter(({ length }) => length > 0);
+    const shared = ofEach.flat().filter((one) => ofEach.every((others) => others.includes(one)));
+    const counted = [...Map.groupBy(shared.sort(), (one) => one)].sort(([, a], [, b]) => b.length - a.length);
+    return { platforms: counted.map(([one]) => one), fault: faults.find(Boolean) ?? null };
+  });
+}
+
 export const images = {
+  'POST /images/fit': async (request) => ({
+    data: await fitOf(memberOf(request), readBody(fitBody, request.body)),
+  }),
   'GET /images': async (request) => ({ data: await onAllHosts(memberOf(request), false) }),
   'POST /images/prune': async (request) => ({ data: await onAllHosts(memberOf(request), true) }),
   'POST /images/:image/built': async (request) => {

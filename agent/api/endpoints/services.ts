@@ -1,7 +1,9 @@
 /** Endpoints for services: deploy, list, inspect, scale, update, roll back, remove. */
+
 import { z } from 'zod';
 import { planDeploy } from '../../../protocol/commands/dry-run.ts';
 import type { TagFindings } from '../../../protocol/commands/pin.ts';
+import type { PlatformFindings } from '../../../protocol/commands/platforms.ts';
 import type { DeployResult, ServiceInfo } from '../../../protocol/contract/api.ts';
 import { PULL_CHOICES, type ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { Command } from '../../../protocol/input.ts';
@@ -17,6 +19,7 @@ import { readBody } from '../body.ts';
 import { contentOf, fileBody } from '../file-input.ts';
 import { findVolumes } from '../find-volumes.ts';
 import { type Answer, ApiError, command, type Handlers, memberOf, type Request, read } from '../handler.ts';
+import { findPlatforms } from '../platforms.ts';
 import { monitorIn } from '../query.ts';
 import { findTags } from '../tags.ts';
 import { withUnnamedNotes } from '../unnamed-notes.ts';
@@ -112,15 +115,18 @@ type Informed = Extract<Command, { command: 'deploy' | 'scale' | 'update' }>;
 async function lookUp(
   request: Request,
   wanted: Informed,
-): Promise<{ tags: TagFindings; volumes: VolumeFindings }> {
+): Promise<{ tags: TagFindings; platforms: PlatformFindings; volumes: VolumeFindings }> {
   const member = memberOf(request);
   const [tags, volumes] = await Promise.all([findTags(member, wanted), findVolumes(member, wanted)]);
-  return { tags, volumes };
+  return { tags, platforms: await findPlatforms(member, wanted, tags), volumes };
 }
 
 async function informed<T>(request: Request, wanted: Informed): Promise<Answer<T>> {
-  const { tags, volumes } = await lookUp(request, wanted);
-  return command(request, wanted.command === 'scale' ? { ...wanted, volumes } : { ...wanted, tags, volumes });
+  const { volumes, ...ofImages } = await lookUp(request, wanted);
+  return command(
+    request,
+    wanted.command === 'scale' ? { ...wanted, volumes } : { ...wanted, ...ofImages, volumes },
+  );
 }
 
 function addNotes([first]: DeployResult[], notes: string[]): void {

@@ -1,4 +1,5 @@
 /** The routes that create, change and roll back services. */
+
 import { randomBytes } from 'node:crypto';
 import type { Edit } from '../../../protocol/commands/edit-service.ts';
 import { refuseLostFiles } from '../../../protocol/commands/files.ts';
@@ -13,6 +14,7 @@ import { editedSpec, givenSpec } from '../../../protocol/swarm/given-spec.ts';
 import { isOverwritten } from '../../../protocol/swarm/lost-edits.ts';
 import { STALE } from '../../../protocol/swarm/objects.ts';
 import { findVolumes } from '../../api/find-volumes.ts';
+import { findPlatforms } from '../../api/platforms.ts';
 import { findTags } from '../../api/tags.ts';
 import { withUnnamedNotes } from '../../api/unnamed-notes.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, type Reply } from '../handler.ts';
@@ -86,7 +88,8 @@ async function store(
     findVolumes(member, wanted),
     failed ?? (asksRegistry ? findTags(member, wanted, loginIn(request)) : {}),
   ]);
-  const [stored] = await order<[DeployResult]>(request, { ...wanted, volumes, tags });
+  const platforms = await findPlatforms(member, wanted, tags);
+  const [stored] = await order<[DeployResult]>(request, { ...wanted, volumes, tags, platforms });
   const [result = stored] = await withUnnamedNotes(member, [spec], [stored], unnamedWarning);
   return result;
 }

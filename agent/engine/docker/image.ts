@@ -1,6 +1,6 @@
 import { isImageId } from '../../../protocol/contract/image-name.ts';
+import { isFor } from '../../../protocol/contract/platform.ts';
 import type { PullPolicy } from '../../../protocol/engine.ts';
-import { isFor } from '../requirements.ts';
 import { CallFailed, type Connection, isStatus, text } from './connection.ts';
 
 /** Whether the text is an image reference. References become parts of request paths, so only Docker's alphabet is allowed. */

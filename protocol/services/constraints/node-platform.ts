@@ -1,3 +1,4 @@
+import { fits } from '../../contract/platform.ts';
 import type { Subject } from './parse.ts';
 
 export const nodeOs: Subject = {
@@ -16,4 +17,17 @@ export const nodeArch: Subject = {
   matches: (subject) => subject === 'node.platform.arch',
   value: (host, _, wanted) => (usual(host.arch) === usual(wanted) ? wanted : host.arch),
   words: (_, value) => `the processor ${value}`,
+};
+
+const IMAGE_PLATFORMS = 'image.platforms';
+
+/** Hosts derive this constraint from the platforms of a service's image. No specification stores it (rule N23). */
+export const platformConstraint = (platforms: readonly string[]): string =>
+  `${IMAGE_PLATFORMS}==${platforms.join(', ')}`;
+
+export const imagePlatforms: Subject = {
+  form: null,
+  matches: (subject) => subject === IMAGE_PLATFORMS,
+  value: (host, _, wanted) => (fits(wanted.split(', '), host) ? wanted : ''),
+  words: (_, value) => `a processor for its image, which is for ${value}`,
 };

@@ -8,7 +8,7 @@ import { needs } from './needs.ts';
 import { nodeHostname } from './node-hostname.ts';
 import { nodeId } from './node-id.ts';
 import { nodeLabel } from './node-label.ts';
-import { nodeArch, nodeOs } from './node-platform.ts';
+import { imagePlatforms, nodeArch, nodeOs } from './node-platform.ts';
 import { nodeRole } from './node-role.ts';
 
 /** The facts about a host that expressions can compare. */
@@ -36,7 +36,17 @@ export interface Subject {
   words(subject: string, value: string): string;
 }
 
-const SUBJECTS: Subject[] = [nodeHostname, nodeId, needs, nodeLabel, nodeRole, nodeOs, nodeArch, engineLabel];
+const SUBJECTS: Subject[] = [
+  nodeHostname,
+  nodeId,
+  needs,
+  nodeLabel,
+  nodeRole,
+  nodeOs,
+  nodeArch,
+  imagePlatforms,
+  engineLabel,
+];
 
 export interface Expression {
   subject: string;
