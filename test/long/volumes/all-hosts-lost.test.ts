@@ -78,8 +78,10 @@ describe.skipIf(!available().ok)('the shop, after all hosts are lost', () => {
     }
     expect(codes, transcript.join('\n')).toEqual([0, 0, 1, 0, 0, 0, 0]);
     await expect
-      .poll(async () => JSON.parse((await visit(bed.host(2).address, SHOP_URL)).text), { timeout: HEAL_MS })
-      .toEqual(before);
+      .poll(async () => JSON.parse((await visit(bed.host(2).address, SHOP_URL)).text).orders, {
+        timeout: HEAL_MS,
+      })
+      .toEqual(Object(before).orders);
     expect((await order(3, 'milk')).text).toMatch(/"order": ?\d+/);
     expect(await running(bed, 'shop_db')).toMatchObject([{ host: 3 }]);
     const log = await type(2, 'shoal logs shop_db');
