@@ -1,9 +1,11 @@
 /** Registers the calls: requests from one host to another, outside of gossip. Each call has its file in calls/. */
+
 import type { Failure } from '../protocol/contract/errors.ts';
 import type { HostId } from '../protocol/identity.ts';
 import type { EndedContainer } from '../protocol/queries/ended.ts';
 import { decode } from '../protocol/wire/codec.ts';
 import { object, text } from '../protocol/wire/shape.ts';
+import { serveActivity } from './calls/activity.ts';
 import { serveCheckup } from './calls/checkup.ts';
 import { serveComposeProject } from './calls/compose.ts';
 import { serveCopy } from './calls/copy.ts';
@@ -113,6 +115,7 @@ const CALLS: Record<string, Serve> = {
     serveOperation((body) => replaceCompose(started(context), body), context.isOperator(from), stream),
   prepareImage: (context, from, _request, stream) =>
     serveOperation((body) => prepareImage(started(context), body), context.isOperator(from), stream),
+  activity: (context, _from, _request, stream) => serveActivity(started(context), stream),
   ended: ({ endedOf }, _from, request, stream) => serveEnded(endedOf, request, stream),
   events: ({ events }, _from, request, stream) => serveEvents(events, request, stream),
 };

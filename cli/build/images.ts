@@ -2,6 +2,7 @@
  * Builds the images of a compose file on this machine and uploads them to the agent. Other hosts fetch them from that
  * agent, since no registry has them.
  */
+
 import { Readable } from 'node:stream';
 import { sharedLayers } from '../../protocol/contract/image-archive.ts';
 import { familiarImage } from '../../protocol/contract/image-name.ts';
@@ -14,6 +15,7 @@ import { CommandError } from '../failure.ts';
 import { oneLine } from '../output.ts';
 import { imageArchive, mustDocker, NoDocker, runDocker } from './docker.ts';
 import { askedPlatform, askFit, otherPlatform } from './platform.ts';
+import { shownAsSent } from './sent.ts';
 
 /** `missing`: build only images that this machine does not have, as `docker compose up` does. `dry`: change nothing. */
 export type BuildMode = 'missing' | 'always' | 'never' | 'dry';
@@ -133,7 +135,8 @@ const send = async (context: Context, image: string, layers: string[], shared: n
   context.tell(
     `sending ${image}${shared > 0 ? ` (${layers.length - shared} of ${layers.length} layers)` : ''}`,
   );
-  const stdin = Readable.from(imageArchive(context.io, image, layers, shared), { objectMode: false });
+  const archive = shownAsSent(context, image, imageArchive(context.io, image, layers, shared));
+  const stdin = Readable.from(archive, { objectMode: false });
   // Print the cause here: the agent only sees that the upload broke off.
   stdin.once('error', (error) => context.tell(`docker save: ${oneLine(error.message)}`));
   await joinCopy(context, await context.imageData({ image }), image, { stdin });
