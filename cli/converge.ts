@@ -1,7 +1,7 @@
 /** Waits until deployed services run. Asks the agent repeatedly and returns its last answer. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { cutOutputNote, followJobs } from '../protocol/contract/job-output.ts';
+import { createJobOutput } from '../protocol/contract/job-output.ts';
 import type { Standing, Wanted } from '../protocol/contract/standing.ts';
 import { rowsOf } from '../protocol/contract/wait-rows.ts';
 import { createWait, type Look, type WaitLimits } from '../protocol/contract/waiting.ts';
@@ -49,17 +49,21 @@ export const waitForServices = async (
 ): Promise<Standing[]> => {
   const judgeNow = createWait(wanted, limits);
   const over = new AbortController();
-  const jobs = followJobs(
-    (id) => printOutput(context, id, over.signal, display),
-    (ms) => sleep(ms, undefined, { ref: false }),
-  );
+  const jobs = createJobOutput();
+  const follow = (id: string): Promise<void> =>
+    printOutput(context, id, over.signal, display).then(
+      () => jobs.close(id, 'whole'),
+      () => jobs.close(id, 'broken'),
+    );
   try {
     while (true) {
       const answers = await orLast<Answers | null>(look(context), null);
       const { standings, isOver } = judgeNow(performance.now(), answers && { ...answers, ageOf });
-      jobs.see(standings);
+      for (const id of jobs.begun(standings)) void follow(id);
       if (isOver) {
-        for (const name of await jobs.end()) display.print(`note: ${cutOutputNote(name)}`);
+        const overAt = performance.now();
+        while (jobs.isAwaited(performance.now() - overAt)) await sleep(POLL_MS);
+        for (const note of jobs.notes()) display.print(`note: ${note}`);
         return standings;
       }
       display.show(standings.flatMap(rowsOf));

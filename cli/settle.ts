@@ -2,7 +2,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { Envelope } from '../protocol/contract/api.ts';
 import type { Standing, Wanted } from '../protocol/contract/standing.ts';
-import { taskText } from '../protocol/contract/wait-rows.ts';
+import { shownState, taskText } from '../protocol/contract/wait-rows.ts';
 import { DEFAULT_TIMEOUT_MS } from '../protocol/contract/waiting.ts';
 import { taskTable } from './commands/ps.ts';
 import { type Context, sayJson } from './context.ts';
@@ -93,7 +93,8 @@ const sayEnd = (
   const late = standings.filter((standing) => !standing.isDone);
   const lost = late.filter(({ isLost }) => isLost);
   const troubled = late.flatMap((standing) => standing.troubled);
-  if (troubled.length > 0) context.say(taskTable(troubled, context));
+  const shown = troubled.map((task) => ({ ...task, state: shownState(task), message: taskText(task) }));
+  if (shown.length > 0) context.say(taskTable(shown, context));
   // Services that were merely on their way say nothing about the cause.
   const causes = lost.length > 0 ? lost : late;
   const what = causes.every(({ running, desired }) => running >= desired) ? 'not done' : 'not all tasks run';

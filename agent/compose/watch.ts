@@ -1,6 +1,6 @@
 /** Waits until the tasks that replace a Compose project run. */
 import type { LogLine } from '../../protocol/contract/api.ts';
-import { cutOutputNote, followJobs } from '../../protocol/contract/job-output.ts';
+import { createJobOutput } from '../../protocol/contract/job-output.ts';
 import { shorten } from '../../protocol/contract/shorten.ts';
 import type { Standing, Wanted } from '../../protocol/contract/standing.ts';
 import { rowsOf, taskText } from '../../protocol/contract/wait-rows.ts';
@@ -58,18 +58,23 @@ export async function untilRunning(
   const over = new AbortController();
   const write = async ({ task, line }: LogLine): Promise<void> =>
     report({ output: `${task} | ${shorten(line, MOST_CHARACTERS)}` });
-  const jobs = followJobs(
-    (id) => followLogs(member, id, { ...WHOLE_RUN, silent: new Set() }, over.signal, write),
-    (ms) => delay(ms, AbortSignal.any([over.signal, member.compose.closing])),
-  );
+  const jobs = createJobOutput();
+  const follow = (id: string): Promise<void> =>
+    followLogs(member, id, { ...WHOLE_RUN, silent: new Set() }, over.signal, write).then(
+      () => jobs.close(id, 'whole'),
+      () => jobs.close(id, 'broken'),
+    );
   try {
     await watch(member, wanted, limits, (standings) => {
-      jobs.see(standings);
+      for (const id of jobs.begun(standings)) void follow(id);
       report({ progress: troubles(standings), rows: standings.flatMap(rowsOf) });
     });
   } finally {
     // Undoing the replacement removes the containers, and with them the output of a failed job.
-    for (const name of await jobs.end()) report({ note: cutOutputNote(name) });
+    const overAt = performance.now();
+    while (jobs.isAwaited(performance.now() - overAt) && !member.compose.closing.aborted)
+      await delay(LOOK_MS);
+    for (const note of jobs.notes()) report({ note });
     over.abort();
   }
 }

@@ -1,45 +1,42 @@
-/** Follows the output of the jobs that a wait waits for. The command line and the agent each bring their own way to read logs. */
+/** Decides whose output a wait follows, and how long it waits for the last lines. The command line and the agent read the logs. */
 import type { Standing } from './standing.ts';
 
 /** Longest wait for the last lines of a job that has ended, and of one that goes on or starts again. */
 const LAST_LINES_MS = { ended: 15_000, goesOn: 1_500 };
 
-export interface JobOutput {
-  /** begins to follow the jobs that have begun since the last call */
-  see(standings: readonly Standing[]): void;
-  /** Waits for the last lines. Returns the names of ended jobs whose output is not complete. */
-  end(): Promise<string[]>;
+interface JobOutput {
+  /** Returns the ids of the jobs that have begun since the last call. */
+  begun(standings: readonly Standing[]): string[];
+  /** Notes that the log of a job has ended or broken off. */
+  close(id: string, how: 'whole' | 'broken'): void;
+  /** true while last lines may come, `ms` after the end of the wait */
+  isAwaited(ms: number): boolean;
+  /** one line for each job whose output is not complete */
+  notes(): string[];
 }
 
-/** `follow` resolves at the end of a job's output, and rejects if it breaks off. `sleep` must not keep the process alive. */
-export function followJobs(
-  follow: (serviceId: string) => Promise<void>,
-  sleep: (ms: number) => Promise<unknown>,
-): JobOutput {
-  const jobs = new Map<string, { standing: Standing; isWhole: Promise<boolean> }>();
-  const begin = (id: string): Promise<boolean> =>
-    follow(id).then(
-      () => true,
-      () => false,
-    );
+const hasEnded = ({ arrived, troubled }: Standing): boolean =>
+  [...arrived, ...troubled].every(({ exitCode }) => typeof exitCode === 'number');
+
+export function createJobOutput(): JobOutput {
+  const jobs = new Map<string, Standing>();
+  const closed = new Map<string, 'whole' | 'broken'>();
+  const isCut = (job: Standing): boolean =>
+    closed.has(job.id) ? closed.get(job.id) === 'broken' : hasEnded(job);
   return {
-    see(standings) {
-      for (const standing of standings) {
-        const { id, hasOutput } = standing;
-        const isWhole = jobs.get(id)?.isWhole ?? (hasOutput ? begin(id) : undefined);
-        if (isWhole) jobs.set(id, { standing, isWhole });
-      }
+    begun(standings) {
+      const ids = standings.filter(({ id, hasOutput }) => hasOutput && !jobs.has(id)).map(({ id }) => id);
+      for (const job of standings) if (job.hasOutput || jobs.has(job.id)) jobs.set(job.id, job);
+      return ids;
     },
-    async end() {
-      const cut = [...jobs.values()].map(async ({ standing: { name, arrived, troubled }, isWhole }) => {
-        const hasEnded = [...arrived, ...troubled].every(({ exitCode }) => typeof exitCode === 'number');
-        const late = sleep(hasEnded ? LAST_LINES_MS.ended : LAST_LINES_MS.goesOn).then(() => !hasEnded);
-        return (await Promise.race([isWhole, late])) ? [] : [name];
-      });
-      return (await Promise.all(cut)).flat();
-    },
+    close: (id, how) => void closed.set(id, how),
+    isAwaited: (ms) =>
+      [...jobs.values()].some(
+        (job) => !closed.has(job.id) && ms < LAST_LINES_MS[hasEnded(job) ? 'ended' : 'goesOn'],
+      ),
+    notes: () =>
+      [...jobs.values()]
+        .filter(isCut)
+        .map(({ name }) => `the output of ${name} is not complete here: \`shoal logs ${name}\` shows it`),
   };
 }
-
-export const cutOutputNote = (name: string): string =>
-  `the output of ${name} is not complete here: \`shoal logs ${name}\` shows it`;

@@ -1,5 +1,5 @@
 /** Describes what a wait waits for, as the rows of a table. */
-import type { TaskInfo } from './services.ts';
+import type { TaskInfo, TaskState } from './services.ts';
 import type { Standing } from './standing.ts';
 
 export interface WaitRow {
@@ -29,10 +29,14 @@ const hasFailed = ({ state, isFormer }: TaskInfo): boolean =>
 export const taskText = ({ message, activity }: TaskInfo): string | null =>
   [activity?.step, message].filter((text) => text).join('; ') || null;
 
+/** Only the host of a task knows that it pulls. */
+export const shownState = ({ state, activity }: TaskInfo): TaskState =>
+  activity?.isPulling ? 'pulling' : state;
+
 const taskRow = (task: TaskInfo): WaitRow => ({
   name: task.name,
   host: task.host,
-  state: task.activity?.isPulling ? 'pulling' : task.state,
+  state: shownState(task),
   message: taskText(task),
   detail: task.activity?.detail ?? null,
   kind: hasFailed(task) ? 'failure' : 'wait',

@@ -182,10 +182,17 @@ function triesOf(
 
 /** The failure that a claim shows, unless its task has become healthy since. */
 function failedIn({ row, body }: ClaimEntry): Failed | undefined {
-  if (body.finished && body.exitCode !== 0)
+  if (body.finished && body.exitCode !== 0) {
+    const told =
+      body.reason?.kind === 'exited' || body.reason?.kind === 'out-of-memory' ? body.reason : undefined;
     return (
-      body.lastFailure ?? { host: row.origin, times: 1, reason: { kind: 'exited', code: body.exitCode } }
+      body.lastFailure ?? {
+        host: row.origin,
+        times: 1,
+        reason: told ?? { kind: 'exited', code: body.exitCode },
+      }
     );
+  }
   return body.run === RUN.healthy ? undefined : body.lastFailure;
 }
 

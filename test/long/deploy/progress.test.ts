@@ -73,7 +73,9 @@ describe.skipIf(!ready.ok).concurrent('a wait', () => {
     await push(cwd, 'slow');
     const { code, err } = await deploy(cwd);
     expect(code).toBe(0);
-    expect(err.match(/^slow_web\.1 on \S+: pulling, \S+, [\d.]+ of 7\.0 MiB$/gm)?.length).toBeGreaterThan(5);
+    expect(err.match(/^slow_web\.1 on \S+: pulling, \S+, [\d.]+ of [\d.]+ MiB$/gm)?.length).toBeGreaterThan(
+      5,
+    );
   }, 240_000);
 
   it('shows a pull in a table on a terminal, and runs out when the bytes stall', async () => {
@@ -81,11 +83,11 @@ describe.skipIf(!ready.ok).concurrent('a wait', () => {
     await push(cwd, 'stall');
     stalling.behave({ bytesPerSecond: 100_000 });
     const shown = await deployOnTerminal(cwd, '--timeout 10s');
-    expect(shown).toMatch(/NAME +HOST +STATE +MESSAGE\r\n.*\r\nstall_web\.1 +\S+ +pulling .* of 7\.0 MiB/);
+    expect(shown).toMatch(/NAME +HOST +STATE +MESSAGE\r\n.*\r\nstall_web\.1 +\S+ +pulling .* of [\d.]+ MiB/);
     stalling.behave({ bytesPerSecond: 0 });
     const { code, err } = await deploy(cwd);
     expect(code).toBe(1);
-    expect(err).toMatch(/^shoal: not all tasks run after .* pulls .* of 7\.0 MiB/m);
+    expect(err).toMatch(/^shoal: not all tasks run after .* pulls .* of [\d.]+ MiB/m);
   }, 240_000);
 
   it("prints a job's output, of that run alone", async () => {
@@ -96,6 +98,7 @@ describe.skipIf(!ready.ok).concurrent('a wait', () => {
       });
     const outputOf = async (script: string) => {
       const { code, err } = await deploy(stack(script));
+      if (code !== 0) expect(err).toMatch(/^shoal: .*exited with code 3: four/m);
       return [code, ...(err.match(/(?<=^job_migrate\.1 \| ).*/gm) ?? [])];
     };
     expect(await outputOf('echo one; sleep 2; echo two')).toEqual([0, 'one', 'two']);
@@ -115,7 +118,7 @@ describe.skipIf(!ready.ok).concurrent('a wait', () => {
       await push(cwd, 'old');
       const { code, err } = await deploy(cwd, '--replace-compose');
       expect(code).toBe(1);
-      expect(err).toMatch(/\/old\S* on \S+: pulling, [\d.]+ of 2\.0 MiB$/m);
+      expect(err).toMatch(/\/old\S* on \S+: pulling, [\d.]+ of [\d.]+ MiB$/m);
       expect(err).toMatch(/^old_migrate\.1 \| one$/m);
     },
     240_000,

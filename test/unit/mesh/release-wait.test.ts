@@ -6,7 +6,7 @@ import { createWait, type WaitLimits } from '../../../protocol/contract/waiting.
 import { listServices } from '../../../protocol/queries/services.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
 import { commandOk, type Mesh, runFor, stateOf } from '../../../sim/mesh.ts';
-import { AFTER_MIGRATION, imagesOf, release, releaseMesh, service, shop } from './releases.ts';
+import { AFTER_MIGRATION, imagesOf, infoOf, release, releaseMesh, service, shop } from './releases.ts';
 import { hostOf } from './scenario.ts';
 
 /** Deploys and waits as the command line does. `meanwhile` runs after the first look. */
@@ -101,4 +101,12 @@ it('gives up on an awaited job that fails again and again', () => {
   job.TaskTemplate.RestartPolicy = { Condition: 'on-failure', Delay: 1e9 };
   const { isGood, seconds } = deployAndWait(mesh, [job, service('app:1', 1, AFTER_MIGRATION)]);
   expect({ isGood, isInTime: seconds < 150 }).toEqual({ isGood: false, isInTime: true });
+});
+
+it("the update of a job that has failed names the job's last line", () => {
+  const mesh = releaseMesh(1);
+  deployAndWait(mesh, [service('migrate:ok-1')]);
+  deployAndWait(mesh, [service('migrate:fail-1')]);
+  runFor(mesh, 2_000);
+  expect(infoOf(mesh, 'migrate')?.progress).toMatch(/migrate:fail-1 says why/);
 });
