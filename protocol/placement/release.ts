@@ -63,8 +63,9 @@ function replacedByNew(state: State, service: Service, view: SlotView, own: Clai
   if (next?.body.reason?.kind === 'awaits-end') return { kind: 'gives-way', to: next.row.origin };
   // A claim may still say "healthy" although its host, or its container, has ended.
   if (next?.body.run !== RUN.healthy || !claimStatus(state, next).serves)
-    return outrankedByOld(state, view, own);
-  if (view.older.includes(own) && keepsOldTasks(state, service)) return outrankedByOld(state, view, own);
+    return outrankedByOld(state, service, view, own);
+  if (view.older.includes(own) && keepsOldTasks(state, service))
+    return outrankedByOld(state, service, view, own);
   return { kind: 'replaced', by: next.row.origin };
 }
 
@@ -72,12 +73,14 @@ function replacedByNew(state: State, service: Service, view: SlotView, own: Clai
  * Releases a claim of an older version if another host also runs an old container of the slot, and that claim is the better
  * one. Two can run after a partition or a drain, and one is enough until the update reaches the slot.
  */
-function outrankedByOld(state: State, view: SlotView, own: ClaimEntry): Reason | null {
+function outrankedByOld(state: State, service: Service, view: SlotView, own: ClaimEntry): Reason | null {
   const [rival] = view.older
     .filter(({ row, body }) => row.origin !== state.self && body.run === RUN.healthy)
     .sort(compareClaims);
   if (!rival) return null;
   const isWorse = isLeaving(state, own) || compareClaims(rival, own) < 0;
+  // The later of two old versions has never completed its update, so it may be the one that keeps failing (rule C28).
+  if (!isLeaving(state, own) && rival.row.group > own.row.group && keepsOldTasks(state, service)) return null;
   return isWorse ? yieldedTo(state, own, rival) : null;
 }
 

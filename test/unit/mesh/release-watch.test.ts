@@ -82,6 +82,17 @@ it.each<[string, Partial<ServiceSpec>, number | undefined, number, number]>([
   }
 });
 
+it('the last good task outlives two bad releases in a row', () => {
+  const mesh = serving(1);
+  const [good] = idsOf(mesh);
+  for (const tag of ['fail-8', 'fail-7']) {
+    release(mesh, hostOf(mesh, 1), [service(`web:${tag}`)]);
+    runFor(mesh, 4_000);
+  }
+  runFor(mesh, 30_000);
+  expect(idsOf(mesh)).toContain(good);
+});
+
 it('an update goes on once a failed task has recovered', () => {
   let failures = 1;
   const image = (name: string) => (name === 'web:2' && failures > 0 ? { exitMs: 2_000, exitCode: 1 } : {});
