@@ -4,6 +4,7 @@ import { isFolder } from '../protocol/contract/folder.ts';
 import type { Context } from './context.ts';
 import { carryVolume } from './copy/volume.ts';
 import { CommandError } from './failure.ts';
+import { leftBehind } from './unnamed-notes.ts';
 
 const usedOn = async (context: Context, hostId: string): Promise<VolumeInfo[]> => {
   const { data } = await context.call('GET /volumes', {});
@@ -12,20 +13,11 @@ const usedOn = async (context: Context, hostId: string): Promise<VolumeInfo[]> =
   );
 };
 
-/** Names the volumes without a name that tasks leave behind on a drained host. */
-const tellLeftBehind = (context: Context, host: { name: string }, volumes: readonly VolumeInfo[]): void => {
-  for (const { name, unnamed } of volumes)
-    if (unnamed)
-      context.tell(
-        `${unnamed.task} begins with an empty ${unnamed.path} if another host takes it: its files stay in volume ${name} on ${host.name}`,
-      );
-};
-
 /** Names the tasks that wait until the host is active again, and what would move them. */
 export const tellStaying = async (context: Context, host: { id: string; name: string }): Promise<void> => {
   // The host is drained by now, so ignore a failure of this request.
   const used = await usedOn(context, host.id).catch(() => []);
-  tellLeftBehind(context, host, used);
+  for (const line of leftBehind(used)) context.tell(line);
   const staying = used.filter(({ unnamed }) => !unnamed);
   for (const { name, usedBy } of staying) {
     const advice = isFolder(name)

@@ -6,6 +6,7 @@ import { EXIT, UsageError } from '../failure.ts';
 import { bytes, span } from '../output.ts';
 import { createProgress } from '../progress.ts';
 import type { WaitOptions } from '../settle.ts';
+import { leftByMove } from '../unnamed-notes.ts';
 import { untilRestarted } from './restored.ts';
 import { collect, joinCopy } from './there.ts';
 
@@ -62,6 +63,7 @@ export const restoreVolume = async (
  * where it is.
  */
 export const carryVolume = async (context: Context, volume: string, to?: string): Promise<void> => {
+  const { data: before } = await context.call('GET /volumes', {});
   const progress = createProgress(context.io);
   const counter: Sink = {
     write(data) {
@@ -78,6 +80,7 @@ export const carryVolume = async (context: Context, volume: string, to?: string)
   } finally {
     progress.clear();
   }
+  for (const line of leftByMove(before, volume)) context.tell(line);
 };
 
 export const moveVolume = async (context: Context, volume: string, to: string): Promise<void> => {
