@@ -1,7 +1,10 @@
 /** The context of a command: the agent, the caller's environment, and the output streams. */
+import { existsSync } from 'node:fs';
 import type { Readable } from 'node:stream';
 import type { Envelope, Freshness } from '../protocol/contract/api.ts';
 import { type Client, createClient, DEFAULT_SOCKET } from './client.ts';
+import { currentOf, type Remembered, readContexts } from './contexts/store.ts';
+import { byContext } from './contexts/way.ts';
 import { UsageError } from './failure.ts';
 import { createStyle, freshnessLine, oneLine, type Style, savedLine } from './output.ts';
 import { readSshAddress } from './ssh/address.ts';
@@ -46,7 +49,7 @@ export interface Context extends Client {
   io: Io;
   /** socket of the agent on this machine */
   socket: string;
-  /** `ssh://...` as the user wrote it; null: the agent is on this machine */
+  /** `ssh://...` as the user wrote it, or the first host of the context; null: the agent is on this machine */
   remote: string | null;
   json: boolean;
   /** style for `say` */
@@ -75,22 +78,49 @@ const wayOf = ({ env }: Io, { host, socket }: GlobalOptions): Way => {
 
 const socketOf = (env: Io['env']): string => env.SHOAL_SOCKET || DEFAULT_SOCKET;
 
-/** `isHere`: the command changes this machine, so SHOAL_HOST is ignored and -H is refused. */
-export const createContext = (io: Io, options: GlobalOptions, isHere = false): Context => {
+/**
+ * What a command acts on. `machine`: the one it runs on, so SHOAL_HOST is ignored and -H is refused. `host`: one
+ * host, which a context cannot choose. `mesh`: any host will do.
+ */
+export type Reach = 'machine' | 'host' | 'mesh';
+
+/** Returns the remembered mesh that the command goes to, if nothing else names an agent and this machine has none. */
+const rememberedFor = (
+  { env }: Io,
+  { host, socket }: GlobalOptions,
+  reach: Reach,
+): Remembered | undefined => {
+  const isNamed = [host, socket, env.SHOAL_HOST || undefined, env.SHOAL_SOCKET || undefined].some(
+    (one) => one !== undefined,
+  );
+  if (reach === 'machine' || isNamed || existsSync(DEFAULT_SOCKET)) return undefined;
+  const remembered = currentOf(readContexts(env));
+  if (remembered && reach === 'host')
+    throw new UsageError(
+      'this command changes one host, and this machine has no agent: name it with -H ssh://USER@HOST',
+    );
+  return remembered;
+};
+
+export const createContext = (io: Io, options: GlobalOptions, reach: Reach = 'mesh'): Context => {
   const socket = options.socket ?? socketOf(io.env);
+  const isHere = reach === 'machine';
   if (isHere && options.host !== undefined)
     throw new UsageError('this command changes the machine it runs on: run it there, without -H');
+  const remembered = rememberedFor(io, options, reach);
+  const named = options.host ?? ((!isHere && options.socket === undefined && io.env.SHOAL_HOST) || null);
+  const tell = (text: string): void => void io.stderr.write(`${text}\n`);
   return {
     io,
     socket,
-    remote: options.host ?? ((!isHere && options.socket === undefined && io.env.SHOAL_HOST) || null),
+    remote: named ?? remembered?.hosts[0] ?? null,
     json: options.json ?? false,
     style: createStyle(io.stdout, io.env),
     tellStyle: createStyle(io.stderr, io.env),
     // `void`: a command that ends with `return say(...)` would otherwise return the result of `write` as its exit code.
     say: (text) => void io.stdout.write(`${text}\n`),
-    tell: (text) => void io.stderr.write(`${text}\n`),
-    ...createClient(isHere ? socket : wayOf(io, options)),
+    tell,
+    ...createClient(isHere ? socket : remembered ? byContext(remembered, io.env, tell) : wayOf(io, options)),
   };
 };
 

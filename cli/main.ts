@@ -1,9 +1,9 @@
 /** Runs a command line: loads only the module of its command and turns the result into an exit code. */
 import { Command, CommanderError } from 'commander';
 import { hint } from '../protocol/contract/nearest.ts';
-import { type Act, type CommandEntry, exampleText } from './commands/command.ts';
+import { type CommandEntry, exampleText, type Job } from './commands/command.ts';
 import { COMMANDS } from './commands/index.ts';
-import { createContext, type GlobalOptions, type Io } from './context.ts';
+import { createContext, type GlobalOptions, type Io, type Reach } from './context.ts';
 import { endNow } from './ending.ts';
 import { CommandError, EXIT, UsageError } from './failure.ts';
 import { OTHER_WORDS } from './other-words.ts';
@@ -41,7 +41,11 @@ const explainInOneLine = (command: Command): void => {
   });
 };
 
-const createProgram = (io: Io, globals: GlobalOptions, act: Act): Command => {
+const createProgram = (
+  io: Io,
+  globals: GlobalOptions,
+  act: (job: Job, reach: Reach) => Promise<void>,
+): Command => {
   const program = new Command('shoal').description(DESCRIPTION).enablePositionalOptions();
   program.showSuggestionAfterError(false).configureOutput({
     writeOut: (text) => io.stdout.write(text),
@@ -58,9 +62,11 @@ const createProgram = (io: Io, globals: GlobalOptions, act: Act): Command => {
   }
   program.helpCommand('help [command]', 'show the help of a command');
   program.hook('preSubcommand', async (_, command) => {
-    const { load, isHere = false } = entries[command.name()] ?? {};
+    const { load, isHere = false, isOfOneHost = false } = entries[command.name()] ?? {};
     const module = await load?.();
-    module?.define(command, (job, isPartHere = isHere) => act(job, isPartHere));
+    module?.define(command, (job, isPartHere = isHere) =>
+      act(job, isPartHere ? 'machine' : isOfOneHost ? 'host' : 'mesh'),
+    );
     if (module) command.addHelpText('after', exampleText(module.examples));
     for (const each of withSubcommands(command)) {
       explainInOneLine(each);
@@ -91,8 +97,8 @@ const unknownCommand = (name: string): UsageError => {
 export const run = async (args: readonly string[], io: Io): Promise<number> => {
   const globals: GlobalOptions = {};
   let code: number = EXIT.done;
-  const program = createProgram(io, globals, async (job, isHere) => {
-    const context = createContext(io, globals, isHere);
+  const program = createProgram(io, globals, async (job, reach) => {
+    const context = createContext(io, globals, reach);
     try {
       code = (await job(context)) ?? EXIT.done;
     } finally {

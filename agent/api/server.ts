@@ -1,4 +1,4 @@
-/** Serves the agent's API on a unix socket that only root may use. Bodies have a size limit, and no request can end the agent. */
+/** Serves the agent's API on a unix socket that only root and Docker's group may use. Bodies have a size limit, and no request can end the agent. */
 import { chmodSync, lstatSync, mkdirSync, unlinkSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { connect } from 'node:net';
@@ -32,6 +32,7 @@ import { openLines } from './lines.ts';
 import { MAX_BODY_BYTES, parseJson, readBody } from './read-body.ts';
 import { matchRoute } from './router.ts';
 import { joinSession } from './session.ts';
+import { shareSocket } from './socket-group.ts';
 import { readUpgradeBody, refuseUpgrade } from './upgrade.ts';
 
 /**
@@ -56,11 +57,13 @@ const isOwn = ({ isMounted }: ServerContext, { url = '' }: IncomingMessage): boo
  */
 export async function startApi({ socket, engine }: Settings, host: Host, log: Log): Promise<Server[]> {
   const parts = { host, log, engine: dialOf(engine) };
-  const servers = [await listen(socket, { ...parts, isMounted: false })];
-  if (!localDocker(engine)) return servers;
+  const server = await listen(socket, { ...parts, isMounted: false });
+  const dockerSocket = localDocker(engine)?.socketPath;
+  if (dockerSocket === undefined) return [server];
+  shareSocket(server, socket, dockerSocket, log);
   const { folder, agent } = socketPaths(socket);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
-  return [...servers, await listen(addressOf(agent), { ...parts, isMounted: true })];
+  return [server, await listen(addressOf(agent), { ...parts, isMounted: true })];
 }
 
 /** Each socket has its own limits, so that containers cannot lock operators out. */

@@ -26,6 +26,8 @@ export interface CommandEntry {
   isHidden?: boolean;
   /** the command changes this machine: -H is refused, and SHOAL_HOST is ignored */
   isHere?: boolean;
+  /** the command changes the host that takes it, so no context may choose that host */
+  isOfOneHost?: boolean;
   /** imports the module only when the command runs, so that shoal starts fast */
   load: () => Promise<CommandModule>;
 }

@@ -5,13 +5,19 @@ export const COMMANDS = {
   init: {
     heading: 'Hosts:',
     summary: 'make this host the first of a new mesh',
+    isOfOneHost: true,
     load: () => import('./init.ts'),
   },
-  join: { summary: 'join a mesh by an invite', load: () => import('./join.ts') },
+  join: { summary: 'join a mesh by an invite', isOfOneHost: true, load: () => import('./join.ts') },
   invite: { summary: 'print an invite for another host', load: () => import('./invite.ts') },
-  leave: { summary: 'take this host out of its mesh', load: () => import('./leave.ts') },
+  leave: { summary: 'take this host out of its mesh', isOfOneHost: true, load: () => import('./leave.ts') },
   hosts: { summary: 'list the hosts of the mesh', load: () => import('./hosts.ts') },
   host: { summary: 'inspect, drain, activate, label or remove one host', load: () => import('./host.ts') },
+  context: {
+    summary: 'list or choose the meshes that this machine remembers',
+    isHere: true,
+    load: () => import('./context.ts'),
+  },
   deploy: {
     heading: 'Services:',
     summary: 'deploy the services of compose files',

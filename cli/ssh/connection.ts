@@ -15,12 +15,13 @@ export const JOINED = 'shoal: joined to the agent\n';
 
 /** These options override the user's ssh configuration. */
 const OPTIONS = [
-  ...['ConnectTimeout=15', 'ServerAliveInterval=10', 'ServerAliveCountMax=3'],
+  ...['ServerAliveInterval=10', 'ServerAliveCountMax=3'],
   ...['RequestTTY=no', 'RemoteCommand=none', 'ClearAllForwardings=yes'],
 ].flatMap((option) => ['-o', option]);
 const STDERR_CHARACTERS = 4_000;
 
-const argumentsOf = ({ host, user, port }: SshAddress): string[] => [
+const argumentsOf = ({ host, user, port }: SshAddress, connectSeconds: number): string[] => [
+  ...['-o', `ConnectTimeout=${connectSeconds}`],
   ...OPTIONS,
   ...(port === null ? [] : ['-p', String(port)]),
   ...(user === null ? [] : ['-l', user]),
@@ -35,8 +36,9 @@ export const connectBySsh = async (
   address: SshAddress,
   env: NodeJS.ProcessEnv,
   over: AbortSignal,
+  connectSeconds = 15,
 ): Promise<Duplex> => {
-  const child = spawn('ssh', argumentsOf(address), { env, signal: over });
+  const child = spawn('ssh', argumentsOf(address, connectSeconds), { env, signal: over });
   const ended = endOf(child, address);
   const early = await Promise.race([joined(child), ended]);
   if (early !== undefined) throw early ?? explainEnd(address, 0, '');

@@ -8,12 +8,12 @@ import { connectBySsh } from './connection.ts';
 
 type Connected = (error: Error | null, connection?: Duplex) => void;
 
-export const bySsh = (address: SshAddress, env: NodeJS.ProcessEnv): Way => {
+export const bySsh = (address: SshAddress, env: NodeJS.ProcessEnv, connectSeconds?: number): Way => {
   // Ends every ssh, even one that is still connecting.
   const over = new AbortController();
   // Each connection listens, and a wait keeps one open for the output of each job.
   setMaxListeners(0, over.signal);
-  const connect = (): Promise<Duplex> => connectBySsh(address, env, over.signal);
+  const connect = (): Promise<Duplex> => connectBySsh(address, env, over.signal, connectSeconds);
   /** connections that no request has used yet */
   const fresh: Duplex[] = [];
   const agent = Object.assign(new Agent({ keepAlive: true }), {

@@ -14,6 +14,7 @@ const LINES: Record<keyof typeof COMMANDS, string> = {
   leave: '',
   hosts: '',
   host: 'inspect endings',
+  context: 'ls',
   deploy: '-d -f DIR/web.yml test',
   stacks: '',
   services: '',

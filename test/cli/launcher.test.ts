@@ -6,6 +6,7 @@ import {
   existsSync,
   mkdirSync,
   mkdtempSync,
+  readFileSync,
   rmSync,
   symlinkSync,
   writeFileSync,
@@ -76,6 +77,22 @@ describe('the launcher', () => {
     plant('agent/main.ts', 'console.log(JSON.stringify(process.env));');
     const { stdout } = await exec(shoal, ['agent'], { env: { PATH: process.env.PATH, ...own } });
     expect(JSON.parse(stdout)).toMatchObject(own);
+  });
+
+  it('runs on a system that has only the tools of macOS, for which npm brings a Node too', async () => {
+    linkModules();
+    mkdirSync(join(root, 'bin'));
+    // macOS has no flock.
+    for (const tool of ['readlink', 'find', 'mkdir', 'sed'])
+      symlinkSync(`/usr/bin/${tool}`, join(root, 'bin', tool));
+    const { stdout } = await exec(shoal, ['version'], { env: { PATH: join(root, 'bin') } });
+    expect(stdout).toMatch(/^shoal \d/);
+    const { packages } = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'));
+    const nodes = Object.values<{ os?: string; cpu?: string; bin?: { node?: string } }>(packages);
+    expect(nodes.filter(({ os, bin }) => os === 'darwin' && bin?.node).map(({ cpu }) => cpu)).toEqual([
+      'arm64',
+      'x64',
+    ]);
   });
 
   it('explains why a package has no program', async () => {
