@@ -6,6 +6,7 @@ import type { ReplacePlan } from '../../protocol/commands/replace-compose.ts';
 import { cleanPath } from '../../protocol/contract/folder.ts';
 import { withoutDigest } from '../../protocol/contract/image-name.ts';
 import type { WaitRow } from '../../protocol/contract/wait-rows.ts';
+import { DEFAULT_TIMEOUT_MS, type WaitLimits } from '../../protocol/contract/waiting.ts';
 import type { HostId } from '../../protocol/identity.ts';
 import { pullOf } from '../../protocol/placement/images.ts';
 import { findHost, isFailure } from '../../protocol/services/find.ts';
@@ -17,6 +18,7 @@ import { CallRefused } from '../calls/opening.ts';
 import { remoteOperation } from '../calls/operation.ts';
 import { makePresent } from '../engine/docker/image.ts';
 import { puller } from '../engine/docker/pull.ts';
+import { LONGEST_TIMER_MS } from '../engine/pace.ts';
 import { TIMING } from '../engine/timing.ts';
 import { oneLineOf } from '../error-text.ts';
 import { loginsFrom } from '../files/from-core.ts';
@@ -38,7 +40,7 @@ interface Image {
   volumes: string[];
 }
 
-/** Makes an image present on this host. An engine other than Docker has no images. */
+/** Makes an image present on this host, and reports its bytes in words and their `moves`. An engine other than Docker has no images. */
 export const prepareImage =
   (member: Member, body: unknown): Operation<Partial<Image>> =>
   async (report) => {
@@ -46,7 +48,10 @@ export const prepareImage =
     const { docker } = member.compose;
     if (!docker) return {};
     const { track, transferOf } = member.images;
-    const stop = everySeconds(1, () => report({ progress: [transferOf(image)?.text ?? ''] }));
+    const stop = everySeconds(1, () => {
+      const { text = '', moves = 0 } = transferOf(image) ?? {};
+      report({ progress: [text, `${moves}`] });
+    });
     await track(image, async (count) => {
       if (policy !== 'mesh') {
         const pull = puller(docker, TIMING, loginsFrom(member.loop), (_image, _origin, bring) =>
@@ -64,8 +69,13 @@ export const prepareImage =
     return { id: Id, volumes: Object.keys(Config?.Volumes ?? {}).map(cleanPath) };
   };
 
-/** Throws one line if a host cannot get an image. */
-export async function prepareImages(member: Member, plan: ReplacePlan, report: Report): Promise<void> {
+/** Throws one line if a host cannot get an image, or if no bytes move for `DEFAULT_TIMEOUT_MS` or a longer `timeoutMs`. */
+export async function prepareImages(
+  member: Member,
+  plan: ReplacePlan,
+  { timeoutMs = 0 }: WaitLimits,
+  report: Report,
+): Promise<void> {
   const { command, services } = plan;
   const needed = member.loop.read((state) =>
     specsAfter(state, command).flatMap((given) => {
@@ -76,32 +86,54 @@ export async function prepareImages(member: Member, plan: ReplacePlan, report: R
     }),
   );
   const begun = new Map<string, Promise<Partial<Image>>>();
-  const rows = new Map<string, WaitRow>();
-  const prepare = (key: string, host: HostId, pull: Pull): Promise<Partial<Image>> => {
-    const about = { name: withoutDigest(pull.image), host: peerOf(member, host).name, message: null };
-    const show = (detail: string | null, kind: WaitRow['kind']): void => {
-      rows.set(key, { ...about, state: kind === 'done' ? 'pulled' : 'pulling', detail, kind });
-      const all = [...rows.values()];
-      report({
-        progress: all.map((row) => `${row.name} on ${row.host}: ${row.detail ?? row.state}`),
-        rows: all,
-      });
-    };
-    const relay: Report = (news) =>
-      'progress' in news ? show(news.progress[0] || null, 'wait') : report(news);
-    return prepareAt(member, host, pull, relay).then((image) => {
-      show(null, 'done');
-      return image;
-    });
-  };
-  await Promise.all(
+  const pulls = watchPulls(member, Math.max(timeoutMs, DEFAULT_TIMEOUT_MS), report);
+  const all = Promise.all(
     needed.map(async ({ name, host, pull }) => {
       const key = JSON.stringify([host, pull]);
-      if (!begun.has(key)) begun.set(key, prepare(key, host, pull));
+      if (!begun.has(key)) begun.set(key, pulls.prepare(host, pull));
       const image = await begun.get(key);
       if (image && host === member.identity.host) compare(plan, name, image, report);
     }),
   );
+  await Promise.race([all, pulls.stalled]).finally(pulls.end);
+}
+
+/** Reports the bytes of all pulls as one table. `stalled` rejects when none has moved for `stallMs`. */
+function watchPulls(member: Member, stallMs: number, report: Report) {
+  const rows: WaitRow[] = [];
+  const lineOf = ({ name, host, detail, state }: WaitRow): string => `${name} on ${host}: ${detail ?? state}`;
+  const { promise: stalled, reject } = Promise.withResolvers<never>();
+  let isOver = false;
+  const timer = setTimeout(
+    () => {
+      const open = rows.filter(({ kind }) => kind === 'wait').map(lineOf);
+      const message = `no bytes of the images came for ${stallMs / 1000} s, so nothing was stopped (${open.join('; ')})`;
+      reject(new ApiError('NOT_RUNNING', message));
+    },
+    Math.min(stallMs, LONGEST_TIMER_MS),
+  );
+  async function prepare(host: HostId, pull: Pull): Promise<Partial<Image>> {
+    const about = { name: withoutDigest(pull.image), host: peerOf(member, host).name, message: null };
+    const at = rows.push({ ...about, state: 'pulling', detail: null, kind: 'wait' }) - 1;
+    let lastMoves = '0';
+    const show = (kind: WaitRow['kind'], [text, moves = '0']: string[]): void => {
+      if (isOver) return;
+      if (kind === 'done' || moves !== lastMoves) timer.refresh();
+      lastMoves = moves;
+      rows[at] = { ...about, state: kind === 'done' ? 'pulled' : 'pulling', detail: text || null, kind };
+      report({ progress: rows.map(lineOf), rows: [...rows] });
+    };
+    const image = await prepareAt(member, host, pull, (news) =>
+      'progress' in news ? show('wait', news.progress) : report(news),
+    );
+    show('done', []);
+    return image;
+  }
+  const end = (): void => {
+    isOver = true;
+    clearTimeout(timer);
+  };
+  return { prepare, stalled, end };
 }
 
 /** Compares the image of a service with what its containers have under Compose. */

@@ -50,7 +50,7 @@ export const replaceCompose =
       for (const note of first.notes) report({ note });
       if (dryRun) return { data: resultOf(member, first, first.services) };
       report({ step: 'getting the images' });
-      await prepareImages(member, first, report);
+      await prepareImages(member, first, limits, report);
       // Plan again, since a pull may have taken hours.
       return carryOut(member, docker, await plan(member, docker, given), limits, report);
     });

@@ -64,6 +64,9 @@ describe.skipIf(!ready.ok).concurrent('a wait', () => {
     [slow, stalling] = [relayOf(bed, registry, 5010), relayOf(bed, registry, 5011)];
     await Promise.all([registry.start(), slow.start(), stalling.start()]);
     slow.behave({ bytesPerSecond: 100_000 });
+    // The engine downloads a shared layer once for all pulls, so a stalled one would hold up the other tests.
+    await push(write('base', {}), 'base');
+    ok(await bed.docker(2, 'pull', `${registry.address}/base`));
   });
 
   afterAll(() => bed?.down());
@@ -120,6 +123,23 @@ describe.skipIf(!ready.ok).concurrent('a wait', () => {
       expect(code).toBe(1);
       expect(err).toMatch(/\/old\S* on \S+: pulling, [\d.]+ of [\d.]+ MiB$/m);
       expect(err).toMatch(/^old_migrate\.1 \| one$/m);
+    },
+    240_000,
+  );
+
+  it.skipIf(!hasCompose.ok)(
+    'of a replacement runs out when its pull stalls, and stops nothing',
+    async () => {
+      const stuck = relayOf(bed, registry, 5012);
+      await stuck.start();
+      stuck.behave({ bytesPerSecond: 0 });
+      await compose(bed, 2, write('stuck', { web: { image: WEB_IMAGE } }), 'up', '--detach');
+      const cwd = write('stuck', { web: { image: `${stuck.address}/stuck` } }, 1);
+      await push(cwd, 'stuck');
+      const { code, err } = await deploy(cwd, '--replace-compose');
+      stuck.behave({});
+      expect(code).toBe(1);
+      expect(err).toContain('no bytes of the images came for 60 s, so nothing was stopped');
     },
     240_000,
   );
