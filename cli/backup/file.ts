@@ -71,7 +71,15 @@ const shape = z.object({
     )
     .optional(),
   networks: z
-    .array(z.object({ name: z.string(), labels: texts, isInternal: z.boolean(), isAttachable: z.boolean() }))
+    .array(
+      z.object({
+        name: z.string(),
+        labels: texts,
+        isInternal: z.boolean(),
+        isAttachable: z.boolean(),
+        options: texts.optional(),
+      }),
+    )
     .optional(),
   rows: z.array(z.string()),
   keys: z.object({ identity: z.string(), root: z.string().nullable() }).nullable(),

@@ -49,6 +49,7 @@ import {
   writeRelease,
 } from './release.ts';
 import { renewalOf, withRerun } from './renewal.ts';
+import { withHeldForms, withHeldPlatforms, withHeldPorts } from './same-file.ts';
 import { setByHandNotes } from './set-by-hand.ts';
 import { refuseOrder } from './start-order.ts';
 import { leftOver, noteSuccession, writerNotes } from './writers.ts';
@@ -151,28 +152,36 @@ const inStack = (spec: ServiceSpec, stack: string | null): ServiceSpec =>
 interface Checked extends Settled {
   /** present service of that name; undefined if it is to be created */
   held: Service | undefined;
+  /** lines about ports that stay as they are */
+  ofPorts: string[];
 }
 
 /** Completes a specification to what will be stored, since its rows must have room for that. */
 function asStored(state: State, given: ServiceSpec, { exact, edit, tags = {} }: Deploy): Checked {
   const held = serviceNamed(state, given.Name);
-  const wanted = exact || !held ? given : withUnsaid(held, given);
-  // Docker's clients send the whole specification to scale a service, which must replace no container.
   const isRollback = typeof edit === 'object' && edit.isRollback;
+  const whole = exact || !held ? given : withUnsaid(held, given);
+  const former = exact || isRollback ? undefined : held?.spec;
+  const ports = former && withHeldPorts(former, whole, edit !== undefined);
+  const wanted = ports ? withHeldForms(former, ports.spec) : whole;
+  // Docker's clients send the whole specification to scale a service, which must replace no container.
   const isKept = exact || isRollback || (edit && sameValue(wanted.TaskTemplate, held?.spec.TaskTemplate));
   const settled = settleTag(state, held, isKept ? wanted : withMeshSocket(wanted), tags);
-  return { held, ...settled, spec: exact || edit ? settled.spec : withRerun(state, held, settled.spec) };
+  const spec = former ? withHeldPlatforms(former, settled.spec) : settled.spec;
+  const ofPorts = ports?.notes ?? [];
+  return { held, ...settled, ofPorts, spec: exact || edit ? spec : withRerun(state, held, spec) };
 }
 
 function deployOne(
   state: State,
-  { held, spec, pin, note }: Checked,
+  { held, spec, pin, note, ofPorts }: Checked,
   volumes: VolumeFindings | undefined,
   renewal: Renewal | null,
 ): DeployResult {
   const awaits = renewal ? awaitedBy(state, spec, renewal) : [];
   const notes = [
     ...(note === null ? [] : [note]),
+    ...ofPorts,
     ...silenceNotes(state, spec, volumes),
     ...placementNotes(state, spec),
     ...(held ? routeNotes(held.spec, spec) : []),

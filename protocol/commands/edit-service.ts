@@ -3,6 +3,7 @@ import type { DeployResult } from '../contract/api.ts';
 import type { Failure } from '../contract/errors.ts';
 import type { PortConfig, ServiceSpec } from '../contract/spec.ts';
 import type { Command } from '../input.ts';
+import { withPorts } from '../services/chosen-ports.ts';
 import { isFailure } from '../services/find.ts';
 import { lastEdit, writeEdit } from '../services/last-edit.ts';
 import { idOfName, portsOf, readService, sharedPortsOf } from '../services/read.ts';
@@ -55,7 +56,11 @@ function withPortNumbers(state: State, spec: ServiceSpec, held: ServiceSpec | un
     return { ...port, PublishedPort: number };
   };
   const Ports = portsOf(spec).map((port) => (open.includes(port) ? numbered(port) : port));
-  return { ...spec, EndpointSpec: { ...spec.EndpointSpec, Ports } };
+  return withPorts(
+    spec,
+    Ports,
+    Ports.filter((port) => !portsOf(spec).includes(port)),
+  );
 }
 
 const portNotes = (state: State, spec: ServiceSpec): string[] =>

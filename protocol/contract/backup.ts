@@ -54,6 +54,8 @@ export interface NetworkInput {
   labels: Record<string, string>;
   isInternal: boolean;
   isAttachable: boolean;
+  /** driver options, which are only shown */
+  options?: Record<string, string>;
 }
 
 /** Settings that operators gave a host. A null label was removed; a null availability was never set. */

@@ -15,6 +15,7 @@ import {
   type TaskTemplate,
 } from '../contract/spec.ts';
 import { sameValue } from '../wire/same.ts';
+import { CHOSEN_PORTS_LABEL } from './chosen-ports.ts';
 import { createParts } from './options/created.ts';
 import { isGlobal, isJob, portsOf, replicasOf } from './parts.ts';
 
@@ -126,6 +127,7 @@ function modeChanges(before: ServiceSpec, after: ServiceSpec): string[] {
 
 /** Words for labels that contain a setting of the service. */
 const LABELS: Record<string, string> = {
+  [CHOSEN_PORTS_LABEL]: 'chosen ports',
   [PULL_POLICY_LABEL]: 'pull policy',
   [DEPENDS_ON_LABEL]: 'start order',
   [DEFAULT_PORT_LABEL]: 'exposed port',

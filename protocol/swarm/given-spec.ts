@@ -5,9 +5,10 @@ import { usesOf, withVersions } from '../files/uses.ts';
 import { saysVip } from '../services/addresses.ts';
 import { attachmentsOf } from '../services/attachments.ts';
 import { checkSpec } from '../services/check.ts';
+import { chosenPortsOf, withoutChosenPorts, withPorts } from '../services/chosen-ports.ts';
 import { isFailure } from '../services/find.ts';
 import { NETWORK_LABEL } from '../services/options/network-mode.ts';
-import { isObject } from '../services/parts.ts';
+import { isObject, portsOf } from '../services/parts.ts';
 import type { State } from '../state.ts';
 import { integer, list, object, optional, readStored, text } from '../wire/shape.ts';
 import { meaningOf } from './go-json.ts';
@@ -101,7 +102,7 @@ function withNetworkNames(state: State, { Networks: beside, ...spec }: ServiceSp
 const PARTS: Record<string, (state: State, spec: ServiceSpec) => unknown> = {
   TaskTemplate: (state, spec) => templateWithDefaults(state, shownTemplate(state, spec.TaskTemplate)),
   Networks: shownAttachments,
-  EndpointSpec: (_, spec) => ({ ...shownEndpoint(spec), isVip: saysVip(spec) }),
+  EndpointSpec: (_, spec) => ({ ...shownEndpoint(withoutChosenPorts(spec)), isVip: saysVip(spec) }),
   UpdateConfig: (_, { UpdateConfig }) => UpdateConfig && shownPolicy(UpdateConfig),
   RollbackConfig: (_, { RollbackConfig }) => RollbackConfig && shownPolicy(RollbackConfig),
 };
@@ -122,7 +123,9 @@ export function editedSpec(state: State, held: ServiceSpec, given: ServiceSpec, 
   const same = Object.entries(PARTS).filter(
     ([key, form]) => meaningOf(form(state, spec), key) === meaningOf(form(state, held), key),
   );
-  return { ...spec, ...Object.fromEntries(same.map(([key]) => [key, held[key]])) };
+  const kept = Object.fromEntries(same.map(([key]) => [key, held[key]]));
+  const chosen = 'EndpointSpec' in kept ? chosenPortsOf(held) : [];
+  return chosen.length > 0 ? withPorts({ ...spec, ...kept }, portsOf(held), chosen) : { ...spec, ...kept };
 }
 
 /**

@@ -24,6 +24,7 @@ export interface SwarmNetwork {
   Internal: boolean;
   Attachable: boolean;
   Labels: Labels;
+  Options: Labels;
 }
 
 const COMMON = {
@@ -34,7 +35,6 @@ const COMMON = {
   ConfigFrom: { Network: '' },
   ConfigOnly: false,
   Containers: {},
-  Options: {},
 };
 
 /** Networks of each engine that services may name. */
@@ -60,7 +60,7 @@ export function swarmNetworks(state: State): SwarmNetwork[] {
 type Named = Partial<Network> & { name: string };
 
 function networkOf(state: State, network: Named, createdAt: Millis): SwarmNetwork {
-  const { name, labels = {}, isInternal = false, isAttachable = false } = network;
+  const { name, labels = {}, isInternal = false, isAttachable = false, options = {} } = network;
   const isBuiltIn = BUILT_IN.includes(name);
   const range = !isBuiltIn && meshRange(state);
   return {
@@ -72,6 +72,7 @@ function networkOf(state: State, network: Named, createdAt: Millis): SwarmNetwor
     Internal: isInternal,
     Attachable: isAttachable,
     Labels: labels,
+    Options: options,
     ...COMMON,
   };
 }

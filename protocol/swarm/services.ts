@@ -11,7 +11,7 @@ import type { State } from '../state.ts';
 import { hlcWall, stampedAt } from '../time.ts';
 import { meshRange } from './cluster.ts';
 import { dateText, idFromName, type SwarmObject, swarmObject } from './objects.ts';
-import { shownSpec } from './shown-spec.ts';
+import { shownEndpoint, shownSpec } from './shown-spec.ts';
 import { type UpdateStatus, updateStatus } from './update-status.ts';
 
 interface SwarmService extends SwarmObject {
@@ -42,7 +42,7 @@ export function swarmService(state: State, service: Service, isCounted = false):
     PreviousSpec: before && shownSpec(state, before),
     Endpoint: {
       Spec: Spec.EndpointSpec,
-      Ports: Spec.EndpointSpec?.Ports,
+      Ports: shownEndpoint(spec).Ports,
       VirtualIPs: virtualIps(state, service),
     },
     UpdateStatus: updateStatus(state, service, views),

@@ -14,6 +14,7 @@ import {
 import { READABLE, usesOf } from '../files/uses.ts';
 import { networksOf } from '../network/circles.ts';
 import { attachmentsOf } from '../services/attachments.ts';
+import { withoutChosenPorts } from '../services/chosen-ports.ts';
 import { MESH_SOCKET_LABEL } from '../services/options/mesh-socket.ts';
 import { isOnMeshNetwork, NETWORK_LABEL } from '../services/options/network-mode.ts';
 import { concurrencyOf, isGlobal, isJob, portsOf, replicasOf } from '../services/read.ts';
@@ -22,7 +23,8 @@ import { BUILT_IN } from './networks.ts';
 import { idFromName } from './objects.ts';
 
 /** Older clients look for networks beside the task template, newer ones in it. */
-export function shownSpec(state: State, spec: ServiceSpec): ServiceSpec {
+export function shownSpec(state: State, stored: ServiceSpec): ServiceSpec {
+  const spec = withoutChosenPorts(stored);
   const attachments = shownAttachments(state, spec);
   const Networks = attachments.length > 0 ? attachments : undefined;
   const task = shownTemplate(state, spec.TaskTemplate);

@@ -25,6 +25,7 @@ const networkBody = z.strictObject({
   labels: labelsField,
   isInternal: z.boolean(),
   isAttachable: z.boolean(),
+  options: labelsField.optional(),
 });
 
 export const backup = {

@@ -4,6 +4,7 @@ import { readContent } from '../../../protocol/files/content.ts';
 import { labelsCheck } from '../../../protocol/files/details.ts';
 import { newestOf } from '../../../protocol/files/versions.ts';
 import { listFiles } from '../../../protocol/queries/files.ts';
+import { FILE_KEYS } from '../../../protocol/swarm/api-keys.ts';
 import { type SwarmFile, type SwarmFileKind, swarmFiles } from '../../../protocol/swarm/files.ts';
 import { isFileOverwritten } from '../../../protocol/swarm/lost-edits.ts';
 import { findObject, idFromName, inUse, nameTaken, STALE } from '../../../protocol/swarm/objects.ts';
@@ -31,7 +32,12 @@ function routesOf(kind: SwarmFileKind): DockerRoutes {
 
   /** Returns the name of the file. */
   async function store(request: DockerRequest, held?: SwarmFile): Promise<string> {
-    const given = await checkedBody(request, fileSpec, `the mesh stores the Data of a ${kind} as it is`);
+    const given = await checkedBody(
+      request,
+      FILE_KEYS[kind],
+      fileSpec,
+      `the mesh stores the Data of a ${kind} as it is`,
+    );
     const { Name: name = held?.Spec.Name ?? '', Labels: labels = {}, Data: bytes = null } = given;
     if (held && name !== held.Spec.Name)
       throw new DockerError(400, `a ${kind} cannot be renamed: create another one`);

@@ -1,21 +1,32 @@
 /** Reads the common parts of Swarm requests: bodies, versions, and filters by id, name and label. */
 import { isObject } from '../../../protocol/services/parts.ts';
 import { unappliedKey } from '../../../protocol/services/unapplied.ts';
+import { type ApiKeys, withApiKeys } from '../../../protocol/swarm/api-keys.ts';
 import { fromGoJson } from '../../../protocol/swarm/go-json.ts';
 import type { Labels } from '../../../protocol/swarm/objects.ts';
 import { type Check, ShapeError } from '../../../protocol/wire/shape.ts';
 import { DockerError, type DockerRequest } from '../handler.ts';
 import { type Filters, hasLabels, jsonOf } from '../input.ts';
 
-export async function bodyOf(request: DockerRequest): Promise<Record<string, unknown>> {
-  const body = fromGoJson((await jsonOf(request)) ?? {});
+/** Reads the body without the keys that Docker ignores, and adds their paths to `ignored`. */
+export async function bodyOf(
+  request: DockerRequest,
+  keys: ApiKeys,
+  ignored: string[] = [],
+): Promise<Record<string, unknown>> {
+  const body = withApiKeys(fromGoJson((await jsonOf(request)) ?? {}), keys, ignored);
   if (isObject(body)) return body;
   throw new DockerError(400, 'request body: expected a JSON object');
 }
 
-/** Checks the body, and refuses by name any key that `check` does not read. `advice` follows that name. */
-export async function checkedBody<T>(request: DockerRequest, check: Check<T>, advice: string): Promise<T> {
-  const body = await bodyOf(request);
+/** Checks the body, and refuses by name any of Docker's `keys` that `check` does not read. `advice` follows that name. */
+export async function checkedBody<T>(
+  request: DockerRequest,
+  keys: ApiKeys,
+  check: Check<T>,
+  advice: string,
+): Promise<T> {
+  const body = await bodyOf(request, keys);
   try {
     const known = check(body, '');
     const unapplied = unappliedKey(body, known);

@@ -10,6 +10,7 @@ import {
   type Range,
 } from '../../../protocol/addresses/range.ts';
 import type { Membership } from '../../../protocol/contract/api.ts';
+import { INIT_KEYS, JOIN_KEYS } from '../../../protocol/swarm/api-keys.ts';
 import { meshRange } from '../../../protocol/swarm/cluster.ts';
 import { type Check, flag, list, object, optional, ShapeError, text } from '../../../protocol/wire/shape.ts';
 import { textOf } from '../../error-text.ts';
@@ -86,6 +87,7 @@ async function init(request: DockerRequest): Promise<Reply> {
   const { host } = request;
   const { ForceNewCluster, Availability, DefaultAddrPool, Spec } = await checkedBody(
     request,
+    INIT_KEYS,
     initBody,
     NO_SETTINGS,
   );
@@ -102,7 +104,7 @@ async function init(request: DockerRequest): Promise<Reply> {
 }
 
 async function join(request: DockerRequest): Promise<Reply> {
-  const { JoinToken, Availability } = await checkedBody(request, joinBody, NO_SETTINGS);
+  const { JoinToken, Availability } = await checkedBody(request, JOIN_KEYS, joinBody, NO_SETTINGS);
   await enter(request, () => request.host.join(JoinToken), Availability);
   return {};
 }

@@ -2,7 +2,9 @@
 
 import { rangeText } from '../../../protocol/addresses/range.ts';
 import { labelsCheck } from '../../../protocol/files/details.ts';
+import { leasesOf } from '../../../protocol/network/lease.ts';
 import { isFailure } from '../../../protocol/services/find.ts';
+import { NETWORK_KEYS } from '../../../protocol/swarm/api-keys.ts';
 import { meshRange } from '../../../protocol/swarm/cluster.ts';
 import { isNetworkOutdone } from '../../../protocol/swarm/lost-edits.ts';
 import {
@@ -13,7 +15,16 @@ import {
   swarmNetworks,
 } from '../../../protocol/swarm/networks.ts';
 import { idFromName } from '../../../protocol/swarm/objects.ts';
-import { flag, list as listOf, object, oneOf, optional, text } from '../../../protocol/wire/shape.ts';
+import {
+  dictionary,
+  flag,
+  list as listOf,
+  object,
+  oneOf,
+  optional,
+  text,
+} from '../../../protocol/wire/shape.ts';
+import { TUNNEL_BYTES } from '../../network/names.ts';
 import { askEngine, passToEngine } from '../engine.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, type Reply } from '../handler.ts';
 import { filtersOf, hasLabels, jsonOf } from '../input.ts';
@@ -81,6 +92,7 @@ const networkSpec = object({
       Config: optional(listOf(object({ Subnet: optional(text()) }))),
     }),
   ),
+  Options: optional(dictionary(text())),
   EnableIPv4: optional(flag),
   CheckDuplicate: optional(flag),
 });
@@ -102,12 +114,27 @@ function checkSubnets(request: DockerRequest, pools: { Subnet?: string | undefin
     );
 }
 
+const MTU_OPTION = 'com.docker.network.driver.mtu';
+
+/** Checks the option for the MTU. Containers have one interface for all networks, so a network cannot have its own. */
+function mtuWarning(request: DockerRequest, given: string | undefined): string {
+  if (given === undefined) return '';
+  if (!/^\d{1,5}$/.test(given))
+    throw new DockerError(400, `Options.${MTU_OPTION}: expected a number of bytes, such as 1400`);
+  const mtu = look(request, (state) =>
+    Math.max(0, ...[...leasesOf(state).of.values()].map((lease) => lease.mtu - TUNNEL_BYTES)),
+  );
+  return Number(given) === 0 || mtu <= Number(given)
+    ? ''
+    : `the MTU ${given} has no effect: containers get that of their host's network, less ${TUNNEL_BYTES} (now up to ${mtu})`;
+}
+
 async function create(request: DockerRequest): Promise<Reply | undefined> {
-  const { Driver, Scope, Options, EnableIPv4 } = await bodyOf(request);
+  const { Driver, Scope, Options, EnableIPv4 } = await bodyOf(request, NETWORK_KEYS);
   if (Driver !== 'overlay' && Scope !== 'swarm') return passToEngine(request);
   // Refuse these options here: their values are empty or false but still have a meaning, as with `--opt encrypted`.
-  const [unapplied] =
-    EnableIPv4 === false ? ['EnableIPv4=false'] : Object.keys(Object(Options)).map((key) => `Options.${key}`);
+  const others = Object.keys(Object(Options)).filter((key) => key !== MTU_OPTION);
+  const [unapplied] = EnableIPv4 === false ? ['EnableIPv4=false'] : others.map((key) => `Options.${key}`);
   if (unapplied) throw new DockerError(400, `${unapplied} is not supported: ${ONE_KIND}`);
   const {
     Name: name,
@@ -115,15 +142,24 @@ async function create(request: DockerRequest): Promise<Reply | undefined> {
     Internal = false,
     Attachable = false,
     IPAM,
-  } = await checkedBody(request, networkSpec, ONE_KIND);
+    Options: options,
+  } = await checkedBody(request, NETWORK_KEYS, networkSpec, ONE_KIND);
+  const mtu = options?.[MTU_OPTION];
+  const Warning = mtuWarning(request, mtu);
   checkSubnets(request, IPAM?.Config ?? []);
   const taken = new DockerError(409, `network with name ${name} already exists`);
   if (await isLocal(request, name)) throw taken;
-  const network = { name, labels: Labels, isInternal: Internal, isAttachable: Attachable };
+  const network = {
+    name,
+    labels: Labels,
+    isInternal: Internal,
+    isAttachable: Attachable,
+    ...(mtu !== undefined && { options }),
+  };
   await order(request, { command: 'createNetwork', network });
   if (look(request, (state) => isNetworkOutdone(state, network))) throw taken;
   const Id = look(request, (state) => idFromName(state, 'network', name));
-  return { status: 201, body: { Id, Warning: Attachable ? SERVICES_ONLY : '' } };
+  return { status: 201, body: { Id, Warning: Attachable ? SERVICES_ONLY : Warning } };
 }
 
 /**

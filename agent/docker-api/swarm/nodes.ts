@@ -1,5 +1,6 @@
 /** The routes of `docker node`. */
 import { labelsCheck } from '../../../protocol/files/details.ts';
+import { NODE_KEYS } from '../../../protocol/swarm/api-keys.ts';
 import { isOverwritten } from '../../../protocol/swarm/lost-edits.ts';
 import { type SwarmNode, swarmNodes } from '../../../protocol/swarm/nodes.ts';
 import { findObject, STALE } from '../../../protocol/swarm/objects.ts';
@@ -41,6 +42,7 @@ export const NODES: DockerRoutes = {
   'POST /nodes/:id/update': async (request) => {
     const { Labels = {}, ...rest } = await checkedBody(
       request,
+      NODE_KEYS,
       nodeSpec,
       'a node has Name, Labels, Role and Availability',
     );

@@ -10,6 +10,7 @@ import { unnamedWarning } from '../../../protocol/contract/unnamed-note.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { lastEdit } from '../../../protocol/services/last-edit.ts';
 import type { Service } from '../../../protocol/services/read.ts';
+import { SERVICE_KEYS } from '../../../protocol/swarm/api-keys.ts';
 import { editedSpec, givenSpec } from '../../../protocol/swarm/given-spec.ts';
 import { isOverwritten } from '../../../protocol/swarm/lost-edits.ts';
 import { STALE } from '../../../protocol/swarm/objects.ts';
@@ -23,18 +24,34 @@ import { bodyOf, versionIn } from './input.ts';
 import { loginIn, loginsIn, takeFailedLookup } from './registry.ts';
 import { namedService } from './services.ts';
 
+/** Parameters of the request that dockerode repeats in the body. */
+const PARAMETER = /^(version|registryAuthFrom|rollback|authconfig|abortSignal|id)$/i;
+const MOST_NAMED = 10;
+
+/** Reads the body, with a warning that names ignored keys: such a key may be a misspelt setting. */
+async function serviceBody(request: DockerRequest) {
+  const ignored: string[] = [];
+  const body = await bodyOf(request, SERVICE_KEYS, ignored);
+  const named = ignored.filter((key) => !PARAMETER.test(key)).slice(0, MOST_NAMED);
+  const warnings =
+    named.length > 0 ? [`ignored, since Docker's API has no such key: ${named.join(', ')}`] : [];
+  return { body, warnings };
+}
+
 async function create(request: DockerRequest): Promise<Reply> {
-  const body = { Name: `service-${randomBytes(4).toString('hex')}`, ...(await bodyOf(request)) };
-  const { id, notes } = await store(
+  const { body: given, warnings } = await serviceBody(request);
+  const body = { Name: `service-${randomBytes(4).toString('hex')}`, ...given };
+  const { id, notes = [] } = await store(
     request,
     look(request, (state) => givenSpec(state, body)),
     'new',
   );
-  return { status: 201, body: { ID: id, ...(notes?.length && { Warnings: notes }) } };
+  const Warnings = [...warnings, ...notes];
+  return { status: 201, body: { ID: id, ...(Warnings.length > 0 && { Warnings }) } };
 }
 
 async function update(request: DockerRequest): Promise<Reply> {
-  const body = await bodyOf(request);
+  const { body, warnings } = await serviceBody(request);
   const version = versionIn(request, 'service');
   const held = namedService(request);
   if (held.conflict !== null)
@@ -45,11 +62,17 @@ async function update(request: DockerRequest): Promise<Reply> {
     throw new DockerError(400, `unrecognized rollback option ${rollback}: write previous`);
   const spec = isRollback ? previousSpec(request, held) : changedSpec(request, held, body);
   const edit = { id: held.id, version, isRollback };
-  const { changed, notes } = await store(request, spec, edit, !isRollback && dropsDigest(held.spec, spec));
+  const { changed, notes = [] } = await store(
+    request,
+    spec,
+    edit,
+    !isRollback && dropsDigest(held.spec, spec),
+  );
   // The neighbours have confirmed the change. A neighbour may have accepted a later change meanwhile, and the
   // client must be told.
   if (look(request, (state) => isOverwritten(state, 'service', held.id, changed))) throw refusal(STALE);
-  return { body: { Warnings: notes?.length ? notes : null } };
+  const Warnings = [...warnings, ...notes];
+  return { body: { Warnings: Warnings.length > 0 ? Warnings : null } };
 }
 
 function previousSpec(request: DockerRequest, held: Service): ServiceSpec {

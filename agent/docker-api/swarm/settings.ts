@@ -3,6 +3,7 @@ import { labelsCheck } from '../../../protocol/files/details.ts';
 import { labelGroup } from '../../../protocol/records/label.ts';
 import { MAX_LABEL_LENGTH } from '../../../protocol/records/node.ts';
 import { MAX_NAME } from '../../../protocol/records/row.ts';
+import { SWARM_KEYS } from '../../../protocol/swarm/api-keys.ts';
 import {
   type ClusterSpec,
   clusterLabels,
@@ -85,7 +86,7 @@ export async function storeSettings(
 }
 
 async function update(request: DockerRequest): Promise<Reply> {
-  const spec = await checkedBody(request, clusterSpec, NO_SETTINGS);
+  const spec = await checkedBody(request, SWARM_KEYS, clusterSpec, NO_SETTINGS);
   if (flagOf(request, 'rotateManagerUnlockKey')) throw new DockerError(400, NOT_LOCKED);
   await storeSettings(request, spec, versionIn(request, 'swarm'), [
     ...(flagOf(request, 'rotateWorkerToken') ? (['worker'] as const) : []),

@@ -26,6 +26,8 @@ const IN_SERVICE: Labels = {
   'shoal.depends-on': '`depends_on`: `SERVICE:CONDITION[:restart][:optional]`, separated by commas',
   'shoal.pull-policy': '`pull_policy`: `always`, `missing` or `never`',
   'shoal.external': '`external` volumes of the service, separated by commas: all replicas use the same ones',
+  'shoal.chosen-ports':
+    "the numbers that the mesh has chosen for ports of Docker's clients, separated by commas",
   'shoal.exposed': 'the routes of `shoal expose`; a deploy keeps them',
   'shoal.run': 'marks the one-off service of `shoal run`, and names the original service',
 };

@@ -1,0 +1,34 @@
+/** Tells which port numbers the mesh has chosen. Docker's clients find these in `Endpoint`, and not in `Spec`. */
+import type { PortConfig, ServiceSpec } from '../contract/spec.ts';
+import { portsOf } from './parts.ts';
+
+/** Label of a service with the chosen numbers, as in `30000,30001`. */
+export const CHOSEN_PORTS_LABEL = 'shoal.chosen-ports';
+
+export function chosenPortsOf(spec: ServiceSpec): PortConfig[] {
+  const numbers = spec.Labels?.[CHOSEN_PORTS_LABEL]?.split(',') ?? [];
+  return portsOf(spec).filter(({ PublishedPort }) => numbers.includes(String(PublishedPort)));
+}
+
+/** Gives a specification these ports, and records the ones with a `chosen` number. */
+export function withPorts(
+  spec: ServiceSpec,
+  Ports: PortConfig[],
+  chosen: readonly PortConfig[],
+): ServiceSpec {
+  const { [CHOSEN_PORTS_LABEL]: _before, ...others } = spec.Labels ?? {};
+  const numbers = chosen.map(({ PublishedPort }) => PublishedPort).sort();
+  const Labels = numbers.length > 0 ? { ...others, [CHOSEN_PORTS_LABEL]: numbers.join() } : others;
+  return { ...spec, Labels, EndpointSpec: { ...spec.EndpointSpec, Ports } };
+}
+
+/** Returns the specification as it was given. */
+export function withoutChosenPorts(spec: ServiceSpec): ServiceSpec {
+  if (spec.Labels?.[CHOSEN_PORTS_LABEL] === undefined) return spec;
+  const chosen = chosenPortsOf(spec);
+  const given = portsOf(spec).map((port) => {
+    const { PublishedPort: _number, ...open } = port;
+    return chosen.includes(port) ? open : port;
+  });
+  return withPorts(spec, given, []);
+}

@@ -1,0 +1,127 @@
+/** One file, deployed in turns by `docker stack deploy` and `shoal deploy`, replaces no container (rule A2). */
+import { readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { parseRange } from '../../../protocol/addresses/range.ts';
+import type { DeployResult } from '../../../protocol/contract/api.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import type { Command } from '../../../protocol/input.ts';
+import { isFailure } from '../../../protocol/services/find.ts';
+import { OPTIONS } from '../../../protocol/services/options/index.ts';
+import { SERVICE_KEYS, withApiKeys } from '../../../protocol/swarm/api-keys.ts';
+import { editedSpec, givenSpec } from '../../../protocol/swarm/given-spec.ts';
+import { fromGoJson } from '../../../protocol/swarm/go-json.ts';
+import { swarmNetworks } from '../../../protocol/swarm/networks.ts';
+import { swarmService } from '../../../protocol/swarm/services.ts';
+import { commandOk, runFor, stateOf } from '../../../sim/mesh.ts';
+import { load } from '../compose/load-text.ts';
+import { hostOf, readyMesh } from '../mesh/scenario.ts';
+
+const { cases }: { cases: { name: string; yaml: string[]; specs: ServiceSpec[] }[] } = JSON.parse(
+  readFileSync(new URL('../compose/docker-stack-deploy.json', import.meta.url), 'utf8'),
+);
+const env = { HOME: '/root', CALLER: 'from the caller', EMPTY: '' };
+
+function oneHost() {
+  const mesh = readyMesh(1, { range: parseRange('10.208.0.0/12')! });
+  const host = hostOf(mesh, 1);
+  runFor(mesh, 5_000);
+  const services = () => [...stateOf(host).services.values()];
+  const run = (command: Command): DeployResult[] => Object(commandOk(mesh, host, command).result).data;
+  const byShoal = (text: string) =>
+    run({
+      command: 'deploy',
+      stack: 'st',
+      services: load(text, { env }).services,
+    });
+  function byDocker(posted: ServiceSpec): DeployResult[] {
+    for (const { Target: name } of (posted.TaskTemplate['Networks'] ?? []) as { Target: string }[]) {
+      const network = { name, labels: {}, isInternal: false, isAttachable: false };
+      if (!swarmNetworks(stateOf(host)).some(({ Name }) => Name === name))
+        commandOk(mesh, host, { command: 'createNetwork', network });
+    }
+    const given = givenSpec(stateOf(host), Object(withApiKeys(fromGoJson(posted), SERVICE_KEYS, [])));
+    if (isFailure(given)) throw new Error(given.message);
+    const held = services().find(({ name }) => name === posted.Name);
+    const spec = held ? editedSpec(stateOf(host), held.spec, given, 50) : given;
+    const edit = held ? { id: held.id, version: held.version, isRollback: false } : 'new';
+    return run({
+      command: 'deploy',
+      stack: null,
+      services: [spec],
+      edit,
+    });
+  }
+  return { services, byShoal, byDocker, shown: () => swarmService(stateOf(host), services()[0]!) };
+}
+
+/** Docker's client ignores an empty entrypoint, so that file means something else to it. */
+const alike = cases.filter(({ yaml }) => !yaml.some((line) => /entrypoint: *(\[\]|""|'')/.test(line)));
+
+describe.each(['docker', 'shoal'])('after %s', (first) => {
+  it.each(alike)('$name stays unchanged', ({ yaml, specs }) => {
+    const { byShoal, byDocker } = oneHost();
+    const turns = [() => specs.flatMap(byDocker), () => byShoal(yaml.join('\n'))];
+    if (first === 'shoal') turns.reverse();
+    turns[0]?.();
+    const later = [1, 0, 1].flatMap((turn) => turns[turn]?.() ?? []);
+    expect(later.filter(({ result }) => result !== 'unchanged')).toEqual([]);
+  });
+});
+
+it('a real change is still one, and only it is listed', () => {
+  const { byShoal, byDocker } = oneHost();
+  const Labels = { 'com.docker.stack.namespace': 'st' };
+  const Mounts = [{ Type: 'volume', Source: 'st_data', Target: '/data', VolumeOptions: { Labels } }];
+  byDocker({
+    Name: 'st_db',
+    Labels: { ...Labels, 'com.docker.stack.image': 'db:1' },
+    TaskTemplate: {
+      ContainerSpec: { Image: 'db:1', Labels, Mounts, Privileges: { NoNewPrivileges: false } },
+      Networks: [{ Target: 'st_default', Aliases: ['db'] }],
+    },
+  });
+  const changes = (keys: string) =>
+    byShoal(`{services: {db: {image: 'db:1', ${keys}}}, volumes: {data: {}}}`)[0]?.changes;
+  expect(changes('volumes: [data:/data]')).toEqual([]);
+  expect(changes('volumes: [data:/data], environment: [A=1]')).toEqual(['environment A']);
+  expect(changes("volumes: ['data:/data:ro'], environment: [A=1]")).toEqual(['mounts']);
+});
+
+it('a chosen port is in Endpoint alone, and keeps its number until the client names one', () => {
+  const { byDocker, shown } = oneHost();
+  const port = { Protocol: 'tcp', PublishMode: 'ingress', TargetPort: 80 } as const;
+  const spec = {
+    Name: 'web',
+    TaskTemplate: { ContainerSpec: { Image: 'web:1' } },
+    EndpointSpec: { Ports: [port] },
+  };
+  byDocker(spec);
+  expect(byDocker(spec)).toMatchObject([{ result: 'unchanged' }]);
+  byDocker({ ...JSON.parse(JSON.stringify(shown().Spec)), Mode: { Replicated: { Replicas: 2 } } });
+  const numbered = { ...port, PublishedPort: 30_000 };
+  expect([shown().Spec.Labels, shown().Spec.EndpointSpec?.Ports, shown().Endpoint.Ports]).toEqual([
+    {},
+    [port],
+    [numbered],
+  ]);
+  byDocker({ ...spec, EndpointSpec: { Ports: [numbered] } });
+  expect(shown().Spec.EndpointSpec?.Ports).toEqual([numbered]);
+});
+
+it("keys outside Docker's API are dropped and named, and no option is among them", () => {
+  const ignored: string[] = [];
+  const body = {
+    Version: 3,
+    EndpointSpec: { ExposedPorts: [1], Ports: [{ targetPORT: 80, Port: 1 }] },
+    Labels: { a: 'b' },
+  };
+  expect(withApiKeys(body, SERVICE_KEYS, ignored)).toEqual({
+    EndpointSpec: { Ports: [{ TargetPort: 80 }] },
+    Labels: { a: 'b' },
+  });
+  expect(ignored).toEqual(['Version', 'EndpointSpec.ExposedPorts', 'EndpointSpec.Ports[0].Port']);
+  for (const { key } of OPTIONS) {
+    const spec = key.split('.').reduceRight<unknown>((inner, name) => ({ [name]: inner }), 1);
+    expect(withApiKeys(spec, SERVICE_KEYS, [])).toEqual(spec);
+  }
+});
