@@ -1,38 +1,55 @@
-/** Renames the files of a tar while it is passed on: the first entry, a file or a folder, gets a new name. */
-import { PassThrough, pipeline, type Readable } from 'node:stream';
-import { extract, type Header, pack } from 'tar-stream';
+/**
+ * Renames the files of a tar while it is passed on: the first entry, a file or a folder, gets a new name. Only names
+ * change, so sizes over 8 GiB and names that are not UTF-8 stay exact.
+ */
+import { PassThrough, pipeline, Readable } from 'node:stream';
+import { BLOCK, type Entry, headersOf, padded, readEntry, type Take } from './tar-headers.ts';
 
 const bare = (name: string): string => name.replace(/^(\.?\/)+|\/+$/g, '').replace(/^\.$/, '');
 
-/** Drops long paths from the extended header. Otherwise they would override the new names. */
-const withoutPaths = ({ path: _, linkpath: __, size: ___, ...rest }: Record<string, string>) => rest;
+/** Returns a function that reads at most so many bytes, and throws if the tar has ended. */
+function readerOf(chunks: AsyncIterator<Buffer>): Take {
+  let rest: Buffer = Buffer.alloc(0);
+  return async (most) => {
+    while (rest.length === 0) {
+      const { done, value } = await chunks.next();
+      if (done) throw new Error('the tar breaks off');
+      rest = value;
+    }
+    const taken = rest.subarray(0, most);
+    rest = rest.subarray(taken.length);
+    return taken;
+  };
+}
 
-/** `name`: new name of the first entry; null drops the folder and keeps its contents. Fails when `tar` breaks off. */
-export const rebase = (tar: Readable, name: string | null): Readable => {
-  const renamed = pack();
-  const entries = extract();
+async function* renamed(tar: Readable, name: string): AsyncGenerator<Buffer> {
+  const chunks = tar.iterator({ destroyOnReturn: false });
+  const take = readerOf(chunks);
   let root: string | undefined;
   const under = (old: string): string => {
     const path = bare(old);
     const inside = root ? path.slice(root.length + 1) : path;
-    return [name ?? '', inside].filter((part) => part !== '').join('/');
+    return [name, inside].filter((part) => part !== '').join('/');
   };
-  entries.on('entry', (header, content, next) => {
-    root ??= bare(header.name);
-    const moved: Header = { ...header, name: under(header.name) };
-    if (header.pax) moved.pax = withoutPaths(header.pax);
-    if (header.type === 'link' && header.linkname) moved.linkname = under(header.linkname);
-    if (moved.name !== '') {
-      content.pipe(renamed.entry(moved, next));
-      return;
+  for (let entry = await readEntry(take); entry; entry = await readEntry(take)) {
+    root ??= bare(entry.name);
+    const link = entry.isHardLink ? under(entry.link) : entry.link;
+    const moved: Entry = { ...entry, name: under(entry.name), link };
+    if (moved.name !== '') yield headersOf(moved);
+    for (let left = padded(entry.size); left > 0; ) {
+      const content = await take(left);
+      left -= content.length;
+      if (moved.name !== '') yield content;
     }
-    content.resume();
-    next();
-  });
-  const out = new PassThrough();
-  pipeline(tar, entries, (error) => {
-    if (error) out.destroy(error);
-    else renamed.finalize();
-  });
-  return pipeline(renamed, out, () => undefined);
+  }
+  // Read the padding after the last entry, so that the writer of the tar can end.
+  for await (const _ of chunks);
+  yield Buffer.alloc(2 * BLOCK);
+}
+
+/** `name`: new name of the first entry; null drops the folder and keeps its contents. Fails when `tar` breaks off. */
+export const rebase = (tar: Readable, name: string | null): Readable => {
+  // Begin to read at once: Node drops the unread output of a program that has ended.
+  const held = pipeline(tar, new PassThrough(), () => undefined);
+  return Readable.from(renamed(held, Buffer.from(name ?? '').toString('latin1')), { objectMode: false });
 };
