@@ -1,5 +1,5 @@
 /** Checks the folders of this host's state: they must be writable and used by one agent alone. */
-import { accessSync, constants, existsSync, mkdirSync, statSync } from 'node:fs';
+import { accessSync, chmodSync, constants, existsSync, mkdirSync, realpathSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { claim } from './claim.ts';
 import { SettingsError } from './settings.ts';
@@ -28,6 +28,28 @@ export function checkWritable(flag: string, dir: string, mode: number): void {
     const text = `--${flag} ${dir} cannot be used: ${why}; run as root or give another folder`;
     // A wrong flag needs an operator, so the service manager must not retry. A full or failing disk may recover.
     throw ['EROFS', 'ENOSPC', 'EIO'].includes(code) ? new Error(text) : new SettingsError(text);
+  }
+}
+
+/** Folders that other programs need too. */
+const SHARED = /^\/(dev\/shm|etc|home|media|mnt|opt|run|srv|tmp|usr(\/local)?|var(\/(lib|local|tmp))?)?$/;
+const STICKY = 0o1000;
+
+/**
+ * Closes the data folder to other users, since it holds the host's key and the services' environment variables. Returns a
+ * warning if the folder stays open.
+ */
+export function makePrivate(dir: string): string | null {
+  const { mode } = statSync(dir);
+  if ((mode & 0o777) === 0o700) return null;
+  const open = `other users can enter --data-dir ${dir}`;
+  if (mode & STICKY || SHARED.test(realpathSync(dir)))
+    return `${open}, which other programs need too: give the agent a folder of its own`;
+  try {
+    chmodSync(dir, 0o700);
+    return null;
+  } catch (error) {
+    return `${open}: run chmod 700 on it (${Object(error).code})`;
   }
 }
 

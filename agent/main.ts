@@ -4,7 +4,7 @@
  */
 import { outwardDevice, ownAddress } from './address.ts';
 import { startApi } from './api/server.ts';
-import { checkWritable, claimDataDir } from './data-dir.ts';
+import { checkWritable, claimDataDir, makePrivate } from './data-dir.ts';
 import { textOf } from './error-text.ts';
 import { createHost } from './host.ts';
 import { serveServices } from './http/for-services.ts';
@@ -43,6 +43,8 @@ async function run(settings: Settings): Promise<void> {
   checkWritable('run-dir', settings.runDir, 0o755);
   await claimDataDir(settings.dataDir);
   const log = createLog(settings.logLevel, settings.name);
+  const exposed = makePrivate(settings.dataDir);
+  if (exposed) log('warn', exposed);
   // Log a forgotten promise and go on: the bug should not take the host out of the mesh.
   process.on('unhandledRejection', (reason) =>
     log('error', 'an internal error was not handled: the agent goes on', { reason: String(reason) }),

@@ -1,11 +1,11 @@
 /** The lock of an agent's data folder: a socket name in the kernel, to which every user of the machine can connect. */
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, renameSync, rmSync, statSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, renameSync, rmSync, statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { claimDataDir } from '../../agent/data-dir.ts';
+import { claimDataDir, makePrivate } from '../../agent/data-dir.ts';
 
 // Delete the folder only at the end, since the kernel reuses the inode numbers of deleted folders.
 const folder = mkdtempSync(join(tmpdir(), 'shoal-claim-'));
@@ -36,3 +36,16 @@ it('the lock closes connections at once, since too many would end the agent', as
   const isGone = () => new Promise((done) => guest.write('x', (error) => done(error instanceof Error)));
   await expect.poll(isGone).toBe(true);
 });
+
+it.each([
+  [0o755, 0o700, null],
+  [0o1777, 0o1777, expect.stringContaining('give the agent a folder of its own')],
+])(
+  'a data folder is closed to other users, unless it is one for all of them: %d',
+  (before, after, warning) => {
+    const data = mkdtempSync(join(folder, 'open-'));
+    chmodSync(data, before);
+    expect(makePrivate(data)).toEqual(warning);
+    expect(statSync(data).mode & 0o7777).toBe(after);
+  },
+);
