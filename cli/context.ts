@@ -109,16 +109,17 @@ export const createContext = (io: Io, options: GlobalOptions, reach: Reach = 'me
     throw new UsageError('this command changes the machine it runs on: run it there, without -H');
   const remembered = rememberedFor(io, options, reach);
   const named = options.host ?? ((!isHere && options.socket === undefined && io.env.SHOAL_HOST) || null);
-  const tell = (text: string): void => void io.stderr.write(`${text}\n`);
+  const tell = (text: string): void => void io.stderr.write(`${tellStyle.safe(text)}\n`);
+  const [style, tellStyle] = [createStyle(io.stdout, io.env), createStyle(io.stderr, io.env)];
   return {
     io,
     socket,
     remote: named ?? remembered?.hosts[0] ?? null,
     json: options.json ?? false,
-    style: createStyle(io.stdout, io.env),
-    tellStyle: createStyle(io.stderr, io.env),
+    style,
+    tellStyle,
     // `void`: a command that ends with `return say(...)` would otherwise return the result of `write` as its exit code.
-    say: (text) => void io.stdout.write(`${text}\n`),
+    say: (text) => void io.stdout.write(`${style.safe(text)}\n`),
     tell,
     ...createClient(isHere ? socket : remembered ? byContext(remembered, io.env, tell) : wayOf(io, options)),
   };

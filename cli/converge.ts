@@ -7,7 +7,8 @@ import { rowsOf } from '../protocol/contract/wait-rows.ts';
 import { createWait, type Look, type WaitLimits } from '../protocol/contract/waiting.ts';
 import type { Context } from './context.ts';
 import { CommandError } from './failure.ts';
-import { harmless, type WaitDisplay } from './wait-display.ts';
+import { harmless } from './harmless.ts';
+import type { WaitDisplay } from './wait-display.ts';
 
 const POLL_MS = 250;
 

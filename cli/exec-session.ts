@@ -1,4 +1,5 @@
 /** Connects this process's input and output to a command in a task until the command ends. */
+
 import type { Duplex } from 'node:stream';
 import {
   EXEC_FRAME,
@@ -9,6 +10,7 @@ import {
 } from '../protocol/contract/exec-frames.ts';
 import { type Io, type Sink, type Source, writeTo } from './context.ts';
 import { CommandError } from './failure.ts';
+import { harmlessChunks } from './harmless.ts';
 import { enterRawMode } from './raw-mode.ts';
 
 export interface ExecMode {
@@ -25,7 +27,7 @@ export const joinExec = async (connection: Duplex, io: Io, { tty, input }: ExecM
   connection.on('error', () => {});
   try {
     if (source) void sendInput(source, connection);
-    return await takeOutput(connection, io);
+    return await takeOutput(connection, io, tty);
   } finally {
     leaveSize?.();
     leaveRawMode?.();
@@ -66,14 +68,21 @@ const sendInput = async (source: Source, connection: Duplex): Promise<void> => {
   }
 };
 
-const takeOutput = async (connection: Duplex, { stdout, stderr }: Io): Promise<number> => {
+/** A command steers the terminal only if it was given one. */
+const writerTo = (sink: Sink, tty: boolean) => {
+  const filter = sink.isTTY && !tty ? harmlessChunks() : undefined;
+  return (bytes: Uint8Array) => writeTo(sink, filter?.(bytes) ?? bytes);
+};
+
+const takeOutput = async (connection: Duplex, io: Io, tty: boolean): Promise<number> => {
+  const [stdout, stderr] = [writerTo(io.stdout, tty), writerTo(io.stderr, tty)];
   const read = execFrameReader();
   try {
     for await (const chunk of connection) {
       for (const frame of read(chunk)) {
         if (frame.type === EXEC_FRAME.exit) return exitCodeOf(frame);
-        if (frame.type === EXEC_FRAME.stdout) await writeTo(stdout, frame.payload);
-        else if (frame.type === EXEC_FRAME.stderr) await writeTo(stderr, frame.payload);
+        if (frame.type === EXEC_FRAME.stdout) await stdout(frame.payload);
+        else if (frame.type === EXEC_FRAME.stderr) await stderr(frame.payload);
         else if (frame.type === EXEC_FRAME.error) throw lost(new TextDecoder().decode(frame.payload));
       }
     }

@@ -1,11 +1,13 @@
 /** Runs a command line: loads only the module of its command and turns the result into an exit code. */
+
 import { Command, CommanderError } from 'commander';
-import { hint } from '../protocol/contract/nearest.ts';
+import { wordHint } from '../protocol/contract/nearest.ts';
 import { type CommandEntry, exampleText, type Job } from './commands/command.ts';
 import { COMMANDS } from './commands/index.ts';
 import { createContext, type GlobalOptions, type Io, type Reach } from './context.ts';
 import { endNow } from './ending.ts';
 import { CommandError, EXIT, UsageError } from './failure.ts';
+import { escaped } from './harmless.ts';
 import { OTHER_WORDS } from './other-words.ts';
 import { OWN, versionText } from './own-version.ts';
 import { usageText } from './usage.ts';
@@ -80,16 +82,18 @@ const createProgram = (
 
 /** Prints the error as one line on standard error, and with --json as `{ error }` on standard output too. */
 const explain = (io: Io, error: CommandError | UsageError, globals: GlobalOptions): number => {
-  io.stderr.write(`shoal: ${error.message}\n`);
+  io.stderr.write(`shoal: ${escaped(error.message)}\n`);
   if (!(error instanceof CommandError)) return EXIT.usage;
   const { code, message } = error;
-  if (globals.json) io.stdout.write(`${JSON.stringify({ error: { code, message } })}\n`);
+  if (globals.json) io.stdout.write(`${escaped(JSON.stringify({ error: { code, message } }))}\n`);
   return EXIT.failed;
 };
 
 const unknownCommand = (name: string): UsageError => {
   const known = Object.keys(COMMANDS).filter((command) => !command.startsWith('_'));
-  const here = Object.hasOwn(OTHER_WORDS, name) ? `; here it is \`${OTHER_WORDS[name]}\`` : hint(name, known);
+  const here = Object.hasOwn(OTHER_WORDS, name)
+    ? `; here it is \`${OTHER_WORDS[name]}\``
+    : wordHint(name, known);
   return new UsageError(`no such command: ${name}${here || '; `shoal --help` lists them'}`);
 };
 

@@ -5,8 +5,9 @@ import type { OperationLine } from '../protocol/contract/operations.ts';
 import type { Context } from './context.ts';
 import { detachable } from './detachable.ts';
 import { CommandError } from './failure.ts';
+import { harmless } from './harmless.ts';
 import { oneLine } from './output.ts';
-import { createWaitDisplay, harmless } from './wait-display.ts';
+import { createWaitDisplay } from './wait-display.ts';
 
 const GOES_ON = 'the agent carries the change to its end by itself, and its log tells the result';
 

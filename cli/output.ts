@@ -1,11 +1,15 @@
 /** Texts for people: colours, trees, units, and the lines that say how fresh an answer is and where a change was saved. */
+
 import { styleText } from 'node:util';
 import type { Envelope, Freshness } from '../protocol/contract/api.ts';
 import { digestOf, withoutDigest } from '../protocol/contract/image-name.ts';
+import { escaped, escapedInColour } from './harmless.ts';
 
 export interface Style {
   /** width of the terminal; undefined if lines may have any length */
   columns?: number | undefined;
+  /** makes a text with the colours of this style safe to print */
+  safe(text: string): string;
   dim(text: string): string;
   bold(text: string): string;
   good(text: string): string;
@@ -15,7 +19,7 @@ export interface Style {
 }
 
 const plain = (text: string): string => text;
-const PLAIN: Style = { dim: plain, bold: plain, good: plain, bad: plain, tint: plain };
+const PLAIN: Style = { safe: escaped, dim: plain, bold: plain, good: plain, bad: plain, tint: plain };
 
 const paint =
   (format: Parameters<typeof styleText>[0]) =>
@@ -30,6 +34,7 @@ const tint = (text: string, name: string): string => {
 };
 
 const COLOURED: Style = {
+  safe: escapedInColour,
   dim: paint('dim'),
   bold: paint('bold'),
   good: paint('green'),
@@ -57,7 +62,7 @@ export const tree = (value: object, indent = ''): string =>
   Object.entries(value)
     .filter(([, child]) => child !== undefined)
     .map(([key, child]) => {
-      const name = Array.isArray(value) ? '-' : `${key}:`;
+      const name = Array.isArray(value) ? '-' : `${oneLine(key)}:`;
       if (!isComposite(child)) return `${indent}${name} ${child === null ? '-' : oneLine(String(child))}`;
       if (Object.keys(child).length === 0) return `${indent}${name} -`;
       const below = tree(child, `${indent}  `);

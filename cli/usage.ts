@@ -1,6 +1,6 @@
 /** Explains a wrong command line in one line: the mistake, and what was probably meant. */
 import type { Command, CommanderError } from 'commander';
-import { hint } from '../protocol/contract/nearest.ts';
+import { hint, wordHint } from '../protocol/contract/nearest.ts';
 
 /** `host drain` */
 const nameOf = (command: Command): string =>
@@ -25,15 +25,26 @@ const expectedIn = (message: string, found: string): string => {
   return /\. E(xpected .*)\.$/s.exec(message)?.[1]?.replace(/^/, 'e') ?? 'it is invalid';
 };
 
+/** The flags of `docker service update` that add or remove something, such as `--publish-add` and `--dns-rm`. */
+const OF_DOCKER = /^--(?!env-)[a-z-]{3,}-(add|rm)$/;
+
+const unknownFlag = (command: Command, flag: string): string => {
+  const advice =
+    nameOf(command) === 'update' && OF_DOCKER.test(flag)
+      ? '; change the compose file and deploy it, or use `docker service update`'
+      : wordHint(flag, flagsOf(command));
+  return `${nameOf(command)} has no flag ${flag}${advice || `; ${helpOf(command)} lists them`}`;
+};
+
 /** Translates an error of the parser into one line. */
 export const usageText = (command: Command, { code, message }: CommanderError): string => {
   const [first = '', second = ''] = [...message.matchAll(/'([^']*)'/g)].map(([, word]) => word);
   switch (code) {
     case 'commander.unknownOption':
-      return `${nameOf(command)} has no flag ${first}${hint(first, flagsOf(command)) || `; ${helpOf(command)} lists them`}`;
+      return unknownFlag(command, first.split('=', 1)[0] ?? first);
     case 'commander.unknownCommand': {
       const known = command.commands.map((sub) => sub.name());
-      return `${nameOf(command)} has no command ${first}${hint(first, known) || `; it has ${known.join(', ')}`}`;
+      return `${nameOf(command)} has no command ${first}${wordHint(first, known) || `; it has ${known.join(', ')}`}`;
     }
     case 'commander.missingArgument':
       return `<${first}> is missing: ${formOf(command)}`;

@@ -1,5 +1,4 @@
 /** Shows a wait on standard error: as one live table on a terminal, and as plain lines anywhere else. */
-import { stripVTControlCharacters } from 'node:util';
 import type { WaitRow } from '../protocol/contract/wait-rows.ts';
 import type { Context } from './context.ts';
 import { createStyle, oneLine } from './output.ts';
@@ -18,12 +17,6 @@ const QUIET_MS = 5_000;
 const DETAIL_MS = 5_000;
 
 const textOf = ({ message, detail }: WaitRow): string => [message, detail].filter((text) => text).join(', ');
-
-/** Makes a job's line harmless for a terminal, and keeps its indentation. */
-export const harmless = (line: string): string =>
-  stripVTControlCharacters(line)
-    .replace(/[^\P{Cc}\t]+/gu, ' ')
-    .trimEnd();
 
 /** Returns a function that takes the rows of each moment, and returns the lines that are due. */
 export function plainLines(): (now: number, rows: readonly WaitRow[]) => string[] {

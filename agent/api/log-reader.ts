@@ -2,6 +2,7 @@
  * Reads the log of one container on any host. If the log breaks off, reading continues from that line. Faults, such
  * as a host that does not answer, come as lines of their own.
  */
+
 import type { LogLine, TaskState } from '../../protocol/contract/api.ts';
 import type { HostId } from '../../protocol/identity.ts';
 import { LogFailed, remoteLogs } from '../calls/logs.ts';
@@ -10,6 +11,7 @@ import { textOf } from '../error-text.ts';
 import type { Member } from '../member.ts';
 import type { TaskContainer } from './containers.ts';
 import { isAnswering, reach } from './reach.ts';
+import { wholeLines } from './whole-lines.ts';
 
 export interface LogQuery {
   /** slot of the task to read; null: all tasks */
@@ -116,14 +118,14 @@ export function logReader(member: Member, query: LogQuery, signal: AbortSignal):
   ): AsyncGenerator<LogLine> {
     const { at: resumedAt, ofStamp } = progress;
     let skip = ofStamp;
-    for await (const { stream, line, at } of linesOf(source, rangeOf(source, progress, tail))) {
+    for await (const { at, ...line } of wholeLines(linesOf(source, rangeOf(source, progress, tail)))) {
       if (at < resumedAt) continue;
       if (at === resumedAt && skip > 0) {
         skip -= 1;
         continue;
       }
       note(progress, at);
-      yield { ...originOf(source), stream, line, at: at === '' ? null : at };
+      yield { ...originOf(source), ...line, at: at === '' ? null : at };
     }
   }
 

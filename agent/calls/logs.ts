@@ -16,6 +16,7 @@ export type LogsRequest = ReturnType<typeof logsRequest>;
 const logLine = object({
   stream: optional(oneOf('stdout', 'stderr')),
   line: optional(text(1_000_000)),
+  isPartial: optional(flag),
   at: optional(text(40)),
   failed: optional(text(2_000)),
 });
@@ -42,8 +43,8 @@ export async function* remoteLogs(stream: CallStream, request: LogsRequest): Asy
   for (;;) {
     const bytes = await stream.read();
     if (!bytes) return;
-    const { stream: name, line, at = '', failed } = logLine(decode(bytes), 'line');
+    const { stream: name, line, isPartial, at = '', failed } = logLine(decode(bytes), 'line');
     if (failed !== undefined) throw new LogFailed(failed);
-    if (name && line !== undefined) yield { stream: name, line, at };
+    if (name && line !== undefined) yield { stream: name, line, at, ...(isPartial && { isPartial }) };
   }
 }

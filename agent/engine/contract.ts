@@ -7,6 +7,7 @@ import type { Dial } from './docker/dial.ts';
 import type { WatchArrival } from './docker/pull.ts';
 import type { ExecOptions, ExecSession } from './exec.ts';
 import type { Usage } from './host-usage.ts';
+import type { Piece } from './lines.ts';
 import type { Owner } from './owner.ts';
 import type { Timing } from './timing.ts';
 
@@ -16,9 +17,8 @@ export type TagAnswer = TagFinding & { description?: unknown };
 /** A container uses the volume that was to be deleted. */
 export class VolumeInUse extends Error {}
 
-export interface LogLine {
+export interface LogLine extends Piece {
   stream: 'stdout' | 'stderr';
-  line: string;
   /**
    * when the line was written: ISO in UTC, by the host's clock, with the engine's precision; '' if the engine
    * reports no time

@@ -1,9 +1,11 @@
 /** Runs the `docker` program of this machine. */
+
 import { spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
 import { layerFilter } from '../../protocol/contract/image-archive.ts';
 import type { Io } from '../context.ts';
 import { CommandError } from '../failure.ts';
+import { harmlessChunks } from '../harmless.ts';
 import { oneLine } from '../output.ts';
 
 /** The `docker` program is missing, or cannot reach an engine. */
@@ -31,9 +33,10 @@ export const runDocker = async (
   const child = start(io, args, env);
   const texts = { out: '', err: '' };
   const take = (stream: Readable, name: 'out' | 'err'): void => {
+    const filter = harmlessChunks();
     stream.on('data', (bytes: Buffer) => {
       texts[name] = (texts[name] + bytes.toString()).slice(-100_000);
-      if (isShown) io.stderr.write(bytes);
+      if (isShown) io.stderr.write(io.stderr.isTTY ? filter(bytes) : bytes);
     });
   };
   take(child.stdout, 'out');

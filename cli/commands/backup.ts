@@ -1,8 +1,10 @@
 /** `shoal backup [FILE] [--keys]`: writes everything that the answering host holds to one file. */
+
 import { resolve } from 'node:path';
 import type { Backup } from '../../protocol/contract/api.ts';
 import { titleOf } from '../../protocol/contract/files.ts';
 import { type Context, sayJson, tellFreshness } from '../context.ts';
+import { escaped } from '../harmless.ts';
 import { bytes, count } from '../output.ts';
 import type { CommandModule } from './command.ts';
 
@@ -22,7 +24,7 @@ const backup = async (context: Context, file: string | undefined, keys: boolean)
         `note: ${name} keeps ${path} in a volume without a name, so a restored service starts empty and waits for no data: mount a named volume there`,
       );
   if (file === '-') {
-    context.io.stdout.write(backupText(data));
+    context.io.stdout.write(escaped(backupText(data)));
     return;
   }
   const path = resolve(context.io.cwd, file ?? defaultName(data));

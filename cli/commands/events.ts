@@ -1,6 +1,8 @@
 /** `shoal events [-f]`: prints what happened in the mesh and why, as seen by all hosts that answer. */
+
 import type { EventGap, EventInfo } from '../../protocol/contract/api.ts';
 import { type Context, writeTo } from '../context.ts';
+import { escaped } from '../harmless.ts';
 import { endOnInterrupt } from '../interrupt.ts';
 import { parseMoment } from '../moment.ts';
 import { oneLine, type Style } from '../output.ts';
@@ -57,9 +59,9 @@ const show = async (context: Context, options: Options): Promise<void> => {
   const read =
     style.columns === undefined ? (line: EventInfo) => wholeLine(line, style) : createReader(style);
   for await (const line of context.events({ query })) {
-    if (json) await writeTo(io.stdout, `${JSON.stringify(line)}\n`);
+    if (json) await writeTo(io.stdout, `${escaped(JSON.stringify(line))}\n`);
     else if (isGap(line)) await writeTo(io.stderr, `shoal: ${oneLine(line.text)}\n`);
-    else await writeTo(io.stdout, `${read(line)}\n`);
+    else await writeTo(io.stdout, `${style.safe(read(line))}\n`);
   }
 };
 

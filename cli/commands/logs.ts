@@ -2,13 +2,15 @@
  * `shoal logs NAME...`: prints the output of tasks, ended ones too. A task's standard error goes to this command's
  * standard error.
  */
+
 import { InvalidArgumentError } from 'commander';
 import type { LogLine } from '../../protocol/contract/api.ts';
-import { type Context, writeTo } from '../context.ts';
+import type { Context } from '../context.ts';
 import { UsageError } from '../failure.ts';
 import { endOnInterrupt } from '../interrupt.ts';
+import { logPrinter } from '../log-printer.ts';
 import { parseMoment } from '../moment.ts';
-import { oneLine, type Style } from '../output.ts';
+import { oneLine } from '../output.ts';
 import { type CommandModule, NAMES } from './command.ts';
 
 interface Options {
@@ -27,23 +29,13 @@ const parseTail = (text: string): number => {
   return Number(text);
 };
 
-const headOf = (
-  { task, host, at }: LogLine,
-  { prefix = true, timestamps }: Options,
-  style: Style,
-): string => {
-  const source = prefix ? `${style.tint(`${task}@${host} |`, task)} ` : '';
-  return timestamps ? `${source}${style.dim(at ?? '-')} ` : source;
-};
-
-const print = (context: Context, line: LogLine, options: Options): Promise<void> | undefined => {
-  const { io, style, tellStyle } = context;
-  if (context.json) return writeTo(io.stdout, `${JSON.stringify(line)}\n`);
-  if (line.stream === 'shoal')
-    return writeTo(io.stderr, `shoal: ${line.task}@${line.host}: ${oneLine(line.line)}\n`);
-  if (line.stream === 'stderr')
-    return writeTo(io.stderr, `${headOf(line, options, tellStyle)}${line.line}\n`);
-  return writeTo(io.stdout, `${headOf(line, options, style)}${line.line}\n`);
+const headOf = (context: Context, { prefix = true, timestamps }: Options, line: LogLine): string => {
+  const { task, host, stream, at } = line;
+  const name = oneLine(`${task}@${host}`);
+  if (stream === 'shoal') return `shoal: ${name}: `;
+  const style = stream === 'stderr' ? context.tellStyle : context.style;
+  const source = prefix ? `${style.tint(`${name} |`, task)} ` : '';
+  return timestamps ? `${source}${style.dim(oneLine(at ?? '-'))} ` : source;
 };
 
 const NOTHING_TO_FOLLOW = '--previous shows ended tasks, which write nothing more: leave out --follow';
@@ -56,7 +48,8 @@ const stream = async (context: Context, names: readonly string[], options: Optio
   if (follow) endOnInterrupt();
   const query = { follow, previous, tail, sinceMs: since, host };
   const service = names.length === 0 ? `host:${host}` : names.join();
-  for await (const line of context.logs({ params: { service }, query })) await print(context, line, options);
+  const print = logPrinter(context, (line) => headOf(context, options, line));
+  for await (const line of context.logs({ params: { service }, query })) await print(line);
 };
 
 export const examples: CommandModule['examples'] = [

@@ -2,12 +2,14 @@
  * `shoal run SERVICE -- COMMAND...`: runs one command with a service's settings on some host, and ends with its exit
  * code.
  */
+
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ServiceSpec } from '../../protocol/contract/spec.ts';
-import { type Context, writeTo } from '../context.ts';
+import type { Context } from '../context.ts';
 import { withUndo } from '../ending.ts';
 import { CommandError, UsageError } from '../failure.ts';
+import { logPrinter } from '../log-printer.ts';
 import { removeLeftovers } from '../one-off/leftovers.ts';
 import { type OneOff, oneOffSpec } from '../one-off/spec.ts';
 import { awaitEnd } from '../one-off/wait.ts';
@@ -27,14 +29,13 @@ const commandIn = ([first = '', ...rest]: string[]): string[] => {
 
 /** Prints the command's output. Returns the reasons why parts of it may be missing. */
 const printOutput = async (context: Context, service: string, abandon: AbortSignal): Promise<string[]> => {
-  const { stdout, stderr } = context.io;
+  const print = logPrinter(context);
   const faults: string[] = [];
   const query = { follow: true, untilEnd: true };
   try {
     for await (const line of context.logs({ params: { service }, query, abandon })) {
-      if (context.json) await writeTo(stdout, `${JSON.stringify(line)}\n`);
-      else if (line.stream === 'shoal') faults.push(oneLine(line.line));
-      else await writeTo(line.stream === 'stderr' ? stderr : stdout, `${line.line}\n`);
+      if (line.stream === 'shoal' && !context.json) faults.push(oneLine(line.line));
+      else await print(line);
     }
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;

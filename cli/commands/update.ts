@@ -16,6 +16,7 @@ interface Options extends ReleaseOptions {
   image?: string;
   pull?: PullChoice;
   env?: string[];
+  envAdd?: string[];
   envRm?: string[];
   replicas?: number;
   force?: boolean;
@@ -97,7 +98,8 @@ export const settleAll = async (
 };
 
 const update = async (context: Context, names: readonly string[], options: Options): Promise<number> => {
-  const { image, env: envAdd, envRm: envRemove, replicas, force, pull } = options;
+  const { image, env, envRm: envRemove, replicas, force, pull } = options;
+  const envAdd = options.envAdd ? [...(env ?? []), ...options.envAdd] : env;
   const body = { image, pull, envAdd, envRemove, replicas, force };
   if (pull && image === undefined)
     throw new UsageError('--pull needs --image: only a new image is looked up');
@@ -128,6 +130,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('--image <image>', 'run this image')
     .addOption(pullOption())
     .option('--env <NAME=value>', 'set an environment variable (repeatable)', parseVariable)
+    .option('--env-add <NAME=value>', 'the same as --env, in the spelling of Docker', parseVariable)
     .option('--env-rm <NAME>', 'remove an environment variable (repeatable)', collect)
     .option('--replicas <n>', 'run this many tasks', parseReplicas)
     .option('--force', 'replace every task even if nothing else changes')

@@ -33,12 +33,14 @@ const SHORTEST_PART = 3;
  */
 export const nearest = (word: string, known: Iterable<string>): string | undefined => {
   const wanted = word.toLowerCase();
+  const editsTo = (other: string): number =>
+    Math.abs(wanted.length - other.length) > tolerance(wanted) ? Infinity : distance(wanted, other);
   let best: { name: string; edits: number } | undefined;
   for (const name of known) {
     const candidate = name.toLowerCase();
     const parts = candidate.split(/[_.-]/).filter((part) => part === wanted || part.length >= SHORTEST_PART);
     // If two names are equally near, a match of the whole name wins over a match of a part.
-    const edits = Math.min(distance(wanted, candidate), ...parts.map((part) => distance(wanted, part) + 0.5));
+    const edits = Math.min(editsTo(candidate), ...parts.map((part) => editsTo(part) + 0.5));
     if (Math.floor(edits) <= tolerance(wanted) && (!best || edits < best.edits)) best = { name, edits };
   }
   return best?.name;
@@ -49,3 +51,24 @@ export const hint = (word: string, known: Iterable<string>): string => {
   const name = nearest(word, known);
   return name === undefined ? '' : `; did you mean ${name}?`;
 };
+
+/** Words that take something away, switch it off or end it. */
+const NEGATIVE = /(^|[-_])(no|not|rm|remove|del|delete|drop|clear|off|disable|without|skip)([-_]|$)/;
+const NEGATING_PREFIXES = ['no', 'non', 'un', 'de', 'dis'];
+
+const isNegation = (word: string, of: string): boolean =>
+  NEGATING_PREFIXES.some((prefix) => word === prefix + of);
+
+/** True for `env-add` and `env-rm`, `no-prune` and `prune`, `install` and `uninstall`. A typo such as `env-mr` is no opposite. */
+const isOpposite = (typed: string, known: string): boolean => {
+  const [word = '', name = ''] = [typed, known].map((one) => one.toLowerCase().replace(/^-+/, ''));
+  if (isNegation(word, name) || isNegation(name, word)) return true;
+  return NEGATIVE.test(word) !== NEGATIVE.test(name) && distance(word, name) > 1;
+};
+
+/** Like `hint`, for flags and commands: it never proposes the opposite of what was typed. */
+export const wordHint = (word: string, known: readonly string[]): string =>
+  hint(
+    word,
+    known.filter((name) => !isOpposite(word, name)),
+  );

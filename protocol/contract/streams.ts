@@ -42,6 +42,8 @@ export interface LogLine {
   /** `shoal`: no output of the task but a remark for the reader, such as that a host does not answer */
   stream: 'stdout' | 'stderr' | 'shoal';
   line: string;
+  /** only for lines of more than 4 million characters: the line goes on in the next piece of this task and stream */
+  isPartial?: true;
   /** time of writing by the host's clock, ISO in UTC with up to nine decimals */
   at: string | null;
   /** only for readers in the agent that ask for it; remarks about a whole host have no task */

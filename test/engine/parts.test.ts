@@ -26,11 +26,15 @@ test('lines are right when chunks cut characters or line ends, and without an en
   const bytes = Buffer.from('grün\r\n\nlast');
   const cut = bytes.indexOf(Buffer.from('ü')) + 1;
   expect(splitter.push(bytes.subarray(0, cut))).toEqual([]);
-  expect(splitter.push(bytes.subarray(cut))).toEqual(['grün', '']);
+  expect(splitter.push(bytes.subarray(cut))).toEqual([{ line: 'grün\r' }, { line: '' }]);
   expect(splitter.pendingBytes()).toBe(4);
-  expect(splitter.end()).toEqual(['last']);
+  expect(splitter.end()).toEqual([{ line: 'last' }]);
   expect(splitter.end()).toEqual([]);
-  expect(splitter.push(Buffer.from('x'.repeat(25)))).toEqual(['x'.repeat(10), 'x'.repeat(10)]);
+  expect(splitter.push(Buffer.from(`${'€'.repeat(7)}\n`))).toEqual([
+    { line: '€€€', isPartial: true },
+    { line: '€€€', isPartial: true },
+    { line: '€' },
+  ]);
 });
 
 const frame = (stream: number, text: string): Buffer => {
@@ -73,6 +77,13 @@ test('a log without frames, as of a container with a terminal, is read line by l
       { stream: 'stdout', line: 'no end', at: stamp(3) },
     ]);
   }
+});
+
+test('a long line of a container with a terminal loses the times of its pieces', async () => {
+  const [at, piece] = ['2026-01-31T12:00:01.5Z', 'x'.repeat(16 * 1024)];
+  const log = Buffer.from(`${at} ${piece}${at} ${piece}${at} end\r\n`);
+  for (const size of [1000, 100_000])
+    expect(await readLog(log, size)).toEqual([{ stream: 'stdout', line: `${piece}${piece}end`, at }]);
 });
 
 test.each([

@@ -71,7 +71,7 @@ async function follow(
     follower.isMissing = false;
     const lines = lineSplitter(LONGEST_EVENT_BYTES);
     for await (const chunk of answer)
-      for (const given of lines.push(chunk)) {
+      for (const { line: given } of lines.push(chunk)) {
         const { line, nanos } = withHost(given, host);
         follower.query.set('since', String(nanos + 1n).replace(/\d{9}$/, '.$&'));
         await listener.event(line, Number(nanos));

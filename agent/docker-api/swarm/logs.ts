@@ -53,7 +53,8 @@ function logQueryOf(request: DockerRequest, task: SwarmTask | undefined): LogQue
  * Formats a log line. The docker command stops at a line without a task, so a notice about a silent host gets slot
  * 0, which no service has.
  */
-function textOf(request: DockerRequest, { id }: Service, { ids, at, line, stream }: LogLine): string {
+function textOf(request: DockerRequest, { id }: Service, given: LogLine): string {
+  const { ids, at, line, stream, isPartial } = given;
   const task = ids?.task ?? taskId(slotOf(id, 0));
   const details = `com.docker.swarm.node.id=${ids?.host},com.docker.swarm.service.id=${id},com.docker.swarm.task.id=${task}`;
   const parts = [
@@ -61,7 +62,7 @@ function textOf(request: DockerRequest, { id }: Service, { ids, at, line, stream
     ...(flagOf(request, 'details') ? [details] : []),
     stream === 'shoal' ? `shoal: ${line}` : line,
   ];
-  return `${parts.join(' ')}\n`;
+  return `${parts.join(' ')}${isPartial ? '' : '\n'}`;
 }
 
 export const LOGS: DockerRoutes = {

@@ -23,7 +23,7 @@ export async function* framesOf(stream: AsyncIterable<Buffer>): AsyncIterable<Fr
     data = data.length > 0 ? Buffer.concat([data, chunk]) : chunk;
     isFramed &&= (data[0] ?? 0) <= ENGINE_ERROR;
     for (let end = endOfFirst(data, isFramed); end > 0; end = endOfFirst(data, isFramed)) {
-      yield isFramed ? frameIn(data.subarray(0, end)) : { stream: 'stdout', bytes: data.subarray(0, end) };
+      yield isFramed ? frameIn(data.subarray(0, end)) : terminalFrame(data.subarray(0, end));
       data = data.subarray(end);
     }
   }
@@ -34,10 +34,32 @@ export async function* framesOf(stream: AsyncIterable<Buffer>): AsyncIterable<Fr
 
 /** End of the first frame in `data`; 0 if it has not arrived completely. */
 function endOfFirst(data: Buffer, isFramed: boolean): number {
-  if (!isFramed) return data.indexOf('\n') + 1 || (data.length > LONGEST_LINE_BYTES ? data.length : 0);
+  if (!isFramed) return endOfUnframed(data);
   if (data.length < HEADER_BYTES) return 0;
   const end = HEADER_BYTES + data.readUInt32BE(4);
   return data.length < end ? 0 : end;
+}
+
+/** Docker stores a longer line in pieces of this size. */
+const PIECE_BYTES = 16 * 1024;
+
+/** Each piece of a long line begins with the time of the first piece, and only this time shows where a piece ends. */
+function endOfUnframed(data: Buffer): number {
+  const end = data.indexOf('\n') + 1;
+  const line = end > 0 ? data.subarray(0, end) : data;
+  if (line.length <= PIECE_BYTES) return end;
+  const [stamp] = /^\d{4}-\S+ /.exec(line.toString('latin1', 0, 40)) ?? [];
+  const next = stamp ? line.indexOf(stamp, PIECE_BYTES) : -1;
+  return next > 0 ? next : end || (data.length > LONGEST_LINE_BYTES ? data.length : 0);
+}
+
+/** A terminal adds a carriage return to each newline, which the container did not write. */
+function terminalFrame(bytes: Buffer): Frame {
+  const hasReturn = bytes.toString('latin1', bytes.length - 2) === '\r\n';
+  return {
+    stream: 'stdout',
+    bytes: hasReturn ? Buffer.concat([bytes.subarray(0, -2), bytes.subarray(-1)]) : bytes,
+  };
 }
 
 function frameIn(frame: Buffer): Frame {

@@ -93,12 +93,12 @@ export async function* linesOf(stream: AsyncIterable<Buffer>): AsyncIterable<Log
     const reader = readers[name];
     const stamp = bytes.toString('latin1', 0, STAMP_BYTES).match(STAMP);
     if (stamp) reader.at = inUtc(stamp);
-    for (const line of reader.splitter.push(bytes.subarray(stamp?.[0].length ?? 0)))
-      yield { stream: name, line, at: reader.at };
+    for (const piece of reader.splitter.push(bytes.subarray(stamp?.[0].length ?? 0)))
+      yield { stream: name, ...piece, at: reader.at };
   }
   for (const name of ['stdout', 'stderr'] as const) {
     const { splitter, at } = readers[name];
-    for (const line of splitter.end()) yield { stream: name, line, at };
+    for (const piece of splitter.end()) yield { stream: name, ...piece, at };
   }
 }
 

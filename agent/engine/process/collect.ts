@@ -1,7 +1,7 @@
 import { type FSWatcher, fstatSync, ftruncateSync, readFileSync, watch } from 'node:fs';
 import { type FileHandle, open, rename, stat, writeFile } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { type LineSplitter, lineSplitter } from '../lines.ts';
+import { type LineSplitter, lineSplitter, type Piece } from '../lines.ts';
 import { filesOf } from './state.ts';
 
 type StreamName = 'stdout' | 'stderr';
@@ -21,8 +21,9 @@ const CHUNKS_AT_ONCE = 16;
 const UNWATCHED_MS = 1_000;
 
 /**
- * Turns a container's raw output into its log, with lines `MS o TEXT` or `MS e TEXT`. Processes write to files, so
- * that a dead or slow agent never blocks them. A line's timestamp is the file's modification time.
+ * Turns a container's raw output into its log, with lines `MS o TEXT` or `MS e TEXT` (`O` and `E` if the line goes on).
+ * Processes write to files, so that a dead or slow agent never blocks them.
+ * A line's timestamp is the file's modification time.
  */
 export interface Collector {
   /** adds to the log what was written so far */
@@ -181,10 +182,12 @@ async function readChunk(raw: FileHandle, position: number): Promise<Buffer> {
   return buffer.subarray(0, bytesRead);
 }
 
-async function append(log: string, { name }: Source, lines: string[], atMs: number): Promise<boolean> {
+async function append(log: string, { name }: Source, lines: Piece[], atMs: number): Promise<boolean> {
   if (lines.length === 0) return false;
-  const head = `${Math.floor(atMs)} ${name === 'stdout' ? 'o' : 'e'} `;
-  await writeFile(log, lines.map((line) => `${head}${line}\n`).join(''), { flag: 'a', mode: 0o600 });
+  const letter = name === 'stdout' ? 'o' : 'e';
+  const textOf = ({ line, isPartial }: Piece): string =>
+    `${Math.floor(atMs)} ${isPartial ? letter.toUpperCase() : letter} ${line}\n`;
+  await writeFile(log, lines.map(textOf).join(''), { flag: 'a', mode: 0o600 });
   return true;
 }
 

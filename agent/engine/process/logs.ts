@@ -56,9 +56,8 @@ export async function* processLogs(
   }
 }
 
-const told = ({ stream, line, atMs }: StampedLine): LogLine => ({
-  stream,
-  line,
+const told = ({ atMs, ...line }: StampedLine): LogLine => ({
+  ...line,
   at: new Date(atMs).toISOString(),
 });
 
@@ -79,9 +78,11 @@ function logReader(file: FileHandle | null): LogReader {
         const { buffer, bytesRead } = await file.read(Buffer.alloc(CHUNK_BYTES), 0, CHUNK_BYTES, position);
         if (bytesRead === 0) return;
         position += bytesRead;
-        for (const text of splitter.push(buffer.subarray(0, bytesRead))) {
-          const [, atMs, letter, line = ''] = text.match(/^(\d+) ([oe]) (.*)$/s) ?? [];
-          if (letter) yield { atMs: Number(atMs), stream: letter === 'o' ? 'stdout' : 'stderr', line };
+        for (const { line: text } of splitter.push(buffer.subarray(0, bytesRead))) {
+          const [, atMs, letter, line = ''] = text.match(/^(\d+) ([oeOE]) (.*)$/s) ?? [];
+          if (!letter) continue;
+          const stream = 'oO'.includes(letter) ? 'stdout' : 'stderr';
+          yield { atMs: Number(atMs), stream, line, ...('OE'.includes(letter) && { isPartial: true }) };
         }
       }
     },
