@@ -18,13 +18,31 @@ const nameOf = ({ name, id, self }: HostInfo, all: readonly HostInfo[]): string 
   return `${name}${isShared ? ` (${id.slice(0, ID_LETTERS)})` : ''}${self ? ' *' : ''}`;
 };
 
-const stateOf = ({ state, availability, engine, load }: HostInfo): string => {
+/** A smaller difference between clocks may be the delay of a heartbeat. */
+const WRONG_CLOCK_MS = 5_000;
+
+/** Returns how far the host's clock is ahead of the answering host's; null if no recent heartbeat shows that. */
+const offsetOf = ({ self, state, clockOffsetMs }: HostInfo): number | null =>
+  self ? 0 : state === 'alive' ? clockOffsetMs : null;
+
+/** Compares with the median of all clocks, since the wrong one may be that of the answering host. */
+const clockOf = (host: HostInfo, all: readonly HostInfo[]): string => {
+  const offsets = all.flatMap((one) => offsetOf(one) ?? []).sort((a, b) => a - b);
+  const [lower = 0, upper = 0] = [offsets[(offsets.length - 1) >> 1], offsets[offsets.length >> 1]];
+  const median = Math.abs(lower) <= Math.abs(upper) ? lower : upper;
+  const aheadMs = (offsetOf(host) ?? median) - median;
+  if (Math.abs(aheadMs) < WRONG_CLOCK_MS) return '';
+  return `clock ${span(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}`;
+};
+
+const stateOf = ({ state, availability, engine, load }: HostInfo, clock: string): string => {
   const parts = [
     state,
     availability === 'drain' ? 'drained' : '',
     availability === 'pause' ? 'paused' : '',
     engine === 'gone' ? 'no engine' : '',
     load?.disk?.isFull ? 'disk full' : '',
+    clock,
   ];
   return parts.filter((part) => part !== '').join(', ');
 };
@@ -34,10 +52,11 @@ const heard = ({ self, heardMsAgo }: HostInfo): string =>
 
 const row = (host: HostInfo, all: readonly HostInfo[], { style }: Context): Cell[] => {
   const { load, nanoCpus, memoryBytes, address, port } = host;
-  const isWell = host.state === 'alive' && host.engine !== 'gone' && !load?.disk?.isFull;
+  const clock = clockOf(host, all);
+  const isWell = host.state === 'alive' && host.engine !== 'gone' && !load?.disk?.isFull && clock === '';
   return [
     nameOf(host, all),
-    { text: stateOf(host), paint: isWell ? style.good : style.bad },
+    { text: stateOf(host, clock), paint: isWell ? style.good : style.bad },
     String(host.tasks),
     load ? `${mille(load.cpuMille)} of ${nanoCpus / 1e9}` : '',
     load ? `${mille(load.memoryMille)} of ${bytes(memoryBytes)}` : '',

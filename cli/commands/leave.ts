@@ -24,12 +24,15 @@ export const define: CommandModule['define'] = (command, act) => {
   command
     .option('--keep', 'keep the containers running; they resolve no names until they get another resolver')
     .option('--force', 'leave even as the last host, which ends the mesh')
-    .action((options: Options) =>
+    .action(({ keep, force }: Options) =>
       act(async (context) => {
-        if (context.io.stderr.isTTY && !options.keep) context.tell('stopping the containers ...');
-        const envelope = await context.call('POST /leave', { body: options, deadlineMs: DEADLINE_MS });
+        if (context.io.stderr.isTTY && !keep) context.tell('stopping the containers ...');
+        const envelope = await context.call('POST /leave', {
+          body: { keep, force },
+          deadlineMs: DEADLINE_MS,
+        });
         show(context, envelope, () => `${envelope.freshness.host} has left the mesh`);
-        if (options.keep && !context.json) context.tell(NAMELESS);
+        if (keep && !context.json) context.tell(NAMELESS);
       }),
     );
 };

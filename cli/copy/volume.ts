@@ -15,14 +15,20 @@ const at = (host: string | undefined): { host?: string } => (host === undefined 
 export const backupVolume = async (
   context: Context,
   volume: string,
-  options: Pick<VolumeDataRequest, 'host' | 'before' | 'after'>,
+  { host, before, after }: Pick<VolumeDataRequest, 'host' | 'before' | 'after'>,
 ): Promise<void> => {
   const { stdout } = context.io;
   if (stdout.isTTY)
     throw new UsageError(
       `a terminal cannot show a tar: write \`shoal volume backup ${volume} > ${volume}.tar\``,
     );
-  const connection = await context.volumeData({ volume, action: 'read', ...options });
+  const connection = await context.volumeData({
+    volume,
+    action: 'read',
+    ...at(host),
+    ...(before !== undefined && { before }),
+    ...(after !== undefined && { after }),
+  });
   await joinCopy(context, connection, volume, { stdout });
 };
 
