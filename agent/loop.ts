@@ -301,7 +301,8 @@ function reload(runner: Runner): void {
     runner.busy = false;
     if (runner.stopped) return;
     const { config, crypto, restored, named } = runner;
-    const kept = { named, nextToken: runner.state.nextToken, alive: liveHosts(runner.state) };
+    const { facts, nextToken } = runner.state;
+    const kept = { named, facts, nextToken, alive: liveHosts(runner.state) };
     runner.state = createAgent(config, { ...restored, ...held, ...kept }, crypto);
     answerUnconfirmed(runner);
     runner.queue = [...toldAgain(runner), ...runner.queue.filter(({ kind }) => !OF_OLD_CORE.has(kind))];

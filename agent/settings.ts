@@ -27,6 +27,8 @@ export interface Settings {
   labels: Record<string, string>;
   listen: Address;
   advertise: string;
+  /** false: the agent chooses its address */
+  isAddressGiven: boolean;
   /** true if no address was given, and this host has no default route yet from which to choose an address */
   isAddressAwaited: boolean;
   /** names or addresses of members, to find the mesh again after all hosts have changed their addresses */
@@ -210,6 +212,7 @@ function check(raw: Raw): Settings {
     labels: Object.fromEntries(many('label').map(label)),
     listen,
     advertise: checkAdvertised(one('advertise') || ownAddress(listen.address)),
+    isAddressGiven: one('advertise') !== '',
     isAddressAwaited: one('advertise') === '' && outwardDevice() === undefined,
     seeds: many('seed').map((text) => seed(text, listen.port)),
     engine: checkEngine(one('engine')),

@@ -23,6 +23,7 @@ import { hearAnnouncement, noteLinkedAt } from './membership/discovery.ts';
 import { onEndpointProbed } from './membership/endpoints.ts';
 import { answerPing, onHeartbeat, onPong } from './membership/news.ts';
 import { answeredProbe } from './membership/probe.ts';
+import { publishHost } from './membership/self.ts';
 import type { Message } from './message.ts';
 import { onNetwork } from './network/news.ts';
 import { onRivalProbed } from './placement/rivals.ts';
@@ -45,6 +46,8 @@ export function hear(state: State, input: Heard): void {
       return onReport(state, input.report);
     case 'announced':
       return hearAnnouncement(state, input.said, input.address);
+    case 'address':
+      return takeAddress(state, input.address);
     case 'probed':
       return onProbed(state, input.probe, input.outcome);
     case 'network':
@@ -60,6 +63,12 @@ export function hear(state: State, input: Heard): void {
     default:
       assertNever(input);
   }
+}
+
+/** A read-only host writes its record when its core starts again. */
+function takeAddress(state: State, address: string): void {
+  state.facts.address = address;
+  if (state.commands.readOnly === null) publishHost(state);
 }
 
 function onReport(state: State, report: HeartbeatReport): void {

@@ -129,6 +129,8 @@ export type Event =
   | { kind: 'heartbeat'; report: HeartbeatReport }
   /** a multicast announcement was heard; `address`: its source */
   | { kind: 'announced'; said: Uint8Array; address: string }
+  /** other hosts reach this host at another address from now on */
+  | { kind: 'address'; address: string }
   | { kind: 'probed'; probe: number; outcome: ProbeOutcome }
   | { kind: 'engine'; event: EngineEvent }
   /** `up`: the network to which containers can be attached; `failure`: why there is none */
