@@ -4,7 +4,7 @@
  */
 import { existsSync, readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
-import { ClassicLevel } from 'classic-level';
+import { Level } from 'level';
 import type { Meta } from '../protocol/effect.ts';
 import { decodeRow, encodeRow } from '../protocol/gossip/validate.ts';
 import { type Row, rowKey } from '../protocol/records/row.ts';
@@ -34,7 +34,7 @@ export interface Store {
   close(): Promise<void>;
 }
 
-type Database = ClassicLevel<string, Uint8Array>;
+type Database = Level<string, Uint8Array>;
 
 /**
  * Opens the store, and repairs it if it is damaged. A store that cannot be repaired is set aside, and other hosts
@@ -62,7 +62,8 @@ async function openOrRepair(path: string, log: Log): Promise<Database> {
     log('error', 'the store is damaged and is being repaired', { path, reason: causeText(error) });
   }
   try {
-    await ClassicLevel.repair(path);
+    // Only the Level of Node.js can repair, so the types of the package leave the method out.
+    await (Level as unknown as { repair(path: string): Promise<void> }).repair(path);
     const level = await openChecked(path);
     log('warn', 'the store was repaired; other hosts send the rows that it lost', { path });
     return level;
@@ -81,7 +82,7 @@ async function openOrRepair(path: string, log: Log): Promise<Database> {
 async function openChecked(path: string): Promise<Database> {
   if (hasLostItsIndex(path))
     throw Object.assign(new Error('CURRENT is missing'), { code: 'LEVEL_CORRUPTION' });
-  const level: Database = new ClassicLevel(path, { keyEncoding: 'utf8', valueEncoding: 'view', ...BUFFERS });
+  const level: Database = new Level(path, { keyEncoding: 'utf8', valueEncoding: 'view', ...BUFFERS });
   await level.open();
   try {
     for await (const _ of level.iterator()) {

@@ -1,4 +1,5 @@
 /** Reads, stops and starts the containers of a Compose project on this host's Docker Engine. */
+import type { Container } from 'dockerode';
 import { STACK_LABEL } from '../../protocol/contract/spec.ts';
 import type { ComposeContainer } from '../../protocol/volumes/compose-project.ts';
 import { type Connection, isStatus } from '../engine/docker/connection.ts';
@@ -36,10 +37,9 @@ export interface Presence {
 const ofProject = (stack: string): string[] => [`${LABEL}.project=${stack}`, `${LABEL}.oneoff`];
 
 const list = (docker: Connection, label: string[]): Promise<Listed[]> =>
-  docker.call('list containers', TIMING.callMs, {
-    path: '/containers/json',
-    query: { all: '1', filters: JSON.stringify({ label }) },
-  });
+  docker.call('list containers', TIMING.callMs, (docker) =>
+    docker.listContainers({ all: true, filters: JSON.stringify({ label }) }),
+  );
 
 const isRunning = ({ State }: Listed): boolean => ['running', 'paused', 'restarting'].includes(State);
 
@@ -59,7 +59,7 @@ export async function presenceOf(docker: Connection | null, stack: string): Prom
 /** Null: the container is gone. */
 const inspect = (docker: Connection, id: string): Promise<Inspected | null> =>
   docker
-    .call<Inspected>('show a container', TIMING.callMs, { path: `/containers/${id}/json` })
+    .call<Inspected>('show a container', TIMING.callMs, (docker) => docker.getContainer(id).inspect())
     .catch((error) => (isStatus(error, 404) ? null : Promise.reject(error)));
 
 export async function readProject(docker: Connection, stack: string): Promise<ComposeContainer[]> {
@@ -93,27 +93,36 @@ function containerOf({ Id, Name, Image, State, Config, HostConfig, Mounts }: Ins
 type Target = Pick<ComposeContainer, 'id' | 'name'>;
 
 /** Status 304 says that the container is in that state already. */
-const post = (docker: Connection, action: string, { id, name }: Target, ms: number, body?: object) =>
-  docker
-    .call(`${action} container ${name}`, ms, { method: 'POST', path: `/containers/${id}/${action}`, body })
+const change = (
+  connection: Connection,
+  what: string,
+  { id, name }: Target,
+  ms: number,
+  act: (container: Container) => Promise<unknown>,
+) =>
+  connection
+    .call(`${what} container ${name}`, ms, (docker) => act(docker.getContainer(id)))
     .catch((error) => (isStatus(error, 304) ? null : Promise.reject(error)));
 
 export const setPolicy = (docker: Connection, container: Target, policy: ComposeContainer['policy']) =>
-  post(docker, 'update', container, TIMING.createMs, {
-    RestartPolicy: { ...policy, Name: policy.Name || 'no' },
-  });
+  change(docker, 'update', container, TIMING.createMs, (one) =>
+    one.update({
+      RestartPolicy: { ...policy, Name: policy.Name || 'no' },
+    }),
+  );
 
 /** The engine uses the container's own stop signal and grace period. */
 export const stopContainer = (docker: Connection, container: ComposeContainer) =>
-  post(
+  change(
     docker,
     'stop',
     container,
     Math.max(0, container.stopSeconds ?? STOP_SECONDS) * 1000 + TIMING.removeMs,
+    (one) => one.stop(),
   );
 
 export const startContainer = (docker: Connection, container: Target) =>
-  post(docker, 'start', container, TIMING.startMs);
+  change(docker, 'start', container, TIMING.startMs, (one) => one.start());
 
 export const isStarting = async (docker: Connection, { id }: Target): Promise<boolean> =>
   (await inspect(docker, id))?.State.Health?.Status === 'starting';

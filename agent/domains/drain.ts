@@ -39,10 +39,11 @@ async function untilIdle(
   ms: number,
 ) {
   const end = performance.now() + ms;
-  const path = `/containers/${id}/json`;
-  const { State } = await docker.call<{ State: { Pid: number } }>('inspect a container', TIMING.callMs, {
-    path,
-  });
+  const { State } = await docker.call<{ State: { Pid: number } }>(
+    'inspect a container',
+    TIMING.callMs,
+    (docker) => docker.getContainer(id).inspect(),
+  );
   const tableOf = (name: string) => readFile(`/proc/${State.Pid}/net/${name}`, 'utf8').catch(() => '');
   while (performance.now() < end) {
     const tables = await Promise.all(['tcp', 'tcp6'].map(tableOf));

@@ -23,9 +23,9 @@ export async function hostPlatforms(
 
 async function copyOf(connection: Connection, image: string): Promise<HostPlatforms['copies']> {
   try {
-    const found = await connection.call(`show image ${image}`, TIMING.callMs, {
-      path: `/images/${image}/json`,
-    });
+    const found = await connection.call(`show image ${image}`, TIMING.callMs, (docker) =>
+      docker.getImage(image).inspect(),
+    );
     const [os, arch, variant] = ['Os', 'Architecture', 'Variant'].map((key) => text(found, key));
     const digests = field(found, 'RepoDigests');
     const platform = [os, arch, arch === 'arm' && variant].filter(Boolean).join('/');

@@ -1,7 +1,9 @@
 /** Keeps the Docker network of this host's block, to which the mesh's containers are attached. */
+
 import { readFile } from 'node:fs/promises';
 import { addressIn, type Block, blockText, blockWith } from '../../protocol/addresses/range.ts';
 import type { HostNetwork } from '../../protocol/network/state.ts';
+import { withBody } from '../engine/docker/client.ts';
 import { CallFailed, type Connection, isStatus } from '../engine/docker/connection.ts';
 import { BRIDGES } from './names.ts';
 
@@ -58,12 +60,12 @@ export async function removeBridges(connection: Connection): Promise<boolean> {
 const OURS = { filters: JSON.stringify({ label: [LABEL] }) };
 
 const listNetworks = (connection: Connection, query = OURS): Promise<Network[]> =>
-  connection.call('list networks', CALL_MS, { method: 'GET', path: '/networks', query });
+  connection.call('list networks', CALL_MS, (docker) => docker.listNetworks(query));
 
 /** False: containers still use it. */
 async function removeNetwork(connection: Connection, { Id, Name }: Network): Promise<boolean> {
   try {
-    await connection.call(`remove network ${Name}`, CALL_MS, { method: 'DELETE', path: `/networks/${Id}` });
+    await connection.call(`remove network ${Name}`, CALL_MS, (docker) => docker.getNetwork(Id).remove());
     return true;
   } catch (error) {
     if (isStatus(error, 404)) return true;
@@ -115,11 +117,9 @@ interface NetworkRequest {
  */
 async function createOpen(connection: Connection, request: NetworkRequest): Promise<void> {
   const create = (body: NetworkRequest) =>
-    connection.call(`create network ${request.Name}`, CALL_MS, {
-      method: 'POST',
-      path: '/networks/create',
-      body,
-    });
+    connection.call(`create network ${request.Name}`, CALL_MS, (docker) =>
+      docker.createNetwork(withBody(body)),
+    );
   try {
     await create({ ...request, Options: { ...request.Options, [MODE_OPTION]: 'nat-unprotected' } });
   } catch (error) {

@@ -31,8 +31,9 @@ export async function tryAddresses(docker: Connection, targets: readonly Address
 async function tryFrom(docker: Connection, container: string, targets: AddressTarget[]): Promise<string[]> {
   const addresses = new Set(targets.flatMap(({ address, tasks }) => [address, ...tasks]));
   try {
-    const request = { path: `/containers/${container}/json` };
-    const { NetworkSettings } = await docker.call<Inspected>('show a container', CALL_MS, request);
+    const { NetworkSettings } = await docker.call<Inspected>('show a container', CALL_MS, (docker) =>
+      docker.getContainer(container).inspect(),
+    );
     // The container has ended meanwhile.
     if (NetworkSettings.SandboxKey === '') return [];
     const command = [`--net=${NetworkSettings.SandboxKey}`, process.execPath, '-e', SCRIPT, ...addresses];

@@ -26,8 +26,18 @@ const COPIED = ['cli/install/install.sh'];
 /** Libraries with machine code, which are loaded from `node_modules`. */
 export const NATIVE = ['classic-level', 'koffi'];
 
-/** msgpackr tries to load this helper and works without it, as fast for messages of our size. */
-const LEFT_OUT = ['msgpackr-extract'];
+/** Modules that a bundle does without. */
+const LEFT_OUT = [
+  // msgpackr tries to load this helper and works without it, as fast for messages of our size.
+  'msgpackr-extract/',
+  // dockerode's SSH, and what it needs to build images: gRPC, and packing a folder.
+  'docker-modem/lib/ssh.js',
+  'docker-modem/lib/http_duplex.js',
+  'dockerode/lib/session.js',
+  'dockerode/lib/buildkit.js',
+  'tar-fs/',
+  '@balena/dockerignore/',
+];
 
 /** Writes the bundle into `out`, and returns the paths of all modules in it. Throws if a source has a fault. */
 export async function bundle(out: string): Promise<string[]> {
@@ -85,7 +95,7 @@ const movedPaths = (folder: string): Plugin => ({
 const leaveOut: Plugin = {
   name: 'leave-out',
   load: {
-    filter: { id: LEFT_OUT.map((name) => new RegExp(`/node_modules/${name}/`)) },
+    filter: { id: LEFT_OUT.map((name) => new RegExp(`/node_modules/${name}`)) },
     handler: () => 'module.exports = null;',
   },
 };

@@ -1,7 +1,9 @@
 /** The limit for logs (rule N21), before a connection that merges log settings as Docker does. */
+
 import { expect, test } from 'vitest';
 import type { Connection } from '../../agent/engine/docker/connection.ts';
 import { logLimiter } from '../../agent/engine/docker/log-limit.ts';
+import { answering } from './requests.ts';
 
 const config = (Type: string, Config: Record<string, string> = {}) => ({ Type, Config });
 type LogConfig = ReturnType<typeof config>;
@@ -10,10 +12,10 @@ const LIMIT = config('json-file', { 'max-size': '10m', 'max-file': '3' });
 function engineWith(first: LogConfig, Status = 'created') {
   const engine = { defaults: first, creates: 0, held: null as LogConfig | null };
   const connection: Connection = {
-    async call(_what, _ms, { method }) {
+    call: answering(({ method }) => {
       if (method === 'DELETE') engine.held = null;
       return JSON.parse(JSON.stringify({ State: { Status }, HostConfig: { LogConfig: engine.held } }));
-    },
+    }),
     open: () => expect.unreachable(),
     hijack: () => expect.unreachable(),
     close: () => undefined,

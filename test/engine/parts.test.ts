@@ -316,7 +316,7 @@ test.skipIf(!hasIPv6)('an engine at an IPv6 address that begins like a scheme ca
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   const client = openClient({ host: '0:0:0:0:0:0:0:1', port });
-  expect(await client.ask({ path: '/_ping' }, () => undefined)).toBe('OK');
+  expect(await client.ask((docker) => docker.ping(), new AbortController().signal)).toBe('OK');
   client.close();
   server.close();
 });

@@ -2,6 +2,7 @@
  * Pulls the proxy's image, and checks that the image runs Caddy. Otherwise one mistyped image name would stop the
  * proxies of all hosts at once.
  */
+import { type EngineCall, withBody } from '../../engine/docker/client.ts';
 import { makePresent } from '../../engine/docker/image.ts';
 import { hasImage } from '../../engine/docker/image-data.ts';
 import { puller } from '../../engine/docker/pull.ts';
@@ -57,14 +58,14 @@ async function attempt(place: Place, one: Try): Promise<void> {
 async function runOnce({ docker, name: proxy }: Place, Image: string): Promise<void> {
   const name = `${proxy}-trial`;
   const remove = () => removeContainer(docker, { id: name, name }, TIMING.removeMs);
-  const post = (path: string, more = {}) =>
-    docker.call<{ StatusCode?: number }>(`run ${name}`, TIMING.createMs, { method: 'POST', path, ...more });
+  const ask = (call: EngineCall) =>
+    docker.call<{ StatusCode?: number }>(`run ${name}`, TIMING.createMs, call);
   const body = { Image, Entrypoint: ['caddy'], Cmd: ['version'], HostConfig: { NetworkMode: 'none' } };
   await remove();
   try {
-    await post('/containers/create', { query: { name }, body });
-    await post(`/containers/${name}/start`);
-    const { StatusCode } = await post(`/containers/${name}/wait`);
+    await ask((engine) => engine.createContainer(withBody(body, { name })));
+    await ask((engine) => engine.getContainer(name).start());
+    const { StatusCode } = await ask((engine) => engine.getContainer(name).wait());
     if (StatusCode !== 0) throw new Error(`\`caddy version\` ends with code ${StatusCode}`);
   } finally {
     await remove();

@@ -25,7 +25,7 @@ export async function launchApart(
     HostConfig: { VolumesFrom: [own.Id], NetworkMode: 'none', AutoRemove: true },
   };
   const id = await createOwn(connection, `${name}-${Date.now().toString(36)}`, body, ms);
-  await connection.call('start a container', ms, { method: 'POST', path: `/containers/${id}/start` });
+  await connection.call('start a container', ms, (docker) => docker.getContainer(id).start());
 }
 
 /**
@@ -41,7 +41,7 @@ async function ownContainer(
   )?.[1];
   if (id === undefined) return null;
   try {
-    return await connection.call('inspect a container', ms, { path: `/containers/${id}/json` });
+    return await connection.call('inspect a container', ms, (docker) => docker.getContainer(id).inspect());
   } catch (error) {
     if (isStatus(error, 404)) return null;
     throw error;

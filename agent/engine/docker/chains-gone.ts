@@ -8,7 +8,9 @@ const ASK_MS = 2_000;
  * containers.
  */
 export async function chainsGoneText(connection: Connection): Promise<string> {
-  const info = await connection.call('tell about itself', ASK_MS, { path: '/info' }).catch(() => null);
+  const info = await connection
+    .call('tell about itself', ASK_MS, (docker) => docker.info())
+    .catch(() => null);
   const cost = field(info, 'LiveRestoreEnabled')
     ? 'containers run on meanwhile'
     : "all of the host's containers start anew then";

@@ -10,11 +10,7 @@ export async function checkLogin(
 ): Promise<LoginCheck> {
   const body = { username, password, serveraddress: registryOf(`${registry}/any`) };
   try {
-    const answer = await connection.call(`log in to ${registry}`, ms, {
-      method: 'POST',
-      path: '/auth',
-      body,
-    });
+    const answer = await connection.call(`log in to ${registry}`, ms, (docker) => docker.checkAuth(body));
     return { identitytoken: text(answer, 'IdentityToken') || undefined };
   } catch (error) {
     // The engine answers 401 for a wrong password, and 500 if it does not reach the registry.

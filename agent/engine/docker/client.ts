@@ -1,7 +1,16 @@
-/** Sends requests to a Docker engine. The caller can abort each request. */
-import { Agent, type ClientRequest, type IncomingMessage, request } from 'node:http';
+/** Sends requests to a Docker engine by dockerode. The caller can abort each request. */
+import { IncomingMessage, Agent as PlainAgent } from 'node:http';
+import { Agent as TlsAgent } from 'node:https';
+import { isIPv6 } from 'node:net';
 import type { Duplex, Readable } from 'node:stream';
+import { inspect } from 'node:util';
+import Docker from 'dockerode';
+import { readCertificates } from './tls.ts';
 
+/** A call of one of dockerode's methods. */
+type Method = (docker: Docker) => Promise<unknown>;
+
+/** A request for dockerode's modem, where no method makes it as it is needed. */
 export interface EngineRequest {
   /** GET by default */
   method?: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE';
@@ -17,11 +26,19 @@ export interface EngineRequest {
   login?: object | null;
 }
 
+export type EngineCall = Method | EngineRequest;
+
+/** Options for a method that creates something. dockerode would otherwise repeat the whole body, passwords included, in the URL. */
+export const withBody = <Body extends object>(body: Body, query: EngineRequest['query'] = {}): Body =>
+  ({ _body: body, _query: defined(query) }) as Body;
+
 /** `socketPath`, or `host` and `port` */
 export interface Endpoint {
   socketPath?: string;
   host?: string;
   port?: number;
+  /** folder with ca.pem, cert.pem and key.pem; absent: no TLS */
+  certificates?: string;
 }
 
 /** The engine refused a request. */
@@ -34,96 +51,143 @@ export class Refused extends Error {
   }
 }
 
-/**
- * Receives each request as it is sent, and may abort it with `destroy`. That takes less CPU time than an abort
- * signal.
- */
-export type OnSent = (sent: ClientRequest) => void;
-
 export interface Client {
-  /** The parsed answer if it is JSON, else its text; null if it is empty. */
-  ask(request: EngineRequest, onSent: OnSent): Promise<unknown>;
+  /** What the method returns. For a request: the parsed answer if it is JSON, else its text; null if it is empty. */
+  ask(call: EngineCall, signal: AbortSignal): Promise<unknown>;
   /** The answer as a stream. */
-  stream(request: EngineRequest, onSent: OnSent): Promise<IncomingMessage>;
+  stream(call: EngineCall, signal: AbortSignal): Promise<IncomingMessage>;
   /** For commands in containers: afterwards the connection carries the command's input and output instead of HTTP. */
-  hijack(request: EngineRequest, onSent: OnSent): Promise<Duplex>;
+  hijack(call: EngineCall, signal: AbortSignal): Promise<Duplex>;
   /** Closes all connections except hijacked connections, which their users close. */
   close(): void;
 }
 
-export function openClient({ socketPath, host, port }: Endpoint): Client {
-  const kept = new Agent({ keepAlive: true, keepAliveMsecs: 15_000 });
-  const single = new Agent();
+type Modem = Docker['modem'];
+export type Dialled = Parameters<Modem['dial']>[0];
+
+export function openClient(endpoint: Endpoint): Client {
+  const Agent = endpoint.certificates === undefined ? PlainAgent : TlsAgent;
+  const agents = [new Agent({ keepAlive: true, keepAliveMsecs: 15_000 }), new Agent()] as const;
+  const [kept, single] = [modemOf(endpoint, agents[0]), modemOf(endpoint, agents[1])];
   /** version of the API for our calls; read again after each failed call, since the engine may have been replaced */
   let version: string | undefined;
 
-  async function dial(request: EngineRequest, onSent: OnSent, headers = {}): Promise<Answer> {
-    if (request.path === PING) return send(request, onSent, headers);
+  async function dial(modem: Modem, dialled: Dialled, signal: AbortSignal): Promise<IncomingMessage> {
+    if (dialled.path === PING) return send(modem, dialled, signal);
     try {
-      version ??= await askVersion(onSent);
-      return await send({ ...request, path: version + request.path }, onSent, headers);
+      version ??= await askVersion(signal);
+      return await send(modem, { ...dialled, path: version + dialled.path }, signal);
     } catch (error) {
       if (!(error instanceof Refused) || error.status === 400) version = undefined;
       throw error;
     }
   }
 
-  async function askVersion(onSent: OnSent): Promise<string> {
-    const answer = await send({ path: PING }, onSent, {}).catch(onlyIfRefused);
-    return answer ? spokenVersion(answer.response.resume().headers['api-version']) : '';
+  async function askVersion(signal: AbortSignal): Promise<string> {
+    const answer = await send(kept, { path: PING, method: 'GET' }, signal).catch(onlyIfRefused);
+    return answer ? spokenVersion(answer.resume().headers['api-version']) : '';
   }
 
-  async function send(engineRequest: EngineRequest, onSent: OnSent, more: object): Promise<Answer> {
-    const { method = 'GET', body, tar, isFresh, login } = engineRequest;
-    const json = body && JSON.stringify(body);
-    const headers = {
-      ...(json && { 'Content-Type': 'application/json' }),
-      ...(tar && { 'Content-Type': 'application/tar' }),
-      ...(login && { 'X-Registry-Auth': encodeLogin(login) }),
-      ...more,
-    };
-    const agent = isFresh ? single : kept;
-    const sent = request({ socketPath, host, port, agent, method, path: pathOf(engineRequest), headers });
-    if (tar) tar.on('error', (error) => sent.destroy(error)).pipe(sent);
-    else sent.end(json);
-    onSent(sent);
-    const answer = await answerTo(sent);
-    const status = answer.response.statusCode ?? 0;
-    if (status >= 300) throw new Refused(wordsIn(await textOf(answer.response)), status);
-    return answer;
+  /** Every answer is taken as a stream and then given to `read`, since the modem never notices a body that breaks off. */
+  function run<T>(
+    call: EngineCall,
+    signal: AbortSignal,
+    read: (answer: IncomingMessage) => T,
+    hijack = false,
+  ) {
+    const modem = typeof call !== 'function' && call.isFresh ? single : kept;
+    const answer = (dialled: Dialled) => dial(modem, { ...dialled, hijack }, signal).then(read);
+    return (typeof call === 'function' ? call(dockerOver(answer)) : answer(dialledOf(call))) as Promise<
+      Awaited<T>
+    >;
   }
 
   return {
-    ask: async (request, onSent) => parsed(await textOf((await dial(request, onSent)).response)),
-    stream: async (request, onSent) => (await dial(request, onSent)).response,
-    async hijack(request, onSent) {
-      const { response, upgraded } = await dial(request, onSent, { Connection: 'Upgrade', Upgrade: 'tcp' });
-      if (upgraded) return upgraded;
-      response.destroy();
-      throw new Error('the engine did not open the connection');
-    },
+    ask: (call, signal) => run(call, signal, async (answer) => parsed(await textOf(answer))),
+    stream: (call, signal) => run(call, signal, (answer) => answer),
+    hijack: (call, signal) => run(call, signal, upgraded, true),
     close() {
-      kept.destroy();
-      single.destroy();
+      for (const agent of agents) agent.destroy();
     },
   };
 }
 
-interface Answer {
-  response: IncomingMessage;
-  /** the connection, if it carries no HTTP from now on */
-  upgraded?: Duplex;
+/** Returns a dockerode whose requests go to `answer`. */
+export function dockerOver(answer: (dialled: Dialled) => Promise<unknown>): Docker {
+  const dial = (dialled: Dialled, done: (error: unknown, data?: unknown) => void): void =>
+    void answer(dialled).then((data) => done(null, data), done);
+  return new Docker({ modem: { dial } } as Docker.DockerOptions);
 }
 
-const answerTo = (sent: ClientRequest): Promise<Answer> =>
-  new Promise((resolve, reject) => {
-    sent.on('error', reject);
-    sent.on('response', (response) => resolve({ response }));
-    sent.on('upgrade', (response, upgraded, head) => {
-      if (head.length > 0) upgraded.unshift(head);
-      resolve({ response, upgraded });
-    });
+/** Names every setting, so that variables such as DOCKER_HOST lead the agent to no other engine. */
+function modemOf({ socketPath, host, port, certificates }: Endpoint, agent: PlainAgent): Modem {
+  const protocol = certificates === undefined ? 'http' : 'https';
+  const { ca, cert, key } = certificates === undefined ? {} : readCertificates(certificates);
+  // The modem prints each request for its debug log, also when that is off, and an agent's sockets are large.
+  Object.assign(agent, { [inspect.custom]: () => 'Agent' });
+  const at = host && `${protocol}://${isIPv6(host) ? `[${host}]` : host}`;
+  const settings = {
+    socketPath,
+    host: at,
+    port,
+    protocol,
+    ca,
+    cert,
+    key,
+    agent,
+    timeout: undefined,
+  } as const;
+  const { modem } = new Docker(settings);
+  // The modem would follow a redirect to another address than the engine's.
+  const { buildRequest } = Object(modem);
+  return Object.assign(modem, {
+    buildRequest: (options: object, ...rest: unknown[]) =>
+      buildRequest.call(modem, { ...options, maxRedirects: 0 }, ...rest),
   });
+}
+
+const dialledOf = ({ method = 'GET', path, query, body, tar, login }: EngineRequest): Dialled => ({
+  method,
+  path: query ? `${path}?` : path,
+  options: withBody(body ?? {}, query),
+  file: tar,
+  authconfig: (login ?? undefined) as Dialled['authconfig'],
+});
+
+const defined = (query: object): object =>
+  Object.fromEntries(Object.entries(query).filter(([, value]) => value !== undefined));
+
+const SUCCESS = { 200: true, 201: true, 202: true, 204: true } as const;
+
+const send = (modem: Modem, dialled: Dialled, abortSignal: AbortSignal): Promise<IncomingMessage> =>
+  new Promise((resolve, reject) => {
+    const options = dialled.options && defined(dialled.options);
+    // An empty login would still be sent.
+    const authconfig = Object.keys(dialled.authconfig ?? {}).length > 0 ? dialled.authconfig : undefined;
+    const whole = {
+      ...dialled,
+      options,
+      authconfig,
+      abortSignal,
+      isStream: true,
+      statusCodes: SUCCESS,
+    } as Dialled;
+    modem.dial(whole, (error, answer) =>
+      error ? reject(refusalIn(error)) : resolve(answer as IncomingMessage),
+    );
+  });
+
+/** The modem puts the status before the engine's own words. */
+function refusalIn(error: Error & { statusCode?: number }): Error {
+  const words = error.message.replace(/^\(HTTP code \d+\) unexpected - /, '').trim();
+  return error.statusCode === undefined ? error : new Refused(words, error.statusCode);
+}
+
+function upgraded(answer: IncomingMessage | Duplex): Duplex {
+  if (!(answer instanceof IncomingMessage)) return answer;
+  answer.destroy();
+  throw new Error('the engine did not open the connection');
+}
 
 const textOf = (response: IncomingMessage): Promise<string> =>
   new Promise((resolve, reject) => {
@@ -159,25 +223,10 @@ function onlyIfRefused(error: unknown): null {
   throw error;
 }
 
-function pathOf({ path, query = {} }: EngineRequest): string {
-  const given = Object.entries(query).filter((pair): pair is [string, string] => pair[1] !== undefined);
-  return given.length === 0 ? path : `${path}?${new URLSearchParams(given)}`;
-}
-
-/** Docker reads base64url with its padding, which Node's own `base64url` leaves out. */
-const encodeLogin = (login: object): string =>
-  Buffer.from(JSON.stringify(login)).toString('base64').replaceAll('+', '-').replaceAll('/', '_');
-
 function parsed(answer: string): unknown {
   try {
     return JSON.parse(answer);
   } catch {
     return answer || null;
   }
-}
-
-/** Extracts the engine's error message from the body of a refusal. */
-function wordsIn(body: string): string {
-  const { message, error } = Object(parsed(body));
-  return String(message || error || body).trim();
 }

@@ -1,8 +1,8 @@
-import type { ClientRequest, IncomingMessage } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import { addAbortSignal, type Duplex } from 'node:stream';
 import { oneLine } from '../../error-text.ts';
 import { LONGEST_TIMER_MS } from '../pace.ts';
-import { type Endpoint, type EngineRequest, type OnSent, openClient, Refused } from './client.ts';
+import { type Endpoint, type EngineCall, openClient, Refused } from './client.ts';
 
 /** Address of the engine; `url` is what the operator wrote. */
 export interface DockerTarget extends Endpoint {
@@ -24,11 +24,11 @@ export interface Connection {
   /**
    * Returns one parsed answer, or throws CallFailed after `ms`. `what` completes the message "the engine did not ... in 10 s".
    */
-  call<T = unknown>(what: string, ms: number, request: EngineRequest): Promise<T>;
+  call<T = unknown>(what: string, ms: number, request: EngineCall): Promise<T>;
   /** Like `call`, for streamed answers: the timeout covers only the headers, and `signal` ends the stream. */
-  open(what: string, ms: number, signal: AbortSignal, request: EngineRequest): Promise<IncomingMessage>;
+  open(what: string, ms: number, signal: AbortSignal, request: EngineCall): Promise<IncomingMessage>;
   /** Returns the raw connection, for the input and output of a command. The timeout covers only the upgrade. */
-  hijack(what: string, ms: number, request: EngineRequest): Promise<Duplex>;
+  hijack(what: string, ms: number, request: EngineCall): Promise<Duplex>;
   /** Ends all calls and streams. */
   close(): void;
 }
@@ -41,12 +41,12 @@ export function connectDocker(target: DockerTarget): Connection {
   function limited<T>(
     what: string,
     ms: number,
-    run: (onSent: OnSent) => Promise<T>,
+    run: (over: AbortSignal) => Promise<T>,
     signal?: AbortSignal,
   ): Promise<T> {
     if (closed) return Promise.reject(new CallFailed('the connection to the engine was closed'));
     const { promise, resolve, reject } = Promise.withResolvers<T>();
-    let sent: ClientRequest | undefined;
+    const over = new AbortController();
     let isOver = false;
     const end = (): boolean => {
       clearTimeout(timer);
@@ -57,7 +57,7 @@ export function connectDocker(target: DockerTarget): Connection {
     };
     const fail = (err: unknown): void => {
       if (!end()) return;
-      sent?.destroy();
+      over.abort();
       reject(toCallFailed(err, target));
     };
     const cancel = (): void => fail(new CallFailed(`the call to ${what} was cancelled`));
@@ -67,20 +67,17 @@ export function connectDocker(target: DockerTarget): Connection {
     const timer = setTimeout(giveUp, Math.min(ms, LONGEST_TIMER_MS));
     signal?.addEventListener('abort', cancel);
     if (signal?.aborted) cancel();
-    run((request) => {
-      sent = request;
-      if (isOver) request.destroy();
-    }).then((answer) => end() && resolve(answer), fail);
+    run(over.signal).then((answer) => end() && resolve(answer), fail);
     return promise;
   }
 
   return {
     // The engine's answers are trusted to have the form that its API describes.
-    call: <T>(what: string, ms: number, request: EngineRequest) =>
-      limited(what, ms, (onSent) => client.ask(request, onSent)) as Promise<T>,
+    call: <T>(what: string, ms: number, request: EngineCall) =>
+      limited(what, ms, (over) => client.ask(request, over)) as Promise<T>,
     open: async (what, ms, signal, request) =>
-      addAbortSignal(signal, await limited(what, ms, (onSent) => client.stream(request, onSent), signal)),
-    hijack: (what, ms, request) => limited(what, ms, (onSent) => client.hijack(request, onSent)),
+      addAbortSignal(signal, await limited(what, ms, (over) => client.stream(request, over), signal)),
+    hijack: (what, ms, request) => limited(what, ms, (over) => client.hijack(request, over)),
     close() {
       closed = true;
       client.close();

@@ -1,9 +1,10 @@
 /** Opens plain connections to a Docker engine, for requests that the agent only passes on. */
 import { once } from 'node:events';
-import { get, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
-import type { Duplex } from 'node:stream';
-import { type DockerTarget, toCallFailed } from './connection.ts';
+import { addAbortSignal, type Duplex } from 'node:stream';
+import { connect as connectTls } from 'node:tls';
+import { connectDocker, type DockerTarget, toCallFailed } from './connection.ts';
+import { readCertificates } from './tls.ts';
 
 export interface EngineLine {
   socket: Duplex;
@@ -20,19 +21,24 @@ const PING_MS = 10_000;
 export const dialDocker =
   (target: DockerTarget): Dial =>
   async (signal) => {
-    const { socketPath: path, host, port = 0 } = target;
-    const at = path === undefined ? { host, port } : { path };
+    const { socketPath: path, host, port = 0, certificates } = target;
+    const at = { ...(path === undefined ? { host, port } : { path }), allowHalfOpen: true };
+    const connection = connectDocker(target);
     try {
-      const ping = get({ ...target, path: '/_ping', agent: false, timeout: PING_MS, signal });
-      ping.on('timeout', () => ping.destroy(new Error(`the engine did not answer in ${PING_MS / 1000} s`)));
-      const [answer] = (await once(ping.on('error', ignore), 'response')) as [IncomingMessage];
-      const version = Number(/^1\.(\d+)$/.exec(String(answer.resume().headers['api-version']))?.[1]);
+      const answer = await connection.open('answer', PING_MS, signal, (docker) => docker.ping());
+      const version = Number(
+        /^1\.(\d+)$/.exec(String(answer.on('error', ignore).resume().headers['api-version']))?.[1],
+      );
       if (Number.isNaN(version)) throw new Error(`the engine at ${target.url} names no API version`);
-      const socket = connect({ ...at, allowHalfOpen: true, signal }).on('error', ignore);
-      await once(socket, 'connect');
+      const socket =
+        certificates === undefined ? connect(at) : connectTls({ ...at, ...readCertificates(certificates) });
+      addAbortSignal(signal, socket).on('error', ignore);
+      await once(socket, certificates === undefined ? 'connect' : 'secureConnect');
       return { socket, version };
     } catch (error) {
       throw toCallFailed(error, target);
+    } finally {
+      connection.close();
     }
   };
 

@@ -22,8 +22,11 @@ export async function openEvents(
   signal: AbortSignal,
 ): Promise<AsyncIterable<DockerEvent[]>> {
   const filters = { type: ['container'], label: [`${HOST_LABEL}=${owner.host}`], event: ACTIONS };
-  const request = { path: '/events', query: { filters: JSON.stringify(filters) } };
-  return parsed(await connection.open('open its event stream', callMs, signal, request));
+  return parsed(
+    await connection.open('open its event stream', callMs, signal, (docker) =>
+      docker.getEvents({ filters: JSON.stringify(filters) }),
+    ),
+  );
 }
 
 async function* parsed(stream: AsyncIterable<unknown>): AsyncIterable<DockerEvent[]> {

@@ -25,18 +25,13 @@ export async function dockerExec(
 ): Promise<ExecSession> {
   const { id, state } = await observer.ours(name);
   if (state !== 'running') throw new CallFailed(`container ${name} does not run`, 409);
-  const exec = await connection.call<{ Id: string }>('prepare the command', timing.callMs, {
-    method: 'POST',
-    path: `/containers/${id}/exec`,
-    body: optionsOf(options),
-  });
-  const path = `/exec/${exec.Id}`;
-  const socket = await connection.hijack('begin the command', timing.startMs, {
-    method: 'POST',
-    path: `${path}/start`,
-    body: { Detach: false, Tty: options.tty },
-  });
-  const session = sessionOf(connection, path, socket, options, timing);
+  const exec = await connection.call<{ id: string }>('prepare the command', timing.callMs, (docker) =>
+    docker.getContainer(id).exec(optionsOf(options)),
+  );
+  const socket = await connection.hijack('begin the command', timing.startMs, (docker) =>
+    docker.getExec(exec.id).start({ Detach: false, Tty: options.tty }),
+  );
+  const session = sessionOf(connection, exec.id, socket, options, timing);
   if (options.size) session.resize(options.size);
   return session;
 }
@@ -56,8 +51,7 @@ const optionsOf = (options: ExecOptions): Record<string, unknown> => ({
 
 function sessionOf(
   connection: Connection,
-  /** path of the command in the engine's API */
-  path: string,
+  execId: string,
   socket: Duplex,
   options: ExecOptions,
   timing: Timing,
@@ -71,12 +65,12 @@ function sessionOf(
   });
   return {
     output,
-    exitCode: async () => code ?? exitCode(connection, path, timing.callMs),
+    exitCode: async () => code ?? exitCode(connection, execId, timing.callMs),
     write: async (bytes) => {
       if (socket.writable && !socket.write(bytes)) await roomIn(socket);
     },
     endInput: () => void socket.end(),
-    resize: (size) => void resize(connection, path, size, timing.callMs),
+    resize: (size) => void resize(connection, execId, size, timing.callMs),
     close: () => void socket.destroy(),
   };
 }
@@ -90,11 +84,12 @@ interface Ended {
   ExitCode: number | null;
 }
 
-async function exitCode(connection: Connection, path: string, callMs: number): Promise<number> {
+async function exitCode(connection: Connection, execId: string, callMs: number): Promise<number> {
   for (let look = 0; look < CODE_LOOKS; look += 1) {
     if (look > 0) await delay(CODE_PAUSE_MS);
-    const options = { path: `${path}/json` };
-    const { Running, ExitCode } = await connection.call<Ended>('tell the exit code', callMs, options);
+    const { Running, ExitCode } = await connection.call<Ended>('tell the exit code', callMs, (docker) =>
+      docker.getExec(execId).inspect(),
+    );
     if (!Running && ExitCode !== null) return ExitCode;
   }
   throw new CallFailed('its output has ended, but the engine says that it still runs');
@@ -103,17 +98,13 @@ async function exitCode(connection: Connection, path: string, callMs: number): P
 /** Sets the size of the terminal. If that fails, the command goes on with the wrong size. */
 async function resize(
   connection: Connection,
-  path: string,
+  execId: string,
   { columns, rows }: TerminalSize,
   callMs: number,
 ): Promise<void> {
   for (let attempt = 1; attempt <= SIZE_TRIES; attempt += 1) {
     const done = await connection
-      .call('resize the terminal', callMs, {
-        method: 'POST',
-        path: `${path}/resize`,
-        query: { h: String(rows), w: String(columns) },
-      })
+      .call('resize the terminal', callMs, (docker) => docker.getExec(execId).resize({ h: rows, w: columns }))
       .then(
         () => true,
         () => false,

@@ -159,9 +159,9 @@ async function freeze(freezer: Freezer, volume: string, means: FreezeMeans): Pro
  */
 async function usersOf(freezer: Freezer, volume: string, means: FreezeMeans): Promise<Listed[]> {
   const { connection, timing, owner } = freezer;
-  const listed = await connection.call<Listed[]>('list containers', timing.callMs, {
-    path: '/containers/json',
-  });
+  const listed = await connection.call<Listed[]>('list containers', timing.callMs, (docker) =>
+    docker.listContainers(),
+  );
   const users = listed.filter(({ Mounts }) =>
     Mounts.some(
       ({ Type, Name, Source, RW }) =>
@@ -191,18 +191,22 @@ async function hold(freezer: Freezer, user: Listed, means: FreezeMeans): Promise
   });
 }
 
-const act = ({ connection, timing }: Freezer, id: string, action: string, graceMs = 0): Promise<unknown> =>
-  connection.call(`${action} container ${id.slice(0, 12)}`, graceMs + timing.removeMs, {
-    method: 'POST',
-    path: `/containers/${id}/${action}`,
-  });
+const act = (
+  { connection, timing }: Freezer,
+  id: string,
+  action: 'pause' | 'unpause' | 'stop',
+  graceMs = 0,
+): Promise<unknown> =>
+  connection.call(`${action} container ${id.slice(0, 12)}`, graceMs + timing.removeMs, (docker) =>
+    docker.getContainer(id)[action](),
+  );
 
 async function isPaused({ connection, timing }: Freezer, id: string): Promise<boolean> {
   try {
     const { State } = await connection.call<{ State: { Paused: boolean } }>(
       'inspect a container',
       timing.callMs,
-      { path: `/containers/${id}/json` },
+      (docker) => docker.getContainer(id).inspect(),
     );
     return State.Paused;
   } catch (error) {

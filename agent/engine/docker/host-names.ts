@@ -42,8 +42,9 @@ export function hostNames(connection: Connection): LeaveToMesh {
   const places = gate(AT_ONCE, CALL_MS);
 
   async function lead(id: string, name: string, network: string, rules: string): Promise<void> {
-    const request = { path: `/containers/${id}/json` };
-    const { NetworkSettings } = await connection.call<Running>('show a container', CALL_MS, request);
+    const { NetworkSettings } = await connection.call<Running>('show a container', CALL_MS, (docker) =>
+      docker.getContainer(id).inspect(),
+    );
     // Enter the namespace by its path, not by pid: an agent in a container sees other pids.
     const { SandboxKey: namespace, Networks } = NetworkSettings;
     const key = `${namespace} ${name}`;
@@ -56,8 +57,9 @@ export function hostNames(connection: Connection): LeaveToMesh {
 
   async function leadAll(name: string, network: string, rules: string): Promise<void> {
     const filters = JSON.stringify({ network: [network], status: ['running'], label: [MESH_LABEL] });
-    const request = { path: '/containers/json', query: { filters } };
-    const running = await connection.call<{ Id: string }[]>('list containers', CALL_MS, request);
+    const running = await connection.call<{ Id: string }[]>('list containers', CALL_MS, (docker) =>
+      docker.listContainers({ filters }),
+    );
     await Promise.allSettled(running.map(({ Id }) => places.run(() => lead(Id, name, network, rules))));
   }
 

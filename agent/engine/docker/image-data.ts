@@ -9,7 +9,7 @@ import { isImageReference } from './image.ts';
 export async function hasImage(connection: Connection, image: string, ms: number): Promise<boolean> {
   if (!isImageReference(image)) throw new CallFailed(`"${image}" is no image reference`);
   try {
-    await connection.call(`look for image ${image}`, ms, { path: `/images/${image}/json` });
+    await connection.call(`look for image ${image}`, ms, (docker) => docker.getImage(image).inspect());
     return true;
   } catch (error) {
     if (isStatus(error, 404)) return false;
@@ -18,7 +18,9 @@ export async function hasImage(connection: Connection, image: string, ms: number
 }
 
 export async function imageLayers(connection: Connection, image: string, ms: number): Promise<string[]> {
-  const found = await connection.call(`show image ${image}`, ms, { path: `/images/${image}/json` });
+  const found = await connection.call(`show image ${image}`, ms, (docker) =>
+    docker.getImage(image).inspect(),
+  );
   const layers = field(field(found, 'RootFS'), 'Layers');
   return Array.isArray(layers) ? layers : [];
 }
@@ -27,9 +29,9 @@ export async function imageLayers(connection: Connection, image: string, ms: num
 const MOST_IMAGES = 200;
 
 export async function layerChains(connection: Connection, ms: number): Promise<string[]> {
-  const listed = await connection.call<{ Id: string; Created: number }[]>('list images', ms, {
-    path: '/images/json',
-  });
+  const listed = await connection.call<{ Id: string; Created: number }[]>('list images', ms, (docker) =>
+    docker.listImages(),
+  );
   const chains = new Set<string>();
   const until = performance.now() + ms;
   for (const { Id } of listed.sort((a, b) => b.Created - a.Created).slice(0, MOST_IMAGES)) {
@@ -45,7 +47,7 @@ export const saveImage = (
   image: string,
   signal: AbortSignal,
 ): Promise<AsyncIterable<Uint8Array>> =>
-  connection.open(`save image ${image}`, LONGEST_TIMER_MS, signal, { path: `/images/${image}/get` });
+  connection.open(`save image ${image}`, LONGEST_TIMER_MS, signal, (docker) => docker.getImage(image).get());
 
 /** The containerd image store accepts an archive that lacks layers. Such an image is removed again, since it cannot run or be passed on. */
 export async function loadImage(
@@ -54,7 +56,7 @@ export async function loadImage(
   data: Readable,
   ms: number,
 ): Promise<void> {
-  const info = await connection.call('tell about itself', ms, { path: '/info' });
+  const info = await connection.call('tell about itself', ms, (docker) => docker.info());
   const said = await loadArchive(connection, data);
   if (!String(field(info, 'DriverStatus')).includes('io.containerd.snapshotter')) return;
   if (!(await hasImage(connection, image, ms))) return;
@@ -63,7 +65,7 @@ export async function loadImage(
     if (unpacking) throw new CallFailed(oneLine(unpacking));
     await expectAllLayers(connection, image);
   } catch (error) {
-    await connection.call(`remove image ${image}`, ms, { method: 'DELETE', path: `/images/${image}` });
+    await connection.call(`remove image ${image}`, ms, (docker) => docker.getImage(image).remove());
     throw error;
   }
 }
@@ -85,8 +87,9 @@ async function loadArchive(connection: Connection, data: Readable): Promise<stri
   const over = new AbortController();
   if (data.errored) throw data.errored;
   data.once('error', () => over.abort());
-  const request = { method: 'POST', path: '/images/load', query: { quiet: '1' }, tar: data } as const;
-  const answer = await connection.open('load an image', LONGEST_TIMER_MS, over.signal, request);
+  const answer = await connection.open('load an image', LONGEST_TIMER_MS, over.signal, (docker) =>
+    docker.loadImage(data, { quiet: '1' }),
+  );
   let said = '';
   for await (const bytes of answer) said = (said + String(bytes)).slice(-10_000);
   const failed = said.split('\n').map(errorIn).find(Boolean);

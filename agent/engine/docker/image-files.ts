@@ -1,7 +1,9 @@
 /** Finds out whether an image has files below a path. Docker's API shows an image's files only through a container. */
+
 import { tarSplitter } from '../../../protocol/contract/tar.ts';
 import { isScratchPath } from '../../../protocol/volumes/unnamed.ts';
 import type { Owner } from '../owner.ts';
+import { withBody } from './client.ts';
 import { type Connection, isStatus } from './connection.ts';
 import { removeContainer } from './stop.ts';
 
@@ -43,21 +45,26 @@ async function hasFiles(connection: Connection, name: string, image: string, pat
   const over = new AbortController();
   await remove();
   try {
-    await connection.call(`create container ${name}`, CALL_MS, {
-      method: 'POST',
-      path: '/containers/create',
-      query: { name },
-      body: {
-        Image: image,
-        Entrypoint: ['none'],
-        HostConfig: { NetworkMode: 'none', Tmpfs: { [path]: '' } },
-      },
-    });
-    const request = { path: `/containers/${name}/archive`, query: { path: `${path}/.` } };
-    const tar = await connection.open(`read ${path}`, CALL_MS, over.signal, request).catch((error) => {
-      if (isStatus(error, 404)) return [];
-      throw error;
-    });
+    await connection.call(`create container ${name}`, CALL_MS, (docker) =>
+      docker.createContainer(
+        withBody(
+          {
+            Image: image,
+            Entrypoint: ['none'],
+            HostConfig: { NetworkMode: 'none', Tmpfs: { [path]: '' } },
+          },
+          { name },
+        ),
+      ),
+    );
+    const tar = await connection
+      .open(`read ${path}`, CALL_MS, over.signal, (docker) =>
+        docker.getContainer(name).getArchive({ path: `${path}/.` }),
+      )
+      .catch((error) => {
+        if (isStatus(error, 404)) return [];
+        throw error;
+      });
     const split = tarSplitter();
     // Folders and empty files, such as `.keep`, only prepare the path for data.
     for await (const bytes of tar) for (const { size } of split(bytes)) if (size > 0) return true;

@@ -45,11 +45,10 @@ export function imageStore(connection: Connection, { callMs, removeMs }: Timing)
   return {
     async list() {
       const [images, containers] = await Promise.all([
-        connection.call<Shown[]>('list images', callMs, { path: '/images/json' }),
-        connection.call<{ ImageID: string }[]>('list containers', callMs, {
-          path: '/containers/json',
-          query: { all: '1' },
-        }),
+        connection.call<Shown[]>('list images', callMs, (docker) => docker.listImages()),
+        connection.call<{ ImageID: string }[]>('list containers', callMs, (docker) =>
+          docker.listContainers({ all: true }),
+        ),
       ]);
       const used = new Set(containers.map(({ ImageID }) => ImageID));
       return images.map((one) => ({

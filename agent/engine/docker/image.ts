@@ -45,7 +45,9 @@ async function isPresent(
   platform?: string,
 ): Promise<boolean> {
   try {
-    const found = await connection.call(`look for image ${image}`, callMs, { path: `/images/${image}/json` });
+    const found = await connection.call(`look for image ${image}`, callMs, (docker) =>
+      docker.getImage(image).inspect(),
+    );
     const traits = { os: text(found, 'Os') ?? '', arch: text(found, 'Architecture') ?? '' };
     return platform === undefined || isFor(platform, traits);
   } catch (err) {

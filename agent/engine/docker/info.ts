@@ -1,14 +1,15 @@
 import { readFile } from 'node:fs/promises';
 import type { EngineInfo } from '../../../protocol/engine.ts';
 import type { Traits } from '../requirements.ts';
+import type { EngineCall } from './client.ts';
 import { type Connection, field, isStatus, text } from './connection.ts';
 
 /** Reads the engine's version and resources. Rejects with CallFailed if it does not answer. */
 export async function readInfo(connection: Connection, callMs: number): Promise<EngineInfo> {
-  const ask = (what: string, path: string) => connection.call(what, callMs, { path });
+  const ask = (what: string, call: EngineCall) => connection.call(what, callMs, call);
   const [info, version, startId] = await Promise.all([
-    ask('tell about itself', '/info'),
-    ask('tell its version', '/version'),
+    ask('tell about itself', (docker) => docker.info()),
+    ask('tell its version', (docker) => docker.version()),
     readStartId(connection, callMs),
   ]);
   const labels = labelsIn(field(info, 'Labels'));
@@ -36,7 +37,7 @@ const labelsIn = (given: unknown): [name: string, value: string][] =>
 
 /** Reads the engine's runtimes, OS and architecture, which decide which services it can run. */
 export async function readTraits(connection: Connection, callMs: number): Promise<Traits> {
-  const info = await connection.call('tell about itself', callMs, { path: '/info' });
+  const info = await connection.call('tell about itself', callMs, (docker) => docker.info());
   return {
     runtimes: Object.keys(Object(field(info, 'Runtimes'))),
     os: text(info, 'OSType') ?? '',
@@ -49,9 +50,14 @@ export async function readTraits(connection: Connection, callMs: number): Promis
  * recreates. Without that network the id changes with each boot of the machine.
  */
 export async function readStartId(connection: Connection, callMs: number): Promise<string> {
-  const ask = (what: string, path: string) => connection.call(what, callMs, { path });
-  const bridge = await ask('show its default network', '/networks/bridge').catch(onlyIfMissing);
-  return text(bridge, 'Id') ?? `${text(await ask('tell about itself', '/info'), 'ID')}@${await bootId()}`;
+  const ask = (what: string, call: EngineCall) => connection.call(what, callMs, call);
+  const bridge = await ask('show its default network', (docker) =>
+    docker.getNetwork('bridge').inspect(),
+  ).catch(onlyIfMissing);
+  return (
+    text(bridge, 'Id') ??
+    `${text(await ask('tell about itself', (docker) => docker.info()), 'ID')}@${await bootId()}`
+  );
 }
 
 function onlyIfMissing(err: unknown): null {

@@ -1,4 +1,5 @@
 /** Limits the logs of containers if neither their service nor the engine does (rule N21). */
+import { withBody } from './client.ts';
 import { type Connection, field, text } from './connection.ts';
 import { removeContainer } from './stop.ts';
 
@@ -43,7 +44,7 @@ export function logLimiter(connection: Connection, ms: number): LogLimiter {
       const id = await create(body);
       const remove = () => removeContainer(connection, { id, name }, ms);
       const shown = await connection
-        .call(`show container ${name}`, ms, { path: `/containers/${id}/json` })
+        .call(`show container ${name}`, ms, (docker) => docker.getContainer(id).inspect())
         .catch(async (error) => {
           await remove().catch(() => undefined);
           throw error;
@@ -69,6 +70,9 @@ export const createOwn = (
   ms: number,
 ): Promise<string> =>
   logLimiter(connection, ms).create(name, body, async (whole) => {
-    const request = { method: 'POST', path: '/containers/create', query: { name }, body: whole } as const;
-    return (await connection.call<{ Id: string }>(`create ${name}`, ms, request)).Id;
+    return (
+      await connection.call<{ id: string }>(`create ${name}`, ms, (docker) =>
+        docker.createContainer(withBody(whole, { name })),
+      )
+    ).id;
   });

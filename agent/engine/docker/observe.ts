@@ -95,8 +95,9 @@ export function dockerObserver(
 
   async function find(name: string): Promise<Holder> {
     try {
-      const path = `/containers/${name}/json`;
-      const found = await connection.call<Inspected>(`show container ${name}`, callMs, { path });
+      const found = await connection.call<Inspected>(`show container ${name}`, callMs, (docker) =>
+        docker.getContainer(name).inspect(),
+      );
       // The engine also accepts an id prefix as a name.
       if (found.Name !== `/${name}`) return { kind: 'absent' };
       const labels = found.Config.Labels ?? {};
@@ -120,7 +121,9 @@ export function dockerObserver(
   /** Returns an empty object if the image is gone. Containers of a removed image may still exist. */
   async function show(image: string): Promise<Image> {
     try {
-      return await connection.call<Image>(`show image ${image}`, callMs, { path: `/images/${image}/json` });
+      return await connection.call<Image>(`show image ${image}`, callMs, (docker) =>
+        docker.getImage(image).inspect(),
+      );
     } catch (err) {
       if (isStatus(err, 404)) return {};
       throw err;
@@ -150,8 +153,9 @@ export function dockerObserver(
 
   async function list(): Promise<ObservedContainer[]> {
     const filters = JSON.stringify({ label: [`${HOST_LABEL}=${owner.host}`] });
-    const request = { path: '/containers/json', query: { all: '1', filters } };
-    const listed = await connection.call<Listed[]>('list containers', listMs, request);
+    const listed = await connection.call<Listed[]>('list containers', listMs, (docker) =>
+      docker.listContainers({ all: true, filters }),
+    );
     const ours = listed.filter((container) => isOurs(owner, container.Labels));
     const found = await Promise.all(ours.map((container) => looks.run(() => inspectListed(container))));
     return found.filter((container) => container !== null);

@@ -34,8 +34,9 @@ export async function containerWith(
   { published, protocol }: Pick<PortPlan, 'published' | 'protocol'>,
 ): Promise<string | null> {
   const filters = JSON.stringify({ publish: [`${published}/${protocol}`], status: ['running'] });
-  const request = { path: '/containers/json', query: { filters } };
-  const found = await connection.call<Listed[]>('list containers', ASK_MS, request).catch(() => []);
+  const found = await connection
+    .call<Listed[]>('list containers', ASK_MS, (docker) => docker.listContainers({ filters }))
+    .catch(() => []);
   const holder = found.find(({ Ports }) => Ports.some(({ PublicPort }) => PublicPort === published));
   const name = holder?.Names[0]?.slice(1);
   return name === undefined ? null : `container ${name}`;

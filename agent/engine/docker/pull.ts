@@ -53,12 +53,12 @@ export function puller(
     );
     void watch.gaveUp.then(() => abort.abort());
     try {
-      const answer = await connection.open(`begin to pull ${image}`, Number.POSITIVE_INFINITY, abort.signal, {
-        method: 'POST',
-        path: '/images/create',
-        query: { ...repositoryAndTag(image), platform },
-        login,
-      });
+      const answer = await connection.open(
+        `begin to pull ${image}`,
+        Number.POSITIVE_INFINITY,
+        abort.signal,
+        (docker) => docker.createImage(login ?? {}, { ...repositoryAndTag(image), platform }),
+      );
       for await (const chunk of answer) if (progress.read(String(chunk))) moves += 1;
       progress.end();
     } catch (err) {

@@ -34,12 +34,12 @@ function shared<T>(find: (key: string) => Promise<T>): (key: string) => Promise<
 }
 
 export function router(connection: Connection, ms: number): Router {
-  const ask = shared((path) => connection.call('tell about itself', ms, { path }));
+  const ask = shared(() => connection.call('tell about itself', ms, (docker) => docker.info()));
   const resolve = shared((host) => addressesOf(host, ms));
   return {
     resolve,
     async routeTo(image, server) {
-      const info = await ask('/info');
+      const info = await ask('info');
       const config = field(info, 'RegistryConfig');
       const host = server.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
       const hasProxy = text(info, 'HttpsProxy') || text(info, 'HttpProxy');

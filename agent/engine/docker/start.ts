@@ -12,6 +12,7 @@ import {
 import { delay } from '../pace.ts';
 import type { Timing } from '../timing.ts';
 import { chainsGone } from './chains-gone.ts';
+import { withBody } from './client.ts';
 import { CallFailed, type Connection, isStatus } from './connection.ts';
 import { createOptions } from './create.ts';
 import type { Freezes } from './freezes.ts';
@@ -102,13 +103,13 @@ async function clearName(starter: Starter, plan: ContainerPlan): Promise<Observe
 async function create(starter: Starter, plan: ContainerPlan, body: object): Promise<string> {
   const { connection, timing } = starter;
   try {
-    const { Id } = await connection.call<{ Id: string }>(`create container ${plan.name}`, timing.createMs, {
-      method: 'POST',
-      path: '/containers/create',
-      query: { name: plan.name, platform: plan.options.platform },
-      body,
-    });
-    return Id;
+    const { id } = await connection.call<{ id: string }>(
+      `create container ${plan.name}`,
+      timing.createMs,
+      (docker) =>
+        docker.createContainer(withBody(body, { name: plan.name, platform: plan.options.platform })),
+    );
+    return id;
   } catch (err) {
     if (!isStatus(err, 409) && !isUnanswered(err)) throw explainMissing(err);
     const holder = await appears(starter.observer, plan.name);
@@ -121,8 +122,9 @@ async function create(starter: Starter, plan: ContainerPlan, body: object): Prom
 async function startCreated(starter: Starter, plan: ContainerPlan, id: string): Promise<void> {
   const { connection, observer, timing } = starter;
   try {
-    const request = { method: 'POST', path: `/containers/${id}/start` } as const;
-    await connection.call(`start container ${plan.name}`, timing.startMs, request);
+    await connection.call(`start container ${plan.name}`, timing.startMs, (docker) =>
+      docker.getContainer(id).start(),
+    );
   } catch (err) {
     // Status 304: the container already runs.
     if (isStatus(err, 304)) return;

@@ -49,11 +49,9 @@ async function signalStop(
 ): Promise<void> {
   const seconds = Math.ceil(Math.max(0, graceMs) / 1000);
   const deadlineMs = seconds * 1000 + timing.removeMs;
-  await connection.call(`stop container ${name}`, deadlineMs, {
-    method: 'POST',
-    path: `/containers/${id}/stop`,
-    query: { t: String(seconds) },
-  });
+  await connection.call(`stop container ${name}`, deadlineMs, (docker) =>
+    docker.getContainer(id).stop({ t: seconds }),
+  );
 }
 
 /** Kills and removes a container with its volumes without a name, except those that are kept (rule D18). It may be gone already. */
@@ -63,17 +61,17 @@ export async function removeContainer(
   ms: number,
 ): Promise<void> {
   try {
-    await connection.call(`remove container ${name}`, ms, {
-      method: 'DELETE',
-      path: `/containers/${id}`,
-      query: { force: '1', v: borrowsData || unnamed.some(({ isKept }) => isKept) ? '0' : '1' },
-    });
+    await connection.call(`remove container ${name}`, ms, (docker) =>
+      docker
+        .getContainer(id)
+        .remove({ force: '1', v: borrowsData || unnamed.some(({ isKept }) => isKept) ? '0' : '1' }),
+    );
   } catch (err) {
     if (!isStatus(err, 404)) throw err;
   }
   // Docker leaves a volume that was mounted by its name, and refuses to remove one that a successor has.
   for (const { volume } of unnamed.filter(({ isKept }) => !isKept))
     await connection
-      .call(`remove volume ${volume}`, ms, { method: 'DELETE', path: `/volumes/${volume}` })
+      .call(`remove volume ${volume}`, ms, (docker) => docker.getVolume(volume).remove())
       .catch(() => undefined);
 }

@@ -191,8 +191,9 @@ async function askEngine(reader: Reader, lookup: Lookup, search: Search): Promis
 const hasAnswered = (error: unknown): boolean => isUnknown(error) || isStatus(error, 403);
 
 async function originOf(connection: Connection, image: string, ms: number): Promise<Origin> {
-  const path = `/images/${image}/json`;
-  const held = await connection.call(`look for image ${image}`, ms, { path }).catch(() => null);
+  const held = await connection
+    .call(`look for image ${image}`, ms, (docker) => docker.getImage(image).inspect())
+    .catch(() => null);
   if (!held) return 'absent';
   const listed = field(held, 'RepoDigests');
   const names = (Array.isArray(listed) ? listed.map(String) : []).filter(

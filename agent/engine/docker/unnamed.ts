@@ -191,7 +191,7 @@ async function ofCompose(
   const [found] = await connection.call<{ Names: string[]; State: string; Mounts: MountPoint[] | null }[]>(
     'list containers',
     callMs,
-    { path: '/containers/json', query: { all: '1', filters } },
+    (docker) => docker.listContainers({ all: true, filters }),
   );
   const volumes = generated(found?.Mounts).filter(({ path }) => paths.get(path));
   const [first] = volumes;

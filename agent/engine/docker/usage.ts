@@ -9,8 +9,11 @@ const STATS_MS = 3_000;
 export async function dockerUsage(connection: Connection, observer: Observer): Promise<ContainerUsage[]> {
   const running = (await observer.list()).filter(({ state }) => state === 'running');
   const read = running.map(async ({ id, name }): Promise<ContainerUsage[]> => {
-    const request = { path: `/containers/${id}/stats`, query: { stream: '0' } };
-    const stats = await connection.call(`measure container ${name}`, STATS_MS, request).catch(() => null);
+    const stats = await connection
+      .call(`measure container ${name}`, STATS_MS, (docker) =>
+        docker.getContainer(id).stats({ stream: false }),
+      )
+      .catch(() => null);
     return stats === null ? [] : [{ container: name, ...usageIn(stats) }];
   });
   return (await Promise.all(read)).flat();

@@ -1,4 +1,5 @@
 /** Volumes of a Docker engine. */
+
 import { existsSync } from 'node:fs';
 import { isFolder } from '../../../protocol/contract/folder.ts';
 import type { VolumePlan } from '../../../protocol/engine.ts';
@@ -11,6 +12,7 @@ import { missingPath, missingVolume } from '../missing-volume.ts';
 import { HOST_LABEL, isOurs, type Labels, MESH_LABEL, type Owner } from '../owner.ts';
 import { mendFolder, useFolder } from '../replace-folder.ts';
 import type { Timing } from '../timing.ts';
+import { withBody } from './client.ts';
 import { CallFailed, type Connection, field, isStatus } from './connection.ts';
 import { removeContainer } from './stop.ts';
 import { borrowsData, unnamedIn, type WithMounts } from './unnamed.ts';
@@ -49,7 +51,9 @@ interface Inspected {
 
 async function inspect(connection: Connection, name: string, ms: number): Promise<Inspected | null> {
   try {
-    return await connection.call<Inspected>(`inspect volume ${name}`, ms, { path: `/volumes/${name}` });
+    return await connection.call<Inspected>(`inspect volume ${name}`, ms, (docker) =>
+      docker.getVolume(name).inspect(),
+    );
   } catch (error) {
     if (isStatus(error, 404)) return null;
     throw error;
@@ -62,7 +66,9 @@ interface NewVolume extends Pick<VolumePlan, 'name' | 'made'> {
 
 function create(connection: Connection, { name, labels, made }: NewVolume, ms: number): Promise<Inspected> {
   const body = { Name: name, Labels: labels, ...(made && { Driver: made.driver, DriverOpts: made.options }) };
-  return connection.call(`create volume ${name}`, ms, { method: 'POST', path: '/volumes/create', body });
+  return connection.call(`create volume ${name}`, ms, (docker) =>
+    docker.createVolume(withBody<object>(body)),
+  );
 }
 
 /**
@@ -146,7 +152,7 @@ export async function removeVolume(
   if (isFolder(name)) return;
   await removeEnded(connection, owner, name, ms);
   try {
-    await connection.call(`remove volume ${name}`, ms, { method: 'DELETE', path: `/volumes/${name}` });
+    await connection.call(`remove volume ${name}`, ms, (docker) => docker.getVolume(name).remove());
   } catch (error) {
     if (isStatus(error, 409)) throw new VolumeInUse(firstLineOf(error));
     if (!isStatus(error, 404)) throw error;
@@ -166,8 +172,10 @@ interface User {
  * if another container keeps the volume anyway.
  */
 async function removeEnded(connection: Connection, owner: Owner, volume: string, ms: number): Promise<void> {
-  const query = { all: '1', filters: JSON.stringify({ volume: [volume] }) };
-  const users = await connection.call<User[]>('list containers', ms, { path: '/containers/json', query });
+  const query = { all: true, filters: JSON.stringify({ volume: [volume] }) };
+  const users = await connection.call<User[]>('list containers', ms, (docker) =>
+    docker.listContainers(query),
+  );
   const nameOf = ({ Id, Names }: User): string => Names[0]?.slice(1) ?? Id;
   const foreign = users.find(({ Labels }) => !isOurs(owner, Labels ?? {}));
   if (foreign)
@@ -178,9 +186,9 @@ async function removeEnded(connection: Connection, owner: Owner, volume: string,
   if (busy) throw new VolumeInUse(`volume ${volume} is in use by ${nameOf(busy)}`);
   for (const user of users) {
     // The container's other volumes without a name must outlive it.
-    const found = await connection.call<WithMounts>('show a container', ms, {
-      path: `/containers/${user.Id}/json`,
-    });
+    const found = await connection.call<WithMounts>('show a container', ms, (docker) =>
+      docker.getContainer(user.Id).inspect(),
+    );
     const unnamed = await unnamedIn({ connection, owner, callMs: ms }, found);
     await removeContainer(
       connection,

@@ -2,8 +2,10 @@
  * The watchdog: a small program that lets containers go on if the agent dies while it copies their volume (rule D21).
  * Arguments: the agent's list of held containers, and the engine's address as JSON. Ends when the list is gone.
  */
+
 import { statSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Container } from 'dockerode';
 import { connectDocker } from './connection.ts';
 import { readHeld, SILENCE_TICKS, TICK_MS } from './held.ts';
 
@@ -25,13 +27,15 @@ async function untilSilent(): Promise<number | undefined> {
   return last;
 }
 
-const last = await untilSilent();
-if (last !== undefined) {
+const actOn = (container: Container, action: 'unpause' | 'stop' | 'start'): Promise<unknown> =>
+  action === 'start' ? container.start() : container[action]();
+
+async function watch(): Promise<void> {
+  const last = await untilSilent();
+  if (last === undefined) return;
   const connection = connectDocker(JSON.parse(target));
-  const act = (id: string, action: string): Promise<unknown> =>
-    connection
-      .call(action, CALL_MS, { method: 'POST', path: `/containers/${id}/${action}` })
-      .catch(() => null);
+  const act = (id: string, action: 'unpause' | 'stop' | 'start'): Promise<unknown> =>
+    connection.call(action, CALL_MS, (docker) => actOn(docker.getContainer(id), action)).catch(() => null);
   const letGo = async ([id, means]: [string, string]): Promise<unknown> => {
     if (means === 'pause') return act(id, 'unpause');
     // The container may still be in its grace period, and an agent may be back by its end.
@@ -41,3 +45,6 @@ if (last !== undefined) {
   await Promise.all([...readHeld(file)].map(letGo));
   connection.close();
 }
+
+// The bundle is CommonJS, which has no await at the top.
+void watch();

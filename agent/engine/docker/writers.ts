@@ -21,7 +21,7 @@ export async function listWriters(
   volumes: readonly string[],
   ms: number,
 ): Promise<Writer[]> {
-  const listed = await connection.call<Listed[]>('list containers', ms, { path: '/containers/json' });
+  const listed = await connection.call<Listed[]>('list containers', ms, (docker) => docker.listContainers());
   const writers = listed.flatMap((container) => {
     const written = (container.Mounts ?? [])
       .flatMap(({ Type, Name = '', Source, RW }) => (RW ? (Type === 'volume' ? Name : Source) : []))
@@ -41,9 +41,9 @@ async function describe(
   const name = Names.find((one) => one.lastIndexOf('/') === 0)?.slice(1) ?? Id;
   // The list has the id of an image whose tag has moved on.
   const inspect = () =>
-    connection.call<{ Config: { Image: string } }>('show a container', ms, {
-      path: `/containers/${Id}/json`,
-    });
+    connection.call<{ Config: { Image: string } }>('show a container', ms, (docker) =>
+      docker.getContainer(Id).inspect(),
+    );
   const given = isImageId(Image) ? await inspect().catch(() => null) : null;
   return writerOf(name, given?.Config.Image ?? Image, Labels ?? {}, volumes);
 }

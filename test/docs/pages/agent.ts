@@ -22,7 +22,8 @@ const DETAILS: Partial<Record<Flag, string>> = {
   listen: 'Docker Swarm uses the default port too: choose another one on a host in a swarm.',
   advertise: 'A numeric address without a port.',
   seed: 'The default port is that of `--listen`.',
-  engine: '`process:` runs commands as plain processes, without images; `none` runs no tasks.',
+  engine:
+    '`process:` runs commands as plain processes, without images; `none` runs no tasks. `tcp://` uses TLS if `DOCKER_CERT_PATH` names a folder with ca.pem, cert.pem and key.pem, or with `DOCKER_TLS_VERIFY` those of `~/.docker`.',
   socket: "Serves [shoal's API](api.md) and the Docker API.",
   http: 'See [Metrics](metrics.md).',
   domain: 'At least two labels.',

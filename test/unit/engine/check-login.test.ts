@@ -1,17 +1,19 @@
 /** A login is stored if the registry takes it, or if nobody could ask the registry. */
+
 import { afterEach, expect, it, vi } from 'vitest';
 import { checkLogin } from '../../../agent/engine/docker/check-login.ts';
 import { CallFailed, type Connection } from '../../../agent/engine/docker/connection.ts';
 import { loginFor } from '../../../agent/engine/docker/registry-login.ts';
+import { answering } from '../../engine/requests.ts';
 
 const login = { registry: 'a.test:5000', username: 'ann', password: 'pass' };
 
 const checked = (answer: unknown, asked: unknown[] = []): Promise<unknown> => {
-  const call = async (_what: string, _ms: number, request: unknown): Promise<unknown> => {
+  const call = answering((request) => {
     asked.push(request);
     if (answer instanceof Error) throw answer;
     return answer;
-  };
+  });
   return checkLogin({ call } as unknown as Connection, login, 1_000);
 };
 

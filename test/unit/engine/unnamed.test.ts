@@ -1,4 +1,5 @@
 /** Volumes without a name are not deleted unsaid (rule D18), against stubs of Docker and of the agent. */
+
 import { expect, it } from 'vitest';
 import { withUnnamedNotes } from '../../../agent/api/unnamed-notes.ts';
 import type { Connection } from '../../../agent/engine/docker/connection.ts';
@@ -6,6 +7,7 @@ import { removeContainer } from '../../../agent/engine/docker/stop.ts';
 import { borrowsData, withUnnamed } from '../../../agent/engine/docker/unnamed.ts';
 import type { Member } from '../../../agent/member.ts';
 import type { ContainerPlan } from '../../../protocol/engine.ts';
+import { answering } from '../../engine/requests.ts';
 
 const HostConfig = { VolumesFrom: ['lender:ro'] };
 const plan: ContainerPlan = {
@@ -23,10 +25,10 @@ it.each([
     HostConfig: {},
   };
   const removals: unknown[] = [];
-  const call = async (_what: string, _ms: number, request: { method?: string; query?: object }) => {
+  const call = answering((request) => {
     if (request.method === 'DELETE') removals.push(request.query);
     return lender;
-  };
+  });
   const connection = { call } as unknown as Connection;
   const { labels } = await withUnnamed(
     { connection, owner: { mesh: () => 'm', host: 'h' }, callMs: 1 },

@@ -1,4 +1,5 @@
 /** The overlay network on different hosts: their tools, engines, routes and addresses. */
+
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
@@ -17,6 +18,7 @@ import { routedSubnets } from '../../../agent/network/underlay.ts';
 import { nameOfMachine, readSettings } from '../../../agent/settings.ts';
 import { blockWith } from '../../../protocol/addresses/range.ts';
 import { lease } from '../../../protocol/records/lease.ts';
+import { answering } from '../../engine/requests.ts';
 import { peer, planWith } from './plan.ts';
 
 /** a block to which every kernel refuses to connect */
@@ -108,7 +110,7 @@ describe('an engine', () => {
       return made.push(request.body);
     };
     const never = async (): Promise<never> => Promise.reject(new Error('not asked for'));
-    const call = async <T>(_what: string, _ms: number, request: EngineRequest) => (await ask(request)) as T;
+    const call = answering(ask);
     return { connection: { call, open: never, hijack: never, close: () => undefined }, made };
   }
 

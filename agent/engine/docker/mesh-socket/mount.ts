@@ -40,17 +40,13 @@ export function meshSocket(
     const query = {
       filters: JSON.stringify({ volume: [paths.mounted], label: [`${HOST_LABEL}=${owner.host}`] }),
     };
-    const users = await connection.call<{ Id: string }[]>('list containers', timing.callMs, {
-      path: '/containers/json',
-      query,
-    });
+    const users = await connection.call<{ Id: string }[]>('list containers', timing.callMs, (docker) =>
+      docker.listContainers(query),
+    );
     if (users.length > 0)
       log('the process shoal-socket has ended: containers that mount docker.sock are replaced');
     for (const { Id } of users)
-      await connection.call('kill a container', timing.callMs, {
-        method: 'POST',
-        path: `/containers/${Id}/kill`,
-      });
+      await connection.call('kill a container', timing.callMs, (docker) => docker.getContainer(Id).kill());
     rmSync(paths.mounted, { force: true });
   }
 
