@@ -8,7 +8,15 @@ import type { State } from '../state.ts';
 import { copiesOf, filledHome, homeOf, homeSince } from '../volumes/home.ts';
 import { isOnEachHost, namesOfVolumes } from '../volumes/known.ts';
 import { lostOn } from '../volumes/lost.ts';
-import { isOfSource, isRemoteVolume, isUsedBy, madeOf, unnamedUseOf, usersOf } from '../volumes/of-slot.ts';
+import {
+  isOfSource,
+  isRemoteVolume,
+  isUsedBy,
+  madeOf,
+  sourcesOf,
+  unnamedUseOf,
+  usersOf,
+} from '../volumes/of-slot.ts';
 
 /** Volumes that have data, or a host that is to create them. */
 export const listVolumes = (state: State): VolumeInfo[] =>
@@ -18,6 +26,10 @@ export const listVolumes = (state: State): VolumeInfo[] =>
 
 export function volumeInfo(state: State, name: string): VolumeInfo {
   const users = usersOf(state, name);
+  // A release that waits needs its volumes too, so `volume prune` must leave them (rule C27).
+  const awaiting = [...state.services.values()].filter(
+    ({ next }) => next?.spec && sourcesOf(next.spec).some((source) => isOfSource(source, name)),
+  );
   const isEverywhere = isOnEachHost(state, name);
   const former = lostOn(state, name);
   const home = isEverywhere || former !== null ? null : homeOf(state, name);
@@ -31,7 +43,7 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
     name,
     host: home === null ? null : hostName(state, home),
     hostId: home,
-    services: users.map((service) => service.name).sort(),
+    services: [...new Set([...users, ...awaiting])].map((service) => service.name).sort(),
     usedBy: users
       .filter((service) => isUsedBy(state, service, name))
       .map((service) => service.name)

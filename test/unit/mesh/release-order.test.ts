@@ -1,6 +1,8 @@
 /** A new release starts only after the new releases that it depends on, and the former one serves meanwhile (rule C27). */
 import { expect, it } from 'vitest';
 import { planDeploy } from '../../../protocol/commands/dry-run.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { volumeInfo } from '../../../protocol/queries/volumes.ts';
 import { boot, cutPower } from '../../../sim/host.ts';
 import { commandOk, heal, type Mesh, runFor, runUntilTrue, split, stateOf } from '../../../sim/mesh.ts';
 import { AFTER_MIGRATION, imagesOf, infoOf, release, releaseMesh, service, shop } from './releases.ts';
@@ -151,6 +153,21 @@ it('an unchanged app starts after a power cut although the latest migration has 
   cutPower(hostOf(mesh, 1));
   boot(hostOf(mesh, 1));
   until(mesh, 'app', ['app:1']);
+});
+
+it('a volume that only the waiting release names is in use, and that release starts on its host', () => {
+  const mesh = releaseMesh();
+  const withData = (spec: ServiceSpec): ServiceSpec => {
+    const Mounts = [{ Type: 'volume', Source: 'data', Target: '/data' }];
+    return { ...spec, TaskTemplate: { ContainerSpec: { ...spec.TaskTemplate.ContainerSpec, Mounts } } };
+  };
+  release(mesh, hostOf(mesh, 1), [withData(service('old:1')), ...shop('ok-1', '1', 1)]);
+  until(mesh, 'app', ['app:1']);
+  commandOk(mesh, hostOf(mesh, 1), { command: 'removeServices', services: ['old'] });
+  release(mesh, hostOf(mesh, 1), [withData(service('app:2', 1, AFTER_MIGRATION)), service('migrate:ok-9')]);
+  expect(volumeInfo(stateOf(hostOf(mesh, 1)), 'data').services).toEqual(['app']);
+  until(mesh, 'app', ['app:2']);
+  expect(mesh.hosts.filter(({ engine }) => engine.volumes.has('data'))).toHaveLength(1);
 });
 
 it('a dry run shows the release that would wait, and a deploy names older hosts', () => {
