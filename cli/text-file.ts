@@ -1,5 +1,5 @@
 /** Reads text files in UTF-8 and UTF-16 (as PowerShell writes it). Other encodings are refused, never guessed. */
-import { readFileSync } from 'node:fs';
+import { closeSync, openSync, readSync } from 'node:fs';
 import { likelyEncoding } from './likely-encoding.ts';
 
 export const STDIN = 0;
@@ -20,16 +20,38 @@ export class TextFileError extends Error {
 }
 
 /** Reads a file as text, without its byte order mark. Throws TextFileError. */
-export const readTextFile = (path: string | typeof STDIN): string => decodeText(readBytes(path));
+export const readTextFile = (path: string | typeof STDIN, mostBytes = Infinity): string => {
+  const bytes = readBytes(path, mostBytes);
+  if (bytes.length > mostBytes)
+    throw new TextFileError(
+      `larger than ${mostBytes / 1024 ** 2} MB; check that this is the right file, or split it`,
+    );
+  return decodeText(bytes);
+};
 
-const readBytes = (path: string | typeof STDIN): Uint8Array => {
+/** Stops soon after `most` bytes, since a pipe or a device may have no end. */
+const readUpTo = (descriptor: number, most: number): Uint8Array => {
+  const chunks: Buffer[] = [];
+  const chunk = Buffer.allocUnsafe(64 * 1024);
+  for (let size = 0, read = 1; read > 0 && size <= most; size += read) {
+    read = readSync(descriptor, chunk);
+    chunks.push(Buffer.from(chunk.subarray(0, read)));
+  }
+  return Buffer.concat(chunks);
+};
+
+const readBytes = (path: string | typeof STDIN, most: number): Uint8Array => {
+  let descriptor = STDIN;
   try {
-    return readFileSync(path);
+    if (path !== STDIN) descriptor = openSync(path, 'r');
+    return readUpTo(descriptor, most);
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? error.code : undefined;
     if (code === 'ENOENT') throw new TextFileError('there is no such file', { isMissing: true });
     if (code === 'EISDIR') throw new TextFileError('a folder, not a file', { isMissing: true });
     throw new TextFileError(`cannot be read: ${error instanceof Error ? error.message : String(error)}`);
+  } finally {
+    if (descriptor !== STDIN) closeSync(descriptor);
   }
 };
 

@@ -17,12 +17,19 @@ export interface Report {
   notes: Remark[];
   /** services, networks and other definitions that the files describe, such as `services.web` */
   definitions: Set<string>;
+  /** size of the project so far, for `read/limits.ts` */
+  size: { values: number; characters: number };
 }
 
 /** A wrong indent can make every line wrong, so only this many mistakes are shown. */
 const MAX_SHOWN = 20;
 
-export const createReport = (): Report => ({ problems: [], notes: [], definitions: new Set() });
+export const createReport = (): Report => ({
+  problems: [],
+  notes: [],
+  definitions: new Set(),
+  size: { values: 0, characters: 0 },
+});
 
 export const problem = (report: Report, at: Position, key: string, message: string): void => {
   report.problems.push({ at, key, message });
@@ -42,9 +49,9 @@ export const note = (report: Report, at: Position, key: string, message: string)
  * so only `definitions` tells where one ends.
  */
 const split = (key: string, definitions: ReadonlySet<string>): { definition: string; below: string } => {
-  const definition = [...definitions]
-    .filter((one) => key.startsWith(one) && /^($|[.[])/.test(key.slice(one.length)))
-    .reduce((longest, one) => (one.length > longest.length ? one : longest), '');
+  // No name is longer than a DNS name, so the rest of a very long key is not searched.
+  const ends = [...key.slice(0, 300).matchAll(/[.[]|$/g)].map(({ index }) => key.slice(0, index));
+  const definition = ends.findLast((start) => definitions.has(start)) ?? '';
   return {
     definition,
     below: key

@@ -52,22 +52,22 @@ export function findCircle(
 ): string[] | null {
   const done = new Set<string>();
   const path: string[] = [];
-  const visit = (name: string): string[] | null => {
-    if (done.has(name)) return null;
-    if (path.includes(name)) return [...path.slice(path.indexOf(name)), name];
-    path.push(name);
-    const circle = firstOf(waitsFor(name), visit);
-    path.pop();
-    done.add(name);
-    return circle;
-  };
-  return firstOf(names, visit);
-}
-
-function firstOf<T>(names: readonly string[], visit: (name: string) => T | null): T | null {
-  for (const name of names) {
-    const found = visit(name);
-    if (found !== null) return found;
+  const onPath = new Set<string>();
+  // A long chain would overflow the stack of a recursion.
+  const open = [names.values()];
+  for (let rest = open.at(-1); rest; rest = open.at(-1)) {
+    const { value: name } = rest.next();
+    if (name === undefined) {
+      open.pop();
+      const left = path.pop() ?? '';
+      onPath.delete(left);
+      done.add(left);
+    } else if (onPath.has(name)) return [...path.slice(path.indexOf(name)), name];
+    else if (!done.has(name)) {
+      path.push(name);
+      onPath.add(name);
+      open.push(waitsFor(name).values());
+    }
   }
   return null;
 }

@@ -2,8 +2,10 @@
  * Reads `ports` of a service. A port with a number is open on every host, as `docker stack deploy` means it. One without a number, or
  * with an address, opens only on the hosts that run a task, as with mode `host`.
  */
+
 import { isIP } from 'node:net';
 import type { PortDraft, ServiceDraft } from '../draft.ts';
+import { count } from '../read/limits.ts';
 import type { Value } from '../read/tree.ts';
 import {
   asNumber,
@@ -108,8 +110,8 @@ const pairPorts = (targets: string, published: string | undefined): [number, num
   if (!inside || inside.first === 0 || !outside) return undefined;
   const isFree = outside.last === 0;
   if (!isFree && outside.last - outside.first !== inside.last - inside.first) return undefined;
-  const count = inside.last - inside.first + 1;
-  return Array.from({ length: count }, (_, step) => [inside.first + step, isFree ? 0 : outside.first + step]);
+  const length = inside.last - inside.first + 1;
+  return Array.from({ length }, (_, step) => [inside.first + step, isFree ? 0 : outside.first + step]);
 };
 
 const readShort = (value: Value, scope: Scope): PortDraft[] | undefined => {
@@ -128,20 +130,23 @@ const readShort = (value: Value, scope: Scope): PortDraft[] | undefined => {
   return pairs.map(([target, published]) => portDraft({ address, protocol, target, published }));
 };
 
-/** Whether one container would publish the same port twice, which is impossible. */
-const isSame = (a: PortDraft, b: PortDraft): boolean =>
-  a.Protocol === b.Protocol &&
-  (a.address === b.address || a.address === undefined || b.address === undefined) &&
-  a.PublishedPort === b.PublishedPort &&
-  (a.PublishedPort !== undefined || a.TargetPort === b.TargetPort);
+/** A container can publish a port once at each address, or once at all addresses. */
+const idOf = ({ Protocol, PublishedPort, TargetPort }: PortDraft): string =>
+  `${PublishedPort ?? `to ${TargetPort}`}/${Protocol}`;
 
 export const readPorts = (value: Value, scope: Scope): PortDraft[] | undefined => {
   const seen: PortDraft[] = [];
+  const addresses = new Map<string, Set<string | undefined>>();
   readList(value, scope, 'ports', (item, inner) => {
     const ports = (item.kind === 'scalar' ? readShort(item, inner) : readLong(item, inner)) ?? [];
+    count(scope.report.size, item.at, Math.max(0, ports.length - 1), 0);
     for (const port of ports) {
       const name = `${port.PublishedPort ?? port.TargetPort}/${port.Protocol}`;
-      if (seen.some((other) => isSame(other, port))) reject(item, inner, `${name} is listed twice; keep one`);
+      const taken = addresses.get(idOf(port)) ?? new Set();
+      const isTaken =
+        port.address === undefined ? taken.size > 0 : taken.has(port.address) || taken.has(undefined);
+      addresses.set(idOf(port), taken.add(port.address));
+      if (isTaken) reject(item, inner, `${name} is listed twice; keep one`);
       else seen.push(port);
     }
     return ports;

@@ -1,8 +1,10 @@
 /** Finds the base services that `extends` names. Each base becomes a layer before the layer of the file that extends it. */
+
 import { readExtends } from '../keys/extends.ts';
 import { readTree } from '../read/files.ts';
+import { MOST_LEVELS, refuseProject } from '../read/limits.ts';
 import type { Position } from '../read/position.ts';
-import type { MapValue, Value } from '../read/tree.ts';
+import { countUse, type MapValue, type Value } from '../read/tree.ts';
 import { problem } from '../report.ts';
 import { fileFrom, type Layer, mapAt, type Origin, scopeOf } from './layer.ts';
 
@@ -46,6 +48,12 @@ const basesOf = (service: Found, key: string): Found[] => {
       break;
     }
     seen.add(placeOf(base));
+    if (found.length >= MOST_LEVELS)
+      refuseProject(
+        service.value.at,
+        `more than ${MOST_LEVELS} services extend each other in a chain; shorten it`,
+      );
+    countUse(base.value, service.origin.report);
     found.unshift(base);
   }
   return found;

@@ -25,8 +25,13 @@ const mergeMaps = <T>(
   base: Map<string, T> | undefined,
   over: Map<string, T> | undefined,
   join: (base: T, over: T) => T,
+): Map<string, T> => mergeInto(new Map(base), over, join);
+
+const mergeInto = <T>(
+  merged: Map<string, T>,
+  over: Map<string, T> | undefined,
+  join: (base: T, over: T) => T,
 ): Map<string, T> => {
-  const merged = new Map(base);
   for (const [name, entry] of over ?? []) {
     const earlier = merged.get(name);
     merged.set(name, earlier ? join(earlier, entry) : entry);
@@ -142,10 +147,14 @@ const mergeService = (base: ServiceDraft, over: ServiceDraft): ServiceDraft => (
   files: mergeFiles(base.files, over.files),
 });
 
+/** Changes the maps of `base`. Each `extends` is a layer, so a copy for each layer would take quadratic time. */
 export const mergeProjects = (base: ProjectDraft, over: ProjectDraft): ProjectDraft => ({
-  services: mergeMaps(base.services, over.services, mergeService),
-  networks: mergeMaps(base.networks, over.networks, (earlier, later) => ({ ...earlier, ...later })),
-  volumes: mergeMaps(base.volumes, over.volumes, (earlier, later) => ({ ...earlier, ...later })),
-  configs: overlayMap(base.configs, over.configs) ?? new Map(),
-  secrets: overlayMap(base.secrets, over.secrets) ?? new Map(),
+  services: mergeInto(base.services, over.services, mergeService),
+  networks: mergeInto(base.networks ?? new Map(), over.networks, (earlier, later) => ({
+    ...earlier,
+    ...later,
+  })),
+  volumes: mergeInto(base.volumes ?? new Map(), over.volumes, (earlier, later) => ({ ...earlier, ...later })),
+  configs: mergeInto(base.configs ?? new Map(), over.configs, (_, later) => later),
+  secrets: mergeInto(base.secrets ?? new Map(), over.secrets, (_, later) => later),
 });

@@ -17,26 +17,38 @@ const taggedIn = (
   return [...value.entries].flatMap(([key, entry]) => taggedIn(entry.value, report, [...path, key]));
 };
 
-/** A copy without the value at this path. */
-const without = (value: Value, [key = '', ...rest]: string[]): Value => {
-  const entry = value.kind === 'map' ? value.entries.get(key) : undefined;
-  if (value.kind !== 'map' || !entry) return value;
-  const entries: MapValue['entries'] = new Map(value.entries);
-  if (rest.length === 0) entries.delete(key);
-  else entries.set(key, { ...entry, value: without(entry.value, rest) });
+/** Paths as a tree. `true` stands for the whole value at a key. */
+type Paths = Map<string, Paths | true>;
+
+const addPath = (paths: Paths, [key, ...rest]: readonly string[]): void => {
+  if (key === undefined) return;
+  const inner = rest.length === 0 ? true : (paths.get(key) ?? new Map());
+  paths.set(key, inner);
+  if (inner !== true) addPath(inner, rest);
+};
+
+/** A copy without the values at these paths. */
+const without = (value: Value, paths: Paths | undefined): Value => {
+  if (value.kind !== 'map' || !paths?.size) return value;
+  const entries: MapValue['entries'] = new Map();
+  for (const [key, entry] of value.entries) {
+    const inner = paths.get(key);
+    if (inner !== true) entries.set(key, { ...entry, value: without(entry.value, inner) });
+  }
   return { ...value, entries };
 };
 
-export const applyResets = (layers: readonly Layer[]): Layer[] =>
-  layers.reduce<Layer[]>((earlier, layer) => {
-    const tagged = taggedIn(layer.tree, layer.origin.report);
-    const drop = (from: Layer, paths: typeof tagged): Layer => ({
-      ...from,
-      tree: paths.reduce((tree, { path }) => without(tree, path), from.tree),
-    });
-    const own = drop(
-      layer,
-      tagged.filter(({ tag }) => tag === 'reset'),
-    );
-    return [...earlier.map((one) => drop(one, tagged)), own];
-  }, []);
+/** Goes from the last layer to the first, so that each layer is copied once. */
+export const applyResets = (layers: readonly Layer[]): Layer[] => {
+  const dropped: Paths = new Map();
+  return layers
+    .map((layer) => ({ layer, tagged: taggedIn(layer.tree, layer.origin.report) }))
+    .reverse()
+    .map(({ layer, tagged }) => {
+      for (const { path, tag } of tagged) if (tag === 'reset') addPath(dropped, path);
+      const tree = without(layer.tree, dropped);
+      for (const { path } of tagged) addPath(dropped, path);
+      return { ...layer, tree };
+    })
+    .reverse();
+};

@@ -1,5 +1,4 @@
 /** Reads files with variables, such as the `.env` beside a compose file, with the same syntax as Docker Compose. */
-import { placeAfter } from '../../text-file.ts';
 import { note, problem, type Report } from '../report.ts';
 import { type Filled, InterpolationError, interpolate, type Lookup } from './interpolate.ts';
 
@@ -62,6 +61,16 @@ const readValue = (reader: Reader, lookup: Lookup): Filled => {
     : interpolate(withoutEscapes(double), lookup);
 };
 
+/** Returns a function that finds line and column of offsets, in rising order. */
+const placeFinder = (text: string) => {
+  let [line, start] = [1, 0];
+  return (offset: number): { line: number; column: number } => {
+    for (let end = text.indexOf('\n', start); end >= 0 && end < offset; end = text.indexOf('\n', start))
+      [line, start] = [line + 1, end + 1];
+    return { line, column: offset - start + 1 };
+  };
+};
+
 /** Reads all lines. A value may use those of earlier lines and of `outer`, the caller's environment, which wins. */
 export const parseDotenv = (
   file: string,
@@ -72,9 +81,10 @@ export const parseDotenv = (
   const values = new Map<string, string>();
   const lookup: Lookup = (name) => outer(name) ?? values.get(name);
   const reader: Reader = { text, at: 0 };
+  const placeAt = placeFinder(text);
   for (take(reader, BETWEEN); reader.at < text.length; take(reader, BETWEEN)) {
     const start = reader.at;
-    const at = () => ({ file, ...placeAfter(text.slice(0, start)) });
+    const at = () => ({ file, ...placeAt(start) });
     const [, written = '', sign] = take(reader, KEY)!;
     const name = written.trimEnd();
     if (!VALID_NAME.test(name)) {

@@ -1,8 +1,10 @@
 /** Reads the text files that belong to a project. Faults become problems, with the name that the user gave the file. */
+
 import { readTextFile, type STDIN, TextFileError } from '../../text-file.ts';
 import { problem, type Report } from '../report.ts';
 import { parseDotenv } from './dotenv.ts';
 import type { Lookup } from './interpolate.ts';
+import { count, MOST_FILE_BYTES } from './limits.ts';
 import type { Position } from './position.ts';
 import { parseTree, type Value } from './tree.ts';
 
@@ -17,7 +19,7 @@ export interface Source {
 /** Reads a file. If that fails, the result is undefined, with a problem unless the file is optional. */
 const readSource = ({ path, name, from }: Source, report: Report, isOptional = false): string | undefined => {
   try {
-    return readTextFile(path);
+    return readTextFile(path, MOST_FILE_BYTES);
   } catch (error) {
     if (!(error instanceof TextFileError)) throw error;
     const { line, column, message, isMissing } = error;
@@ -28,10 +30,19 @@ const readSource = ({ path, name, from }: Source, report: Report, isOptional = f
   }
 };
 
+/** Each file is parsed once for a project, however many services extend it. */
+const TREES = new WeakMap<Report, Map<Source['path'], Value>>();
+
 /** Undefined if the file cannot be read or is no YAML. */
 export const readTree = (source: Source, report: Report): Value | undefined => {
+  const trees = TREES.get(report) ?? new Map<Source['path'], Value>();
+  if (trees.has(source.path)) return trees.get(source.path);
   const text = readSource(source, report);
-  return text === undefined ? undefined : parseTree(source.name, text, report);
+  if (text === undefined) return undefined;
+  count(report.size, { file: source.name, line: 0, column: 0 }, 0, text.length);
+  const tree = parseTree(source.name, text, report);
+  if (tree) TREES.set(report, trees.set(source.path, tree));
+  return tree;
 };
 
 /** Finds variables in `outer` first, then in the files, where later ones win. */
@@ -45,6 +56,7 @@ export const withFiles = (
   for (const source of sources) {
     const text = readSource(source, report, isOptional);
     if (text === undefined) continue;
+    count(report.size, { file: source.name, line: 0, column: 0 }, 0, text.length);
     const known: Lookup = (name) => outer(name) ?? values.get(name);
     for (const [name, value] of parseDotenv(source.name, text, known, report)) values.set(name, value);
   }

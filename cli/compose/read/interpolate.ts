@@ -17,6 +17,8 @@ export class InterpolationError extends Error {
 const NAME = /[A-Za-z_][A-Za-z0-9_]*/y;
 const OPERATOR = /:?[-?+]/y;
 const MAX_DEPTH = 20;
+/** Without a limit, a few lines of variables that each repeat the last one would fill the memory. */
+const MOST_CHARACTERS = 4 * 1024 * 1024;
 
 /** A message shows this many characters of a wrong variable, because the text around it may be a whole script. */
 const SHOWN = 40;
@@ -26,16 +28,25 @@ const matchAt = (pattern: RegExp, text: string, from: number): string | undefine
   return pattern.exec(text)?.[0];
 };
 
+/** The position of each `}` by that of its `{`. */
+type Pairs = ReadonlyMap<number, number>;
+
+const pairsIn = (text: string): Pairs => {
+  const pairs = new Map<number, number>();
+  const open: number[] = [];
+  for (const { 0: brace, index } of text.matchAll(/[{}]/g))
+    if (brace === '{') open.push(index);
+    else pairs.set(open.pop() ?? -1, index);
+  return pairs;
+};
+
 /**
  * Position of the `}` that ends the braces opened before `from`. Inner braces count in pairs, so that a default can be JSON. If
  * they are not in pairs, the first `}` ends the variable.
  */
-const closingBrace = (text: string, from: number): number => {
-  let depth = 1;
-  for (let index = from; index < text.length; index++) {
-    if (text[index] === '{') depth++;
-    else if (text[index] === '}' && --depth === 0) return index;
-  }
+const closingBrace = (text: string, from: number, pairs: Pairs): number => {
+  const partner = pairs.get(from - 1);
+  if (partner !== undefined) return partner;
   const first = text.indexOf('}', from);
   if (first >= 0) return first;
   throw new InterpolationError(`'${shown(text, from - 2)}' has a \${ without its }`);
@@ -82,9 +93,13 @@ const expand = ({ name, operator, word }: Braced, lookup: Lookup, depth: number)
 };
 
 /** The variable at `dollar` and the position after it. Undefined if the `$` is plain text, as in `$5` and `$(date)`. */
-const variableAt = (text: string, dollar: number): { braced: Braced; end: number } | undefined => {
+const variableAt = (
+  text: string,
+  dollar: number,
+  pairs: Pairs,
+): { braced: Braced; end: number } | undefined => {
   if (text[dollar + 1] === '{') {
-    const close = closingBrace(text, dollar + 2);
+    const close = closingBrace(text, dollar + 2, pairs);
     return { braced: parseBraced(text.slice(dollar + 2, close)), end: close + 1 };
   }
   const name = matchAt(NAME, text, dollar + 1);
@@ -93,9 +108,9 @@ const variableAt = (text: string, dollar: number): { braced: Braced; end: number
     : { braced: { name, operator: '', word: '' }, end: dollar + 1 + name.length };
 };
 
-const fillOne = (text: string, dollar: number, lookup: Lookup, depth: number) => {
+const fillOne = (text: string, dollar: number, pairs: Pairs, lookup: Lookup, depth: number) => {
   try {
-    const variable = variableAt(text, dollar);
+    const variable = variableAt(text, dollar, pairs);
     return variable && { ...expand(variable.braced, lookup, depth + 1), end: variable.end };
   } catch (error) {
     if (error instanceof InterpolationError) error.index = dollar;
@@ -106,13 +121,16 @@ const fillOne = (text: string, dollar: number, lookup: Lookup, depth: number) =>
 const fill = (text: string, lookup: Lookup, depth: number): Filled => {
   if (depth > MAX_DEPTH) throw new InterpolationError('variables are nested too deep');
   const filled: Filled = { text: '', missing: [] };
+  const pairs = pairsIn(text);
   let index = 0;
   for (let dollar = text.indexOf('$'); dollar >= 0; dollar = text.indexOf('$', index)) {
     filled.text += text.slice(index, dollar);
     const isEscaped = text[dollar + 1] === '$';
-    const variable = isEscaped ? undefined : fillOne(text, dollar, lookup, depth);
+    const variable = isEscaped ? undefined : fillOne(text, dollar, pairs, lookup, depth);
     filled.text += variable?.text ?? '$';
-    filled.missing.push(...(variable?.missing ?? []));
+    if (filled.text.length > MOST_CHARACTERS)
+      throw new InterpolationError('its variables make this text larger than 4 MB; repeat less');
+    for (const name of variable?.missing ?? []) filled.missing.push(name);
     index = variable?.end ?? dollar + (isEscaped ? 2 : 1);
   }
   filled.text += text.slice(index);

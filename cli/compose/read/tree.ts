@@ -1,6 +1,6 @@
 /** Parses YAML into plain values with their positions. Aliases and merge keys are resolved here. */
+
 import {
-  type Document,
   isAlias,
   isMap,
   isScalar,
@@ -8,12 +8,13 @@ import {
   LineCounter,
   type Node,
   type Pair,
-  parseDocument,
   Scalar,
   type YAMLMap,
 } from 'yaml';
 import { lostLetters, placeAfter } from '../../text-file.ts';
 import { problem, type Report } from '../report.ts';
+import { type Parsed, parseYaml } from './document.ts';
+import { count, MOST_LEVELS, refuseProject, TOO_DEEP } from './limits.ts';
 import type { Position } from './position.ts';
 import { yamlFault } from './yaml-fault.ts';
 
@@ -54,23 +55,21 @@ export const placeIn = ({ at, text, indent }: ScalarValue, index: number): Posit
   return { ...at, line: at.line + line, column: column + indent };
 };
 
-/** Limit against aliases that make a small file huge. No honest compose file comes near it. */
-const MAX_VALUES = 100_000;
-
 const STANDARD_TAG = 'tag:yaml.org,2002:';
 
 interface Build {
   file: string;
   source: string;
   lines: LineCounter;
-  document: Document;
+  sources: Parsed['sources'];
   report: Report;
   /** nodes that are being built; an alias to one of them would never end */
   open: Set<Node>;
-  left: number;
+  /** size of this file with its aliases written out */
+  size: Report['size'];
 }
 
-const positionAt = (build: Build, offset: number): Position => {
+const positionAt = (build: Pick<Build, 'file' | 'lines'>, offset: number): Position => {
   const { line, col } = build.lines.linePos(offset);
   return { file: build.file, line: Math.max(1, line), column: Math.max(1, col) };
 };
@@ -85,9 +84,11 @@ const buildScalar = (build: Build, node: Scalar, at: Position): ScalarValue => {
     problem(build.report, at, '', 'this tag is not known here; remove it, or quote the value if it is text');
   }
   const text = node.value === null || node.value === undefined ? '' : String(node.value);
+  const [start = 0, end = 0] = node.range ?? [];
+  count(build.size, at, 0, end - start);
   const quoted = tag === 'str' || tag === '!' || (node.type !== undefined && node.type !== Scalar.PLAIN);
   if (node.type !== Scalar.BLOCK_LITERAL) return { kind: 'scalar', at, text, quoted };
-  const [, blanks = ''] = /\n( *)[^\s]/.exec(build.source.slice(node.range?.[0])) ?? [];
+  const [, blanks = ''] = /\n( *)[^\s]/.exec(build.source.slice(start, end)) ?? [];
   return { kind: 'scalar', at, text, quoted, indent: blanks.length };
 };
 
@@ -112,12 +113,14 @@ const asNode = (part: unknown): Node | null =>
 
 const buildMap = (build: Build, node: YAMLMap, at: Position): MapValue => {
   const map: MapValue = { kind: 'map', at, entries: new Map() };
+  count(build.size, at, node.items.length, 0);
   for (const pair of node.items) {
     if (isMergeKey(pair)) continue;
     const key = asNode(pair.key);
     const keyAt = positionOf(build, key);
     const value = asNode(pair.value);
     const name = isScalar(key) ? String(key.value ?? '') : '';
+    count(build.size, keyAt, 0, name.length);
     const fault = isScalar(key) ? lostLetters(name) : 'expected plain text as key';
     if (fault !== undefined) problem(build.report, keyAt, '', fault);
     else map.entries.set(name, { keyAt, value: value ? buildValue(build, value) : nothing(keyAt) });
@@ -128,10 +131,10 @@ const buildMap = (build: Build, node: YAMLMap, at: Position): MapValue => {
 
 const buildPlain = (build: Build, node: Node | null): Value => {
   const at = positionOf(build, node);
-  if (node === null || build.left-- <= 0) return nothing(at);
+  if (node === null) return nothing(at);
   if (isScalar(node)) return buildScalar(build, node, at);
   if (isAlias(node)) {
-    const source = node.resolve(build.document);
+    const source = build.sources.get(node);
     if (source && !build.open.has(source)) return buildValue(build, source);
     problem(
       build.report,
@@ -141,6 +144,8 @@ const buildPlain = (build: Build, node: Node | null): Value => {
     );
     return nothing(at);
   }
+  if (build.open.size >= MOST_LEVELS) refuseProject(at, TOO_DEEP);
+  if (isSeq(node)) count(build.size, at, node.items.length, 0);
   build.open.add(node);
   let value: Value = nothing(at);
   if (isMap(node)) value = buildMap(build, node, at);
@@ -164,17 +169,28 @@ const buildValue = (build: Build, node: Node | null): Value => {
  */
 export const parseTree = (file: string, text: string, report: Report): Value | undefined => {
   const lines = new LineCounter();
-  const document = parseDocument(text, { lineCounter: lines, schema: 'failsafe', logLevel: 'silent' });
-  const build: Build = { file, source: text, lines, document, report, open: new Set(), left: MAX_VALUES };
-  const [first] = document.errors;
-  for (const error of document.errors) {
+  const placeOf = (offset: number): Position => positionAt({ file, lines }, offset);
+  const { contents, sources, errors } = parseYaml(text, lines, placeOf);
+  const [first] = errors;
+  for (const error of errors) {
     // After a syntax error the parser reports many others, so only the first one counts. Double keys are all reported.
     if (error !== first && error.code !== 'DUPLICATE_KEY') continue;
-    problem(report, positionAt(build, error.pos[0]), '', yamlFault(error, text));
+    problem(report, placeOf(error.pos[0]), '', yamlFault(error, text));
   }
-  if (document.errors.length > 0) return undefined;
-  const value = buildValue(build, document.contents);
-  if (build.left <= 0)
-    problem(report, value.at, '', `more than ${MAX_VALUES} values once its aliases are followed`);
-  return value;
+  if (errors.length > 0) return undefined;
+  const size = { values: 0, characters: 0 };
+  return buildValue({ file, source: text, lines, sources, report, open: new Set(), size }, contents);
+};
+
+/** Adds a part of a file to the size of the project, each time that the project uses it. */
+export const countUse = (value: Value, report: Report): void => {
+  if (value.kind === 'scalar') count(report.size, value.at, 0, value.text.length);
+  else if (value.kind === 'list') {
+    count(report.size, value.at, value.items.length, 0);
+    for (const item of value.items) countUse(item, report);
+  } else
+    for (const [key, entry] of value.entries) {
+      count(report.size, entry.keyAt, 1, key.length);
+      countUse(entry.value, report);
+    }
 };

@@ -5,7 +5,11 @@ const SHOWN_LETTERS = 40;
 
 /** The rest of the line from `offset` on. */
 const textAt = (source: string, offset: number): string =>
-  source.slice(offset).split('\n', 1)[0]!.trim().slice(0, SHOWN_LETTERS);
+  source
+    .slice(offset, offset + 1_000)
+    .split('\n', 1)[0]!
+    .trim()
+    .slice(0, SHOWN_LETTERS);
 
 /** Leaves out what follows a name, since it may be a password: `DB_PASSWORD:…`. */
 const withoutValue = (text: string): string => text.replace(/([:=]).+$/, '$1…');

@@ -31,9 +31,9 @@ const checkUses = (draft: ServiceDraft, key: string, project: ProjectDraft, repo
 
 /** A container has one mount at each path, and `volumes` wins. */
 const noteHiddenTmpfs = ({ tmpfs = [], volumes = [] }: ServiceDraft, key: string, report: Report): void => {
+  const taken = new Set(volumes.map(({ target }) => target));
   for (const { at, target } of tmpfs)
-    if (volumes.some((mount) => mount.target === target))
-      note(report, at, `${key}.tmpfs`, `no effect, since volumes mounts ${target} too`);
+    if (taken.has(target)) note(report, at, `${key}.tmpfs`, `no effect, since volumes mounts ${target} too`);
 };
 
 /** Returns the image of the service; undefined, with a problem, if it has none. */

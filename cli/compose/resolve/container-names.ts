@@ -4,15 +4,15 @@ import { isReserved } from '../keys/top.ts';
 import { note, problem, type Report } from '../report.ts';
 import { missingService } from './profiles.ts';
 
-/** Adds the name to every network of the service. A service that lists none is on `default`. */
-const addAlias = (draft: ServiceDraft, name: string): void => {
+/** Adds the names to every network of the service. A service that lists none is on `default`. */
+const addAliases = (draft: ServiceDraft, names: string[]): void => {
   const networks = draft.networks?.size
     ? draft.networks
     : [['default', { at: draft.at, aliases: [] }] as const];
   draft.networks = new Map(
     [...networks].map(([network, { at, aliases }]) => [
       network,
-      { at, aliases: [...new Set([...aliases, name])] },
+      { at, aliases: [...new Set([...aliases, ...names])] },
     ]),
   );
 };
@@ -30,7 +30,7 @@ export const applyContainerNames = ({ services }: ProjectDraft, report: Report):
     if (isReserved(name)) note(report, at, key, `no effect here: the name ${name} is reserved in DNS`);
     else if (services.has(name)) note(report, at, key, `no effect here: ${name} is another service`);
     else {
-      addAlias(draft, name);
+      addAliases(draft, [name]);
       note(report, at, key, 'containers have names of their own; this one leads to the service in DNS');
     }
   }
@@ -46,10 +46,16 @@ const linkFault = ({ service, alias }: LinkDraft, project: ProjectDraft): string
 };
 
 export const applyLinks = (project: ProjectDraft, report: Report): void => {
+  const aliased: LinkDraft[] = [];
   for (const [name, { links = [] }] of project.services)
     for (const link of links) {
       const fault = linkFault(link, project);
       if (fault !== undefined) problem(report, link.at, `services.${name}.links`, fault);
-      else if (link.alias !== link.service) addAlias(project.services.get(link.service)!, link.alias);
+      else if (link.alias !== link.service) aliased.push(link);
     }
+  for (const [service, links] of Map.groupBy(aliased, (link) => link.service))
+    addAliases(
+      project.services.get(service)!,
+      links.map(({ alias }) => alias),
+    );
 };

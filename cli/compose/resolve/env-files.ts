@@ -1,10 +1,12 @@
 /** Reads the files that services name by `env_file` and `label_file`. Values in the compose file itself win over these files. */
+
 import { relative } from 'node:path';
 import { templateFault } from '../../../protocol/contract/templates.ts';
 import { lostLetters, placeAfter, readTextFile, TextFileError } from '../../text-file.ts';
 import type { EnvFileDraft, ProjectDraft } from '../draft.ts';
 import { parseDotenv, parseRaw } from '../read/dotenv.ts';
 import type { Lookup } from '../read/interpolate.ts';
+import { count, MOST_FILE_BYTES } from '../read/limits.ts';
 import { problem, type Report } from '../report.ts';
 import { absolutePath, type Caller } from './folders.ts';
 
@@ -17,7 +19,7 @@ const readSource = (
   report: Report,
 ): string | undefined => {
   try {
-    return readTextFile(from);
+    return readTextFile(from, MOST_FILE_BYTES);
   } catch (error) {
     if (!(error instanceof TextFileError)) throw error;
     const { line, column, message, isMissing } = error;
@@ -45,6 +47,7 @@ const readPairs = (
   }
   const name = relative(cwd, path) || '.';
   const text = readSource(path, name, file, key, report) ?? '';
+  count(report.size, file.at, 0, text.length);
   const lost = lostLetters(text);
   if (lost !== undefined)
     problem(report, { file: name, ...placeAfter(text.slice(0, text.indexOf('\uFFFD'))) }, '', lost);

@@ -1,4 +1,5 @@
 /** Checks the services whose containers use the network, processes or volumes of another service. */
+import { findCircle } from '../../../protocol/contract/depends-on.ts';
 import type { ProjectDraft, ServiceDraft, ShareDraft } from '../draft.ts';
 import { note, problem, type Report } from '../report.ts';
 
@@ -12,30 +13,28 @@ const sharesOf = (draft: ServiceDraft): { key: string; share: ShareDraft }[] =>
 const isGlobal = ({ deploy }: ServiceDraft): boolean => deploy?.mode === 'global';
 
 /** Returns one line that says why `name` cannot share a container of `service`, or undefined. */
-const shareFault = (name: string, service: string, { services }: ProjectDraft): string | undefined => {
+const shareFault = (
+  name: string,
+  service: string,
+  { services }: ProjectDraft,
+  circle: ReadonlyMap<string, unknown>,
+): string | undefined => {
   const other = services.get(service);
   if (!other) return `no service '${service}' is in the file`;
-  if (needs(service, name, services))
+  if (circle.get(name) === service)
     return `${service} and ${name} wait for each other; remove one of the two keys`;
   const draft = services.get(name)!;
   return isGlobal(draft) && !isGlobal(other) ? `${service} has to be mode: global too` : undefined;
 };
 
-/** Returns true if containers of `from` need a container of `to` before they can start. */
-const needs = (
-  from: string,
-  to: string,
-  services: ProjectDraft['services'],
-  seen: ReadonlySet<string> = new Set(),
-): boolean =>
-  from === to ||
-  (!seen.has(from) &&
-    sharesOf(services.get(from) ?? { at: NOWHERE }).some(
-      ({ share }) =>
-        share.service !== undefined && needs(share.service, to, services, new Set([...seen, from])),
-    ));
-
-const NOWHERE = { file: '', line: 0, column: 0 };
+/** Finds services that need each other's containers in a circle. Each leads to the next one. */
+const circleIn = ({ services }: ProjectDraft): Map<string, string | undefined> => {
+  const circle = findCircle([...services.keys()], (name) => {
+    const draft = services.get(name);
+    return draft ? sharesOf(draft).flatMap(({ share }) => share.service ?? []) : [];
+  });
+  return new Map(circle?.slice(0, -1).map((name, at) => [name, circle[at + 1]]));
+};
 
 /** Options that Docker refuses for a container that uses another container's network. */
 const OF_NETWORK = [
@@ -86,10 +85,11 @@ const useHostNetwork = (draft: ServiceDraft, declared: ProjectDraft['networks'])
 
 export const resolveShares = (project: ProjectDraft, report: Report): void => {
   for (const draft of project.services.values()) useHostNetwork(draft, project.networks);
+  const circle = circleIn(project);
   for (const [name, draft] of project.services) {
     for (const { key, share } of sharesOf(draft)) {
       if (share.service === undefined) continue;
-      const fault = shareFault(name, share.service, project);
+      const fault = shareFault(name, share.service, project, circle);
       if (fault !== undefined) problem(report, share.at, `services.${name}.${key}`, fault);
     }
     checkNetwork(name, draft, report);

@@ -291,7 +291,7 @@ describe('several mistakes in compose files', () => {
       const [from, to] = ['abcdefghi'[level], 'abcdefghi'[level + 1]];
       bomb.push(`${to}: &${to} [${Array.from({ length: 10 }, () => `*${from}`).join(', ')}]`);
     }
-    expect(mistakes(bomb.join('\n'))[0]).toContain('more than 100000 values');
+    expect(mistakes(bomb.join('\n'))[0]).toContain('more than 100,000 keys and list items');
   });
 
   it('end at an alias that contains itself', () => {
