@@ -1,6 +1,7 @@
 /**
  * The core's requests to a container engine, and the engine's reports. Results are events, never promises.
  */
+import type { Relabel } from './contract/selinux.ts';
 import type { Healthcheck } from './contract/spec.ts';
 import type { Millis } from './time.ts';
 
@@ -51,6 +52,8 @@ export interface ContainerPlan {
   soleWriter?: SoleWriter;
   /** configs and secrets, whose content the agent reads from the core and mounts */
   files?: FilePlan[];
+  /** SELinux labels of bind mounts, by source */
+  relabels?: Record<string, Relabel>;
   /** absent: the engine's default network */
   attach?: Attachment;
   /** all other options of the service; engines other than Docker apply what they can */
@@ -203,7 +206,15 @@ export interface ObservedContainer {
   ports: ObservedPort[];
 }
 
-export interface EngineInfo {
+/** Settings of an engine that restrict which files of the host its containers can use. */
+export interface Confinement {
+  hasSelinux?: true;
+  /** with `userns-remap`: the host's ids of a container's root */
+  remap?: { uid: number; gid: number };
+  isSnap?: true;
+}
+
+export interface EngineInfo extends Confinement {
   kind: 'docker' | 'process' | 'none';
   version: string;
   /** changes with every start of the engine (rule C4) */

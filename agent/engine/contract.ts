@@ -140,6 +140,8 @@ export interface Engine {
   writers?(volumes: readonly string[]): Promise<Writer[]>;
   /** Tells for each path at which a container would get a volume without a name whether that outlives updates. Empty if the image is not here. */
   unnamedPaths?(image: string, options: ContainerOptions): Promise<Map<string, boolean>>;
+  /** Faults of the engine's installation, one line each, for `shoal doctor`. */
+  faults?(): string[];
   /** Connects to the engine's Docker API. Absent: the engine has none. */
   dial?: Dial;
   /** Closes connections and watchers, and leaves all containers alone. */

@@ -1,4 +1,4 @@
-import type { EngineEvent, EngineInfo, ObservedContainer } from '../../protocol/engine.ts';
+import type { Confinement, EngineEvent, EngineInfo, ObservedContainer } from '../../protocol/engine.ts';
 import type { Engine, EngineSetup } from './contract.ts';
 import { checkLogin } from './docker/check-login.ts';
 import { connectDocker, type DockerTarget } from './docker/connection.ts';
@@ -44,6 +44,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
   let listener: (event: EngineEvent) => void = () => undefined;
   let down: string | null = 'it is not connected yet';
   let startId = '';
+  let confined: Confinement = {};
   const events = reporter((event) => {
     if (!closing.signal.aborted) listener(event);
   });
@@ -58,7 +59,16 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
   const pull = puller(connection, timing, logins, setup.watchArrival);
   const logLimit = logLimiter(connection, timing.createMs);
   const leaveToMesh = hostNames(connection);
-  const starter = { connection, observer, owner, timing, freezes, leaveToMesh, logLimit };
+  const starter = {
+    connection,
+    observer,
+    owner,
+    timing,
+    freezes,
+    leaveToMesh,
+    logLimit,
+    confinement: () => confined,
+  };
   const withSocket = meshSocket(connection, target.socketPath, setup, closing.signal);
   const guard = guardStarts(connection, timing.callMs);
   const driver: Driver = {
@@ -83,6 +93,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     up(info: EngineInfo) {
       down = null;
       startId = info.startId;
+      confined = info;
       logLimit.forget();
       void freezes.resume();
       events.tell({ event: 'up', info });

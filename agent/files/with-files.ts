@@ -2,9 +2,11 @@
  * Wraps an engine so that its containers get their configs and secrets as read-only bind mounts, from a folder per
  * container. Secret files are kept in memory, and are deleted when the container ends.
  */
+
 import { existsSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
-import type { ContainerPlan, EngineEvent } from '../../protocol/engine.ts';
+import { dirname, join } from 'node:path';
+import type { Confinement, ContainerPlan, EngineEvent } from '../../protocol/engine.ts';
+import { rootOf, snapText } from '../engine/docker/confinement.ts';
 import type { Engine } from '../engine/engine.ts';
 import { oneLineOf } from '../error-text.ts';
 import { type FileContent, writeFile } from './write.ts';
@@ -18,12 +20,17 @@ export interface FilePlaces {
   read(version: string): FileContent | null;
 }
 
+/** Docker from snap can mount a data folder below this one. */
+const OF_SNAP = '/var/snap/docker/';
+
 export function withFiles(engine: Engine, places: FilePlaces): Engine {
   let report: (event: EngineEvent) => void = () => undefined;
   /** names of containers that are being started, by claim: an inventory may not list them yet */
   const starting = new Map<string, string>();
+  let confinement: Confinement = {};
 
   function hear(event: EngineEvent): void {
+    if (event.event === 'up') confinement = event.info;
     if (event.event === 'started') starting.delete(event.container.claim);
     if (event.event === 'startFailed') forget(places, starting.get(event.claim));
     if (event.event === 'startFailed') starting.delete(event.claim);
@@ -38,6 +45,10 @@ export function withFiles(engine: Engine, places: FilePlaces): Engine {
 
   return {
     ...engine,
+    faults: () =>
+      confinement.isSnap && !places.configs.startsWith(OF_SNAP)
+        ? [`configs and domains do not work here. ${snapText(dirname(places.configs))}`]
+        : [],
     start(listener) {
       report = listener;
       engine.start(hear);
@@ -47,7 +58,7 @@ export function withFiles(engine: Engine, places: FilePlaces): Engine {
       const { claim, name } = op.container;
       try {
         starting.set(claim, name);
-        engine.perform({ ...op, container: withMounts(op.container, places) });
+        engine.perform({ ...op, container: withMounts(op.container, places, confinement) });
       } catch (error) {
         hear({ event: 'startFailed', claim, reason: oneLineOf(error) });
       }
@@ -55,7 +66,7 @@ export function withFiles(engine: Engine, places: FilePlaces): Engine {
   };
 }
 
-function withMounts(plan: ContainerPlan, places: FilePlaces): ContainerPlan {
+function withMounts(plan: ContainerPlan, places: FilePlaces, confinement: Confinement): ContainerPlan {
   const { files = [], options } = plan;
   const all = files.map((file, at) => ({ file, name: String(at) }));
   const Mounts = [true, false].flatMap((isSecret) => {
@@ -66,7 +77,7 @@ function withMounts(plan: ContainerPlan, places: FilePlaces): ContainerPlan {
       for (const { file, name } of own) {
         const content = places.read(file.version);
         if (!content) throw new Error(`this host cannot read the content of ${file.target} any more`);
-        writeFile(join(into, name), file, content);
+        writeFile(join(into, name), file, content, rootOf(plan, confinement));
       }
     });
     return own.map(({ file, name }) => ({

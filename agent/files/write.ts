@@ -9,36 +9,30 @@ export interface FileContent {
   isFolder: boolean;
 }
 
+/** `root`: the host's ids of the container's root. With `userns-remap` all owners are shifted by them. */
 export function writeFile(
   path: string,
   { uid, gid, mode }: FilePlan,
   { bytes, isFolder }: FileContent,
+  root = { uid: 0, gid: 0 },
 ): void {
-  if (!isFolder) return writeOne(path, bytes, uid, gid, mode);
-  mkdirSync(path);
-  for (const file of unpackFolder(bytes)) {
-    const place = join(path, file.path);
-    if (file.content) writeOne(place, file.content, file.uid ?? 0, file.gid ?? 0, file.mode);
-    else mkdirSync(place);
-  }
-  // Set the modes of folders last, since a read-only folder could not be filled.
-  for (const file of unpackFolder(bytes).toReversed())
-    if (!file.content) own(join(path, file.path), file.uid ?? 0, file.gid ?? 0, file.mode);
-  own(path, uid, gid, FOLDER_MODE);
+  const own = (place: string, owner: { uid?: number; gid?: number; mode: number }): void => {
+    // Only root can change a file's owner. A non-root agent runs its processes as its own user, who can read the files anyway.
+    if (process.getuid?.() === 0) chownSync(place, root.uid + (owner.uid ?? 0), root.gid + (owner.gid ?? 0));
+    chmodSync(place, owner.mode);
+  };
+  const files = isFolder ? unpackFolder(bytes) : [];
+  create(path, isFolder ? undefined : bytes);
+  for (const file of files) create(join(path, file.path), file.content);
+  // Set the modes last, since a read-only folder could not be filled.
+  for (const file of files.toReversed()) own(join(path, file.path), file);
+  own(path, { uid, gid, mode: isFolder ? FOLDER_MODE : mode });
 }
 
 const FOLDER_MODE = 0o755;
 
-function writeOne(path: string, bytes: Uint8Array, uid: number, gid: number, mode: number): void {
-  writeFileSync(path, bytes, { mode: 0o600, flag: 'wx' });
-  own(path, uid, gid, mode);
-}
-
-/**
- * Only root can change a file's owner. A non-root agent runs its processes as its own user, who can read the files
- * anyway.
- */
-function own(path: string, uid: number, gid: number, mode: number): void {
-  if (process.getuid?.() === 0) chownSync(path, uid, gid);
-  chmodSync(path, mode);
+/** Creates a file, or a folder if there is no content. */
+function create(path: string, content: Uint8Array | null | undefined): void {
+  if (content) writeFileSync(path, content, { mode: 0o600, flag: 'wx' });
+  else mkdirSync(path);
 }

@@ -1,6 +1,8 @@
 /** The keys of a compose file as typed values, before they become Docker's ServiceSpec. Keys that are not written are absent. */
+
 import type { Condition } from '../../protocol/contract/depends-on.ts';
 import type { FileInput } from '../../protocol/contract/files.ts';
+import type { Relabel } from '../../protocol/contract/selinux.ts';
 import type {
   Healthcheck,
   PortConfig,
@@ -77,8 +79,8 @@ export interface MountDraft {
   source: string;
   target: string;
   readOnly: boolean;
-  /** the file asks for an SELinux label */
-  isLabelled: boolean;
+  /** the SELinux label that a bind mount asks for */
+  relabel?: Relabel | undefined;
   /** Docker's options for this type */
   options: object | undefined;
 }

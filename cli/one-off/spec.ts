@@ -2,6 +2,7 @@
  * Derives the specification of a one-off command from its service, without the names and labels by which clients and
  * proxies find the service.
  */
+import { SELINUX_LABEL } from '../../protocol/contract/selinux.ts';
 import {
   ONE_OFF_LABEL,
   PULL_POLICY_LABEL,
@@ -32,7 +33,7 @@ const withVariables = (held: string[] = [], given: string[]): string[] => {
 };
 
 const keptLabels = ({ Labels = {} }: ServiceSpec): [string, string][] =>
-  Object.entries(Labels).filter(([key]) => key === STACK_LABEL || key === PULL_POLICY_LABEL);
+  Object.entries(Labels).filter(([key]) => [STACK_LABEL, PULL_POLICY_LABEL, SELINUX_LABEL].includes(key));
 
 /** Drops network aliases. Otherwise requests to the service would reach the one-off command. */
 const withoutAliases = (networks: unknown): unknown =>

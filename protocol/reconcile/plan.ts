@@ -1,6 +1,8 @@
 /** Turns the specification of a service and a slot into the container to create. */
 
 import type { Work } from '../claims/work.ts';
+import { relabelsOf } from '../contract/selinux.ts';
+import { ONE_OFF_LABEL } from '../contract/spec.ts';
 import {
   type ContainerOptions,
   type ContainerPlan,
@@ -60,9 +62,17 @@ export function containerPlan(
     unnamed,
     ...(soleWriter && { soleWriter }),
     ...(files.length > 0 && { files }),
+    ...relabelling(service, fill),
     options: joined.length > 0 ? withJoined(options, joined) : options,
     ...(hasResolver ? resolving(state, service) : { dns: [], dnsSearch: [] }),
   };
+}
+
+/** A command of `shoal run` gets `z` for `Z`. Otherwise it would lock the service's running task out of its files. */
+function relabelling({ spec }: Service, fill: Fill): Pick<ContainerPlan, 'relabels'> {
+  const isOneOff = spec.Labels?.[ONE_OFF_LABEL] !== undefined;
+  const all = relabelsOf(spec).map(([source, how]) => [fill(source), isOneOff ? 'z' : how]);
+  return all.length > 0 ? { relabels: Object.fromEntries(all) } : {};
 }
 
 const filledLabels = (labels: Record<string, string> | undefined, fill: Fill): Record<string, string> =>

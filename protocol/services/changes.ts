@@ -1,6 +1,8 @@
 /** Describes how two specifications differ. Values of variables, commands and labels may be secret, so they are left out. */
+
 import { DEPENDS_ON_LABEL } from '../contract/depends-on.ts';
 import { DEFAULT_PORT_LABEL } from '../contract/route.ts';
+import { SELINUX_LABEL } from '../contract/selinux.ts';
 import {
   type ContainerTemplate,
   CREATE_LABEL,
@@ -134,6 +136,7 @@ const LABELS: Record<string, string> = {
   [REBALANCE_LABEL]: 'rebalancing',
   [EXTERNAL_LABEL]: 'external volumes',
   [OTHER_WRITERS_LABEL]: 'other writers',
+  [SELINUX_LABEL]: 'SELinux labels (running containers get them by `shoal restart`)',
   [METRICS_LABEL]: 'access to metrics',
 };
 

@@ -46,7 +46,13 @@ function startAmong(...holders: Holder[]): Promise<ObservedContainer> {
     closing: new AbortController().signal,
   });
   const logLimit = logLimiter(connection, TIMING.createMs);
-  const starter = { ...parts, logLimit, freezes, leaveToMesh: async () => undefined };
+  const starter = {
+    ...parts,
+    logLimit,
+    freezes,
+    leaveToMesh: async () => undefined,
+    confinement: () => ({}),
+  };
   return startContainer(starter, plan('web.1', 'sleep 1000'), () => false);
 }
 

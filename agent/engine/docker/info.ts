@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises';
 import type { EngineInfo } from '../../../protocol/engine.ts';
 import type { Traits } from '../requirements.ts';
 import type { EngineCall } from './client.ts';
+import { confinementIn } from './confinement.ts';
 import { type Connection, field, isStatus, text } from './connection.ts';
 
 /** Reads the engine's version and resources. Rejects with CallFailed if it does not answer. */
@@ -22,6 +23,7 @@ export async function readInfo(connection: Connection, callMs: number): Promise<
     memoryBytes: Number(field(info, 'MemTotal') ?? 0),
     nanoCpus: Number(field(info, 'NCPU') ?? 0) * 1e9,
     root: text(info, 'DockerRootDir') ?? '',
+    ...confinementIn(info),
     ...(labels.length > 0 && { labels: Object.fromEntries(labels) }),
   };
 }

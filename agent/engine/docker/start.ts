@@ -1,4 +1,4 @@
-import type { ContainerPlan, ObservedContainer } from '../../../protocol/engine.ts';
+import type { Confinement, ContainerPlan, ObservedContainer } from '../../../protocol/engine.ts';
 import {
   BAD_NAME,
   FOREIGN_NAME,
@@ -13,6 +13,7 @@ import { delay } from '../pace.ts';
 import type { Timing } from '../timing.ts';
 import { chainsGone } from './chains-gone.ts';
 import { withBody } from './client.ts';
+import { bindSources, explainSnap, forRoot, withLabels } from './confinement.ts';
 import { CallFailed, type Connection, isStatus } from './connection.ts';
 import { createOptions } from './create.ts';
 import type { Freezes } from './freezes.ts';
@@ -34,6 +35,7 @@ export interface Starter {
   freezes: Freezes;
   leaveToMesh: LeaveToMesh;
   logLimit: LogLimiter;
+  confinement(): Confinement;
 }
 
 /** How often, and at which interval, to look for a container that the engine may still be creating. */
@@ -55,9 +57,11 @@ export async function startContainer(
   if (running) return running;
   starter.freezes.refuse(plan.volumes ?? []);
   await refuseNewer(starter.connection, plan, starter.timing.callMs);
-  await ensureVolumes(starter.connection, plan.volumes ?? [], labels, starter.timing.createMs);
+  await forRoot(plan, starter.confinement(), () =>
+    ensureVolumes(starter.connection, plan.volumes ?? [], labels, starter.timing.createMs),
+  );
   const whole = await withUnnamed({ ...starter, callMs: starter.timing.callMs }, plan);
-  const options = createOptions(whole, { ...whole.labels, ...labels });
+  const options = createOptions(withLabels(whole, starter.confinement()), { ...whole.labels, ...labels });
   const id = await starter.logLimit.create(plan.name, options, (body) => create(starter, whole, body));
   try {
     refuse(unwanted);
@@ -111,7 +115,8 @@ async function create(starter: Starter, plan: ContainerPlan, body: object): Prom
     );
     return id;
   } catch (err) {
-    if (!isStatus(err, 409) && !isUnanswered(err)) throw explainMissing(err);
+    if (!isStatus(err, 409) && !isUnanswered(err))
+      throw explainMissing(await explainSnap(connection, err, bindSources(plan), timing.callMs));
     const holder = await appears(starter.observer, plan.name);
     if (holder?.kind === 'foreign') throw new CallFailed(FOREIGN_NAME(plan.name), 409);
     if (holder?.container.claim === plan.claim) return holder.container.id;

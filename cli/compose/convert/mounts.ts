@@ -1,4 +1,5 @@
 /** Translates mounts into Docker's form. */
+import { SELINUX_LABEL } from '../../../protocol/contract/selinux.ts';
 import { SAME_HOST_LABEL, SHARED_LABEL } from '../../../protocol/contract/spec.ts';
 import type { MountDraft, ProjectDraft, ServiceDraft, VolumeDraft } from '../draft.ts';
 import { isMade } from '../resolve/volumes.ts';
@@ -54,4 +55,10 @@ export const convertMount = (
     ...(readOnly && { ReadOnly: true }),
     ...(Object.keys(all).length > 0 && { [OPTIONS[type]]: all }),
   };
+};
+
+/** The label that lists the bind mounts with `z` or `Z`, if there are any. */
+export const selinuxLabel = ({ volumes = [] }: ServiceDraft): [string, string][] => {
+  const relabels = new Map(volumes.flatMap(({ source, relabel }) => (relabel ? [[source, relabel]] : [])));
+  return relabels.size > 0 ? [[SELINUX_LABEL, JSON.stringify(sorted(relabels))]] : [];
 };

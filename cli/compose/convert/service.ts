@@ -38,7 +38,7 @@ import { DEVICE_REQUESTS, type DeviceRequest } from '../keys/devices.ts';
 import { exposedPort } from '../resolve/exposed-port.ts';
 import { fileName } from '../resolve/files.ts';
 import { byText } from './by-text.ts';
-import { convertMount, externalVolumes } from './mounts.ts';
+import { convertMount, externalVolumes, selinuxLabel } from './mounts.ts';
 import { convertPorts, PORT_ADDRESSES, portAddresses } from './ports.ts';
 import { sharesAsLabels } from './shares.ts';
 
@@ -262,6 +262,7 @@ export const convertService = (
       ? []
       : [[REBALANCE_LABEL, String(draft.rebalance)] as [string, string]]),
     ...(port === undefined ? [] : [[DEFAULT_PORT_LABEL, String(port)] as [string, string]]),
+    ...selinuxLabel(draft),
     ...(external.length > 0 ? [[EXTERNAL_LABEL, external.join(',')] as [string, string]] : []),
   ];
   return {

@@ -1,5 +1,7 @@
 /** Reads `volumes` and `tmpfs` of a service: named volumes, bind mounts and tmpfs mounts. */
+
 import { PROPAGATIONS } from '../../../protocol/contract/folder.ts';
+import type { Relabel } from '../../../protocol/contract/selinux.ts';
 import { VOLUME_NAME } from '../../../protocol/contract/spec.ts';
 import type { MountDraft, ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
@@ -19,9 +21,9 @@ import { field, honoured, type Key, type Keys, needless, noEffect, readKeys, ref
 
 const NOTHING_TO_READ =
   'a volume without a name has nothing to read: name it, or remove read_only and subpath';
-const CHCON = 'on hosts with SELinux run `chcon -Rt container_file_t` on the folder';
+const RELABELS = ['z', 'Z'] as const;
 
-/** Words that say the default, or matter only on other systems. `z` and `Z` are noted once for all services. */
+/** Words that say the default, matter only on other systems, or are no options of Docker's mounts. */
 const FREE = new Set(['ro', 'rw', 'z', 'Z', 'cached', 'delegated', 'consistent']);
 const isPropagation = (word: string): boolean => PROPAGATIONS.some((known) => known === word);
 
@@ -52,7 +54,6 @@ const readShort = (value: Value, scope: Scope): MountDraft | undefined => {
   const options = shortOptions(type, words);
   if (typeof options === 'string')
     return reject(value, scope, `'${options}' is no option of a ${NOUNS[type]}; write ro or nothing`);
-  const isLabelled = type === 'bind' && words.some((word) => word === 'z' || word === 'Z');
   return {
     at: value.at,
     folder: scope.folder,
@@ -60,7 +61,7 @@ const readShort = (value: Value, scope: Scope): MountDraft | undefined => {
     source,
     target,
     readOnly: words.includes('ro'),
-    isLabelled,
+    relabel: type === 'bind' ? RELABELS.find((word) => words.includes(word)) : undefined,
     options,
   };
 };
@@ -73,11 +74,11 @@ export const MOUNTED_VOLUME_KEYS: Keys<{ NoCopy?: boolean; Subpath?: string }> =
   subpath: field('Subpath', readText),
 };
 
-export const MOUNTED_FOLDER_KEYS: Keys<{ Propagation?: string }> = {
+export const MOUNTED_FOLDER_KEYS: Keys<{ Propagation?: string; relabel?: Relabel }> = {
   create_host_path: noEffect('the first host creates a folder that the service writes to'),
   propagation: field('Propagation', (value, scope) => readChoice(value, scope, PROPAGATIONS)),
   recursive: refused('remove it: what is mounted below the folder is mounted too'),
-  selinux: noEffect(CHCON),
+  selinux: field('relabel', (value, scope) => readChoice(value, scope, RELABELS)),
 };
 
 export const MEMORY_KEYS: Keys<{ SizeBytes?: number; Mode?: number }> = {
@@ -141,7 +142,7 @@ const readLong = (value: Value, scope: Scope): MountDraft | undefined => {
   if (fault !== undefined) return reject(value, scope, fault);
   if (!target?.startsWith('/')) return reject(value, scope, 'expected target, a path that begins with /');
   if (type === 'tmpfs' && readOnly) return reject(value, scope, 'remove read_only: memory begins empty');
-  const given = draft[type] ?? {};
+  const { relabel, ...given }: Pick<MountDraft, 'relabel'> = draft[type] ?? {};
   if (type === 'volume' && source === undefined && (readOnly || 'Subpath' in given))
     return reject(value, scope, NOTHING_TO_READ);
   const options = Object.keys(given).length > 0 ? given : undefined;
@@ -152,7 +153,7 @@ const readLong = (value: Value, scope: Scope): MountDraft | undefined => {
     source: source ?? '',
     target,
     readOnly,
-    isLabelled: false,
+    relabel,
     options,
   };
 };
@@ -189,7 +190,6 @@ const readMemory = (value: Value, scope: Scope): MountDraft | undefined => {
     source: '',
     target,
     readOnly: false,
-    isLabelled: false,
     options,
   };
 };

@@ -10,6 +10,8 @@ interface Use {
   mount: MountDraft;
   /** the path as the file has it */
   written: string;
+  /** several tasks of the service may run on one host at a time */
+  hasReplicas: boolean;
 }
 
 /** The source of a bind mount that does not travel with its service. */
@@ -39,11 +41,13 @@ export const resolveFolders = (
   home: string | undefined,
   report: Report,
 ): BindSource[] => {
-  const uses = [...services].flatMap(([service, { volumes = [] }]) =>
-    volumes
+  const uses = [...services].flatMap(([service, { volumes = [], scale, deploy }]) => {
+    const hasReplicas =
+      ((deploy?.replicas ?? scale)?.count ?? 1) > 1 || deploy?.update?.Order === 'start-first';
+    return volumes
       .filter(({ type }) => type === 'bind')
-      .map((mount): Use => ({ service, mount, written: mount.source })),
-  );
+      .map((mount): Use => ({ service, mount, written: mount.source, hasReplicas }));
+  });
   for (const { service, mount, written } of uses) {
     const path = absolutePath(mount.folder, written, home);
     if (path !== undefined) mount.source = path;
@@ -98,8 +102,13 @@ const noteFolders = (uses: readonly Use[], report: Report): void => {
     own.filter(({ mount }) => mount.readOnly),
     (services, paths) => `only hosts that have ${paths} can run ${services}`,
   );
+  const users = Map.groupBy(uses, ({ mount }) => mount.source);
+  // Read-only mounts allow updates that start the new task beside the old one.
+  const isShared = ({ service, mount, hasReplicas }: Use): boolean =>
+    mount.readOnly || hasReplicas || users.get(mount.source)!.some((use) => use.service !== service);
   add(
-    uses.filter(({ mount }) => mount.isLabelled),
-    () => 'z and Z have no effect: on hosts with SELinux run `chcon -Rt container_file_t` on the folders',
+    uses.filter((use) => use.mount.relabel === 'Z' && isShared(use)),
+    (_, paths) =>
+      `with SELinux, Z gives ${paths} to the newest container alone: other services, replicas and the old task of an update lose access; write z`,
   );
 };

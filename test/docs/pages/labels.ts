@@ -21,6 +21,8 @@ const IN_SERVICE: Labels = {
   'shoal.default-port': '`expose`: the port of domains that name none',
   'shoal.allow-other-writers':
     '`x-shoal: {allow_other_writers: true}`: tasks wait for no other writer of their volumes',
+  'shoal.selinux':
+    '`:z` and `:Z`: the sources of bind mounts that get an SELinux label, as in `{"/srv/db":"Z"}`',
   'shoal.metrics': '`x-shoal: {metrics: true}`: the tasks may read the metrics of all agents',
   'shoal.rebalance': '`x-shoal: {rebalance: ...}`: `true` or `false`',
   'shoal.depends-on': '`depends_on`: `SERVICE:CONDITION[:restart][:optional]`, separated by commas',

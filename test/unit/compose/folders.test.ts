@@ -40,7 +40,6 @@ describe('a folder or file of the host', () => {
     expect(load(text).notes.map(({ message }) => message)).toEqual([
       'bind mounts that web, db may write to stay with the host that uses them first; a named volume can move. Files in ./data must be on that host; with :ro small ones travel',
       'only hosts that have ./x.conf, ./y.conf can run web, db',
-      'z and Z have no effect: on hosts with SELinux run `chcon -Rt container_file_t` on the folders',
     ]);
   });
 
