@@ -1,6 +1,7 @@
 /** Everything that can happen to the core. `now` is monotonic, `wall` is Unix time, both in milliseconds. */
 
 import type { Edit } from './commands/edit-service.ts';
+import type { GuestChange } from './commands/guests.ts';
 import type { TagFindings } from './commands/pin.ts';
 import type { PlatformFindings } from './commands/platforms.ts';
 import type { FileKind } from './contract/files.ts';
@@ -70,6 +71,8 @@ export type Command =
     }
   | { command: 'createNetwork'; network: Network }
   | { command: 'removeNetwork'; name: string }
+  /** a plain container of this host joins or leaves attachable networks */
+  | ({ command: 'setGuest' } & GuestChange)
   | { command: 'editHost'; host: HostId; spec: NodeSpec; version: number }
   /** `rotated`: the roles whose invites are revoked */
   | { command: 'editCluster'; labels: Record<string, string>; rotated: Role[]; version: number }

@@ -21,6 +21,7 @@ import { refreshView } from './membership/refresh.ts';
 import { refute } from './membership/refute.ts';
 import { republishOwn } from './membership/self.ts';
 import { publishZone } from './naming/publish.ts';
+import { guestsOf } from './network/guests.ts';
 import { keepLease } from './network/lease.ts';
 import { publishNetwork } from './network/plan.ts';
 import { evaluateService, evaluateSlot } from './placement/auction.ts';
@@ -190,6 +191,7 @@ function takeDirty(state: State): Set<string> {
         ...liveServices(state.table),
         ...state.services.keys(),
         ...state.zone.services.keys(),
+        ...guestsOf(state).keys(),
         ...state.dirty.services,
       ])
     : state.dirty.services;

@@ -8,6 +8,7 @@ import { API_PREFIX, type Envelope } from '../../protocol/contract/api.ts';
 import { type Failure, failure, httpStatus } from '../../protocol/contract/errors.ts';
 import { EXEC_PROTOCOL } from '../../protocol/contract/exec-frames.ts';
 import { freshness } from '../../protocol/queries/hosts.ts';
+import { keepGuests } from '../docker-api/attachable/keep.ts';
 import { type ServerContext, serveDocker, upgradeDocker } from '../docker-api/serve.ts';
 import { addressOf, socketPaths } from '../engine/docker/mesh-socket/paths.ts';
 import { dialOf, localDocker } from '../engine/engine.ts';
@@ -52,7 +53,7 @@ const isOwn = ({ isMounted }: ServerContext, { url = '' }: IncomingMessage): boo
   !isMounted && url.startsWith('/shoal/');
 
 /**
- * Opens the API socket and, if Docker runs on this machine, the socket for containers. Rejects with one line on
+ * Opens the API socket and, if Docker runs on this machine, the sockets for containers. Rejects with one line on
  * failure.
  */
 export async function startApi({ socket, engine }: Settings, host: Host, log: Log): Promise<Server[]> {
@@ -63,7 +64,14 @@ export async function startApi({ socket, engine }: Settings, host: Host, log: Lo
   shareSocket(server, socket, dockerSocket, log);
   const { folder, agent } = socketPaths(socket);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
-  return [server, await listen(addressOf(agent), { ...parts, isMounted: true })];
+  const mounted = { ...parts, isMounted: true };
+  const reading = addressOf(socketPaths(socket, true).agent);
+  server.once('close', keepGuests(parts));
+  return [
+    server,
+    await listen(addressOf(agent), mounted),
+    await listen(reading, { ...mounted, isReadOnly: true }),
+  ];
 }
 
 /** Each socket has its own limits, so that containers cannot lock operators out. */

@@ -52,8 +52,11 @@ async function bodyOf(answer: IncomingMessage): Promise<string> {
 }
 
 /** Opens the answer to `GET path`. Throws the engine's own status and message if the engine refuses. */
-export async function openAnswer(caller: EngineCaller, path: string): Promise<IncomingMessage> {
-  const answer = await answerTo((await begin(caller, 'GET', path, {})).end());
+export const openAnswer = async (caller: EngineCaller, path: string): Promise<IncomingMessage> =>
+  acceptedAnswer((await begin(caller, 'GET', path, {})).end());
+
+async function acceptedAnswer(outgoing: ClientRequest): Promise<IncomingMessage> {
+  const answer = await answerTo(outgoing);
   const { statusCode = 502, headers } = answer;
   if (statusCode < 300) return answer;
   const words = await bodyOf(answer);
@@ -64,6 +67,29 @@ export async function openAnswer(caller: EngineCaller, path: string): Promise<In
 /** The parsed answer to `GET path`. It is trusted to have the form that the API describes. */
 export const askEngine = async <T>(caller: EngineCaller, path: string): Promise<T> =>
   JSON.parse(await bodyOf(await openAnswer(caller, path)));
+
+/** Parses JSON that is sent on. Docker's limits may have 64 bits, and its clients refuse a rounded one. */
+export const parseExactly = (text: string) =>
+  JSON.parse(text, (_, value, context?: { source?: string }) =>
+    typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER
+      ? Object(JSON).rawJSON(context?.source)
+      : value,
+  );
+
+/** Like `askEngine`, for an answer that is sent on. */
+export const askExactly = async <T>(caller: EngineCaller, path: string): Promise<T> =>
+  parseExactly(await bodyOf(await openAnswer(caller, path)));
+
+/** Sends a request that changes something, and returns the parsed answer. */
+export async function tellEngine<T>(
+  caller: EngineCaller,
+  method: string,
+  path: string,
+  body?: object,
+): Promise<T> {
+  const outgoing = await begin(caller, method, path, { 'content-type': 'application/json' });
+  return JSON.parse((await bodyOf(await acceptedAnswer(outgoing.end(JSON.stringify(body))))) || '{}');
+}
 
 /** Hop-by-hop headers and the API version: the agent sets these itself, so the engine's values are dropped. */
 const OWN_HEADERS = /^(connection|keep-alive|transfer-encoding|api-version)$/i;

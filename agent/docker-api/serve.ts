@@ -13,6 +13,7 @@ import type { Room } from '../room.ts';
 import { passToEngine } from './engine.ts';
 import { atHost } from './fleet/engines.ts';
 import { DockerError, type DockerRequest, type Reply } from './handler.ts';
+import { readingOnly } from './read-only.ts';
 import { routerOf } from './router.ts';
 import { ROUTES } from './routes.ts';
 import { NEWEST, splitVersion } from './version.ts';
@@ -25,6 +26,8 @@ export interface ServerContext {
   engine: Dial;
   /** true: the socket that containers mount, which shows the containers of this host alone (rule A1) */
   isMounted: boolean;
+  /** true: the socket of containers that may only read (rule A3) */
+  isReadOnly?: boolean;
   /** Counts a stream until the returned function is called. Throws when too many are open. */
   countStream(): () => void;
 }
@@ -46,7 +49,7 @@ export async function serveDocker(
     // Wait for the first news of other hosts. Until then their tasks look lost, and a proxy would drop its routes
     // to them.
     await context.host.settled;
-    const answer = await handler({ ...request, params });
+    const answer = await (context.isReadOnly ? readingOnly(handler) : handler)({ ...request, params });
     if (answer) reply(response, answer);
   } catch (error) {
     const status = statusOf(error);

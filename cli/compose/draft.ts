@@ -86,6 +86,8 @@ export interface MountDraft {
 }
 
 export interface NetworkDraft {
+  /** plain containers may join this network */
+  attachable?: boolean;
   /** containers on this network cannot reach addresses outside of the mesh */
   internal?: boolean;
   /** shared by all stacks that use this name */
@@ -198,6 +200,8 @@ export interface ServiceDraft {
   /** whether tasks may move to hosts that join or return */
   rebalance?: boolean;
   readsMetrics?: boolean;
+  /** `x-shoal: {socket: read-only}` */
+  readsSocket?: boolean;
   allowsOtherWriters?: boolean;
   /** all replicas use the same named volumes */
   isOnSameHost?: boolean;

@@ -34,6 +34,7 @@ import { sameValue } from '../wire/same.ts';
 import { addressNotes, giveAddresses, takenBlocks } from './addresses.ts';
 import { refuseNames, routeNotes, withExposed } from './expose.ts';
 import { chooseVersions } from './files.ts';
+import { withoutDeclared } from './networks.ts';
 import { prepareFiles } from './new-files.ts';
 import { type Settled, serviceNamed, settleTag } from './pin.ts';
 import { placementNotes } from './placement-notes.ts';
@@ -51,6 +52,7 @@ import {
 import { renewalOf, withRerun } from './renewal.ts';
 import { withHeldForms, withHeldPlatforms, withHeldPorts } from './same-file.ts';
 import { setByHandNotes } from './set-by-hand.ts';
+import { socketFault, socketNotes } from './socket-rights.ts';
 import { refuseOrder } from './start-order.ts';
 import { leftOver, noteSuccession, writerNotes } from './writers.ts';
 
@@ -76,6 +78,7 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
     const misfit =
       otherStack(wanted, command) ??
       checkImage(given) ??
+      (exact ? null : socketFault(given)) ??
       misfitOf(state, wanted.spec) ??
       misfitOfRelease(state, wanted);
     if (misfit) return failure('BAD_SPEC', misfit);
@@ -160,7 +163,7 @@ interface Checked extends Settled {
 function asStored(state: State, given: ServiceSpec, { exact, edit, tags = {} }: Deploy): Checked {
   const held = serviceNamed(state, given.Name);
   const isRollback = typeof edit === 'object' && edit.isRollback;
-  const whole = exact || !held ? given : withUnsaid(held, given);
+  const whole = exact ? given : withoutDeclared(state, held ? withUnsaid(held, given) : given);
   const former = exact || isRollback ? undefined : held?.spec;
   const ports = former && withHeldPorts(former, whole, edit !== undefined);
   const wanted = ports ? withHeldForms(former, ports.spec) : whole;
@@ -182,6 +185,7 @@ function deployOne(
   const notes = [
     ...(note === null ? [] : [note]),
     ...ofPorts,
+    ...socketNotes(held?.spec, spec),
     ...silenceNotes(state, spec, volumes),
     ...placementNotes(state, spec),
     ...(held ? routeNotes(held.spec, spec) : []),

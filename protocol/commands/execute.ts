@@ -35,6 +35,7 @@ import { addDataNotes, formerNameNotes, refuseAbsent } from './empty-start.ts';
 import { expose, unexpose } from './expose.ts';
 import { removeFile, setFile } from './files.ts';
 import { restartAfterDeploy, restartAfterUpdate } from './followers.ts';
+import { setGuest } from './guests.ts';
 import { recordHandovers } from './handovers.ts';
 import { chooseHomes } from './homes.ts';
 import { editHost, labelHost, onHost } from './host-settings.ts';
@@ -95,7 +96,7 @@ function refuseNow(state: State, { command }: Command): Failure | null {
 
 /** True for commands that only change the host's own rows. They need neither an operator nor a correct clock. */
 const changesOwnRowsOnly = (command: Command['command']): boolean =>
-  ['leave', 'goodbye', 'restartTask', 'volumeGone', 'volumeArrived'].includes(command);
+  ['leave', 'goodbye', 'restartTask', 'volumeGone', 'volumeArrived', 'setGuest'].includes(command);
 
 /** Refuses a command if neighbours would refuse its stamp, because the clock is off or was ahead lately (rule R13). */
 function clockRefusal(state: State): Failure | null {
@@ -151,6 +152,8 @@ function execute(state: State, command: Command): unknown | Failure {
       return createNetwork(state, command.network);
     case 'removeNetwork':
       return removeNetwork(state, command.name);
+    case 'setGuest':
+      return setGuest(state, command);
     case 'editHost':
       return editHost(state, command);
     case 'editCluster':

@@ -1,8 +1,10 @@
 /** Makes and removes networks. */
 import { type Failure, failure } from '../contract/errors.ts';
+import { ATTACHABLE_LABEL, type ServiceSpec } from '../contract/spec.ts';
 import { happened } from '../events.ts';
 import { declaredNetworks, NETWORK_GROUP, type Network } from '../network/declared.ts';
 import { rowMisfit, writeAt } from '../records/write.ts';
+import { attachableOf } from '../services/attachments.ts';
 import { removeService } from '../services/write.ts';
 import type { State } from '../state.ts';
 import { BUILT_IN, meshNetworksOf } from '../swarm/networks.ts';
@@ -35,6 +37,15 @@ export function createNetwork(state: State, network: Network): Failure | null {
   writeAt(state, 'service', stampText(state.meta.hlc, state.self), NETWORK_GROUP, body);
   happened(state, { kind: 'network.created', detail: name, host: null, by: state.self });
   return null;
+}
+
+/** A network that an operator has made says itself whether it is attachable, so a service's label leaves it out (rule A2). */
+export function withoutDeclared({ table }: State, spec: ServiceSpec): ServiceSpec {
+  const { [ATTACHABLE_LABEL]: given, ...others } = spec.Labels ?? {};
+  if (given === undefined) return spec;
+  const declared = new Set(declaredNetworks(table).map(({ name }) => name));
+  const rest = attachableOf(spec).filter((name) => !declared.has(name));
+  return { ...spec, Labels: rest.length > 0 ? { ...others, [ATTACHABLE_LABEL]: rest.join() } : others };
 }
 
 export function removeNetwork(state: State, name: string): Failure | null {

@@ -134,6 +134,10 @@ export const CREATE_LABEL = 'shoal.create';
 export const BUILT_ID_LABEL = 'shoal.built';
 /** label of a container: `true` if its mount of `docker.sock` means the bare engine, not the mesh */
 export const ENGINE_SOCKET_LABEL = 'shoal.engine-socket';
+/** label of a container: `read-only` if its mount of `docker.sock` may only read */
+export const SOCKET_LABEL = 'shoal.socket';
+/** label of a service with those of its networks that plain containers may join, as in `shop_front,edge` */
+export const ATTACHABLE_LABEL = 'shoal.attachable';
 /** label of a one-off service that `shoal run` made, and of its container; its value is the name of the original service */
 export const ONE_OFF_LABEL = 'shoal.run';
 

@@ -15,7 +15,7 @@ const MOST = 1_000;
  * Lists host names, and names and aliases of services, which are often host names too. Those of the service's own
  * stack come first.
  */
-export function leftNames(state: State, { stack }: Service): string[] {
+export function leftNames(state: State, { stack }: Pick<Service, 'stack'>): string[] {
   const services = [...state.services.values()];
   const ordered = [
     ...services.filter((service) => service.stack === stack),

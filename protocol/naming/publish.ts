@@ -19,6 +19,7 @@ import { startingHere } from '../network/address.ts';
 import { noteBackends } from '../network/backends.ts';
 import { aliasesOf, networksOf } from '../network/circles.ts';
 import { beginEntries, noteEntries } from '../network/entries.ts';
+import { guestsOf } from '../network/guests.ts';
 import { isFlat, isNetworkAwaited, leasedBlocks, leasesOf } from '../network/lease.ts';
 import { noteTranslation } from '../network/translations.ts';
 import { isDesired, publishedClaim, startingClaim } from '../placement/slots.ts';
@@ -34,6 +35,7 @@ import { emit, type State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
 import { addressesOf, translationOf } from './addresses.ts';
 import { backendsIn, entriesIn } from './entries.ts';
+import { zoneGuest } from './guests.ts';
 import type { SlotTask } from './state.ts';
 import type { ZoneDelta, ZoneHost, ZonePort, ZoneService, ZoneTask } from './zone-view.ts';
 
@@ -45,9 +47,9 @@ export function publishZone(state: State, services: Iterable<string>): void {
   // Containers have waited for the first answers (rule L6).
   if (isFirst) state.dirty.works = true;
   const changed: ZoneDelta['services'] = [];
-  for (const id of isFirst ? new Set([...state.services.keys(), ...state.zone.services.keys()]) : services) {
+  for (const id of isFirst ? allIds(state) : services) {
     const service = state.services.get(id);
-    const next = service ? zoneService(state, service) : null;
+    const next = service ? zoneService(state, service) : zoneGuest(state, id);
     if (!service) state.zone.tasks.delete(id);
     noteEntries(state, id, service && next ? entriesIn(service, next) : null);
     noteBackends(state, id, service && next ? backendsIn(state, service, next) : []);
@@ -65,6 +67,9 @@ export function publishZone(state: State, services: Iterable<string>): void {
   const delta: ZoneDelta = { serial: state.zone.serial, services: changed };
   emit(state, { kind: 'zone', delta: { ...delta, ...(hosts && { hosts }), ...(flat !== null && { flat }) } });
 }
+
+const allIds = (state: State): Set<string> =>
+  new Set([...state.services.keys(), ...guestsOf(state).keys(), ...state.zone.services.keys()]);
 
 function changedFlat(state: State): Block[] | null {
   const flat = state.network.up ? leasedBlocks(state) : [];

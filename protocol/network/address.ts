@@ -8,6 +8,7 @@ import { isOnMeshNetwork } from '../services/options/network-mode.ts';
 import type { Service } from '../services/read.ts';
 import { type Slot, slotService } from '../slot.ts';
 import type { State } from '../state.ts';
+import { ownGuests } from './guests.ts';
 
 /**
  * The first and last address for containers. .1 is the host's own, and Docker gives those from .240 on to containers
@@ -31,11 +32,12 @@ export const promisedAddress = (state: State, { spec }: Service): string | null 
   state.network.up && isOnMeshNetwork(spec) ? freeAddress(state, state.network.up.block) : null;
 
 /** Takes the addresses in turn, so that the address of a container that is gone does not soon lead to another one. */
-function freeAddress(state: State, block: Block): string | null {
+export function freeAddress(state: State, block: Block): string | null {
   const used = new Set<string | null | undefined>();
   for (const { address } of state.local.containers.values()) used.add(address);
   for (const { body } of claimsOfOrigin(state.table, state.self)) used.add(body.address);
   for (const { address } of state.local.work.values()) used.add(address);
+  for (const { address } of ownGuests(state)) used.add(address);
   const count = LAST - FIRST + 1;
   for (let tried = 0; tried < count; tried++) {
     state.network.lastAddress = FIRST + ((state.network.lastAddress - FIRST + 1) % count);

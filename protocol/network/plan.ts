@@ -10,6 +10,7 @@ import { emit, type State } from '../state.ts';
 import { type LocalBackend, localBackends } from './backends.ts';
 import { type Circle, drawCircles, type Placed, placeService, type Resident } from './circles.ts';
 import { type Entry, entriesHere } from './entries.ts';
+import { placeGuest } from './guests.ts';
 import { blockOf, isFlat, leasedBlocks, leasesOf } from './lease.ts';
 import { type Translation, translationsFor } from './translations.ts';
 
@@ -70,7 +71,7 @@ function placeServices(state: State, touched: Iterable<string>): boolean {
   let isMoved = false;
   for (const id of touched) {
     const service = state.services.get(id);
-    const next = service && placeService(state, service);
+    const next = service ? placeService(state, service) : placeGuest(state, id);
     const key = next ? JSON.stringify(next) : '';
     if ((placed.get(id)?.key ?? '') === key) continue;
     isMoved = true;

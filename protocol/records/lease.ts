@@ -3,7 +3,7 @@
  * one, network/lease.ts decides.
  */
 import { isPrivate, RANGE_BITS, type Range } from '../addresses/range.ts';
-import { type Check, flag, integer, object, oneOf, ShapeError } from '../wire/shape.ts';
+import { type Check, flag, integer, list, object, oneOf, optional, ShapeError, text } from '../wire/shape.ts';
 import type { RecordKind } from './kind.ts';
 
 /** Only numbers: they are used in commands that program other hosts' kernels. */
@@ -20,6 +20,20 @@ const range: Check<Range> = (value, path) => {
   if (isPrivate(read)) return read;
   throw new ShapeError(`${path}: expected a private range`);
 };
+
+/** A plain container on attachable networks (rule A4). */
+const guest = object({
+  /** last byte of its address */
+  number: integer(2, 254),
+  networks: list(text(200), 100),
+  /** its name, then its aliases */
+  names: list(text(253), 100),
+  /** resolvers for names outside the mesh */
+  resolvers: list(text(100), 20),
+  /** all its networks are internal */
+  isEnclosed: flag,
+});
+export type GuestBody = ReturnType<typeof guest>;
 
 const parse = object({
   block,
@@ -38,8 +52,9 @@ const parse = object({
   path: oneOf('vxlan', 'host-gw'),
   /** MTU of the host's own network */
   mtu: integer(576, 65_535),
+  guests: optional(list(guest, 253)),
 });
-export type LeaseBody = ReturnType<typeof parse>;
+export type LeaseBody = Omit<ReturnType<typeof parse>, 'guests'> & { guests?: GuestBody[] | undefined };
 
 export const lease: RecordKind<LeaseBody> = {
   writer: 'owner',

@@ -1,5 +1,5 @@
 /** Reads which networks a service is on. */
-import { INTERNAL_OPTION, type ServiceSpec } from '../contract/spec.ts';
+import { ATTACHABLE_LABEL, INTERNAL_OPTION, type ServiceSpec } from '../contract/spec.ts';
 
 interface Attachment {
   network: string;
@@ -19,6 +19,10 @@ export function attachmentsOf(spec: Networked): Attachment[] {
     return [{ network: Target, aliases, isInternal: Object(DriverOpts)[INTERNAL_OPTION] === 'true' }];
   });
 }
+
+/** Lists the networks that the compose file of a service calls `attachable`. */
+export const attachableOf = (spec: ServiceSpec): string[] =>
+  spec.Labels?.[ATTACHABLE_LABEL]?.split(',') ?? [];
 
 /** True if the containers of the service must not reach out of the mesh: all its networks are internal. */
 export function isEnclosed(spec: Networked): boolean {

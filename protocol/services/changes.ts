@@ -4,6 +4,7 @@ import { DEPENDS_ON_LABEL } from '../contract/depends-on.ts';
 import { DEFAULT_PORT_LABEL } from '../contract/route.ts';
 import { SELINUX_LABEL } from '../contract/selinux.ts';
 import {
+  ATTACHABLE_LABEL,
   type ContainerTemplate,
   CREATE_LABEL,
   EXTERNAL_LABEL,
@@ -14,11 +15,13 @@ import {
   PULL_POLICY_LABEL,
   REBALANCE_LABEL,
   type ServiceSpec,
+  SOCKET_LABEL,
   type TaskTemplate,
 } from '../contract/spec.ts';
 import { sameValue } from '../wire/same.ts';
 import { CHOSEN_PORTS_LABEL } from './chosen-ports.ts';
 import { createParts } from './options/created.ts';
+import { MESH_SOCKET_LABEL } from './options/mesh-socket.ts';
 import { isGlobal, isJob, portsOf, replicasOf } from './parts.ts';
 
 /** The parts of a specification that containers are made of. A change of them replaces the containers. */
@@ -83,6 +86,7 @@ function changesOfLabels(before: ContainerTemplate['Labels'], after: ContainerTe
   const names = differing(before, after).flatMap((label) => {
     if (label === CREATE_LABEL)
       return differing(partsIn(before?.[label]), partsIn(after?.[label])).map(inWords);
+    if (label === MESH_SOCKET_LABEL && before?.[SOCKET_LABEL] !== after?.[SOCKET_LABEL]) return [];
     return label.startsWith(OWN) ? label.slice(OWN.length).replaceAll('-', ' ') : 'labels';
   });
   return [...new Set(names)];
@@ -129,6 +133,7 @@ function modeChanges(before: ServiceSpec, after: ServiceSpec): string[] {
 
 /** Words for labels that contain a setting of the service. */
 const LABELS: Record<string, string> = {
+  [ATTACHABLE_LABEL]: 'attachable networks',
   [CHOSEN_PORTS_LABEL]: 'chosen ports',
   [PULL_POLICY_LABEL]: 'pull policy',
   [DEPENDS_ON_LABEL]: 'start order',

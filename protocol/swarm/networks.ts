@@ -6,7 +6,7 @@ import { rangeText } from '../addresses/range.ts';
 import type { Failure } from '../contract/errors.ts';
 import { networksOf } from '../network/circles.ts';
 import { declaredNetworks, type Network } from '../network/declared.ts';
-import { attachmentsOf } from '../services/attachments.ts';
+import { attachableOf, attachmentsOf } from '../services/attachments.ts';
 import { isOnMeshNetwork } from '../services/options/network-mode.ts';
 import type { Service } from '../services/read.ts';
 import type { State } from '../state.ts';
@@ -49,10 +49,11 @@ export function swarmNetworks(state: State): SwarmNetwork[] {
     if (!found.has(network.name)) found.set(network.name, networkOf(state, network, createdAt));
   };
   for (const network of declaredNetworks(state.table)) add(network, hlcWall(stampedAt(network.id)));
+  const attachable = new Set([...state.services.values()].flatMap(({ spec }) => attachableOf(spec)));
   for (const service of [...state.services.values()].sort((a, b) => a.createdAt - b.createdAt))
     for (const name of meshNetworksOf(service)) {
       const isInternal = attachmentsOf(service.spec).some((one) => one.network === name && one.isInternal);
-      add({ name, isInternal }, service.createdAt);
+      add({ name, isInternal, isAttachable: attachable.has(name) }, service.createdAt);
     }
   return [...found.values()];
 }

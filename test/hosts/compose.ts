@@ -4,7 +4,7 @@ import { type Bed, ok } from './bed.ts';
 import { condaProgram } from './conda.ts';
 import { type Availability, available } from './setup.ts';
 
-const COMPOSE = condaProgram('docker-compose', '5.5.1');
+export const COMPOSE = condaProgram('docker-compose', '5.5.1');
 
 export async function composeAvailable(): Promise<Availability> {
   const found = available();

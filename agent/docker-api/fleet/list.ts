@@ -1,11 +1,12 @@
 /** `docker ps`: the containers of all hosts in one list, the newest first. */
 import { z } from 'zod';
-import { passToEngine } from '../engine.ts';
+import { askEngine, passToEngine } from '../engine.ts';
 import type { DockerRequest, Reply } from '../handler.ts';
 import { type Filters, filtersOf, flagOf } from '../input.ts';
 import { type Ask, createAsk, warningsOf } from './ask.ts';
 import { enginesOf, type HostEngine } from './engines.ts';
 import { locate, remember } from './locate.ts';
+import { isOnAny, type Networked, withOverlays } from './networks.ts';
 
 const names = z.array(z.string()).catch([]);
 const listed = z.array(z.looseObject({ Id: z.string(), Names: names, Created: z.number() }));
@@ -19,7 +20,29 @@ interface HostList {
 }
 
 export async function listContainers(request: DockerRequest): Promise<Reply | undefined> {
-  if (request.onlyHost !== null || !request.host.member) return passToEngine(request);
+  return request.host.member ? { body: await containersOf(request) } : passToEngine(request);
+}
+
+/** Lists the containers that the request's query asks for. Engines do not know overlay networks, so that filter is applied here. */
+export async function containersOf(request: DockerRequest): Promise<(Container & Networked)[]> {
+  const { network, ...filters } = filtersOf(request);
+  const query = new URLSearchParams(request.query);
+  if (network) query.set('filters', JSON.stringify(filters));
+  if (network && limitOf(request)) {
+    query.delete('limit');
+    query.set('all', '1');
+  }
+  const found = await (request.onlyHost === null
+    ? listOfAll({ ...request, query })
+    : askEngine<Container[]>(request, `/containers/json?${query}`));
+  const shown = (found as (Container & Networked)[]).flatMap((container) => {
+    const whole = withOverlays(request, container);
+    return !network || isOnAny(whole, network) || isOnAny(container, network) ? whole : [];
+  });
+  return shown.slice(0, limitOf(request));
+}
+
+async function listOfAll(request: DockerRequest): Promise<Container[]> {
   const hosts = enginesOf(request);
   const { node, before, since, ...filters } = filtersOf(request);
   const bounds = await boundsOf(request, { before, since });
@@ -43,8 +66,7 @@ export async function listContainers(request: DockerRequest): Promise<Reply | un
       merged.set(container.Id, { ...container, Names });
     }
   }
-  const sorted = [...merged.values()].sort((a, b) => b.Created - a.Created);
-  return { body: sorted.slice(0, limitOf(request)) };
+  return [...merged.values()].sort((a, b) => b.Created - a.Created);
 }
 
 const limitOf = ({ query }: DockerRequest): number | undefined =>

@@ -2,14 +2,15 @@
  * Presents the containers of all hosts as if one engine ran them. A request for a container goes to that
  * container's engine.
  */
-import { passToEngine } from '../engine.ts';
+import { askExactly, passToEngine } from '../engine.ts';
 import type { DockerHandler, DockerRoutes } from '../handler.ts';
 import { streamEvents } from './events.ts';
 import { listContainers } from './list.ts';
 import { type Kind, locate } from './locate.ts';
+import { type Networked, withOverlays } from './networks.ts';
 
 /** `end`: the fixed part of the path after the name */
-const toItsHost =
+export const toItsHost =
   (kind: Kind, end = ''): DockerHandler =>
   async (request) => {
     const { wanted = '', action } = request.params;
@@ -22,6 +23,14 @@ const toItsHost =
     });
   };
 
+const inspect: DockerHandler = async (request) => {
+  const { host, name } = await locate(request, 'containers', request.params['wanted'] ?? '');
+  const path = `/containers/${encodeURIComponent(name)}/json${request.query.size > 0 ? `?${request.query}` : ''}`;
+  return {
+    body: withOverlays(request, await askExactly<Networked>({ ...request, engine: host.dial }, path)),
+  };
+};
+
 /** The image is made on the container's host. */
 const commit: DockerHandler = async (request) => {
   const { host, name } = await locate(request, 'containers', request.query.get('container') ?? '');
@@ -32,6 +41,7 @@ const commit: DockerHandler = async (request) => {
 export const FLEET: DockerRoutes = {
   'GET /events': streamEvents,
   'GET /containers/json': listContainers,
+  'GET /containers/*wanted/json': inspect,
   'GET /containers/*wanted/attach/ws': toItsHost('containers', '/attach/ws'),
   'DELETE /containers/*wanted/checkpoints/:action': toItsHost('containers', '/checkpoints'),
   'DELETE /containers/*wanted': toItsHost('containers'),

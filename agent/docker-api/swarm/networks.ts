@@ -27,7 +27,7 @@ import {
 import { TUNNEL_BYTES } from '../../network/names.ts';
 import { askEngine, passToEngine } from '../engine.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, type Reply } from '../handler.ts';
-import { filtersOf, hasLabels, jsonOf } from '../input.ts';
+import { filtersOf, hasLabels } from '../input.ts';
 import { briefly } from '../system.ts';
 import { look, order, orRefuse } from './core.ts';
 import { beginsWith, bodyOf, COMMON_FILTERS, checkedBody, idIn, isAmong } from './input.ts';
@@ -64,7 +64,7 @@ const localNetworks = (request: DockerRequest, query = new URLSearchParams()): P
   });
 
 /** Finds the overlay network that the path names. A network name on the engine takes precedence over an id prefix. */
-async function meshNetwork(request: DockerRequest): Promise<SwarmNetwork | undefined> {
+export async function meshNetwork(request: DockerRequest): Promise<SwarmNetwork | undefined> {
   const wanted = idIn(request);
   const scope = request.query.get('scope');
   const found = request.host.member?.loop.read((state) => findNetwork(state, wanted));
@@ -76,7 +76,7 @@ async function meshNetwork(request: DockerRequest): Promise<SwarmNetwork | undef
     : undefined;
 }
 
-const isLocal = async (request: DockerRequest, name: string): Promise<boolean> =>
+export const isLocal = async (request: DockerRequest, name: string): Promise<boolean> =>
   (await localNetworks(request)).some(({ Name }) => Name === name);
 
 const networkSpec = object({
@@ -99,8 +99,6 @@ const networkSpec = object({
 
 const ONE_KIND =
   'all networks of the mesh share one IPv4 range (`shoal agent --network-range`) and are not encrypted';
-const SERVICES_ONLY =
-  'only services can be on a network of the mesh: `shoal run SERVICE -- COMMAND` runs a single command there';
 
 /** Refuses any subnet except the mesh's own range, which a client may have read and sent back. */
 function checkSubnets(request: DockerRequest, pools: { Subnet?: string | undefined }[]): void {
@@ -159,42 +157,7 @@ async function create(request: DockerRequest): Promise<Reply | undefined> {
   await order(request, { command: 'createNetwork', network });
   if (look(request, (state) => isNetworkOutdone(state, network))) throw taken;
   const Id = look(request, (state) => idFromName(state, 'network', name));
-  return { status: 201, body: { Id, Warning: Attachable ? SERVICES_ONLY : Warning } };
+  return { status: 201, body: { Id, Warning } };
 }
 
-/**
- * Refuses a container on an overlay network. The engine does not know these networks: it would create the
- * container, and report a missing network only at the start.
- */
-async function createContainer(request: DockerRequest): Promise<undefined> {
-  const { HostConfig, NetworkingConfig } = Object(await jsonOf(request));
-  const wanted = [HostConfig?.NetworkMode, ...Object.keys(Object(NetworkingConfig?.EndpointsConfig))];
-  const all = request.host.member?.loop.read(swarmNetworks) ?? [];
-  // For an engine, `default` means its own bridge network.
-  const named = all.find(
-    ({ Id, Name }) => wanted.includes(Id) || (Name !== 'default' && wanted.includes(Name)),
-  );
-  if (named && !(await isLocal(request, named.Name)))
-    throw new DockerError(403, `network ${named.Name}: ${SERVICES_ONLY}`);
-  return passToEngine(request);
-}
-
-export const NETWORKS: DockerRoutes = {
-  'POST /containers/create': createContainer,
-  'GET /networks': list,
-  'POST /networks/create': create,
-  'GET /networks/:id': async (request) => {
-    const body = await meshNetwork(request);
-    return body ? { body } : passToEngine(request);
-  },
-  'DELETE /networks/:id': async (request) => {
-    const network = await meshNetwork(request);
-    if (!network) return passToEngine(request);
-    await order(request, { command: 'removeNetwork', name: network.Name });
-    return { status: 204 };
-  },
-  'POST /networks/:id/connect': async (request) => {
-    if (await meshNetwork(request)) throw new DockerError(403, SERVICES_ONLY);
-    return passToEngine(request);
-  },
-};
+export const NETWORKS: DockerRoutes = { 'GET /networks': list, 'POST /networks/create': create };

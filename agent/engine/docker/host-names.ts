@@ -72,28 +72,37 @@ export function hostNames(connection: Connection): LeaveToMesh {
 }
 
 /** The answers arrive at a socket on the loopback device, and the kernel allows that only with this setting. */
-const LOAD = 'nft -f - && echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet';
+export const LOAD = 'nft -f - && echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet';
 
 /** Position of the question's name in a UDP packet. nftables compares at most 16 bytes at once. */
 const NAME_AT = 8 + 12;
 const COMPARED_BYTES = 16;
 
 /** Returns the nftables rules for a name. Undefined if the text is not a DNS name, since no query can contain it. */
-export function rulesFor(name: string, resolver: string): string | undefined {
-  const wire = encodeName(name);
-  if (wire === undefined) return undefined;
+export const rulesFor = (name: string, resolver: string): string | undefined =>
+  encodeName(name) && redirectRules(`shoal_${Buffer.from(name, 'latin1').toString('hex')}`, [name], resolver);
+
+function matchOf(wire: Uint8Array): string {
   const matches: string[] = [];
   for (let at = 0; at < wire.length; at += COMPARED_BYTES) {
     const part = Buffer.from(wire.subarray(at, at + COMPARED_BYTES));
     matches.push(`@th,${8 * (NAME_AT + at)},${8 * part.length} 0x${part.toString('hex')}`);
   }
-  const table = `table ip shoal_${Buffer.from(name, 'latin1').toString('hex')}`;
+  return matches.join(' ');
+}
+
+/** Returns a table that leads a container's queries for these names past Docker's resolver. */
+export function redirectRules(tableName: string, names: readonly string[], resolver: string): string {
+  const rules = names
+    .map(encodeName)
+    .flatMap((wire) => (wire ? `ip daddr 127.0.0.11 udp dport 53 ${matchOf(wire)} dnat to ${resolver}` : []));
+  const table = `table ip ${tableName}`;
   return `${table}
 delete ${table}
 ${table} {
   chain asking {
     type nat hook output priority -150;
-    ip daddr 127.0.0.11 udp dport 53 ${matches.join(' ')} dnat to ${resolver}
+    ${rules.join('\n    ')}
   }
   chain leaving {
     type nat hook postrouting priority 90;

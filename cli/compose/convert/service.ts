@@ -6,6 +6,7 @@ import { DEPENDS_ON_LABEL, dependsOnText } from '../../../protocol/contract/depe
 import { familiarImage } from '../../../protocol/contract/image-name.ts';
 import { DEFAULT_PORT_LABEL } from '../../../protocol/contract/route.ts';
 import {
+  ATTACHABLE_LABEL,
   type ContainerTemplate,
   CREATE_LABEL,
   EXTERNAL_LABEL,
@@ -38,7 +39,7 @@ import { DEVICE_REQUESTS, type DeviceRequest } from '../keys/devices.ts';
 import { exposedPort } from '../resolve/exposed-port.ts';
 import { fileName } from '../resolve/files.ts';
 import { byText } from './by-text.ts';
-import { convertMount, externalVolumes, selinuxLabel } from './mounts.ts';
+import { convertMount, externalVolumes, selinuxLabel, socketMounts } from './mounts.ts';
 import { convertPorts, PORT_ADDRESSES, portAddresses } from './ports.ts';
 import { sharesAsLabels } from './shares.ts';
 
@@ -167,7 +168,7 @@ const task = (stack: string, image: string, draft: ServiceDraft, project: Projec
   const labels = template.ContainerSpec.Labels;
   if (labels?.[CREATE_LABEL] !== undefined) labels[CREATE_LABEL] = JSON.stringify(labels[CREATE_LABEL]);
   const lists = {
-    Mounts: mounts(stack, draft, project.volumes),
+    Mounts: [...mounts(stack, draft, project.volumes), ...socketMounts(draft)],
     Configs: fileUses(stack, 'Config', draft, project),
     Secrets: fileUses(stack, 'Secret', draft, project),
   };
@@ -249,6 +250,8 @@ export const convertService = (
   const wanted = networksOf(draft, networks);
   const external = externalVolumes(stack, draft, volumes);
   const port = exposedPort(draft);
+  const open = new Map([...(wanted ?? [])].filter(([key]) => networks?.get(key)?.attachable));
+  const attachable = attachments(stack, open, networks).map(({ Target }) => Target);
   const settings: [string, string][] = [
     ...(draft.pullPolicy && draft.pullPolicy !== 'build'
       ? [[PULL_POLICY_LABEL, draft.pullPolicy] as [string, string]]
@@ -263,6 +266,7 @@ export const convertService = (
       : [[REBALANCE_LABEL, String(draft.rebalance)] as [string, string]]),
     ...(port === undefined ? [] : [[DEFAULT_PORT_LABEL, String(port)] as [string, string]]),
     ...selinuxLabel(draft),
+    ...(attachable.length > 0 ? [[ATTACHABLE_LABEL, attachable.join(',')] as [string, string]] : []),
     ...(external.length > 0 ? [[EXTERNAL_LABEL, external.join(',')] as [string, string]] : []),
   ];
   return {

@@ -56,7 +56,7 @@ export const SERVICE_NETWORKS: Key<ServiceDraft> = field('networks', readAttachm
 const isNo = (text: string): boolean => /^(|false)$/i.test(text);
 
 export const NETWORK_KEYS: Keys<NetworkDraft> = {
-  attachable: needless('every container of the mesh can join by the name of the network'),
+  attachable: field('attachable', readFlag),
   driver: noEffect('every network of the mesh spans all hosts', (text) =>
     /^(|default|bridge|overlay)$/.test(text),
   ),

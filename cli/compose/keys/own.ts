@@ -1,19 +1,22 @@
 /** Reads `x-shoal` of a service: settings that only shoal knows. */
-import { ENGINE_SOCKET_LABEL } from '../../../protocol/contract/spec.ts';
+import { ENGINE_SOCKET_LABEL, SOCKET_LABEL } from '../../../protocol/contract/spec.ts';
+import { MESH_SOCKET_LABEL } from '../../../protocol/services/options/mesh-socket.ts';
 import type { ServiceDraft } from '../draft.ts';
-import { readFlag, within } from '../read/values.ts';
+import { expected, readFlag, readText, within } from '../read/values.ts';
 import { note } from '../report.ts';
 import { addOption, honoured, type Key } from './key.ts';
 
 interface Setting {
   /** text for docs/reference/labels.md */
   about: string;
+  /** the only value, in place of `true` or `false` */
+  word?: string;
   set(draft: ServiceDraft, isOn: boolean): void;
 }
 
 const SOCKET = 'engine-socket';
 
-/** Each setting is `true` or `false`. Run `npm run docs` after a change. */
+/** Run `npm run docs` after a change. */
 export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
   [SOCKET]: {
     about:
@@ -51,6 +54,17 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
       draft.isOnSameHost = isOn;
     },
   },
+  socket: {
+    about:
+      '`read-only`: `/var/run/docker.sock` in the containers [only reads](../guides/docker-cli-and-traefik.md#a-read-only-socket), ' +
+      'and shows no values of environment variables. It is mounted there unless `volumes` mounts it.',
+    word: 'read-only',
+    set: (draft) => {
+      draft.readsSocket = true;
+      for (const label of [SOCKET_LABEL, MESH_SOCKET_LABEL])
+        addOption(draft, `ContainerSpec.Labels.${label}`, 'read-only');
+    },
+  },
 };
 
 /** Extensions may contain anything, so an unknown setting is no mistake. */
@@ -63,7 +77,10 @@ export const SERVICE_OWN: Key<ServiceDraft> = honoured((value, draft, scope) => 
   for (const [name, entry] of value.entries) {
     const inner = within(scope, name);
     const setting = Object.hasOwn(SERVICE_SETTINGS, name) ? SERVICE_SETTINGS[name] : undefined;
-    if (setting) setting.set(draft, readFlag(entry.value, inner) ?? false);
-    else note(scope.report, entry.keyAt, inner.key, UNKNOWN);
+    if (!setting) note(scope.report, entry.keyAt, inner.key, UNKNOWN);
+    else if (setting.word === undefined) setting.set(draft, readFlag(entry.value, inner) ?? false);
+    else if (entry.value.kind === 'scalar' && readText(entry.value, inner) === setting.word)
+      setting.set(draft, true);
+    else expected(entry.value, inner, setting.word);
   }
 });

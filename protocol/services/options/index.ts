@@ -39,7 +39,7 @@ import { memoryLimit } from './memory-limit.ts';
 import { memoryReservation } from './memory-reservation.ts';
 import { memorySwap } from './memory-swap.ts';
 import { memorySwappiness } from './memory-swappiness.ts';
-import { meshSocket } from './mesh-socket.ts';
+import { meshSocket, readOnlySocket } from './mesh-socket.ts';
 import { mounts } from './mounts.ts';
 import { networkMode } from './network-mode.ts';
 import { oomKillDisable } from './oom-kill-disable.ts';
@@ -113,6 +113,7 @@ export const OPTIONS: readonly Option<unknown>[] = [
   privileged,
   privileges,
   readOnly,
+  readOnlySocket,
   runtime,
   secrets,
   security,

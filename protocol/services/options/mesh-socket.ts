@@ -1,5 +1,5 @@
 import { cleanPath } from '../../contract/folder.ts';
-import { ENGINE_SOCKET_LABEL, type ServiceSpec } from '../../contract/spec.ts';
+import { ENGINE_SOCKET_LABEL, type ServiceSpec, SOCKET_LABEL } from '../../contract/spec.ts';
 import { oneOf } from '../../wire/shape.ts';
 import type { Mount } from './mounts.ts';
 import type { Option } from './option.ts';
@@ -10,12 +10,29 @@ export const MESH_SOCKET_LABEL = 'shoal.mesh-socket';
  * The container gets the mesh's socket where it mounts Docker's. Each deploy writes this label, so a service that was stored without it
  * keeps the engine's socket (rule A1).
  */
-export const meshSocket: Option<'true'> = {
+export const meshSocket: Option<'true' | 'read-only'> = {
   key: `TaskTemplate.ContainerSpec.Labels.${MESH_SOCKET_LABEL}`,
-  check: oneOf('true'),
+  check: oneOf('true', 'read-only'),
   toDocker: () => ({}),
   needs: 'mesh_socket',
 };
+
+/**
+ * The socket only reads (rule A3). `shoal.mesh-socket` repeats the value: agents that do not know this label refuse that one, and so
+ * cannot store the service without its need.
+ */
+export const readOnlySocket: Option<'read-only'> = {
+  key: `TaskTemplate.ContainerSpec.Labels.${SOCKET_LABEL}`,
+  check: oneOf('read-only'),
+  toDocker: () => ({}),
+  needs: 'read_only_socket',
+};
+
+export const asksReadOnly = (labels: Record<string, string> | undefined): boolean =>
+  labels?.[SOCKET_LABEL] !== undefined;
+
+export const mountsOf = (spec: ServiceSpec): Mount[] =>
+  Object(spec.TaskTemplate.ContainerSpec)['Mounts'] ?? [];
 
 export const isDockerSocket = (mount: Mount): boolean =>
   mount.Type === 'bind' && /^(\/var)?\/run\/docker\.sock$/.test(cleanPath(mount.Source));
@@ -24,9 +41,9 @@ export const isDockerSocket = (mount: Mount): boolean =>
 export function withMeshSocket(spec: ServiceSpec): ServiceSpec {
   const container = spec.TaskTemplate.ContainerSpec;
   const { [MESH_SOCKET_LABEL]: held, ...others } = container.Labels ?? {};
-  const mounts: Mount[] = Object(container)['Mounts'] ?? [];
-  const isWanted = mounts.some(isDockerSocket) && others[ENGINE_SOCKET_LABEL] !== 'true';
-  if (isWanted === (held !== undefined)) return spec;
-  const Labels = isWanted ? { ...others, [MESH_SOCKET_LABEL]: 'true' } : others;
+  const isWanted = mountsOf(spec).some(isDockerSocket) && others[ENGINE_SOCKET_LABEL] !== 'true';
+  const wanted = isWanted ? (others[SOCKET_LABEL] ?? 'true') : undefined;
+  if (wanted === held) return spec;
+  const Labels = wanted === undefined ? others : { ...others, [MESH_SOCKET_LABEL]: wanted };
   return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: { ...container, Labels } } };
 }

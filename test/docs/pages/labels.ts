@@ -30,6 +30,8 @@ const IN_SERVICE: Labels = {
   'shoal.external': '`external` volumes of the service, separated by commas: all replicas use the same ones',
   'shoal.chosen-ports':
     "the numbers that the mesh has chosen for ports of Docker's clients, separated by commas",
+  'shoal.attachable':
+    '`attachable`: those of its networks that plain containers may join, separated by commas',
   'shoal.exposed': 'the routes of `shoal expose`; a deploy keeps them',
   'shoal.run': 'marks the one-off service of `shoal run`, and names the original service',
 };
@@ -37,6 +39,7 @@ const IN_SERVICE: Labels = {
 /** Labels under `TaskTemplate.ContainerSpec.Labels`. */
 const IN_CONTAINER: Labels = {
   'shoal.engine-socket': '`x-shoal: {engine-socket: ...}`: `true` or `false`',
+  'shoal.socket': '`x-shoal: {socket: ...}`: `read-only`',
   'shoal.privileged': '`privileged`: `true` or `false`',
   'shoal.network': '`network_mode`: `host`, `bridge` or `none`',
   'shoal.pid': '`pid`: `host`',
@@ -102,7 +105,7 @@ export const labels = (): Blocks => [
     'Docker Compose ignores them, so one file serves both.',
   fenced('yaml', EXAMPLE),
   '## x-shoal of a service',
-  'Each setting is `true` or `false`. `shoal deploy` prints a note about an unknown one.',
+  'Each setting but `socket` is `true` or `false`. `shoal deploy` prints a note about an unknown one.',
   table(
     ['setting', 'meaning'],
     Object.entries(SERVICE_SETTINGS).map(([name, { about }]) => [code(name), about]),

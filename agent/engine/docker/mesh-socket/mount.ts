@@ -4,12 +4,16 @@ import { chmodSync, chownSync, rmSync, statSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ContainerPlan } from '../../../../protocol/engine.ts';
-import { isDockerSocket, MESH_SOCKET_LABEL } from '../../../../protocol/services/options/mesh-socket.ts';
+import {
+  asksReadOnly,
+  isDockerSocket,
+  MESH_SOCKET_LABEL,
+} from '../../../../protocol/services/options/mesh-socket.ts';
 import type { EngineSetup } from '../../contract.ts';
 import { HOST_LABEL } from '../../owner.ts';
 import { CallFailed, type Connection, text } from '../connection.ts';
 import { launchKeeper } from './launch.ts';
-import { addressOf, socketPaths } from './paths.ts';
+import { addressOf, type SocketPaths, socketPaths } from './paths.ts';
 
 const WATCH_MS = 5_000;
 const LOOK_MS = 50;
@@ -22,8 +26,8 @@ export function meshSocket(
   closing: AbortSignal,
 ): (plan: ContainerPlan) => Promise<ContainerPlan> {
   // An engine on another machine cannot mount a socket of this machine.
-  if (engineSocket === undefined || agentSocket === undefined) return async (plan) => plan;
-  const paths = socketPaths(agentSocket);
+  if (engineSocket === undefined || agentSocket === undefined) return withEngineSocket;
+  const [full, reading] = [socketPaths(agentSocket), socketPaths(agentSocket, true)];
   let last: Promise<unknown> = Promise.resolve();
   const inTurn = (step: () => Promise<void>): Promise<void> => {
     const done = last.then(step);
@@ -35,7 +39,7 @@ export function meshSocket(
    * A running container cannot mount a new socket. So if the keeper has died, this kills the containers that mount
    * its socket, and their tasks restart.
    */
-  async function clearDead(): Promise<void> {
+  async function clearDead(paths: SocketPaths): Promise<void> {
     if ((await faultOf(paths.mounted)) !== 'ECONNREFUSED') return;
     const query = {
       filters: JSON.stringify({ volume: [paths.mounted], label: [`${HOST_LABEL}=${owner.host}`] }),
@@ -50,8 +54,8 @@ export function meshSocket(
     rmSync(paths.mounted, { force: true });
   }
 
-  const provide = async (): Promise<void> => {
-    await clearDead();
+  const provide = async (paths: SocketPaths): Promise<void> => {
+    await clearDead(paths);
     if ((await faultOf(paths.mounted)) === 'ENOENT') await launchKeeper(connection, paths, timing.createMs);
     for (const end = performance.now() + timing.createMs; await faultOf(paths.mounted); await sleep(LOOK_MS))
       if (performance.now() > end)
@@ -64,19 +68,27 @@ export function meshSocket(
 
   async function watch(): Promise<void> {
     for (; !closing.aborted; await sleep(WATCH_MS, undefined, { ref: false }))
-      await inTurn(clearDead).catch(() => undefined);
+      for (const paths of [full, reading]) await inTurn(() => clearDead(paths)).catch(() => undefined);
   }
   void watch();
 
   return async (plan) => {
     const given = plan.options.HostConfig?.['Mounts'];
-    if (plan.labels[MESH_SOCKET_LABEL] === undefined || !Array.isArray(given)) return plan;
-    await inTurn(provide);
+    const paths = asksReadOnly(plan.labels) ? reading : plan.labels[MESH_SOCKET_LABEL] && full;
+    if (!paths || !Array.isArray(given)) return plan;
+    await inTurn(() => provide(paths));
     const Mounts = given.map((mount) =>
       isDockerSocket(mount) ? { ...mount, Source: paths.mounted } : mount,
     );
     return { ...plan, options: { ...plan.options, HostConfig: { ...plan.options.HostConfig, Mounts } } };
   };
+}
+
+async function withEngineSocket(plan: ContainerPlan): Promise<ContainerPlan> {
+  if (!asksReadOnly(plan.labels)) return plan;
+  throw new CallFailed(
+    'a read-only docker.sock needs an engine on the machine of the agent (--engine unix://...)',
+  );
 }
 
 /** The error code of connecting to a socket; undefined if something listens there. */

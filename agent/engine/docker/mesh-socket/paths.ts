@@ -10,9 +10,10 @@ export interface SocketPaths {
   agent: string;
 }
 
-export function socketPaths(agentSocket: string): SocketPaths {
+export function socketPaths(agentSocket: string, isReadOnly = false): SocketPaths {
   const folder = resolve(`${agentSocket}.d`);
-  return { folder, mounted: `${folder}/docker.sock`, agent: `${folder}/shoal.sock` };
+  const end = isReadOnly ? '-ro.sock' : '.sock';
+  return { folder, mounted: `${folder}/docker${end}`, agent: `${folder}/shoal${end}` };
 }
 
 const LONGEST_ADDRESS = 107;

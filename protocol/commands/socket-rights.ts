@@ -1,0 +1,37 @@
+/** Tells operators what a service may do through `docker.sock`, and refuses a limit that would not hold (rule A3). */
+import { cleanPath } from '../contract/folder.ts';
+import { ENGINE_SOCKET_LABEL, type ServiceSpec, SOCKET_LABEL } from '../contract/spec.ts';
+import { asksReadOnly, isDockerSocket, mountsOf } from '../services/options/mesh-socket.ts';
+import type { Mount } from '../services/options/mounts.ts';
+
+const labelsOf = (spec: ServiceSpec) => spec.TaskTemplate.ContainerSpec.Labels;
+
+export function socketFault(spec: ServiceSpec): string | null {
+  if (!asksReadOnly(labelsOf(spec))) return null;
+  if (labelsOf(spec)?.[ENGINE_SOCKET_LABEL] === 'true')
+    return `service ${spec.Name}: the engine's own socket cannot be read-only: remove engine-socket or socket`;
+  return mountsOf(spec).some(isDockerSocket)
+    ? null
+    : `service ${spec.Name}: ${SOCKET_LABEL} limits a bind mount of /var/run/docker.sock: add that mount`;
+}
+
+/** Folders of a host that contain the engine's or the agent's socket. */
+const WITH_SOCKETS = /^(\/|\/var|(\/var)?\/run(\/shoal(\/shoal\.sock)?)?)$/;
+
+const REMEDY = `\`x-shoal: {socket: read-only}\`, or the container label ${SOCKET_LABEL}=read-only, lets it only read`;
+
+export function socketNotes(held: ServiceSpec | undefined, spec: ServiceSpec): string[] {
+  const binds = mountsOf(spec).filter((mount): mount is Mount & { Type: 'bind' } => mount.Type === 'bind');
+  if (asksReadOnly(labelsOf(spec)))
+    return binds
+      .filter(({ Source }) => WITH_SOCKETS.test(cleanPath(Source)))
+      .map(
+        ({ Source }) => `${spec.Name} reaches a socket with all rights through its bind mount of ${Source}`,
+      );
+  const sockets = binds.filter(isDockerSocket);
+  if (sockets.length > 0 && held && asksReadOnly(labelsOf(held)))
+    return [`the docker.sock of ${spec.Name} is no longer read-only, so it can deploy anything; ${REMEDY}`];
+  return sockets.some(({ ReadOnly }) => ReadOnly)
+    ? [`:ro on docker.sock protects nothing, and ${spec.Name} can deploy anything; ${REMEDY}`]
+    : [];
+}

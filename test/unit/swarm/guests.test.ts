@@ -1,0 +1,66 @@
+/** Plain containers on attachable networks, and services with a read-only socket (rules A3, A4). */
+import { expect, it } from 'vitest';
+import { parseRange } from '../../../protocol/addresses/range.ts';
+import type { GuestChange } from '../../../protocol/commands/guests.ts';
+import { namesAround } from '../../../protocol/naming/guests.ts';
+import { guestAt } from '../../../protocol/network/guests.ts';
+import type { NetworkPlan } from '../../../protocol/network/plan.ts';
+import type { Host } from '../../../sim/host.ts';
+import { commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { load, mistakes } from '../compose/load-text.ts';
+import { atRest, hostOf, readyMesh } from '../mesh/scenario.ts';
+
+const circlesWith = (host: Host, address: string): string[][] =>
+  (JSON.parse(stateOf(host).network.told) as NetworkPlan).circles
+    .map(({ members }) => members)
+    .filter((members) => members.includes(address));
+
+it("a worker's guest is known on its network alone, on all hosts, until it is gone", () => {
+  const mesh = readyMesh(2, { range: parseRange('10.208.0.0/12')!, workers: ['h2'] });
+  const [one, two] = [hostOf(mesh, 1), hostOf(mesh, 2)];
+  const everywhere = (name: string, Target: string) =>
+    serviceSpec(name, 1, { Mode: { Global: {} }, Networks: [{ Target }] });
+  deploy(mesh, one, everywhere('web', 'edge'), everywhere('db', 'back'));
+  atRest(mesh, 30_000);
+  const change = (wanted: GuestChange): string => {
+    const { result } = commandOk(mesh, two, { command: 'setGuest', ...wanted });
+    runFor(mesh, 30_000);
+    return Object(result).data.address;
+  };
+  const address = change({
+    address: null,
+    guest: { networks: ['edge'], names: ['tool'], resolvers: [], isEnclosed: false },
+  });
+  for (const host of [one, two]) expect(circlesWith(host, address).map(({ length }) => length)).toEqual([3]);
+  const names = namesAround(stateOf(one), guestAt(stateOf(one), address)!);
+  expect(names.filter((name) => !name.includes('.'))).toEqual(['tool', 'web']);
+  change({ address, guest: null });
+  for (const host of [one, two])
+    expect([circlesWith(host, address), stateOf(host).zone.services.size]).toEqual([[], 2]);
+});
+
+it('a read-only socket is a need, and a deploy says when a socket has all rights', () => {
+  const mesh = readyMesh(1);
+  const host = hostOf(mesh, 1);
+  const fileOf = (keys: string): string => `services: {proxy: {image: b, ${keys}}}`;
+  const notesOf = (keys: string): string => {
+    const { result } = commandOk(mesh, host, {
+      command: 'deploy',
+      stack: 'st',
+      services: load(fileOf(keys)).services,
+    });
+    return Object(result).data[0].notes.join('\n');
+  };
+  const mount = "volumes: ['/var/run/docker.sock:/var/run/docker.sock:ro']";
+  expect(notesOf(mount)).toContain(':ro on docker.sock protects nothing');
+  expect(notesOf('x-shoal: {socket: read-only}')).not.toContain('sock');
+  expect([...stateOf(host).services.values()][0]?.constraints).toContain(
+    'node.labels.shoal.needs==read_only_socket',
+  );
+  expect(
+    notesOf("volumes: ['/run:/host:ro'], labels: [shoal.socket=read-only], x-shoal: {socket: read-only}"),
+  ).toContain('all rights through its bind mount of /run');
+  expect(notesOf(mount)).toContain('no longer read-only');
+  expect(() => notesOf('x-shoal: {socket: read-only, engine-socket: true}')).toThrow('cannot be read-only');
+  expect(mistakes(fileOf('x-shoal: {socket: readonly}'))[0]).toContain('expected read-only');
+});
