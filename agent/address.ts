@@ -26,23 +26,14 @@ export function ownAddress(
   return (all.find(({ device }) => device === outward) ?? all[0])?.address ?? NOBODYS;
 }
 
-/**
- * Lists every address at which other hosts may reach this host, the likeliest first. This host cannot know which of
- * its networks a joining host is on.
- */
-export function ownAddresses(settings: Pick<Settings, 'advertise' | 'listen'>): string[] {
-  const first = currentAddress(settings);
-  if (!isEverywhere(settings.listen.address)) return [first];
-  return [...new Set([first, ...reachable(networkInterfaces()).map(({ address }) => address)])];
-}
-
-/** Returns the advertised address, or a current address if the machine has lost the advertised one since the start. */
+/** Returns the advertised address if a device has it. Otherwise, as behind NAT, returns that of the default route. */
 export function currentAddress({ advertise, listen }: Pick<Settings, 'advertise' | 'listen'>): string {
   const all = Object.values(networkInterfaces()).flatMap((entries) => entries ?? []);
   return all.some(({ address }) => address === advertise) ? advertise : ownAddress(listen.address);
 }
 
-const reachable = (devices: Devices): { device: string; address: string }[] =>
+/** Lists the IPv4 addresses of all devices but those of containers. */
+export const reachable = (devices: Devices = networkInterfaces()): { device: string; address: string }[] =>
   Object.entries(devices).flatMap(([device, entries = []]) =>
     isForContainers(device)
       ? []

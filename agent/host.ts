@@ -7,11 +7,12 @@ import { failure } from '../protocol/contract/errors.ts';
 import { addressOf, hostState, knownHosts } from '../protocol/membership/view.ts';
 import type { State } from '../protocol/state.ts';
 import { rotationOf } from '../protocol/swarm/rotation.ts';
-import { ownAddresses } from './address.ts';
 import { ApiError } from './api/handler.ts';
 import { LINK_LOCAL, removeLinkLocal } from './dns/link-local.ts';
 import { socketPaths } from './engine/docker/mesh-socket/paths.ts';
 import { forgetEvents } from './events.ts';
+import { resetAddress } from './joining/advertised.ts';
+import { getIn, withdraw } from './joining/get-in.ts';
 import { checkListen } from './listen.ts';
 import type { Log } from './log.ts';
 import { type Member, startMember } from './member.ts';
@@ -25,14 +26,14 @@ import {
   type KeyFiles,
   loadIdentity,
   readKeyFiles,
-  saveIdentity,
 } from './trust/keys.ts';
 import { initMesh, joinMesh, makeInvite } from './trust/membership-files.ts';
 import { createNodeCrypto } from './trust/node-crypto.ts';
 import { BUILD, VERSION } from './version.ts';
 
-const JOIN_MS = 10_000;
 const OTHERS_IN_INVITE = 3;
+/** An invite with more than 32 addresses is refused. */
+const OWN_IN_INVITE = 16;
 const INVITE_MS = 24 * 60 * 60_000;
 const BUSY = 'this host is joining or leaving a mesh: try again in a few seconds';
 /** Time for the leave record to reach the neighbours before the links close. */
@@ -43,6 +44,14 @@ const FAREWELL_MS = 500;
  */
 const GOODBYE_MS = 1_000;
 
+interface EntryOptions {
+  /** the address of a NAT router that forwards to this host */
+  publicAddress?: string | undefined;
+  /** true: join although the check of the members fails */
+  force?: boolean | undefined;
+  range?: Range | undefined;
+}
+
 export interface Host {
   readonly name: string;
   readonly member: Member | null;
@@ -52,8 +61,8 @@ export interface Host {
   readonly settled: Promise<void>;
   ping(): Ping;
   /** `networkRange` overrides the range in the settings */
-  init(networkRange?: Range): Promise<Membership>;
-  join(invite: string): Promise<Membership>;
+  init(networkRange?: Range, options?: EntryOptions): Promise<Membership>;
+  join(invite: string, options?: EntryOptions): Promise<Membership>;
   invite(options: {
     role?: 'operator' | 'worker' | undefined;
     expiresMs?: number | undefined;
@@ -110,12 +119,13 @@ export async function createHost(settings: Settings, log: Log): Promise<Host> {
     member = await startMember(settings, loadIdentity(settings.dataDir), log, quit);
   // Check the ports now, so that the operator learns of a conflict at the start and not at `join`.
   else await checkListen(settings.listen);
+  member?.work();
   changing = false;
 
   /** Makes this host a member. Refuses while another change of membership is under way. */
   async function become(
     make: () => { identity: Identity; addresses: string[] },
-    range?: Range,
+    options: EntryOptions,
   ): Promise<Membership> {
     if (changing) throw new ApiError('ALREADY_A_MEMBER', BUSY);
     if (member) {
@@ -128,34 +138,34 @@ export async function createHost(settings: Settings, log: Log): Promise<Host> {
     try {
       setStoreAside(settings.dataDir, log);
       const { identity, addresses } = make();
-      member = await enter(identity, addresses, range);
-      await firstLook(member, addresses.length > 0);
-      return { mesh: identity.mesh, host: settings.name, id: identity.host };
+      const entered = await enter(identity, addresses, options);
+      return { mesh: identity.mesh, host: settings.name, id: identity.host, ...entered };
     } finally {
       changing = false;
     }
   }
 
-  /** Starts the member and connects to other hosts. A join that reaches no host leaves no identity behind. */
+  /** Starts the member and connects to other hosts. A join that fails leaves no identity behind. */
   async function enter(
     identity: Identity,
     addresses: string[],
-    networkRange = settings.networkRange,
-  ): Promise<Member> {
+    { publicAddress, force = false, range }: EntryOptions,
+  ): Promise<Pick<Membership, 'address' | 'notes'>> {
     let started: Member | undefined;
-    const faults = new Map<string, string>();
+    let notes: string[] = [];
     try {
-      started = await startMember({ ...settings, networkRange }, identity, log, quit);
-      notice = null;
-      if (addresses.length === 0) return started;
-      await withDeadline(
-        started.meetOthers(addresses, (address, why) => faults.set(address, why)),
-        JOIN_MS,
-        () => `no member answered within ${JOIN_MS / 1000} s: ${reasons(addresses, faults)}`,
+      resetAddress(settings.dataDir, publicAddress);
+      started = await startMember(
+        { ...settings, networkRange: range ?? settings.networkRange },
+        identity,
+        log,
+        quit,
       );
-      saveIdentity(settings.dataDir, identity);
-      return started;
+      notice = null;
+      if (addresses.length > 0) notes = await getIn(started, addresses, settings.dataDir, force);
+      started.work();
     } catch (error) {
+      if (started) await withdraw(started);
       if (started) await takeNetworkAway(started, log);
       await started?.close();
       await takeNamesAway(settings);
@@ -164,6 +174,9 @@ export async function createHost(settings: Settings, log: Log): Promise<Host> {
       if (addresses.length === 0) throw new ApiError('INTERNAL', `no mesh was made: ${why}`);
       throw new ApiError('UNREACHABLE', `not joined: ${why}`);
     }
+    member = started;
+    await firstLook(started, addresses.length > 0);
+    return { address: started.address.now(), notes };
   }
 
   async function end(leaving: Member, keep: boolean): Promise<void> {
@@ -194,14 +207,17 @@ export async function createHost(settings: Settings, log: Log): Promise<Host> {
       mesh: member?.identity.mesh ?? null,
       ready: member?.loop.read((state) => state.local.isReady) ?? false,
     }),
-    init: async (networkRange) => {
+    init: async (range, options) => {
       let rootKey: string | undefined;
       try {
-        const made = await become(() => {
-          const { identity, rootKeyPath } = refusing(() => initMesh(settings.dataDir, Date.now()));
-          rootKey = rootKeyPath;
-          return { identity, addresses: [] };
-        }, networkRange);
+        const made = await become(
+          () => {
+            const { identity, rootKeyPath } = refusing(() => initMesh(settings.dataDir, Date.now()));
+            rootKey = rootKeyPath;
+            return { identity, addresses: [] };
+          },
+          { ...options, range },
+        );
         log('info', 'move the root key to a safe place: hosts do not need it to run', { path: rootKey });
         return made;
       } catch (error) {
@@ -210,11 +226,12 @@ export async function createHost(settings: Settings, log: Log): Promise<Host> {
         throw error;
       }
     },
-    join: (invite) => become(() => refusing(() => joinMesh(settings.dataDir, invite, Date.now()))),
+    join: (invite, options = {}) =>
+      become(() => refusing(() => joinMesh(settings.dataDir, invite, Date.now())), options),
     invite: ({ role = 'operator', expiresMs = INVITE_MS, uses }) => {
       if (!member) throw new ApiError('NOT_A_MEMBER', 'this host is not a member of a mesh');
-      const { identity } = member;
-      const addresses = member.loop.read((state) => memberAddresses(state, settings));
+      const { identity, address } = member;
+      const addresses = member.loop.read((state) => memberAddresses(state, address.all()));
       const options = {
         role,
         lifetimeMs: expiresMs,
@@ -271,8 +288,8 @@ function refusing<T>(run: () => T): T {
 }
 
 /** Lists addresses for an invite: this host's own, then those of a few other hosts. The joining host dials them all. */
-function memberAddresses(state: State, settings: Settings): string[] {
-  const own = ownAddresses(settings).map((address) => ({ address, port: settings.listen.port }));
+function memberAddresses(state: State, addresses: string[]): string[] {
+  const own = addresses.slice(0, OWN_IN_INVITE).map((address) => ({ address, port: state.facts.port }));
   const others = [...state.gossip.peers.keys()].flatMap((host) => addressOf(state, host) ?? []);
   return [...own, ...others.slice(0, OTHERS_IN_INVITE)].map(({ address, port }) => `${address}:${port}`);
 }
@@ -320,10 +337,6 @@ function setStoreAside(dataDir: string, log: Log): void {
   log('warn', 'set aside the store of an earlier membership', { aside });
 }
 
-/** Lists each address with its error, or with "no answer" if the member was reached but sent nothing. */
-const reasons = (addresses: string[], faults: ReadonlyMap<string, string>): string =>
-  addresses.map((address) => faults.get(address) ?? `${address}: no answer`).join('; ');
-
 /** Renames the identity file instead of deleting it, so that an operator can still inspect it. */
 const setIdentityAside = (dataDir: string): void =>
   renameSync(identityPath(dataDir), `${identityPath(dataDir)}.left-${Date.now()}`);
@@ -332,14 +345,5 @@ function forget(dataDir: string): void {
   rmSync(identityPath(dataDir), { force: true });
   rmSync(join(dataDir, 'store'), { recursive: true, force: true });
   forgetEvents(dataDir);
-}
-
-async function withDeadline<T>(promise: Promise<T>, ms: number, message: () => string): Promise<T> {
-  const late = Promise.withResolvers<never>();
-  const timer = setTimeout(() => late.reject(new Error(message())), ms);
-  try {
-    return await Promise.race([promise, late.promise]);
-  } finally {
-    clearTimeout(timer);
-  }
+  resetAddress(dataDir);
 }

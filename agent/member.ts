@@ -1,15 +1,12 @@
 /** Starts the agent as a member of a mesh: the loop with all its drivers. The core decides. */
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { addressIn } from '../protocol/addresses/range.ts';
 import { defaultConfig } from '../protocol/config.ts';
 import { decodeMessage } from '../protocol/gossip/validate.ts';
 import type { Event } from '../protocol/input.ts';
-import { knownHosts } from '../protocol/membership/view.ts';
 import { endedContainers } from '../protocol/queries/ended.ts';
 import { restsOnEndedInvite } from '../protocol/swarm/rotation.ts';
 import type { HostCrypto } from '../protocol/trust/sealing.ts';
-import { currentAddress } from './address.ts';
 import { countStart } from './boot.ts';
 import { restartHere } from './calls/restart.ts';
 import { removeVolumeHere } from './calls/volumes.ts';
@@ -17,7 +14,6 @@ import { type CallContext, serveCall } from './calls.ts';
 import { type ComposeHost, openCompose } from './compose/open.ts';
 import { resumeReplacements } from './compose/replace.ts';
 import { configOf, restoredOf } from './core-start.ts';
-import { dialUntil } from './dial-until.ts';
 import { keepNamesOpen, openDns, resolverOfContainers, subnetFollower } from './dns/local.ts';
 import type { Dns } from './dns/server.ts';
 import { withDrain } from './domains/drain.ts';
@@ -35,6 +31,7 @@ import { type Images, openImages } from './images/open.ts';
 import { type Transfers, withTransfers } from './images/transfers.ts';
 import { withMesh } from './images/with-mesh.ts';
 import { createInbox } from './inbox.ts';
+import { type Advertised, openAdvertised } from './joining/advertised.ts';
 import { checkListen } from './listen.ts';
 import type { Log } from './log.ts';
 import { createLoop, type Drivers, type Loop } from './loop.ts';
@@ -60,7 +57,6 @@ import { type Arrivals, withArrivals } from './volume-data/arrivals.ts';
 import { moveVolume, noteArrival } from './volume-data/move.ts';
 
 const SUBNETS_EVERY_S = 10;
-const LOOK_MS = 50;
 /**
  * All heartbeats carry this epoch, and only the count of starts orders them: the store's epoch may fall back when the
  * store is lost twice.
@@ -80,11 +76,9 @@ export interface Member {
   compose: ComposeHost;
   images: Images & Transfers;
   identity: Identity;
-  /**
-   * Dials each address until a member has sent its member list. One connection is not enough: that peer may die
-   * before it has. `failed` hears why an address was not reached.
-   */
-  meetOthers(addresses: string[], failed: (address: string, why: string) => void): Promise<void>;
+  address: Advertised;
+  /** Connects the engine, so that this host takes tasks. A joining host does so only once it has passed its checks. */
+  work(): void;
   close(): Promise<void>;
 }
 
@@ -93,6 +87,7 @@ interface Parts {
   settings: Settings;
   identity: Identity;
   crypto: HostCrypto;
+  address: Advertised;
   log: Log;
   /** input of the loop; dropped until the loop runs, as nothing has asked for it yet */
   inbox: {
@@ -105,6 +100,8 @@ interface Parts {
   };
   /** null until all parts run */
   member?: Member;
+  /** false while this host joins */
+  isWorking: boolean;
   /** ends the membership (rules V6, T2) */
   quit: Drivers['quit'];
   /** run in reverse order */
@@ -119,18 +116,32 @@ export async function startMember(
   quit: Drivers['quit'],
 ): Promise<Member> {
   const crypto = { ...createNodeCrypto(identity.signing.seed), ...createSealing(identity.sealing.seed) };
+  const inbox: Parts['inbox'] = {
+    post: () => undefined,
+    read: null,
+    command: null,
+    turned: () => undefined,
+    fetchImage: null,
+  };
+  const address = openAdvertised(settings, log, (now) => inbox.post({ kind: 'address', address: now }));
   const parts: Parts = {
-    settings,
+    settings: {
+      ...settings,
+      get advertise() {
+        return address.now();
+      },
+    },
+    address,
     identity,
     crypto,
     log,
-    inbox: { post: () => undefined, read: null, command: null, turned: () => undefined, fetchImage: null },
+    inbox,
     quit,
     closers: [],
+    isWorking: false,
   };
   try {
     parts.member = await assemble(parts);
-    resumeReplacements(parts.member);
     return parts.member;
   } catch (error) {
     for (const close of parts.closers.reverse()) await close().catch(() => undefined);
@@ -193,13 +204,7 @@ async function assemble(parts: Parts): Promise<Member> {
   closers.push(async () => stopTrimming());
   await mesh.start();
   loop.post({ kind: 'start' });
-  const stopRunning = runEngine(engine, loop, dns, network);
-  const stopMeasuring = measureLoad(engine, loop, settings);
-  const made = { loop, mesh, engine, images, dns, events, network, firewall, domains, identity };
-  return memberOf(parts, made, () => {
-    stopMeasuring();
-    stopRunning();
-  });
+  return memberOf(parts, { loop, mesh, engine, images, dns, events, network, firewall, domains, identity });
 }
 
 /** Opens the overlay network, and the check whether the host's firewall lets containers use it. */
@@ -233,32 +238,30 @@ async function openNetworks({ settings, identity, log, inbox, closers }: Parts, 
   return { network, firewall, config: flat?.config ?? null };
 }
 
-function memberOf(
-  { settings, closers, log }: Parts,
-  member: Omit<Member, 'compose' | 'meetOthers' | 'close'>,
-  stopFeeding: () => void,
-): Member {
-  const { loop } = member;
+function memberOf(parts: Parts, running: Omit<Member, 'address' | 'compose' | 'work' | 'close'>): Member {
+  const { settings, address, closers, log } = parts;
+  const { loop, engine, dns, network } = running;
   const compose = openCompose(settings, log);
-  let closing = false;
-  return {
-    ...member,
+  const stops = [measureLoad(engine, loop, settings)];
+  const member: Member = {
+    ...running,
+    address,
     compose,
-    meetOthers: async (addresses, failed) => {
-      const hasMet = (): boolean => closing || loop.read((state) => knownHosts(state).length > 1);
-      for (const address of addresses) void dialUntil(member, address, hasMet, failed);
-      while (!hasMet()) await sleep(LOOK_MS);
+    work: () => {
+      parts.isWorking = true;
+      stops.push(runEngine(engine, loop, dns, network), address.follow(loop));
+      resumeReplacements(member);
     },
     close: async () => {
-      closing = true;
       compose.close();
-      stopFeeding();
+      for (const stop of stops) stop();
       loop.stop();
       for (const close of closers.reverse()) {
         await close().catch((error) => log('warn', `closing: ${String(error)}`));
       }
     },
   };
+  return member;
 }
 
 /** Null if the engine is no Docker on this machine. */
@@ -353,11 +356,12 @@ function openMesh(
   return mesh;
 }
 
-const openOwnMulticast = ({ settings, log, inbox }: Parts): Multicast =>
+/** A joining host ignores announcements. Otherwise hosts that join at once would all dial each other. */
+const openOwnMulticast = (parts: Parts): Multicast =>
   openMulticast(
-    () => currentAddress(settings),
-    (said, address) => inbox.post({ kind: 'announced', said, address }),
-    (line) => log('info', line),
+    parts.address.forMulticast,
+    (said, address) => parts.isWorking && parts.inbox.post({ kind: 'announced', said, address }),
+    (line) => parts.log('info', line),
   );
 
 function openHeartbeat({ settings, identity, log, inbox }: Parts): Promise<Heartbeat> {

@@ -1,6 +1,7 @@
 /** `shoal init`: makes this host the first of a new mesh. */
 import { awaitAgent } from '../await-agent.ts';
 import { show } from '../context.ts';
+import { publicAddressOption } from '../public-address.ts';
 import type { CommandModule } from './command.ts';
 
 export const examples: CommandModule['examples'] = [
@@ -8,10 +9,10 @@ export const examples: CommandModule['examples'] = [
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
-  command.action(() =>
+  command.addOption(publicAddressOption()).action(({ publicAddress }: { publicAddress?: string }) =>
     act(async (context) => {
       await awaitAgent(context);
-      const envelope = await context.call('POST /init', {});
+      const envelope = await context.call('POST /init', { body: { publicAddress } });
       show(context, envelope, ({ mesh, host }) => `${host} is the first host of the mesh ${mesh}`);
       if (!context.json) context.tell('to add a host: `shoal invite` prints the line to run there');
     }),

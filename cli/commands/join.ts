@@ -3,7 +3,19 @@ import { text } from 'node:stream/consumers';
 import { awaitAgent } from '../await-agent.ts';
 import { type Context, show } from '../context.ts';
 import { UsageError } from '../failure.ts';
+import { oneLine } from '../output.ts';
+import { publicAddressOption } from '../public-address.ts';
 import type { CommandModule } from './command.ts';
+
+/** longer than usual: the agent waits up to three minutes for a busy member */
+const DEADLINE_MS = 220_000;
+/** The agent has given up by this time, unless a member is busy. */
+const LONG_MS = 20_000;
+
+interface Options {
+  publicAddress?: string;
+  force?: boolean;
+}
 
 export const examples: CommandModule['examples'] = [
   ['shoal join shoal1:...', 'join with the line that `shoal invite` printed'],
@@ -17,16 +29,27 @@ const readInvite = async ({ io: { stdin } }: Context, given: string): Promise<st
   return invite;
 };
 
+const join = async (context: Context, given: string, { publicAddress, force }: Options): Promise<void> => {
+  const body = { invite: await readInvite(context, given), publicAddress, force };
+  await awaitAgent(context);
+  if (context.io.stderr.isTTY) context.tell('joining ...');
+  const late = setTimeout(() => context.tell('still joining: busy members get up to 3 minutes'), LONG_MS);
+  const envelope = await context
+    .call('POST /join', { body, deadlineMs: DEADLINE_MS })
+    .finally(() => clearTimeout(late));
+  show(
+    context,
+    envelope,
+    ({ mesh, host, address }) =>
+      `${host} has joined the mesh ${mesh}${address ? ` with the address ${address}` : ''}`,
+  );
+  for (const note of envelope.data.notes ?? []) context.tell(`warning: ${oneLine(note)}`);
+};
+
 export const define: CommandModule['define'] = (command, act) => {
   command
     .argument('<invite>', 'the line that `shoal invite` printed on a member, or - for standard input')
-    .action((given: string) =>
-      act(async (context) => {
-        const invite = await readInvite(context, given);
-        await awaitAgent(context);
-        if (context.io.stderr.isTTY) context.tell('joining ...');
-        const envelope = await context.call('POST /join', { body: { invite } });
-        show(context, envelope, ({ mesh, host }) => `${host} has joined the mesh ${mesh}`);
-      }),
-    );
+    .addOption(publicAddressOption())
+    .option('--force', 'join even if a live member cannot be reached, or heartbeats do not pass')
+    .action((given: string, options: Options) => act((context) => join(context, given, options)));
 };

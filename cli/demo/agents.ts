@@ -84,7 +84,7 @@ const answers = (host: Host, signal: AbortSignal): Promise<unknown> =>
 export const formMesh = async (run: Run, signal: AbortSignal): Promise<void> => {
   const [first, ...others] = run.hosts;
   if (!first) throw new Error('there is no host to make the mesh');
-  const made = await createClient(first.socket).call('POST /init', {});
+  const made = await createClient(first.socket).call('POST /init', { body: {} });
   first.id = made.data.id;
   run.mesh = made.data.mesh;
   noteRun(run);

@@ -53,10 +53,10 @@ export const API_PREFIX = '/shoal/v1';
 export interface Routes extends DomainRoutes, LocalFileRoutes, ImageRoutes, OperationRoutes {
   /** Returns the agent's version, host and mesh. Answers also before the host has joined a mesh. */
   'GET /ping': { out: Ping };
-  /** Makes this host the first of a new mesh. */
-  'POST /init': { out: Membership };
-  /** Joins the mesh of an invite. */
-  'POST /join': { body: { invite: string }; out: Membership };
+  /** Makes this host the first of a new mesh. `publicAddress` is that of a NAT router which forwards to this host. */
+  'POST /init': { body: { publicAddress?: string }; out: Membership };
+  /** Joins the mesh of an invite, which takes up to three minutes. `force` joins although live members are not reached. */
+  'POST /join': { body: { invite: string; publicAddress?: string; force?: boolean }; out: Membership };
   /** Makes an invite for another host. `uses` is recorded, but not enforced. */
   'POST /invite': {
     body: { role?: 'operator' | 'worker'; expiresMs?: number; uses?: number };
@@ -267,6 +267,10 @@ export interface Membership {
   mesh: MeshId;
   host: string;
   id: HostId;
+  /** the address at which other hosts reach this one */
+  address?: string;
+  /** one line for each kind of members that `join` has not reached */
+  notes?: string[];
 }
 
 /**

@@ -1,6 +1,8 @@
-/** A host joins through a member that dies as soon as it has admitted the new host. */
+/** A host joins through a member that dies as soon as it has admitted the new host, or that is frozen for a while. */
+import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createMesh, type Mesh } from '../../agent/mesh/mesh.ts';
 import { joinMesh } from '../../agent/trust/membership-files.ts';
@@ -11,6 +13,7 @@ import { createHost, endAll, type Host, inviteOf, on, startAgent } from './hosts
 
 let first: Host;
 let joiner: Host;
+let inviter: ChildProcess;
 
 beforeAll(async () => {
   [first, joiner] = (await Promise.all(['first', 'joiner'].map(createHost))) as [Host, Host];
@@ -52,7 +55,7 @@ async function openWay(from: number, to: number): Promise<void> {
 }
 
 it('join succeeds only when the new host knows the other members', async () => {
-  await Promise.all([first, joiner].map((host) => startAgent(host)));
+  [inviter] = await Promise.all([startAgent(first), startAgent(joiner)]);
   await on(first, 'init');
   const text = await inviteOf(first);
   const { mesh, gone } = await briefMember(text);
@@ -68,4 +71,25 @@ it('join succeeds only when the new host knows the other members', async () => {
   expect(names).toEqual(['first', 'joiner']);
   // An invite without a role admits an operator host (rule T3).
   expect(await on(joiner, 'host', 'drain', 'joiner')).toMatchObject({ code: 0 });
+});
+
+it('join goes on while the member is busy, and gives up meanwhile where nobody answers', async () => {
+  expect(await on(joiner, 'leave', '--json')).toMatchObject({ code: 0 });
+  const astray = await createHost('astray');
+  await startAgent(astray);
+  const text = await inviteOf(first);
+  const parsed = parseInvite(text, { verify: createVerifier(), hash: sha256 }, Date.now());
+  if (!parsed.ok) throw new Error(parsed.why);
+  const addresses = (await freePorts(1)).map((port) => `127.0.0.1:${port}`);
+  inviter.kill('SIGSTOP');
+  const joining = on(joiner, 'join', text);
+  try {
+    const { err } = await on(astray, 'join', formatInvite({ ...parsed.invite, addresses }, sha256));
+    expect(err).toContain(`no member answered within 10 s: ${addresses[0]}: nothing listens there`);
+    // Three handshakes time out in this time, which would end the other join too if they counted as failures.
+    await sleep(8_000);
+  } finally {
+    inviter.kill('SIGCONT');
+  }
+  expect(await joining).toMatchObject({ code: 0, err: expect.not.stringContaining('not joined') });
 });

@@ -22,7 +22,7 @@ it('an agent without free descriptors waits for some, and stops nothing', async 
   const client = createClient(host.socket);
   try {
     await until('it answers', async () => !!(await client.call('GET /ping', {})));
-    await client.call('POST /init', { deadlineMs: 120_000 });
+    await client.call('POST /init', { body: {}, deadlineMs: 120_000 });
     for (const to of [{ port: host.port, host: '127.0.0.1' }, { path: host.socket }]) {
       const all = await crowd(to, 4 * FILES, (socket) => socket.write('GET'));
       expect(all.stood).toBeGreaterThan(FILES / 4);

@@ -3,7 +3,8 @@ import { z } from 'zod';
 import { readBody } from '../body.ts';
 import { command, type Handlers, memberOf } from '../handler.ts';
 
-const joinBody = z.strictObject({ invite: z.string() });
+const initBody = z.strictObject({ publicAddress: z.ipv4().optional() });
+const joinBody = initBody.extend({ invite: z.string(), force: z.boolean().optional() });
 const inviteBody = z.strictObject({
   role: z.enum(['operator', 'worker']).optional(),
   expiresMs: z.number().int().positive().optional(),
@@ -13,8 +14,13 @@ const leaveBody = z.strictObject({ keep: z.boolean().optional(), force: z.boolea
 
 export const membership = {
   'GET /ping': async ({ host }) => ({ data: host.ping() }),
-  'POST /init': async ({ host }) => ({ data: await host.init() }),
-  'POST /join': async ({ host, body }) => ({ data: await host.join(readBody(joinBody, body).invite) }),
+  'POST /init': async ({ host, body }) => ({
+    data: await host.init(undefined, readBody(initBody, body ?? {})),
+  }),
+  'POST /join': async ({ host, body }) => {
+    const { invite, ...options } = readBody(joinBody, body);
+    return { data: await host.join(invite, options) };
+  },
   'POST /invite': async (request) => {
     memberOf(request);
     return { data: { invite: request.host.invite(readBody(inviteBody, request.body ?? {})) } };
