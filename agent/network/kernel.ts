@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
 import { openNames } from '../dns/link-local.ts';
 import type { Log } from '../log.ts';
-import { programLinks } from './links.ts';
+import { directLinks, programLinks } from './links.ts';
 import { bringLegacyOpenings, bringOpenings, MARK, openingsOf } from './openings.ts';
 import type { RuleChanges } from './rule-changes.ts';
 import { openTables } from './tables.ts';
@@ -80,7 +80,8 @@ export function openKernel(underlay: Underlay, changes: RuleChanges, log: Log, a
       // Docker changes its own table with every container. Check the other tables only after somebody has deleted
       // rules.
       if (isCleared) await openNames();
-      const openings = openingsOf(plan.range, underlay.listen.port, plan.metricsReaders !== undefined);
+      const servesMetrics = plan.metricsReaders !== undefined;
+      const openings = openingsOf(plan.range, underlay.listen.port, servesMetrics, directLinks(plan));
       if (isCleared || touched.rules) await bringOpenings(MARK, openings, isCleared);
       else await bringLegacyOpenings(MARK, openings);
       await forward();

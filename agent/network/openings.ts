@@ -1,18 +1,27 @@
 /**
- * Keeps iptables rules that accept packets which other programs' rules would drop. They stand first in the chain that
- * drops, since an accept in a table of our own would not help.
+ * Keeps iptables rules that accept packets which other programs' rules would drop. They stand in the chain that
+ * drops, since an accept in a table of our own would not help. The chain DOCKER-USER is the administrator's, and decides first (rule E2).
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { METRICS_PORT } from '../../protocol/contract/names.ts';
 import { ECHO_PORTS, PORT_MARKS, TUNNEL, TUNNEL_PORT } from './names.ts';
 import { run, type Tool } from './tools.ts';
 
-interface Opening {
+export interface Opening {
   table: 'filter' | 'raw';
   chain: string;
   /** the match in the words of `iptables -S`, without comment and target */
   match: string;
+  /** a chain to jump to; default: ACCEPT */
+  target?: string;
+  /**
+   * returns how many of the chain's rules of other programs stand before this one, or null to leave it out; default: the rule is
+   * inserted first, and later ones may get ahead of it
+   */
+  place?: (rules: readonly string[]) => number | null;
 }
+
+export const USER_CHAIN = 'DOCKER-USER';
 
 /** The comment of our rules, by which they are found again. */
 export const MARK = 'shoal';
@@ -21,14 +30,20 @@ const DNS_PORT = 53;
 /**
  * Lists the openings for the overlay network with this `range`. Docker drops packets between hosts' containers, and
  * firewalls such as ufw drop packets to the host: DNS questions of containers whose own agent is away, and other
- * hosts' checks of the agent's port and of the network.
+ * hosts' checks of the agent's port and of the network. `links`: devices on which other hosts' containers arrive without the tunnel.
  */
-export const openingsOf = (range: string, agentPort: number, servesMetrics = false): Opening[] => [
+export const openingsOf = (
+  range: string,
+  agentPort: number,
+  servesMetrics = false,
+  links: readonly string[] = [],
+): Opening[] => [
   { table: 'raw', chain: 'PREROUTING', match: `-s ${range} -d ${range}` },
-  { table: 'filter', chain: 'DOCKER-USER', match: `-s ${range} -d ${range}` },
+  forwarded(`-s ${range} -d ${range}`),
+  ...links.flatMap((link) => routedIn(`-s ${range} -d ${range} -i ${link}`)),
   // Clients of ports that are open on every host. Our own firewall has checked the marks and the tunnel's packets.
   { table: 'raw', chain: 'PREROUTING', match: `-d ${range} -i ${TUNNEL}` },
-  { table: 'filter', chain: 'DOCKER-USER', match: `-m connmark --mark ${PORT_MARKS}` },
+  forwarded(`-m connmark --mark ${PORT_MARKS}`),
   toPort('udp', DNS_PORT, `-s ${range} -d ${range}`),
   ...[
     DNS_PORT,
@@ -49,6 +64,32 @@ const toPort = (protocol: 'udp' | 'tcp', port: number | string, match: string): 
   chain: 'INPUT',
   match: `${match} -p ${protocol} -m ${protocol} --dport ${port}`,
 });
+
+/** Accepts packets that DOCKER-USER has let pass, just before Docker's own rules would drop them. */
+const forwarded = (match: string): Opening => ({
+  table: 'filter',
+  chain: 'FORWARD',
+  match,
+  place: (rules) => {
+    const user = rules.indexOf(`-j ${USER_CHAIN}`);
+    // Without Docker's rules, only the administrator's are left to override.
+    if (user < 0) return null;
+    const docker = rules.findIndex((rule, at) => at > user && /-j DOCKER\S*$/.test(rule));
+    return docker < 0 ? user + 1 : docker;
+  },
+});
+
+/**
+ * Exempts packets between containers from DOCKER-USER where they share a device with outsiders, whom a rule for that device is meant
+ * to stop. The sender's host has filtered them. Clients of published ports are never exempt.
+ */
+const routedIn = (match: string): Opening[] =>
+  ['! --ctstate DNAT', '--ctdir REPLY'].map((state) => ({
+    table: 'filter',
+    chain: USER_CHAIN,
+    match: `${match} -m conntrack ${state}`,
+    place: () => 0,
+  }));
 
 const FILTER = 'filter';
 const TABLES = ['raw', FILTER] as const;
@@ -91,18 +132,63 @@ async function bringTable(
   mark: string,
   wanted: readonly Opening[],
 ): Promise<boolean> {
-  const end = ` -m comment --comment ${mark} -j ACCEPT`;
-  const listed = await run(tool, ['-w', '-t', table, '-S']).catch(() => null);
-  if (listed === null) return false;
-  const lines = listed.split('\n');
-  const held = lines.filter((line) => line.endsWith(end)).map((line) => line.slice('-A '.length));
-  const rules = wanted
-    .filter((opening) => opening.table === table)
-    .filter(({ chain }) => lines.some((line) => line === `-N ${chain}` || line.startsWith(`-P ${chain} `)))
-    .map(({ chain, match }) => `${chain} ${match}${end}`);
-  const change = (verb: '-I' | '-D', rule: string) =>
-    run(tool, ['-w', '-t', table, verb, ...rule.split(' ')]);
-  for (const rule of rules) if (!held.includes(rule)) await change('-I', rule);
-  for (const rule of held) if (!rules.includes(rule)) await change('-D', rule);
+  const iptables = (...words: string[]) => run(tool, ['-w', '-t', table, ...words]);
+  const own = wanted.filter((opening) => opening.table === table);
+  // Rules are inserted by number, and another program may have changed the chain meanwhile. So check once more after a change.
+  for (let round = 0; round < 2; round++) {
+    const listed = await iptables('-S').catch(() => null);
+    if (listed === null) return false;
+    const changes = changesFor(listed.split('\n'), mark, own);
+    for (const change of changes) await iptables(...change.split(' '));
+    if (!changes.some((change) => /^-I \S+ \d/.test(change))) break;
+  }
   return true;
+}
+
+/** Lists the arguments of the iptables commands that bring a table from its `listed` lines to the `wanted` rules with this mark. */
+export function changesFor(listed: readonly string[], mark: string, wanted: readonly Opening[]): string[] {
+  const comment = `-m comment --comment ${mark} -j`;
+  const has = (chain: string): boolean =>
+    listed.some((line) => line === `-N ${chain}` || line.startsWith(`-P ${chain} `));
+  const chains = new Map<string, string[]>();
+  const rulesIn = (chain: string): string[] => chains.get(chain) ?? [];
+  for (const line of listed) {
+    const [, chain, rule = ''] = /^-A (\S+) (.*)/.exec(line) ?? [];
+    if (chain !== undefined)
+      chains
+        .set(chain, chains.get(chain) ?? [])
+        .get(chain)
+        ?.push(rule);
+  }
+  const changes: string[] = [];
+  const kept = new Set<string>();
+  for (const { chain, match, target, place } of wanted) {
+    const [rule, rules] = [`${match} ${comment} ${target ?? 'ACCEPT'}`, rulesIn(chain)];
+    const ahead = place?.(rules.filter(isForeign));
+    if (!has(chain) || (target !== undefined && !has(target)) || ahead === null) continue;
+    kept.add(`${chain} ${rule}`);
+    if (ahead !== undefined) changes.push(...moveTo(ahead, chain, rules, rule));
+    else if (!rules.includes(rule)) changes.push(`-I ${chain} ${rule}`);
+    if (!rules.includes(rule)) rules.unshift(rule);
+    chains.set(chain, rules);
+  }
+  const held = [...chains].flatMap(([chain, rules]) =>
+    rules.filter((rule) => rule.includes(comment)).map((rule) => `${chain} ${rule}`),
+  );
+  return [...changes, ...held.filter((rule) => !kept.has(rule)).map((rule) => `-D ${rule}`)];
+}
+
+const isForeign = (rule: string): boolean => !/--comment shoal(?:-\w+)? -j /.test(rule);
+
+/** Lists the commands that put a rule behind `ahead` rules of other programs, and changes `rules` as they would. */
+function moveTo(ahead: number, chain: string, rules: string[], rule: string): string[] {
+  const foreignBefore = (at: number): number => rules.slice(0, at).filter(isForeign).length;
+  const copies = rules.flatMap((one, at) => (one === rule ? at : []));
+  if (copies.length > 0 && copies.every((at) => foreignBefore(at) === ahead)) return [];
+  for (const at of copies.toReversed()) rules.splice(at, 1);
+  let at = 0;
+  for (let passed = 0; passed < ahead; at++) if (isForeign(rules[at] ?? '')) passed += 1;
+  rules.splice(at, 0, rule);
+  // Delete by text: a number could hit a rule of the administrator.
+  return [...copies.map(() => `-D ${chain} ${rule}`), `-I ${chain} ${at + 1} ${rule}`];
 }

@@ -7,9 +7,9 @@ const GATHER_MS = 100;
 /** Shortest pause between reports: some programs change rules all the time, such as fail2ban under attack. */
 const PAUSE_MS = 2_000;
 
-/** Matches changes that Docker makes with every container and network. */
+/** Matches changes that Docker makes with every container. Changes of DOCKER-USER and of the jump to it may call for a move of our rules. */
 const DAILY_OF_DOCKER =
-  /^\w+ (?:rule|chain) ip6? (?:filter (?:DOCKER\S*|FORWARD)|nat (?:DOCKER|POSTROUTING)|raw PREROUTING)\b/;
+  /^(?!.*DOCKER-USER)\w+ (?:rule|chain) ip6? (?:filter (?:DOCKER\S*|FORWARD)|nat (?:DOCKER|POSTROUTING)|raw PREROUTING)\b/;
 const OURS = new RegExp(`^\\w+ \\w+ (?:ip|bridge|netdev) ${TABLE}\\b`);
 /** Matches our own programming, which makes the table before it deletes it. */
 const PROGRAMMED = new RegExp(`^add table (?:ip|netdev) (?:${TABLE}|${PORTS_TABLE})$`, 'm');

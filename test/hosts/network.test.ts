@@ -116,9 +116,9 @@ describe.skipIf(!ready.ok)('the overlay network of three hosts', () => {
     const [server, client] = at['shop_web'] ?? [];
     const untilShortcut = (): Promise<unknown> =>
       until('the firewall of h1 sees no packet of a request', scene.HEAL_MS, async () => {
-        ok(await bed.exec(1, ['iptables', '-Z', 'DOCKER-USER']));
+        ok(await bed.exec(1, ['iptables', '-Z', 'FORWARD']));
         const seen = await fetchFrom(bed, client!, server!.address);
-        const counts = ok(await bed.exec(1, ['iptables', '-v', '-S', 'DOCKER-USER']));
+        const counts = ok(await bed.exec(1, ['iptables', '-v', '-S', 'FORWARD']));
         return seen === client!.address && !/-c [1-9]/.test(counts);
       });
     await untilShortcut();

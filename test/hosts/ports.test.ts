@@ -3,6 +3,7 @@ import { createSocket } from 'node:dgram';
 import { get } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { probeTcp } from '../../agent/mesh/probe.ts';
 import { type Bed, type Host, ok, until } from './bed.ts';
 import { running } from './containers.ts';
 import { gatewayOf } from './network.ts';
@@ -165,6 +166,26 @@ describe.skipIf(!ready.ok)('a port on every host', () => {
       scene.HEAL_MS,
       async () => !(await scene.cli(bed.host(1), 'ps')).err.includes('8081'),
     );
+  });
+
+  it('obeys a DROP in DOCKER-USER that was there before the agent started', async () => {
+    const [web] = await running(bed, 'shop_web');
+    const hosts = [bed.host(web!.host), bed.host((web!.host % 3) + 1)];
+    const rule = ['DOCKER-USER', '-i', 'eth0', '-s', client, '-j', 'DROP'];
+    const boot = async ({ index }: Host): Promise<void> => {
+      await bed.stopAgent(index);
+      const unload = `iptables -S | sed -n 's/^-A \\(.*--comment shoal .*\\)/iptables -D \\1/p' | sh -e`;
+      ok(await bed.exec(index, ['sh', '-c', `${unload}; nft delete table ip shoal-ports`]));
+      ok(await bed.exec(index, ['iptables', '-I', ...rule]));
+      onTestFinished(async () => void (await bed.exec(index, ['iptables', '-D', ...rule])));
+      await bed.startAgent(index);
+      await until('the port is open again', scene.HEAL_MS, () => fetchFromHost(bed, index, '127.0.0.1'));
+    };
+    for (const host of hosts) await boot(host);
+    const probes = hosts.map(({ address }) => probeTcp(address, 80, 1_500));
+    expect(await Promise.all(probes)).toEqual(['timeout', 'timeout']);
+    for (const { index } of hosts) ok(await bed.exec(index, ['iptables', '-D', ...rule]));
+    expect(await everywhere()).toEqual([client, client, client]);
   });
 
   it('goes on at the other hosts when the one with the task dies', async () => {

@@ -71,6 +71,7 @@ describe('a change of the firewall,', () => {
     ['our rules for ports', 'agent', 'add table ip shoal-ports\ndelete table ip shoal-ports'],
     ['our table deleted by others', 'others', 'delete chain ip shoal input\ndelete table ip shoal'],
     ['a flush', 'others', 'delete rule ip filter FORWARD handle 3\ndelete rule ip filter INPUT handle 4'],
+    ["the administrator's rule", 'others', 'insert rule ip filter DOCKER-USER iifname "eth0" drop'],
     ['a chain of the host', 'others', 'add chain inet filter input { type filter hook input priority 0; }'],
   ])('%s, counts as made by: %s', (_what, author, lines) => {
     expect(authorOf(`${lines}\n`)).toBe(author);

@@ -49,11 +49,20 @@ describe('rules of other programs', () => {
       chain('DOCKER-USER', ...rules),
       hooked('forward', 'drop', 'counter jump DOCKER-USER', 'drop'),
     );
+  const behind = (...rules: string[]): string =>
+    table(
+      'ip filter',
+      chain('DOCKER-USER', ...rules),
+      hooked('forward', 'drop', 'counter jump DOCKER-USER', `${WITHIN} counter accept`, 'drop'),
+    );
   const skipped = (listed: string) => skippedChain(chainsIn(listed), '10.208.0.0/12');
 
   it.each([
     ['behind our opening', docker('ct mark 0x5a000000 counter accept', `${WITHIN}  counter accept`, 'drop')],
     ['behind our opening as a newer nft prints it', docker(`${WITHIN} xt match "comment" counter accept`)],
+    ['of an older Docker', behind('counter return')],
+    ['for another device', behind('iifname "eth0" ip saddr != 192.0.2.0/24 counter drop')],
+    ['behind a RETURN for private senders', behind('ip saddr 10.0.0.0/8 counter return', 'counter drop')],
     ["of Debian's empty firewall", table('inet filter', hooked('forward', 'accept'))],
     ['for packets to the host', table('inet filter', hooked('input', 'drop'))],
     ['for IPv6', table('ip6 filter', hooked('forward', 'drop'))],
@@ -63,6 +72,10 @@ describe('rules of other programs', () => {
 
   it.each([
     ['before our opening', docker('tcp dport 5432 counter drop', `${WITHIN} counter accept`)],
+    ['for every device', behind('tcp dport 5432 counter drop', 'counter return')],
+    ['for all devices but one', behind('iifname != "eth0" counter drop')],
+    ['for the tunnel', behind('iifname "shoalvx" counter drop')],
+    ['behind a RETURN for some containers', behind('ip saddr 10.208.0.0/16 counter return', 'counter drop')],
     ['that accept only some packets', docker(`${WITHIN} tcp dport 80 counter accept`)],
     ['that drop by their policy', table('inet guard', hooked('forward', 'drop', 'iifname "shoal0" accept'))],
     ['that only count', table('ip mine', hooked('postrouting', 'accept', 'counter'))],
