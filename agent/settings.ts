@@ -16,6 +16,7 @@ import { HOST_ONLY, LINK_LOCAL } from './dns/link-local.ts';
 import { readEngineUrl } from './engine/url.ts';
 import { GROUP } from './mesh/multicast.ts';
 import { TUNNEL_PORT } from './network/names.ts';
+import { MTU } from './network/underlay.ts';
 
 export class SettingsError extends Error {}
 
@@ -42,6 +43,8 @@ export interface Settings {
   network: 'auto' | 'vxlan' | 'host-gw' | 'none';
   /** null: choose a range that overlaps no route of this host */
   networkRange: Range | null;
+  /** MTU of the network between the hosts; null: that of the advertised address's device */
+  mtu: number | null;
   rebalances: boolean;
   /** how long new tasks are watched if neither service nor command says so; null: as the protocol's defaults say */
   monitorMs: number | null;
@@ -87,6 +90,7 @@ export const FLAGS = {
     value: 'KIND',
   },
   'network-range': { type: 'string', help: 'range of container addresses, for a new mesh', value: 'CIDR' },
+  mtu: { type: 'string', help: 'MTU of the network between the hosts', value: 'BYTES' },
   rebalance: {
     type: 'string',
     help: 'whether tasks move from and to this host to even out the hosts',
@@ -222,10 +226,19 @@ function check(raw: Raw): Settings {
     domain: checkDomain(one('domain')),
     network: oneOf('--network', one('network'), ['auto', 'vxlan', 'host-gw', 'none']),
     networkRange: one('network-range') === '' ? null : checkRange(one('network-range')),
+    mtu: one('mtu') === '' ? null : checkMtu(one('mtu')),
     rebalances: oneOf('--rebalance', one('rebalance'), ['on', 'off']) === 'on',
     monitorMs: one('monitor') === '' ? null : seconds('--monitor', one('monitor')),
     logLevel: oneOf('--log-level', one('log-level'), ['debug', 'info', 'warn', 'error', 'silent']),
   };
+}
+
+function checkMtu(text: string): number {
+  const mtu = /^\d+$/.test(text) ? Number(text) : 0;
+  if (mtu >= MTU.min && mtu <= MTU.max) return mtu;
+  throw new SettingsError(
+    `--mtu ${text}: give a number of bytes from ${MTU.min} to ${MTU.max}, such as 1400`,
+  );
 }
 
 function seconds(flag: string, text: string): number {

@@ -22,6 +22,8 @@ export interface HostNet {
   unleased: Block[];
   /** blocks of other hosts that the tunnel does not reach */
   lost: Block[];
+  /** MTU of the host's own network, once a test has changed it */
+  mtu?: number;
 }
 
 export const createHostNet = (): HostNet => ({ block: null, unleased: [], lost: [] });
@@ -58,7 +60,7 @@ function report(machine: Machine, later: Later, block: Block, reported: string |
   if (news !== reported)
     agent?.loop.post({
       kind: 'network',
-      up: { name: 'shoal', block, former, lost: net.lost },
+      up: { name: 'shoal', block, former, lost: net.lost, ...(net.mtu && { mtu: net.mtu }) },
       failure: null,
     });
   if (former.length > 0) later(LOOK_EVERY_MS, () => report(machine, later, block, news));

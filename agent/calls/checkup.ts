@@ -14,6 +14,7 @@ const echo = nullable(object({ address: text(60), port }));
 const opened = object({
   faults: list(text(500), 20),
   whole: optional(list(text(4_000), 20)),
+  hindrance: optional(text(500)),
   echo,
 });
 const wanted = object({ targets: list(object({ host: text(40), address: text(60), port, echo }), MOST) });
@@ -44,7 +45,8 @@ export async function serveCheckup(
   try {
     await accept(stream);
     const { faults: whole, echo } = checkup;
-    await stream.write(encode({ faults: whole.map(oneLine), whole, echo }));
+    const hindrance = checkup.hindrance && oneLine(checkup.hindrance);
+    await stream.write(encode({ faults: whole.map(oneLine), whole, echo, ...(hindrance && { hindrance }) }));
     const next = await stream.read();
     if (!next) return;
     const { targets } = wanted(decode(next), 'checkup');
@@ -66,9 +68,10 @@ export async function remoteCheckup(stream: CallStream, peer: Peer): Promise<Che
     if (!bytes) throw new Error('the connection broke');
     return decode(bytes);
   };
-  const { faults, whole = faults, echo } = opened(await next(), 'checkup');
+  const { faults, whole = faults, hindrance, echo } = opened(await next(), 'checkup');
   return {
     faults: whole,
+    hindrance,
     echo,
     reach: async (targets) => {
       await stream.write(encode({ targets }));

@@ -15,6 +15,8 @@ const REACH_MS = 2_000;
 export interface Opened {
   /** one line for each fault, with what to do */
   faults: string[];
+  /** why this host takes no fast path; absent: it does, or its version does not tell */
+  hindrance?: string | undefined;
   /** where other hosts can send large packets during the check; null: this host is not on the overlay network */
   echo: { address: string; port: number } | null;
 }
@@ -56,6 +58,7 @@ export async function openCheckup(network: Network | null, firewall: FirewallChe
   const echo = address === null ? null : await echoAt(address, faults);
   return {
     faults,
+    hindrance: network?.status().hindrance ?? undefined,
     echo: echo && address !== null ? { address, port: echo.port } : null,
     reach: (targets) => Promise.all(targets.map((target) => reach(target, echo !== null))),
     close: () => echo?.close(),

@@ -35,6 +35,7 @@ table ip ${TABLE} {
   ${translatedOf(plan)}
   chain arriving {
     type filter hook prerouting priority -301; policy accept;
+    ${byWrongDevice} drop
     udp dport ${TUNNEL_PORT} ip saddr @hosts notrack accept
     ip daddr 127.0.0.0/8 iifname { ${quoted(DEVICES)} } drop
   }
@@ -85,6 +86,9 @@ table bridge ${TABLE} {
  * connection.
  */
 const ofStrangers = `udp dport ${TUNNEL_PORT} ip saddr != @hosts`;
+
+/** Matches tunnel packets with a member's address on a device that does not lead to that member. Anybody there could have forged them. */
+const byWrongDevice = `udp dport ${TUNNEL_PORT} ip saddr @hosts fib saddr . iif oif missing`;
 
 /**
  * Accepts nearly all packets between hosts early, and only those that later rules would accept too. The sender's host

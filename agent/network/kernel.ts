@@ -17,6 +17,8 @@ export interface Kernel {
   isProgrammed(plan: NetworkPlan): boolean;
   /** programs the rules only, when the rest is in place */
   programRules(plan: NetworkPlan): Promise<void>;
+  /** why this host takes no fast path; null: nothing is in its way */
+  hindrance(): string | null;
   /** what may have changed since the last call */
   touched(): Touched;
   /**
@@ -65,6 +67,7 @@ export function openKernel(underlay: Underlay, changes: RuleChanges, log: Log, a
   return {
     isProgrammed: (plan) => programmed === keyOf(plan),
     programRules: rule,
+    hindrance: tables.hindrance,
     touched: touches.since,
     lookOver: async (plan, touched) => {
       const key = keyOf(plan);

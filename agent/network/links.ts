@@ -65,10 +65,10 @@ export async function removeLinks(): Promise<void> {
  */
 async function raiseTunnel(
   { mac, block }: NetworkPlan,
-  { mtu, listen }: Underlay,
+  underlay: Underlay,
   found: LinkState['tunnel'],
 ): Promise<boolean> {
-  const end = addressIn(block, 0);
+  const [end, mtu, { listen }] = [addressIn(block, 0), underlay.mtu(), underlay];
   // Let the kernel choose the source address by its routes, as heartbeats do: other hosts accept no other address.
   const from = isEverywhere(listen.address) ? '' : `local ${listen.address} `;
   const alias = `shoal ${end} ${mac} ${from}mtu ${mtu}`;

@@ -39,9 +39,15 @@ export interface Network {
   look(): void;
   /**
    * the present state; `lost`: blocks of hosts whose containers cannot be reached; `blocked`: one line for each port of a service that
-   * does not work here
+   * does not work here; `hindrance`: why the fast path is off
    */
-  status(): { plan: NetworkPlan | null; trouble: string; lost: Block[]; blocked: string[] };
+  status(): {
+    plan: NetworkPlan | null;
+    trouble: string;
+    lost: Block[];
+    blocked: string[];
+    hindrance: string | null;
+  };
   /** removes everything that was made, except what containers still use; rejects with one line */
   remove(): Promise<void>;
   /** stops, and leaves everything in place: containers run on without the agent */
@@ -105,7 +111,12 @@ export function openNetwork({ docker, underlay, changes, log, report }: NetworkO
   const tell = (): void => {
     if (!bridge) return;
     const blocked = ports.faults();
-    const up: HostNetwork = { ...bridge, lost: paths.lost(), ...(blocked.length > 0 && { blocked }) };
+    const up: HostNetwork = {
+      ...bridge,
+      mtu: underlay.mtu(),
+      lost: paths.lost(),
+      ...(blocked.length > 0 && { blocked }),
+    };
     const news = JSON.stringify(up);
     if (news === told) return;
     told = news;
@@ -132,7 +143,7 @@ export function openNetwork({ docker, underlay, changes, log, report }: NetworkO
   const bridgeFor = async (block: Block, { links }: Touched): Promise<Bridge> => {
     if (isBridgeSure && bridge?.block === block && bridge.former.length === 0 && !links) return bridge;
     isBridgeSure = false;
-    const found = await ensureBridge(connection, block, underlay.mtu - TUNNEL_BYTES);
+    const found = await ensureBridge(connection, block, underlay.mtu() - TUNNEL_BYTES);
     isBridgeSure = true;
     return found;
   };
@@ -188,7 +199,13 @@ export function openNetwork({ docker, underlay, changes, log, report }: NetworkO
       next();
     },
     look,
-    status: () => ({ plan: plan?.whole ?? null, trouble, lost: paths.lost(), blocked: ports.faults() }),
+    status: () => ({
+      plan: plan?.whole ?? null,
+      trouble,
+      lost: paths.lost(),
+      blocked: ports.faults(),
+      hindrance: kernel.hindrance(),
+    }),
     remove: async () => {
       await stop();
       await removePorts();

@@ -42,7 +42,13 @@ const absent = (why: string): FlatNetwork => ({
   network: {
     program: () => undefined,
     look: () => undefined,
-    status: () => ({ plan: null, trouble: `no overlay network: ${why}`, lost: [], blocked: [] }),
+    status: () => ({
+      plan: null,
+      trouble: `no overlay network: ${why}`,
+      lost: [],
+      blocked: [],
+      hindrance: null,
+    }),
     remove: async () => undefined,
     close: async () => undefined,
   },
@@ -83,27 +89,34 @@ async function open(options: FlatNetworkOptions, path: 'vxlan' | 'host-gw'): Pro
       `it needs an IPv4 address at which other hosts reach this one, and ${advertise} is none`,
     );
   await checkTools();
-  const [mtu, taken] = await Promise.all([readMtu(currentAddress(settings)), readRoutedSubnets()]);
+  const taken = await readRoutedSubnets();
   const range = settings.networkRange ?? freeRange(taken);
   if (!range) throw new Error('this host has routes to every private range: choose one with --network-range');
   const { holder, release } = await claim(name);
   if (holder !== null) throw new Error(`another agent${holder} on this machine has the overlay network`);
-  const network = driverOf(options, docker, { mtu, taken });
+  const network = driverOf(options, docker, taken);
   const close = async (): Promise<void> => {
     await network.close();
     release();
   };
-  return { network: { ...network, close }, config: { path, range, taken, mtu } };
+  return { network: { ...network, close }, config: { path, range, taken, mtu: mtuOf(settings) } };
 }
+
+const mtuOf = (settings: Settings): number => settings.mtu ?? readMtu(currentAddress(settings));
 
 const driverOf = (
   { settings, changes, log, report }: Omit<FlatNetworkOptions, 'hadOne' | 'name'>,
   docker: DockerTarget,
-  found: Omit<Underlay, 'address' | 'listen'>,
+  taken: Underlay['taken'],
 ): Network =>
   openNetwork({
     docker,
-    underlay: { address: () => currentAddress(settings), listen: settings.listen, ...found },
+    underlay: {
+      address: () => currentAddress(settings),
+      listen: settings.listen,
+      mtu: () => mtuOf(settings),
+      taken,
+    },
     changes,
     log,
     report,
@@ -119,10 +132,7 @@ export async function takeLeftoversAway(settings: Settings, log: Log): Promise<v
   const changes = watchRuleChanges();
   try {
     await checkTools();
-    const network = driverOf({ settings, changes, log, report: () => undefined }, docker, {
-      mtu: 0,
-      taken: [],
-    });
+    const network = driverOf({ settings, changes, log, report: () => undefined }, docker, []);
     await network.remove();
     await network.close();
   } catch (error) {

@@ -13,7 +13,7 @@ import { containerLinks } from './wiring.ts';
 const ALL_EVERY = 75;
 
 export interface Touched {
-  /** also true when this host has a new address */
+  /** also true when this host has a new address or MTU */
   all: boolean;
   rules: boolean;
   /** the tunnel, routes or Docker's bridge */
@@ -27,8 +27,8 @@ export interface TouchWatch {
   since(): Touched;
 }
 
-export function watchTouches(rules: RuleChanges, underlay: Pick<Underlay, 'address'>): TouchWatch {
-  const isMoved = changeOf(underlay.address);
+export function watchTouches(rules: RuleChanges, underlay: Pick<Underlay, 'address' | 'mtu'>): TouchWatch {
+  const isMoved = changeOf(() => `${underlay.address()} ${underlay.mtu()}`);
   const isRelinked = changeOf(linkTraces);
   const isInFlux = changeOf(() => containerLinks().join());
   const isLegacyNew = changeOf(() => (hasLegacyTables() ? 'legacy' : ''));

@@ -1,7 +1,10 @@
 /** Describes this host's own networks, without the overlay network. */
+import { readFileSync } from 'node:fs';
+import { networkInterfaces } from 'node:os';
 import { z } from 'zod';
 import { parseSubnet, type Subnet } from '../../protocol/addresses/subnet.ts';
 import type { Address } from '../../protocol/identity.ts';
+import { outwardDevice } from '../address.ts';
 import { DEVICES, ROUTE_PROTOCOL } from './names.ts';
 import { run } from './tools.ts';
 
@@ -11,26 +14,34 @@ export interface Underlay {
   address(): string;
   /** where its agent listens */
   listen: Address;
-  /** largest packet of its network */
-  mtu: number;
+  /** largest packet of its network at present */
+  mtu(): number;
   /** subnets that it has other routes to */
   taken: readonly Subnet[];
 }
 
 const USUAL_MTU = 1_500;
 
-const addressesShape = z.array(
-  z.object({ mtu: z.number().optional(), addr_info: z.array(z.object({ local: z.string().optional() })) }),
-);
+/** The limits of a lease. */
+export const MTU = { min: 576, max: 65_535 } as const;
 
 /**
- * Returns the largest packet of the address's device. An address that is not on this host, as behind a NAT router,
- * has the usual size.
+ * Returns the largest packet of the address's device. An address that is on no device, as behind a NAT router, is reached over the
+ * internet: it has the usual size, or that of the default route's device if that is smaller.
  */
-export async function readMtu(address: string): Promise<number> {
-  const devices = addressesShape.parse(JSON.parse(await run('ip', ['-json', '-4', 'address', 'show'])));
-  const own = devices.find(({ addr_info }) => addr_info.some(({ local }) => local === address));
-  return Math.min(own?.mtu ?? USUAL_MTU, 65_535);
+export function readMtu(address: string, devices = networkInterfaces(), mtuOf = mtuOfDevice): number {
+  const own = Object.keys(devices).find((name) => devices[name]?.some((entry) => entry.address === address));
+  const mtu = own === undefined ? Math.min(USUAL_MTU, mtuOf(outwardDevice() ?? '')) : mtuOf(own);
+  return Math.min(Math.max(mtu, MTU.min), MTU.max);
+}
+
+function mtuOfDevice(name: string): number {
+  try {
+    // A second address of a device may have its own name, such as `eth0:1`.
+    return Number(readFileSync(`/sys/class/net/${name.split(':')[0]}/mtu`, 'utf8'));
+  } catch {
+    return USUAL_MTU;
+  }
 }
 
 const routesShape = z.array(

@@ -11,43 +11,65 @@ import { BRIDGES, PORT_MARK, PORT_MARKS, ROUTE_PROTOCOL, TUNNEL, TUNNEL_BYTES } 
 import { run } from './tools.ts';
 import { containerLinks } from './wiring.ts';
 
-/** Place of our rules among the host's routing rules, before its own tables. */
-const PRIORITY = 7948;
-/** Only packets that pass through are meant. The tunnel's own packets carry the mark of what is in them. */
-const OWN_PACKETS = `priority ${PRIORITY - 1} iif lo fwmark ${PORT_MARKS} lookup main`;
+/** Place of our rules among the host's routing rules: before those of Tailscale (from 5210), which would take replies to its clients. */
+const PRIORITY = 4948;
+/** Version 0.2 had its rules at this priority and the one before. */
+const FORMER_PRIORITY = 7948;
+/** systemd-networkd deletes the rules of all other protocols whenever it starts. */
+const KEPT = 'protocol kernel';
+/**
+ * Only packets that pass through are meant. The tunnel's own packets carry the mark of what is in them, so they skip our rules, and
+ * go on to those of a VPN.
+ */
+const OWN_PACKETS = [
+  `priority ${PRIORITY + 1} nop`,
+  `priority ${PRIORITY - 1} fwmark ${PORT_MARKS} iif lo goto ${PRIORITY + 1}`,
+];
 
 /** Numbers the hosts for marks, zones and routing tables, which have 16 bits; 0 stands for none. */
 export const numberOf = (range: string, block: Block): number =>
   ((block - (parseRange(range)?.first ?? 0)) % 0xffff) + 1;
 
 const links = z.array(z.object({ ifname: z.string(), master: z.string().optional() }));
-const rules = z.array(z.object({ priority: z.number(), fwmark: z.string().optional() }));
+const rules = z.array(
+  z.object({ priority: z.number(), fwmark: z.string().optional(), nop: z.null().optional() }),
+);
 
 /** Brings rules and routes to the plan. The tunnel must exist: its routes were deleted with an earlier one. */
 export async function programWaysBack({ peers, range }: NetworkPlan): Promise<void> {
   const held = await heldRules();
   const marks = new Map(peers.map((peer) => [PORT_MARK + numberOf(range, peer.block), peer]));
-  const surplus = held.filter((mark) => mark !== PORT_MARK && !marks.has(mark));
+  const wanted = [...OWN_PACKETS, ...[...marks.keys()].map((mark) => ruleOf(PRIORITY, mark))];
   const lines = [
-    ...surplus.map((mark) => `rule delete ${ruleOf(mark)}`),
     ...[...marks].map(
       ([mark, { block, mtu }]) =>
         `route replace default via ${addressIn(block, 0)} dev ${TUNNEL} onlink table ${mark} proto ${ROUTE_PROTOCOL} mtu ${mtu - TUNNEL_BYTES}`,
     ),
-    ...(held.includes(PORT_MARK) ? [] : [`rule add ${OWN_PACKETS}`]),
-    ...[...marks.keys()].filter((mark) => !held.includes(mark)).map((mark) => `rule add ${ruleOf(mark)}`),
+    ...wanted.filter((rule) => !held.includes(rule)).map((rule) => `rule add ${rule} ${KEPT}`),
+    ...deletions(held.filter((rule) => !wanted.includes(rule))),
   ];
   await run('ip', ['-batch', '-'], `${lines.join('\n')}\n`);
 }
 
-const ruleOf = (mark: number): string => `priority ${PRIORITY} fwmark ${mark} lookup ${mark}`;
+const ruleOf = (priority: number, mark: number): string =>
+  `priority ${priority} fwmark ${mark} lookup ${mark}`;
 
-/** Returns the marks of our rules; `PORT_MARK` alone is that for the tunnel's own packets. */
-async function heldRules(): Promise<number[]> {
+/** Deletes the last rule first, so that the rule for the tunnel's own packets outlasts the rules that it guards them from. */
+const deletions = (held: readonly string[]): string[] =>
+  held.toReversed().map((rule) => `rule delete ${rule}`);
+
+/** Lists our rules, those of earlier versions too, in the words of `ip rule`. Other programs may use the same priorities. */
+async function heldRules(): Promise<string[]> {
   const listed = rules.parse(JSON.parse((await run('ip', ['-json', '-4', 'rule', 'show'])) || '[]'));
-  return listed
-    .filter(({ priority }) => priority === PRIORITY || priority === PRIORITY - 1)
-    .map(({ fwmark }) => Number(fwmark));
+  return listed.flatMap(({ priority, fwmark, nop }) => {
+    const mark = Number(fwmark);
+    if (priority === PRIORITY + 1 && nop === null) return `priority ${priority} nop`;
+    if (mark >>> 16 !== PORT_MARK >>> 16) return [];
+    if (priority === PRIORITY || priority === FORMER_PRIORITY) return ruleOf(priority, mark);
+    const own = `priority ${priority} fwmark ${PORT_MARKS} iif lo`;
+    if (priority === PRIORITY - 1) return `${own} goto ${PRIORITY + 1}`;
+    return priority === FORMER_PRIORITY - 1 ? own : [];
+  });
 }
 
 const BACKEND_ROUTE = ['local', BACKEND_RANGE, 'dev', 'lo'];
@@ -60,8 +82,7 @@ export async function routeBackends({ block }: NetworkPlan): Promise<void> {
 export async function removeWaysBack(): Promise<void> {
   // Only hosts with domains have this route.
   await run('ip', ['route', 'delete', ...BACKEND_ROUTE]).catch(() => undefined);
-  const held = await heldRules();
-  const lines = held.map((mark) => `rule delete ${mark === PORT_MARK ? OWN_PACKETS : ruleOf(mark)}`);
+  const lines = deletions(await heldRules());
   if (lines.length > 0) await run('ip', ['-batch', '-'], `${lines.join('\n')}\n`);
 }
 

@@ -98,8 +98,9 @@ export function keepLease(state: State): void {
 const isAskingItsWay = ({ gossip, membership, now, config }: State): boolean =>
   gossip.peers.size === 0 && now - membership.startedAt < config.tunables.resumeAloneMs;
 
-/** Updates the lease if the agent was started with another path, or on a network with another packet size. */
-function keepPath(state: State, own: Lease, { path, mtu }: NetworkConfig): void {
+/** Updates the lease if the agent was started with another path, or the MTU of its network has changed. */
+function keepPath(state: State, own: Lease, config: NetworkConfig): void {
+  const [path, mtu] = [config.path, state.network.up?.mtu ?? config.mtu];
   if (own.path !== path || own.mtu !== mtu) writeLease(state, { ...own, path, mtu });
 }
 

@@ -71,7 +71,7 @@ export async function traces(bed: Bed, host: number): Promise<string[]> {
     ip -brief link | grep shoal
     ip route show proto 250
     nft list tables | grep shoal
-    ip rule show | grep 0x5a00
+    ip rule show | grep -E '0x5a00|nop'
     ip -brief address show dev lo | grep 169.254.20.10
     for table in filter raw; do
       iptables -t $table -S | grep -w shoal

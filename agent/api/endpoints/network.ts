@@ -7,6 +7,7 @@ import { discoveryText } from '../../../protocol/membership/discovery.ts';
 import { unheardText } from '../../../protocol/membership/unheard.ts';
 import { hostName, hostState, knownHosts } from '../../../protocol/membership/view.ts';
 import { leasesOf } from '../../../protocol/network/lease.ts';
+import { unencryptedText } from '../../../protocol/network/unencrypted.ts';
 import type { State } from '../../../protocol/state.ts';
 import { remoteCheckup } from '../../calls/checkup.ts';
 import { textOf } from '../../error-text.ts';
@@ -98,9 +99,19 @@ function infoOf(state: State, parts: Part[]): NetworkInfo {
     pairs: parts.flatMap(({ host, reached }) =>
       reached.map((one) => pairOf(hostName(state, host), hostName(state, one.host), one)),
     ),
-    advice: [unheardText(state), discoveryText(state)].filter((text) => text !== null),
+    advice: [
+      unheardText(state),
+      discoveryText(state),
+      unencryptedText(state),
+      ...parts.map((part) => slowPathText(state, part)),
+    ].filter((text) => text !== null),
   };
 }
+
+const slowPathText = (state: State, { host, checkup }: Part): string | null =>
+  checkup?.hindrance
+    ? `the fast path is off on ${hostName(state, host)}, so packets between containers are slower: ${checkup.hindrance}`
+    : null;
 
 function pairOf(
   from: string,
@@ -122,5 +133,5 @@ function faultOf(to: string, isReached: boolean, overlay: Reached['overlay']): s
   if (!overlay || 'micros' in overlay) return null;
   return overlay.fault === 'closed'
     ? `containers of ${to} cannot be reached: allow UDP ${TUNNEL_PORT} between the hosts, and with host-gw also the containers' own packets`
-    : `large packets to containers of ${to} are lost: a link between the hosts carries less than its MTU says; lower the MTU on both hosts`;
+    : `large packets to containers of ${to} are lost: a link between the hosts carries less than its MTU says; lower the MTU on both hosts, as with \`shoal agent --mtu 1400\``;
 }

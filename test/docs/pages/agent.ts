@@ -11,6 +11,7 @@ const FOUND: Partial<Record<Flag, string>> = {
   name: 'the hostname, up to its first dot',
   advertise: "the address of `--listen`, else that of the default route's interface",
   'network-range': 'a private range that overlaps no route of this host',
+  mtu: "that of the advertised address's interface",
 };
 
 /** Facts that are too long for `--help`. */
@@ -30,6 +31,7 @@ const DETAILS: Partial<Record<Flag, string>> = {
   network:
     '`host-gw` uses plain routes between hosts on one link. With `none`, names lead to published ports.',
   'network-range': `A private IPv4 range of /${RANGE_BITS.min} to /${RANGE_BITS.max}.`,
+  mtu: 'The overlay network takes 50 bytes of it. See [MTU](../guides/networks.md#mtu).',
 };
 
 /** A test gives this file to the agent's reader. */

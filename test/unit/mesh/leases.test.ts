@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { addressIn, blockWith, parseRange } from '../../../protocol/addresses/range.ts';
 import { DEFAULTS } from '../../../protocol/config.ts';
 import type { Event } from '../../../protocol/input.ts';
-import { blockOf } from '../../../protocol/network/lease.ts';
+import { blockOf, leasesOf } from '../../../protocol/network/lease.ts';
 import { spareResolver } from '../../../protocol/network/spare-resolver.ts';
 import { die, running, takeAway } from '../../../protocol/rehearse/engine.ts';
 import { partition } from '../../../protocol/rehearse/paths.ts';
@@ -38,6 +38,19 @@ const addressesOf = (host: Host): (number | undefined)[] =>
   running(host.engine).map(({ address }) => blockWith(address ?? ''));
 
 describe('addresses of the overlay network', () => {
+  it('carry the new MTU of a host to the others', () => {
+    const mesh = readyMesh(2, { range: RANGE });
+    const [host, other] = mesh.hosts as [Host, Host];
+    host.net.mtu = 1_280;
+    host.agent!.loop.post({
+      kind: 'network',
+      up: { ...stateOf(host).network.up!, mtu: 1_280 },
+      failure: null,
+    });
+    runFor(mesh, 2_000);
+    expect(leasesOf(stateOf(other)).of.get(host.id)?.mtu).toBe(1_280);
+  });
+
   it('come in one block for each host, which all hosts know', () => {
     const mesh = readyMesh(5, { range: RANGE });
     expect(isSettled(mesh)).toBe(true);

@@ -8,7 +8,7 @@ import { watchTouches } from '../../../agent/network/touched.ts';
 
 const { stdout } = process;
 const { promise: isOver, resolve: end } = Promise.withResolvers<void>();
-const watch = watchTouches(watchRuleChanges(), { address: () => '192.168.0.1' });
+const watch = watchTouches(watchRuleChanges(), { address: () => '192.168.0.1', mtu: () => 1_500 });
 try {
   for (;;) openSync('/dev/null', 'r');
 } catch {

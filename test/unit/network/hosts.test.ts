@@ -14,7 +14,7 @@ import { openFlatNetwork } from '../../../agent/network/open.ts';
 import { bringOpenings, MARK, openingsOf } from '../../../agent/network/openings.ts';
 import { watchPaths } from '../../../agent/network/paths.ts';
 import { checkTools } from '../../../agent/network/tools.ts';
-import { routedSubnets } from '../../../agent/network/underlay.ts';
+import { readMtu, routedSubnets } from '../../../agent/network/underlay.ts';
 import { nameOfMachine, readSettings } from '../../../agent/settings.ts';
 import { blockWith } from '../../../protocol/addresses/range.ts';
 import { lease } from '../../../protocol/records/lease.ts';
@@ -130,7 +130,7 @@ describe('an engine', () => {
     const docker = createServer((_, response) => response.end('[]')).listen(socketPath);
     const { promise: isUp, resolve: report } = Promise.withResolvers<unknown>();
     const listen = { address: '0.0.0.0', port: 7946 };
-    const underlay = { address: () => '192.168.0.1', listen, mtu: 1_500, taken: [] };
+    const underlay = { address: () => '192.168.0.1', listen, mtu: () => 1_500, taken: [] };
     const options = {
       docker: { url: socketPath, socketPath },
       underlay,
@@ -193,6 +193,21 @@ describe('the way to another host', () => {
     expect(paths.lost()).toEqual([NOWHERE]);
     paths.follow([there], []);
     expect(paths.lost()).toEqual([]);
+  });
+});
+
+describe('the MTU', () => {
+  const entry = { netmask: '', family: 'IPv4', mac: '', internal: false, cidr: null } as const;
+  const devices = { wg0: [{ ...entry, address: '10.50.0.2' }] };
+
+  it("is that of the address's device, and at most 1500 behind NAT", () => {
+    expect(readMtu('10.50.0.2', devices, (device) => (device === 'wg0' ? 1_420 : 9_001))).toBe(1_420);
+    expect(readMtu('203.0.113.7', devices, () => 9_001)).toBe(1_500);
+    expect(readMtu('203.0.113.7', devices, () => 1_460)).toBe(1_460);
+  });
+
+  it.each(['575', '65536', '1400b', '1e3'])('cannot be set to %s', (mtu) => {
+    expect(() => readSettings(['--mtu', mtu], {})).toThrow(`--mtu ${mtu}: give a number of bytes from 576`);
   });
 });
 
