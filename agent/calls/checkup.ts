@@ -35,13 +35,13 @@ const reached = object({
  * caller cannot make this host probe other addresses in its private networks.
  */
 export async function serveCheckup(
-  { network, firewall, targetOf }: Pick<CallContext, 'network' | 'firewall' | 'targetOf'>,
+  { network, firewall, engine, targetOf }: Pick<CallContext, 'engine' | 'network' | 'firewall' | 'targetOf'>,
   isOperator: boolean,
   stream: CallStream,
 ): Promise<void> {
   if (!isOperator)
     return refuse(stream, 'NOT_ALLOWED', 'a host that joined as a worker cannot check other hosts');
-  const checkup = await openCheckup(network, firewall);
+  const checkup = await openCheckup(network, firewall, engine.faults?.());
   try {
     await accept(stream);
     const { faults: whole, echo } = checkup;

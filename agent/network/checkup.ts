@@ -51,9 +51,13 @@ export interface Checkup extends Opened {
   close(): void;
 }
 
-export async function openCheckup(network: Network | null, firewall: FirewallCheck): Promise<Checkup> {
+export async function openCheckup(
+  network: Network | null,
+  firewall: FirewallCheck,
+  engineFaults: readonly string[] = [],
+): Promise<Checkup> {
   const block = network?.status().plan?.block;
-  const faults = [...(network ? faultsOf(network) : []), ...(await firewall.look())];
+  const faults = [...(network ? faultsOf(network) : []), ...(await firewall.look()), ...engineFaults];
   const address = block === undefined ? null : addressIn(block, 1);
   const echo = address === null ? null : await echoAt(address, faults);
   return {

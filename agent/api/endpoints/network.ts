@@ -54,7 +54,7 @@ async function open(member: Member, host: HostId, signal: AbortSignal): Promise<
   try {
     const opening =
       host === member.identity.host
-        ? openCheckup(member.network, member.firewall)
+        ? openCheckup(member.network, member.firewall, member.engine.faults?.())
         : reach(member, host, signal).then((stream) => remoteCheckup(stream, peerOf(member, host)));
     part.checkup = await inTime(opening);
     part.faults = [...part.checkup.faults];

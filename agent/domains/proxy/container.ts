@@ -1,6 +1,8 @@
 /** Runs Caddy in a container on the network of this host. The container is no task, so it stays on a drained host. */
+
 import { existsSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { explainSnap } from '../../engine/docker/confinement.ts';
 import { type Connection, isStatus } from '../../engine/docker/connection.ts';
 import { createOwn } from '../../engine/docker/log-limit.ts';
 import { containerWith } from '../../engine/docker/port-taken.ts';
@@ -57,8 +59,12 @@ export async function startCaddy(place: Place, image: string): Promise<void> {
   prepareFolder(folder);
   // The next check of the running proxy reports a failure.
   await place.filter(true).catch(() => undefined);
-  await createOwn(docker, name, bodyOf(place, image), TIMING.createMs);
-  await docker.call(`start ${name}`, START_MS, { method: 'POST', path: `/containers/${name}/start` });
+  try {
+    await createOwn(docker, name, bodyOf(place, image), TIMING.createMs);
+    await docker.call(`start ${name}`, START_MS, { method: 'POST', path: `/containers/${name}/start` });
+  } catch (error) {
+    throw await explainSnap(docker, error, [folder], TIMING.callMs);
+  }
   for (const end = performance.now() + START_MS; (await loadedId(folder)) === null; await sleep(100))
     if (performance.now() > end || (await runningImage(place)) === null)
       throw new Error(`Caddy of image ${image} does not answer: \`docker logs ${name}\` shows its output`);
