@@ -4,6 +4,8 @@
  *
  * The client's own address arrives at the container, also from another host. That host's connections have a mark and a zone, by
  * which replies find their way back (`ways-back.ts`, rule E2).
+ *
+ * A packet that is on its way through these rules while they are replaced finds their maps empty. Such packets are dropped, so that TCP sends them again.
  */
 import { addressIn, blockText, blockWith } from '../../protocol/addresses/range.ts';
 import { BACKEND_PORTS, BACKEND_RANGE, type LocalBackend } from '../../protocol/network/backends.ts';
@@ -16,26 +18,29 @@ import { numberOf } from './ways-back.ts';
 /** Makes one transaction that replaces all rules. `open`: ports that this host may open, since nobody else has them. */
 export function portRulesOf(plan: NetworkPlan, open: readonly Entry[]): string {
   const own = open.map((entry) => ({ ...entry, to: nearest(plan, entry.to) }));
-  const blocked = own
-    .filter(({ to }) => to.length === 0)
-    .map(({ protocol, port }) => `${protocol} . ${port}`);
+  const portSet = (name: string, hasTasks: boolean): string => {
+    const ports = own.filter(({ to }) => to.length > 0 === hasTasks);
+    const elements = elementsOf(ports.map(({ protocol, port }) => `${protocol} . ${port}`));
+    return `set ${name} { type inet_proto . inet_service; ${elements} }`;
+  };
   return `
 ${NO_PORT_RULES}
 table ip ${PORTS_TABLE} {
   ${blockSetOf('blocks', plan.leased)}
   set living { type ipv4_addr; ${elementsOf(plan.living ?? [])} }
-  set shut { type inet_proto . inet_service; ${elementsOf(blocked)} }
+  ${portSet('shut', false)}
+  ${portSet('served', true)}
   ${own.map(chainOf).join('\n  ')}
   map entries { type inet_proto . inet_service : verdict; ${elementsOf(own.map(leadOf))} }
   chain refuse { meta l4proto tcp reject with tcp reset; reject; }
   chain refuse_ended { ct direction original ip daddr != @living goto refuse; }
   chain zones {
     type filter hook prerouting priority -250; policy accept;
-    ${fromPeers(plan, 'ct original zone set', numberOf)}
+    ${fromPeers(plan, '', 'ct original zone set', numberOf)}
   }
   chain marks {
     type filter hook prerouting priority -150; policy accept;
-    ${fromPeers(plan, 'ct state new ct mark set', (range, block) => PORT_MARK + numberOf(range, block))}
+    ${fromPeers(plan, 'ct state new', 'ct mark set', (range, block) => PORT_MARK + numberOf(range, block))}
     ct direction reply ct mark ${PORT_MARK + 1}-${PORT_MARK + 0xffff} meta mark set ct mark
   }
   chain arriving { type nat hook prerouting priority -110; policy accept; ${LEAD} }
@@ -49,8 +54,8 @@ table ip ${PORTS_TABLE} {
   }
   chain tunnelled { type filter hook prerouting priority -90; policy accept; ${tunnelled(plan)} }
   chain forward { type filter hook forward priority -20; policy accept; ct mark ${PORT_MARK} jump refuse_ended; }
-  chain output { type filter hook output priority -20; policy accept; ct mark ${PORT_MARK} jump refuse_ended; }
-  chain input { type filter hook input priority -20; policy accept; meta l4proto . th dport @shut goto refuse; }
+  chain output { type filter hook output priority -20; policy accept; ${DROP_MISSED} ct mark ${PORT_MARK} jump refuse_ended; }
+  chain input { type filter hook input priority -20; policy accept; ${DROP_MISSED} meta l4proto . th dport @shut goto refuse; }
   chain postrouting { type nat hook postrouting priority 80; policy accept; ct mark ${PORT_MARK} jump mask; }
   chain mask {
     ${masks(plan).join('\n    ')}
@@ -81,6 +86,9 @@ export function onlyAddsTasks(before: NetworkPlan, now: NetworkPlan): boolean {
 }
 
 const LEAD = 'fib daddr type local meta l4proto . th dport vmap @entries;';
+/** Drops a first packet that `LEAD` has missed, before connection tracking keeps it. The agent's own socket would reset the connection. */
+const DROP_MISSED =
+  'ct state new ct status & dnat == 0 meta l4proto . th dport @served fib daddr type local drop;';
 
 /** This host's own tasks, or all if none runs here. */
 function nearest({ block }: NetworkPlan, to: readonly string[]): string[] {
@@ -113,12 +121,15 @@ function handOver(
 /** Sets something for connections of outsiders that another host has taken, by that host's hardware address. */
 function fromPeers(
   { peers, range }: NetworkPlan,
+  condition: string,
   setting: string,
   numbered: (range: string, block: number) => number,
 ): string {
   if (peers.length === 0) return '';
   const values = peers.map(({ mac, block }) => `${mac} : ${numbered(range, block)}`);
-  return `iifname "${TUNNEL}" ip saddr ${BLOCK} != @blocks ${setting} ether saddr map { ${values.join(', ')} }`;
+  const taken = `iifname "${TUNNEL}" ip saddr ${BLOCK} != @blocks ${condition}`;
+  return `${taken} ${setting} ether saddr map { ${values.join(', ')} } accept
+    ${taken} ether saddr { ${peers.map(({ mac }) => mac).join(', ')} } drop`;
 }
 
 /** Sends connections through the tunnel also where plain routes lead to a host: only so it learns who has taken them. */

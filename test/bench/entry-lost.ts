@@ -55,13 +55,17 @@ async function countLost(
     figure,
     ...startVisitors(addresses, url, { ...options, pauseMs: 5 }),
   }));
+  const times = [new Date().toISOString()];
   try {
     await change();
+    times.push(new Date().toISOString());
     await until('enough requests', CHANGE_MS, () => all.every(({ seen }) => seen.asked >= REQUESTS));
   } finally {
     await Promise.all(all.map(({ stop }) => stop()));
   }
   for (const { figure, seen } of all) {
+    for (const failure of seen.failed)
+      console.error(`${figure}: ${failure} (the change: ${times.join(' to ')})`);
     figures.add(figure, 'requests', seen.failed.length);
     figures.add(`${figure}_of`, 'requests', seen.asked);
   }

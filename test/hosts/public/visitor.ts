@@ -62,12 +62,14 @@ export function startVisitors(
   let isOver = false;
   const keepAsking = async (address: string): Promise<void> => {
     for (; !isOver; await pause(pauseMs)) {
+      const sent = new Date();
       const outcome = await visit(address, url, { agent, ca, body: page === '' ? 'order' : undefined }).then(
         ({ status, text }) => (text.includes(page) ? status : `${status}, without the whole page`),
         messageOf,
       );
       seen.asked += 1;
-      if (outcome !== 200) seen.failed.push(`${address}: ${outcome}`);
+      if (outcome !== 200)
+        seen.failed.push(`${address} at ${sent.toISOString()}, after ${Date.now() - +sent} ms: ${outcome}`);
     }
   };
   const ended = Promise.all(addresses.map(keepAsking));
