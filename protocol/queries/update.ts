@@ -112,7 +112,7 @@ function stepOf(
 }
 
 /** Returns how long a claim has been as it is, by the clock of its host as far as that is known here. */
-function ageOf(state: State, { row, body }: ClaimEntry): Millis {
+export function ageOf(state: State, { row, body }: ClaimEntry): Millis {
   const peer = state.membership.peers.get(row.origin);
   return Math.max(0, Math.round(state.wall + ((peer && clockOffset(state, peer)) ?? 0) - body.since));
 }

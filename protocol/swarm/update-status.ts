@@ -7,12 +7,13 @@ import { lastFailureText } from '../claims/texts.ts';
 import { versionBefore } from '../placement/return.ts';
 import { wantedClaims } from '../placement/rollout-rows.ts';
 import type { SlotView } from '../placement/slots.ts';
-import { updateInfo } from '../queries/update.ts';
+import { viewsOf } from '../placement/watch.ts';
+import { ageOf, updateInfo } from '../queries/update.ts';
 import { RUN } from '../records/claim.ts';
 import { isComplete } from '../records/rollout.ts';
 import { lastEdit } from '../services/last-edit.ts';
 import { isJob, type Service } from '../services/read.ts';
-import { updatePolicyOf } from '../services/update-policy.ts';
+import { updatePolicyOf, watchTimesOf } from '../services/update-policy.ts';
 import type { State } from '../state.ts';
 import { hlcWall, type Millis, stampedAt } from '../time.ts';
 import { dateText } from './objects.ts';
@@ -59,6 +60,23 @@ export function updateStatus(
     ...status(`${prefix}completed`, progress ?? `${word} completed`),
     CompletedAt: dateText(completedAt),
   };
+}
+
+/** The docker command verifies tasks for so long once all run, unless the service has a `monitor`. */
+const VERIFY_MS = 5_000;
+
+/**
+ * True while the docker command must not see the new tasks run, since its own verification would end before the
+ * watch of the first one (rule C28).
+ */
+export function isTooEarlyToVerify(state: State, service: Service): boolean {
+  const verifyMs = updatePolicyOf(service).monitorMs || VERIFY_MS;
+  const earlyMs = watchTimesOf(service, state.config.tunables).firstMs - verifyMs;
+  if (earlyMs <= 0 || isJob(service.spec)) return false;
+  const views = viewsOf(state, service);
+  const isYoung = ({ holder }: SlotView): boolean =>
+    holder?.row.group === service.generation && ageOf(state, holder) < earlyMs;
+  return views.every(isYoung) && updateInfo(state, service, views).update === 'updating';
 }
 
 /** By default an update waits for a failing task. That counts as paused, or the docker command would wait for ever. */

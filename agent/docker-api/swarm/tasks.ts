@@ -1,7 +1,8 @@
 /** The routes that read tasks. */
 import { isFailure } from '../../../protocol/services/find.ts';
 import { findObject } from '../../../protocol/swarm/objects.ts';
-import { formerTask, type ListedTask, swarmTasks } from '../../../protocol/swarm/tasks.ts';
+import { formerTask, type ListedTask, type SwarmTask, swarmTasks } from '../../../protocol/swarm/tasks.ts';
+import { isTooEarlyToVerify } from '../../../protocol/swarm/update-status.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, type Reply } from '../handler.ts';
 import { filtersOf, hasLabels } from '../input.ts';
 import { cached, listOf } from './cache.ts';
@@ -41,9 +42,20 @@ function list(request: DockerRequest): Reply {
     isAmong(task.NodeID, nodes) &&
     isAmong(task.DesiredState, states) &&
     (isUpToDate || !filters['_up-to-date']);
-  const tasks = look(request, (state) => services.flatMap((service) => listed(state, service)));
-  return listOf(tasks.filter(isWanted).map(({ task }) => task));
+  const tasks = look(request, (state) =>
+    services.flatMap((service) => {
+      const own = listed(state, service)
+        .filter(isWanted)
+        .map(({ task }) => task);
+      // Only the docker command's wait for an update uses this filter.
+      return filters['_up-to-date'] && isTooEarlyToVerify(state, service) ? own.map(asStarting) : own;
+    }),
+  );
+  return listOf(tasks);
 }
+
+const asStarting = (task: SwarmTask): SwarmTask =>
+  task.Status.State === 'running' ? { ...task, Status: { ...task.Status, State: 'starting' } } : task;
 
 export const namedTask = (request: DockerRequest): ListedTask =>
   look(request, (state) => {

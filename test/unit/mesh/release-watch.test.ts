@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { viewsOf } from '../../../protocol/placement/watch.ts';
-import { updateStatus } from '../../../protocol/swarm/update-status.ts';
+import { isTooEarlyToVerify, updateStatus } from '../../../protocol/swarm/update-status.ts';
 import { type Mesh, runFor, runUntilTrue, stateOf } from '../../../sim/mesh.ts';
 import { imagesOf, infoOf, release, releaseMesh, service } from './releases.ts';
 import { atRest, hostOf, idsOf } from './scenario.ts';
@@ -43,6 +43,22 @@ it.each([
   runUntilTrue(mesh, 60_000, () => dockerState(mesh) === 'completed');
   runFor(mesh, 4_000);
   expect(imagesOf(mesh, 'web')).toEqual(Array(replicas).fill('web:2'));
+});
+
+it.each<[string, number, Partial<ServiceSpec>, boolean]>([
+  ['5 s later for one replica', 1, {}, true],
+  ['5 s later for replicas that are replaced at once', 2, { UpdateConfig: { Parallelism: 0 } }, true],
+  ['at once with a monitor, which it reads itself', 1, { UpdateConfig: { Monitor: 20e9 } }, false],
+])('the docker command begins its own 5 s of verifying %s', (_, replicas, over, isLater) => {
+  const mesh = serving(replicas, over);
+  const state = stateOf(hostOf(mesh, 2));
+  const isEarly = (): boolean => [...state.services.values()].some((web) => isTooEarlyToVerify(state, web));
+  release(mesh, hostOf(mesh, 1), [{ ...service('web:2', replicas), ...over }]);
+  runUntilTrue(mesh, 5_000, () => imagesOf(mesh, 'web').includes('web:2'));
+  runFor(mesh, 4_000);
+  expect(isEarly()).toBe(isLater);
+  runFor(mesh, 2_000);
+  expect([isEarly(), dockerState(mesh)]).toEqual([false, 'updating']);
 });
 
 it.each([1, 2])(
