@@ -13,6 +13,7 @@ export interface Order {
   item: string;
   /** by `performance.now` */
   sentAt: number;
+  failedAt?: number;
   /** The shop's acknowledgement. `replica` and `proxy` are the host names of the containers of the app and of nginx. */
   receipt?: z.infer<typeof answer> & { proxy: string };
   /** An order with neither a receipt nor a failure still waits for its answer. */
@@ -96,6 +97,7 @@ async function send(entry: Host, order: Order, timeoutMs: number): Promise<void>
     order.receipt = { ...answer.parse(JSON.parse(text)), proxy };
   } catch (error) {
     const sent = new Date(performance.timeOrigin + order.sentAt).toISOString();
+    order.failedAt = performance.now();
     order.failure = `sent to ${entry.name} at ${sent}: ${messageOf(error)}`;
   }
 }

@@ -10,9 +10,15 @@ import type { App } from './recipes.ts';
 
 export const SHOP_APPS: readonly App[] = ['nginx', 'python', 'postgres', 'redis'];
 
+/** Gives the app its code of examples/, with another version. */
+export function writeVersion(shop: Example, version: string): void {
+  for (const file of ['app/shop.py', 'app/migrate.py']) shop.revert(file);
+  shop.edit('app/shop.py', /^VERSION = .*/m, `VERSION = "${version}"`);
+}
+
 /** Changes one line of the app, and deploys it. */
 export async function release(shop: Example, version: string): Promise<void> {
-  shop.edit('app/shop.py', /^VERSION = .*/m, `VERSION = "${version}"`);
+  writeVersion(shop, version);
   await shop.deploy('--build');
 }
 
@@ -66,10 +72,14 @@ export async function untilAllReached(bed: Bed, { orders }: Customers, count: nu
 
 const stored = z.object({ orders: z.record(z.string(), z.string()) });
 
+/** Returns the item of each order that the shop has, by its number. */
+export const storedItems = async (entry: Host): Promise<Record<string, string>> =>
+  stored.parse(JSON.parse((await visit(entry.address, SHOP_URL)).text)).orders;
+
 /** Lists the acknowledged orders that the shop does not have under their number. */
 export async function lostOrders(entry: Host, orders: readonly Order[]): Promise<Order[]> {
   const acknowledged = orders.filter(({ receipt }) => receipt !== undefined);
   if (acknowledged.length === 0) throw new Error('the shop has acknowledged no order');
-  const kept = stored.parse(JSON.parse((await visit(entry.address, SHOP_URL)).text)).orders;
+  const kept = await storedItems(entry);
   return acknowledged.filter(({ receipt, item }) => kept[`${receipt?.order}`] !== item);
 }
