@@ -1,8 +1,9 @@
 // examples/shop on three hosts, with real nginx, Python, PostgreSQL and Redis. `npm test long apps` has the whole story.
 import { expect, it, onTestFinished } from 'vitest';
-import { failuresOf, startCustomers } from './apps/customers.ts';
+import { startCustomers } from './apps/customers.ts';
 import { copyExample } from './apps/examples.ts';
 import { hostsWithoutData, lostOrders, proxiesOf, release, SHOP_APPS, untilAllReached } from './apps/shop.ts';
+import { breakMigration, crashAfter, failuresBesideCrashes } from './apps/shop-faults.ts';
 import { running } from './containers.ts';
 import { mesh } from './scenario.ts';
 import { available } from './setup.ts';
@@ -11,7 +12,7 @@ const ready = available();
 if (!ready.ok) console.warn(`left out: the shop on real hosts, because ${ready.why}`);
 
 it.skipIf(!ready.ok)(
-  'the shop fails no order in an update, and serves again after the loss of a host',
+  'the shop outlasts bad releases, fails no order in an update, and serves again after the loss of a host',
   async () => {
     const bed = await mesh('e2e-shop', 3, { apps: SHOP_APPS });
     onTestFinished(() => bed.down());
@@ -22,8 +23,30 @@ it.skipIf(!ready.ok)(
     await untilAllReached(bed, customers, 3);
     const proxies = await proxiesOf(bed);
 
-    const inUpdate = await customers.during(() => release(shop, '2'));
-    expect(failuresOf(inUpdate)).toEqual([]);
+    const former = await running(bed, 'shop_app');
+    const expectRefused = async (cause: string): Promise<void> => {
+      const { code, stderr } = await shop.run(
+        'shoal',
+        'deploy',
+        '--build',
+        '--monitor',
+        '1m',
+        '--timeout',
+        '5m',
+      );
+      expect([code, stderr]).toEqual([1, expect.stringContaining(cause)]);
+      expect(await running(bed, 'shop_app')).toEqual(expect.arrayContaining(former));
+    };
+    const inUpdate = await customers.during(async () => {
+      breakMigration(shop);
+      await expectRefused('"baskets" does not exist');
+      expect(await running(bed, 'shop_app')).toHaveLength(3);
+      shop.revert('app/migrate.py');
+      crashAfter(shop, 5);
+      await expectRefused('the licence has expired');
+      await release(shop, '2');
+    });
+    expect(await failuresBesideCrashes(bed.host(1), inUpdate)).toEqual([]);
     expect([inUpdate[0]?.receipt?.version, inUpdate.at(-1)?.receipt?.version]).toEqual(['1', '2']);
     expect(await proxiesOf(bed)).toEqual(proxies);
 
