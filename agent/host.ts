@@ -182,7 +182,8 @@ export async function createHost(settings: Settings, log: Log): Promise<Host> {
   async function end(leaving: Member, keep: boolean): Promise<void> {
     if (!keep) await stopOwnContainers(leaving, log);
     // Deleting the socket that containers mount ends the process that keeps it open.
-    if (!keep) rmSync(socketPaths(settings.socket).mounted, { force: true });
+    for (const isReadOnly of keep ? [] : [false, true])
+      rmSync(socketPaths(settings.socket, isReadOnly).mounted, { force: true });
     await new Promise((resolve) => setTimeout(resolve, FAREWELL_MS));
     member = null;
     await takeNetworkAway(leaving, log);

@@ -3,7 +3,7 @@ import type { DeployResult } from '../contract/api.ts';
 import type { Failure } from '../contract/errors.ts';
 import type { PortConfig, ServiceSpec } from '../contract/spec.ts';
 import type { Command } from '../input.ts';
-import { withPorts } from '../services/chosen-ports.ts';
+import { FIRST_PORT, withPorts } from '../services/chosen-ports.ts';
 import { isFailure } from '../services/find.ts';
 import { lastEdit, writeEdit } from '../services/last-edit.ts';
 import { idOfName, portsOf, readService, sharedPortsOf } from '../services/read.ts';
@@ -34,9 +34,6 @@ export function editService(
   const notes = services.flatMap((spec) => portNotes(state, spec));
   return results.map((result) => ({ ...result, notes: [...(result.notes ?? []), ...notes] }));
 }
-
-/** Swarm chooses ports from this number on. */
-const FIRST_PORT = 30_000;
 
 /** Gives a number to each port that is to open on every host and has none. A port keeps the number that it got before. */
 function withPortNumbers(state: State, spec: ServiceSpec, held: ServiceSpec | undefined): ServiceSpec {

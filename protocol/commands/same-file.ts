@@ -7,7 +7,7 @@ import { type PortConfig, type ServiceSpec, STACK_LABEL } from '../contract/spec
 import { filePlans } from '../files/uses.ts';
 import { networksOf } from '../network/circles.ts';
 import { attachmentsOf } from '../services/attachments.ts';
-import { chosenPortsOf, withPorts } from '../services/chosen-ports.ts';
+import { chosenPortsOf, FIRST_PORT, withPorts } from '../services/chosen-ports.ts';
 import { MESH_SOCKET_LABEL } from '../services/options/mesh-socket.ts';
 import { driverOf, type Mount, mounts } from '../services/options/mounts.ts';
 import { portsOf } from '../services/parts.ts';
@@ -106,6 +106,16 @@ export function withHeldPlatforms(held: ServiceSpec, given: ServiceSpec): Servic
 const engineChosenOf = (spec: ServiceSpec): PortConfig[] =>
   portsOf(spec).filter(({ PublishMode, PublishedPort }) => PublishMode === 'host' && !PublishedPort);
 
+/** Earlier versions did not record which numbers they had chosen for Docker's client, which always writes `Privileges`. */
+const meshChosenOf = (spec: ServiceSpec): PortConfig[] =>
+  portsOf(spec).filter(
+    (port) =>
+      chosenPortsOf(spec).includes(port) ||
+      (containerOf(spec)['Privileges'] &&
+        port.PublishMode !== 'host' &&
+        (port.PublishedPort ?? 0) >= FIRST_PORT),
+  );
+
 const nameOf = ({ TargetPort, Protocol = 'tcp' }: PortConfig): string => `${TargetPort}/${Protocol}`;
 
 /**
@@ -119,8 +129,11 @@ export function withHeldPorts(
 ): { spec: ServiceSpec; notes: string[] } {
   // `docker stack deploy` always writes `Privileges`, so a service with them may have asked for the host mode.
   const isSwitch = isOfOneStack(held, given) && !(isOfDocker && containerOf(held)['Privileges']);
-  const [wantedOf, keptOf] = isOfDocker ? [chosenPortsOf, engineChosenOf] : [engineChosenOf, chosenPortsOf];
-  const isGiven = (port: PortConfig): boolean => keptOf(given).some((one) => nameOf(one) === nameOf(port));
+  const [wantedOf, keptOf] = isOfDocker ? [chosenPortsOf, engineChosenOf] : [engineChosenOf, meshChosenOf];
+  const isGiven = (port: PortConfig): boolean =>
+    portsOf(given).some(
+      (one) => nameOf(one) === nameOf(port) && (one.PublishedPort ?? 0) === (port.PublishedPort ?? 0),
+    );
   const free = new Map(
     keptOf(held).flatMap((port) => (isSwitch && !isGiven(port) ? [[nameOf(port), port]] : [])),
   );

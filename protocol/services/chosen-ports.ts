@@ -2,6 +2,9 @@
 import type { PortConfig, ServiceSpec } from '../contract/spec.ts';
 import { portsOf } from './parts.ts';
 
+/** Swarm chooses ports from this number on. */
+export const FIRST_PORT = 30_000;
+
 /** Label of a service with the chosen numbers, as in `30000,30001`. */
 export const CHOSEN_PORTS_LABEL = 'shoal.chosen-ports';
 

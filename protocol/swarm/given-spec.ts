@@ -1,6 +1,8 @@
 /** Turns a specification of a Docker client into the stored form. `shown-spec.ts` goes the other way. */
 import { type Failure, failure } from '../contract/errors.ts';
-import { INTERNAL_OPTION, type ServiceSpec } from '../contract/spec.ts';
+import { DEFAULT_PORT_LABEL } from '../contract/route.ts';
+import { SELINUX_LABEL } from '../contract/selinux.ts';
+import { EXTERNAL_LABEL, IMAGE_LABEL, INTERNAL_OPTION, type ServiceSpec } from '../contract/spec.ts';
 import { usesOf, withVersions } from '../files/uses.ts';
 import { saysVip } from '../services/addresses.ts';
 import { attachmentsOf } from '../services/attachments.ts';
@@ -117,7 +119,7 @@ export function editedSpec(state: State, held: ServiceSpec, given: ServiceSpec, 
   const TaskTemplate = { ...(ForceUpdate && { ForceUpdate }), ...given.TaskTemplate, ContainerSpec };
   const EndpointSpec = editedEndpoint(held, given);
   const spec = withVersions(
-    { ...given, TaskTemplate, ...(EndpointSpec && { EndpointSpec }) },
+    { ...withUnsaidLabels(held, given), TaskTemplate, ...(EndpointSpec && { EndpointSpec }) },
     ({ kind, name }) => usesOf(held).find((use) => use.kind === kind && use.name === name)?.id ?? '',
   );
   const same = Object.entries(PARTS).filter(
@@ -126,6 +128,15 @@ export function editedSpec(state: State, held: ServiceSpec, given: ServiceSpec, 
   const kept = Object.fromEntries(same.map(([key]) => [key, held[key]]));
   const chosen = 'EndpointSpec' in kept ? chosenPortsOf(held) : [];
   return chosen.length > 0 ? withPorts({ ...spec, ...kept }, portsOf(held), chosen) : { ...spec, ...kept };
+}
+
+/** Labels for compose keys that `docker stack deploy` does not send. Without them replicas get other volumes, and domains another port. */
+const UNSAID = [EXTERNAL_LABEL, DEFAULT_PORT_LABEL, SELINUX_LABEL];
+
+function withUnsaidLabels(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
+  const isOfFile = given.Labels?.[IMAGE_LABEL] !== undefined && given.TaskTemplate['Runtime'] === undefined;
+  const kept = Object.entries(held.Labels ?? {}).filter(([key]) => UNSAID.includes(key));
+  return isOfFile ? { ...given, Labels: { ...Object.fromEntries(kept), ...given.Labels } } : given;
 }
 
 /**

@@ -87,6 +87,34 @@ it('a real change is still one, and only it is listed', () => {
   expect(changes("volumes: ['data:/data:ro'], environment: [A=1]")).toEqual(['mounts']);
 });
 
+it('a service that an earlier version has stored for Docker stays unchanged, with its digest, platforms and port', () => {
+  const { byShoal, byDocker, services } = oneHost();
+  const Labels = { 'com.docker.stack.namespace': 'st' };
+  const posted = (PublishedPort: number): ServiceSpec => ({
+    Name: 'st_web',
+    Labels: { ...Labels, 'com.docker.stack.image': 'web' },
+    TaskTemplate: {
+      ContainerSpec: { Image: `web:latest@sha256:${'a'.repeat(64)}`, Labels, Privileges: {} },
+      Placement: { Platforms: [{ Architecture: 'amd64', OS: 'linux' }] },
+    },
+    EndpointSpec: { Ports: [{ Protocol: 'tcp', PublishMode: 'ingress', TargetPort: 80, PublishedPort }] },
+  });
+  byDocker(posted(30_000));
+  const { generation } = services()[0]!;
+  expect(byShoal('services: {web: {image: web, ports: [80]}}')).toMatchObject([{ result: 'unchanged' }]);
+  byDocker(posted(0));
+  expect(services()[0]?.generation).toBe(generation);
+});
+
+it('`docker stack deploy` keeps external volumes shared among replicas', () => {
+  const { byShoal, byDocker } = oneHost();
+  const file = '{services: {db: {image: db:1, volumes: [data:/data]}}, volumes: {data: {external: true}}}';
+  const [spec] = load(file).services as [ServiceSpec];
+  const { 'shoal.external': external, ...Labels } = spec.Labels ?? {};
+  byShoal(file);
+  expect([external, byDocker({ ...spec, Labels })]).toMatchObject(['data', [{ result: 'unchanged' }]]);
+});
+
 it('a chosen port is in Endpoint alone, and keeps its number until the client names one', () => {
   const { byDocker, shown } = oneHost();
   const port = { Protocol: 'tcp', PublishMode: 'ingress', TargetPort: 80 } as const;
