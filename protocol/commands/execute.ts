@@ -185,12 +185,16 @@ function execute(state: State, command: Command): unknown | Failure {
     case 'volumeGone':
       return noteGone(state, command.volume);
     case 'goodbye':
-      state.membership.isAway = true;
-      publishHost(state);
-      return null;
+      return sayGoodbye(state);
     case 'leave':
       return leave(state, command.force ?? false);
   }
+}
+
+function sayGoodbye(state: State): null {
+  state.membership.isAway = true;
+  publishHost(state);
+  return null;
 }
 
 function scale(

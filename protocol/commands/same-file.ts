@@ -3,12 +3,12 @@
  * that means the same as the given one. Otherwise a switch between the commands would replace containers (rule A2).
  */
 import { familiarImage } from '../contract/image-name.ts';
+import { MESH_SOCKET_LABEL } from '../contract/socket.ts';
 import { type PortConfig, type ServiceSpec, STACK_LABEL } from '../contract/spec.ts';
 import { filePlans } from '../files/uses.ts';
 import { networksOf } from '../network/circles.ts';
 import { attachmentsOf } from '../services/attachments.ts';
 import { chosenPortsOf, FIRST_PORT, withPorts } from '../services/chosen-ports.ts';
-import { MESH_SOCKET_LABEL } from '../services/options/mesh-socket.ts';
 import { driverOf, type Mount, mounts } from '../services/options/mounts.ts';
 import { portsOf } from '../services/parts.ts';
 import { shortName } from '../services/read.ts';

@@ -3,6 +3,7 @@
 import { DEPENDS_ON_LABEL } from '../contract/depends-on.ts';
 import { DEFAULT_PORT_LABEL } from '../contract/route.ts';
 import { SELINUX_LABEL } from '../contract/selinux.ts';
+import { MESH_SOCKET_LABEL } from '../contract/socket.ts';
 import {
   ATTACHABLE_LABEL,
   type ContainerTemplate,
@@ -21,7 +22,6 @@ import {
 import { sameValue } from '../wire/same.ts';
 import { CHOSEN_PORTS_LABEL } from './chosen-ports.ts';
 import { createParts } from './options/created.ts';
-import { MESH_SOCKET_LABEL } from './options/mesh-socket.ts';
 import { isGlobal, isJob, portsOf, replicasOf } from './parts.ts';
 
 /** The parts of a specification that containers are made of. A change of them replaces the containers. */

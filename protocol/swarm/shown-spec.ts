@@ -3,6 +3,7 @@
  * send zero for absent values. So each value whose default is not zero is written out.
  */
 
+import { MESH_SOCKET_LABEL } from '../contract/socket.ts';
 import {
   INTERNAL_OPTION,
   type ServiceMode,
@@ -15,7 +16,6 @@ import { READABLE, usesOf } from '../files/uses.ts';
 import { networksOf } from '../network/circles.ts';
 import { attachmentsOf } from '../services/attachments.ts';
 import { withoutChosenPorts } from '../services/chosen-ports.ts';
-import { MESH_SOCKET_LABEL } from '../services/options/mesh-socket.ts';
 import { isOnMeshNetwork, NETWORK_LABEL } from '../services/options/network-mode.ts';
 import { concurrencyOf, isGlobal, isJob, portsOf, replicasOf } from '../services/read.ts';
 import type { State } from '../state.ts';

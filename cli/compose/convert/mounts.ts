@@ -1,7 +1,7 @@
 /** Translates mounts into Docker's form. */
 import { SELINUX_LABEL } from '../../../protocol/contract/selinux.ts';
+import { isSocketPath } from '../../../protocol/contract/socket.ts';
 import { SAME_HOST_LABEL, SHARED_LABEL } from '../../../protocol/contract/spec.ts';
-import { isDockerSocket } from '../../../protocol/services/options/mesh-socket.ts';
 import type { MountDraft, ProjectDraft, ServiceDraft, VolumeDraft } from '../draft.ts';
 import { isMade } from '../resolve/volumes.ts';
 
@@ -46,7 +46,7 @@ const SOCKET = '/var/run/docker.sock';
 /** Returns the mount that `x-shoal: {socket: read-only}` stands for, unless `volumes` has one. */
 export const socketMounts = ({ readsSocket, volumes = [] }: ServiceDraft): object[] => {
   const isSocket = ({ type, source, target }: MountDraft): boolean =>
-    target === SOCKET || (type === 'bind' && isDockerSocket({ Type: type, Source: source, Target: target }));
+    target === SOCKET || (type === 'bind' && isSocketPath(source));
   return readsSocket && !volumes.some(isSocket) ? [{ Type: 'bind', Source: SOCKET, Target: SOCKET }] : [];
 };
 

@@ -1,10 +1,8 @@
-import { cleanPath } from '../../contract/folder.ts';
+import { isSocketPath, MESH_SOCKET_LABEL } from '../../contract/socket.ts';
 import { ENGINE_SOCKET_LABEL, type ServiceSpec, SOCKET_LABEL } from '../../contract/spec.ts';
 import { oneOf } from '../../wire/shape.ts';
 import type { Mount } from './mounts.ts';
 import type { Option } from './option.ts';
-
-export const MESH_SOCKET_LABEL = 'shoal.mesh-socket';
 
 /**
  * The container gets the mesh's socket where it mounts Docker's. Each deploy writes this label, so a service that was stored without it
@@ -34,8 +32,7 @@ export const asksReadOnly = (labels: Record<string, string> | undefined): boolea
 export const mountsOf = (spec: ServiceSpec): Mount[] =>
   Object(spec.TaskTemplate.ContainerSpec)['Mounts'] ?? [];
 
-export const isDockerSocket = (mount: Mount): boolean =>
-  mount.Type === 'bind' && /^(\/var)?\/run\/docker\.sock$/.test(cleanPath(mount.Source));
+export const isDockerSocket = (mount: Mount): boolean => mount.Type === 'bind' && isSocketPath(mount.Source);
 
 /** Sets or removes the label in a checked specification. */
 export function withMeshSocket(spec: ServiceSpec): ServiceSpec {

@@ -193,7 +193,7 @@ describe.skipIf(!available().ok)("Docker's clients", () => {
     const pid = ok(
       await bed.docker(1, 'inspect', '--format={{.State.Pid}}', (await taskOf('tools_reader')).id),
     );
-    const socket = `/proc/${pid}/root/var/run/docker.sock`;
+    const socket = join(`/proc/${pid}/root`, '/var/run/docker.sock');
     const ask = async (route: string, method = 'GET'): Promise<string> =>
       ok(
         await bed.exec(1, [

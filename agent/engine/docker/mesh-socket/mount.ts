@@ -3,12 +3,9 @@ import { once } from 'node:events';
 import { chmodSync, chownSync, rmSync, statSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { MESH_SOCKET_LABEL } from '../../../../protocol/contract/socket.ts';
 import type { ContainerPlan } from '../../../../protocol/engine.ts';
-import {
-  asksReadOnly,
-  isDockerSocket,
-  MESH_SOCKET_LABEL,
-} from '../../../../protocol/services/options/mesh-socket.ts';
+import { asksReadOnly, isDockerSocket } from '../../../../protocol/services/options/mesh-socket.ts';
 import type { EngineSetup } from '../../contract.ts';
 import { HOST_LABEL } from '../../owner.ts';
 import { CallFailed, type Connection, text } from '../connection.ts';
