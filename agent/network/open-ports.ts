@@ -1,5 +1,4 @@
 /** Opens ports on this host for tasks anywhere: binds them, then programs the rules and the ways back. */
-import type { Block } from '../../protocol/addresses/range.ts';
 import type { Entry } from '../../protocol/network/entries.ts';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
 import type { Connection } from '../engine/docker/connection.ts';
@@ -7,17 +6,11 @@ import { containerWith } from '../engine/docker/port-taken.ts';
 import { textOf } from '../error-text.ts';
 import type { Log } from '../log.ts';
 import { openHeldPorts, portName } from './held-ports.ts';
-import { PORT_MARK, PORTS_TABLE } from './names.ts';
+import { PORTS_TABLE } from './names.ts';
 import { NO_PORT_RULES, onlyAddsTasks, portRulesOf } from './ports.ts';
+import { openFlows } from './stale-flows.ts';
 import { run } from './tools.ts';
-import {
-  admitClients,
-  numberOf,
-  openReflector,
-  programWaysBack,
-  removeWaysBack,
-  routeBackends,
-} from './ways-back.ts';
+import { admitClients, openReflector, programWaysBack, removeWaysBack, routeBackends } from './ways-back.ts';
 
 export interface OpenPorts {
   /** brings this host to the plan; `isTouched`: others may have changed its rules or the tunnel */
@@ -41,6 +34,7 @@ export function openPorts(docker: Connection, log: Log, again: () => void): Open
   /** peers that the routes were last brought to */
   let ways = '';
   const reflectOwn = openReflector();
+  const flows = openFlows(log);
   let trouble = '';
   let before: NetworkPlan | undefined;
   let changedAt = Number.NEGATIVE_INFINITY;
@@ -70,10 +64,8 @@ export function openPorts(docker: Connection, log: Log, again: () => void): Open
       await run('nft', ['-f', '-'], rules);
       programmed = rules;
       changedAt = performance.now();
-      if (plan.living) {
-        await forget(before, plan);
-        before = plan;
-      }
+      await flows.follow(open, plan.living ?? []);
+      if (plan.living) before = plan;
     }
     if (isUsed) await lead(plan, isTouched);
   };
@@ -99,29 +91,13 @@ export function openPorts(docker: Connection, log: Log, again: () => void): Open
         trouble = line;
       }
     },
-    faults: () => [...held.faults(), ...(trouble === '' ? [] : [trouble])],
+    faults: () => [...held.faults(), ...flows.faults(), ...(trouble === '' ? [] : [trouble])],
     close: held.close,
   };
 }
 
 const isThere = async (): Promise<boolean> =>
   (await run('nft', ['list', 'tables'])).split('\n').includes(`table ip ${PORTS_TABLE}`);
-
-/**
- * Deletes what the kernel remembers of connections to ended containers and by failed hosts. TCP clients get an answer without this
- * too; UDP clients with a fixed port need it to be led to another task.
- */
-async function forget(before: NetworkPlan | undefined, now: NetworkPlan): Promise<void> {
-  const ended = (before?.living ?? []).filter((address) => !now.living?.includes(address));
-  const isGone = (block: Block): boolean => now.peers.every((peer) => peer.block !== block);
-  const gone = (before?.peers ?? []).filter(({ block }) => isGone(block));
-  const marks = gone.map(({ block }) => PORT_MARK + numberOf(now.range, block));
-  // `conntrack` fails when it finds no entry, and is not on every host.
-  await Promise.allSettled([
-    ...ended.map((address) => run('conntrack', ['--delete', '--reply-src', address])),
-    ...marks.map((mark) => run('conntrack', ['--delete', '--mark', String(mark)])),
-  ]);
-}
 
 export async function removePorts(): Promise<void> {
   await run('nft', ['-f', '-'], NO_PORT_RULES);

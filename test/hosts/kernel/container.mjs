@@ -16,7 +16,7 @@ const kept = new Map();
 
 function open({ protocol, address, port, from }) {
   if (protocol === 'tcp') return connect({ host: address, port, localPort: from, localAddress: own });
-  const socket = createSocket('udp4');
+  const socket = createSocket('udp4').bind(from);
   return new Promise((resolve) => socket.connect(port, address, () => resolve(socket)));
 }
 
