@@ -10,6 +10,7 @@ import { CallFailed, connectDocker, type DockerTarget } from '../engine/docker/c
 import type { Log } from '../log.ts';
 import { everySeconds } from '../periodic.ts';
 import { ensureBridge, removeBridges } from './bridge.ts';
+import { hasIpv6 } from './ipv6.ts';
 import { openKernel } from './kernel.ts';
 import { removeLinks, routedElsewhere } from './links.ts';
 import { TUNNEL, TUNNEL_BYTES, TUNNEL_PORT } from './names.ts';
@@ -116,6 +117,7 @@ export function openNetwork({ docker, underlay, changes, log, report }: NetworkO
       mtu: underlay.mtu(),
       lost: paths.lost(),
       ...(blocked.length > 0 && { blocked }),
+      ...(hasIpv6() && { hasIpv6: true }),
     };
     const news = JSON.stringify(up);
     if (news === told) return;

@@ -43,7 +43,7 @@ export function openFlows(log: Log): Flows {
 async function deleteByProgram(former: readonly Entry[], entries: readonly Entry[]): Promise<void> {
   await run('conntrack', ['--version']);
   const serving = new Set(entries.flatMap(({ to }) => to));
-  const left = new Set(former.flatMap(({ to }) => to)).difference(serving);
+  const left = new Set(former.flatMap(({ to }) => to).filter((task) => !serving.has(task)));
   // `conntrack` fails when it finds no entry.
   await Promise.allSettled(
     [...left].map((task) => run('conntrack', ['--delete', '--proto', 'udp', '--reply-src', task])),

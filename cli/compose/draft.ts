@@ -106,7 +106,10 @@ export interface AttachmentDraft {
 
 /** A published port. With `address`, the port is open only at that address of the host. */
 export interface PortDraft extends PortConfig {
+  at: Position;
   address?: string;
+  /** the file names the address 0.0.0.0 */
+  isIpv4?: true;
 }
 
 /** An entry of `links`: a service that this service reaches by name. */

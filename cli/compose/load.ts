@@ -23,6 +23,7 @@ import { readEnvFiles } from './resolve/env-files.ts';
 import { readFiles } from './resolve/files.ts';
 import { dropFixedResolvers } from './resolve/fixed-resolvers.ts';
 import { type BindSource, resolveFolders } from './resolve/folders.ts';
+import { resolvePorts } from './resolve/ports.ts';
 import { selectProfiles } from './resolve/profiles.ts';
 import { resolveShares } from './resolve/shares.ts';
 import { resolveStartOrder } from './resolve/start-order.ts';
@@ -112,6 +113,7 @@ export const loadCompose = (options: LoadOptions): Loaded => {
   const binds = resolveFolders(project, home, report);
   readEnvFiles(project, { cwd: options.cwd, home, report });
   resolveShares(project, report);
+  resolvePorts(project, report);
   dropFixedResolvers(project, report);
   applyContainerNames(project, report);
   applyLinks(project, report);

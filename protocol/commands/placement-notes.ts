@@ -1,6 +1,6 @@
 /**
  * Returns warnings for a deploy: no host meets a service's constraints, its update cannot be
- * `start-first`, or engines leave out one of its options.
+ * `start-first`, engines leave out one of its options, or its ports answer no IPv6 clients.
  */
 import type { ServiceSpec } from '../contract/spec.ts';
 import { knownHosts, liveHosts } from '../membership/view.ts';
@@ -9,11 +9,13 @@ import { unmetConstraint, unmetEverywhere } from '../placement/constraints/expre
 import type { State } from '../state.ts';
 import { isExclusive } from '../volumes/replacement.ts';
 import { droppedOptionNotes } from './dropped-options.ts';
+import { ipv6Notes } from './ports.ts';
 
 export const placementNotes = (state: State, spec: ServiceSpec): string[] => [
   ...constraintNotes(state, spec),
   ...orderNotes(spec),
   ...droppedOptionNotes(state, spec),
+  ...ipv6Notes(state, spec),
 ];
 
 function constraintNotes(state: State, { Name, TaskTemplate }: ServiceSpec): string[] {

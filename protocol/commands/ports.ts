@@ -1,7 +1,7 @@
 /** Settles on which hosts the ports of deployed services open, and refuses a port that another service has (rule E1). */
 import { type Failure, failure } from '../contract/errors.ts';
 import type { PortConfig, ServiceSpec } from '../contract/spec.ts';
-import { hostBody, liveHosts } from '../membership/view.ts';
+import { hostBody, hostName, liveHosts } from '../membership/view.ts';
 import { isOneOff } from '../placement/one-off.ts';
 import { EVERY_HOST } from '../services/needs.ts';
 import { isOnMeshNetwork } from '../services/options/network-mode.ts';
@@ -25,6 +25,24 @@ export function settlePorts(state: State, spec: ServiceSpec): ServiceSpec {
   );
   return { ...spec, EndpointSpec: { ...spec.EndpointSpec, Ports } };
 }
+
+/** Says that ports on every host answer no IPv6 clients, if a host has IPv6. Docker's `-p` would answer them. */
+export function ipv6Notes(state: State, spec: ServiceSpec): string[] {
+  const ports = sharedPortsOf(spec).map(
+    ({ PublishedPort, Protocol = 'tcp' }) => `${PublishedPort}/${Protocol}`,
+  );
+  if (ports.length === 0) return [];
+  const hosts = liveHosts(state).filter((host) => hostBody(state, host)?.ipv6);
+  if (hosts.length === 0) return [];
+  const names = hosts.map((host) => hostName(state, host)).sort();
+  return [
+    `${spec.Name}: IPv6 clients of ${firstOf(names)} get no answer at ${firstOf(ports)}, since ports on every host are IPv4 only; for IPv6 use mode: host, or a domain`,
+  ];
+}
+
+const NAMED = 3;
+const firstOf = (all: readonly string[]): string =>
+  all.slice(0, NAMED).join(', ') + (all.length > NAMED ? ` and ${all.length - NAMED} more` : '');
 
 interface Held {
   name: string;

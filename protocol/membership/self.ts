@@ -61,6 +61,7 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     meets: state.facts.meets,
     lacks: lacksOf(state),
     shut: state.network.up?.blocked?.slice(0, 50).map((line) => line.slice(0, 300)),
+    ipv6: state.network.up ? state.network.up.hasIpv6 : held?.ipv6,
   };
 }
 

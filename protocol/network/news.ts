@@ -1,7 +1,13 @@
 /** Takes news of this host's part of the overlay network from its driver. */
 import type { Event } from '../input.ts';
 import { publishHost } from '../membership/self.ts';
+import { hostBody } from '../membership/view.ts';
 import type { State } from '../state.ts';
+import type { HostNetwork } from './state.ts';
+
+/** Compares with the host's record, which may be from before a restart of the agent. */
+const hasOtherIpv6 = (state: State, up: HostNetwork | null): boolean =>
+  up !== null && up.hasIpv6 !== hostBody(state, state.self)?.ipv6;
 
 export function onNetwork(state: State, { up, failure }: Event & { kind: 'network' }): void {
   const { network, dirty } = state;
@@ -11,7 +17,8 @@ export function onNetwork(state: State, { up, failure }: Event & { kind: 'networ
     state.membership.isViewOld = true;
   }
   if ((up?.former ?? []).join() !== (network.up?.former ?? []).join()) network.planned = null;
-  const hasNews = (up?.blocked ?? []).join() !== (network.up?.blocked ?? []).join();
+  const hasNews =
+    (up?.blocked ?? []).join() !== (network.up?.blocked ?? []).join() || hasOtherIpv6(state, up);
   network.up = up;
   network.failure = failure;
   if (hasNews) publishHost(state);

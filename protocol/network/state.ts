@@ -30,6 +30,8 @@ export interface HostNetwork {
   lost: Block[];
   /** one line for each port of a service that this host cannot open */
   blocked?: string[];
+  /** present if clients can reach this host by IPv6 */
+  hasIpv6?: true;
   /** present MTU of the host's own network; absent: that of the start */
   mtu?: number;
 }

@@ -144,9 +144,12 @@ function noteVolumes(state: State, service: Service, work: Work): void {
  */
 function claimPort(state: State, { address, ...port }: ObservedPort): ClaimPort {
   const isOpen = address === undefined || address === listedAddress(state, state.self)?.address;
-  return isOpen || port.published === 0
-    ? port
-    : { ...port, published: 0, bound: `${address}:${port.published}` };
+  if (isOpen || port.published === 0) return port;
+  return {
+    ...port,
+    published: 0,
+    bound: `${address.includes(':') ? `[${address}]` : address}:${port.published}`,
+  };
 }
 
 /**

@@ -64,6 +64,8 @@ const parse = object({
   lacks: optional(list(requirement, MAX_LACKS)),
   /** one line for each port of a service that this host cannot open, since another program has it (rule E1) */
   shut: optional(list(text(300), 50)),
+  /** true if this host has an IPv6 address that clients can reach */
+  ipv6: optional(flag),
 });
 export type HostBody = ReturnType<typeof parse>;
 

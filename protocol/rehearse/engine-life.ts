@@ -106,7 +106,7 @@ function addressOf(
     options.HostConfig?.['PortBindings'],
   )[`${target}/${protocol}`];
   const bound = bindings?.find(({ HostPort }) => Number(HostPort) === published);
-  return bound ? { address: bound.HostIp } : {};
+  return bound && bound.HostIp !== '0.0.0.0' ? { address: bound.HostIp } : {};
 }
 
 /** Runs the first health checks after a start or a pause. */

@@ -1,6 +1,7 @@
 /** Checks whether shoal can run a specification. */
 
 import { imageFault } from '../contract/image-name.ts';
+import { MAX_PORTS } from '../contract/ports.ts';
 import { INTERNAL_OPTION, REBALANCE_LABEL, type ServiceSpec } from '../contract/spec.ts';
 import {
   type Check,
@@ -25,8 +26,6 @@ import { rollbackConfig, updateConfig } from './update-policy.ts';
 
 /** An update lists its slots in one row, and a row fits this many (config.ts: maxBodyBytes). */
 export const MAX_REPLICAS = 2_000;
-/** a claim fits this many ports */
-const MAX_PORTS = 200;
 const NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]{0,62}$/;
 /** Names that DNS uses itself (rule N1). */
 const RESERVED = new Set(['hosts', 'tasks']);

@@ -290,9 +290,9 @@ function portsIn(bindings: Bindings): ObservedPort[] {
   });
 }
 
-/** Empty for wildcard addresses. */
+/** Empty for all IPv4 addresses. A port at `::` alone is closed to other hosts, which use IPv4. */
 const addressOf = (text = ''): { address?: string } =>
-  ['', '0.0.0.0', '::'].includes(text) ? {} : { address: text };
+  ['', '0.0.0.0'].includes(text) ? {} : { address: text };
 
 function listedPorts(listed: Listed): ObservedPort[] {
   return listed.Ports.flatMap(({ IP, Type, PrivatePort, PublicPort }) => {

@@ -16,7 +16,7 @@ export const PORT_ADDRESSES = 'ContainerSpec.Labels.shoal.port-addresses';
 
 /** Lists a port only once, even if it is published at several addresses. */
 export const convertPorts = (ports: readonly PortDraft[]): PortConfig[] => {
-  const plain = ports.map(({ address: _, ...port }): PortConfig => port);
+  const plain = ports.map(({ at: _at, address: _address, isIpv4: _isIpv4, ...port }): PortConfig => port);
   return [...new Map(plain.map((port) => [JSON.stringify(port), port])).values()].sort(byPublished);
 };
 

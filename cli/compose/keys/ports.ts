@@ -1,11 +1,12 @@
 /**
  * Reads `ports` of a service. A port with a number is open on every host, as `docker stack deploy` means it. One without a number, or
- * with an address, opens only on the hosts that run a task, as with mode `host`.
+ * with an address, opens only on the hosts that run a task, as with mode `host`. `[::]` counts as an address, since ports on every host are IPv4 only.
  */
 
 import { isIP } from 'node:net';
 import type { PortDraft, ServiceDraft } from '../draft.ts';
 import { count } from '../read/limits.ts';
+import type { Position } from '../read/position.ts';
 import type { Value } from '../read/tree.ts';
 import {
   asNumber,
@@ -15,6 +16,7 @@ import {
   readList,
   readParsed,
   readText,
+  refuse,
   reject,
   type Scope,
 } from '../read/values.ts';
@@ -33,13 +35,32 @@ interface LongPort {
 const PROTOCOLS = ['tcp', 'udp'] as const;
 const SHORT_FORM = 'a port such as 8080:80, 80/udp or 3000-3002:80-82';
 
-/** Reads the host address at which a port opens. An empty address, 0.0.0.0 and :: mean all addresses. */
+export const ANY_IPV4 = '0.0.0.0';
+export const ANY_IPV6 = '::';
+
+/** Reads the host address at which a port opens. An empty address means all addresses. */
 const readAddress = (text: string): string | undefined => {
   const address = /^\[(.*)\]$/.exec(text)?.[1] ?? text;
-  return address === '' || isIP(address) ? address : undefined;
+  if (address !== '' && !isIP(address)) return undefined;
+  return /^[0:]+$/.test(address) ? ANY_IPV6 : address;
 };
 
-const isEverywhere = (address = ''): boolean => ['', '0.0.0.0', '::'].includes(address);
+const isEverywhere = (address = ''): boolean => address === '' || address === ANY_IPV4;
+
+/** Compose gives each replica one port of such a range. */
+const refuseRange = (value: Value, scope: Scope, single: string): undefined =>
+  refuse(
+    value,
+    scope,
+    `a range of host ports for one container port is not supported: ${single} serves all replicas`,
+  );
+
+const readPublished = (value: Value, scope: Scope): number | undefined => {
+  const range = value.kind === 'scalar' && value.text.includes('-') ? parseRange(value.text) : undefined;
+  return range
+    ? refuseRange(value, scope, `published: ${range.first}`)
+    : readInteger(value, scope, 0, 65_535, 'a port, 1 to 65535, or 0 for any free one');
+};
 
 const readPort = (value: Value, scope: Scope): number | undefined =>
   readInteger(value, scope, 1, 65_535, 'a port, 1 to 65535');
@@ -52,26 +73,22 @@ export const LONG_PORT_KEYS: Keys<LongPort> = {
   mode: field('mode', (value, scope) => readChoice(value, scope, ['host', 'ingress'])),
   name: field('name', readText),
   protocol: field('protocol', (value, scope) => readChoice(value, scope, PROTOCOLS)),
-  published: field('published', (value, scope) =>
-    readInteger(value, scope, 0, 65_535, 'a port, 1 to 65535, or 0 for any free one'),
-  ),
+  published: field('published', readPublished),
   target: field('target', readPort),
 };
 
-const portDraft = ({
-  address,
-  name,
-  protocol = 'tcp',
-  target,
-  published = 0,
-  mode,
-}: LongPort & { target: number }): PortDraft => ({
+const portDraft = (
+  { address, name, protocol = 'tcp', target, published = 0, mode }: LongPort & { target: number },
+  at: Position,
+): PortDraft => ({
+  at,
   ...(name === undefined ? {} : { Name: name }),
   Protocol: protocol,
   TargetPort: target,
   ...(published === 0 ? {} : { PublishedPort: published }),
   PublishMode: published === 0 || !isEverywhere(address) ? 'host' : (mode ?? 'ingress'),
   ...(address !== undefined && !isEverywhere(address) && { address }),
+  ...(address === ANY_IPV4 && { isIpv4: true }),
 });
 
 const readLong = (value: Value, scope: Scope): PortDraft[] | undefined => {
@@ -79,7 +96,7 @@ const readLong = (value: Value, scope: Scope): PortDraft[] | undefined => {
   readKeys(LONG_PORT_KEYS, value, draft, scope);
   const { target } = draft;
   if (target !== undefined) {
-    const port = portDraft({ ...draft, target });
+    const port = portDraft({ ...draft, target }, value.at);
     if (draft.mode === 'ingress' && port.PublishMode === 'host')
       note(
         scope.report,
@@ -125,29 +142,40 @@ const readShort = (value: Value, scope: Scope): PortDraft[] | undefined => {
   const address = readAddress(before);
   if (address === undefined)
     return reject(value, scope, `expected an address of the host before the ports, found '${before}'`);
-  const pairs = pairPorts(parts.at(-1)!, parts.length === 2 ? parts[0] || undefined : undefined);
+  const [targets, outside] = [parts.at(-1)!, parts.length === 2 ? parts[0] || undefined : undefined];
+  const pairs = pairPorts(targets, outside);
+  const first = parseRange(outside ?? '')?.first;
+  if (!pairs && first && pairPorts(targets, `${first}`))
+    return refuseRange(value, scope, `"${first}:${targets}${protocol === 'udp' ? '/udp' : ''}"`);
   if (!pairs) return reject(value, scope, `expected ${SHORT_FORM}, found '${text}'`);
-  return pairs.map(([target, published]) => portDraft({ address, protocol, target, published }));
+  return pairs.map(([target, published]) => portDraft({ address, protocol, target, published }, value.at));
 };
 
-/** A container can publish a port once at each address, or once at all addresses. */
-const idOf = ({ Protocol, PublishedPort, TargetPort }: PortDraft): string =>
+export const portId = ({ Protocol, PublishedPort, TargetPort }: PortDraft): string =>
   `${PublishedPort ?? `to ${TargetPort}`}/${Protocol}`;
+
+/** Enters a port's address into those that its number has `taken`. False: one of them is the same, or includes it, or is a part of it. */
+function takeAddress(taken: Set<string>, { address, isIpv4 }: PortDraft): boolean {
+  const own = address ?? (isIpv4 ? ANY_IPV4 : 'all');
+  const whole = own.includes(':') ? ANY_IPV6 : ANY_IPV4;
+  const rivals = ['all', whole, own === whole ? `part of ${whole}` : own];
+  const isFree = own === 'all' ? taken.size === 0 : !rivals.some((rival) => taken.has(rival));
+  taken.add(own).add(`part of ${whole}`);
+  return isFree;
+}
 
 export const readPorts = (value: Value, scope: Scope): PortDraft[] | undefined => {
   const seen: PortDraft[] = [];
-  const addresses = new Map<string, Set<string | undefined>>();
+  const addresses = new Map<string, Set<string>>();
   readList(value, scope, 'ports', (item, inner) => {
     const ports = (item.kind === 'scalar' ? readShort(item, inner) : readLong(item, inner)) ?? [];
     count(scope.report.size, item.at, Math.max(0, ports.length - 1), 0);
     for (const port of ports) {
       const name = `${port.PublishedPort ?? port.TargetPort}/${port.Protocol}`;
-      const taken = addresses.get(idOf(port)) ?? new Set();
-      const isTaken =
-        port.address === undefined ? taken.size > 0 : taken.has(port.address) || taken.has(undefined);
-      addresses.set(idOf(port), taken.add(port.address));
-      if (isTaken) reject(item, inner, `${name} is listed twice; keep one`);
-      else seen.push(port);
+      const taken = addresses.get(portId(port)) ?? new Set();
+      addresses.set(portId(port), taken);
+      if (takeAddress(taken, port)) seen.push(port);
+      else reject(item, inner, `${name} is listed twice; keep one`);
     }
     return ports;
   });

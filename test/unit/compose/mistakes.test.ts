@@ -150,7 +150,7 @@ describe('a mistake in a service gives one line (`image:` is on line 3)', () => 
     ],
     [
       ['ports: ["8000-8002:80"]'],
-      "a.yaml:4:13: services.web.ports[0]: expected a port such as 8080:80, 80/udp or 3000-3002:80-82, found '8000-8002:80'",
+      'a.yaml:4:13: services.web.ports[0]: a range of host ports for one container port is not supported: "8000:80" serves all replicas',
     ],
     [
       ['ports: ["70000:80"]'],

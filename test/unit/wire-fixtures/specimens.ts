@@ -155,6 +155,7 @@ function host(): Bodies['host'] {
     engineLabels: undefined,
     lacks: undefined,
     shut: undefined,
+    ipv6: undefined,
   };
 }
 
