@@ -26,7 +26,7 @@ export interface ReleaseOptions {
   detach?: boolean;
 }
 
-const parseTimeout = (text: string): number => {
+export const parseTimeout = (text: string): number => {
   const ms = parseMillis(/^\d+$/.test(text) ? `${text}s` : text);
   if (ms === undefined) throw new InvalidArgumentError('Expected a duration such as 90s or 2m.');
   return ms;

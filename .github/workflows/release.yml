@@ -10,7 +10,7 @@ permissions:
 
 jobs:
   package:
-    # A package contains Node and libraries with machine code, so each is made on its own platform.
+    # Each package is made on its own processor, so that it can be started there.
     strategy:
       matrix:
         include:
@@ -25,7 +25,7 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 24
-      - run: npm run release -- "$RUNNER_TEMP/release"
+      - run: npm run release -- "$RUNNER_TEMP/release" --only ${{ matrix.arch }}
       - name: Check that the package starts, and names this tag and commit
         run: |
           tar -xzf "$RUNNER_TEMP"/release/*.tgz -C "$RUNNER_TEMP"

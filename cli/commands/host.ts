@@ -1,12 +1,14 @@
-/** `shoal host inspect|drain|activate|label|remove NAME`: commands for one host. */
-import type { Command } from 'commander';
+/** `shoal host add|upgrade|inspect|drain|activate|label|remove`: commands for single hosts. */
+import { type Command, Option } from 'commander';
 import type { HostInfo } from '../../protocol/contract/api.ts';
 import { type Context, show } from '../context.ts';
 import { moveData, tellStaying } from '../drain-data.ts';
 import { untilEmpty } from '../empty.ts';
 import { EXIT, UsageError } from '../failure.ts';
 import { tree } from '../output.ts';
-import { type WaitOptions, withWaitOptions } from '../settle.ts';
+import type { AddOptions } from '../provision/add.ts';
+import type { UpgradeOptions } from '../provision/upgrade.ts';
+import { parseTimeout, type WaitOptions, withWaitOptions } from '../settle.ts';
 import { type Act, type CommandModule, collect } from './command.ts';
 import { tellResults } from './deploy.ts';
 
@@ -86,7 +88,49 @@ const defineLabel = (command: Command, act: Act): void => {
     );
 };
 
+const withInstallOptions = (command: Command): Command =>
+  command
+    .option(
+      '--package <file|url>',
+      'the package to install; repeat it for a second processor (default: made from this program)',
+      collect,
+    )
+    .option('--sudo-password-stdin', 'read the password for sudo from standard input');
+
+const defineAdd = (command: Command, act: Act): void => {
+  withInstallOptions(command.command('add'))
+    .description('install shoal on a machine by ssh, and make it the first or a further host of the mesh')
+    .argument('<address>', 'USER@HOST or USER@HOST:PORT; the user is root or may use sudo')
+    .argument('[flags...]', 'further flags of the agent, behind --')
+    .option(
+      '--install-packages',
+      "install Docker and what else is missing, with the system's package manager",
+    )
+    .option('--name <name>', 'name of the host (default: its hostname)')
+    .option('--label <key=value>', 'label of the host (repeatable)', collect)
+    .option('--advertise <address>', 'address at which the other hosts reach it')
+    .addOption(new Option('--role <role>', 'what the new host may do').choices(['operator', 'worker']))
+    .option('--new-mesh', 'make a new mesh instead of joining the one in use')
+    .action((address: string, flags: string[], options: AddOptions) =>
+      act(async (context) => (await import('../provision/add.ts')).addHost(context, address, flags, options)),
+    );
+};
+
+const defineUpgrade = (command: Command, act: Act): void => {
+  withInstallOptions(command.command('upgrade'))
+    .description('upgrade hosts by ssh one after the other, and stop at the first that does not come back')
+    .argument('[hosts...]', 'names of hosts, or USER@HOST')
+    .option('--all', 'upgrade all hosts of the mesh')
+    .option('--user <name>', 'user for ssh on hosts that this machine does not remember')
+    .option('--timeout <duration>', 'longest time to wait for each host (default: 90s)', parseTimeout)
+    .action((hosts: string[], options: UpgradeOptions) =>
+      act(async (context) => (await import('../provision/upgrade.ts')).upgradeHosts(context, hosts, options)),
+    );
+};
+
 export const examples: CommandModule['examples'] = [
+  ['shoal host add ubuntu@203.0.113.7', 'install shoal there, and make the mesh or join it'],
+  ['shoal host upgrade --all', 'give all hosts the version of this program'],
   ['shoal host inspect h2', 'show all details of a host'],
   ['shoal host drain h2', 'move its tasks to other hosts, before maintenance'],
   ['shoal host label h2 disk=ssd', 'set a label for constraints such as node.labels.disk == ssd'],
@@ -95,6 +139,8 @@ export const examples: CommandModule['examples'] = [
 
 export const define: CommandModule['define'] = (command, act) => {
   command.helpCommand('help [command]', 'show the help of a command');
+  defineAdd(command, act);
+  defineUpgrade(command, act);
   onHost(command, 'inspect', 'show all details of a host, and how other hosts judge it').action(
     (name: string) => act((context) => inspect(context, name)),
   );

@@ -12,7 +12,7 @@ export const COMMANDS = {
   invite: { summary: 'print an invite for another host', load: () => import('./invite.ts') },
   leave: { summary: 'take this host out of its mesh', isOfOneHost: true, load: () => import('./leave.ts') },
   hosts: { summary: 'list the hosts of the mesh', load: () => import('./hosts.ts') },
-  host: { summary: 'inspect, drain, activate, label or remove one host', load: () => import('./host.ts') },
+  host: { summary: 'add, upgrade, inspect, drain, label or remove hosts', load: () => import('./host.ts') },
   context: {
     summary: 'list or choose the meshes that this machine remembers',
     isHere: true,

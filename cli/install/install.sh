@@ -7,10 +7,12 @@
 set -eu
 
 USAGE='usage: install.sh PACKAGE.tgz [--init | --join INVITE] [--start] [-- FLAGS OF THE AGENT]
+       install.sh --installed [--start] [-- FLAGS OF THE AGENT]
        install.sh --uninstall [--keep]
   --init       make this host the first of a new mesh
   --join       join the mesh of this invite
   --start      on a host without systemd: start the agent in the background
+  --installed  keep the installed program: only start its agent, or give it other flags
   --uninstall  leave the mesh and delete all of shoal; --keep leaves the containers running'
 
 OPT=/opt/shoal
@@ -210,7 +212,8 @@ note_previous() {
 
 roll_back() {
   old=$(readlink "$PREVIOUS" || true)
-  [ -d "$PREVIOUS" ] && [ "$old" != "$folder" ] || fail "the agent of $label does not answer: $log_hint"
+  [ -d "$PREVIOUS" ] && { [ "$old" != "$folder" ] || [ "${flags_given:+$flags}" != "${flags_given:+$old_flags}" ]; } ||
+    fail "the agent of $label does not answer: $log_hint"
   point_to "$old"
   write_unit
   # The old agent may not know the new flags.
@@ -226,6 +229,7 @@ roll_back() {
   case $(label_of "$old") in 0.[12]*) nft delete table ip shoal-addresses 2>/dev/null || true ;; esac
   await_agent "$old" || fail "neither the agent of $label answers nor that of $(label_of "$old"): $log_hint"
   keep_only "$old"
+  [ "$old" != "$folder" ] || fail "the agent does not answer with the new flags, so it runs with the former ones again: $log_hint"
   fail "the agent of $label does not answer, so $(label_of "$old") runs again: $log_hint"
 }
 
@@ -251,13 +255,19 @@ enter_mesh() {
   fi
 }
 
-install() {
+# Sets `folder` to that of the package, and unpacks the package if it is new.
+find_folder() {
   version=$(value_in version "$(tar -xzOf "$package" package/package.json 2>/dev/null)")
   [ -n "$version" ] || fail "$package is no package of shoal, or it is damaged: nothing was changed"
-  before=$(readlink "$OPT/current" 2>/dev/null || true)
   digest=$(digest_of "$package")
   folder=$(unpacked_folder)
   [ -n "$folder" ] || unpack
+}
+
+install() {
+  before=$(readlink "$OPT/current" 2>/dev/null || true)
+  folder=$before
+  [ -z "$package" ] || find_folder
   label=$(label_of "$folder")
   old_flags=$(load_settings && echo "$SHOAL_FLAGS") old_socket=${SHOAL_SOCKET:-}
   (load_settings && note_previous)
@@ -337,7 +347,7 @@ firewall_removal() {
   for tool in $flavours; do
     for table in filter raw; do
       "$tool" -w -t "$table" -S 2>/dev/null |
-        sed -n "s/^-A \(.*--comment shoal\(-names\)\{0,1\} .*\)/$tool -w -t $table -D \1/p"
+        sed -n "s/^-A \(.*--comment shoal\(-[a-z]*\)\{0,1\} .*\)/$tool -w -t $table -D \1/p"
     done
   done
 }
@@ -369,7 +379,7 @@ uninstall() {
 }
 
 main() {
-  package= init= invite= start= flags= flags_given= remove= keep=
+  package= init= invite= start= flags= flags_given= remove= keep= installed=
   while [ $# -gt 0 ]; do
     case $1 in
       --init) init=1 ;;
@@ -379,6 +389,7 @@ main() {
         shift
         ;;
       --start) start=1 ;;
+      --installed) installed=1 ;;
       --uninstall) remove=1 ;;
       --keep) keep=1 ;;
       --help | -h)
@@ -408,8 +419,13 @@ main() {
     uninstall
     return
   fi
-  [ -n "$package" ] || fail "the package is missing; $USAGE"
-  [ -f "$package" ] || fail "there is no file $package"
+  if [ -n "$installed" ]; then
+    [ -z "$package" ] || fail 'give a package or --installed, not both'
+    [ -d "$OPT/current" ] || fail 'shoal is not installed on this host: give a package'
+  else
+    [ -n "$package" ] || fail "the package is missing; $USAGE"
+    [ -f "$package" ] || fail "there is no file $package"
+  fi
   install
 }
 

@@ -1,7 +1,7 @@
 /**
  * Makes `dist/`, the content of a package: the program as a bundle, and in `dist/node_modules` its libraries with
  * machine code and Node. Installing it then needs neither a registry nor scripts. `npm pack` runs this script without arguments,
- * and afterwards with `--clean`.
+ * and afterwards with `--clean`. `make.ts` names another folder with `--into`.
  *
  * `npm install git+...` runs only `--prepare`, in a clone of npm's own. npm also runs it after `npm ci` in any other clone,
  * where it does nothing.
@@ -22,7 +22,7 @@ import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const DIST = join(ROOT, 'dist');
+const DIST = process.argv[2] === '--into' ? process.argv[3] : join(ROOT, 'dist');
 const NODE = 'node_modules/.bin/node';
 /**
  * Name of Node in the package. npm sorts files by extension, and this one comes after the installer, which `tar` then finds
@@ -79,10 +79,21 @@ async function pack() {
   for (const part of SHIPPED) copy(part, (path) => !NOT_SHIPPED.test(path));
   writeFileSync(join(DIST, 'LICENSES-OF-LIBRARIES'), licencesOf(await bundle(DIST)));
   for (const path of new Set(NATIVE.flatMap(withDependencies))) copy(path, isLoaded);
+  writeFileSync(join(DIST, 'native.json'), `${JSON.stringify(pinsOfMachineCode(), null, 2)}\n`);
   if (!hasNode) return;
   mkdirSync(dirname(join(DIST, PACKED_NODE)), { recursive: true });
   // Copy the program itself, since npm leaves out links.
   copyFileSync(join(ROOT, NODE), join(DIST, PACKED_NODE));
+}
+
+/** Versions and checksums with which an installation fetches the machine code of another processor. */
+function pinsOfMachineCode() {
+  const { packages } = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'));
+  const pins = Object.entries(packages).flatMap(([path, { version, integrity }]) => {
+    const name = /^node_modules\/(classic-level|(?:node|@koromix\/koffi)-linux-\w+)$/.exec(path)?.[1];
+    return name ? [[name, { version, integrity }]] : [];
+  });
+  return Object.fromEntries(pins);
 }
 
 function copy(part, isWanted) {

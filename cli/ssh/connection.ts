@@ -19,13 +19,19 @@ const OPTIONS = [
   ...['RequestTTY=no', 'RemoteCommand=none', 'ClearAllForwardings=yes'],
 ].flatMap((option) => ['-o', option]);
 const STDERR_CHARACTERS = 4_000;
+const CONNECT_SECONDS = 15;
 
-const argumentsOf = ({ host, user, port }: SshAddress, connectSeconds: number): string[] => [
+/** `command`: a line for the user's shell there. */
+export const argumentsOf = (
+  { host, user, port }: SshAddress,
+  command: string,
+  connectSeconds = CONNECT_SECONDS,
+): string[] => [
   ...['-o', `ConnectTimeout=${connectSeconds}`],
   ...OPTIONS,
   ...(port === null ? [] : ['-p', String(port)]),
   ...(user === null ? [] : ['-l', user]),
-  ...['--', host, 'shoal __connect'],
+  ...['--', host, command],
 ];
 
 /** timeout for the last lines of ssh. A shared connection in the background keeps the pipe open for ever. */
@@ -36,9 +42,9 @@ export const connectBySsh = async (
   address: SshAddress,
   env: NodeJS.ProcessEnv,
   over: AbortSignal,
-  connectSeconds = 15,
+  connectSeconds = CONNECT_SECONDS,
 ): Promise<Duplex> => {
-  const child = spawn('ssh', argumentsOf(address, connectSeconds), { env, signal: over });
+  const child = spawn('ssh', argumentsOf(address, 'shoal __connect', connectSeconds), { env, signal: over });
   const ended = endOf(child, address);
   const early = await Promise.race([joined(child), ended]);
   if (early !== undefined) throw early ?? explainEnd(address, 0, '');

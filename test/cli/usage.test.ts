@@ -17,7 +17,10 @@ describe('a wrong command line gives one line and exit code 2', () => {
     [['frobnicate'], 'no such command: frobnicate; `shoal --help` lists them'],
     [['stop', 'web'], 'no such command: stop; here it is `shoal scale SERVICE=0`'],
     [['host', 'drian', 'a'], 'host has no command drian; did you mean drain?'],
-    [['host', 'eat', 'a'], 'host has no command eat; it has inspect, drain, activate, label, remove'],
+    [
+      ['host', 'eat', 'a'],
+      'host has no command eat; it has add, upgrade, inspect, drain, activate, label, remove',
+    ],
     [['ps', '--jsno'], 'ps has no flag --jsno; did you mean --json?'],
     [['update', 'a', '--env-set=A=secret'], 'update has no flag --env-set; did you mean --env-add?'],
     [['update', 'a', '--env-mr', 'A'], 'update has no flag --env-mr; did you mean --env-rm?'],

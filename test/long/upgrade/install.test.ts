@@ -84,7 +84,7 @@ describe.skipIf(!ready.ok)('a package', () => {
     [first, second] = [bed.host(1), bed.host(2)];
     await prepareImages(bed);
     dir = join(first.dir, '..');
-    ok(await npm(REPO, 'run', 'release', '--', dir));
+    ok(await npm(REPO, 'run', 'release', '--', dir, '--only', process.arch));
     pack = join(dir, `shoal-${VERSION}-linux-${process.arch}.tgz`);
     await must(['env', '-C', dir, 'sha256sum', '--check', `${pack}.sha256`]);
     expect(await must(['tar', '-tzf', pack])).not.toMatch(

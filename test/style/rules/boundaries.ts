@@ -28,7 +28,7 @@ const BORDERS: Record<string, Border> = {
   // The command line imports few packages, since libp2p and others would slow down its start.
   cli: {
     files: (path) => within('cli')(path) || path.startsWith(CONTRACT),
-    packages: ['commander', 'rolldown', 'yaml', 'zod'],
+    packages: ['commander', 'rolldown', 'tar-stream', 'yaml', 'zod'],
   },
   agent: { files: (path) => within('agent', 'protocol')(path) || path === MANIFEST },
   sim: { files: (path) => within('sim', 'protocol')(path) || path === 'agent/loop.ts', packages: [] },

@@ -1,0 +1,83 @@
+/**
+ * Makes the package for a processor from a clone or an installation, on any machine. Only Node and two libraries differ
+ * between processors; npm fetches those that are not at hand.
+ */
+import { execFile } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { existsSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { type Files, filesOf, NODE, type Processor, processorOf, writePackage } from './archive.ts';
+
+/** versions and checksums from the lock file, which `pack.mjs` writes into `native.json` */
+type Pins = Record<string, { version: string; integrity: string }>;
+
+const MACHINE_CODE = /^node_modules\/(\.bin|@koromix|classic-level\/prebuilds)\//;
+
+/** Throws an Error with one line. */
+async function run(folder: string, command: string, ...args: string[]): Promise<void> {
+  try {
+    await promisify(execFile)(command, args, { cwd: folder });
+  } catch (error) {
+    const { code, stderr = '' } = Object(error);
+    if (code === 'ENOENT') throw new Error(`this machine has no ${command}`);
+    throw new Error(stderr.trim().split('\n')[0] || `${command} ended with ${code}`);
+  }
+}
+
+/** Returns the folder of the program: `root` itself if that is an installation, else a new one in `work`. */
+export async function programOf(root: string, work: string): Promise<string> {
+  const script = join(root, 'cli/install/pack.mjs');
+  if (!existsSync(script)) return root;
+  const folder = join(work, 'dist');
+  if (!existsSync(folder)) await run(root, process.execPath, script, '--into', folder);
+  return folder;
+}
+
+export const hasMachineCode = (program: string, processor: Processor): boolean =>
+  existsSync(join(program, NODE)) && processorOf(readFileSync(join(program, NODE))) === processor;
+
+/** Unpacks a tar into a new folder of `work`, without its top folder. */
+export async function unpack(archive: string, work: string): Promise<string> {
+  const folder = mkdtempSync(join(work, 'unpacked-'));
+  await run(folder, 'tar', '-xzf', archive, '--strip-components=1');
+  return folder;
+}
+
+async function fetchLibrary(name: string, pins: Pins, work: string): Promise<Files> {
+  const { version, integrity } = pins[name] ?? {};
+  const folder = mkdtempSync(join(work, 'npm-'));
+  const flags = ['--loglevel=error', '--prefer-offline', '--fetch-retries=1', '--pack-destination', folder];
+  await run(folder, 'npm', 'pack', `${name}@${version}`, ...flags).catch(({ message }) => {
+    throw new Error(`${name} cannot be fetched: ${message}`);
+  });
+  const archive = join(folder, readdirSync(folder)[0] ?? '');
+  if (`sha512-${createHash('sha512').update(readFileSync(archive)).digest('base64')}` !== integrity)
+    throw new Error(`the registry's ${name} ${version} has another checksum than package-lock.json names`);
+  return filesOf(await unpack(archive, work));
+}
+
+async function fetchMachineCode(program: string, processor: Processor, work: string): Promise<Files> {
+  const pins: Pins = JSON.parse(readFileSync(join(program, 'native.json'), 'utf8'));
+  const koffi = `@koromix/koffi-linux-${processor}`;
+  const node = await fetchLibrary(`node-linux-${processor}`, pins, work);
+  const files: Files = new Map([[NODE, node.get('bin/node') ?? '']]);
+  for (const [path, source] of await fetchLibrary(koffi, pins, work))
+    files.set(`node_modules/${koffi}/${path}`, source);
+  for (const [path, source] of await fetchLibrary('classic-level', pins, work))
+    if (path.startsWith(`prebuilds/linux-${processor}/`))
+      files.set(`node_modules/classic-level/${path}`, source);
+  return files;
+}
+
+/** Writes the package of a program into `work`, and returns its path. */
+export async function makePackage(program: string, processor: Processor, work: string): Promise<string> {
+  let files = filesOf(program);
+  if (!hasMachineCode(program, processor)) {
+    const portable = [...files].filter(([path]) => !MACHINE_CODE.test(path));
+    files = new Map([...portable, ...(await fetchMachineCode(program, processor, work))]);
+  }
+  const file = join(work, `linux-${processor}.tgz`);
+  await writePackage(files, file);
+  return file;
+}

@@ -1,0 +1,318 @@
+/** `shoal host add`: brings a machine from SSH and sudo to a member of the mesh. Each step is left out if it is done already. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { HostInfo, NetworkInfo, Ping } from '../../protocol/contract/api.ts';
+import { type Context, sayJson } from '../context.ts';
+import { rememberHost } from '../contexts/store.ts';
+import { CommandError, EXIT } from '../failure.ts';
+import type { Package, Processor } from '../install/archive.ts';
+import { count, oneLine } from '../output.ts';
+import { versionText } from '../own-version.ts';
+import { dataOf, type Facts, readFacts, runWithAgent } from './facts.ts';
+import {
+  addressesOf,
+  type FlagOptions,
+  flagValue,
+  isSet,
+  mergeFlags,
+  natAddress,
+  readFlags,
+} from './flags.ts';
+import { install, restart } from './install.ts';
+import { type Job, type JobOptions, readTarget, refusal, urlOf, withJob } from './job.ts';
+import { isMeshNamed, type Mesh, memberFinder, type Reached, reach, readMesh } from './members.ts';
+import { checkMachine, checkNeighbours, firewallAdvice, lackOf } from './needs.ts';
+import { openPackages, type Packages } from './packages.ts';
+import { quote, reasonOf } from './shell.ts';
+
+export interface AddOptions extends JobOptions, FlagOptions {
+  installPackages?: boolean;
+  newMesh?: boolean;
+  role?: 'operator' | 'worker';
+}
+
+/** The host that is being added. */
+interface Addition extends Reached {
+  job: Job;
+  context: Context;
+  options: AddOptions;
+  /** flags of the command line for the agent */
+  given: string[];
+  /** the steps that were needed */
+  changes: ('packages' | 'installed' | 'started' | 'created' | 'joined' | 'group')[];
+}
+
+/** The overlay network of a new host takes some seconds, and so do the other hosts' routes to it. */
+const PATHS_MS = 30_000;
+const INVITE_MS = 15 * 60_000;
+
+async function supply(host: Addition): Promise<void> {
+  const { context, shell, options } = host;
+  const flags = mergeFlags(host.facts.flags, host.given);
+  if (!host.facts.isInstalled) checkMachine(shell.name, host.facts);
+  if (!host.facts.agent?.mesh) checkNeighbours(shell.name, host.facts, flags);
+  const lack = lackOf(host.facts, flags);
+  if (!lack) return;
+  const { what, fix } = lack;
+  if (fix === null) throw refusal(`${shell.name} ${what}: install that there, and run this again`);
+  if (!options.installPackages)
+    throw refusal(`${shell.name} ${what}: add --install-packages, or run there: sudo sh -c ${quote(fix)}`);
+  context.tell(`${shell.name} ${what}: running ${fix}`);
+  const ran = await shell.run(fix);
+  if (ran.code !== 0) throw refusal(`${shell.name} ${what}, and the fix has failed: ${reasonOf(ran)}`);
+  host.changes.push('packages');
+  host.facts = await readFacts(shell);
+  const left = lackOf(host.facts, flags);
+  if (left) throw refusal(`${shell.name} still ${left.what} after \`${fix}\``);
+  checkNeighbours(shell.name, host.facts, flags);
+}
+
+/** Returns the mesh to join; null: the host makes a new one, or stays in its own. An unreachable mesh is never replaced. */
+async function meshFor({ context, options, shell, facts }: Addition): Promise<Mesh | null> {
+  if (options.newMesh || !isMeshNamed(context)) return null;
+  const mesh = await readMesh(context).catch((error) => {
+    if (!(error instanceof CommandError)) throw error;
+    throw new CommandError({
+      code: error.code,
+      message: `${error.message}; for another mesh add --new-mesh`,
+    });
+  });
+  const own = facts.agent?.mesh ?? mesh.id;
+  if (own === mesh.id) return mesh;
+  throw refusal(
+    `${shell.name} is a member of another mesh, ${own}: run \`shoal leave\` there first, or add --new-mesh to use that mesh`,
+  );
+}
+
+function checkName({ shell, facts, given }: Addition, mesh: Mesh | null): void {
+  const name = flagValue('--name', given) ?? facts.agent?.host ?? facts.hostname.split('.')[0] ?? '';
+  const isTwin = (other: HostInfo): boolean =>
+    other.name.toLowerCase() === name.toLowerCase() && other.id !== facts.agent?.id;
+  const twin = mesh?.hosts.find(isTwin);
+  if (!twin || (facts.agent?.mesh && facts.agent.host === name)) return;
+  const or = twin.state === 'alive' ? '' : `, or run \`shoal host remove ${twin.name}\` if that host is gone`;
+  throw refusal(
+    `the mesh has a host ${twin.name} already, at ${twin.address}: give ${shell.name} another with --name${or}`,
+  );
+}
+
+/** Returns the agent's flags, or null if the host keeps those that it has. */
+function flagsFor({ facts, given }: Addition): readonly string[] | null {
+  const flags = mergeFlags(facts.flags, given);
+  return flags === facts.flags ? null : flags;
+}
+
+/** A host behind NAT cannot know its public address. Returns the option that tells it the one that ssh has used. */
+async function natOption({ context, shell, facts }: Addition): Promise<string> {
+  if (!shell.address || isSet('--advertise', facts.flags, facts)) return '';
+  const outer = natAddress(await addressesOf(shell.address, context.io.env), facts);
+  if (outer) context.tell(`${shell.name} is behind NAT: hosts outside its network will use ${outer}`);
+  return outer ? ` --public-address ${outer}` : '';
+}
+
+async function startAgent(host: Addition, flags: readonly string[] | null): Promise<void> {
+  await restart(host.context, host.shell, flags);
+  host.changes.push('started');
+  host.facts = await readFacts(host.shell);
+}
+
+async function installAgent(host: Addition, found: Package): Promise<void> {
+  if (found.build === undefined) throw refusal('`host add` needs a package of version 0.3 or later');
+  await install(host.context, host.shell, found, flagsFor(host));
+  host.changes.push('installed');
+  host.facts = await readFacts(host.shell);
+}
+
+/** Starts an installed agent that does not run. If it does not start, only a package that the user names replaces it. */
+async function revive(host: Addition, packages: Packages): Promise<void> {
+  const { shell, facts, options } = host;
+  await supply(host);
+  try {
+    await startAgent(host, flagsFor(host));
+  } catch (error) {
+    if (!options.package || !(error instanceof CommandError)) throw error;
+    await installAgent(host, await packages.get(checkMachine(shell.name, facts), shell.name));
+  }
+}
+
+/** Installs shoal unless the host is a member or has this version. Members are upgraded by `host upgrade` alone. */
+async function setUpAgent(host: Addition, packages: Packages): Promise<void> {
+  const { shell, facts } = host;
+  const flags = flagsFor(host);
+  if (!facts.isInstalled && facts.agent) {
+    if (flags)
+      throw refusal(`the agent of ${shell.name} was not started by the installer: give it its flags there`);
+    return;
+  }
+  const found = facts.agent?.mesh ? null : await packages.get(checkMachine(shell.name, facts), shell.name);
+  if (found && (!facts.agent || versionText(facts.agent) !== versionText(found)))
+    await installAgent(host, found);
+  else if (flags) await startAgent(host, flags);
+}
+
+/** Yields members with the installer's program for a processor. Members that cannot be reached are passed over. */
+async function* membersWith(job: Job, processor: Processor, mesh: Mesh | null, user: string | undefined) {
+  if (!mesh) return;
+  const find = memberFinder(job, mesh, user);
+  for (const member of mesh.hosts.filter(({ state }) => state === 'alive')) {
+    const { shell, facts } = await find(member).catch(() => ({ shell: null, facts: null }));
+    if (shell && facts.isInstalled && facts.processor === processor && facts.agent?.build) yield shell;
+  }
+}
+
+async function enter(host: Addition, mesh: Mesh | null): Promise<void> {
+  const { context, shell, options } = host;
+  const body = { role: options.role, expiresMs: INVITE_MS };
+  const invite = mesh && (await context.call('POST /invite', { body })).data.invite;
+  const command = `shoal ${invite ? 'join -' : 'init'} --json${await natOption(host)}`;
+  if (invite) context.tell(`${shell.name}: joining`);
+  const ran = await runWithAgent(shell, command, invite ?? '');
+  if (ran.code !== 0) {
+    tellFirewall(context, host.facts, mesh?.hosts ?? []);
+    throw refusal(
+      `${shell.name} is installed, but ${mesh ? 'cannot join' : 'cannot make a mesh'}: ${reasonOf(ran)}`,
+    );
+  }
+  for (const note of dataOf<{ notes?: string[] }>(ran.out)?.notes ?? [])
+    context.tell(`note: ${oneLine(note)}`);
+  host.changes.push(mesh ? 'joined' : 'created');
+  host.facts = await readFacts(shell);
+}
+
+function tellFirewall(context: Context, facts: Facts, hosts: readonly HostInfo[]): void {
+  const others = hosts.filter(({ id }) => id !== facts.agent?.id).map(({ address }) => address);
+  const advice = others.length > 0 && firewallAdvice(facts, others);
+  if (advice)
+    context.tell(
+      `note: ${facts.firewall} is on there. Run \`${advice}\`, and let this host in on the others`,
+    );
+}
+
+/** Lets the user open the agent's socket, since later commands cannot give sudo a password. False: that is not possible. */
+async function admitUser({ context, shell, changes }: Addition): Promise<boolean> {
+  if (!shell.needsPassword) return true;
+  const user = quote(shell.user);
+  const script = `set -- $(stat -c '%G %A' "$SHOAL_SOCKET")
+case $1:$2 in root:* | *:????-*) echo "its socket has no group but root's" >&2; exit 1 ;; esac
+id -nG ${user} | tr ' ' '\\n' | grep -qxF "$1" || { usermod -aG "$1" ${user} && echo "$1"; }`;
+  const ran = await runWithAgent(shell, script);
+  const group = oneLine(String(ran.out));
+  if (ran.code !== 0)
+    context.tell(
+      `warning: ${shell.name} cannot use the agent without sudo, so later commands cannot: ${reasonOf(ran)}`,
+    );
+  else if (group) {
+    context.tell(`${shell.name}: joined the group ${group}, which may use Docker and shoal without sudo`);
+    changes.push('group');
+  }
+  return ran.code === 0;
+}
+
+/** Lists the faults of the host and of its paths to and from each live host. A path that was not tried is a fault. */
+function faultsOf(name: string, others: readonly HostInfo[], { hosts, pairs }: NetworkInfo): string[] {
+  const paths = others.flatMap((other) => [
+    [name, other.name],
+    [other.name, name],
+  ]);
+  return [
+    ...(hosts.find(({ host }) => host === name)?.faults ?? []).map((fault) => `${name}: ${fault}`),
+    ...paths.flatMap(([from, to]) => {
+      const pair = pairs.find((one) => one.from === from && one.to === to);
+      return pair?.fault === null ? [] : `${from} -> ${to}: ${pair?.fault ?? 'no answer, not checked'}`;
+    }),
+  ].map(oneLine);
+}
+
+async function tryPaths({ shell }: Addition, name: string, others: readonly HostInfo[]): Promise<string[]> {
+  const end = performance.now() + PATHS_MS;
+  while (true) {
+    const ran = await runWithAgent(shell, 'shoal doctor --network --json');
+    const network = dataOf<NetworkInfo>(ran.out);
+    const faults = network ? faultsOf(name, others, network) : [reasonOf(ran)];
+    if (faults.length === 0 || performance.now() > end) return faults;
+    await sleep(2_000);
+  }
+}
+
+function tellNotes({ context, facts, changes }: Addition, agent: Ping, others: readonly HostInfo[]): void {
+  if (!facts.hasSystemd && facts.isInstalled && changes.length > 0)
+    context.tell(`warning: ${agent.host} has no systemd, so its agent will not start after a reboot`);
+  if (changes.includes('created'))
+    context.tell(
+      `note: move the mesh's root key, root-${agent.mesh}.key in the data folder of ${agent.host}, to a safe place`,
+    );
+  if (others.some((other) => versionText(other) !== versionText(agent)))
+    context.tell('note: the hosts differ in version: `shoal host upgrade --all` gives them the same');
+}
+
+async function report(
+  host: Addition,
+  agent: Ping,
+  mesh: Mesh | null,
+  remembered: string | null,
+): Promise<number> {
+  const { context, shell, facts, changes } = host;
+  const all = mesh?.hosts ?? dataOf<HostInfo[]>((await runWithAgent(shell, 'shoal hosts --json')).out) ?? [];
+  const present = all.filter(({ id, state }) => id !== agent.id && state !== 'left');
+  const others = present.filter(({ state }) => state === 'alive');
+  const faults = await tryPaths(host, agent.host, others);
+  const { version, build } = agent;
+  const data = {
+    host: agent.host,
+    id: agent.id,
+    mesh: agent.mesh,
+    version,
+    build,
+    context: remembered,
+    changes,
+    faults,
+  };
+  if (context.json) sayJson(context, { data });
+  else {
+    const joined = changes.includes('joined') ? 'has joined' : 'is a member of';
+    const is = changes.includes('created') ? 'is the first host of' : joined;
+    const unchanged = changes.length === 0 ? '; nothing was changed' : '';
+    context.say(`${agent.host} ${is} the mesh ${agent.mesh}, with shoal ${versionText(agent)}${unchanged}`);
+    for (const fault of faults) context.say(context.style.bad(fault));
+    if (faults.length === 0 && others.length > 0)
+      context.say(`the paths to and from ${count(others.length, 'other host')} are ok`);
+  }
+  for (const { name, state } of present.filter((other) => !others.includes(other)))
+    context.tell(`warning: the paths to ${name} were not tried, since its state is ${state}`);
+  tellNotes(host, agent, others);
+  if (faults.length === 0) return EXIT.done;
+  tellFirewall(context, facts, others);
+  context.tell(
+    `shoal: ${agent.host} is a member, but its network does not work: fix that, and run this again`,
+  );
+  return EXIT.failed;
+}
+
+export function addHost(
+  context: Context,
+  target: string,
+  more: string[],
+  options: AddOptions,
+): Promise<number> {
+  const address = readTarget(target);
+  const given = readFlags(options, more);
+  return withJob(context, options, async (job) => {
+    let mesh: Mesh | null = null;
+    const members = (processor: Processor) => membersWith(job, processor, mesh, address.user ?? undefined);
+    const packages = await openPackages(job, options.package ?? [], members);
+    const host: Addition = { job, context, options, given, changes: [], ...(await reach(job, address)) };
+    // Only a running agent tells its mesh, and a stopped one may be the only way to that mesh.
+    if (host.facts.isInstalled && !host.facts.agent) await revive(host, packages);
+    mesh = await meshFor(host);
+    if (!mesh && options.role === 'worker' && !host.facts.agent?.mesh)
+      throw refusal('the first host of a mesh is an operator: leave out --role');
+    checkName(host, mesh);
+    await supply(host);
+    await setUpAgent(host, packages);
+    if (!host.facts.agent?.mesh) await enter(host, mesh);
+    const { agent } = host.facts;
+    if (!agent?.mesh) throw refusal(`the agent of ${address.name} does not answer: run this again`);
+    // A worker takes no changes, so later commands must not go there.
+    const isWay = options.role !== 'worker' && (await admitUser(host));
+    return report(host, agent, mesh, isWay ? rememberHost(context.io.env, agent.mesh, urlOf(address)) : null);
+  });
+}

@@ -1,0 +1,110 @@
+/** Judges whether a host can run shoal, and names the command that installs what is missing. */
+import type { Processor } from '../install/archive.ts';
+import type { Facts } from './facts.ts';
+import { isSet } from './flags.ts';
+import { refusal } from './job.ts';
+
+export interface Lack {
+  /** `has no Docker, nft` */
+  what: string;
+  /** a command for root; null: the system's package manager is unknown */
+  fix: string | null;
+}
+
+const OLDEST_GLIBC = '2.28';
+const OLDEST_DOCKER = '20.10';
+/** The package takes 45 MB, and its content 140 MB. */
+const NEEDED_MEGABYTES = 250;
+
+const INSTALL: Readonly<Record<string, string>> = {
+  'apt-get': 'apt-get update && DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 install -y',
+  dnf: 'dnf install -y',
+  yum: 'yum install -y',
+  zypper: 'zypper --non-interactive install',
+  pacman: 'pacman -S --needed --noconfirm',
+};
+/** Red Hat's systems have no Docker of their own. */
+const DOCKER_REPOSITORY =
+  'curl -fsSL https://download.docker.com/linux/rhel/docker-ce.repo -o /etc/yum.repos.d/docker-ce.repo';
+
+export const isOlder = (version: string, than: string): boolean =>
+  version.localeCompare(than, 'en', { numeric: true }) < 0;
+
+/** Returns the host's processor. Throws CommandError if no package can be installed there. */
+export function checkMachine(name: string, { machine, processor, glibc, freeMegabytes }: Facts): Processor {
+  if (!processor) throw refusal(`${name} is ${machine}: shoal needs Linux on x86_64 or aarch64`);
+  if (isOlder(glibc, OLDEST_GLIBC))
+    throw refusal(
+      `${name} has ${glibc ? `glibc ${glibc}` : 'no glibc'}: shoal needs ${OLDEST_GLIBC} or later, or run the agent in a container`,
+    );
+  if (freeMegabytes < NEEDED_MEGABYTES)
+    throw refusal(
+      `${name} has ${freeMegabytes} MB free in /opt or /var/tmp: make room for ${NEEDED_MEGABYTES} MB`,
+    );
+  return processor;
+}
+
+/** Throws CommandError for obstacles that only the administrator may remove, since other programs depend on them. */
+export function checkNeighbours(name: string, facts: Facts, flags: readonly string[]): void {
+  const { docker, dockerRoot, listener, agent } = facts;
+  if (docker && !isSet('--engine', flags, facts)) {
+    if (isOlder(docker, OLDEST_DOCKER))
+      throw refusal(`${name} has Docker ${docker}: upgrade it to ${OLDEST_DOCKER} or later`);
+    if (dockerRoot.startsWith('/var/snap/'))
+      throw refusal(
+        `${name} has Docker from snap, which cannot mount shoal's files: save its volumes, run \`sudo snap remove docker\` there, and run this again with --install-packages`,
+      );
+  }
+  if (listener && !agent && !facts.pids && !isSet('--listen', flags, facts))
+    throw refusal(
+      `port 7946 of ${name} is taken by ${listener === 'dockerd' ? "Docker's Swarm mode" : listener}: end that, or add \`-- --listen 0.0.0.0:7950\``,
+    );
+}
+
+function dockerPackage(manager: string, [system = '', ...relatives]: string[]): string {
+  if (manager === 'apt-get') return 'docker.io';
+  if (system === 'fedora') return 'moby-engine';
+  return system !== 'amzn' && relatives.includes('fedora') ? 'docker-ce' : 'docker';
+}
+
+export function lackOf(facts: Facts, flags: readonly string[]): Lack | null {
+  const has = (program: string): boolean => facts.programs.includes(program);
+  const manager = Object.keys(INSTALL).find(has) ?? '';
+  const isDockerOff = !facts.docker && !isSet('--engine', flags, facts);
+  const packages: Record<string, string> = {
+    ...(isDockerOff && { dockerd: dockerPackage(manager, facts.systems) }),
+    ip: manager === 'dnf' || manager === 'yum' ? 'iproute' : 'iproute2',
+    nft: 'nftables',
+    iptables: 'iptables',
+    tar: 'tar',
+    gzip: 'gzip',
+  };
+  const missing = Object.keys(packages).filter((program) => !has(program));
+  if (missing.length === 0 && !isDockerOff) return null;
+  const names = missing.map((program) => packages[program]);
+  const what = [
+    missing.length > 0 && `has no ${missing.join(', ').replace('dockerd', 'Docker')}`,
+    isDockerOff && has('dockerd') && 'has a Docker that does not answer',
+  ];
+  const steps = [
+    names.includes('docker-ce') && DOCKER_REPOSITORY,
+    names.length > 0 && `${INSTALL[manager]} ${names.join(' ')}`,
+    isDockerOff && (facts.hasSystemd ? 'systemctl enable --now docker' : 'service docker start'),
+  ];
+  return {
+    what: what.filter(Boolean).join(', and '),
+    fix: names.length > 0 && !manager ? null : steps.filter(Boolean).join(' && '),
+  };
+}
+
+/** Names the command that lets the other hosts through this host's firewall. shoal never opens one itself. */
+export function firewallAdvice({ firewall }: Facts, others: readonly string[]): string | null {
+  const commands: Record<string, string[]> = {
+    ufw: others.map((address) => `sudo ufw allow from ${address}`),
+    firewalld: [
+      ...others.map((address) => `sudo firewall-cmd --permanent --zone=trusted --add-source=${address}`),
+      'sudo firewall-cmd --reload',
+    ],
+  };
+  return commands[firewall]?.join(' && ') ?? null;
+}

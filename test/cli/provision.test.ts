@@ -1,0 +1,106 @@
+/** `host add` and `host upgrade` without a host: wrong input, and how they judge machines. `npm test long upgrade` has real ones. */
+import { spawnSync } from 'node:child_process';
+import { describe, expect, it } from 'vitest';
+import type { Facts } from '../../cli/provision/facts.ts';
+import { mergeFlags, natAddress } from '../../cli/provision/flags.ts';
+import { checkMachine, checkNeighbours, firewallAdvice, lackOf } from '../../cli/provision/needs.ts';
+import { quote } from '../../cli/provision/shell.ts';
+import { shoal } from './run.ts';
+
+const TOOLS = ['tar', 'gzip', 'ip', 'nft', 'iptables'];
+const facts = (over: Partial<Facts>): Facts => ({
+  ...{
+    machine: 'Linux x86_64',
+    processor: 'x64',
+    hostname: 'h1',
+    systems: ['ubuntu', 'debian'],
+    glibc: '2.39',
+  },
+  ...{ programs: [...TOOLS, 'dockerd', 'apt-get'], docker: '28.5.2', dockerRoot: '/var/lib/docker' },
+  ...{
+    hasSystemd: true,
+    firewall: '',
+    addresses: ['127.0.0.1', '10.0.0.5'],
+    listener: '',
+    freeMegabytes: 900,
+  },
+  ...{ isInstalled: false, flags: [], variables: [], pids: '', agent: null },
+  ...over,
+});
+
+describe('a wrong command line reaches no host', () => {
+  it.each([
+    [['add', 'me:secret@h1'], 2, 'leave the password out'],
+    [['add', 'me@h1', 'me@h2'], 2, 'add one host at a time'],
+    [['add', 'me@h1', '--name', 'a_b'], 2, 'letters, digits and -'],
+    [['add', 'me@h1', '--advertise', 'h1'], 2, 'give an IPv4 address'],
+    [['add', 'me@h1', '--label', 'a=b c'], 2, 'has a space'],
+    [['add', 'me@h1', '--', '--lissen', 'x'], 2, 'did you mean --listen'],
+    [['add', 'me@h1', '--sudo-password-stdin'], 2, 'standard input has no password'],
+    [['add', 'me@h1', '--package', 'none.tgz'], 1, '--package none.tgz: there is no such file'],
+    [['add', 'me@h1', '--package', import.meta.filename], 1, 'it is damaged, or no package'],
+    [['upgrade'], 2, 'name the hosts to upgrade, or give --all'],
+  ])('%j', async (args, code, words) => {
+    const ran = await shoal(['host', ...args], { env: { PATH: '/nowhere' } });
+    expect(ran).toEqual({ code, out: '', err: expect.stringMatching(/^shoal: .*\n$/) });
+    expect(ran.err).toContain(words);
+  });
+});
+
+describe('a machine', () => {
+  it('that has everything is accepted', () => {
+    expect(checkMachine('h1', facts({}))).toBe('x64');
+    expect(lackOf(facts({}), [])).toBeNull();
+    expect(lackOf(facts({ docker: '', programs: TOOLS }), ['--engine', 'none'])).toBeNull();
+  });
+
+  it.each([
+    ['apt-get', ['ubuntu', 'debian'], /install -y docker\.io && systemctl enable --now docker$/],
+    ['dnf', ['fedora'], /^dnf install -y moby-engine &&/],
+    ['dnf', ['amzn', 'fedora'], /^dnf install -y docker &&/],
+    ['dnf', ['rocky', 'rhel', 'centos', 'fedora'], /docker-ce\.repo && dnf install -y docker-ce &&/],
+  ])('without Docker gets a fix by %s on %j', (manager, systems, fix) => {
+    expect(lackOf(facts({ docker: '', programs: [...TOOLS, manager], systems }), [])?.fix).toMatch(fix);
+  });
+
+  it('whose Docker is off only needs it started', () => {
+    expect(lackOf(facts({ docker: '' }), [])?.fix).toBe('systemctl enable --now docker');
+  });
+
+  it.each<[Partial<Facts>, string]>([
+    [{ machine: 'Linux armv7l', processor: undefined }, 'x86_64 or aarch64'],
+    [{ glibc: '2.9' }, 'has glibc 2.9'],
+    [{ glibc: '' }, 'has no glibc'],
+    [{ freeMegabytes: 90 }, 'has 90 MB free'],
+    [{ docker: '19.03.15' }, 'upgrade it to 20.10'],
+    [{ dockerRoot: '/var/snap/docker/common/var-lib-docker' }, 'snap remove docker'],
+    [{ listener: 'dockerd' }, 'Swarm mode'],
+  ])('with %j is refused', (over, words) => {
+    expect(() => [checkMachine('h1', facts(over)), checkNeighbours('h1', facts(over), [])]).toThrow(words);
+  });
+
+  it('is behind NAT only if it lacks the address that ssh has used', () => {
+    const used = [['203.0.113.7'], ['10.0.0.5'], ['127.0.0.2'], []];
+    expect(used.map((one) => natAddress(one, facts({})))).toEqual([
+      '203.0.113.7',
+      undefined,
+      undefined,
+      undefined,
+    ]);
+  });
+
+  it('with ufw is told how to let the others in', () => {
+    expect(firewallAdvice(facts({ firewall: 'ufw' }), ['10.0.0.6'])).toBe('sudo ufw allow from 10.0.0.6');
+  });
+});
+
+it('given flags replace only their own kind, and equal ones change nothing', () => {
+  const present = ['--data-dir=/srv', '--label', 'a=1', '--label', 'b=2'];
+  expect(mergeFlags(present, ['--label', 'a=1', '--data-dir', '/srv'])).toBe(present);
+  expect(mergeFlags(present, ['--label', 'a=3']).join(' ')).toBe('--data-dir /srv --label b=2 --label a=3');
+});
+
+it('a quoted word passes a shell unchanged', () => {
+  const word = `it's \\ "$HOME" \`x\`\n`;
+  expect(String(spawnSync('sh', ['-c', `printf %s ${quote(word)}`]).stdout)).toBe(word);
+});

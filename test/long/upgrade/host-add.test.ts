@@ -1,0 +1,220 @@
+// `shoal host add` and `shoal host upgrade` from a laptop, by a real sshd and sudo. Each test goes on where the last has ended.
+import { once } from 'node:events';
+import { createReadStream, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { NODE } from '../../../cli/install/archive.ts';
+import { makePackage, programOf } from '../../../cli/install/make.ts';
+import { REPO } from '../../hosts/agent.ts';
+import { copyExample } from '../../hosts/apps/examples.ts';
+import { SHOP_APPS } from '../../hosts/apps/shop.ts';
+import { type Bed, ok, type Result, raiseBed } from '../../hosts/bed.ts';
+import { containersOf } from '../../hosts/containers.ts';
+import { type Authority, startAuthority } from '../../hosts/public/authority.ts';
+import { type PublicDns, startPublicDns } from '../../hosts/public/dns.ts';
+import { CADDY_IMAGE, prepareCaddyImage } from '../../hosts/public/images.ts';
+import { visit } from '../../hosts/public/visitor.ts';
+import { ready } from '../../hosts/public/world.ts';
+import { must, PLAIN_ENV, type RunOptions, run } from '../../hosts/run.ts';
+import { PACK_MS } from './released.ts';
+import { type Laptop, makeLaptop, makeServer, PASSWORD, withoutSshd } from './ssh-hosts.ts';
+
+const NEWER = 'abcdef01';
+const WITH_PASSWORD = { input: `${PASSWORD}\n` };
+
+/** Hides Docker, and plays the two programs that bring it back. */
+const WITHOUT_DOCKER = `set -e
+dockerd=$(command -v dockerd)
+mount --bind /dev/null $dockerd
+mv /run/docker.sock /run/hidden.sock
+printf '#!/bin/sh\\ncase "$*" in *install*docker.io) umount %s ;; esac\\n' $dockerd >/usr/local/bin/fake-apt
+printf '#!/bin/sh\\nmv /run/hidden.sock /run/docker.sock\\n' >/usr/local/bin/fake-service
+chmod +x /usr/local/bin/fake-*
+mount --bind /usr/local/bin/fake-apt /usr/bin/apt-get
+mount --bind /usr/local/bin/fake-service /usr/sbin/service`;
+
+/** The newer agent ends at its start where /run/broken exists. With /run/flaky it ends once the installer is content. */
+const FAULTS = `{ const has = require('node:fs').existsSync;
+  if (has('/run/broken') && !process.argv.includes('--help')) process.exit(1);
+  setInterval(() => has('/run/flaky') && !has('/opt/shoal/.previous') && process.exit(1), 500).unref(); }\n`;
+
+/** Lists the agent's process, and each file that an installation writes with its time. */
+const STATE = `pgrep -f 'agent/mai[n].js'; find /opt/shoal/ -maxdepth 1 -printf '%p %T@\\n'
+stat -c '%n %y' /etc/default/shoal /etc/group /usr/local/bin/shoal; ls /var/tmp | grep '^shoal[.]' || true`;
+
+describe.skipIf(!ready.ok || withoutSshd !== undefined)('three bare hosts and a laptop', () => {
+  let bed: Bed;
+  let laptop: Laptop;
+  let dns: PublicDns;
+  let authority: Authority;
+  /** an installation of a newer build on the laptop */
+  let newer: string;
+
+  const at = (user: string, index: number): string => `${user}@${bed.host(index).address}`;
+  const typed = async (argv: string[], options: RunOptions = {}): Promise<Result> => {
+    const result = await run(argv, {
+      timeoutMs: PACK_MS,
+      ...options,
+      env: { ...laptop.env, ...options.env },
+    });
+    console.info(`$ ${argv.join(' ')}\n${result.stderr}${result.stdout}`);
+    return result;
+  };
+  const shoal = (args: string[], options?: RunOptions) => typed([join(REPO, 'cli/shoal'), ...args], options);
+  const inside = async (index: number, script: string): Promise<string> =>
+    ok(await bed.exec(index, ['sh', '-c', script], { env: { ...PLAIN_ENV, SHOAL_SOCKET: '' } }));
+  const builds = (): Promise<string[]> =>
+    Promise.all([1, 2, 3].map((index) => inside(index, 'shoal version | sed -n 2p')));
+  const areNewer = async (): Promise<boolean[]> => (await builds()).map((line) => line.includes(NEWER));
+  const failure = (text: string | RegExp) => ({ code: 1, stderr: expect.stringMatching(text) });
+  const additions = (): [string[], RunOptions?][] => [
+    [['host', 'add', at('ubuntu', 1)]],
+    [['host', 'add', at('admin', 2), '--sudo-password-stdin'], WITH_PASSWORD],
+    [['host', 'add', at('ubuntu', 3), '--install-packages', '--name', 'third', '--label', 'disk=ssd']],
+  ];
+
+  beforeAll(async () => {
+    bed = await raiseBed({ name: `e2e-add-${process.pid}`, hosts: 3, apps: SHOP_APPS });
+    laptop = await makeLaptop(join(bed.host(1).dir, '../laptop'));
+    await prepareCaddyImage(bed);
+    await Promise.all(bed.hosts().map((host) => makeServer(bed, host, laptop)));
+    dns = await startPublicDns(bed);
+    dns.records.set('shop.test', bed.host(2).address);
+    authority = await startAuthority(bed);
+    await inside(3, WITHOUT_DOCKER);
+  });
+
+  afterAll(async () => {
+    authority?.close();
+    dns?.close();
+    await bed?.down();
+  });
+
+  it('name what is missing with its fix, and nothing is installed', async () => {
+    expect(await shoal(['host', 'add', at('ubuntu', 3)])).toMatchObject(
+      failure(
+        /has no Docker: add --install-packages, or run there: sudo .*install -y docker\.io && service docker start'\n$/,
+      ),
+    );
+    expect(await shoal(['host', 'add', at('admin', 2)])).toMatchObject(failure('add --sudo-password-stdin'));
+    expect(
+      await shoal(['host', 'add', at('admin', 2), '--sudo-password-stdin'], { input: 'no\n' }),
+    ).toMatchObject(failure('sudo does not accept the password'));
+    for (const index of [2, 3]) expect(await inside(index, 'ls /opt')).toBe('');
+  });
+
+  it('become a mesh with the shop on HTTPS by five commands', async () => {
+    for (const [args, options] of additions()) ok(await shoal(args, options));
+    // Only the test needs this command, since it can reach neither Let's Encrypt nor Caddy's registry.
+    ok(await shoal(['domains', 'set', '--image', CADDY_IMAGE, ...authority.flags]));
+    const file = join(copyExample(bed, 'shop').folder, 'compose.yml');
+    // The laptop's Docker, which builds the app, is played by a host's.
+    const env = { DOCKER_HOST: `unix://${bed.host(1).dockerSocket}` };
+    ok(await shoal(['deploy', '-f', file, '--timeout', '5m'], { env }));
+    ok(await shoal(['expose', 'shop_web', 'shop.test', '--timeout', '3m']));
+
+    for (const { address } of bed.hosts()) {
+      const order = () =>
+        visit(address, 'https://shop.test/orders', { ca: authority.root, body: 'item=tea' });
+      await expect.poll(async () => (await order()).text).toContain('"order"');
+    }
+    expect(ok(await shoal(['host', 'inspect', 'third']))).toContain('disk: ssd');
+    expect(ok(await shoal(['-H', `ssh://${at('admin', 2)}`, 'hosts']))).toMatch(/third +alive/);
+    const lines = laptop.sshLines() + (await inside(2, 'cat /run/sudo.log'));
+    expect(lines).toContain('shoal join -');
+    expect(lines).not.toMatch(/shoal1:|only a/);
+  });
+
+  it('change nothing when they are added again', async () => {
+    const state = () => Promise.all([1, 2, 3].map((index) => inside(index, STATE)));
+    const before = await state();
+    for (const [args, options] of additions())
+      expect(ok(await shoal(args, options))).toMatch(
+        /nothing was changed\nthe paths to and from 2 other hosts are ok/,
+      );
+    expect(await state()).toEqual(before);
+  });
+
+  it('take further flags, and keep the former ones if the agent refuses them', async () => {
+    const add = (...flags: string[]) => shoal(['host', 'add', at('ubuntu', 3), ...flags]);
+    ok(await add('--label', 'zone=a'));
+    expect(await add('--', '--rebalance', 'maybe')).toMatchObject(
+      failure(/former ones again.*--rebalance maybe/),
+    );
+    expect(await add('--name', 'h1')).toMatchObject(failure('the mesh has a host h1 already'));
+    expect(await inside(3, 'cat /etc/default/shoal')).toContain(
+      '"--name third --label disk=ssd --label zone=a"',
+    );
+  });
+
+  it('are upgraded from a URL up to the first host whose agent does not start', async () => {
+    newer = await programOf(REPO, laptop.dir);
+    const edit = (file: string, change: (text: string) => string): void =>
+      writeFileSync(join(newer, file), change(readFileSync(join(newer, file), 'utf8')));
+    edit('package.json', (text) => JSON.stringify({ ...JSON.parse(text), build: NEWER }, null, 2));
+    edit('agent/main.js', (text) => FAULTS + text);
+    const file = await makePackage(newer, process.arch === 'x64' ? 'x64' : 'arm64', laptop.dir);
+    const server = createServer((_, response) => createReadStream(file).pipe(response));
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => void server.close());
+    const url = `http://127.0.0.1:${Object(server.address()).port}/shoal.tgz`;
+    const before = await containersOf(bed);
+
+    await inside(3, 'touch /run/broken');
+    const args = ['host', 'upgrade', '--all', '--package', url, '--sudo-password-stdin'];
+    expect(await shoal(args, WITH_PASSWORD)).toMatchObject(
+      failure(/stopped at third: .* runs again: see \S+; not touched: h1\n/),
+    );
+    expect(await areNewer()).toEqual([false, true, false]);
+    expect(await containersOf(bed)).toEqual(before);
+  });
+
+  it('are upgraded from an installation up to the first host whose agent does not stay', async () => {
+    await inside(3, 'mv /run/broken /run/flaky');
+    const args = [
+      join(newer, 'cli/shoal'),
+      'host',
+      'upgrade',
+      '--all',
+      '--timeout',
+      '8',
+      '--sudo-password-stdin',
+    ];
+    expect(await typed(args, WITH_PASSWORD)).toMatchObject(
+      failure(/third has not come back .*not touched: h1\n/),
+    );
+    await inside(3, 'rm /run/flaky');
+    ok(await shoal(['host', 'add', at('ubuntu', 3)]));
+    expect(await areNewer()).toEqual([false, true, true]);
+  });
+
+  it("are upgraded with a member's program where the laptop cannot make the package", async () => {
+    rmSync(join(newer, NODE));
+    symlinkSync(process.execPath, join(laptop.dir, 'bin/node'));
+    writeFileSync(join(laptop.dir, 'bin/npm'), '#!/bin/sh\necho offline >&2; exit 1\n', { mode: 0o755 });
+    const args = [join(newer, 'cli/shoal'), 'host', 'upgrade', '--all', '--sudo-password-stdin'];
+    const done = await typed(args, WITH_PASSWORD);
+    expect(done).toMatchObject({ code: 0, stderr: expect.stringContaining('copying the program of') });
+    expect(await areNewer()).toEqual([true, true, true]);
+    expect(ok(await typed(args, WITH_PASSWORD)).match(/already/g)).toHaveLength(3);
+  });
+
+  it('tell a host behind NAT the address that ssh has used', async () => {
+    const { address } = bed.host(3);
+    const outer = address.replace(/\d+$/, '203');
+    // The route ends with the bed's bridge.
+    await must(['ip', 'route', 'add', outer, 'via', address]);
+    await inside(3, `iptables -t nat -I PREROUTING -d ${outer} -j DNAT --to ${address}; shoal leave --force`);
+    const added = await typed([
+      join(newer, 'cli/shoal'),
+      'host',
+      'add',
+      `ubuntu@${outer}`,
+      '--name',
+      'behind',
+    ]);
+    expect(ok(added)).toContain('behind has joined');
+    expect(laptop.sshLines()).toContain(`--public-address ${outer}`);
+  });
+});
