@@ -9,6 +9,7 @@ import { textOf } from './error-text.ts';
 import { createHost } from './host.ts';
 import { serveServices } from './http/for-services.ts';
 import { startHttp } from './http/server.ts';
+import { isAddressKept } from './joining/advertised.ts';
 import { createLog, type Log } from './log.ts';
 import { helpText, readSettings, type Settings, SettingsError } from './settings.ts';
 
@@ -75,12 +76,12 @@ const LOOK_EVERY_MS = 5_000;
  * Restarts the agent once this host has its network, since a host may boot before it after a power cut. Its host
  * record and its part of the overlay network contain the address.
  */
-function awaitAddress({ listen, advertise }: Settings, log: Log, restart: () => void): void {
+function awaitAddress({ listen, advertise, dataDir }: Settings, log: Log, restart: () => void): void {
   const timer = setInterval(() => {
     if (outwardDevice() === undefined) return;
     clearInterval(timer);
     const address = ownAddress(listen.address);
-    if (address === advertise) return;
+    if (address === advertise || isAddressKept(dataDir)) return;
     log(
       'warn',
       `this host got the address ${address} after its agent had started: the agent must restart to use it`,

@@ -1,6 +1,6 @@
 /**
  * The address in this host's record. Without `--advertise` it is the one from which this host reaches the other hosts.
- * An address beside the default route is kept in the data folder, since a VPN may come up after the agent.
+ * An address beside the default route is kept in the data folder, since a VPN may come up after the agent (rule V22).
  */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -51,6 +51,8 @@ function writeKept(dataDir: string, kept: Kept): void {
 /** Forgets the addresses of an earlier membership. */
 export const resetAddress = (dataDir: string, publicAddress?: string): void =>
   writeKept(dataDir, { publicAddress });
+
+export const isAddressKept = (dataDir: string): boolean => readKept(dataDir).address !== undefined;
 
 export interface Advertised {
   now(): string;

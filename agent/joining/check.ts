@@ -1,6 +1,6 @@
 /**
  * The second step of a join: checks that this host reaches every live member, and that heartbeats pass between it and
- * its neighbours. Otherwise the hosts would accuse each other for ever.
+ * its neighbours. Otherwise the hosts would accuse each other for ever (rule V23).
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HostId } from '../../protocol/identity.ts';

@@ -9,7 +9,7 @@ type Flag = keyof typeof FLAGS;
 /** Defaults that the agent works out at its start. */
 const FOUND: Partial<Record<Flag, string>> = {
   name: 'the hostname, up to its first dot',
-  advertise: "the address of `--listen`, else that of the default route's interface",
+  advertise: 'the address of `--listen`, else the one from which it reaches the other hosts',
   'network-range': 'a private range that overlaps no route of this host',
   mtu: "that of the advertised address's interface",
 };
@@ -21,7 +21,7 @@ const DETAILS: Partial<Record<Flag, string>> = {
   label:
     '`shoal host label` wins over it. Some [labels](labels.md#labels-of-hosts) have a meaning for shoal.',
   listen: 'Docker Swarm uses the default port too: choose another one on a host in a swarm.',
-  advertise: 'A numeric address without a port.',
+  advertise: 'A numeric address without a port. See [NAT and VPNs](../operate/networks-between-hosts.md).',
   seed: 'The default port is that of `--listen`.',
   engine:
     '`process:` runs commands as plain processes, without images; `none` runs no tasks. `tcp://` uses TLS if `DOCKER_CERT_PATH` names a folder with ca.pem, cert.pem and key.pem, or with `DOCKER_TLS_VERIFY` those of `~/.docker`.',
