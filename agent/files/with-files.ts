@@ -132,6 +132,7 @@ function forget(places: FilePlaces, container: string | undefined): void {
 
 /** Removes the files of containers that ended while no agent ran. */
 function keepOnly(places: FilePlaces, containers: ReadonlySet<string>): void {
-  for (const folder of foldersOf(places).filter((path) => existsSync(path)))
-    for (const name of readdirSync(folder)) if (!containers.has(name)) forget(places, name);
+  // List both folders first, since `forget` removes those that become empty.
+  const names = foldersOf(places).flatMap((folder) => (existsSync(folder) ? readdirSync(folder) : []));
+  for (const name of names) if (!containers.has(name)) forget(places, name);
 }

@@ -1,0 +1,37 @@
+/** The files of containers, around an engine without containers. */
+import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { openNone } from '../../../agent/engine/none.ts';
+import { withFiles } from '../../../agent/files/with-files.ts';
+import type { Confinement, EngineEvent } from '../../../protocol/engine.ts';
+
+function open(configs: string, secrets: string) {
+  let tell: (event: EngineEvent) => void = () => undefined;
+  const start = (listener: typeof tell): void => {
+    tell = listener;
+  };
+  const engine = withFiles({ ...openNone(), start }, { configs, secrets: () => secrets, read: () => null });
+  engine.start(() => undefined);
+  return { engine, tell };
+}
+
+it('the config and the secret of the last container go if it has ended while no agent ran', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'shoal-files-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  for (const kind of ['configs', 'secrets']) mkdirSync(join(folder, kind, 'web.1'), { recursive: true });
+  open(join(folder, 'configs'), join(folder, 'secrets')).tell({ event: 'inventory', containers: [] });
+  expect(readdirSync(folder)).toEqual([]);
+});
+
+it.each<[string, Confinement, unknown[]]>([
+  ['/var/lib/shoal', { isSnap: true }, [expect.stringContaining('snap cannot mount /var/lib/shoal,')]],
+  ['/var/snap/docker/common/shoal', { isSnap: true }, []],
+  ['/var/lib/shoal', {}, []],
+])('a snap is a fault if it cannot see the data folder: %s, %j', (dataDir, confinement, faults) => {
+  const { engine, tell } = open(`${dataDir}/configs`, '/none');
+  const info = { version: '', startId: '', os: '', arch: '', memoryBytes: 0, nanoCpus: 0 };
+  tell({ event: 'up', info: { kind: 'docker', ...info, ...confinement } });
+  expect(engine.faults?.()).toEqual(faults);
+});
