@@ -59,16 +59,8 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
   const pull = puller(connection, timing, logins, setup.watchArrival);
   const logLimit = logLimiter(connection, timing.createMs);
   const leaveToMesh = hostNames(connection);
-  const starter = {
-    connection,
-    observer,
-    owner,
-    timing,
-    freezes,
-    leaveToMesh,
-    logLimit,
-    confinement: () => confined,
-  };
+  const confinement = () => confined;
+  const starter = { connection, observer, owner, timing, freezes, leaveToMesh, logLimit, confinement };
   const withSocket = meshSocket(connection, target.socketPath, setup, closing.signal);
   const guard = guardStarts(connection, timing.callMs);
   const driver: Driver = {

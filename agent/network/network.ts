@@ -200,7 +200,11 @@ export function openNetwork({ docker, underlay, changes, log, report }: NetworkO
       plan = partsOf(wanted, underlay);
       next();
     },
-    look,
+    look: () => {
+      // An engine that starts with another data root has lost its networks, although their bridges still exist.
+      isBridgeSure = false;
+      look();
+    },
     status: () => ({
       plan: plan?.whole ?? null,
       trouble,
