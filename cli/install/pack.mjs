@@ -38,7 +38,9 @@ const NOT_SHIPPED = /^cli\/(demo|bundle|install\/(image\.sh|runtime))(\/|$)|\.(t
 const NOT_LOADED = [
   /\.(map|[mc]?ts|md|min\.js)$/,
   /\/\.(git|npm)ignore$/,
-  /^node_modules\/(classic-level\/deps|koffi\/(doc|lib|src|vendor))(\/|$)/,
+  /^node_modules\/(classic-level\/deps|koffi\/(doc|lib|vendor))(\/|$)/,
+  // koffi keeps its JavaScript among its C++ sources.
+  /^node_modules\/koffi\/src\/.*\.(cc|hh|h|inc|S|asm|txt|def)$/,
 ];
 
 /** npm keeps its own clones in its cache. */
