@@ -3,7 +3,7 @@
  * domains.
  */
 import { decode, encode } from '../../protocol/wire/codec.ts';
-import { flag, list, nullable, object, text } from '../../protocol/wire/shape.ts';
+import { flag, list, nullable, object, optional, text } from '../../protocol/wire/shape.ts';
 import type { ProxyStatus } from '../domains/proxy/proxy.ts';
 import type { CallStream } from '../mesh/mesh.ts';
 import { accept, begin, type Peer, refuse } from './opening.ts';
@@ -12,7 +12,8 @@ const MOST_FAULTS = 200;
 const status = object({
   fault: nullable(text()),
   thumbprint: nullable(text()),
-  sites: list(object({ name: text(), isServed: flag }), 20_000),
+  image: optional(text()),
+  sites: list(object({ name: text(), isServed: flag, serial: optional(text()) }), 20_000),
 });
 const faults = list(text(), MOST_FAULTS);
 

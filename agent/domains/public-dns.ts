@@ -1,6 +1,6 @@
 /** Resolves a domain in public DNS, and finds addresses that do not lead to this mesh. */
 import { Resolver } from 'node:dns/promises';
-import { isWildcard } from '../../protocol/contract/route.ts';
+import { type Findings, judgeAnswers, type Visited } from './in-front.ts';
 import { MESH_PATH } from './proxy/config.ts';
 import { askHttp } from './request.ts';
 
@@ -13,23 +13,32 @@ const MOST_ADDRESSES = 32;
 
 export interface Surroundings {
   mesh: string;
+  /** ranges of the trusted proxies */
+  trusted: string[];
   /** by host address: why clients get no answer from that host, or null */
   hosts: ReadonlyMap<string, string | null>;
 }
 
 export async function lookUpName(
-  name: string,
+  domain: Visited,
   around: Surroundings,
-): Promise<{ addresses: string[]; faults: string[] }> {
-  const addresses = await addressesOf(isWildcard(name) ? name.replace('*', 'any-name') : name);
+): Promise<Findings & { addresses: string[] }> {
+  const name = domain.name.replace('*', 'any-name');
+  const addresses = await addressesOf(name);
   if (addresses === null)
-    return { addresses: [], faults: ['the DNS server of this host gives no answer for the name'] };
-  if (addresses.length === 0)
-    return { addresses, faults: ['DNS does not know the name: add an A record for each host'] };
-  const faults = await Promise.all(
-    addresses.slice(0, MOST_ADDRESSES).map((one) => faultAt(one, name, around)),
+    return { addresses: [], faults: ['the DNS server of this host gives no answer for the name'], notes: [] };
+  if (addresses.length === 0) {
+    const record =
+      around.trusted.length > 0
+        ? 'a record that leads to your CDN or load balancer'
+        : 'an A record for each host';
+    return { addresses, faults: [`DNS does not know the name: add ${record}`], notes: [] };
+  }
+  const found = await Promise.all(
+    addresses.slice(0, MOST_ADDRESSES).map((one) => findingsAt(one, { ...domain, name }, around)),
   );
-  return { addresses, faults: faults.filter((fault) => fault !== null) };
+  const all = (kind: keyof Findings): string[] => [...new Set(found.flatMap((one) => one[kind]))];
+  return { addresses, faults: all('faults'), notes: all('notes') };
 }
 
 /** Null: DNS does not answer. */
@@ -47,13 +56,18 @@ async function addressesOf(name: string): Promise<string[] | null> {
 }
 
 /**
- * Checks that an address leads to this mesh. An address of no host may belong to a router or load balancer in front
+ * Checks that an address leads to this mesh. An address of no host may belong to a router, load balancer or CDN in front
  * of the mesh, so it is asked for the mesh's id.
  */
-async function faultAt(address: string, name: string, { mesh, hosts }: Surroundings): Promise<string | null> {
-  const known = hosts.get(address);
-  if (known !== undefined) return known && `DNS leads to ${address}, but ${known}`;
-  const asked = askHttp({ host: address, path: MESH_PATH, headers: { host: name } }, STEP_MS);
-  if ((await asked.catch(() => null))?.text === mesh) return null;
-  return `DNS leads to ${address}, where no proxy of this mesh answers on port 80: correct the record, or forward the port`;
+async function findingsAt(address: string, domain: Visited, around: Surroundings): Promise<Findings> {
+  const known = around.hosts.get(address);
+  if (known !== undefined)
+    return { faults: known ? [`DNS leads to ${address}, but ${known}`] : [], notes: [] };
+  const request = { host: address, path: MESH_PATH, headers: { host: domain.name } };
+  // The request has no secret, and the domain may have no certificate yet.
+  const secure = { ...request, protocol: 'https:', servername: domain.name, rejectUnauthorized: false };
+  const [http = '', https = ''] = await Promise.all(
+    [request, secure].map((options) => askHttp(options, STEP_MS).catch((error) => `${error.code}`)),
+  );
+  return judgeAnswers(address, domain, { http, https }, around);
 }

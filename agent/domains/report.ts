@@ -1,8 +1,10 @@
 /** Describes the domains: joins what the rows, the proxies of all hosts and DNS say. */
-import type { DomainInfo } from '../../protocol/contract/domains.ts';
+import { type DomainInfo, TESTED_IMAGE } from '../../protocol/contract/domains.ts';
+import { isImageSet, settingsOf } from '../../protocol/domains/documents.ts';
+import { rangesOf } from '../../protocol/domains/trusted.ts';
 import type { HostId } from '../../protocol/identity.ts';
-import { hasProxy, knowsDomains } from '../../protocol/membership/proxies.ts';
-import { hostName, hostState, knownHosts, listedAddress } from '../../protocol/membership/view.ts';
+import { hasProxy, knowsDomains, knowsTrustedProxies } from '../../protocol/membership/proxies.ts';
+import { hostName, hostState, knownHosts, listedAddress, liveHosts } from '../../protocol/membership/view.ts';
 import { listDomains } from '../../protocol/queries/domains.ts';
 import { entryTargets } from '../../protocol/queries/entry.ts';
 import type { State } from '../../protocol/state.ts';
@@ -17,12 +19,12 @@ export async function reportDomains({ loop, domains }: Member): Promise<DomainIn
   const [asked, refused, ...found] = await Promise.all([
     domains.proxies(),
     refusedPorts(loop.read(entryTargets)),
-    ...known.map(({ name }) => lookUpName(name, around)),
+    ...known.map((domain) => lookUpName(domain, around)),
   ]);
   const proxies = asked
     .map((one) => ({
       host: loop.read((state) => hostName(state, one.host)),
-      ...('answer' in one ? one.answer : { fault: null, sites: [] }),
+      ...('answer' in one ? one.answer : { fault: null, image: undefined, sites: [] }),
       silence: 'reason' in one ? one.reason : null,
     }))
     .sort((a, b) => a.host.localeCompare(b.host));
@@ -31,13 +33,21 @@ export async function reportDomains({ loop, domains }: Member): Promise<DomainIn
   );
   if (proxies.length === 0)
     ofProxies.push('no live host runs a proxy: remove the label shoal.ingress=false from one');
+  ofProxies.push(...loop.read(olderProxyFaults));
+  const ofImages = loop.read(isImageSet) ? [] : imageNotes(proxies);
   return known.map(({ isStuck, ...domain }, at) => {
     const serving = proxies.filter(({ sites }) =>
       sites.some(({ name, isServed }) => name === domain.name && isServed),
     );
-    const isAwaited = proxies.some((proxy) => proxy.fault === null && !serving.includes(proxy));
+    const isBehind = ({ sites }: (typeof proxies)[number]): boolean =>
+      sites.some(
+        ({ name, serial }) => name === domain.name && serial && serial !== domain.certificate?.serial,
+      );
+    const isAwaited = proxies.some(
+      (proxy) => proxy.fault === null && (!serving.includes(proxy) || isBehind(proxy)),
+    );
     const state = isStuck ? 'failed' : isAwaited ? 'waiting' : serving.length > 0 ? 'ready' : 'failed';
-    const { addresses = [], faults = [] } = found[at] ?? {};
+    const { addresses = [], faults = [], notes = [] } = found[at] ?? {};
     const ofTasks = refused.filter(({ name }) => name === domain.name).map(({ fault }) => fault);
     const hosts = serving.map(({ host }) => host);
     return {
@@ -46,9 +56,26 @@ export async function reportDomains({ loop, domains }: Member): Promise<DomainIn
       hosts,
       addresses,
       faults: [...faults, ...domain.faults, ...ofTasks, ...ofProxies],
+      notes: [...notes, ...ofImages],
     };
   });
 }
+
+function olderProxyFaults(state: State): string[] {
+  if (settingsOf(state).trustedProxies.length === 0) return [];
+  return liveHosts(state)
+    .filter((host) => hasProxy(state, host) && !knowsTrustedProxies(state, host))
+    .map((host) => `the agent of ${hostName(state, host)} is too old for trusted proxies: upgrade it`);
+}
+
+/** Names the proxies that keep the image of an earlier version of shoal (rule E9). */
+const imageNotes = (proxies: readonly { host: string; image: string | undefined }[]): string[] =>
+  [...Map.groupBy(proxies, ({ image }) => image)]
+    .filter(([image]) => image !== undefined && image !== TESTED_IMAGE)
+    .map(
+      ([image, all]) =>
+        `${image} still runs on ${all.map(({ host }) => host).join(', ')}: \`shoal domains set --image ${TESTED_IMAGE}\` gives all hosts the tested version, and restarts those proxies`,
+    );
 
 function surroundingsOf(state: State): Surroundings {
   const hosts = new Map<string, string | null>();
@@ -57,7 +84,7 @@ function surroundingsOf(state: State): Surroundings {
     // A new host may have the address of a host that is gone.
     if (hosts.get(address) !== null) hosts.set(address, whyNotServing(state, host));
   }
-  return { mesh: state.identity.mesh, hosts };
+  return { mesh: state.identity.mesh, trusted: rangesOf(settingsOf(state).trustedProxies), hosts };
 }
 
 function whyNotServing(state: State, host: HostId): string | null {

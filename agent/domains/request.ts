@@ -1,15 +1,19 @@
 /** Sends one HTTP request and reads the beginning of its answer. */
 import { once } from 'node:events';
-import { type RequestOptions, request } from 'node:http';
+import http, { type IncomingHttpHeaders } from 'node:http';
+import https, { type RequestOptions } from 'node:https';
 
 const MOST_LETTERS = 4_000;
 
+export interface Answer {
+  status: number;
+  headers: IncomingHttpHeaders;
+  text: string;
+}
+
 /** Throws if there is no answer within `ms`. */
-export async function askHttp(
-  options: RequestOptions,
-  ms: number,
-  body?: string,
-): Promise<{ status: number; text: string }> {
+export async function askHttp(options: RequestOptions, ms: number, body?: string): Promise<Answer> {
+  const { request } = options.protocol === 'https:' ? https : http;
   const asked = request({ ...options, agent: false, signal: AbortSignal.timeout(ms) }).end(body);
   // An error after the answer has begun ends the reading below as well.
   asked.on('error', () => undefined);
@@ -19,5 +23,5 @@ export async function askHttp(
     text += part;
     if (text.length > MOST_LETTERS) break;
   }
-  return { status: answer.statusCode, text };
+  return { status: answer.statusCode, headers: answer.headers, text };
 }

@@ -1,6 +1,7 @@
 /** `shoal domains [ls|set|cert|retry]`: shows the domains, and says where their certificates come from. */
 import { resolve } from 'node:path';
-import { AUTHORITIES, type DomainSettings } from '../../protocol/contract/domains.ts';
+import { AUTHORITIES, type DomainSettings, TESTED_IMAGE } from '../../protocol/contract/domains.ts';
+import { familiarImage } from '../../protocol/contract/image-name.ts';
 import { cleanName } from '../../protocol/contract/route.ts';
 import { type Context, show } from '../context.ts';
 import { certificateText, domainTable } from '../domains/table.ts';
@@ -38,12 +39,19 @@ const directoryOf = (written: string): string => {
   );
 };
 
-const set = async (context: Context, { authority, root, email, image }: Flags): Promise<void> => {
+/** Matches Caddy's images without a full version, such as `caddy` and `caddy:2.11-alpine`. */
+const MOVING_TAG = /^caddy(:(?!\d+\.\d+\.\d+)[\w.-]+)?$/;
+
+const set = async (context: Context, flags: Flags): Promise<void> => {
+  const { authority, root, email, image, trustedProxies } = flags;
   const body = {
     ...(authority !== undefined && { authority: directoryOf(authority) }),
     ...(root !== undefined && { root: root === '' ? null : readPem(context, root) }),
     ...(email !== undefined && { email: email || null }),
     ...(image !== undefined && { image }),
+    ...(trustedProxies !== undefined && {
+      trustedProxies: trustedProxies.split(/[\s,]+/).filter((one) => one !== ''),
+    }),
   };
   const answer = await (Object.keys(body).length > 0
     ? context.call('POST /domain-settings', { body })
@@ -51,6 +59,10 @@ const set = async (context: Context, { authority, root, email, image }: Flags): 
   show(context, answer, (now) =>
     tree({ ...now, root: now.root ? 'your own' : 'the usual ones', email: now.email ?? 'none' }),
   );
+  if (image !== undefined && MOVING_TAG.test(familiarImage(image)))
+    context.tell(
+      `note: the tag of ${image} moves, so hosts may run different versions: name a full one, such as ${TESTED_IMAGE}`,
+    );
 };
 
 const cert = async (
@@ -74,7 +86,7 @@ const retry = async (context: Context, name: string, waitOptions: WaitOptions): 
   const answer = await context.call('POST /domains/:name/retry', { params: { name } });
   return untilServed(
     context,
-    { answer, text: `the certificate of ${name} is ordered again` },
+    { answer, text: `the certificate of ${name} is ordered again`, replaces: answer.data.replaces },
     [name],
     waitOptions,
   );
@@ -84,7 +96,8 @@ export const examples: CommandModule['examples'] = [
   ['shoal domains', 'show each domain: where it leads, its certificate, what is wrong'],
   ['shoal domains set --authority staging', "practise with Let's Encrypt's test server"],
   ['shoal domains cert example.com chain.pem key.pem', 'use a certificate of your own'],
-  ['shoal domains retry example.com', 'order again now that DNS is right'],
+  ['shoal domains retry example.com', 'order or renew the certificate now'],
+  ['shoal domains set --trusted-proxies cloudflare', "give tasks the client's address behind Cloudflare"],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
@@ -98,8 +111,15 @@ export const define: CommandModule['define'] = (command, act) => {
     .description('change the settings for all domains; without flags, show them')
     .option('--authority <url>', 'the CA: letsencrypt, staging, or the URL of an ACME directory')
     .option('--root <file>', "root certificate for the HTTPS of that CA's server")
-    .option('--email <address>', 'contact address for the CA')
+    .option(
+      '--email <address>',
+      "contact address, for a CA that needs one; Let's Encrypt sends no expiry mails",
+    )
     .option('--image <image>', 'image of the proxy, with Caddy 2.6 or newer')
+    .option(
+      '--trusted-proxies <list>',
+      "the CDN or load balancer in front: addresses, CIDR ranges, cloudflare or private, with commas; '' for none",
+    )
     .action((flags: Flags) => act((context) => set(context, flags)));
   command
     .command('cert')
@@ -112,8 +132,8 @@ export const define: CommandModule['define'] = (command, act) => {
       (name: string, chain: string | undefined, key: string | undefined, { rm = false }: { rm?: boolean }) =>
         act((context) => cert(context, cleanName(name), [chain, key], rm)),
     );
-  withWaitOptions(command.command('retry').description('end the pause after a failed order'))
-    .argument('<domain>', 'the domain whose order has failed')
+  withWaitOptions(command.command('retry').description('order or renew a certificate now'))
+    .argument('<domain>', "a domain; Let's Encrypt gives it five certificates a week")
     .action((name: string, waitOptions: WaitOptions) =>
       act((context) => retry(context, cleanName(name), waitOptions)),
     );

@@ -32,4 +32,7 @@ export const domainTable = (domains: readonly DomainInfo[], style: Style): strin
       style,
     ),
     ...faultLines(domains).map((line) => style.bad(oneLine(line))),
+    ...faultLines(domains.map(({ name, notes = [] }) => ({ name, faults: notes }))).map(
+      (line) => `note: ${oneLine(line)}`,
+    ),
   ].join('\n');

@@ -11,10 +11,19 @@ import { domainTable } from './table.ts';
 
 const LOOK_MS = 500;
 
-const waitLine = ({ name, isPlain, certificate }: DomainInfo): string =>
-  `${name}: waiting for the proxies${isPlain || certificate ? '' : ' and the certificate'}`;
+/** True if the domain still has the certificate with this serial number. */
+const isOld = ({ certificate }: DomainInfo, replaces: string | null): boolean =>
+  certificate?.serial === replaces;
 
-const watch = (context: Context, names: readonly string[], timeoutMs: number): Promise<DomainInfo[]> =>
+const waitLine = ({ name, isPlain, certificate, order }: DomainInfo): string =>
+  `${name}: waiting for the proxies${isPlain || (certificate && !order) ? '' : ' and the certificate'}`;
+
+const watch = (
+  context: Context,
+  names: readonly string[],
+  timeoutMs: number,
+  replaces: string | null,
+): Promise<DomainInfo[]> =>
   detachable(
     context,
     async (progress) => {
@@ -22,7 +31,9 @@ const watch = (context: Context, names: readonly string[], timeoutMs: number): P
         const domains = (await context.call('GET /domains', {})).data.filter(({ name }) =>
           names.includes(name),
         );
-        const waiting = domains.filter(({ state }) => state === 'waiting');
+        const waiting = domains.filter((one) =>
+          isOld(one, replaces) ? one.order !== 'refused' : one.state === 'waiting',
+        );
         if (waiting.length === 0 || performance.now() > end) return domains;
         progress.show([...waiting.map(waitLine), ...faultLines(waiting).map(oneLine)]);
       }
@@ -30,22 +41,22 @@ const watch = (context: Context, names: readonly string[], timeoutMs: number): P
     'shoal domains',
   );
 
-/** Prints the answer to a command, waits as long as `waitOptions` says, and returns the exit code. */
+/** Prints the answer to a command, waits as long as `waitOptions` says, and returns the exit code. `replaces`: serial number of a certificate that must go. */
 export async function untilServed(
   context: Context,
-  { answer, text }: { answer: Envelope<unknown>; text: string },
+  { answer, text, replaces = null }: { answer: Envelope<unknown>; text: string; replaces?: string | null },
   names: readonly string[],
   { detach, timeout }: WaitOptions,
 ): Promise<number> {
   if (detach || !context.json) show(context, answer, () => text);
   if (detach) return EXIT.done;
-  const domains = await watch(context, names, timeout);
-  const late = domains.filter(({ state }) => state !== 'ready').map(({ name }) => name);
+  const domains = await watch(context, names, timeout, replaces);
+  const late = domains.filter((one) => one.state !== 'ready' || isOld(one, replaces)).map(({ name }) => name);
   if (context.json) sayJson(context, { ...answer, converged: late.length === 0, domains });
   else context.say(domainTable(domains, context.style));
   if (late.length === 0) return EXIT.done;
   context.tell(
-    `shoal: not served yet: ${late.join(', ')}; shoal keeps trying, and \`shoal domains\` shows how far it is`,
+    `shoal: not ${replaces === null ? 'served' : 'renewed'} yet: ${late.join(', ')}; shoal keeps trying, and \`shoal domains\` shows how far it is`,
   );
   return EXIT.failed;
 }

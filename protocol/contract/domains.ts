@@ -6,6 +6,10 @@ export const AUTHORITIES = {
   staging: 'https://acme-staging-v02.api.letsencrypt.org/directory',
 } as const;
 
+/** The Caddy that the tests run. A mesh gets it with its first domain, and keeps it through upgrades of shoal (rule E9). */
+export const TESTED_CADDY = '2.11.2';
+export const TESTED_IMAGE = `caddy:${TESTED_CADDY}`;
+
 export interface DomainRoutes {
   /** Lists the domains with their routes, certificates and faults. Asks the proxies of all hosts, and public DNS. */
   'GET /domains': { out: DomainInfo[] };
@@ -15,9 +19,9 @@ export interface DomainRoutes {
   'POST /unexpose': { body: { routes: string }; out: { removed: string[] } };
   /** Stores the operator's own certificate. Both texts are in PEM. */
   'POST /domains/:name/certificate': { body: { chain: string; key: string }; out: CertificateInfo };
-  /** Orders a certificate again without the pause after a failure, unless the CA has asked for that pause. */
-  'POST /domains/:name/retry': { out: { name: string } };
-  /** Returns the CA, the e-mail address for it and the image of the proxy. */
+  /** Orders or renews a certificate now, unless the CA has asked for a pause. `replaces` is the serial number of the present certificate. */
+  'POST /domains/:name/retry': { out: { name: string; replaces: string | null } };
+  /** Returns the CA, the e-mail address for it, the image of the proxy and the trusted proxies. */
   'GET /domain-settings': { out: DomainSettings };
   /** Changes the given settings, and keeps all other settings. */
   'POST /domain-settings': { body: Partial<DomainSettings>; out: DomainSettings };
@@ -30,10 +34,12 @@ export interface DomainSettings {
   authority: string;
   /** PEM certificate by which the ACME server is trusted; null: the usual root CAs */
   root: string | null;
-  /** e-mail address that the CA may write to */
+  /** contact of the account, for CAs that ask for one */
   email: string | null;
   /** image with the program `caddy` */
   image: string;
+  /** addresses, CIDR ranges, `cloudflare` or `private`: the senders whose `X-Forwarded-For` and `X-Forwarded-Proto` count */
+  trustedProxies: string[];
 }
 
 export interface CertificateInfo {
@@ -55,12 +61,16 @@ export interface DomainInfo {
   certificate: CertificateInfo | null;
   /** host that orders the next certificate; null: none is ordered for this name */
   orderedBy: string | null;
+  /** open: an order is under way; refused: the CA has refused the last try, or asks for a pause; absent in answers of agents before 0.3 */
+  order?: 'open' | 'refused' | null;
   /** hosts whose proxies serve the name */
   hosts: string[];
   /** addresses that DNS has for the name */
   addresses: string[];
   /** faults and how to fix them, one line each */
   faults: string[];
+  /** advice about a domain that works, one line each; absent in answers of agents before 0.3 */
+  notes?: string[];
 }
 
 export interface EntryInfo {

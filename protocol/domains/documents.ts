@@ -2,7 +2,7 @@
  * Settings, the ACME account, orders and certificates. Each is a file of its own kind, so `files/` stores it
  * and backups contain it.
  */
-import { AUTHORITIES, type DomainSettings } from '../contract/domains.ts';
+import { AUTHORITIES, type DomainSettings, TESTED_IMAGE } from '../contract/domains.ts';
 import type { DomainKind } from '../contract/files.ts';
 import { readContent } from '../files/content.ts';
 import { versionsOf } from '../files/versions.ts';
@@ -10,12 +10,16 @@ import type { Command } from '../input.ts';
 import type { State } from '../state.ts';
 import { LAST_DATE_MS } from '../time.ts';
 import { decode, encode } from '../wire/codec.ts';
-import { type Check, flag, integer, nullable, object, optional, text } from '../wire/shape.ts';
+import { type Check, flag, integer, list, nullable, object, optional, text } from '../wire/shape.ts';
 
 /** Unix ms */
 const moment = integer(0, LAST_DATE_MS);
 const pem = text(60_000);
 const url = text(2_000);
+
+export const MOST_TRUSTED = 500;
+/** Characters of a CA's message that fit into an order. */
+export const MOST_FAULT = 16_000;
 
 const SHAPES = {
   /** values that operators have set; unset values use the defaults of this version of shoal */
@@ -24,6 +28,7 @@ const SHAPES = {
     root: nullable(pem),
     email: nullable(text()),
     image: optional(text()),
+    trustedProxies: optional(list(text(50), MOST_TRUSTED)),
   }),
   account: object({ key: pem, at: moment }),
   /** the public part of the account, with which every proxy can answer challenges */
@@ -41,8 +46,12 @@ const SHAPES = {
     refusals: integer(),
     breaks: integer(),
     at: moment,
-    /** why the last try failed; null: it is still going on */
-    fault: nullable(object({ text: text(), isRefusal: flag })),
+    /** why the last try failed; null: it is still going on. `text` is shortened for hosts of 0.2, and `whole` is not. */
+    fault: nullable(object({ text: text(), whole: optional(text(MOST_FAULT)), isRefusal: flag })),
+    /** when the first try failed; hosts of 0.2 do not store that */
+    failingSince: optional(moment),
+    /** serial number of the certificate that an operator wants renewed now */
+    replaces: optional(text()),
     /** the CA has asked for a pause until this time */
     limitedUntil: moment,
   }),
@@ -100,9 +109,21 @@ export function settingsOf(state: State): DomainSettings {
     authority: set?.authority ?? AUTHORITIES.letsencrypt,
     root: set?.root ?? null,
     email: set?.email ?? null,
-    image: set?.image ?? 'caddy:2.11',
+    image: set?.image ?? TESTED_IMAGE,
+    trustedProxies: set?.trustedProxies ?? [],
   };
 }
+
+/** False until the mesh has stored its image. Each proxy then keeps the image that it has (rule E9). */
+export const isImageSet = (state: State): boolean => readDocument(state, 'settings')?.image !== undefined;
+
+/** Makes the command that changes some settings, and leaves the others as they are stored. */
+export const changingSettings = (state: State, changes: Partial<Document<'settings'>>): Command =>
+  storing('settings', ONLY, {
+    ...{ authority: undefined, root: null, email: null, image: undefined, trustedProxies: undefined },
+    ...readDocument(state, 'settings'),
+    ...changes,
+  });
 
 /**
  * Returns the certificate for a domain. An operator's own certificate comes first, and so does an unexpired

@@ -11,20 +11,31 @@ import { knowsDomains } from '../membership/proxies.ts';
 import { hostState, isEverybodyHeard, knownHosts } from '../membership/view.ts';
 import type { State } from '../state.ts';
 import type { Millis } from '../time.ts';
-import { type Certificate, certificateOf, ONLY, type Order, readDocument, settingsOf } from './documents.ts';
+import {
+  type Certificate,
+  certificateOf,
+  isImageSet,
+  ONLY,
+  type Order,
+  readDocument,
+  settingsOf,
+} from './documents.ts';
 import { type Domain, domainsOf } from './routes.ts';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
-/** Pauses after the first refusals; later ones last an hour. Let's Encrypt allows five failed challenges an hour for a name. */
-const REFUSAL_PAUSES = [2 * MINUTE, 10 * MINUTE, 30 * MINUTE];
+const DAY = 24 * HOUR;
+/** Pauses after the first refusals. Let's Encrypt allows five failed challenges an hour for a name. */
+const REFUSAL_PAUSES = [2 * MINUTE, 10 * MINUTE, 30 * MINUTE, HOUR, 2 * HOUR, 4 * HOUR];
+/** Let's Encrypt blocks a name after 1,152 failures in a row. At three tries a day, that takes over a year. */
+const LONGEST_PAUSE = 8 * HOUR;
 /** First pause after an interrupted try. It doubles with each further try. */
 const BREAK_PAUSE = 2_000;
 /**
  * An order for a domain that no service has is kept this long, since its pauses still apply if the domain
  * returns.
  */
-const KEEP_ORDER = 7 * 24 * HOUR;
+const KEEP_ORDER = 7 * DAY;
 
 const ableHosts = (state: State): HostId[] =>
   knownHosts(state).filter(
@@ -63,10 +74,32 @@ export function dueAt(state: State, name: string): Millis {
   const certificate = certificateOf(state, name);
   const order = orderOf(state, name);
   const isContinued = order !== null && order.url !== null;
+  const isKept = certificate !== null && certificate.serial !== order?.replaces;
+  const pause = order ? Math.min(pauseAfter(order, isCut(state)), longestPause(certificate)) : 0;
   return Math.max(
-    certificate ? renewalAt(state, certificate, isCut(state) && !isContinued) : 0,
-    order ? Math.max(order.limitedUntil, order.at + pauseAfter(order, isCut(state))) : 0,
+    isKept ? renewalAt(state, certificate, isCut(state) && !isContinued) : 0,
+    order ? Math.max(order.limitedUntil, order.at + pause) : 0,
   );
+}
+
+/**
+ * Returns since when a domain has been waiting for a new certificate, once that has lasted a day. A short-lived certificate
+ * counts sooner: when half of the time for its renewal has passed.
+ */
+export function overdueSince(state: State, name: string): Millis | null {
+  const certificate = certificateOf(state, name);
+  const order = orderOf(state, name);
+  // Without a record of failures the planned time counts, since no host may be able to order at all.
+  const planned =
+    certificate?.authority === settingsOf(state).authority
+      ? renewalAt(state, certificate, isCut(state) && order === null)
+      : null;
+  // An order from the other side of a partition may have failed before the present certificate came.
+  const failing = [order?.failingSince ?? []].flat().filter((at) => at > (certificate?.at ?? 0));
+  if (planned === null && failing.length === 0) return null;
+  const since = Math.min(...failing, planned ?? Number.POSITIVE_INFINITY);
+  const patience = certificate ? Math.min(DAY, (certificate.notAfter - since) / 2) : DAY;
+  return state.wall >= since + patience ? since : null;
 }
 
 /**
@@ -85,9 +118,16 @@ function renewalAt(state: State, certificate: Certificate, areHostsMissing: bool
 }
 
 function pauseAfter({ fault, tries, refusals }: Order, areHostsMissing: boolean): Millis {
-  if (fault?.isRefusal) return areHostsMissing ? HOUR : (REFUSAL_PAUSES[refusals - 1] ?? HOUR);
-  return tries === 0 ? 0 : Math.min(HOUR, BREAK_PAUSE * 2 ** (tries - refusals - 1));
+  if (fault?.isRefusal)
+    return Math.max(areHostsMissing ? HOUR : 0, REFUSAL_PAUSES[refusals - 1] ?? LONGEST_PAUSE);
+  return tries === 0 ? 0 : BREAK_PAUSE * 2 ** (tries - refusals - 1);
 }
+
+/** A short-lived certificate gets about ten tries in the last third of its lifetime, but at most one an hour. */
+const longestPause = (certificate: Certificate | null): Millis =>
+  certificate
+    ? Math.min(LONGEST_PAUSE, Math.max(HOUR, (certificate.notAfter - certificate.notBefore) / 30))
+    : LONGEST_PAUSE;
 
 /** True if a document exists, and another host is about to send its missing pieces or its key. */
 function isOnItsWay(state: State, kind: DomainKind, name: string): boolean {
@@ -117,14 +157,25 @@ export function dueNames(state: State): string[] {
     .map(({ name }) => name);
 }
 
+/** True on the one host that tidies up, and only while it hears all operator hosts. */
+const isKeeper = (state: State): boolean =>
+  mayAct(state) && !isCut(state) && orderers(state)[0] === state.self;
+
+/** True if the mesh has domains but no stored image, and this host is the one to store it (rule E9). */
+export const mayPinImage = (state: State): boolean =>
+  !isImageSet(state) &&
+  state.network.backends.size > 0 &&
+  isKeeper(state) &&
+  knownHosts(state).every((host) => ['alive', 'left'].includes(hostState(state, host))) &&
+  !isOnItsWay(state, 'settings', ONLY);
+
 /**
  * Returns the documents of former domains that this host is to remove. A certificate stays while it is valid,
  * in case its domain returns.
  */
 export function spentDocuments(state: State): Version[] {
   const documents = versions(state.table).filter(({ kind }) => isDomainKind(kind));
-  if (documents.length === 0 || !mayAct(state) || isCut(state) || orderers(state)[0] !== state.self)
-    return [];
+  if (documents.length === 0 || !isKeeper(state)) return [];
   const used = new Set(domainsOf(state).map(({ name }) => name));
   return documents.filter(({ kind, name }) => {
     if (used.has(name)) return false;

@@ -2,9 +2,10 @@
 import { hasProxy } from '../membership/proxies.ts';
 import { backendKey, backendOf, localBackends } from '../network/backends.ts';
 import type { State } from '../state.ts';
-import { type Certificate, certificateOf, readDocument, settingsOf } from './documents.ts';
+import { type Certificate, certificateOf, isImageSet, readDocument, settingsOf } from './documents.ts';
 import { isOrdered } from './orders.ts';
 import { domainsOf, type ServiceRoute } from './routes.ts';
+import { rangesOf } from './trusted.ts';
 
 /** The destination of requests: another name, a backend of the kernel, or the `address:port` of tasks. */
 export type Destination = { redirect: string } | { prefix: string } | { endpoints: string[] };
@@ -21,6 +22,10 @@ export interface Site {
 
 export interface ProxyPlan {
   image: string;
+  /** false: a proxy that exists keeps its own image */
+  isImageSet: boolean;
+  /** CIDR ranges and addresses of the trusted proxies in front */
+  trusted: string[];
   /** public part of the ACME account; null: the mesh has none yet */
   thumbprint: string | null;
   /** empty: this host runs no proxy */
@@ -41,8 +46,11 @@ export function proxyPlan(state: State): ProxyPlan | null {
     return prefix ? { prefix } : { endpoints: backendOf(state, service.id, port)?.to ?? [] };
   };
   const thumbprint = readDocument(state, 'challenge')?.thumbprint ?? '';
+  const { image, trustedProxies } = settingsOf(state);
   return {
-    image: settingsOf(state).image,
+    image,
+    isImageSet: isImageSet(state),
+    trusted: rangesOf(trustedProxies),
     // Accept only base64url: Caddy would expand placeholders in any other text.
     thumbprint: /^[\w-]+$/.test(thumbprint) ? thumbprint : null,
     sites: domains.map((domain) => ({

@@ -9,6 +9,12 @@ export const DOMAINS = 'domains';
 export const knowsDomains = (state: State, host: HostId): boolean =>
   hostBody(state, host)?.meets?.includes(DOMAINS) ?? false;
 
+/** A host lists this in `meets` if its version supports trusted proxies, challenges by HTTPS and renewals on request. */
+export const TRUSTED_PROXIES = 'trusted-proxies';
+
+export const knowsTrustedProxies = (state: State, host: HostId): boolean =>
+  hostBody(state, host)?.meets?.includes(TRUSTED_PROXIES) ?? false;
+
 /** A drained host keeps its proxy, since DNS still leads visitors to it. */
 export const hasProxy = (state: State, host: HostId): boolean =>
   knowsDomains(state, host) && labelsOf(state, host)['shoal.ingress']?.toLowerCase() !== 'false';

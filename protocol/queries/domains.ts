@@ -1,9 +1,10 @@
 /** Describes the domains as far as the rows tell. The agent adds what proxies and DNS answer. */
 import type { CertificateInfo, DomainInfo } from '../contract/domains.ts';
 import { isWildcard } from '../contract/route.ts';
-import { type Certificate, certificateOf } from '../domains/documents.ts';
-import { dueAt, isOrdered, ordererOf, orderOf } from '../domains/orders.ts';
+import { type Certificate, certificateOf, type Order } from '../domains/documents.ts';
+import { dueAt, isOrdered, ordererOf, orderOf, overdueSince } from '../domains/orders.ts';
 import { type Domain, domainsOf, type ServiceRoute } from '../domains/routes.ts';
+import { versions } from '../files/versions.ts';
 import { hostName } from '../membership/view.ts';
 import { backendOf } from '../network/backends.ts';
 import type { State } from '../state.ts';
@@ -12,6 +13,9 @@ import { serviceInfo } from './services.ts';
 
 /** An operator's own certificate counts as a fault this long before it expires. */
 const WARN_MS = 14 * 24 * 3_600_000;
+
+/** Each answer carries the warnings, so further domains are only counted. */
+const MOST_WARNINGS = 3;
 
 interface KnownDomain extends Omit<DomainInfo, 'state' | 'hosts' | 'addresses'> {
   /** the domain has no valid certificate, and none is to be expected soon */
@@ -36,8 +40,8 @@ function describe(state: State, domain: Domain): KnownDomain {
   const certificate = isPlain ? null : certificateOf(state, name);
   const orderer = isOrdered(state, domain) ? ordererOf(state, name) : undefined;
   const order = orderOf(state, name);
-  const isExpected =
-    orderer !== undefined && !order?.fault?.isRefusal && (order?.limitedUntil ?? 0) <= state.wall;
+  const isRefused = order !== null && (order.fault?.isRefusal || order.limitedUntil > state.wall);
+  const isExpected = orderer !== undefined && !isRefused;
   return {
     name,
     isPlain,
@@ -47,6 +51,7 @@ function describe(state: State, domain: Domain): KnownDomain {
     }),
     certificate: certificate && certificateInfo(certificate),
     orderedBy: orderer === undefined ? null : hostName(state, orderer),
+    order: order && isOrdered(state, domain) ? (isRefused ? 'refused' : 'open') : null,
     isStuck: !isPlain && (certificate ? certificate.notAfter < state.wall : !isExpected),
     faults: [
       ...(isPlain ? [] : certificateFaults(state, name, certificate)),
@@ -71,12 +76,15 @@ function routeFaults(state: State, route: ServiceRoute): string[] {
     : [`no task of ${service.name} takes requests: \`shoal ps ${service.name}\` says why`];
 }
 
+const endText = (wall: Millis, { notAfter }: Certificate): string =>
+  `the certificate ${notAfter < wall ? 'has expired' : 'expires'} on ${minuteText(notAfter)}`;
+
 function certificateFaults({ wall }: State, name: string, certificate: Certificate | null): string[] {
   const command = `\`shoal domains cert '${name}' CHAIN KEY\``;
   if (!certificate)
     return isWildcard(name) ? [`a wildcard needs a certificate of your own: run ${command}`] : [];
   const { notAfter, authority } = certificate;
-  const end = `the certificate ${notAfter < wall ? 'has expired' : 'expires'} on ${minuteText(notAfter)}`;
+  const end = endText(wall, certificate);
   if (authority === null) return notAfter < wall + WARN_MS ? [`${end}: store a new one with ${command}`] : [];
   return notAfter < wall ? [end] : [];
 }
@@ -87,5 +95,28 @@ function orderFaults(state: State, name: string): string[] {
   const order = orderOf(state, name);
   if (!order?.fault) return [];
   const sooner = order.limitedUntil > state.wall ? '' : `, or now by \`shoal domains retry ${name}\``;
-  return [`${order.fault.text}; next try on ${minuteText(dueAt(state, name))}${sooner}`];
+  return [`${faultText(order)} (next try on ${minuteText(dueAt(state, name))}${sooner})`];
+}
+
+/** The text may end with a link, so whatever follows must begin with a space. */
+export const faultText = ({ fault }: Order): string => fault?.whole ?? fault?.text ?? '';
+
+/** Lists the domains whose certificate has been overdue for a day. */
+export function renewalWarnings(state: State): string[] {
+  if (!versions(state.table).some(({ kind }) => kind === 'certificate' || kind === 'order')) return [];
+  const lines = domainsOf(state).flatMap((domain) => {
+    const { name } = domain;
+    const since = isOrdered(state, domain) ? overdueSince(state, name) : null;
+    if (since === null) return [];
+    const certificate = certificateOf(state, name);
+    const what = certificate
+      ? `the renewal of ${name} is overdue since ${minuteText(since)}, and ${endText(state.wall, certificate)}`
+      : `${name} has no certificate, and its order is overdue since ${minuteText(since)}`;
+    return `${what}: \`shoal domains\` says why it fails`;
+  });
+  if (lines.length <= MOST_WARNINGS + 1) return lines;
+  return [
+    ...lines.slice(0, MOST_WARNINGS),
+    `${lines.length - MOST_WARNINGS} more domains get no new certificate`,
+  ];
 }

@@ -23,6 +23,7 @@ import { NOTICES } from '../notices.ts';
 import { RUN } from '../records/claim.ts';
 import type { HostBody } from '../records/host.ts';
 import type { State } from '../state.ts';
+import { renewalWarnings } from './domains.ts';
 
 export function hostInfo(state: State, host: HostId): HostInfo {
   const body = hostBody(state, host);
@@ -141,6 +142,10 @@ export function freshness(state: State): Freshness {
       .filter((host) => hostState(state, host) !== 'alive')
       .map((host) => hostName(state, host))
       .sort(),
-    warnings: [...ownTroubles(state), ...[state.self, ...others].flatMap((host) => troublesOf(state, host))],
+    warnings: [
+      ...ownTroubles(state),
+      ...[state.self, ...others].flatMap((host) => troublesOf(state, host)),
+      ...renewalWarnings(state),
+    ],
   };
 }

@@ -6,7 +6,7 @@
  */
 import type { Config } from '../config.ts';
 import { ONE_OFF_LABEL, type ServiceSpec, type TaskTemplate } from '../contract/spec.ts';
-import { DOMAINS } from '../membership/proxies.ts';
+import { DOMAINS, TRUSTED_PROXIES } from '../membership/proxies.ts';
 import { sameValue } from '../wire/same.ts';
 import { isEnclosed } from './attachments.ts';
 import { plainConstraint, storedConstraint } from './constraints/parse.ts';
@@ -63,6 +63,7 @@ const NEEDS = [
 export const metNeeds = ({ network, rebalances }: Config): string[] => [
   ...NEEDS.filter((need) => network !== null || need !== EVERY_HOST),
   RELEASES,
+  TRUSTED_PROXIES,
   ...(rebalances ? [REBALANCING] : []),
   ...(network ? [SERVICE_ADDRESSES] : []),
 ];

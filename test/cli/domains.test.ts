@@ -86,10 +86,25 @@ it.each([
   ['expose test_wbe a.test', 1, 'test_web'],
   ['expose test_web www.a.test --www', 2, 'FROM -> TO'],
   ['domains set --authority zerossl', 2, 'write letsencrypt, staging, or'],
-  ['domains set --email nobody', 1, 'ops@example.com'],
-  ['domains retry a.test', 1, 'no order for a.test has failed'],
+  ['domains set --email nobody', 1, 'NAME@DOMAIN'],
+  ['domains set --email ops@example.com', 1, "Let's Encrypt refuses"],
+  ['domains set --trusted-proxies 10.0.0.1,cloudfare', 1, "'cloudfare': write an address"],
+  ['domains set --trusted-proxies 10.0.0.0/33', 1, 'write an address'],
+  ['domains set --trusted-proxies ::/0', 1, 'every client'],
+  ['domains set --image caddy:2.11-alpine', 0, 'moves'],
+  ['domains retry a.test', 1, 'no service has the domain a.test'],
+  ['domains retry own.test', 1, 'does not come from the CA'],
 ])('`shoal %s` ends with %i', async (line, code, words) => {
   expect(await on(host, ...line.split(' '))).toMatchObject({ code, err: expect.stringContaining(words) });
+});
+
+it('trusted proxies outlast other settings, until an empty list removes them', async () => {
+  await on(host, 'domains', 'set', '--trusted-proxies', 'cloudflare, 10.0.0.0/8\n2001:db8::1');
+  expect(await dataOf(host, 'domains', 'set', '--email', 'ops@shop.test')).toMatchObject({
+    authority: 'https://127.0.0.1:9/dir',
+    trustedProxies: ['cloudflare', '10.0.0.0/8', '2001:db8::1'],
+  });
+  expect((await dataOf(host, 'domains', 'set', '--trusted-proxies', '')).trustedProxies).toEqual([]);
 });
 
 it('a wrong label is refused with its line in the compose file', async () => {

@@ -2,10 +2,12 @@
 import { z } from 'zod';
 import { imageFault } from '../../../protocol/contract/image-name.ts';
 import { cleanName, nameFault, type Route, readRoutes } from '../../../protocol/contract/route.ts';
-import { ONLY, readDocument, settingsOf, storing } from '../../../protocol/domains/documents.ts';
-import { orderOf } from '../../../protocol/domains/orders.ts';
-import { certificateInfo, minuteText } from '../../../protocol/queries/domains.ts';
+import { changingSettings, MOST_TRUSTED, settingsOf, storing } from '../../../protocol/domains/documents.ts';
+import { isNamedRange } from '../../../protocol/domains/trusted.ts';
+import { certificateInfo } from '../../../protocol/queries/domains.ts';
+import { askedOrder } from '../../domains/acme/retry.ts';
 import { certificatesIn, readCertificate } from '../../domains/certificate.ts';
+import { rangeFault } from '../../domains/ranges.ts';
 import { reportDomains } from '../../domains/report.ts';
 import { textOf } from '../../error-text.ts';
 import { readBody } from '../body.ts';
@@ -22,8 +24,9 @@ const settingsBody = z.strictObject({
     .max(2_000)
     .optional(),
   root: pem.nullable().optional(),
-  email: z.email('write an address such as ops@example.com').max(254).nullable().optional(),
+  email: z.email('write an address in the form NAME@DOMAIN').max(254).nullable().optional(),
   image: z.string().max(500).optional(),
+  trustedProxies: z.array(z.string().max(50)).max(MOST_TRUSTED).optional(),
 });
 
 function routesIn({ body }: Request): Route[] {
@@ -49,6 +52,16 @@ function checked<T>(check: () => T): T {
   }
 }
 
+/** Let's Encrypt refuses a new account whose contact is at one of these domains. */
+const EXAMPLE_ADDRESS = /@example\.(com|net|org)$/i;
+
+function settingsFault({ image, email, trustedProxies = [] }: z.infer<typeof settingsBody>): string | null {
+  if (email && EXAMPLE_ADDRESS.test(email))
+    return `Let's Encrypt refuses the address ${email}: write one of your own, or none`;
+  const [fault] = trustedProxies.flatMap((one) => (isNamedRange(one) ? [] : (rangeFault(one) ?? [])));
+  return fault ?? (image === undefined ? null : imageFault(image));
+}
+
 export const domains = {
   'GET /domains': async (request) => ({ data: await reportDomains(memberOf(request)) }),
   'POST /services/:service/expose': (request) =>
@@ -66,28 +79,23 @@ export const domains = {
   },
   'POST /domains/:name/retry': async (request) => {
     const name = nameIn(request);
-    const order = read(request, (state) => orderOf(state, name));
-    if (!order?.fault)
-      throw new ApiError('BAD_REQUEST', `no order for ${name} has failed: \`shoal domains\` shows all names`);
-    if (order.limitedUntil > Date.now())
-      throw new ApiError(
-        'BUSY',
-        `${order.fault.text}; the order goes on by itself on ${minuteText(order.limitedUntil)}`,
-      );
-    const answer = await command(request, storing('order', name, { ...order, fault: null, at: 0 }));
-    return { ...answer, data: { name } };
+    const order = read(request, (state) => askedOrder(state, name));
+    if ('code' in order) throw new ApiError(order.code, order.message);
+    const answer = await command(request, storing('order', name, order));
+    return { ...answer, data: { name, replaces: order.replaces ?? null } };
   },
   'GET /domain-settings': async (request) => ({ data: read(request, settingsOf) }),
   'POST /domain-settings': async (request) => {
     const given = readBody(settingsBody, request.body);
-    const fault = given.image === undefined ? null : imageFault(given.image);
+    const fault = settingsFault(given);
     if (fault) throw new ApiError('BAD_REQUEST', fault);
-    const held = read(request, (state) => readDocument(state, 'settings'));
-    const { authority = held?.authority, email = held?.email ?? null, image = held?.image } = given;
+    const held = read(request, settingsOf);
     // Drop the stored root certificate when the CA changes: the new CA would not be trusted.
-    const { root: text = authority === held?.authority ? (held?.root ?? null) : null } = given;
+    const { root: text = (given.authority ?? held.authority) === held.authority ? held.root : null } = given;
     const root = text === null ? null : checked(() => certificatesIn(text, 'the root').join(''));
-    const answer = await command(request, storing('settings', ONLY, { authority, root, email, image }));
+    const { email = held.email } = given;
+    const change = read(request, (state) => changingSettings(state, { ...given, root, email }));
+    const answer = await command(request, change);
     return { ...answer, data: read(request, settingsOf) };
   },
 } satisfies Partial<Handlers>;

@@ -102,6 +102,6 @@ async function reasonOf(client: acme.Client, order: acme.Order): Promise<string>
   const challenges = (await client.getAuthorizations(order)).flatMap((one) => one.challenges);
   const failed = challenges.find(({ error }) => error);
   return failed
-    ? `the challenge failed (${Object(failed.error).detail}): let DNS lead to your hosts, and open their port 80`
+    ? `the challenge failed (${Object(failed.error).detail}): port 80 of the domain must lead to your hosts, directly or through a CDN or load balancer`
     : (Object(order.error).detail ?? 'the order has expired');
 }

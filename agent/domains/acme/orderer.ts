@@ -1,11 +1,27 @@
 /** Orders the certificates that the core finds due on this host, one at a time. Each step is stored first, so any host can go on (rule E6). */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ONLY, type Order, readDocument, settingsOf, storing } from '../../../protocol/domains/documents.ts';
-import { dueNames, ordererOf, orderOf, spentDocuments } from '../../../protocol/domains/orders.ts';
+import { TESTED_IMAGE } from '../../../protocol/contract/domains.ts';
+import {
+  changingSettings,
+  MOST_FAULT,
+  ONLY,
+  type Order,
+  readDocument,
+  settingsOf,
+  storing,
+} from '../../../protocol/domains/documents.ts';
+import {
+  dueNames,
+  mayPinImage,
+  ordererOf,
+  orderOf,
+  spentDocuments,
+} from '../../../protocol/domains/orders.ts';
 import type { CommandResult, Kept } from '../../../protocol/effect.ts';
 import type { Command } from '../../../protocol/input.ts';
-import { oneLineOf } from '../../error-text.ts';
+import { faultText } from '../../../protocol/queries/domains.ts';
+import { oneLine, oneLineOf, textOf } from '../../error-text.ts';
 import type { Log } from '../../log.ts';
 import type { Loop } from '../../loop.ts';
 import { everySeconds } from '../../periodic.ts';
@@ -21,6 +37,8 @@ const TROUBLE_MS = 10_000;
 /** Longest wait for proxies that are still starting. */
 const PROXIES_MS = 60_000;
 const MOST_WRITES = 10;
+/** Pause between looks at proxies that keep another image than the tested one. */
+const PIN_MS = 10_000;
 
 export interface Orderer {
   loop: Pick<Loop, 'read' | 'command'>;
@@ -37,10 +55,15 @@ class Superseded extends Error {}
 export function keepOrdering(orderer: Orderer): void {
   const { log, signal } = orderer;
   let isBusy = false;
+  let pinAt = 0;
   const stopLooking = everySeconds(1, async () => {
     if (isBusy) return;
     isBusy = true;
     try {
+      if (performance.now() >= pinAt && orderer.loop.read(mayPinImage)) {
+        pinAt = performance.now() + PIN_MS;
+        await pinImage(orderer);
+      }
       await doWhatIsDue(orderer);
     } catch (error) {
       if (!signal.aborted) log('warn', `certificates cannot be ordered: ${oneLineOf(error)}`);
@@ -56,6 +79,18 @@ async function doWhatIsDue(orderer: Orderer): Promise<void> {
   if (spent) await carryOut(orderer, { command: 'removeFile', kind: spent.kind, name: spent.name });
   const [name] = orderer.loop.read(dueNames);
   if (name !== undefined) await orderFor(orderer, name);
+}
+
+/** Stores the tested image as the mesh's image, unless that would replace a proxy (rule E9). */
+async function pinImage(orderer: Orderer): Promise<void> {
+  const { read } = orderer.loop;
+  const images = (await orderer.proxies()).map((proxy) => proxy?.image);
+  const isSame = images.length > 0 && images.every((image) => image === TESTED_IMAGE);
+  if (isSame && read(mayPinImage))
+    await carryOut(
+      orderer,
+      read((state) => changingSettings(state, { image: TESTED_IMAGE })),
+    );
 }
 
 async function carryOut({ loop }: Orderer, command: Command): Promise<Kept> {
@@ -100,28 +135,30 @@ async function areProxiesReady(
   }
 }
 
+export const newOrder = (authority: string): Order => ({
+  ...{ authority, account: '', key: newKey(), url: null, tries: 0, refusals: 0, breaks: 0, at: 0 },
+  ...{ limitedUntil: 0, fault: null, failingSince: undefined, replaces: undefined },
+});
+
 /** Returns the order with one more try. Only the account that made an order can continue it. */
 function begun(held: Order | null, authority: string, account: string): Order {
-  const first = { key: newKey(), url: null, tries: 0, refusals: 0, breaks: 0, at: 0, limitedUntil: 0 };
-  const order = held ?? first;
+  const order = held ?? newOrder(authority);
   const url = held?.account === account ? held.url : null;
   return { ...order, authority, account, url, tries: order.tries + 1, fault: null };
 }
 
-function failed(order: Order, error: unknown): Order {
-  const words = oneLineOf(error);
-  if (error instanceof Refusal) {
-    const fault = { text: `the CA refused: ${words}`, isRefusal: true };
-    return { ...order, url: null, refusals: order.refusals + 1, fault };
-  }
-  if (error instanceof RateLimit) {
-    const fault = { text: `the CA asks to retry later: ${words}`, isRefusal: false };
-    return { ...order, limitedUntil: error.until, fault };
-  }
-  const fault = {
-    text: `the order at ${new URL(order.authority).host} broke off: ${words}`,
-    isRefusal: false,
+/** Keeps the CA's whole message, which may have the only link that unblocks an account. */
+function failed(before: Order, error: unknown): Order {
+  const order = { ...before, failingSince: before.failingSince ?? Date.now() };
+  const faultOf = (what: string): Order['fault'] => {
+    const whole = `${what}: ${textOf(error)}`.replace(/\s+/g, ' ').trim().slice(0, MOST_FAULT);
+    return { text: oneLine(whole), whole, isRefusal: error instanceof Refusal };
   };
+  if (error instanceof Refusal)
+    return { ...order, url: null, refusals: order.refusals + 1, fault: faultOf('the CA refused') };
+  if (error instanceof RateLimit)
+    return { ...order, limitedUntil: error.until, fault: faultOf('the CA asks to retry later') };
+  const fault = faultOf(`the order at ${new URL(order.authority).host} broke off`);
   return { ...order, breaks: order.breaks + 1, fault };
 }
 
@@ -153,6 +190,6 @@ async function orderFor(orderer: Orderer, name: string): Promise<void> {
   } catch (error) {
     if (signal.aborted || error instanceof Superseded || !isCurrent()) return;
     await store(failed(order, error));
-    log('warn', `no new certificate for ${name}: ${order.fault?.text}`);
+    log('warn', `no new certificate for ${name}: ${faultText(order)}`);
   }
 }

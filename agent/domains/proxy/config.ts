@@ -1,19 +1,26 @@
-/** Translates the core's plan into Caddy's JSON. Caddy manages no certificates and stores nothing. */
+/** Translates the core's plan into Caddy's JSON. Caddy asks no CA and stores nothing on disk. */
 import { isWildcard } from '../../../protocol/contract/route.ts';
 import type { Destination, ProxyPlan, Site } from '../../../protocol/domains/proxy.ts';
 import { BACKEND_PORTS } from '../../../protocol/network/backends.ts';
 
-/** Every proxy answers this path over HTTP with its mesh's id, which shows whether an address leads to this mesh. */
+/** Every proxy answers this path with its mesh's id, which shows whether an address leads to this mesh. */
 export const MESH_PATH = '/.well-known/shoal-mesh';
+/** Header of that answer if the request came through a proxy that the mesh does not trust: its address, and the scheme it used. */
+export const UNTRUSTED_HEADER = 'shoal-untrusted-proxy';
+/** Every proxy answers this path with 200, whatever the request's host name. */
+const HEALTH_PATH = '/.well-known/shoal-health';
 
 export interface Setting {
   mesh: string;
-  /** this Caddy can keep WebSockets open when it gets a new configuration, as versions from 2.7 on do */
-  keepsStreams: boolean;
+  /** false for a Caddy before 2.8, which may close WebSockets at a reload and cannot find the client in `X-Forwarded-For` */
+  isRecent: boolean;
 }
 
+type Context = Setting & Pick<ProxyPlan, 'trusted'>;
+
 /** The part `apps` of Caddy's configuration. */
-export function appsOf({ sites, thumbprint }: ProxyPlan, setting: Setting): object {
+export function appsOf({ sites, thumbprint, trusted }: ProxyPlan, given: Setting): object {
+  const setting = { ...given, trusted };
   const sorted = sites.toSorted((a, b) => Number(isWildcard(a.name)) - Number(isWildcard(b.name)));
   const secure = sorted.filter(({ certificate }) => certificate !== null);
   const ordered = sites.filter(({ isOrdered }) => isOrdered).map(({ name }) => name);
@@ -21,16 +28,20 @@ export function appsOf({ sites, thumbprint }: ProxyPlan, setting: Setting): obje
   const tagOf = (chain: string | undefined): string[] => [
     `chain${chains.findIndex(([one]) => one === chain)}`,
   ];
-  const http = serverOf(80, [
-    { match: [{ path: [MESH_PATH] }], handle: [answer(200, setting.mesh)] },
+  // A CDN may redirect the CA's challenge to HTTPS, so both servers have these routes.
+  const own = [
+    ...ownRoutes(setting),
     ...(thumbprint !== null && ordered.length > 0 ? [challengeRoute(ordered, thumbprint)] : []),
-    ...sorted.map((site) => siteRoute(site, site.isPlain ? routesOf(site, setting) : [toHttps(site)])),
+  ];
+  const http = serverOf(80, setting, [
+    ...own,
+    ...sorted.map((site) => siteRoute(site, (site.isPlain ? routesOf : routesWithoutTls)(site, setting))),
   ]);
   const https = {
-    ...serverOf(
-      443,
-      sorted.map((site) => siteRoute(site, site.isPlain ? [] : routesOf(site, setting))),
-    ),
+    ...serverOf(443, setting, [
+      ...own,
+      ...sorted.map((site) => siteRoute(site, site.isPlain ? [] : routesOf(site, setting))),
+    ]),
     tls_connection_policies: [
       ...secure.map(({ name, certificate }) => ({
         match: { sni: [name] },
@@ -40,19 +51,48 @@ export function appsOf({ sites, thumbprint }: ProxyPlan, setting: Setting): obje
     ],
   };
   const load_pem = chains.map(([certificate, key]) => ({ certificate, key, tags: tagOf(certificate) }));
+  const waiting = sites.filter((site) => site.isOrdered && site.certificate === null).map(({ name }) => name);
+  return { http: { servers: { http, https } }, ...tlsApps(load_pem, waiting) };
+}
+
+/**
+ * A domain that is `waiting` for its first certificate gets a placeholder from Caddy's internal CA. Otherwise a CDN could
+ * not pass the challenge on by HTTPS.
+ */
+function tlsApps(load_pem: object[], waiting: string[]): object {
   // With OCSP stapling, each new configuration would wait for the CA's servers.
+  const tls = { certificates: { load_pem }, disable_ocsp_stapling: true };
+  if (waiting.length === 0) return { tls };
+  const automation = { policies: [{ subjects: waiting, issuers: [{ module: 'internal' }] }] };
   return {
-    http: { servers: { http, https } },
-    tls: { certificates: { load_pem }, disable_ocsp_stapling: true },
+    tls: { ...tls, certificates: { load_pem, automate: waiting }, automation },
+    pki: { certificate_authorities: { local: { install_trust: false } } },
   };
 }
 
-const answer = (status_code: number, body: string): object => ({
+const answer = (status_code: number, body: string, headers: object = {}): object => ({
   handler: 'static_response',
   status_code,
-  headers: { 'Content-Type': ['text/plain; charset=utf-8'] },
+  headers: { 'Content-Type': ['text/plain; charset=utf-8'], 'Cache-Control': ['no-store'], ...headers },
   body,
 });
+
+const SENDER = '{http.request.remote.host}';
+
+const ownRoutes = ({ mesh, trusted }: Context): object[] => [
+  { match: [{ path: [HEALTH_PATH] }], handle: [answer(200, 'ok\n')] },
+  {
+    match: [
+      {
+        path: [MESH_PATH],
+        header: { 'X-Forwarded-For': ['*'] },
+        ...(trusted.length > 0 && { not: [{ remote_ip: { ranges: trusted } }] }),
+      },
+    ],
+    handle: [answer(200, mesh, { [UNTRUSTED_HEADER]: [`${SENDER} {http.request.scheme}`] })],
+  },
+  { match: [{ path: [MESH_PATH] }], handle: [answer(200, mesh)] },
+];
 
 const redirect = (origin: string): object => ({
   handler: 'static_response',
@@ -62,8 +102,11 @@ const redirect = (origin: string): object => ({
 
 const NOT_FOUND = { handle: [answer(404, 'No service has this name and path.\n')] };
 
-const serverOf = (port: number, routes: object[]): object => ({
+const serverOf = (port: number, { trusted, isRecent }: Context, routes: object[]): object => ({
   listen: [`:${port}`],
+  // Strict: the client is the last untrusted address of `X-Forwarded-For`, since clients may forge earlier ones.
+  ...(trusted.length > 0 &&
+    isRecent && { trusted_proxies: { source: 'static', ranges: trusted }, trusted_proxies_strict: 1 }),
   automatic_https: { disable: true },
   routes: [...routes, NOT_FOUND],
 });
@@ -79,6 +122,26 @@ const challengeRoute = (host: string[], thumbprint: string): object => ({
   handle: [answer(200, `{http.regexp.acme.1}.${thumbprint}`)],
 });
 
+/** Matches requests whose client has used HTTPS with a proxy in front. */
+const WAS_HTTPS = { header_regexp: { 'X-Forwarded-Proto': { pattern: '(?i)^(https|wss)\\b' } } };
+const UNTRUSTED = answer(
+  403,
+  `This request came through a proxy at ${SENDER} that ends TLS and is not trusted: see \`shoal domains set --trusted-proxies\`.\n`,
+);
+
+/** Routes of an HTTPS domain on port 80. A client that has used HTTPS already would be redirected for ever. */
+function routesWithoutTls(site: Site, setting: Context): object[] {
+  const served = {
+    match: [{ ...WAS_HTTPS, remote_ip: { ranges: setting.trusted } }],
+    handle: [{ handler: 'subroute', routes: [...routesOf(site, setting), NOT_FOUND] }],
+  };
+  return [
+    ...(setting.trusted.length > 0 ? [served] : []),
+    { match: [WAS_HTTPS], handle: [UNTRUSTED] },
+    toHttps(site),
+  ];
+}
+
 const toHttps = ({ certificate }: Site): object => ({
   handle: [
     certificate
@@ -90,7 +153,7 @@ const toHttps = ({ certificate }: Site): object => ({
 /** gRPC needs HTTP/2 all the way to the task. gRPC-Web has another content type, and does not. */
 const GRPC = { header: { 'Content-Type': ['application/grpc', 'application/grpc+*'] } };
 
-const routesOf = ({ routes }: Site, setting: Setting): object[] =>
+const routesOf = ({ routes }: Site, setting: Context): object[] =>
   routes.flatMap(({ path, to }) => {
     const below = path === '' ? {} : { path: [path, `${path}/*`] };
     if ('redirect' in to) return [{ handle: [redirect(to.redirect)] }];
@@ -122,7 +185,16 @@ const SECOND = {
 const upstreamsOf = (to: Exclude<Destination, { redirect: string }>, digit: string): string[] =>
   'prefix' in to ? BACKEND_PORTS.map((port) => `${to.prefix}${digit}:${port}`) : to.endpoints;
 
-const proxyTo = (upstreams: string[], { keepsStreams }: Setting, transport: object = {}): object => ({
+/** Tasks get one address and the real host name, as without a proxy in front. CDNs pass on whatever a client writes there. */
+function forwarding({ trusted, isRecent }: Context): object {
+  if (trusted.length === 0) return {};
+  const host = { 'X-Forwarded-Host': ['{http.request.hostport}'] };
+  return isRecent
+    ? { headers: { request: { set: { ...host, 'X-Forwarded-For': ['{http.vars.client_ip}'] } } } }
+    : { headers: { request: { set: host } }, trusted_proxies: trusted };
+}
+
+const proxyTo = (upstreams: string[], setting: Context, transport: object = {}): object => ({
   handler: 'reverse_proxy',
   upstreams: upstreams.map((dial) => ({ dial })),
   // A request that reaches no task is retried for as long as the mesh needs to replace a task.
@@ -134,5 +206,6 @@ const proxyTo = (upstreams: string[], { keepsStreams }: Setting, transport: obje
     keep_alive: { idle_timeout: '1s', probe_interval: '5s', max_idle_conns_per_host: 256 },
     ...transport,
   },
-  ...(keepsStreams && { stream_close_delay: '24h' }),
+  ...forwarding(setting),
+  ...(setting.isRecent && { stream_close_delay: '24h' }),
 });

@@ -3,6 +3,7 @@
  * proxies of all hosts at once.
  */
 import { type EngineCall, withBody } from '../../engine/docker/client.ts';
+import { isStatus } from '../../engine/docker/connection.ts';
 import { makePresent } from '../../engine/docker/image.ts';
 import { hasImage } from '../../engine/docker/image-data.ts';
 import { puller } from '../../engine/docker/pull.ts';
@@ -37,6 +38,18 @@ export function imageFetcher(place: Place): (image: string) => Promise<boolean> 
     if (last.fault !== null) throw new Error(last.fault);
     return last.isDone;
   };
+}
+
+/** Returns the image of the proxy's container, even if that has stopped. Null: there is no container. */
+export async function lastImage({ docker, name }: Place): Promise<string | null> {
+  const inspect: EngineCall = (engine) => engine.getContainer(name).inspect();
+  try {
+    return (await docker.call<{ Config: { Image: string } }>(`inspect ${name}`, TIMING.callMs, inspect))
+      .Config.Image;
+  } catch (error) {
+    if (isStatus(error, 404)) return null;
+    throw error;
+  }
 }
 
 async function attempt(place: Place, one: Try): Promise<void> {

@@ -11,7 +11,7 @@ import { isUsable } from '../certificate.ts';
 import { load, loadedId } from './admin.ts';
 import { appsOf } from './config.ts';
 import { type Place, removeCaddy, runningImage, startCaddy } from './container.ts';
-import { imageFetcher } from './image.ts';
+import { imageFetcher, lastImage } from './image.ts';
 
 /** A change of the rows arrives at the proxy within this time. The first domain of a mesh may take a second. */
 const LOOK_MS = 250;
@@ -25,8 +25,10 @@ export interface ProxyStatus {
   fault: string | null;
   /** account whose challenges the proxy answers */
   thumbprint: string | null;
-  /** domains that Caddy has; `isServed`: false while a domain lacks its certificate */
-  sites: { name: string; isServed: boolean }[];
+  /** image that the proxy runs or is about to run; hosts of 0.2 tell neither this nor `serial` */
+  image: string | undefined;
+  /** domains that Caddy has; `isServed`: false while a domain lacks its certificate; `serial`: of that certificate */
+  sites: { name: string; isServed: boolean; serial: string | undefined }[];
 }
 
 export interface HostProxy {
@@ -44,6 +46,8 @@ interface Keeper {
   loaded: ProxyPlan | null;
   /** image of the container that runs; undefined: not asked yet */
   image: string | null | undefined;
+  /** image that the container is to have; undefined: this host has no domains */
+  wanted: string | undefined;
   /** requests in a row that the admin API has not answered */
   silences: number;
   /** true once an image is on this host; throws if the pull has failed */
@@ -57,6 +61,7 @@ export function openProxy(read: Loop['read'], place: Place | null, mesh: string,
     mesh,
     loaded: null,
     image: undefined,
+    wanted: undefined,
     silences: 0,
     isReady: imageFetcher(place),
   };
@@ -97,15 +102,17 @@ export function openProxy(read: Loop['read'], place: Place | null, mesh: string,
     status: () => ({
       fault,
       thumbprint: keeper?.loaded?.thumbprint ?? null,
+      image: keeper?.wanted,
       sites: (keeper?.loaded?.sites ?? []).map(({ name, isPlain, certificate }) => ({
         name,
         isServed: isPlain || certificate !== null,
+        serial: certificate?.serial,
       })),
     }),
     remove: async () => {
       stopLooking();
       await work;
-      await bringNow({ image: '', thumbprint: null, sites: [] });
+      await bringNow({ image: '', isImageSet: true, trusted: [], thumbprint: null, sites: [] });
     },
     close: stopLooking,
   };
@@ -123,9 +130,13 @@ async function bring(keeper: Keeper, plan: ProxyPlan): Promise<void> {
   const { place } = keeper;
   if (plan.sites.length === 0) {
     keeper.loaded = null;
+    keeper.wanted = undefined;
     if (existsSync(place.folder)) await removeCaddy(place);
     return;
   }
+  // An upgrade of shoal replaces no proxy, and a proxy that has stopped returns with its image (rule E9).
+  const image = plan.isImageSet ? plan.image : (keeper.wanted ?? (await lastImage(place)) ?? plan.image);
+  keeper.wanted = image;
   const id = await loadedId(place.folder);
   keeper.silences = id === null ? keeper.silences + 1 : 0;
   if (id === null && keeper.silences < MOST_SILENCES && (await runningImage(place)) !== null) return;
@@ -134,9 +145,9 @@ async function bring(keeper: Keeper, plan: ProxyPlan): Promise<void> {
   else await configure(keeper, plan, id);
   if (id !== null) await place.filter(true);
   keeper.image = id === null ? null : (keeper.image ?? (await runningImage(place)));
-  if (keeper.image === plan.image || !(await keeper.isReady(plan.image))) return;
-  await startCaddy(place, plan.image);
-  keeper.image = plan.image;
+  if (keeper.image === image || !(await keeper.isReady(image))) return;
+  await startCaddy(place, image);
+  keeper.image = image;
   keeper.silences = 0;
   await configure(keeper, plan, null);
 }
@@ -144,12 +155,12 @@ async function bring(keeper: Keeper, plan: ProxyPlan): Promise<void> {
 /** `present`: id of the configuration that Caddy has. */
 async function configure(keeper: Keeper, plan: ProxyPlan, present: string | null): Promise<void> {
   const { place, mesh } = keeper;
-  const apps = appsOf(plan, { mesh, keepsStreams: true });
+  const apps = appsOf(plan, { mesh, isRecent: true });
   const id = hash('sha256', JSON.stringify(apps));
   if (id !== present)
     await load(place.folder, id, apps).catch((error) => {
-      if (!textOf(error).includes('stream_close_delay')) throw error;
-      return load(place.folder, id, appsOf(plan, { mesh, keepsStreams: false }));
+      if (!/stream_close_delay|trusted_proxies/.test(textOf(error))) throw error;
+      return load(place.folder, id, appsOf(plan, { mesh, isRecent: false }));
     });
   keeper.loaded = plan;
 }

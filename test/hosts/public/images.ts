@@ -1,17 +1,25 @@
 // Makes images of programs of this machine, with their libraries, and with busybox for health checks.
 import { cpSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { TESTED_CADDY } from '../../../protocol/contract/domains.ts';
 import { type Bed, ok } from '../bed.ts';
+import { condaProgram } from '../conda.ts';
 import { must, run } from '../run.ts';
 
 export const CADDY_IMAGE = 'shoal/caddy:test';
-/** Debian's Caddy, unless SHOAL_TEST_CADDY names another program. */
-export const CADDY = process.env.SHOAL_TEST_CADDY ?? '/usr/bin/caddy';
+export const testedCaddy = condaProgram('caddy', TESTED_CADDY);
+/** The version that meshes get, unless SHOAL_TEST_CADDY names another program. */
+export const CADDY = process.env.SHOAL_TEST_CADDY ?? testedCaddy.path;
+/** Debian's Caddy, the oldest that shoal supports. */
+export const OLD_CADDY = '/usr/bin/caddy';
 /** Runs `app.mjs`. */
 export const APP_IMAGE = 'shoal/app:test';
 
-export const prepareCaddyImage = (bed: Bed): Promise<void> =>
-  importProgram(bed, CADDY_IMAGE, { '/usr/bin/caddy': CADDY });
+export async function prepareCaddyImage(bed: Bed, image = CADDY_IMAGE, program = CADDY): Promise<void> {
+  const fetched = await testedCaddy.fetch();
+  if (!fetched.ok) throw new Error(fetched.why);
+  await importProgram(bed, image, { '/usr/bin/caddy': program });
+}
 
 export async function preparePublicImages(bed: Bed): Promise<void> {
   await prepareCaddyImage(bed);

@@ -8,9 +8,11 @@ import { api, HEAL_MS, live, mesh } from '../scenario.ts';
 import { available, setUp } from '../setup.ts';
 import { type Authority, PUBLIC_TOOLS, startAuthority } from './authority.ts';
 import { type PublicDns, startPublicDns } from './dns.ts';
-import { CADDY_IMAGE, preparePublicImages } from './images.ts';
+import { CADDY_IMAGE, preparePublicImages, testedCaddy } from './images.ts';
 
-export const ready = available().ok ? await setUp(console.warn, PUBLIC_TOOLS) : available();
+const installed = available().ok ? await setUp(console.warn, PUBLIC_TOOLS) : available();
+export const ready = installed.ok ? await testedCaddy.fetch() : installed;
+if (installed.ok && !ready.ok) console.warn(`left out: domains, because ${ready.why}`);
 
 export interface World {
   bed: Bed;

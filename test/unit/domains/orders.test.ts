@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { newKey } from '../../../agent/domains/acme/keys.ts';
 import { problemIn, RateLimit, Refusal } from '../../../agent/domains/acme/problem.ts';
+import { askedOrder } from '../../../agent/domains/acme/retry.ts';
 import { obtainInThread } from '../../../agent/domains/acme/thread.ts';
 import { AUTHORITIES } from '../../../protocol/contract/domains.ts';
 import {
@@ -14,6 +15,7 @@ import {
 import { dueNames, spentDocuments } from '../../../protocol/domains/orders.ts';
 import { versionsOf } from '../../../protocol/files/versions.ts';
 import type { Command } from '../../../protocol/input.ts';
+import { freshness } from '../../../protocol/queries/hosts.ts';
 import {
   addHost,
   commandOk,
@@ -58,15 +60,25 @@ const tried =
       account: 'a',
       key: 'key',
       url: null,
-      fault: null,
+      ...{ fault: null, failingSince: undefined, replaces: undefined },
       ...counts,
       ...more,
     });
   };
 const refused = (times: number, minutesAgo: number): Stored =>
-  tried(minutesAgo, { tries: times, refusals: times, fault: { text: 'no', isRefusal: true } });
+  tried(minutesAgo, {
+    tries: times,
+    refusals: times,
+    fault: { text: 'no', whole: undefined, isRefusal: true },
+  });
 const staging: Stored = () =>
-  storing('settings', ONLY, { authority: AUTHORITIES.staging, root: null, email: null, image: undefined });
+  storing('settings', ONLY, {
+    authority: AUTHORITIES.staging,
+    root: null,
+    email: null,
+    image: undefined,
+    trustedProxies: undefined,
+  });
 
 function meshWith(stored: Stored[], hosts = 2, options: Partial<MeshOptions> = {}): Mesh {
   const mesh = readyMesh(hosts, options);
@@ -98,6 +110,10 @@ describe('the number of hosts that order, in a whole mesh and in one that is cut
     ['a refusal three minutes ago', 1, 0, [refused(1, 3)]],
     ['a fourth refusal 59 minutes ago', 0, 0, [refused(4, 59)]],
     ['a fourth refusal 61 minutes ago', 1, 2, [refused(4, 61)]],
+    ['a seventh refusal 7 hours ago', 0, 0, [refused(7, 7 * 60)]],
+    ['a seventh refusal 9 hours ago', 1, 2, [refused(7, 9 * 60)]],
+    ['a renewal that an operator has asked for', 1, 2, [aged(1), tried(1, { replaces: '1' })]],
+    ['such a request for an earlier certificate', 0, 0, [aged(1), tried(1, { replaces: '0' })]],
     ['a wildcard of your own', 0, 0, [aged(1, { authority: null }, '*.test')]],
     ['a wildcard of your own that has expired', 1, 2, [aged(99, { authority: null }, '*.test')]],
     ['a rate limit', 0, 0, [tried(999, { limitedUntil: 4e12 })]],
@@ -110,7 +126,31 @@ describe('the number of hosts that order, in a whole mesh and in one that is cut
   });
 });
 
+describe('every answer of every host', () => {
+  const failing =
+    (hours: number): Stored =>
+    (now) =>
+      tried(1, { failingSince: now - hours * 60 * MINUTE })(now);
+
+  it.each<[string, string | null, Stored[]]>([
+    ['a renewal that has failed for 23 hours', null, [aged(60.97), failing(23)]],
+    ['a renewal that has failed for 25 hours', 'the renewal of a.test is overdue', [aged(61.1), failing(25)]],
+    ['a renewal on request that has failed for 25 hours', 'the renewal of a.test', [aged(9), failing(25)]],
+    ['a renewal that no host has begun for two days', 'the certificate expires on', [aged(62)]],
+    ['a first order that has failed for 25 hours', 'a.test has no certificate', [failing(25)]],
+    ['a failure before the present certificate', null, [aged(2), failing(99)]],
+  ])('after %s warns: %s', (_, words, stored) => {
+    for (const host of meshWith(stored).hosts)
+      expect(freshness(stateOf(host)).warnings).toEqual(words ? [expect.stringContaining(words)] : []);
+  });
+});
+
 describe('an order', () => {
+  it('on request does not replace a good certificate by one of the staging CA', () => {
+    const state = stateOf(hostOf(meshWith([aged(1), staging], 1), 1));
+    expect(askedOrder(state, NAME)).toMatchObject({ message: expect.stringContaining('staging') });
+  });
+
   it('goes to the next host after a try that broke off', () => {
     const hosts = [0, 1].flatMap((breaks) => ordering(meshWith([tried(5, { breaks })])));
     expect(hosts.sort()).toEqual(['h1', 'h2']);
@@ -179,7 +219,13 @@ describe('an error of the authority', () => {
 });
 
 it('an authority that cannot be reached fails with the words of the network', async () => {
-  const settings = { authority: 'https://127.0.0.1:9/dir', root: null, email: null, image: '' };
+  const settings = {
+    authority: 'https://127.0.0.1:9/dir',
+    root: null,
+    email: null,
+    image: '',
+    trustedProxies: [],
+  };
   const request = { name: NAME, settings, accountKey: newKey(), order: { key: newKey(), url: null } };
   const steps = { onOrdered: async () => undefined, check: () => undefined };
   await expect(obtainInThread(request, steps, new AbortController().signal)).rejects.toThrow('ECONNREFUSED');

@@ -1,0 +1,63 @@
+// The proxy of a host of release 0.2 through an upgrade. Debian's Caddy 2.6 stands for that release's image (rule E9).
+import { expect, it, onTestFinished } from 'vitest';
+import { TESTED_IMAGE } from '../../../protocol/contract/domains.ts';
+import { ok, prepareImages, raiseBed, until } from '../../hosts/bed.ts';
+import { tell } from '../../hosts/mesh.ts';
+import { OLD_CADDY, prepareCaddyImage } from '../../hosts/public/images.ts';
+import { visit } from '../../hosts/public/visitor.ts';
+import { ready, untilDomain } from '../../hosts/public/world.ts';
+import { deploy, HEAL_MS } from '../../hosts/scenario.ts';
+import { prepareRelease, RELEASED_SHOAL, startReleasedAgent } from '../upgrade/released.ts';
+
+const released = ready.ok ? await prepareRelease() : ready;
+const FORMER_IMAGE = 'caddy:2.11';
+
+it.skipIf(!released.ok)(
+  'a proxy keeps its container and its image until an operator names another',
+  async () => {
+    const bed = await raiseBed({ name: `caddy-${process.pid}`, hosts: 1 });
+    onTestFinished(() => bed.down());
+    const host = bed.host(1);
+    await prepareImages(bed);
+    await prepareCaddyImage(bed, FORMER_IMAGE, OLD_CADDY);
+    await prepareCaddyImage(bed, TESTED_IMAGE);
+    const proxy = async () =>
+      ok(await bed.docker(1, 'ps', '--filter', 'label=shoal.proxy', '--format', '{{.ID}} {{.Image}}')).split(
+        ' ',
+      );
+    const untilAnswer = (path: string) =>
+      until(
+        path,
+        HEAL_MS,
+        async () => (await visit(host.address, `http://a.test${path}`).catch(() => null))?.status === 200,
+      );
+    await startReleasedAgent(bed, 1);
+    await tell(host, 'init');
+    await deploy(bed, 1, 'shop', 'services: {web: {image: "shoal/web:test"}}', '--detach');
+    ok(await bed.exec(1, [RELEASED_SHOAL, 'expose', '--detach', 'shop_web', 'http://a.test']));
+    await untilAnswer('/');
+    const [id = ''] = await proxy();
+
+    await bed.stopAgent(1);
+    await bed.startAgent(1);
+    await untilAnswer('/.well-known/shoal-health');
+    await tell(host, 'domains', 'set', '--trusted-proxies', 'private');
+    await tell(host, 'expose', '--detach', 'shop_web', 'b.test', '--http');
+    await untilDomain(host, 'b.test', ({ state }) => state === 'ready');
+    expect(await tell(host, 'domains')).toContain(
+      `${FORMER_IMAGE} still runs on h1: \`shoal domains set --image ${TESTED_IMAGE}\``,
+    );
+    expect(await proxy()).toEqual([id, FORMER_IMAGE]);
+
+    await bed.stopAgent(1);
+    ok(await bed.docker(1, 'kill', id));
+    await bed.startAgent(1);
+    await untilAnswer('/');
+    expect((await proxy())[1]).toBe(FORMER_IMAGE);
+
+    await tell(host, 'domains', 'set', '--image', TESTED_IMAGE);
+    await until('the tested Caddy runs', HEAL_MS, async () => (await proxy())[1] === TESTED_IMAGE);
+    await untilAnswer('/');
+    expect(await tell(host, 'domains')).not.toContain('still runs');
+  },
+);
