@@ -1,6 +1,7 @@
 /** Waits until deployed services run. Asks the agent repeatedly and returns its last answer. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { endNotes } from '../protocol/contract/end-notes.ts';
 import { createJobOutput } from '../protocol/contract/job-output.ts';
 import type { Standing, Wanted } from '../protocol/contract/standing.ts';
 import { rowsOf } from '../protocol/contract/wait-rows.ts';
@@ -64,7 +65,7 @@ export const waitForServices = async (
       if (isOver) {
         const overAt = performance.now();
         while (jobs.isAwaited(performance.now() - overAt)) await sleep(POLL_MS);
-        for (const note of jobs.notes()) display.print(`note: ${note}`);
+        for (const note of [...jobs.notes(), ...endNotes(wanted, standings)]) display.print(`note: ${note}`);
         return standings;
       }
       display.show(standings.flatMap(rowsOf));

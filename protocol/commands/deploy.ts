@@ -49,7 +49,7 @@ import {
   type Renewal,
   writeRelease,
 } from './release.ts';
-import { renewalOf, withRerun } from './renewal.ts';
+import { pruneNotes, renewalOf, withRerun } from './renewal.ts';
 import { withHeldForms, withHeldPlatforms, withHeldPorts } from './same-file.ts';
 import { setByHandNotes } from './set-by-hand.ts';
 import { socketFault, socketNotes } from './socket-rights.ts';
@@ -121,6 +121,7 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
   const isOrdered = results.some(({ id }) => nextReleaseOf(state.table, id)?.spec);
   const notes = [...addressNotes(state, checked), ...(renewal && isOrdered ? olderHostNotes(state) : [])];
   if (first && notes.length > 0) first.notes = [...(first.notes ?? []), ...notes];
+  if (renewal) ended[0]?.notes?.push(...pruneNotes(state, results, renewal));
   return [...results, ...ended];
 }
 
@@ -181,7 +182,7 @@ function deployOne(
   volumes: VolumeFindings | undefined,
   renewal: Renewal | null,
 ): DeployResult {
-  const awaits = renewal ? awaitedBy(state, spec, renewal) : [];
+  const awaits = renewal ? awaitedBy(state, held, spec, renewal) : [];
   const notes = [
     ...(note === null ? [] : [note]),
     ...ofPorts,

@@ -13,11 +13,12 @@ import { isOneOff } from '../placement/one-off.ts';
 import { fileInfo } from '../queries/files.ts';
 import { changesOf } from '../services/changes.ts';
 import { notFound } from '../services/find.ts';
-import { isJob, type Service } from '../services/read.ts';
+import { GROUPS, isJob, type Service } from '../services/read.ts';
 import { removeService, writeChanges } from '../services/write.ts';
 import type { State } from '../state.ts';
 import { restartAfterDeploy } from './followers.ts';
 import { keyOf, type Prepared, prepareFiles } from './new-files.ts';
+import { amendRelease } from './release.ts';
 
 /**
  * Returns the specification with a version id for each config and secret: the new version if the command
@@ -70,10 +71,9 @@ export function setFile(state: State, { file, stack }: CommandOf<'setFile'>): un
   const updated: DeployResult[] = [];
   for (const service of state.services.values()) {
     if (isOneOff(service) || keepsFiles(state, service)) continue;
-    const spec = withVersions(service.spec, (use) => (keyOf(use) === keyOf(file) ? id : use.id));
-    const changes = changesOf(service.spec, spec);
-    const changed =
-      changes.length > 0 ? writeChanges(state, service.id, { ...spec, Name: service.ownName }) : [];
+    const { changed, changes } = giveVersions(state, service, (use) =>
+      keyOf(use) === keyOf(file) ? id : use.id,
+    );
     if (changed.length > 0)
       updated.push({ service: service.name, id: service.id, result: 'updated', changed, changes, notes: [] });
   }
@@ -81,6 +81,23 @@ export function setFile(state: State, { file, stack }: CommandOf<'setFile'>): un
   return version
     ? { ...fileInfo(state, version), updated: restartAfterDeploy(state, updated) }
     : failure('INTERNAL', 'not stored');
+}
+
+/** Changes the present release if it has such a file, and otherwise the release that waits (rule C27). */
+function giveVersions(
+  state: State,
+  service: Service,
+  choose: (use: Use) => string,
+): { changed: string[]; changes: string[] } {
+  const spec = withVersions(service.spec, choose);
+  const changes = changesOf(service.spec, spec);
+  if (changes.length > 0)
+    return { changes, changed: writeChanges(state, service.id, { ...spec, Name: service.ownName }) };
+  const waiting = service.next?.spec;
+  if (!waiting || usesOf(waiting).every((use) => choose(use) === use.id)) return { changed: [], changes };
+  const amended = withVersions(waiting, choose);
+  amendRelease(state, service, amended);
+  return { changed: [GROUPS.task], changes: changesOf(waiting, amended) };
 }
 
 /**

@@ -10,7 +10,7 @@ import { isFailure } from '../services/find.ts';
 import { nextReleaseOf } from '../services/next-release.ts';
 import { idOfName, readService, type Service } from '../services/read.ts';
 import type { State } from '../state.ts';
-import { awaitedBy, writeRelease } from './release.ts';
+import { awaitedBy, isWaitingFor, writeRelease } from './release.ts';
 
 /** Restarts the dependants of deployed services, and adds them to the results of the deploy. */
 export function restartAfterDeploy(
@@ -51,9 +51,12 @@ function restartFollowers(state: State, results: readonly DeployResult[]): Deplo
   const services = [...state.services.keys()].flatMap((id) => readService(state.table, id) ?? []);
   const restarted: DeployResult[] = [];
   for (const name of replaced.values()) {
+    // A release that waits for the service replaces the tasks anyway, and a restart would drop it.
     const followers = services.filter(
-      ({ id, dependsOn }) =>
-        !replaced.has(id) && dependsOn.some(({ service, restart }) => restart && service === name),
+      (one) =>
+        !replaced.has(one.id) &&
+        !isWaitingFor(one, name) &&
+        one.dependsOn.some(({ service, restart }) => restart && service === name),
     );
     for (const follower of followers) {
       replaced.set(follower.id, follower.ownName);
@@ -72,7 +75,9 @@ function restart(state: State, follower: Service, after: string): DeployResult {
   const forced = { ...spec, Name: ownName, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate } };
   // The restart must not come before a release that still waits.
   const next = nextReleaseOf(state.table, idOfName(state.table, after) ?? '');
-  const awaits = next?.spec ? awaitedBy(state, forced, { names: new Set([after]), since: next.stamp }) : [];
+  const awaits = next?.spec
+    ? awaitedBy(state, follower, forced, { names: new Set([after]), since: next.stamp })
+    : [];
   const changed = writeRelease(state, follower, forced, awaits);
   return { service: name, id, result: 'updated', changed, changes: [`restart after ${after}`] };
 }

@@ -21,25 +21,38 @@ import type { State } from '../state.ts';
 import { type Hlc, stampedAt } from '../time.ts';
 import { isOfSource, sourcesOf } from '../volumes/of-slot.ts';
 import { sameValue } from '../wire/same.ts';
+import { withExposed } from './expose.ts';
 import { chooseHomes } from './homes.ts';
 
 /** The services whose containers one deploy renews, by name, and the stamp at which it began. */
 export interface Renewal {
   names: ReadonlySet<string>;
+  /** the services that it creates */
+  added?: ReadonlySet<string>;
   since: Hlc;
   found?: NextValue['found'];
 }
 
-/** Returns what the new release of a service must wait for. */
-export function awaitedBy(state: State, spec: ServiceSpec, { names, since }: Renewal): Awaited[] {
+/** Returns what the new release of a service must wait for. A new service waits for other new ones by rule C25. */
+export function awaitedBy(
+  state: State,
+  held: Service | undefined,
+  spec: ServiceSpec,
+  { names, added, since }: Renewal,
+): Awaited[] {
   const dependsOn = readDependsOn(spec.Labels?.[DEPENDS_ON_LABEL] ?? '') ?? [];
   return dependsOn.flatMap(({ service, condition, required }) => {
-    if (names.has(service)) return { service, condition, required, since };
-    // A job of an earlier deploy may still be running, or waiting for its own turn.
-    const job = condition === 'service_completed_successfully' && serviceNamed(state, service);
-    return job ? { service, condition, required, since: stampedAt(job.generation) } : [];
+    if (names.has(service) || (held && added?.has(service))) return { service, condition, required, since };
+    const other = serviceNamed(state, service);
+    // A job of an earlier deploy may still be running, and a repeated deploy must not skip the wait of the first one.
+    const isAwaited =
+      condition === 'service_completed_successfully' || (held && isWaitingFor(held, service) && !other?.back);
+    return other && isAwaited ? { service, condition, required, since: stampedAt(other.generation) } : [];
   });
 }
+
+export const isWaitingFor = ({ next }: Service, name: string): boolean =>
+  next?.spec !== undefined && next.awaits.some(({ service }) => service === name);
 
 const serviceNamed = ({ table }: State, name: string): Service | undefined =>
   readService(table, idOfName(table, name) ?? '');
@@ -70,6 +83,18 @@ export function writeRelease(
   if (spec.Mode && groups.includes(GROUPS.mode) && modeOf(spec) === modeOf(held.spec))
     writeMode(state, held.id, spec.Mode);
   return groups;
+}
+
+/** Changes the containers of a release that waits. The row gets a new stamp, so it takes over later scaling and domains. */
+export function amendRelease(state: State, { id, spec: held, next }: Service, spec: ServiceSpec): void {
+  if (!next) return;
+  const Mode = modeOf(spec) === modeOf(held) ? held.Mode : spec.Mode;
+  const amended = { ...withExposed(held, spec), ...(Mode && { Mode }) };
+  writeGroup(state, id, NEXT_GROUP, {
+    awaits: next.awaits,
+    spec: amended,
+    found: next.found ?? {},
+  } satisfies NextValue);
 }
 
 /** A release that waits stands in one row. Returns why it would not fit, or null. */

@@ -6,6 +6,7 @@ import type { Command } from '../input.ts';
 import { hasEndedBadly } from '../placement/awaited.ts';
 import { wantedClaims } from '../placement/rollout-rows.ts';
 import { desiredSlots } from '../placement/slots.ts';
+import { nextReleaseOf } from '../services/next-release.ts';
 import { GROUPS, readService, releaseOf, type Service } from '../services/read.ts';
 import { groupsToWrite, writeGroup } from '../services/write.ts';
 import type { State } from '../state.ts';
@@ -16,16 +17,27 @@ interface Given {
   held: Service | undefined;
 }
 
-/** New services are left out: they have no former release that could be taken for the new one. */
 export const renewalOf = (state: State, given: readonly Given[], found: Renewal['found']): Renewal => ({
   names: new Set(
     given.flatMap(({ held, spec }) =>
       held && makesVersion(groupsToWrite(state, held.id, spec)) ? spec.Name : [],
     ),
   ),
+  added: new Set(given.flatMap(({ held, spec }) => (held ? [] : spec.Name))),
   since: state.meta.hlc,
   found,
 });
+
+/** Warns that a removed service is gone before its successor, or the release that does without it, has begun. */
+export function pruneNotes(state: State, results: readonly DeployResult[], { since }: Renewal): string[] {
+  const waiting = results.find(({ id }) =>
+    nextReleaseOf(state.table, id)?.awaits.some((one) => one.since >= since),
+  );
+  if (!waiting) return [];
+  return [
+    `--prune removes services at once, while ${waiting.service} still waits for its dependencies: to avoid a gap, deploy without --prune first`,
+  ];
+}
 
 /** Returns the specification so that a task which has failed for good runs again, although the file is unchanged. */
 export function withRerun(state: State, held: Service | undefined, spec: ServiceSpec): ServiceSpec {

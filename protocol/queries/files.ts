@@ -24,7 +24,9 @@ export const fileInfo = (state: State, { id, kind, name, stack, bytes }: Version
   at: new Date(Math.min(LAST_DATE_MS, hlcWall(stampedAt(id)))).toISOString(),
   bytes,
   services: [...state.services.values()]
-    .filter(({ spec }) => usesOf(spec).some((use) => use.kind === kind && use.name === name))
+    .filter(({ spec, next }) =>
+      [...usesOf(spec), ...usesOf(next?.spec ?? spec)].some((use) => use.kind === kind && use.name === name),
+    )
     .map((service) => service.name)
     .sort(),
 });

@@ -2,6 +2,9 @@
 import { expect, it } from 'vitest';
 import { planDeploy } from '../../../protocol/commands/dry-run.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { usesOf } from '../../../protocol/files/uses.ts';
+import { newestOf } from '../../../protocol/files/versions.ts';
+import { fileInfo } from '../../../protocol/queries/files.ts';
 import { volumeInfo } from '../../../protocol/queries/volumes.ts';
 import { boot, cutPower } from '../../../sim/host.ts';
 import { commandOk, heal, type Mesh, runFor, runUntilTrue, split, stateOf } from '../../../sim/mesh.ts';
@@ -189,4 +192,94 @@ it('a dry run shows the release that would wait, and a deploy names older hosts'
   const older = stateOf(hostOf(mesh, 1)).table.hosts.get(hostOf(mesh, 3).id);
   if (older) older.body = { ...older.body, meets: [] };
   expect(release(mesh, hostOf(mesh, 1), shop('ok-2', '2'))[0]?.notes?.join()).toContain('older hosts (h3)');
+});
+
+it.each([
+  ['migrate:fail-2', AFTER_MIGRATION],
+  ['cache:slow-900', 'cache:service_healthy'],
+])('a running app waits for a dependency that the same deploy creates: %s', (image, dependsOn) => {
+  const mesh = releaseMesh(1);
+  release(mesh, hostOf(mesh, 1), [service('app:1')]);
+  until(mesh, 'app', ['app:1']);
+  release(mesh, hostOf(mesh, 1), [service('app:2', 1, dependsOn), service(image)]);
+  runFor(mesh, 15_000);
+  expect(imagesOf(mesh, 'app')).toEqual(['app:1']);
+  release(mesh, hostOf(mesh, 1), [
+    service('app:2', 1, dependsOn),
+    service(image.replace('fail', 'ok').replace('900', '1')),
+  ]);
+  until(mesh, 'app', ['app:2']);
+});
+
+it('a repeated deploy still waits for a dependency that is not healthy', () => {
+  const mesh = releaseMesh(1);
+  const files = (api: string, app: string) => [
+    service(`api:${api}`),
+    service(`app:${app}`, 1, 'api:service_healthy'),
+  ];
+  release(mesh, hostOf(mesh, 1), files('slow-1', '1'));
+  until(mesh, 'app', ['app:1']);
+  for (let time = 0; time < 2; time++) {
+    release(mesh, hostOf(mesh, 1), files('slow-25', '2'));
+    runFor(mesh, 10_000);
+    expect(imagesOf(mesh, 'app')).toEqual(['app:1']);
+  }
+  until(mesh, 'app', ['app:2']);
+});
+
+it('a job that runs again keeps the waiting release of a service with `restart: true`', () => {
+  const mesh = releaseMesh(1);
+  const app = (tag: string) => service(`app:${tag}`, 1, `${AFTER_MIGRATION}:restart`);
+  release(mesh, hostOf(mesh, 1), [app('1'), service('migrate:ok-1')]);
+  until(mesh, 'app', ['app:1']);
+  release(mesh, hostOf(mesh, 1), [app('2'), service('migrate:fail-1')]);
+  runFor(mesh, 5_000);
+  commandOk(mesh, hostOf(mesh, 1), {
+    command: 'update',
+    service: 'migrate',
+    change: { image: 'migrate:ok-2' },
+  });
+  until(mesh, 'app', ['app:2']);
+});
+
+it('a secret that only the waiting release has is in use, and that release gets its new content', () => {
+  const mesh = releaseMesh(1);
+  const host = hostOf(mesh, 1);
+  const set = (content: string) =>
+    commandOk(mesh, host, {
+      command: 'setFile',
+      stack: null,
+      file: { kind: 'secret', name: 'pw', bytes: Buffer.from(content), isFolder: false },
+    });
+  set('wrong');
+  release(mesh, host, shop('ok-1', '1', 1));
+  until(mesh, 'app', ['app:1']);
+  const app = service('app:2', 1, AFTER_MIGRATION);
+  app.TaskTemplate.ContainerSpec['Secrets'] = [{ SecretName: 'pw', File: { Name: 'pw' } }];
+  release(mesh, host, [app, service('migrate:ok-20')]);
+  commandOk(mesh, host, { command: 'scale', service: 'app', replicas: 2 });
+  set('right');
+  const newest = newestOf(stateOf(host).table, 'secret', 'pw')!;
+  expect(fileInfo(stateOf(host), newest).services).toEqual(['app']);
+  until(mesh, 'app', ['app:2', 'app:2']);
+  const used = [...stateOf(host).services.values()].flatMap(({ spec }) => usesOf(spec));
+  expect(used.map(({ id }) => id)).toEqual([newest.id]);
+});
+
+it('a deploy says that --prune does not wait for a successor', () => {
+  const mesh = releaseMesh(1);
+  const prune = (migration: string, name: string): string => {
+    const services = [service(`migrate:${migration}`), service(`${name}:1`, 1, AFTER_MIGRATION)];
+    const { result } = commandOk(mesh, hostOf(mesh, 1), {
+      command: 'deploy',
+      stack: 's',
+      prune: true,
+      services,
+    });
+    until(mesh, name, [`${name}:1`]);
+    return JSON.stringify(result);
+  };
+  prune('ok-1', 'app');
+  expect(prune('ok-1', 'web')).not.toContain('--prune');
+  expect(prune('ok-2', 'site')).toContain('while site still waits');
 });

@@ -1,5 +1,6 @@
 /** A command ends well only if its release runs: the rules of its wait, against a simulated mesh. */
 import { expect, it } from 'vitest';
+import { endNotes } from '../../../protocol/contract/end-notes.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { wantedOf } from '../../../protocol/contract/standing.ts';
 import { createWait, type WaitLimits } from '../../../protocol/contract/waiting.ts';
@@ -13,7 +14,8 @@ import { hostOf } from './scenario.ts';
 function deployAndWait(mesh: Mesh, specs: ServiceSpec[], limits: WaitLimits = {}, meanwhile = () => {}) {
   const host = hostOf(mesh, 1);
   const from = mesh.world.now;
-  const judgeNow = createWait(wantedOf(specs, release(mesh, host, specs, limits.monitorMs)), limits);
+  const wanted = wantedOf(specs, release(mesh, host, specs, limits.monitorMs));
+  const judgeNow = createWait(wanted, limits);
   for (let looks = 0; ; looks++) {
     const state = stateOf(host);
     const tasks = [...state.services.values()].flatMap((one) => tasksOf(state, one));
@@ -21,7 +23,12 @@ function deployAndWait(mesh: Mesh, specs: ServiceSpec[], limits: WaitLimits = {}
     const { standings, isOver } = judgeNow(mesh.world.now, { services: listServices(state), tasks, ageOf });
     const seconds = (mesh.world.now - from) / 1000;
     if (isOver)
-      return { isGood: standings.every(({ isDone }) => isDone), seconds, text: JSON.stringify(standings) };
+      return {
+        isGood: standings.every(({ isDone }) => isDone),
+        seconds,
+        text: JSON.stringify(standings),
+        notes: endNotes(wanted, standings),
+      };
     if (looks === 0) meanwhile();
     runFor(mesh, 250);
   }
@@ -109,4 +116,53 @@ it("the update of a job that has failed names the job's last line", () => {
   deployAndWait(mesh, [service('migrate:fail-1')]);
   runFor(mesh, 2_000);
   expect(infoOf(mesh, 'migrate')?.progress).toMatch(/migrate:fail-1 says why/);
+});
+
+it('a good deploy names a global service without a host, and a job that has not ended', () => {
+  const mesh = releaseMesh(1);
+  const nowhere = { ...service('gpu:1'), Mode: { Global: {} } };
+  nowhere.TaskTemplate.Placement = { Constraints: ['node.labels.gpu==yes'] };
+  const specs = [
+    nowhere,
+    service('migrate:fail-60'),
+    service('migrate2:ok-1'),
+    service('web:1'),
+    service('off:1', 0),
+  ];
+  expect(deployAndWait(mesh, specs)).toMatchObject({
+    isGood: true,
+    notes: [expect.stringMatching(/^gpu runs nowhere/), expect.stringMatching(/^migrate has not ended/)],
+  });
+});
+
+it.each<[string, (spec: ServiceSpec) => ServiceSpec]>([
+  ['a global service', (spec) => ({ ...spec, Mode: { Global: {} } })],
+  ['no replicas', (spec) => ({ ...spec, Mode: { Replicated: { Replicas: 0 } } })],
+  [
+    'a host port',
+    (spec) => ({
+      ...spec,
+      EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 81, PublishMode: 'host' }] },
+    }),
+  ],
+  [
+    'a volume',
+    (spec) => {
+      const Mounts = [{ Type: 'volume', Source: 'data', Target: '/data' }];
+      const TaskTemplate = { ContainerSpec: { ...spec.TaskTemplate.ContainerSpec, Mounts } };
+      return { ...spec, TaskTemplate, Mode: { Replicated: { Replicas: 1 } } };
+    },
+  ],
+  [
+    'restart: true',
+    (spec) => ({ ...spec, Labels: service('app:1', 1, `${AFTER_MIGRATION}:restart`).Labels }),
+  ],
+])('good releases behind a job of two replicas end well: %s', (_, change) => {
+  const mesh = releaseMesh(2);
+  for (const [job, app] of ['11', '22', '32']) {
+    const specs = [change(service(`app:${app}`, 2, AFTER_MIGRATION)), service(`migrate:ok-${job}`, 2)];
+    const { isGood, text } = deployAndWait(mesh, specs);
+    expect(isGood, text).toBe(true);
+    expect(imagesOf(mesh, 'app').filter((image) => image !== `app:${app}`)).toEqual([]);
+  }
 });
