@@ -4,7 +4,8 @@ import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
 import type { Condition } from '../contract/depends-on.ts';
 import { type ClaimBody, RUN } from '../records/claim.ts';
-import type { Awaited, NextRelease } from '../services/next-release.ts';
+import { latest } from '../records/table.ts';
+import { type Awaited, NEXT_GROUP, type NextRelease } from '../services/next-release.ts';
 import { idOfName, type Service } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { hlcWall, stampedAt } from '../time.ts';
@@ -33,7 +34,12 @@ type Outcome = 'met' | 'open' | 'failing' | 'failed';
 
 function outcomeOf(state: State, other: Service, awaited: Awaited, next: NextRelease): Outcome {
   const stamp = stampedAt(other.generation);
-  if (other.next?.spec || stamp < awaited.since) return 'open';
+  if (other.next?.spec) return 'open';
+  if (stamp < awaited.since) {
+    // The awaited release has not arrived here yet, or an operator has dropped it.
+    const droppedAt = latest(state.table, 'service', other.id, NEXT_GROUP)?.row.hlc ?? 0;
+    return droppedAt > awaited.since ? 'failed' : 'open';
+  }
   // A migration that an operator has taken back has not prepared the way for this release.
   const isTakenBack = other.alike.length > 0 && hlcWall(stamp) > hlcWall(next.stamp);
   if (isTakenBack || other.back || isStopped(state, other)) return 'failed';

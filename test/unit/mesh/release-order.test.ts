@@ -6,6 +6,7 @@ import { usesOf } from '../../../protocol/files/uses.ts';
 import { newestOf } from '../../../protocol/files/versions.ts';
 import { fileInfo } from '../../../protocol/queries/files.ts';
 import { volumeInfo } from '../../../protocol/queries/volumes.ts';
+import { running } from '../../../protocol/rehearse/engine.ts';
 import { boot, cutPower } from '../../../sim/host.ts';
 import { commandOk, heal, type Mesh, runFor, runUntilTrue, split, stateOf } from '../../../sim/mesh.ts';
 import { AFTER_MIGRATION, imagesOf, infoOf, release, releaseMesh, service, shop } from './releases.ts';
@@ -282,4 +283,32 @@ it('a deploy says that --prune does not wait for a successor', () => {
   prune('ok-1', 'app');
   expect(prune('ok-1', 'web')).not.toContain('--prune');
   expect(prune('ok-2', 'site')).toContain('while site still waits');
+});
+
+it('a release is paused if the release that it waits for is dropped', () => {
+  const mesh = releaseMesh(1);
+  const files = (job: string, tag: string) => [
+    ...shop(job, tag, 1),
+    service(`proxy:${tag}`, 1, 'app:service_started'),
+  ];
+  release(mesh, hostOf(mesh, 1), files('ok-1', '1'));
+  until(mesh, 'proxy', ['proxy:1']);
+  release(mesh, hostOf(mesh, 1), files('ok-9', '2'));
+  commandOk(mesh, hostOf(mesh, 1), { command: 'rollback', service: 'app' });
+  expect(infoOf(mesh, 'proxy')).toMatchObject({ update: 'paused', image: 'proxy:1' });
+  release(mesh, hostOf(mesh, 1), files('ok-9', '2'));
+  until(mesh, 'proxy', ['proxy:2']);
+});
+
+it('a service with `restart: true` moves to the new network of its dependency before the watch ends', () => {
+  const mesh = releaseMesh(1);
+  const app = service('app:1', 1, 'vpn:service_started:restart');
+  app.TaskTemplate.ContainerSpec.Labels = { 'shoal.joins': 'network=vpn' };
+  release(mesh, hostOf(mesh, 1), [app, service('vpn:1')]);
+  until(mesh, 'app', ['app:1']);
+  release(mesh, hostOf(mesh, 1), [app, service('vpn:2')]);
+  runFor(mesh, 4_000);
+  const { engine } = hostOf(mesh, 1);
+  const joined = running(engine).map((one) => engine.containers.get(one.joined ?? '')?.plan.image);
+  expect(joined).toContain('vpn:2');
 });

@@ -6,6 +6,7 @@ import { wantedOf } from '../../../protocol/contract/standing.ts';
 import { createWait, type WaitLimits } from '../../../protocol/contract/waiting.ts';
 import { listServices } from '../../../protocol/queries/services.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
+import { cutPower } from '../../../sim/host.ts';
 import { commandOk, type Mesh, runFor, stateOf } from '../../../sim/mesh.ts';
 import { AFTER_MIGRATION, imagesOf, infoOf, release, releaseMesh, service, shop } from './releases.ts';
 import { hostOf } from './scenario.ts';
@@ -166,3 +167,55 @@ it.each<[string, (spec: ServiceSpec) => ServiceSpec]>([
     expect(imagesOf(mesh, 'app').filter((image) => image !== `app:${app}`)).toEqual([]);
   }
 });
+
+it.each(['drained', 'lost'])('a good release ends well although its host is %s during the watch', (how) => {
+  const mesh = releaseMesh();
+  const files = (tag: string): ServiceSpec[] => {
+    const web = service(`web:${tag}`, 2);
+    web.TaskTemplate.Placement = { Constraints: ['node.hostname!=h1'] };
+    return [web];
+  };
+  deployAndWait(mesh, files('1'));
+  const { isGood, text } = deployAndWait(mesh, files('2'), {}, () => {
+    runFor(mesh, 4_000);
+    const host = mesh.hosts.find(({ engine }) =>
+      [...engine.containers.values()].some(({ plan }) => plan.image === 'web:2'),
+    )!;
+    if (how === 'lost') cutPower(host);
+    else
+      commandOk(mesh, hostOf(mesh, 1), {
+        command: 'setAvailability',
+        host: host.name,
+        availability: 'drain',
+      });
+  });
+  expect(isGood, text).toBe(true);
+  runFor(mesh, 5_000);
+  expect(imagesOf(mesh, 'web')).toEqual(['web:2', 'web:2']);
+});
+
+it.each(['22', '21', '12'])('a service in the network of another one is updated with it: %s', (tags) => {
+  const mesh = releaseMesh(2);
+  for (const [vpn, tag] of ['11', tags]) {
+    const app = service(`app:${tag}`, 1, 'vpn:service_started:restart');
+    app.TaskTemplate.ContainerSpec.Labels = { 'shoal.joins': 'network=vpn' };
+    const { isGood, text } = deployAndWait(mesh, [app, service(`vpn:${vpn}`)]);
+    expect(isGood, text).toBe(true);
+    runFor(mesh, 4_000);
+    expect([...imagesOf(mesh, 'vpn'), ...imagesOf(mesh, 'app')]).toEqual([`vpn:${vpn}`, `app:${tag}`]);
+  }
+});
+
+it.each(['rollback', 'continue', 'pause'] as const)(
+  'with failure_action %s a late crash ends badly, and the former files end well',
+  (FailureAction) => {
+    const mesh = releaseMesh(1);
+    const files = (tag: string) => [
+      { ...service(`web:${tag}`, 2), UpdateConfig: { FailureAction, MaxFailureRatio: 0.5 } },
+    ];
+    deployAndWait(mesh, files('1'));
+    expect(deployAndWait(mesh, files('fail-8')).isGood).toBe(false);
+    const { isGood, text } = deployAndWait(mesh, files('1'));
+    expect(isGood, text).toBe(true);
+  },
+);
