@@ -22,6 +22,7 @@ import { type Laptop, makeLaptop, makeServer, PASSWORD, withoutSshd } from './ss
 
 const NEWER = 'abcdef01';
 const WITH_PASSWORD = { input: `${PASSWORD}\n` };
+const FORM = { 'content-type': 'application/x-www-form-urlencoded' };
 
 /** Hides Docker, and plays the two programs that bring it back. */
 const WITHOUT_DOCKER = `set -e
@@ -116,7 +117,7 @@ describe.skipIf(!ready.ok || withoutSshd !== undefined)('three bare hosts and a 
 
     for (const { address } of bed.hosts()) {
       const order = () =>
-        visit(address, 'https://shop.test/orders', { ca: authority.root, body: 'item=tea' });
+        visit(address, 'https://shop.test/orders', { ca: authority.root, body: 'item=tea', headers: FORM });
       await expect.poll(async () => (await order()).text).toContain('"order"');
     }
     expect(ok(await shoal(['host', 'inspect', 'third']))).toContain('disk: ssd');
