@@ -33,7 +33,7 @@ describe.skipIf(!available().ok)('a steady UDP client of a published port', () =
   async function follow(entries: Entry[], nodeFlags = ''): Promise<string[]> {
     const script = `const flows = (await import('${FLOWS}')).openFlows(() => {});
       await flows.follow(${JSON.stringify(entries)}, ${JSON.stringify([OLD, NEW])});
-      console.log(JSON.stringify(flows.faults()));`;
+      process.stdout.write(JSON.stringify(flows.faults()), () => process.exit());`;
     return JSON.parse(
       await host!.sh(`PATH=/none ${process.execPath} ${nodeFlags} --input-type=module`, script),
     );
