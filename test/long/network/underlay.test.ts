@@ -20,13 +20,15 @@ services:
 /** Runs systemd-networkd until it has deleted a rule of nobody's. With a read-only /sys it does not wait for udev. */
 const NETWORKD = `
 ip rule add priority 100 fwmark 1 lookup 100
-mkdir -p /run/systemd/network /run/systemd/netif
-printf '[Match]\\nName=eth0\\n[Network]\\nKeepConfiguration=yes\\nLinkLocalAddressing=no\\n' >/run/systemd/network/eth0.network
+ip link add managed0 type veth peer name managed1
+mkdir -p /run/systemd/network
+printf '[Match]\\nName=managed*\\n[Network]\\nLinkLocalAddressing=no\\n' >/run/systemd/network/managed.network
 { cat /etc/passwd; echo systemd-network:x:0:0::/:/bin/false; } >/run/passwd
 unshare --mount sh -ec 'mount --bind /run/passwd /etc/passwd; mount -o remount,bind,ro /sys
   exec /usr/lib/systemd/systemd-networkd' >/run/networkd.log 2>&1 &
 for at in $(seq 300); do ip rule | grep -q ^100: || break; sleep 0.1; done
-sleep 1; kill $! || cat /run/networkd.log`;
+sleep 1; kill $! || cat /run/networkd.log
+ip rule`;
 
 describe.skipIf(!ready.ok)("a host's own networks", () => {
   let bed: Bed;
@@ -45,7 +47,7 @@ describe.skipIf(!ready.ok)("a host's own networks", () => {
   beforeAll(async () => {
     bed = await scene.mesh('long-underlay', 2, { newerDocker: [2] });
     await scene.deploy(bed, 1, 'shop', SHOP);
-    await poll(visit).toBe('open');
+    await until('the port answers', scene.HEAL_MS, async () => (await visit()) === 'open');
   });
   afterAll(() => bed?.down());
 
@@ -53,8 +55,8 @@ describe.skipIf(!ready.ok)("a host's own networks", () => {
     const before = await sh(2, 'ip rule');
     // A frozen agent repairs nothing.
     bed.freeze(2);
-    const printed = await sh(2, NETWORKD).finally(() => bed.thaw(2));
-    expect(await sh(2, 'ip rule'), printed).toBe(before);
+    const after = await sh(2, NETWORKD).finally(() => bed.thaw(2));
+    expect(after).toBe(before);
     await poll(visit).toBe('open');
   });
 
