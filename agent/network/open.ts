@@ -102,7 +102,7 @@ async function open(options: FlatNetworkOptions, path: 'vxlan' | 'host-gw'): Pro
   return { network: { ...network, close }, config: { path, range, taken, mtu: mtuOf(settings) } };
 }
 
-const mtuOf = (settings: Settings): number => settings.mtu ?? readMtu(currentAddress(settings));
+const mtuOf = (settings: Settings): number => settings.mtu ?? readMtu(settings.advertise);
 
 const driverOf = (
   { settings, changes, log, report }: Omit<FlatNetworkOptions, 'hadOne' | 'name'>,
