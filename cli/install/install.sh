@@ -67,7 +67,11 @@ load_settings() {
 }
 
 # Prints `"agent":{"version":"0.3.0",...}` of the running agent, or nothing.
-agent_answer() { "$LINK" version --json 2>/dev/null | grep -o '"agent":{[^}]*}' || true; }
+# The socket is named, since another host would otherwise answer by root's context while this agent is away.
+agent_answer() {
+  SHOAL_HOST= SHOAL_SOCKET=${SHOAL_SOCKET:-/run/shoal/shoal.sock} "$LINK" version --json 2>/dev/null |
+    grep -o '"agent":{[^}]*}' || true
+}
 
 # The same, but asks again while an agent runs. `shoal version` waits only a second, which a busy agent may miss.
 awaited_answer() {
