@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HostInfo, NetworkInfo, Ping } from '../../protocol/contract/api.ts';
 import { type Context, sayJson } from '../context.ts';
-import { rememberHost } from '../contexts/store.ts';
+import { readContexts, rememberHost } from '../contexts/store.ts';
 import { CommandError, EXIT } from '../failure.ts';
 import type { Package, Processor } from '../install/archive.ts';
 import { count, oneLine } from '../output.ts';
@@ -222,18 +222,30 @@ function faultsOf(name: string, others: readonly HostInfo[], { hosts, pairs }: N
   ].map(oneLine);
 }
 
-async function tryPaths({ shell }: Addition, name: string, others: readonly HostInfo[]): Promise<string[]> {
+async function tryPaths(
+  { context, shell }: Addition,
+  name: string,
+  others: readonly HostInfo[],
+): Promise<string[]> {
   const end = performance.now() + PATHS_MS;
   while (true) {
     const ran = await runWithAgent(shell, 'shoal doctor --network --json');
     const network = dataOf<NetworkInfo>(ran.out);
     const faults = network ? faultsOf(name, others, network) : [reasonOf(ran)];
-    if (faults.length === 0 || performance.now() > end) return faults;
+    if (faults.length === 0 || performance.now() > end) {
+      for (const advice of network?.advice ?? []) context.tell(`advice: ${oneLine(advice)}`);
+      return faults;
+    }
     await sleep(2_000);
   }
 }
 
-function tellNotes({ context, facts, changes }: Addition, agent: Ping, others: readonly HostInfo[]): void {
+function tellNotes(host: Addition, agent: Ping, others: readonly HostInfo[]): void {
+  const { context, facts, changes, options } = host;
+  if (options.role && !changes.includes('joined') && !changes.includes('created'))
+    context.tell(
+      `note: ${agent.host} keeps the role that it has, since --role applies only when a host joins`,
+    );
   if (!facts.hasSystemd && facts.isInstalled && changes.length > 0)
     context.tell(`warning: ${agent.host} has no systemd, so its agent will not start after a reboot`);
   if (changes.includes('created'))
@@ -287,6 +299,15 @@ async function report(
   return EXIT.failed;
 }
 
+/** Remembers the host, and says so if later commands then go to another mesh than before. Returns the context's name. */
+function remember({ io, tell }: Context, mesh: string, url: string): string {
+  const { current } = readContexts(io.env);
+  const name = rememberHost(io.env, mesh, url);
+  if (current !== null && current !== name)
+    tell(`note: the context in use is now ${name}; \`shoal context use ${current}\` goes back`);
+  return name;
+}
+
 export function addHost(
   context: Context,
   target: string,
@@ -313,6 +334,6 @@ export function addHost(
     if (!agent?.mesh) throw refusal(`the agent of ${address.name} does not answer: run this again`);
     // A worker takes no changes, so later commands must not go there.
     const isWay = options.role !== 'worker' && (await admitUser(host));
-    return report(host, agent, mesh, isWay ? rememberHost(context.io.env, agent.mesh, urlOf(address)) : null);
+    return report(host, agent, mesh, isWay ? remember(context, agent.mesh, urlOf(address)) : null);
   });
 }
