@@ -91,12 +91,20 @@ function examine(document: Document.Parsed): Parsed {
   return { contents: document.contents, sources, errors };
 }
 
-/** Parses the first document of the text. All scalars stay text. Throws ComposeError beyond a limit. */
+const SECOND_DOCUMENT =
+  "a second YAML document begins here: remove the '---', or move the rest to a file for another -f";
+
+/** Parses the one document of the text. All scalars stay text. Throws ComposeError beyond a limit, and for a second document. */
 export function parseYaml(text: string, lines: LineCounter, placeOf: PlaceOf): Parsed {
   const excess = excessIn(text);
   if (excess !== undefined)
     refuseProject({ ...placeOf(0), ...placeAfter(text.slice(0, excess)) }, `${TOO_MANY}; split the stack`);
+  const tokens = [...untilError(tokensOf(text, lines, placeOf))];
   const composer = new Composer({ schema: 'failsafe', logLevel: 'silent', uniqueKeys: false });
-  const [document] = composer.compose(untilError(tokensOf(text, lines, placeOf)), true, text.length);
-  return examine(document!);
+  const [document] = composer.compose(tokens, true, text.length);
+  const parsed = examine(document!);
+  const [, ...others] = tokens.filter((token) => token.type === 'document');
+  const second = others.find(({ value }) => value !== undefined);
+  if (second && parsed.errors.length === 0) refuseProject(placeOf(second.offset), SECOND_DOCUMENT);
+  return parsed;
 }

@@ -56,3 +56,11 @@ it('an alias means the last anchor before it', () => {
   const text = 'x-a: &i one\nx-b: &i two\nservices: {web: {image: *i}}\nx-c: &i three';
   expect(load(text).services[0]?.TaskTemplate.ContainerSpec.Image).toBe('two:latest');
 });
+
+it('a second YAML document is refused, unless it is empty', () => {
+  const text = '---\nservices: {web: {image: a}}\n---\n# nothing\n';
+  expect(load(text).services).toHaveLength(1);
+  expect(mistakes(`${text}---\nservices: {db: {image: b}}`)).toEqual([
+    expect.stringMatching(/^a.yaml:5:1: a second YAML document/),
+  ]);
+});
