@@ -58,3 +58,26 @@ const EARLY_MS = 50;
  */
 export const untilRoundMs = (wall: Millis, periodMs: Millis): Millis =>
   periodMs + EARLY_MS - ((wall + EARLY_MS) % periodMs);
+
+const DAY_MS = 86_400_000;
+/** The calendar repeats after 400 years. */
+const DAYS_OF_400_YEARS = 146_097;
+
+/** Writes Unix ms as `2026-03-01T14:05:00.000Z`. Steps of the core may not use Date, so this counts the days itself. */
+export function isoText(ms: Millis): string {
+  const days = Math.floor(ms / DAY_MS);
+  const cycles = Math.floor(days / DAYS_OF_400_YEARS);
+  let [year, month, day] = [1970 + 400 * cycles, 1, days - cycles * DAYS_OF_400_YEARS];
+  const daysOfYear = (): number => (year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0) ? 366 : 365);
+  const daysOfMonth = (): number =>
+    month === 2 ? daysOfYear() - 337 : [4, 6, 9, 11].includes(month) ? 30 : 31;
+  for (; day >= daysOfYear(); year++) day -= daysOfYear();
+  for (; day >= daysOfMonth(); month++) day -= daysOfMonth();
+  const digits = (value: number, count = 2): string => String(Math.floor(value)).padStart(count, '0');
+  const rest = ms - days * DAY_MS;
+  const time = [rest / 3_600_000, (rest / 60_000) % 60, (rest / 1_000) % 60]
+    .map((part) => digits(part))
+    .join(':');
+  const years = year > 9_999 ? `+${digits(year, 6)}` : digits(year, 4);
+  return `${years}-${digits(month)}-${digits(day + 1)}T${time}.${digits(rest % 1_000, 3)}Z`;
+}

@@ -11,7 +11,6 @@ import type { Connection } from '../engine/docker/connection.ts';
 import { loginsFrom } from '../files/from-core.ts';
 import type { Images } from '../images/open.ts';
 import type { Log } from '../log.ts';
-import { openProxyFilter } from '../network/proxy-filter.ts';
 import { tryAddresses } from '../network/try-addresses.ts';
 import { keepOrdering } from './acme/orderer.ts';
 import { tryEntry } from './checkup.ts';
@@ -42,7 +41,6 @@ export function openDomains(
     logins: loginsFrom(loop),
     watchArrival: images.watch,
     folder: resolve(dataDir, 'proxy'),
-    filter: openProxyFilter(),
   };
   const proxy = openProxy(loop.read, place, identity.mesh, log);
   const hosts = (): HostId[] =>

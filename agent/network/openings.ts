@@ -12,8 +12,6 @@ export interface Opening {
   chain: string;
   /** the match in the words of `iptables -S`, without comment and target */
   match: string;
-  /** a chain to jump to; default: ACCEPT */
-  target?: string;
   /**
    * returns how many of the chain's rules of other programs stand before this one, or null to leave it out; default: the rule is
    * inserted first, and later ones may get ahead of it
@@ -162,10 +160,10 @@ export function changesFor(listed: readonly string[], mark: string, wanted: read
   }
   const changes: string[] = [];
   const kept = new Set<string>();
-  for (const { chain, match, target, place } of wanted) {
-    const [rule, rules] = [`${match} ${comment} ${target ?? 'ACCEPT'}`, rulesIn(chain)];
+  for (const { chain, match, place } of wanted) {
+    const [rule, rules] = [`${match} ${comment} ACCEPT`, rulesIn(chain)];
     const ahead = place?.(rules.filter(isForeign));
-    if (!has(chain) || (target !== undefined && !has(target)) || ahead === null) continue;
+    if (!has(chain) || ahead === null) continue;
     kept.add(`${chain} ${rule}`);
     if (ahead !== undefined) changes.push(...moveTo(ahead, chain, rules, rule));
     else if (!rules.includes(rule)) changes.push(`-I ${chain} ${rule}`);

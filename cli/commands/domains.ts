@@ -42,6 +42,9 @@ const directoryOf = (written: string): string => {
 /** Matches Caddy's images without a full version, such as `caddy` and `caddy:2.11-alpine`. */
 const MOVING_TAG = /^caddy(:(?!\d+\.\d+\.\d+)[\w.-]+)?$/;
 
+/** Let's Encrypt refuses a new account whose contact is at one of these domains. */
+const EXAMPLE_ADDRESS = /@example\.(com|net|org)$/i;
+
 const set = async (context: Context, flags: Flags): Promise<void> => {
   const { authority, root, email, image, trustedProxies } = flags;
   const body = {
@@ -59,6 +62,8 @@ const set = async (context: Context, flags: Flags): Promise<void> => {
   show(context, answer, (now) =>
     tree({ ...now, root: now.root ? 'your own' : 'the usual ones', email: now.email ?? 'none' }),
   );
+  if (email && EXAMPLE_ADDRESS.test(email))
+    context.tell(`note: Let's Encrypt refuses the address ${email}: write one of your own, or --email ''`);
   if (image !== undefined && MOVING_TAG.test(familiarImage(image)))
     context.tell(
       `note: the tag of ${image} moves, so hosts may run different versions: name a full one, such as ${TESTED_IMAGE}`,

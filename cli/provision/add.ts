@@ -1,6 +1,5 @@
 /** `shoal host add`: brings a machine from SSH and sudo to a member of the mesh. Each step is left out if it is done already. */
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { HostInfo, NetworkInfo, Ping } from '../../protocol/contract/api.ts';
+import type { HostInfo, Ping } from '../../protocol/contract/api.ts';
 import { type Context, sayJson } from '../context.ts';
 import { readContexts, rememberHost } from '../contexts/store.ts';
 import { CommandError, EXIT } from '../failure.ts';
@@ -22,6 +21,7 @@ import { type Job, type JobOptions, readTarget, refusal, urlOf, withJob } from '
 import { isMeshNamed, type Mesh, memberFinder, type Reached, reach, readMesh } from './members.ts';
 import { checkMachine, checkNeighbours, firewallAdvice, lackOf } from './needs.ts';
 import { openPackages, type Packages } from './packages.ts';
+import { tryPaths } from './paths.ts';
 import { quote, reasonOf } from './shell.ts';
 
 export interface AddOptions extends JobOptions, FlagOptions {
@@ -41,8 +41,6 @@ interface Addition extends Reached {
   changes: ('packages' | 'installed' | 'started' | 'created' | 'joined' | 'group')[];
 }
 
-/** The overlay network of a new host takes some seconds, and so do the other hosts' routes to it. */
-const PATHS_MS = 30_000;
 const INVITE_MS = 15 * 60_000;
 
 async function supply(host: Addition): Promise<void> {
@@ -207,39 +205,6 @@ id -nG ${user} | tr ' ' '\\n' | grep -qxF "$1" || { usermod -aG "$1" ${user} && 
   return ran.code === 0;
 }
 
-/** Lists the faults of the host and of its paths to and from each live host. A path that was not tried is a fault. */
-function faultsOf(name: string, others: readonly HostInfo[], { hosts, pairs }: NetworkInfo): string[] {
-  const paths = others.flatMap((other) => [
-    [name, other.name],
-    [other.name, name],
-  ]);
-  return [
-    ...(hosts.find(({ host }) => host === name)?.faults ?? []).map((fault) => `${name}: ${fault}`),
-    ...paths.flatMap(([from, to]) => {
-      const pair = pairs.find((one) => one.from === from && one.to === to);
-      return pair?.fault === null ? [] : `${from} -> ${to}: ${pair?.fault ?? 'no answer, not checked'}`;
-    }),
-  ].map(oneLine);
-}
-
-async function tryPaths(
-  { context, shell }: Addition,
-  name: string,
-  others: readonly HostInfo[],
-): Promise<string[]> {
-  const end = performance.now() + PATHS_MS;
-  while (true) {
-    const ran = await runWithAgent(shell, 'shoal doctor --network --json');
-    const network = dataOf<NetworkInfo>(ran.out);
-    const faults = network ? faultsOf(name, others, network) : [reasonOf(ran)];
-    if (faults.length === 0 || performance.now() > end) {
-      for (const advice of network?.advice ?? []) context.tell(`advice: ${oneLine(advice)}`);
-      return faults;
-    }
-    await sleep(2_000);
-  }
-}
-
 function tellNotes(host: Addition, agent: Ping, others: readonly HostInfo[]): void {
   const { context, facts, changes, options } = host;
   if (options.role && !changes.includes('joined') && !changes.includes('created'))
@@ -266,7 +231,8 @@ async function report(
   const all = mesh?.hosts ?? dataOf<HostInfo[]>((await runWithAgent(shell, 'shoal hosts --json')).out) ?? [];
   const present = all.filter(({ id, state }) => id !== agent.id && state !== 'left');
   const others = present.filter(({ state }) => state === 'alive');
-  const faults = await tryPaths(host, agent.host, others);
+  const { faults, advice } = await tryPaths(shell, agent.host, others);
+  for (const line of advice) context.tell(`advice: ${oneLine(line)}`);
   const { version, build } = agent;
   const data = {
     host: agent.host,

@@ -12,6 +12,7 @@ import { type Job, type JobOptions, readTarget, refusal, withJob } from './job.t
 import { type Mesh, memberFinder, type Reached, reach, readMesh } from './members.ts';
 import { checkMachine, isOlder } from './needs.ts';
 import { openPackages, type Packages } from './packages.ts';
+import { tryPaths } from './paths.ts';
 
 export interface UpgradeOptions extends JobOptions {
   all?: boolean;
@@ -131,6 +132,17 @@ async function untilBack(
   }
 }
 
+/** Returns a check that the host's paths still work, or null if some fail already. Otherwise host after host could be cut off. */
+async function notePaths({ host, shell }: Step, mesh: Mesh): Promise<(() => Promise<void>) | null> {
+  const others = mesh.hosts.filter(({ id, state }) => id !== host.id && state === 'alive');
+  const before = others.length > 0 && (await tryPaths(shell, host.name, others, () => true));
+  if (!before || before.faults.length > 0) return null;
+  return async () => {
+    const [fault] = (await tryPaths(shell, host.name, others)).faults;
+    if (fault) throw refusal(`its network worked before the upgrade, and fails now: ${fault}`);
+  };
+}
+
 async function upgradeAll(context: Context, steps: Step[], mesh: Mesh, ms: number): Promise<void> {
   const results = [];
   const isAnyOld = steps.some(({ found }) => found !== null);
@@ -138,9 +150,11 @@ async function upgradeAll(context: Context, steps: Step[], mesh: Mesh, ms: numbe
     const { host, shell, facts, found } = step;
     const wanted = found ?? facts.agent ?? host;
     try {
+      const expectPaths = found && (await notePaths(step, mesh));
       if (found) await install(context, shell, found, null);
       // A host that has the version already may be the one at which an earlier run has stopped.
       if (isAnyOld) await untilBack(context, step, wanted, mesh, ms);
+      await expectPaths?.();
     } catch (error) {
       if (!(error instanceof CommandError)) throw error;
       const rest = steps.slice(index + 1).flatMap((later) => (later.found ? later.host.name : []));

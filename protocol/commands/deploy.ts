@@ -37,7 +37,7 @@ import { chooseVersions } from './files.ts';
 import { withoutDeclared } from './networks.ts';
 import { prepareFiles } from './new-files.ts';
 import { type Settled, serviceNamed, settleTag } from './pin.ts';
-import { nowhereFault, placementNotes } from './placement-notes.ts';
+import { placementNotes } from './placement-notes.ts';
 import { refuseProcessors, storePlatforms } from './platforms.ts';
 import { refusePorts, settlePorts } from './ports.ts';
 import {
@@ -79,7 +79,6 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
       otherStack(wanted, command) ??
       checkImage(given) ??
       (exact ? null : socketFault(given)) ??
-      (exact || command.edit ? null : nowhereFault(state, wanted.held, wanted.spec)) ??
       misfitOf(state, wanted.spec) ??
       misfitOfRelease(state, wanted);
     if (misfit) return failure('BAD_SPEC', misfit);

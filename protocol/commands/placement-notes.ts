@@ -1,16 +1,13 @@
 /**
  * Returns warnings for a deploy: no host meets a service's constraints, its update cannot be
- * `start-first`, engines leave out one of its options, or its ports answer no IPv6 clients. Refuses constraints that would end a global service.
+ * `start-first`, engines leave out one of its options, or its ports answer no IPv6 clients.
  */
 import type { ServiceSpec } from '../contract/spec.ts';
 import { knownHosts, liveHosts } from '../membership/view.ts';
 import { bareCandidate } from '../placement/candidates.ts';
 import { unmetConstraint, unmetEverywhere } from '../placement/constraints/expression.ts';
-import { runningClaims } from '../placement/slots.ts';
-import { isGlobal, type Service } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { isExclusive } from '../volumes/replacement.ts';
-import { sameValue } from '../wire/same.ts';
 import { droppedOptionNotes } from './dropped-options.ts';
 import { ipv6Notes } from './ports.ts';
 
@@ -31,18 +28,6 @@ function constraintNotes(state: State, { Name, TaskTemplate }: ServiceSpec): str
   const isAll = hosts.length === knownHosts(state).length;
   const why = reason === null ? undefined : unmetEverywhere({ constraints }, reason, isAll);
   return [`${Name}: ${why ?? 'no host meets all its constraints'}, so its tasks wait`];
-}
-
-/** A global service without a host has no task that waits or fails, so a deploy that ends all its tasks would look good. */
-export function nowhereFault(state: State, held: Service | undefined, spec: ServiceSpec): string | null {
-  const constraints = spec.TaskTemplate.Placement?.Constraints ?? [];
-  if (!held || !isGlobal(spec) || sameValue(constraints, held.spec.TaskTemplate.Placement?.Constraints))
-    return null;
-  const isMet = knownHosts(state).some(
-    (host) => unmetConstraint(bareCandidate(state, host), constraints) === null,
-  );
-  if (isMet || runningClaims(state, held).length === 0) return null;
-  return `service ${spec.Name}: no host meets ${constraints.join(' and ')}, so all its tasks would end: correct the constraints, label a host first, or remove the service`;
 }
 
 const orderNotes = (spec: ServiceSpec): string[] =>

@@ -8,7 +8,7 @@ import { versions } from '../files/versions.ts';
 import { hostName } from '../membership/view.ts';
 import { backendOf } from '../network/backends.ts';
 import type { State } from '../state.ts';
-import { LAST_DATE_MS, type Millis } from '../time.ts';
+import { isoText, LAST_DATE_MS, type Millis } from '../time.ts';
 import { serviceInfo } from './services.ts';
 
 /** An operator's own certificate counts as a fault this long before it expires. */
@@ -22,7 +22,7 @@ interface KnownDomain extends Omit<DomainInfo, 'state' | 'hosts' | 'addresses'> 
   isStuck: boolean;
 }
 
-const isoOf = (at: Millis): string => new Date(Math.min(at, LAST_DATE_MS)).toISOString();
+const isoOf = (at: Millis): string => isoText(Math.min(at, LAST_DATE_MS));
 export const minuteText = (at: Millis): string => `${isoOf(at).slice(0, 16).replace('T', ' ')} UTC`;
 
 export const certificateInfo = ({ issuer, serial, notAfter, authority }: Certificate): CertificateInfo => ({

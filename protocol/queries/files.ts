@@ -3,7 +3,7 @@ import type { FileKind, StoredFile } from '../contract/files.ts';
 import { usesOf } from '../files/uses.ts';
 import { declaringStack, type Version, versions } from '../files/versions.ts';
 import type { State } from '../state.ts';
-import { hlcWall, LAST_DATE_MS, stampedAt } from '../time.ts';
+import { hlcWall, isoText, LAST_DATE_MS, stampedAt } from '../time.ts';
 
 /** The newest version of each file of this kind, by name. */
 export function listFiles(state: State, kind: FileKind): StoredFile[] {
@@ -21,7 +21,7 @@ export const fileInfo = (state: State, { id, kind, name, stack, bytes }: Version
   stack,
   declaredBy: declaringStack(state.table, kind, name),
   version: id,
-  at: new Date(Math.min(LAST_DATE_MS, hlcWall(stampedAt(id)))).toISOString(),
+  at: isoText(Math.min(LAST_DATE_MS, hlcWall(stampedAt(id)))),
   bytes,
   services: [...state.services.values()]
     .filter(({ spec, next }) =>

@@ -17,6 +17,7 @@ import { RUN } from '../records/claim.ts';
 import { concurrencyOf, type Service } from '../services/read.ts';
 import { type Slot, slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
+import { isoText } from '../time.ts';
 import { isOut, lostHomeAdvice, volumesAt } from '../volumes/advice.ts';
 import { homesElsewhere } from '../volumes/home.ts';
 import { whyLost } from '../volumes/lost.ts';
@@ -68,7 +69,7 @@ export function openTask(
     state: best ? 'bidding' : 'pending',
     image: withoutDigest(service.spec.TaskTemplate.ContainerSpec.Image),
     digest: digestOf(service.spec.TaskTemplate.ContainerSpec.Image),
-    since: latest ? new Date(latest.body.since).toISOString() : null,
+    since: latest ? isoText(latest.body.since) : null,
     containerId: null,
     ports: [],
     address: null,

@@ -13,7 +13,7 @@ import { modeOf } from '../services/parts.ts';
 import { portsOf, releaseOf, type Service } from '../services/read.ts';
 import { watchTimesOf } from '../services/update-policy.ts';
 import type { State } from '../state.ts';
-import type { Millis } from '../time.ts';
+import { isoText, type Millis } from '../time.ts';
 import { tasksOf, tasksOfSlot } from './tasks.ts';
 import { updateInfo } from './update.ts';
 
@@ -79,8 +79,8 @@ function troubleOf(state: State, service: Service, views: SlotView[]): string | 
 export const serviceDetail = (state: State, service: Service): ServiceDetail => ({
   ...serviceInfo(state, service),
   spec: service.spec,
-  createdAt: new Date(service.createdAt).toISOString(),
-  updatedAt: new Date(service.updatedAt).toISOString(),
+  createdAt: isoText(service.createdAt),
+  updatedAt: isoText(service.updatedAt),
   tasks: tasksOf(state, service),
 });
 

@@ -16,6 +16,7 @@ import { entriesOf, entriesOfService } from '../records/table.ts';
 import { isGlobal, type Service, sharedPortsOf } from '../services/read.ts';
 import { claimId, type Slot, slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
+import { isoText } from '../time.ts';
 import { differingImages } from './image-ids.ts';
 import { forecastAll, forecastAlone, openTask } from './open-task.ts';
 import { updateInfo } from './update.ts';
@@ -111,7 +112,7 @@ function taskInfo(state: State, service: Service, entry: ClaimEntry): TaskInfo {
     state: stateOf(state, entry),
     image: withoutDigest(body.image),
     digest: digestOf(body.image),
-    since: new Date(body.since).toISOString(),
+    since: isoText(body.since),
     containerId: body.containerId,
     ports: body.run >= RUN.started ? [...ports, ...shared] : ports,
     address: body.address,

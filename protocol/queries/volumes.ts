@@ -5,6 +5,7 @@ import { isFolder } from '../contract/folder.ts';
 import { hostName, hostState } from '../membership/view.ts';
 import { isRemovedHost } from '../records/merge.ts';
 import type { State } from '../state.ts';
+import { isoText } from '../time.ts';
 import { copiesOf, filledHome, homeOf, homeSince } from '../volumes/home.ts';
 import { isOnEachHost, namesOfVolumes } from '../volumes/known.ts';
 import { lostOn } from '../volumes/lost.ts';
@@ -55,7 +56,7 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
       host: hostName(state, host),
       hostId: host,
       state: isRemovedHost(state.table, host) ? 'left' : hostState(state, host),
-      since: new Date(since).toISOString(),
+      since: isoText(since),
       isUsed: isEverywhere || host === home,
       bytes: null,
     })),

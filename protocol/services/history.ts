@@ -18,7 +18,7 @@ import { type Return, returnFrom } from '../records/rollout.ts';
 import { latest, type Table } from '../records/table.ts';
 import { rowMisfit } from '../records/write.ts';
 import type { State } from '../state.ts';
-import { hlcWall, LAST_DATE_MS } from '../time.ts';
+import { hlcWall, isoText, LAST_DATE_MS } from '../time.ts';
 import { sameValue } from '../wire/same.ts';
 import { integer, list, object, optional, plain, text } from '../wire/shape.ts';
 import { changesOfMade, type Made } from './changes.ts';
@@ -245,7 +245,7 @@ export function historyOf(state: State, id: string): VersionInfo[] {
   const isAgain = isWantedAgain(state.table, id);
   const shown = versions.map((version, at) => ({
     number: version.number,
-    at: version.at === null ? null : new Date(version.at).toISOString(),
+    at: version.at === null ? null : isoText(version.at),
     by: version.by || null,
     image: version.task.ContainerSpec.Image,
     ...builtIdOf(version),

@@ -2,7 +2,7 @@
 import { type Failure, failure } from '../contract/errors.ts';
 import { hashText } from '../random.ts';
 import type { State } from '../state.ts';
-import type { Millis } from '../time.ts';
+import { isoText, type Millis } from '../time.ts';
 
 export type Labels = Record<string, string>;
 
@@ -16,7 +16,7 @@ export interface SwarmObject {
 /** The end of the year 9999. Docker's clients refuse a whole list if one date in it is later. */
 const LAST_MS = 253_402_300_799_000;
 
-export const dateText = (ms: Millis): string => new Date(Math.min(LAST_MS, ms)).toISOString();
+export const dateText = (ms: Millis): string => isoText(Math.min(LAST_MS, ms));
 
 export const swarmObject = (
   ID: string,

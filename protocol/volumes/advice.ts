@@ -1,9 +1,11 @@
 /** Words the ways out when the copy in use is lost. Each says whether it leads to older data or to none (rule D20). */
+
 import { isFolder } from '../contract/folder.ts';
 import type { HostId } from '../identity.ts';
 import { hostName, hostState } from '../membership/view.ts';
 import { isRemovedHost } from '../records/merge.ts';
 import type { State } from '../state.ts';
+import { isoText } from '../time.ts';
 import { copiesOf, holdersOf, homeOf, homeSince, isCreated } from './home.ts';
 import { isOnEachHost, namesOfVolumes } from './known.ts';
 import { isRemoteVolume } from './of-slot.ts';
@@ -18,7 +20,7 @@ export const isOut = (state: State, host: HostId): boolean =>
  */
 export function unusedSince(state: State, volume: string, host: HostId): string {
   const made = copiesOf(state, volume).find(({ row }) => row.group === host)?.body.since ?? 0;
-  const time = new Date(Math.max(made, homeSince(state, volume))).toISOString();
+  const time = isoText(Math.max(made, homeSince(state, volume)));
   return `${time.slice(0, 10)} ${time.slice(11, 16)} UTC`;
 }
 

@@ -87,7 +87,7 @@ it.each([
   ['expose test_web www.a.test --www', 2, 'FROM -> TO'],
   ['domains set --authority zerossl', 2, 'write letsencrypt, staging, or'],
   ['domains set --email nobody', 1, 'NAME@DOMAIN'],
-  ['domains set --email ops@example.com', 1, "Let's Encrypt refuses"],
+  ['domains set --email ops@example.com', 0, "Let's Encrypt refuses"],
   ['domains set --trusted-proxies 10.0.0.1,cloudfare', 1, "'cloudfare': write an address"],
   ['domains set --trusted-proxies 10.0.0.0/33', 1, 'write an address'],
   ['domains set --trusted-proxies ::/0', 1, 'every client'],

@@ -52,12 +52,7 @@ function checked<T>(check: () => T): T {
   }
 }
 
-/** Let's Encrypt refuses a new account whose contact is at one of these domains. */
-const EXAMPLE_ADDRESS = /@example\.(com|net|org)$/i;
-
-function settingsFault({ image, email, trustedProxies = [] }: z.infer<typeof settingsBody>): string | null {
-  if (email && EXAMPLE_ADDRESS.test(email))
-    return `Let's Encrypt refuses the address ${email}: write one of your own, or none`;
+function settingsFault({ image, trustedProxies = [] }: z.infer<typeof settingsBody>): string | null {
   const [fault] = trustedProxies.flatMap((one) => (isNamedRange(one) ? [] : (rangeFault(one) ?? [])));
   return fault ?? (image === undefined ? null : imageFault(image));
 }

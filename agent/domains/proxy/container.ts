@@ -1,6 +1,6 @@
 /** Runs Caddy in a container on the network of this host. The container is no task, so it stays on a drained host. */
 
-import { existsSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { explainSnap } from '../../engine/docker/confinement.ts';
 import { type Connection, isStatus } from '../../engine/docker/connection.ts';
@@ -11,7 +11,6 @@ import type { StoredLogins } from '../../engine/docker/registry-login.ts';
 import { removeContainer } from '../../engine/docker/stop.ts';
 import { TIMING } from '../../engine/timing.ts';
 import { openHeldPorts } from '../../network/held-ports.ts';
-import type { ProxyFilter } from '../../network/proxy-filter.ts';
 import { FIRST_CONFIG, FOLDER_INSIDE, loadedId, prepareFolder } from './admin.ts';
 
 export interface Place {
@@ -22,7 +21,6 @@ export interface Place {
   name: string;
   /** folder of this host with the socket of the admin API */
   folder: string;
-  filter: ProxyFilter;
 }
 
 interface Inspected {
@@ -57,8 +55,6 @@ export async function startCaddy(place: Place, image: string): Promise<void> {
   await removeCaddy(place);
   await checkPorts(docker);
   prepareFolder(folder);
-  // The next check of the running proxy reports a failure.
-  await place.filter(true).catch(() => undefined);
   try {
     await createOwn(docker, name, bodyOf(place, image), TIMING.createMs);
     await docker.call(`start ${name}`, START_MS, { method: 'POST', path: `/containers/${name}/start` });
@@ -70,12 +66,11 @@ export async function startCaddy(place: Place, image: string): Promise<void> {
       throw new Error(`Caddy of image ${image} does not answer: \`docker logs ${name}\` shows its output`);
 }
 
-export async function removeCaddy({ docker, name, folder, filter }: Place): Promise<void> {
+export async function removeCaddy({ docker, name, folder }: Place): Promise<void> {
   const stop = { method: 'POST', path: `/containers/${name}/stop`, query: { t: `${STOP_SECONDS}` } } as const;
   // The container may have ended or be gone. If it is stuck, the removal kills it.
   await docker.call(`stop ${name}`, TIMING.removeMs, stop).catch(() => undefined);
   await removeContainer(docker, { id: name, name }, TIMING.removeMs);
-  if (existsSync(folder)) await filter(false);
   rmSync(folder, { recursive: true, force: true });
 }
 

@@ -143,7 +143,6 @@ async function bring(keeper: Keeper, plan: ProxyPlan): Promise<void> {
   if (id === null) keeper.loaded = null;
   // Configure the running Caddy first: the pull of a new image may take long, or fail.
   else await configure(keeper, plan, id);
-  if (id !== null) await place.filter(true);
   keeper.image = id === null ? null : (keeper.image ?? (await runningImage(place)));
   if (keeper.image === image || !(await keeper.isReady(image))) return;
   await startCaddy(place, image);

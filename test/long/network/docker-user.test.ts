@@ -1,4 +1,4 @@
-// Published ports and the proxy obey the administrator's rules in DOCKER-USER as a port of `docker run -p` does, with an old Docker and a new one.
+// Published ports obey the administrator's rules in DOCKER-USER as a port of `docker run -p` does, with an old Docker and a new one.
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { probeTcp } from '../../../agent/mesh/probe.ts';
 import { type Bed, ok, until, WEB_IMAGE } from '../../hosts/bed.ts';
@@ -22,8 +22,8 @@ services:
   one: { image: ${WEB_IMAGE}, ports: ["8081:80"], deploy: { placement: { constraints: [node.hostname == h1] } } }
   two: { image: ${WEB_IMAGE}, ports: ["8082:80"], deploy: { placement: { constraints: [node.hostname == h2] } } }
 `;
-/** the port of a plain container, those of tasks on h1 and on h2, and the proxy's */
-const PORTS = [8080, 8081, 8082, 80];
+/** the port of a plain container, and those of tasks on h1 and on h2 */
+const PORTS = [8080, 8081, 8082];
 const HOSTS = [1, 2];
 
 /** The kind of rules that ufw-docker adds: only ufw's routes and trusted senders may open connections to private addresses. */
@@ -109,7 +109,7 @@ describe.skipIf(!ready)('rules in DOCKER-USER', () => {
 
   it('close one published port, on the host that has the rule', async () => {
     await sh(1, 'iptables -I DOCKER-USER -i eth0 -p tcp -m conntrack --ctorigdstport 8082 -j DROP');
-    await untilOpen([8080, 8081, 80], [1]);
+    await untilOpen([8080, 8081], [1]);
     await untilOpen(PORTS, [2]);
   });
 
@@ -151,21 +151,14 @@ describe.skipIf(!ready)('rules in DOCKER-USER', () => {
     onTestFinished(async () => void (await sh(1, 'ufw disable')));
     await sh(1, `ufw allow from ${bed.host(2).address}; ufw --force enable`);
     // Published ports ignore ufw's rules for the host itself, as Docker's do. The proxy obeys them.
-    await untilOpen([8080, 8081, 8082], [1]);
-    await sh(1, 'ufw allow 80/tcp');
     await untilOpen(PORTS, [1]);
+    expect(await openAt(1, [80])).toEqual([]);
+    await sh(1, 'ufw allow 80/tcp');
     await sh(1, `echo '${afterRules('10.128.0.0/9')}' >>/etc/ufw/after.rules; ufw reload`);
     await untilOpen([], [1]);
+    expect(await openAt(1, [80])).toEqual([80]);
     await untilContainersTalk();
     await sh(1, `ufw route allow proto tcp from ${client} to any port 80`);
     await untilOpen(PORTS, [1]);
-  });
-
-  it('no longer see the ports 80 and 443 once the proxy is gone', async () => {
-    expect(await sh(1, 'iptables -S INPUT')).toContain('DOCKER-USER');
-    await tell(bed.host(1), 'unexpose', 'shop.test');
-    await expect
-      .poll(() => sh(1, 'iptables -S INPUT'), { timeout: scene.HEAL_MS })
-      .not.toContain('DOCKER-USER');
   });
 });

@@ -105,21 +105,6 @@ it('a constraint that no host meets is said at the deploy', () => {
   expect(resultOf(answer)?.notes).toEqual(['web: no host has the label gpu=yes, so its tasks wait']);
 });
 
-it('a deploy is refused if its constraints would take a global service from all hosts', () => {
-  const mesh = readyMesh(2);
-  const on = (name: string): Answer =>
-    deploy(mesh, hostOf(mesh, 1), {
-      ...placed(1, { Constraints: [`node.hostname==${name}`] }),
-      Mode: { Global: {} },
-    });
-  on('h1');
-  runFor(mesh, 5_000);
-  expect(() => on('hl')).toThrow(/no host meets node.hostname==hl, so all its tasks would end/);
-  runFor(mesh, 5_000);
-  expect(counts(mesh)).toEqual([1, 0]);
-  expect(resultOf(on('h2'))?.result).toBe('updated');
-});
-
 it('an order that cannot be had is said at the deploy', () => {
   const spec = serviceSpec('web', 1, {
     UpdateConfig: { Order: 'start-first' },

@@ -1,0 +1,42 @@
+/** Tries the paths between one host and the others, by `shoal doctor` on that host. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { HostInfo, NetworkInfo } from '../../protocol/contract/api.ts';
+import { oneLine } from '../output.ts';
+import { dataOf, runWithAgent } from './facts.ts';
+import type { Reached } from './members.ts';
+import { reasonOf } from './shell.ts';
+
+/** The overlay network of a new host takes some seconds, and so do the other hosts' routes to it. */
+const PATHS_MS = 30_000;
+
+/** Lists the faults of the host and of its paths to and from each live host. A path that was not tried is a fault. */
+function faultsOf(name: string, others: readonly HostInfo[], { hosts, pairs }: NetworkInfo): string[] {
+  const paths = others.flatMap((other) => [
+    [name, other.name],
+    [other.name, name],
+  ]);
+  return [
+    ...(hosts.find(({ host }) => host === name)?.faults ?? []).map((fault) => `${name}: ${fault}`),
+    ...paths.flatMap(([from, to]) => {
+      const pair = pairs.find((one) => one.from === from && one.to === to);
+      return pair?.fault === null ? [] : `${from} -> ${to}: ${pair?.fault ?? 'no answer, not checked'}`;
+    }),
+  ].map(oneLine);
+}
+
+/** Tries until `isEnough` accepts the faults, or the time is up. */
+export async function tryPaths(
+  shell: Reached['shell'],
+  name: string,
+  others: readonly HostInfo[],
+  isEnough = (faults: string[]): boolean => faults.length === 0,
+): Promise<{ faults: string[]; advice: string[] }> {
+  const end = performance.now() + PATHS_MS;
+  while (true) {
+    const ran = await runWithAgent(shell, 'shoal doctor --network --json');
+    const network = dataOf<NetworkInfo>(ran.out);
+    const faults = network ? faultsOf(name, others, network) : [reasonOf(ran)];
+    if (isEnough(faults) || performance.now() > end) return { faults, advice: network?.advice ?? [] };
+    await sleep(2_000);
+  }
+}
