@@ -62,6 +62,11 @@ describe.skipIf(without)(`a Docker volume that is copied${without ? `: ${without
     rmSync(dir, { recursive: true, force: true });
   });
 
+  it('is created on a host that does not have it yet', async () => {
+    const folder = await engine.volumeFolder('arriving');
+    expect(folder).toBe((await bed.daemon.docker.getVolume('arriving').inspect()).Mountpoint);
+  });
+
   it('pauses its container until the copy ends', async () => {
     const pieces = await piecesOf(await readVolume(engine, 'data'));
     expect(Buffer.concat(pieces).subarray(-512).toString()).toMatch(/^shoal volume 1\nbytes \d+\nsha256 /);

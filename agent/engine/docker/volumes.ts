@@ -66,9 +66,11 @@ interface NewVolume extends Pick<VolumePlan, 'name' | 'made'> {
 
 function create(connection: Connection, { name, labels, made }: NewVolume, ms: number): Promise<Inspected> {
   const body = { Name: name, Labels: labels, ...(made && { Driver: made.driver, DriverOpts: made.options }) };
-  return connection.call(`create volume ${name}`, ms, (docker) =>
-    docker.createVolume(withBody<object>(body)),
-  );
+  return connection.call(`create volume ${name}`, ms, async (docker) => {
+    // dockerode returns a handle here, not Docker's answer.
+    await docker.createVolume(withBody<object>(body));
+    return docker.getVolume(name).inspect();
+  });
 }
 
 /**

@@ -1,7 +1,7 @@
 // The shop loses all its hosts, and comes back on new ones with other names by the commands of the manual (rule D22).
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, onTestFailed } from 'vitest';
 import { REPO } from '../../hosts/agent.ts';
 import { SHOP_URL } from '../../hosts/apps/customers.ts';
 import { copyExample } from '../../hosts/apps/examples.ts';
@@ -33,6 +33,7 @@ describe.skipIf(!available().ok)('the shop, after all hosts are lost', () => {
   it('comes back with its secret and its orders, and PostgreSQL never starts empty', {
     timeout: 900_000,
   }, async () => {
+    onTestFailed(() => console.log(transcript.join('\n')));
     bed = await raiseBed({ name: 'long-all-lost', hosts: 3, agents: true, apps: SHOP_APPS });
     // The first host is the old mesh. The other two have never heard of it.
     await formMesh({ ...bed, hosts: () => [bed.host(1)] });
@@ -76,7 +77,7 @@ describe.skipIf(!available().ok)('the shop, after all hosts are lost', () => {
         expect(await running(bed, 'shop_db')).toEqual([]);
       }
     }
-    expect(codes, transcript.join('\n')).toEqual([0, 0, 1, 0, 0, 0, 0]);
+    expect(codes).toEqual([0, 0, 1, 0, 0, 0, 0]);
     await expect
       .poll(async () => JSON.parse((await visit(bed.host(2).address, SHOP_URL)).text).orders, {
         timeout: HEAL_MS,

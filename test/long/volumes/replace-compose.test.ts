@@ -1,7 +1,7 @@
 // A Compose project is replaced while things go wrong. Either the stack runs on its data, or the project runs as before.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type Bed, BUSYBOX_IMAGE, ok, until } from '../../hosts/bed.ts';
 import { compose, composeAvailable, projectOf } from '../../hosts/compose.ts';
 import { containersOf, running } from '../../hosts/containers.ts';
@@ -53,6 +53,8 @@ describe.skipIf(!ready.ok)('the replacement of a Compose project on h2', () => {
   let port = 8100;
 
   beforeAll(async () => {
+    // The default watch, which the task that fails does not outlast.
+    vi.stubEnv('SHOAL_MONITOR', '');
     bed = await mesh('e2e-replace', 2);
   });
   afterEach(() => restore(bed));
