@@ -87,9 +87,9 @@ describe.skipIf(!ready.ok)('the replacement of a Compose project on h2', () => {
       replace: (index: number, ...flags: string[]) => cli(bed.host(index), ...args, ...flags),
       untilDbStops: () =>
         until('front has stopped', HEAL_MS, async () => (await states())[1]?.includes('stopped')),
-      async expectCompose(journal: string) {
+      async expectCompose(...journals: string[]) {
         await expect.poll(states).toEqual([`${name}-db-1 runs always`, `${name}-front-1 runs on-failure:3`]);
-        await expect.poll(() => journalIn(`${name}-db-1`)).toBe(journal);
+        await expect.poll(() => journalIn(`${name}-db-1`)).toBeOneOf(journals);
         await expect.poll(page).toBe('hello\n');
         expect(await servicesAt(bed.host(2))).toEqual([]);
         expect((await containersOf(bed)).filter(({ running, task }) => running && task !== '')).toEqual([]);
@@ -219,6 +219,7 @@ describe.skipIf(!ready.ok)('the replacement of a Compose project on h2', () => {
     await expect.poll(project.journalOfTask).toBe('start end start');
     await bed.kill(2);
     await bed.raise(2);
-    await project.expectCompose('start end start start end start');
+    // The replacement may be given up before the task has started again.
+    await project.expectCompose('start end start start end start', 'start end start start');
   });
 });
