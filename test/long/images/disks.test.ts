@@ -107,7 +107,10 @@ describe.skipIf(!ready.ok)('the disks of hosts', () => {
       await bed.startAgent(task!.host);
       await untilAllAlive(bed);
       expect(idsOf(await running(bed, service))).toEqual(idsOf([task!]));
-      ok(await bed.shoal(1, 'restart', service));
+      // An agent that has just started refuses until it has adopted its containers.
+      await expect
+        .poll(() => bed.shoal(1, 'restart', service), { timeout: HEAL_MS })
+        .toMatchObject({ code: 0 });
       expect(idsOf(await running(bed, service))).not.toEqual(idsOf([task!]));
       expect(ok(await bed.shoal(1, 'exec', `${service}.1`, 'cat', '/data/file'))).toContain('kept');
     }
