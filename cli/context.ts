@@ -79,7 +79,7 @@ const wayOf = ({ env }: Io, { host, socket }: GlobalOptions): Way => {
 const socketOf = (env: Io['env']): string => env.SHOAL_SOCKET || DEFAULT_SOCKET;
 
 /**
- * What a command acts on. `machine`: the one it runs on, so SHOAL_HOST is ignored and -H is refused. `host`: one
+ * The target of a command. `machine`: the local machine, so SHOAL_HOST is ignored and -H is refused. `host`: one
  * host, which a context cannot choose. `mesh`: any host will do.
  */
 export type Reach = 'machine' | 'host' | 'mesh';

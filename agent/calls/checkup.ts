@@ -5,7 +5,7 @@ import type { CallContext } from '../calls.ts';
 import { oneLine } from '../error-text.ts';
 import type { CallStream } from '../mesh/mesh.ts';
 import { type Checkup, openCheckup } from '../network/checkup.ts';
-import { accept, begin, type Peer, refuse } from './opening.ts';
+import { accept, begin, type Peer, receive, refuseWorker } from './opening.ts';
 
 const MOST = 500;
 const port = integer(1, 65_535);
@@ -39,8 +39,7 @@ export async function serveCheckup(
   isOperator: boolean,
   stream: CallStream,
 ): Promise<void> {
-  if (!isOperator)
-    return refuse(stream, 'NOT_ALLOWED', 'a host that joined as a worker cannot check other hosts');
+  if (!isOperator) return refuseWorker(stream, 'check other hosts');
   const checkup = await openCheckup(network, firewall, engine.faults?.());
   try {
     await accept(stream);
@@ -63,19 +62,14 @@ export async function serveCheckup(
 /** Starts the check on another host, and returns the same interface as a local check. */
 export async function remoteCheckup(stream: CallStream, peer: Peer): Promise<Checkup> {
   await begin(stream, 'checkup', {}, peer);
-  const next = async (): Promise<unknown> => {
-    const bytes = await stream.read();
-    if (!bytes) throw new Error('the connection broke');
-    return decode(bytes);
-  };
-  const { faults, whole = faults, hindrance, echo } = opened(await next(), 'checkup');
+  const { faults, whole = faults, hindrance, echo } = opened(await receive(stream), 'checkup');
   return {
     faults: whole,
     hindrance,
     echo,
     reach: async (targets) => {
       await stream.write(encode({ targets }));
-      const { reached: found } = reached(await next(), 'checkup');
+      const { reached: found } = reached(await receive(stream), 'checkup');
       return found.map(({ overlay, ...rest }) => ({
         ...rest,
         overlay:

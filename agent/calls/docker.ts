@@ -9,7 +9,7 @@ import { dialNothing, type EngineLine, NoDocker, splice } from '../engine/docker
 import type { Engine } from '../engine/engine.ts';
 import { firstLineOf } from '../error-text.ts';
 import type { CallStream } from '../mesh/mesh.ts';
-import { accept, begin, type Peer, refuse } from './opening.ts';
+import { accept, begin, type Peer, refuse, refuseWorker } from './opening.ts';
 
 const greeting = object({ version: integer(0, 1_000) });
 const PIECE_BYTES = 64 * 1024;
@@ -19,12 +19,7 @@ export async function serveDockerLine(
   isOperator: boolean,
   stream: CallStream,
 ): Promise<void> {
-  if (!isOperator)
-    return refuse(
-      stream,
-      'NOT_ALLOWED',
-      'a host that joined as a worker cannot use the engines of other hosts',
-    );
+  if (!isOperator) return refuseWorker(stream, 'use the engines of other hosts');
   let line: EngineLine;
   try {
     line = await dial(stream.closed);

@@ -1,9 +1,9 @@
 /** The call `ended`: which ended containers of a service another host still has. */
 import type { EndedContainer } from '../../protocol/queries/ended.ts';
-import { decode, encode } from '../../protocol/wire/codec.ts';
+import { decode } from '../../protocol/wire/codec.ts';
 import { integer, list, object, optional, text } from '../../protocol/wire/shape.ts';
 import type { CallStream } from '../mesh/mesh.ts';
-import { accept, begin, type Peer } from './opening.ts';
+import { begin, type Peer, reply } from './opening.ts';
 
 const request = object({ service: text(200) });
 /** Most containers in one answer, as a message has a size limit. A host keeps one ended container for each slot. */
@@ -27,9 +27,7 @@ export async function serveEnded(
   stream: CallStream,
 ): Promise<void> {
   const { service } = request(options, 'request');
-  await accept(stream);
-  await stream.write(encode({ containers: endedOf(service).slice(0, MOST) }));
-  await stream.end();
+  await reply(stream, { containers: endedOf(service).slice(0, MOST) });
 }
 
 /** Throws CallRefused when the other agent is too old for this call, or one line when the stream breaks. */

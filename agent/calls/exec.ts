@@ -4,7 +4,7 @@ import { bytes, flag, integer, list, object, oneOf, optional, text } from '../..
 import type { Engine, ExecOptions, ExecOutput, ExecSession, TerminalSize } from '../engine/engine.ts';
 import { firstLineOf } from '../error-text.ts';
 import type { CallStream } from '../mesh/mesh.ts';
-import { accept, begin, type Peer, refuse } from './opening.ts';
+import { accept, begin, type Peer, refuse, refuseWorker } from './opening.ts';
 
 const size = object({ columns: integer(0, 65_535), rows: integer(0, 65_535) });
 const execRequest = object({
@@ -43,12 +43,7 @@ export async function serveSession(
   begin: () => Promise<ExecSession>,
   stream: CallStream,
 ): Promise<void> {
-  if (!isOperator)
-    return refuse(
-      stream,
-      'NOT_ALLOWED',
-      'a host that joined as a worker cannot run commands or copy files on other hosts',
-    );
+  if (!isOperator) return refuseWorker(stream, 'run commands or copy files on other hosts');
   let session: ExecSession;
   try {
     session = await begin();

@@ -1,11 +1,11 @@
 /** The call `images`: lists the images of another host, or removes those that nothing needs. */
-import { decode, encode } from '../../protocol/wire/codec.ts';
+import { encode } from '../../protocol/wire/codec.ts';
 import { flag, integer, list, nullable, object, oneOf, text } from '../../protocol/wire/shape.ts';
 import { firstLineOf } from '../error-text.ts';
 import type { HostImages } from '../images/cleanup.ts';
 import type { Images } from '../images/open.ts';
 import type { CallStream } from '../mesh/mesh.ts';
-import { accept, begin, type Peer, refuse } from './opening.ts';
+import { accept, begin, type Peer, receive, refuse, refuseWorker } from './opening.ts';
 
 const MOST = 10_000;
 const question = object({ prune: flag });
@@ -23,12 +23,7 @@ export async function serveImages(
   request: unknown,
   stream: CallStream,
 ): Promise<void> {
-  if (!isOperator)
-    return refuse(
-      stream,
-      'NOT_ALLOWED',
-      'a host that joined as a worker cannot list or remove the images of other hosts',
-    );
+  if (!isOperator) return refuseWorker(stream, 'list or remove the images of other hosts');
   let found: HostImages;
   try {
     found = await (question(request, 'images').prune ? images.prune() : images.list());
@@ -43,13 +38,8 @@ export async function serveImages(
 
 export async function remoteImages(stream: CallStream, peer: Peer, prune: boolean): Promise<HostImages> {
   await begin(stream, 'images', { prune }, peer);
-  const next = async (): Promise<unknown> => {
-    const bytes = await stream.read();
-    if (!bytes) throw new Error('the connection broke');
-    return decode(bytes);
-  };
-  const { count, faults } = head(await next(), 'images');
+  const { count, faults } = head(await receive(stream), 'images');
   const images: HostImages['images'] = [];
-  while (images.length < Math.min(count, MOST)) images.push(image(await next(), 'image'));
+  while (images.length < Math.min(count, MOST)) images.push(image(await receive(stream), 'image'));
   return { images, faults };
 }

@@ -32,6 +32,24 @@ export async function refuse(stream: CallStream, code: ErrorCode, message: strin
   await stream.end();
 }
 
+/** Refuses a caller that is no operator. `action` completes "cannot …". */
+export const refuseWorker = (stream: CallStream, action: string): Promise<void> =>
+  refuse(stream, 'NOT_ALLOWED', `a host that joined as a worker cannot ${action}`);
+
+/** Accepts a call whose whole answer is one message. */
+export async function reply(stream: CallStream, message: unknown): Promise<void> {
+  await accept(stream);
+  await stream.write(encode(message));
+  await stream.end();
+}
+
+/** Returns the next message. Throws if the stream has ended. */
+export async function receive(stream: CallStream): Promise<unknown> {
+  const bytes = await stream.read();
+  if (!bytes) throw new Error('the connection broke');
+  return decode(bytes);
+}
+
 /** Sends the request. Throws CallRefused if the peer refuses, or if its agent is too old to know the call. */
 export async function begin(stream: CallStream, call: string, request: object, peer: Peer): Promise<void> {
   await stream.write(encode({ call, ...request }));

@@ -1,11 +1,10 @@
 /** The call `platforms`: asks another host for the platforms of its copies of images, and for the processors that it emulates. */
-import { decode, encode } from '../../protocol/wire/codec.ts';
 import { flag, list, object, text } from '../../protocol/wire/shape.ts';
 import { firstLineOf } from '../error-text.ts';
 import type { Images } from '../images/open.ts';
 import type { HostPlatforms } from '../images/platforms.ts';
 import type { CallStream } from '../mesh/mesh.ts';
-import { accept, begin, type Peer, refuse } from './opening.ts';
+import { begin, type Peer, receive, refuse, reply } from './opening.ts';
 
 const MOST = 500;
 const question = object({ images: list(text(500), MOST) });
@@ -25,9 +24,7 @@ export async function servePlatforms(
   } catch (error) {
     return refuse(stream, 'NOT_RUNNING', firstLineOf(error));
   }
-  await accept(stream);
-  await stream.write(encode(found));
-  await stream.end();
+  await reply(stream, found);
 }
 
 export async function remotePlatforms(
@@ -36,7 +33,5 @@ export async function remotePlatforms(
   images: string[],
 ): Promise<HostPlatforms> {
   await begin(stream, 'platforms', { images }, peer);
-  const bytes = await stream.read();
-  if (!bytes) throw new Error('the connection broke');
-  return answer(decode(bytes), 'platforms');
+  return answer(await receive(stream), 'platforms');
 }

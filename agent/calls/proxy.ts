@@ -2,11 +2,10 @@
  * The calls `proxy` and `entry`: the status of another host's proxy, and that host's test of published ports and
  * domains.
  */
-import { decode, encode } from '../../protocol/wire/codec.ts';
 import { flag, list, nullable, object, optional, text } from '../../protocol/wire/shape.ts';
 import type { ProxyStatus } from '../domains/proxy/proxy.ts';
 import type { CallStream } from '../mesh/mesh.ts';
-import { accept, begin, type Peer, refuse } from './opening.ts';
+import { begin, type Peer, receive, refuseWorker, reply } from './opening.ts';
 
 const MOST_FAULTS = 200;
 const status = object({
@@ -17,17 +16,9 @@ const status = object({
 });
 const faults = list(text(), MOST_FAULTS);
 
-async function reply(stream: CallStream, answer: unknown): Promise<void> {
-  await accept(stream);
-  await stream.write(encode(answer));
-  await stream.end();
-}
-
 async function ask(stream: CallStream, call: string, peer: Peer): Promise<unknown> {
   await begin(stream, call, {}, peer);
-  const bytes = await stream.read();
-  if (!bytes) throw new Error('the connection broke');
-  return decode(bytes);
+  return receive(stream);
 }
 
 export const serveProxy = (own: ProxyStatus, stream: CallStream): Promise<void> => reply(stream, own);
@@ -41,8 +32,7 @@ export async function serveEntry(
   isOperator: boolean,
   stream: CallStream,
 ): Promise<void> {
-  if (!isOperator)
-    return refuse(stream, 'NOT_ALLOWED', 'a host that joined as a worker cannot check other hosts');
+  if (!isOperator) return refuseWorker(stream, 'check other hosts');
   await reply(stream, (await check()).slice(0, MOST_FAULTS));
 }
 

@@ -1,9 +1,8 @@
 /** The call `usage`: the CPU and memory usage of another host's containers. */
-import { decode, encode } from '../../protocol/wire/codec.ts';
 import { integer, list, object, text } from '../../protocol/wire/shape.ts';
 import type { ContainerUsage, Engine } from '../engine/engine.ts';
 import type { CallStream } from '../mesh/mesh.ts';
-import { accept, begin, type Peer, refuse } from './opening.ts';
+import { begin, type Peer, receive, refuse, reply } from './opening.ts';
 
 /** Most containers in one answer, as a message has a size limit and a host may run thousands. */
 const MOST = 2_000;
@@ -18,15 +17,11 @@ export async function serveUsage(engine: Engine, stream: CallStream): Promise<vo
   } catch (error) {
     return refuse(stream, 'NOT_RUNNING', error instanceof Error ? error.message : String(error));
   }
-  await accept(stream);
-  await stream.write(encode({ containers: containers.slice(0, MOST) }));
-  await stream.end();
+  await reply(stream, { containers: containers.slice(0, MOST) });
 }
 
 /** Throws CallRefused when the other engine does not answer, or one line when the stream breaks. */
 export async function remoteUsage(stream: CallStream, peer: Peer): Promise<ContainerUsage[]> {
   await begin(stream, 'usage', {}, peer);
-  const bytes = await stream.read();
-  if (!bytes) throw new Error('the connection broke');
-  return answer(decode(bytes), 'usage').containers;
+  return answer(await receive(stream), 'usage').containers;
 }

@@ -2,7 +2,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Failure, failure } from '../../protocol/contract/errors.ts';
 import { isVolumeName } from '../../protocol/records/volume.ts';
-import { decode, encode } from '../../protocol/wire/codec.ts';
 import {
   type Check,
   flag,
@@ -18,7 +17,7 @@ import { type Engine, type StoredVolume, VolumeInUse } from '../engine/engine.ts
 import { firstLineOf } from '../error-text.ts';
 import type { Loop } from '../loop.ts';
 import type { CallStream } from '../mesh/mesh.ts';
-import { accept, begin, type Peer, refuse } from './opening.ts';
+import { accept, begin, type Peer, receive, refuse, refuseWorker, reply } from './opening.ts';
 
 /** Most volumes in one request: a message has a size limit. */
 export const MOST_VOLUMES = 10_000;
@@ -46,7 +45,7 @@ const ENDING_MS = 15_000;
 const RETRY_MS = 200;
 
 /** Volume names may reveal what an operator runs, so workers may not ask for them. */
-const WORKER = 'a host that joined as a worker cannot ask other hosts for their volumes';
+const ASKING = 'ask other hosts for their volumes';
 
 export async function serveVolumes(
   engine: Engine,
@@ -54,7 +53,7 @@ export async function serveVolumes(
   request: unknown,
   stream: CallStream,
 ): Promise<void> {
-  if (!isOperator) return refuse(stream, 'NOT_ALLOWED', WORKER);
+  if (!isOperator) return refuseWorker(stream, ASKING);
   const { names, isMeasured, keys } = question(request, 'volumes');
   let volumes: StoredVolume[];
   try {
@@ -62,9 +61,7 @@ export async function serveVolumes(
   } catch (error) {
     return refuse(stream, 'NOT_RUNNING', firstLineOf(error));
   }
-  await accept(stream);
-  await stream.write(encode({ volumes }));
-  await stream.end();
+  await reply(stream, { volumes });
 }
 
 /** Throws CallRefused when the other engine does not answer, or one line when the stream breaks. */
@@ -76,9 +73,7 @@ export async function remoteVolumes(
   keys: readonly string[] = [],
 ): Promise<StoredVolume[]> {
   await begin(stream, 'volumes', { names, isMeasured, keys }, peer);
-  const bytes = await stream.read();
-  if (!bytes) throw new Error('the connection broke');
-  return answer(decode(bytes), 'volumes').volumes;
+  return answer(await receive(stream), 'volumes').volumes;
 }
 
 /** Tasks that have moved to another host may still be ending here, so a volume in use is tried again for a while. */
@@ -120,7 +115,7 @@ export async function serveRemoveVolume(
   request: unknown,
   stream: CallStream,
 ): Promise<void> {
-  if (!isOperator) return refuse(stream, 'NOT_ALLOWED', WORKER);
+  if (!isOperator) return refuseWorker(stream, ASKING);
   const refused = await remove(wanted(request, 'removeVolume').volume);
   if (refused) return refuse(stream, refused.code, refused.message);
   await accept(stream);

@@ -1,10 +1,9 @@
 /** The call `writers`: the running containers of another host that write some volumes. */
 import type { Writer } from '../../protocol/engine.ts';
-import { decode, encode } from '../../protocol/wire/codec.ts';
 import { flag, list, nullable, object, text } from '../../protocol/wire/shape.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { CallStream } from '../mesh/mesh.ts';
-import { accept, begin, type Peer, refuse } from './opening.ts';
+import { begin, type Peer, receive, refuseWorker, reply } from './opening.ts';
 import { MOST_VOLUMES, volumeName } from './volumes.ts';
 
 const MOST_WRITERS = 1_000;
@@ -21,16 +20,9 @@ export async function serveWriters(
   request: unknown,
   stream: CallStream,
 ): Promise<void> {
-  if (!isOperator)
-    return refuse(
-      stream,
-      'NOT_ALLOWED',
-      'a host that joined as a worker cannot ask other hosts for their containers',
-    );
+  if (!isOperator) return refuseWorker(stream, 'ask other hosts for their containers');
   const writers = (await engine.writers?.(question(request, 'writers').names)) ?? [];
-  await accept(stream);
-  await stream.write(encode(writers.slice(0, MOST_WRITERS)));
-  await stream.end();
+  await reply(stream, writers.slice(0, MOST_WRITERS));
 }
 
 export async function remoteWriters(
@@ -39,7 +31,5 @@ export async function remoteWriters(
   names: readonly string[],
 ): Promise<Writer[]> {
   await begin(stream, 'writers', { names }, peer);
-  const bytes = await stream.read();
-  if (!bytes) throw new Error('the connection broke');
-  return list(writer, MOST_WRITERS)(decode(bytes), 'writers');
+  return list(writer, MOST_WRITERS)(await receive(stream), 'writers');
 }

@@ -1,4 +1,4 @@
-/** What replacements of Compose projects need on this host: the engine, and a journal that outlives the agent (rule D17). */
+/** Opens the engine connection and the journal for replacing Compose projects. The journal outlives the agent (rule D17). */
 
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -15,7 +15,7 @@ const ONLY_ACCEPTS = /^(?:counter|xt match|#|xt_comment|"?comment"?|"shoal"| )*a
 /** Matches rules for one device that is neither ours nor a container's, such as `-i eth0`. They see no packet of the fast path. */
 const FOR_OTHER_DEVICE = /^(?:ip [sd]addr (?:!= )?\S+ )*[io]ifname "(?!shoal|veth)[^"*]+" /;
 
-/** What a chain does with packets between containers: it accepts all, accepts some at most, or may do something else. */
+/** A chain's effect on packets between containers. `accepts`: all pass. `returns`: none is dropped or changed. `acts`: some may be. */
 type Outcome = 'accepts' | 'returns' | 'acts';
 
 /** Returns the first chain that may do something else than accept packets within `range`. Undefined: none does. */

@@ -87,7 +87,7 @@ export interface TaskInfo {
   activity?: Activity;
 }
 
-/** What a task does before it serves, as its host tells. */
+/** The progress of a starting task, as its host reports it. */
 export interface Activity {
   isPulling?: boolean | undefined;
   /** the image that it waits for, or another condition of its start */

@@ -1,4 +1,4 @@
-/** What a wait shows in a log, and how long it waits for an image. */
+/** The progress lines of a deploy in a log, and its timeout while an image is pulled. */
 import { expect, it } from 'vitest';
 import { plainLines } from '../../cli/wait-display.ts';
 import type { ServiceSpec } from '../../protocol/contract/spec.ts';

@@ -52,7 +52,7 @@ export class Refused extends Error {
 }
 
 export interface Client {
-  /** What the method returns. For a request: the parsed answer if it is JSON, else its text; null if it is empty. */
+  /** Returns the result of a dockerode method, or the body of a plain request: parsed JSON, text, or null if it is empty. */
   ask(call: EngineCall, signal: AbortSignal): Promise<unknown>;
   /** The answer as a stream. */
   stream(call: EngineCall, signal: AbortSignal): Promise<IncomingMessage>;
