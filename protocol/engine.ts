@@ -107,9 +107,6 @@ export interface Writer {
   isOneOff: boolean;
 }
 
-/** label of a container that lists the containers whose network, processes or volumes it uses */
-export const JOINED_LABEL = 'shoal.joined';
-
 /** A volume that the container mounts. Without `mayCreate` it must exist: the start fails if it is missing. */
 export interface VolumePlan {
   name: string;

@@ -1,9 +1,9 @@
 /** Reads, stops and starts the containers of a Compose project on this host's Docker Engine. */
 import type { Container } from 'dockerode';
+import { CLAIM_LABEL } from '../../protocol/contract/labels.ts';
 import { STACK_LABEL } from '../../protocol/contract/spec.ts';
 import type { ComposeContainer } from '../../protocol/volumes/compose-project.ts';
 import { type Connection, isStatus } from '../engine/docker/connection.ts';
-import { CLAIM_LABEL } from '../engine/owner.ts';
 import { TIMING } from '../engine/timing.ts';
 
 const LABEL = 'com.docker.compose';

@@ -1,5 +1,6 @@
 /** Describes the domains: joins what the rows, the proxies of all hosts and DNS say. */
 import { type DomainInfo, TESTED_IMAGE } from '../../protocol/contract/domains.ts';
+import { INGRESS_LABEL } from '../../protocol/contract/labels.ts';
 import { isImageSet, settingsOf } from '../../protocol/domains/documents.ts';
 import { rangesOf } from '../../protocol/domains/trusted.ts';
 import type { HostId } from '../../protocol/identity.ts';
@@ -32,7 +33,7 @@ export async function reportDomains({ loop, domains }: Member): Promise<DomainIn
     fault || silence ? `proxy of ${host}: ${fault ?? `not checked (${silence})`}` : [],
   );
   if (proxies.length === 0)
-    ofProxies.push('no live host runs a proxy: remove the label shoal.ingress=false from one');
+    ofProxies.push(`no live host runs a proxy: remove the label ${INGRESS_LABEL}=false from one`);
   ofProxies.push(...loop.read(olderProxyFaults));
   const ofImages = loop.read(isImageSet) ? [] : imageNotes(proxies);
   return known.map(({ isStuck, ...domain }, at) => {
@@ -92,5 +93,5 @@ function whyNotServing(state: State, host: HostId): string | null {
   if (verdict === 'failed' || verdict === 'left')
     return `${name} has ${verdict}: remove that record if it stays away`;
   if (!knowsDomains(state, host)) return `the agent of ${name} is too old for domains: update it`;
-  return hasProxy(state, host) ? null : `${name} has the label shoal.ingress=false: remove that record`;
+  return hasProxy(state, host) ? null : `${name} has the label ${INGRESS_LABEL}=false: remove that record`;
 }

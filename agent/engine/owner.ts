@@ -1,4 +1,11 @@
-import { type ClaimId, type ContainerPlan, JOINED_LABEL } from '../../protocol/engine.ts';
+import {
+  CLAIM_LABEL,
+  CONTAINER_LABEL,
+  HOST_LABEL,
+  JOINED_LABEL,
+  MESH_LABEL,
+} from '../../protocol/contract/labels.ts';
+import type { ClaimId, ContainerPlan } from '../../protocol/engine.ts';
 
 /** Owner of containers. Several agents, also of several meshes, may share one engine. */
 export interface Owner {
@@ -7,12 +14,6 @@ export interface Owner {
   /** id of this host */
   host: string;
 }
-
-export const MESH_LABEL = 'shoal.mesh';
-export const HOST_LABEL = 'shoal.host';
-export const CLAIM_LABEL = 'shoal.claim';
-/** label with the name that the container was created with */
-export const NAME_LABEL = 'shoal.container';
 
 export type Labels = Record<string, string>;
 
@@ -24,13 +25,13 @@ export function isOurs(owner: Owner, labels: Labels): boolean {
 
 /** The labels of a new container. The agent's labels win, so that no specification can hand a container to another agent. */
 export function ownLabels(owner: Owner, mesh: string, { name, claim, labels }: ContainerPlan): Labels {
-  const own = { [MESH_LABEL]: mesh, [HOST_LABEL]: owner.host, [CLAIM_LABEL]: claim, [NAME_LABEL]: name };
+  const own = { [MESH_LABEL]: mesh, [HOST_LABEL]: owner.host, [CLAIM_LABEL]: claim, [CONTAINER_LABEL]: name };
   return { ...labels, ...own };
 }
 
 /** Whether the labels come from an image that was made from one of our containers. Such an image passes its labels on. */
 export const areInherited = (labels: Labels, ofImage: Labels): boolean =>
-  [CLAIM_LABEL, NAME_LABEL].every((label) => labels[label] === ofImage[label]);
+  [CLAIM_LABEL, CONTAINER_LABEL].every((label) => labels[label] === ofImage[label]);
 
 /** Reads from a container's labels which other containers it has joined. */
 export const joinedOf = ({ [JOINED_LABEL]: joined }: Labels): { joined?: string } =>

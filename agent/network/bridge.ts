@@ -2,14 +2,13 @@
 
 import { readFile } from 'node:fs/promises';
 import { addressIn, type Block, blockText, blockWith } from '../../protocol/addresses/range.ts';
+import { BRIDGE_LABEL } from '../../protocol/contract/labels.ts';
 import type { HostNetwork } from '../../protocol/network/state.ts';
 import { withBody } from '../engine/docker/client.ts';
 import { CallFailed, type Connection, isStatus } from '../engine/docker/connection.ts';
 import { BRIDGES } from './names.ts';
 
 const CALL_MS = 10_000;
-/** Label of our networks. Its value is the block. */
-const LABEL = 'shoal.network';
 const NAME = 'shoal';
 const BRIDGE_OPTION = 'com.docker.network.bridge.name';
 const MODE_OPTION = 'com.docker.network.bridge.gateway_mode_ipv4';
@@ -29,13 +28,13 @@ export async function ensureBridge(
   mtu: number,
 ): Promise<Omit<HostNetwork, 'lost'>> {
   const found = await listNetworks(connection);
-  const wanted = found.find((network) => network.Labels[LABEL] === blockText(block));
+  const wanted = found.find((network) => network.Labels[BRIDGE_LABEL] === blockText(block));
   const left: Network[] = [];
   for (const other of found)
     if (other !== wanted && !(await removeNetwork(connection, other))) left.push(other);
   if (!wanted) await checkOwnKernel(connection);
   const name = wanted?.Name ?? (await createNetwork(connection, block, mtu, left));
-  const former = left.flatMap(({ Labels }) => blockWith(Labels[LABEL]?.split('/')[0] ?? '') ?? []);
+  const former = left.flatMap(({ Labels }) => blockWith(Labels[BRIDGE_LABEL]?.split('/')[0] ?? '') ?? []);
   return { name, block, former };
 }
 
@@ -57,7 +56,7 @@ export async function removeBridges(connection: Connection): Promise<boolean> {
   return !isLeft;
 }
 
-const OURS = { filters: JSON.stringify({ label: [LABEL] }) };
+const OURS = { filters: JSON.stringify({ label: [BRIDGE_LABEL] }) };
 
 const listNetworks = (connection: Connection, query = OURS): Promise<Network[]> =>
   connection.call('list networks', CALL_MS, (docker) => docker.listNetworks(query));
@@ -87,7 +86,7 @@ async function createNetwork(
     Name: name,
     CheckDuplicate: true,
     Driver: 'bridge',
-    Labels: { [LABEL]: blockText(block) },
+    Labels: { [BRIDGE_LABEL]: blockText(block) },
     // Docker gives the last 16 addresses to containers that are attached by hand. The mesh chooses the addresses
     // below.
     IPAM: {

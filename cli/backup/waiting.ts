@@ -1,5 +1,7 @@
 /** Finds the restored services that cannot start until an operator acts. */
-import { BUILT_ID_LABEL, type ServiceSpec } from '../../protocol/contract/spec.ts';
+
+import { BUILT_ID_LABEL } from '../../protocol/contract/labels.ts';
+import type { ServiceSpec } from '../../protocol/contract/spec.ts';
 import type { Context } from '../context.ts';
 
 /** Placement filters whose refusal does not pass by itself. */

@@ -6,8 +6,9 @@
 import { Readable } from 'node:stream';
 import { sharedLayers } from '../../protocol/contract/image-archive.ts';
 import { familiarImage } from '../../protocol/contract/image-name.ts';
+import { BUILT_ID_LABEL, BUILT_LABEL } from '../../protocol/contract/labels.ts';
 import { isFor, machineOf } from '../../protocol/contract/platform.ts';
-import { BUILT_ID_LABEL, type ServiceSpec } from '../../protocol/contract/spec.ts';
+import type { ServiceSpec } from '../../protocol/contract/spec.ts';
 import type { ImageBuild } from '../compose/resolve/builds.ts';
 import type { Context, Io } from '../context.ts';
 import { joinCopy } from '../copy/there.ts';
@@ -32,8 +33,6 @@ interface Found {
   isNew?: boolean;
 }
 
-/** Label of an image with the service for which it was built. Newer engines show a digest even for images that no registry has. */
-const BUILT_LABEL = 'shoal.image';
 const LETTERS = 12;
 
 const find = async (context: Context, { image, isNamed }: ImageBuild): Promise<Found | null> => {

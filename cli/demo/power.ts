@@ -1,5 +1,6 @@
 /** Simulates the power loss of a host and cleans up a run, by killing agents and everything they run. */
 import { rmSync } from 'node:fs';
+import { HOST_LABEL, MESH_LABEL } from '../../protocol/contract/labels.ts';
 import { callDocker, containersWith, type Docker, dockerAt, volumesWith } from './docker.ts';
 import { commandLine, containedIn, killHard } from './processes.ts';
 import type { Host, Run } from './run.ts';
@@ -12,7 +13,7 @@ export const cutPower = async (run: Run, host: Host): Promise<number> => {
   const docker = dockerOf(run);
   // List the containers before the agent dies, so that all end at nearly the same moment.
   const doomed =
-    docker && host.id !== null ? await containersWith(docker, `shoal.host=${host.id}`, false) : [];
+    docker && host.id !== null ? await containersWith(docker, `${HOST_LABEL}=${host.id}`, false) : [];
   killAgent(host);
   if (docker) {
     await Promise.all(doomed.map((id) => callDocker(docker, 'POST', `/containers/${id}/kill?signal=KILL`)));
@@ -27,9 +28,9 @@ export const clearRun = async (run: Run): Promise<void> => {
   await Promise.all(run.hosts.map(endContained));
   const docker = dockerOf(run);
   if (docker && run.mesh !== null) {
-    const left = await containersWith(docker, `shoal.mesh=${run.mesh}`, true);
+    const left = await containersWith(docker, `${MESH_LABEL}=${run.mesh}`, true);
     await Promise.all(left.map((id) => callDocker(docker, 'DELETE', `/containers/${id}?force=true&v=true`)));
-    const volumes = await volumesWith(docker, `shoal.mesh=${run.mesh}`);
+    const volumes = await volumesWith(docker, `${MESH_LABEL}=${run.mesh}`);
     await Promise.all(volumes.map((name) => callDocker(docker, 'DELETE', `/volumes/${name}`)));
   }
   await Promise.all(run.hosts.map(agentEnds));

@@ -2,7 +2,8 @@
  * Removes ended one-off commands that a killed `shoal run` has left. The next `shoal run` of the same service calls this.
  */
 import type { ServiceDetail } from '../../protocol/contract/api.ts';
-import { ONE_OFF_LABEL, type ServiceSpec } from '../../protocol/contract/spec.ts';
+import { ONE_OFF_LABEL } from '../../protocol/contract/labels.ts';
+import type { ServiceSpec } from '../../protocol/contract/spec.ts';
 import type { Context } from '../context.ts';
 import { CommandError } from '../failure.ts';
 import { oneOffPrefix } from './spec.ts';

@@ -2,13 +2,14 @@
  * Derives the specification of a one-off command from its service, without the names and labels by which clients and
  * proxies find the service.
  */
-import { SELINUX_LABEL } from '../../protocol/contract/selinux.ts';
+
 import {
+  LABEL_PREFIX,
   ONE_OFF_LABEL,
   PULL_POLICY_LABEL,
-  type ServiceSpec,
-  STACK_LABEL,
-} from '../../protocol/contract/spec.ts';
+  SELINUX_LABEL,
+} from '../../protocol/contract/labels.ts';
+import { type ServiceSpec, STACK_LABEL } from '../../protocol/contract/spec.ts';
 
 export interface OneOff {
   /** empty: the service's own command */
@@ -48,7 +49,7 @@ export const oneOffSpec = (service: ServiceSpec, oneOff: OneOff, mark: string): 
   // The caller reads the output from the log, so the engine's own log driver must keep it.
   const { ForceUpdate: _, LogDriver: _driver, Networks, ...task } = service.TaskTemplate;
   const { Hostname: _hostname, Labels = {}, ...container } = task.ContainerSpec;
-  const options = Object.entries(Labels).filter(([key]) => key.startsWith('shoal.'));
+  const options = Object.entries(Labels).filter(([key]) => key.startsWith(LABEL_PREFIX));
   const { command, env, workdir, user, host } = oneOff;
   const constraints = task.Placement?.Constraints ?? [];
   return {

@@ -1,6 +1,7 @@
 /** Gives deployed services their addresses, and says which clients still get the addresses of containers (rules L3, L4). */
 import { chooseBlock } from '../addresses/service-block.ts';
-import { METRICS_LABEL, type ServiceSpec } from '../contract/spec.ts';
+import { METRICS_LABEL } from '../contract/labels.ts';
+import type { ServiceSpec } from '../contract/spec.ts';
 import { hostBody, hostName, liveHosts } from '../membership/view.ts';
 import { blockOf } from '../network/lease.ts';
 import { ADDRESSES_GROUP, canHaveAddresses, saysDnsrr, storedBlock } from '../services/addresses.ts';

@@ -1,14 +1,7 @@
 /** Adds domains to services and removes them. Refuses a domain that another service has (rule E4). */
 import { type Failure, failure } from '../contract/errors.ts';
-import {
-  DEFAULT_PORT_LABEL,
-  EXPOSED_LABEL,
-  HOST_LABEL,
-  type Route,
-  readRoutes,
-  routeKey,
-  routeText,
-} from '../contract/route.ts';
+import { DEFAULT_PORT_LABEL, DOMAINS_LABEL, EXPOSED_LABEL } from '../contract/labels.ts';
+import { type Route, readRoutes, routeKey, routeText } from '../contract/route.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import {
   clash,
@@ -57,7 +50,7 @@ export function routeNotes(held: ServiceSpec, spec: ServiceSpec): string[] {
 const inFile = (route: Route, { name }: Service): Failure =>
   failure(
     'BAD_REQUEST',
-    `${route.name}${route.path} stands in the label ${HOST_LABEL} of ${name}: change it in the compose file, and deploy again`,
+    `${route.name}${route.path} stands in the label ${DOMAINS_LABEL} of ${name}: change it in the compose file, and deploy again`,
   );
 
 export function expose(
@@ -131,7 +124,7 @@ export function refuseNames(
 function labelFault(spec: ServiceSpec): string | null {
   for (const label of [writtenLabels(spec).join(), spec.Labels?.[EXPOSED_LABEL] ?? '']) {
     const routes = readRoutes(label);
-    if ('why' in routes) return `label ${HOST_LABEL}: ${routes.why}`;
+    if ('why' in routes) return `label ${DOMAINS_LABEL}: ${routes.why}`;
     const twice = routes.find((one) =>
       routes.some((other) => routeKey(one) === routeKey(other) && routeText(one) !== routeText(other)),
     );

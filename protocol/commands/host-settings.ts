@@ -1,11 +1,12 @@
 /** Writes an operator's settings for a host: its labels and its availability. */
 import { type Failure, failure } from '../contract/errors.ts';
+import { NAME_LABEL, ROLE_LABEL } from '../contract/labels.ts';
 import { happened } from '../events.ts';
 import type { Command } from '../input.ts';
 import { availabilityOf, hostName, hostState, knownHosts, labelsOf } from '../membership/view.ts';
 import { hostInfo } from '../queries/hosts.ts';
 import { labelGroup } from '../records/label.ts';
-import { MAX_LABEL_LENGTH, NAME_LABEL, ROLE_LABEL } from '../records/node.ts';
+import { MAX_LABEL_LENGTH } from '../records/node.ts';
 import { rowMisfit, writeAt } from '../records/write.ts';
 import { findHost, isFailure } from '../services/find.ts';
 import type { State } from '../state.ts';

@@ -1,6 +1,7 @@
 /** Makes and removes networks. */
 import { type Failure, failure } from '../contract/errors.ts';
-import { ATTACHABLE_LABEL, type ServiceSpec } from '../contract/spec.ts';
+import { ATTACHABLE_LABEL } from '../contract/labels.ts';
+import type { ServiceSpec } from '../contract/spec.ts';
 import { happened } from '../events.ts';
 import { declaredNetworks, NETWORK_GROUP, type Network } from '../network/declared.ts';
 import { rowMisfit, writeAt } from '../records/write.ts';

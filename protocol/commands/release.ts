@@ -2,7 +2,8 @@
  * Holds the new release of a service back until the new releases of its dependencies meet their conditions, and
  * then puts it in place (rule C27).
  */
-import { DEPENDS_ON_LABEL, readDependsOn } from '../contract/depends-on.ts';
+import { readDependsOn } from '../contract/depends-on.ts';
+import { DEPENDS_ON_LABEL } from '../contract/labels.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { makesVersion } from '../contract/standing.ts';
 import type { HostId } from '../identity.ts';

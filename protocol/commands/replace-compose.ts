@@ -1,7 +1,8 @@
 /** Checks, before anything stops, that a deploy starts on all the data of the Compose project that it replaces (rule D17). */
-import { DEPENDS_ON_LABEL, readDependsOn } from '../contract/depends-on.ts';
+import { readDependsOn } from '../contract/depends-on.ts';
 import { type Failure, failure } from '../contract/errors.ts';
 import { isFolder, isSystemPath } from '../contract/folder.ts';
+import { DEPENDS_ON_LABEL } from '../contract/labels.ts';
 import type { DeployPlan } from '../contract/results.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import type { Command } from '../input.ts';

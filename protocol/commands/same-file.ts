@@ -3,7 +3,7 @@
  * that means the same as the given one. Otherwise a switch between the commands would replace containers (rule A2).
  */
 import { familiarImage } from '../contract/image-name.ts';
-import { MESH_SOCKET_LABEL } from '../contract/socket.ts';
+import { MESH_SOCKET_LABEL } from '../contract/labels.ts';
 import { type PortConfig, type ServiceSpec, STACK_LABEL } from '../contract/spec.ts';
 import { filePlans } from '../files/uses.ts';
 import { networksOf } from '../network/circles.ts';

@@ -1,7 +1,8 @@
 /** Checks what services wait for before they start (rules C25, C40). */
 
-import { DEPENDS_ON_LABEL, findCircle, readDependsOn } from '../contract/depends-on.ts';
+import { findCircle, readDependsOn } from '../contract/depends-on.ts';
 import { type Failure, failure } from '../contract/errors.ts';
+import { DEPENDS_ON_LABEL } from '../contract/labels.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { joinsOf } from '../services/options/joins.ts';
 import type { State } from '../state.ts';

@@ -4,7 +4,8 @@
  */
 import { type Failure, failure } from '../contract/errors.ts';
 import { digestOf, familiarImage, imageFault, registryIn, repositoryOf } from '../contract/image-name.ts';
-import { PULL_POLICY_LABEL, type PullChoice, type ServiceSpec } from '../contract/spec.ts';
+import { PULL_POLICY_LABEL } from '../contract/labels.ts';
+import type { PullChoice, ServiceSpec } from '../contract/spec.ts';
 import type { Command } from '../input.ts';
 import { runningClaims } from '../placement/slots.ts';
 import { checkStored } from '../services/check.ts';

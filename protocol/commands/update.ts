@@ -2,13 +2,8 @@
 
 import type { DeployResult } from '../contract/api.ts';
 import { type Failure, failure } from '../contract/errors.ts';
-import {
-  BUILT_ID_LABEL,
-  type ContainerTemplate,
-  type ServiceChange,
-  type ServiceSpec,
-  type TaskTemplate,
-} from '../contract/spec.ts';
+import { BUILT_ID_LABEL } from '../contract/labels.ts';
+import type { ContainerTemplate, ServiceChange, ServiceSpec, TaskTemplate } from '../contract/spec.ts';
 import { happened } from '../events.ts';
 import type { Command } from '../input.ts';
 import { changesOf } from '../services/changes.ts';

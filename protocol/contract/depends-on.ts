@@ -1,9 +1,3 @@
-/**
- * The start order of a service, as `depends_on` of compose files gives it. Docker's specification has no key for it, so it is a
- * label of the service: `shop_db:service_healthy,shop_cache:service_started:restart`.
- */
-export const DEPENDS_ON_LABEL = 'shoal.depends-on';
-
 export const CONDITIONS = ['service_started', 'service_healthy', 'service_completed_successfully'] as const;
 export type Condition = (typeof CONDITIONS)[number];
 

@@ -1,11 +1,5 @@
 /** Reads and writes routes: the domains of a service, as its labels contain them. */
 
-/** label of a service or its containers with routes, separated by commas */
-export const HOST_LABEL = 'shoal.host';
-/** label of a service with the routes that `shoal expose` gave it; a deploy keeps it */
-export const EXPOSED_LABEL = 'shoal.exposed';
-/** label of a service with the port that the compose key `expose` gives its routes; a change replaces no container */
-export const DEFAULT_PORT_LABEL = 'shoal.default-port';
 export const HTTP_PORT = 80;
 
 /** Written as `[http://]NAME[:PORT][/PATH]`, or as `[http://]NAME -> OTHER` for a redirect. */

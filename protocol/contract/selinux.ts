@@ -2,9 +2,9 @@
  * The `z` and `Z` of bind mounts. They stand in a label of the service, not in its task template. Otherwise the first
  * deploy after an upgrade would replace containers, also on hosts without SELinux.
  */
-import type { ServiceSpec } from './spec.ts';
 
-export const SELINUX_LABEL = 'shoal.selinux';
+import { SELINUX_LABEL } from './labels.ts';
+import type { ServiceSpec } from './spec.ts';
 
 /** `z`: all containers may use the files. `Z`: only the container that has mounted them last. */
 export type Relabel = 'z' | 'Z';

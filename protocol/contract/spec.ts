@@ -117,32 +117,6 @@ export interface PortConfig {
 export const STACK_LABEL = 'com.docker.stack.namespace';
 /** label with the image as written in the compose file, as `docker stack deploy` sets it */
 export const IMAGE_LABEL = 'com.docker.stack.image';
-/** label with the `pull_policy` of the compose file: `always`, `missing` or `never` */
-export const PULL_POLICY_LABEL = 'shoal.pull-policy';
-/** Label of a service, `true` or `false`: whether its tasks may move to hosts that come (rule C43). */
-export const REBALANCE_LABEL = 'shoal.rebalance';
-/** Label of a service: `true` if its tasks start although other containers write their volumes (rule D16). */
-export const OTHER_WRITERS_LABEL = 'shoal.allow-other-writers';
-/** Label of a service: `true` if its tasks may read the metrics of all agents. */
-export const METRICS_LABEL = 'shoal.metrics';
-/**
- * Label with what the ServiceSpec has no key for: parts of the body of Docker's create call, as JSON, such as
- * `{"HostConfig":{"CpuShares":512}}`
- */
-export const CREATE_LABEL = 'shoal.create';
-/** label of a container whose image an operator built; its value is the id of the image */
-export const BUILT_ID_LABEL = 'shoal.built';
-/** label of a container: `true` if its mount of `docker.sock` means the bare engine, not the mesh */
-export const ENGINE_SOCKET_LABEL = 'shoal.engine-socket';
-/** label of a container: `read-only` if its mount of `docker.sock` may only read */
-export const SOCKET_LABEL = 'shoal.socket';
-/** label of a service with those of its networks that plain containers may join, as in `shop_front,edge` */
-export const ATTACHABLE_LABEL = 'shoal.attachable';
-/** label of a one-off service that `shoal run` made, and of its container; its value is the name of the original service */
-export const ONE_OFF_LABEL = 'shoal.run';
-
-/** option of a network attachment (`DriverOpts`): containers with no other networks do not reach out of the mesh */
-export const INTERNAL_OPTION = 'shoal.internal';
 
 /**
  * Splits the path of a key into its names. Options that Docker's specification has no key for are labels, such as
@@ -169,16 +143,6 @@ export interface ServiceChange {
   /** version that the client has read; another present version gives STALE_VERSION (rule R4) */
   version?: number;
 }
-
-/** label of a volume in a specification: `true` if tasks on several hosts may write it at once */
-export const SHARED_LABEL = 'shoal.shared';
-/** label of a volume in a specification: `true` if all replicas use this one volume, and so run on its host */
-export const SAME_HOST_LABEL = 'shoal.same-host';
-/**
- * Label of a service with its volumes that were made outside of the stack, as in `data,media`: all replicas have the same ones. In the
- * mounts it would replace the containers of services that were deployed without it.
- */
-export const EXTERNAL_LABEL = 'shoal.external';
 
 /** Docker's names for volumes, with room for the number of a replica. */
 export const VOLUME_NAME = /^[a-zA-Z0-9][\w.-]{0,99}$/;

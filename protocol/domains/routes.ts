@@ -2,17 +2,10 @@
  * Collects the domains of all services. If two services have the same domain and path, the older service
  * keeps it (rule E4).
  */
-import {
-  DEFAULT_PORT_LABEL,
-  EXPOSED_LABEL,
-  HOST_LABEL,
-  HTTP_PORT,
-  isPortText,
-  type Route,
-  readRoutes,
-  routeKey,
-} from '../contract/route.ts';
-import { ONE_OFF_LABEL, type ServiceSpec } from '../contract/spec.ts';
+
+import { DEFAULT_PORT_LABEL, DOMAINS_LABEL, EXPOSED_LABEL, ONE_OFF_LABEL } from '../contract/labels.ts';
+import { HTTP_PORT, isPortText, type Route, readRoutes, routeKey } from '../contract/route.ts';
+import type { ServiceSpec } from '../contract/spec.ts';
 import { portsOf, type Service } from '../services/read.ts';
 import type { State } from '../state.ts';
 
@@ -33,7 +26,7 @@ export interface Domain {
 
 /** The labels with routes that a compose file can write. */
 export const writtenLabels = ({ Labels, TaskTemplate }: ServiceSpec): string[] =>
-  [Labels?.[HOST_LABEL], TaskTemplate.ContainerSpec.Labels?.[HOST_LABEL]].flatMap((text) => text ?? []);
+  [Labels?.[DOMAINS_LABEL], TaskTemplate.ContainerSpec.Labels?.[DOMAINS_LABEL]].flatMap((text) => text ?? []);
 
 /** Older versions have stored any text in these labels, so an unreadable one counts as empty. */
 function routesIn(label: string | undefined): Route[] {

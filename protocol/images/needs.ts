@@ -1,6 +1,6 @@
 /** Finds the images that the versions of services need, and tells whether this host knows all of them (rule N22). */
 import { digestOf, familiarImage } from '../contract/image-name.ts';
-import { BUILT_ID_LABEL } from '../contract/spec.ts';
+import { BUILT_ID_LABEL } from '../contract/labels.ts';
 import { settingsOf } from '../domains/documents.ts';
 import { hostState, isEverybodyHeard, knownHosts, liveHosts } from '../membership/view.ts';
 import { TASK_GROUP } from '../records/generation.ts';

@@ -1,4 +1,6 @@
 /** Tells which hosts serve domains. */
+
+import { INGRESS_LABEL } from '../contract/labels.ts';
 import type { HostId } from '../identity.ts';
 import type { State } from '../state.ts';
 import { hostBody, labelsOf } from './view.ts';
@@ -17,4 +19,4 @@ export const knowsTrustedProxies = (state: State, host: HostId): boolean =>
 
 /** A drained host keeps its proxy, since DNS still leads visitors to it. */
 export const hasProxy = (state: State, host: HostId): boolean =>
-  knowsDomains(state, host) && labelsOf(state, host)['shoal.ingress']?.toLowerCase() !== 'false';
+  knowsDomains(state, host) && labelsOf(state, host)[INGRESS_LABEL]?.toLowerCase() !== 'false';

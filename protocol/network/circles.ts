@@ -4,7 +4,7 @@
  */
 
 import { ipv4Bytes, parseIpv4 } from '../addresses/subnet.ts';
-import { METRICS_LABEL } from '../contract/spec.ts';
+import { METRICS_LABEL } from '../contract/labels.ts';
 import { RUN } from '../records/claim.ts';
 import { entriesOf, entriesOfService } from '../records/table.ts';
 import { attachmentsOf, isEnclosed } from '../services/attachments.ts';

@@ -1,6 +1,7 @@
 /** Pulls images during the bid delay (rule C6), and only once for many tasks that start together. */
 
-import { PULL_POLICY_LABEL, type ServiceSpec } from '../contract/spec.ts';
+import { PULL_POLICY_LABEL } from '../contract/labels.ts';
+import type { ServiceSpec } from '../contract/spec.ts';
 import type { EngineOp } from '../engine.ts';
 import { isBuilt } from '../services/options/built.ts';
 import { containerOptions } from '../services/options/index.ts';

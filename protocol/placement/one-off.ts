@@ -3,7 +3,7 @@
  * migration. If its container could not even start, each other host tries once (rule D13).
  */
 
-import { ONE_OFF_LABEL } from '../contract/spec.ts';
+import { ONE_OFF_LABEL } from '../contract/labels.ts';
 import type { HostId } from '../identity.ts';
 import { type ClaimBody, RUN } from '../records/claim.ts';
 import { entriesOf } from '../records/table.ts';

@@ -1,5 +1,6 @@
 /** Decides which services may have their tasks moved although no operator asked for it (rule C43). */
-import { REBALANCE_LABEL } from '../contract/spec.ts';
+
+import { REBALANCE_LABEL } from '../contract/labels.ts';
 import { isOneOff } from '../placement/one-off.ts';
 import { viewSlot } from '../placement/slots.ts';
 import { RUN } from '../records/claim.ts';

@@ -1,16 +1,16 @@
 /** Turns the specification of a service and a slot into the container to create. */
 
 import type { Work } from '../claims/work.ts';
-import { relabelsOf } from '../contract/selinux.ts';
-import { ONE_OFF_LABEL } from '../contract/spec.ts';
 import {
-  type ContainerOptions,
-  type ContainerPlan,
   JOINED_LABEL,
-  type ObservedContainer,
-  type PortPlan,
-  type VolumePlan,
-} from '../engine.ts';
+  NODE_LABEL,
+  ONE_OFF_LABEL,
+  SERVICE_ID_LABEL,
+  SERVICE_LABEL,
+  TASK_LABEL,
+} from '../contract/labels.ts';
+import { relabelsOf } from '../contract/selinux.ts';
+import type { ContainerOptions, ContainerPlan, ObservedContainer, PortPlan, VolumePlan } from '../engine.ts';
 import { filePlans } from '../files/uses.ts';
 import { hostName } from '../membership/view.ts';
 import { dnsOf } from '../services/options/dns.ts';
@@ -118,10 +118,10 @@ const searchDomains = (service: Service, domain: string): string[] =>
 function ownLabels(state: State, service: Service, work: Work): Record<string, string> {
   const index = isGlobal(service.spec) ? hostName(state, state.self) : slotIndex(work.slot);
   return {
-    'shoal.service': service.name,
-    'shoal.service.id': service.id,
-    'shoal.task': `${shortName(service)}.${index}`,
-    'shoal.node': hostName(state, state.self),
+    [SERVICE_LABEL]: service.name,
+    [SERVICE_ID_LABEL]: service.id,
+    [TASK_LABEL]: `${shortName(service)}.${index}`,
+    [NODE_LABEL]: hostName(state, state.self),
     // Log collectors, dashboards and scripts that were written for Swarm look for these.
     'com.docker.swarm.node.id': state.self,
     'com.docker.swarm.service.id': service.id,
@@ -135,7 +135,7 @@ function ownLabels(state: State, service: Service, work: Work): Record<string, s
 
 /** Lets a container know its task and host. Variables of the service with the same names win. */
 function ownEnvironment(labels: Record<string, string>, given: string[]): string[] {
-  const own = { SHOAL_TASK: labels['shoal.task'], SHOAL_HOST: labels['shoal.node'] };
+  const own = { SHOAL_TASK: labels[TASK_LABEL], SHOAL_HOST: labels[NODE_LABEL] };
   const isGiven = (name: string): boolean =>
     given.some((entry) => entry === name || entry.startsWith(`${name}=`));
   return Object.entries(own).flatMap(([name, value]) => (isGiven(name) ? [] : [`${name}=${value}`]));

@@ -1,6 +1,6 @@
 /** Tells the engine which volumes without a name a new container takes over (rule D18). */
 import type { Work } from '../claims/work.ts';
-import { OTHER_WRITERS_LABEL } from '../contract/spec.ts';
+import { OTHER_WRITERS_LABEL } from '../contract/labels.ts';
 import type { UnnamedPlan, UnnamedVolume } from '../engine.ts';
 import { isOneOff } from '../placement/one-off.ts';
 import { isGlobal, isJob, type Service, shortName } from '../services/read.ts';

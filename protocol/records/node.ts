@@ -15,10 +15,6 @@ export const MAX_LABEL_LENGTH = 1_024;
 /** `pause`: the host keeps its tasks and takes no new ones. */
 export type Availability = 'active' | 'pause' | 'drain';
 
-/** Labels that contain the role and the name which Docker's clients have given to a node. */
-export const ROLE_LABEL = 'shoal.role';
-export const NAME_LABEL = 'shoal.name';
-
 const MAX_UPHELD = 500;
 
 /**

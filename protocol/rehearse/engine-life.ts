@@ -1,6 +1,7 @@
 /** Containers of a rehearsed engine while they run: they become healthy, end and use ports. */
 
-import { type ContainerPlan, JOINED_LABEL, type ObservedContainer, type PortPlan } from '../engine.ts';
+import { JOINED_LABEL } from '../contract/labels.ts';
+import type { ContainerPlan, ObservedContainer, PortPlan } from '../engine.ts';
 import { isAnonymous } from '../services/options/mounts.ts';
 import type { Millis } from '../time.ts';
 import { isScratchPath } from '../volumes/unnamed.ts';

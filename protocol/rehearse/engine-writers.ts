@@ -1,4 +1,6 @@
 /** Tells which containers of a rehearsed engine write a volume. */
+
+import { CLAIM_LABEL } from '../contract/labels.ts';
 import type { ContainerPlan, Writer } from '../engine.ts';
 import { writerOf } from '../volumes/writers.ts';
 import { writtenBy } from '../volumes/written.ts';
@@ -12,7 +14,7 @@ export const writersBeside = (engine: EngineModel, driver: Driver, own: string):
   [...driver.underWay, ...runningPlans(engine)]
     .filter(({ name }) => name !== own)
     .map((plan) =>
-      writerOf(plan.name, plan.image, { ...plan.labels, 'shoal.claim': plan.claim }, writtenBy(plan)),
+      writerOf(plan.name, plan.image, { ...plan.labels, [CLAIM_LABEL]: plan.claim }, writtenBy(plan)),
     );
 
 /** Records the other writers of a container's volumes in the moment of its start. An overlap may be too short for a later look. */

@@ -1,7 +1,8 @@
 /** Tells which services have addresses that outlive their containers, and reads the row that gives them (rule L3). */
 import type { Block } from '../addresses/range.ts';
 import { isServiceBlock } from '../addresses/service-block.ts';
-import { ONE_OFF_LABEL, type ServiceSpec } from '../contract/spec.ts';
+import { ONE_OFF_LABEL } from '../contract/labels.ts';
+import type { ServiceSpec } from '../contract/spec.ts';
 import { latest, type Table } from '../records/table.ts';
 import { hasOtherNetwork } from './options/network-mode.ts';
 import { isJob } from './parts.ts';

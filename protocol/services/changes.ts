@@ -1,26 +1,29 @@
 /** Describes how two specifications differ. Values of variables, commands and labels may be secret, so they are left out. */
 
-import { DEPENDS_ON_LABEL } from '../contract/depends-on.ts';
-import { DEFAULT_PORT_LABEL } from '../contract/route.ts';
-import { SELINUX_LABEL } from '../contract/selinux.ts';
-import { MESH_SOCKET_LABEL } from '../contract/socket.ts';
 import {
   ATTACHABLE_LABEL,
-  type ContainerTemplate,
+  CHOSEN_PORTS_LABEL,
   CREATE_LABEL,
+  DEFAULT_PORT_LABEL,
+  DEPENDS_ON_LABEL,
   EXTERNAL_LABEL,
-  IMAGE_LABEL,
+  LABEL_PREFIX,
+  MESH_SOCKET_LABEL,
   METRICS_LABEL,
   OTHER_WRITERS_LABEL,
-  type PortConfig,
   PULL_POLICY_LABEL,
   REBALANCE_LABEL,
-  type ServiceSpec,
+  SELINUX_LABEL,
   SOCKET_LABEL,
+} from '../contract/labels.ts';
+import {
+  type ContainerTemplate,
+  IMAGE_LABEL,
+  type PortConfig,
+  type ServiceSpec,
   type TaskTemplate,
 } from '../contract/spec.ts';
 import { sameValue } from '../wire/same.ts';
-import { CHOSEN_PORTS_LABEL } from './chosen-ports.ts';
 import { createParts } from './options/created.ts';
 import { isGlobal, isJob, portsOf, replicasOf } from './parts.ts';
 
@@ -87,11 +90,10 @@ function changesOfLabels(before: ContainerTemplate['Labels'], after: ContainerTe
     if (label === CREATE_LABEL)
       return differing(partsIn(before?.[label]), partsIn(after?.[label])).map(inWords);
     if (label === MESH_SOCKET_LABEL && before?.[SOCKET_LABEL] !== after?.[SOCKET_LABEL]) return [];
-    return label.startsWith(OWN) ? label.slice(OWN.length).replaceAll('-', ' ') : 'labels';
+    return label.startsWith(LABEL_PREFIX) ? label.slice(LABEL_PREFIX.length).replaceAll('-', ' ') : 'labels';
   });
   return [...new Set(names)];
 }
-const OWN = 'shoal.';
 
 /** The keys of both levels of the label: `Domainname`, `CpuShares`. */
 function partsIn(text: string | undefined): object {

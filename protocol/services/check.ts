@@ -1,8 +1,9 @@
 /** Checks whether shoal can run a specification. */
 
 import { imageFault } from '../contract/image-name.ts';
+import { INTERNAL_OPTION, REBALANCE_LABEL } from '../contract/labels.ts';
 import { MAX_PORTS } from '../contract/ports.ts';
-import { INTERNAL_OPTION, REBALANCE_LABEL, type ServiceSpec } from '../contract/spec.ts';
+import type { ServiceSpec } from '../contract/spec.ts';
 import {
   type Check,
   dictionary,

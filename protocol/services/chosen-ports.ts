@@ -1,12 +1,11 @@
 /** Tells which port numbers the mesh has chosen. Docker's clients find these in `Endpoint`, and not in `Spec`. */
+
+import { CHOSEN_PORTS_LABEL } from '../contract/labels.ts';
 import type { PortConfig, ServiceSpec } from '../contract/spec.ts';
 import { portsOf } from './parts.ts';
 
 /** Swarm chooses ports from this number on. */
 export const FIRST_PORT = 30_000;
-
-/** Label of a service with the chosen numbers, as in `30000,30001`. */
-export const CHOSEN_PORTS_LABEL = 'shoal.chosen-ports';
 
 export function chosenPortsOf(spec: ServiceSpec): PortConfig[] {
   const numbers = spec.Labels?.[CHOSEN_PORTS_LABEL]?.split(',') ?? [];

@@ -4,7 +4,8 @@
  * (rule C23).
  */
 import type { VersionInfo } from '../contract/api.ts';
-import { BUILT_ID_LABEL, type PortConfig, type ServiceSpec } from '../contract/spec.ts';
+import { BUILT_ID_LABEL } from '../contract/labels.ts';
+import type { PortConfig, ServiceSpec } from '../contract/spec.ts';
 import { hostName } from '../membership/view.ts';
 import {
   currentGeneration,

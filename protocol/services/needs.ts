@@ -5,7 +5,8 @@
  * The constraints look like ones for a label of hosts, since older hosts refuse to change a service with any other kind.
  */
 import type { Config } from '../config.ts';
-import { ONE_OFF_LABEL, type ServiceSpec, type TaskTemplate } from '../contract/spec.ts';
+import { NEEDS_LABEL, ONE_OFF_LABEL } from '../contract/labels.ts';
+import type { ServiceSpec, TaskTemplate } from '../contract/spec.ts';
 import { DOMAINS, TRUSTED_PROXIES } from '../membership/proxies.ts';
 import { sameValue } from '../wire/same.ts';
 import { isEnclosed } from './attachments.ts';
@@ -68,7 +69,7 @@ export const metNeeds = ({ network, rebalances }: Config): string[] => [
   ...(network ? [SERVICE_ADDRESSES] : []),
 ];
 
-const constraintFor = (need: string): string => `node.labels.shoal.needs==${need}`;
+const constraintFor = (need: string): string => `node.labels.${NEEDS_LABEL}==${need}`;
 const OWN = new Set(NEEDS.map(constraintFor));
 
 const needsOf = (task: TaskTemplate): string[] => [

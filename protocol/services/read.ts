@@ -1,7 +1,8 @@
 /** Joins the field groups of a service into one object, and derives its name, generation and version. */
 
 import type { Block } from '../addresses/range.ts';
-import { DEPENDS_ON_LABEL, type Dependency, readDependsOn } from '../contract/depends-on.ts';
+import { type Dependency, readDependsOn } from '../contract/depends-on.ts';
+import { DEPENDS_ON_LABEL } from '../contract/labels.ts';
 import { type PortConfig, type ServiceSpec, STACK_LABEL, type TaskTemplate } from '../contract/spec.ts';
 import type { Requirement } from '../engine.ts';
 import { hash32 } from '../random.ts';

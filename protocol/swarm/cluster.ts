@@ -1,15 +1,12 @@
 /** The mesh as a swarm. Its settings are labels in rows of kind `node` under the mesh's id, which hosts of every version keep and merge. */
 import { BLOCK_BITS, type Range, rangeText } from '../addresses/range.ts';
+import { LABEL_PREFIX, NAME_LABEL } from '../contract/labels.ts';
 import { labelsOf } from '../membership/view.ts';
 import { leasesOf } from '../network/lease.ts';
-import { NAME_LABEL } from '../records/node.ts';
 import type { State } from '../state.ts';
 import { decodeChain } from '../trust/certificate.ts';
 import { nodeObject } from './nodes.ts';
 import type { Labels, SwarmObject } from './objects.ts';
-
-/** Labels with this prefix hold the swarm's other settings. */
-export const OWN_LABELS = 'shoal.';
 
 /**
  * Swarm's tuning numbers for parts that the mesh does not have, with Swarm's defaults. They have no effect on
@@ -67,7 +64,7 @@ export function swarmCluster(state: State): SwarmCluster {
 }
 
 const numbersIn = (part: Part) =>
-  Object.entries(IDLE[part]).map(([key, usual]) => ({ key, usual, label: `${OWN_LABELS}${part}.${key}` }));
+  Object.entries(IDLE[part]).map(([key, usual]) => ({ key, usual, label: `${LABEL_PREFIX}${part}.${key}` }));
 
 function specOf(labels: Labels): ClusterSpec {
   const numbers = (part: Part): Record<string, number> =>
@@ -79,7 +76,7 @@ function specOf(labels: Labels): ClusterSpec {
     );
   return {
     Name: labels[NAME_LABEL] ?? DEFAULT_NAME,
-    Labels: Object.fromEntries(Object.entries(labels).filter(([key]) => !key.startsWith(OWN_LABELS))),
+    Labels: Object.fromEntries(Object.entries(labels).filter(([key]) => !key.startsWith(LABEL_PREFIX))),
     Orchestration: numbers('Orchestration'),
     Raft: numbers('Raft'),
   };

@@ -1,15 +1,19 @@
 /** Turns a specification of a Docker client into the stored form. `shown-spec.ts` goes the other way. */
 import { type Failure, failure } from '../contract/errors.ts';
-import { DEFAULT_PORT_LABEL } from '../contract/route.ts';
-import { SELINUX_LABEL } from '../contract/selinux.ts';
-import { EXTERNAL_LABEL, IMAGE_LABEL, INTERNAL_OPTION, type ServiceSpec } from '../contract/spec.ts';
+import {
+  DEFAULT_PORT_LABEL,
+  EXTERNAL_LABEL,
+  INTERNAL_OPTION,
+  NETWORK_LABEL,
+  SELINUX_LABEL,
+} from '../contract/labels.ts';
+import { IMAGE_LABEL, type ServiceSpec } from '../contract/spec.ts';
 import { usesOf, withVersions } from '../files/uses.ts';
 import { saysVip } from '../services/addresses.ts';
 import { attachmentsOf } from '../services/attachments.ts';
 import { checkSpec } from '../services/check.ts';
 import { chosenPortsOf, withoutChosenPorts, withPorts } from '../services/chosen-ports.ts';
 import { isFailure } from '../services/find.ts';
-import { NETWORK_LABEL } from '../services/options/network-mode.ts';
 import { isObject, portsOf } from '../services/parts.ts';
 import type { State } from '../state.ts';
 import { integer, list, object, optional, readStored, text } from '../wire/shape.ts';

@@ -1,5 +1,6 @@
 /** Hosts as nodes of a swarm. */
 import type { HostState } from '../contract/api.ts';
+import { NAME_LABEL, ROLE_LABEL } from '../contract/labels.ts';
 import type { HostId } from '../identity.ts';
 import { isEngineGone } from '../membership/endpoints.ts';
 import {
@@ -13,7 +14,7 @@ import {
   liveHosts,
 } from '../membership/view.ts';
 import { chainOf } from '../records/member.ts';
-import { type Availability, NAME_LABEL, ROLE_LABEL } from '../records/node.ts';
+import type { Availability } from '../records/node.ts';
 import { entriesOf } from '../records/table.ts';
 import type { State } from '../state.ts';
 import { hlcWall, type Millis } from '../time.ts';

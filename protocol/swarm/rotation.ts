@@ -2,6 +2,8 @@
  * Revokes all invites of a role (rule T6). Each invite names in its serial the last rotation that its host
  * had heard of, so no clocks are compared, and hosts that joined earlier stay.
  */
+
+import { ROTATED_PREFIX } from '../contract/labels.ts';
 import { labelGroup } from '../records/label.ts';
 import { latest } from '../records/table.ts';
 import { writeAt } from '../records/write.ts';
@@ -10,7 +12,7 @@ import type { Hlc } from '../time.ts';
 import type { Certificate, Role } from '../trust/certificate.ts';
 import { keyId } from '../trust/crypto.ts';
 
-const groupOf = (role: Role): string => labelGroup(`shoal.rotated.${role}`);
+const groupOf = (role: Role): string => labelGroup(`${ROTATED_PREFIX}${role}`);
 
 /** The stamp of the last rotation, or 0. */
 export const rotationOf = ({ table, identity }: State, role: Role): Hlc =>

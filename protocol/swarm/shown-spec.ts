@@ -3,9 +3,8 @@
  * send zero for absent values. So each value whose default is not zero is written out.
  */
 
-import { MESH_SOCKET_LABEL } from '../contract/socket.ts';
+import { INTERNAL_OPTION, MESH_SOCKET_LABEL, NETWORK_LABEL } from '../contract/labels.ts';
 import {
-  INTERNAL_OPTION,
   type ServiceMode,
   type ServiceSpec,
   STACK_LABEL,
@@ -16,7 +15,7 @@ import { READABLE, usesOf } from '../files/uses.ts';
 import { networksOf } from '../network/circles.ts';
 import { attachmentsOf } from '../services/attachments.ts';
 import { withoutChosenPorts } from '../services/chosen-ports.ts';
-import { isOnMeshNetwork, NETWORK_LABEL } from '../services/options/network-mode.ts';
+import { isOnMeshNetwork } from '../services/options/network-mode.ts';
 import { concurrencyOf, isGlobal, isJob, portsOf, replicasOf } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { BUILT_IN } from './networks.ts';

@@ -1,12 +1,7 @@
 /** Tells which volumes a task has. */
 import { isFolder, isSystemPath } from '../contract/folder.ts';
-import {
-  EXTERNAL_LABEL,
-  ONE_OFF_LABEL,
-  SAME_HOST_LABEL,
-  type ServiceSpec,
-  SHARED_LABEL,
-} from '../contract/spec.ts';
+import { EXTERNAL_LABEL, ONE_OFF_LABEL, SAME_HOST_LABEL, SHARED_LABEL } from '../contract/labels.ts';
+import type { ServiceSpec } from '../contract/spec.ts';
 import { hasTemplate, withSlot } from '../contract/templates.ts';
 import type { VolumePlan } from '../engine.ts';
 import type { UnnamedUse } from '../records/copy.ts';

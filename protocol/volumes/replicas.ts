@@ -1,4 +1,6 @@
 /** Tells an operator which replicas share a volume and which have one each (rule D9). */
+
+import { SAME_HOST_LABEL } from '../contract/labels.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { hasTemplate } from '../contract/templates.ts';
 import { isRemovedService } from '../records/service.ts';
@@ -41,5 +43,4 @@ export function replicaNotes(
   });
 }
 
-const SHARE =
-  'to share one on a single host, write `x-shoal: {same_host: true}` at the volume (for `docker stack deploy`, its label `shoal.same-host: "true"`)';
+const SHARE = `to share one on a single host, write \`x-shoal: {same_host: true}\` at the volume (for \`docker stack deploy\`, its label \`${SAME_HOST_LABEL}: "true"\`)`;

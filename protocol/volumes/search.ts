@@ -1,7 +1,8 @@
 /** Looks for volumes that exist already, before a command makes new ones (rule D3). Otherwise a database would start empty. */
 import { type Failure, failure } from '../contract/errors.ts';
 import { isFolder } from '../contract/folder.ts';
-import { EXTERNAL_LABEL, type ServiceSpec } from '../contract/spec.ts';
+import { EXTERNAL_LABEL } from '../contract/labels.ts';
+import type { ServiceSpec } from '../contract/spec.ts';
 import type { Writer } from '../engine.ts';
 import type { HostId } from '../identity.ts';
 import type { Command } from '../input.ts';

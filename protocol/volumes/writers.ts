@@ -3,7 +3,8 @@
  * containers right before each start, since most of them are none of this host's tasks.
  */
 import { repositoryOf } from '../contract/image-name.ts';
-import { ONE_OFF_LABEL, OTHER_WRITERS_LABEL, type ServiceSpec, STACK_LABEL } from '../contract/spec.ts';
+import { CLAIM_LABEL, ONE_OFF_LABEL, OTHER_WRITERS_LABEL, SERVICE_LABEL } from '../contract/labels.ts';
+import { type ServiceSpec, STACK_LABEL } from '../contract/spec.ts';
 import type { SoleWriter, Writer } from '../engine.ts';
 import { latest } from '../records/table.ts';
 import { isGlobal, type Service } from '../services/read.ts';
@@ -69,8 +70,8 @@ export const writerOf = (
   volumes: string[],
 ): Writer => ({
   ...{ container, image, volumes },
-  claim: labels['shoal.claim'] ?? null,
-  service: labels['shoal.service'] ?? null,
+  claim: labels[CLAIM_LABEL] ?? null,
+  service: labels[SERVICE_LABEL] ?? null,
   stack: labels[STACK_LABEL] ?? labels['com.docker.compose.project'] ?? null,
   isOneOff: labels[ONE_OFF_LABEL] !== undefined,
 });

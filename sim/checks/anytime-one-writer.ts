@@ -1,3 +1,4 @@
+import { SERVICE_LABEL } from '../../protocol/contract/labels.ts';
 import type { ContainerPlan } from '../../protocol/engine.ts';
 import { runningPlans } from '../../protocol/rehearse/engine-writers.ts';
 import { isOpenBothWays } from '../../protocol/rehearse/paths.ts';
@@ -36,7 +37,7 @@ const slotOf = ({ claim }: { claim: string }): Slot => splitClaimId(claim).slot;
 
 /** Names a task as its operator does: the same after `rm` and a new deploy, and for twins. */
 const taskOf = (plan: ContainerPlan): string =>
-  `${plan.labels['shoal.service']?.replace(/~\d+$/, '')}.${slotIndex(slotOf(plan))}`;
+  `${plan.labels[SERVICE_LABEL]?.replace(/~\d+$/, '')}.${slotIndex(slotOf(plan))}`;
 
 /** Other containers may share a volume by design. This judges without the code of rule D16, whose faults it is to find. */
 const areRivals = (a: ContainerPlan, b: ContainerPlan): boolean =>

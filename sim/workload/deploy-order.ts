@@ -1,5 +1,6 @@
 /** Deploys two services, the first of which starts when the second one is healthy. */
-import { DEPENDS_ON_LABEL } from '../../protocol/contract/depends-on.ts';
+
+import { DEPENDS_ON_LABEL } from '../../protocol/contract/labels.ts';
 import { nextBelow } from '../../protocol/random.ts';
 import { pick } from '../event.ts';
 import { serviceSpec } from '../mesh.ts';

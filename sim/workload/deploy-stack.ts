@@ -2,7 +2,8 @@
  * Deploys two services in one command, so both are accepted or neither. On the overlay network one has a port on every
  * host and a domain.
  */
-import { HOST_LABEL } from '../../protocol/contract/route.ts';
+
+import { DOMAINS_LABEL } from '../../protocol/contract/labels.ts';
 import { nextBelow } from '../../protocol/random.ts';
 import { pick } from '../event.ts';
 import { serviceSpec } from '../mesh.ts';
@@ -10,7 +11,7 @@ import { commanding } from './command.ts';
 import { IMAGES } from './images.ts';
 
 const PUBLIC = {
-  Labels: { [HOST_LABEL]: 'shop.test' },
+  Labels: { [DOMAINS_LABEL]: 'shop.test' },
   EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 8_080 }] },
 };
 

@@ -6,6 +6,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { HANDLERS } from '../../agent/api/endpoints/index.ts';
 import { OPERATIONS, STREAMS, UPGRADES } from '../../agent/api/handler.ts';
 import { readSettings } from '../../agent/settings.ts';
+import * as LABELS from '../../protocol/contract/labels.ts';
 import { ROOT } from '../style/tree.ts';
 import { routesOf } from './contract.ts';
 import { CONFIG_EXAMPLE } from './pages/agent.ts';
@@ -39,20 +40,10 @@ test('the page of compose keys has every exported table of keys', async () => {
   expect(tables).toHaveLength(shown.size);
 });
 
-/** A string that is a name `shoal.*`, or a path into a specification that ends with one. */
-const LABEL = /(?:'|[Ll]abels\.)(shoal\.[a-z.-]*[a-z])(?='|==)/g;
-/** The name of a container that never exists. */
-const NO_LABEL = 'shoal.nobody';
-
-test('the page of labels has exactly the labels that the code names', async () => {
-  const sources = globSync('{agent,cli,protocol}/**/*.ts', { cwd: ROOT, exclude: ['**/node_modules'] });
-  const names = (texts: string[], pattern: RegExp): string[] =>
-    [...new Set(texts.flatMap((text) => [...text.matchAll(pattern)].map(([, name = '']) => name)))].sort();
-  const used = names(sources.map(read), LABEL).filter((name) => name !== NO_LABEL);
-  const described = names([await render('labels')], /^\| `(shoal\.[^`]+)`/gm);
-  expect(described, 'describe each label in test/docs/pages/labels.ts, then run `npm run docs`').toEqual(
-    used,
-  );
+test('the page of labels has a row for each label', async () => {
+  const named = Object.values(LABELS).filter((name) => !name.endsWith('.'));
+  const rows = [...(await render('labels')).matchAll(/^\| `(shoal\.[^`]+)`/gm)].map(([, name]) => name);
+  expect(rows.sort(), 'each needs a comment, and a heading that the page shows').toEqual(named.sort());
 });
 
 test('the agent accepts the config file of its page', () => {

@@ -1,12 +1,8 @@
 /** A container has the network, processes, memory and volumes of those that it has joined. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Engine } from '../../agent/engine/engine.ts';
-import {
-  type ContainerPlan,
-  type EngineEvent,
-  JOINED_LABEL,
-  type ObservedContainer,
-} from '../../protocol/engine.ts';
+import { JOINED_LABEL } from '../../protocol/contract/labels.ts';
+import type { ContainerPlan, EngineEvent, ObservedContainer } from '../../protocol/engine.ts';
 import { type Joined, joinedText, withJoined } from '../../protocol/reconcile/joined.ts';
 import { dockerBed, plan } from './beds.ts';
 import { TEST_IMAGE, whyNoDockerd } from './dockerd.ts';

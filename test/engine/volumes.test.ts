@@ -1,7 +1,7 @@
 /** Volumes of both engines: created once, kept with their content, and never replaced by an empty one (rule D2). */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Engine, VolumeInUse } from '../../agent/engine/engine.ts';
-import { HOST_LABEL, MESH_LABEL } from '../../agent/engine/owner.ts';
+import { HOST_LABEL, MESH_LABEL } from '../../protocol/contract/labels.ts';
 import type { EngineEvent } from '../../protocol/engine.ts';
 import { type Bed, dockerBed, HOST, KINDS, MESH, plan } from './beds.ts';
 import { whyNoDockerd } from './dockerd.ts';

@@ -2,6 +2,7 @@
 import { isIP } from 'node:net';
 import { addressIn, blockWith } from '../../../protocol/addresses/range.ts';
 import type { GuestChange } from '../../../protocol/commands/guests.ts';
+import { SERVICE_LABEL } from '../../../protocol/contract/labels.ts';
 import { leftNames } from '../../../protocol/naming/left-names.ts';
 import { guestAt } from '../../../protocol/network/guests.ts';
 import { leasedBlocks } from '../../../protocol/network/lease.ts';
@@ -187,7 +188,7 @@ async function subjectOf(request: DockerRequest) {
   const { host, name } = await locate(request, 'containers', Container);
   checkOwnHost(request, host.name);
   const container = await inspected(request, name);
-  const service = container.Config?.Labels?.['shoal.service'];
+  const service = container.Config?.Labels?.[SERVICE_LABEL];
   if (service !== undefined)
     throw new DockerError(
       403,

@@ -1,4 +1,6 @@
 /** The routes that concern both containers and overlay networks. */
+
+import { SERVICE_ID_LABEL } from '../../../protocol/contract/labels.ts';
 import { passToEngine } from '../engine.ts';
 import { containersOf } from '../fleet/list.ts';
 import { endpointsOf } from '../fleet/networks.ts';
@@ -34,7 +36,7 @@ const remove: DockerHandler = async (request) => {
   const network = await meshNetwork(request);
   if (!network) return passToEngine(request);
   const members = network.Attachable ? await containersOn(request, network.Id) : [];
-  const guests = members.filter(({ Labels }) => Labels?.['shoal.service.id'] === undefined).map(nameOf);
+  const guests = members.filter(({ Labels }) => Labels?.[SERVICE_ID_LABEL] === undefined).map(nameOf);
   if (guests.length > 0)
     throw new DockerError(
       403,

@@ -1,4 +1,6 @@
 /** Shows a container on its overlay networks. Its engine knows only the host's bridge, which carries them all. */
+
+import { SERVICE_ID_LABEL } from '../../../protocol/contract/labels.ts';
 import { guestAt } from '../../../protocol/network/guests.ts';
 import { leasesOf } from '../../../protocol/network/lease.ts';
 import { attachmentsOf } from '../../../protocol/services/attachments.ts';
@@ -41,7 +43,7 @@ export const chosenAddress = (container: Networked): string | undefined =>
 
 /** Lists the overlay networks of a task's container or of a guest, each with the aliases there. */
 function overlaysOf(state: State, container: Networked): [name: string, aliases: string[]][] {
-  const service = state.services.get((container.Config ?? container).Labels?.['shoal.service.id'] ?? '');
+  const service = state.services.get((container.Config ?? container).Labels?.[SERVICE_ID_LABEL] ?? '');
   const guest = guestAt(state, chosenAddress(container));
   if (guest) return guest.networks.map((name) => [name, guest.names]);
   if (!service) return [];

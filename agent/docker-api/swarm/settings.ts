@@ -1,15 +1,12 @@
 /** The routes that read and change the swarm itself: its settings and its join tokens. */
+
+import { LABEL_PREFIX } from '../../../protocol/contract/labels.ts';
 import { labelsCheck } from '../../../protocol/files/details.ts';
 import { labelGroup } from '../../../protocol/records/label.ts';
 import { MAX_LABEL_LENGTH } from '../../../protocol/records/node.ts';
 import { MAX_NAME } from '../../../protocol/records/row.ts';
 import { SWARM_KEYS } from '../../../protocol/swarm/api-keys.ts';
-import {
-  type ClusterSpec,
-  clusterLabels,
-  OWN_LABELS,
-  swarmCluster,
-} from '../../../protocol/swarm/cluster.ts';
+import { type ClusterSpec, clusterLabels, swarmCluster } from '../../../protocol/swarm/cluster.ts';
 import { isOverwritten } from '../../../protocol/swarm/lost-edits.ts';
 import { type Labels, STALE } from '../../../protocol/swarm/objects.ts';
 import { rotationOf } from '../../../protocol/swarm/rotation.ts';
@@ -35,9 +32,9 @@ export const only =
 const swarmLabels: Check<Labels> = (value, path) => {
   const labels = labelsCheck(value, path);
   for (const [key, label] of Object.entries(labels)) {
-    if (key.startsWith(OWN_LABELS) || labelGroup(key).length > MAX_NAME)
+    if (key.startsWith(LABEL_PREFIX) || labelGroup(key).length > MAX_NAME)
       throw new ShapeError(
-        `${path}.${key}: choose a shorter key, and one that does not begin with ${OWN_LABELS}`,
+        `${path}.${key}: choose a shorter key, and one that does not begin with ${LABEL_PREFIX}`,
       );
     text(MAX_LABEL_LENGTH)(label, `${path}.${key}`);
   }

@@ -2,6 +2,7 @@
 
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { INGRESS_LABEL, PROXY_LABEL } from '../../../protocol/contract/labels.ts';
 import { explainSnap } from '../../engine/docker/confinement.ts';
 import { type Connection, isStatus } from '../../engine/docker/connection.ts';
 import { createOwn } from '../../engine/docker/log-limit.ts';
@@ -86,7 +87,7 @@ async function checkPorts(docker: Connection): Promise<void> {
   await held.hold(PORTS);
   held.close();
   const [fault] = held.faults().sort();
-  if (fault) throw new Error(`${fault}; free the port, or give this host the label shoal.ingress=false`);
+  if (fault) throw new Error(`${fault}; free the port, or give this host the label ${INGRESS_LABEL}=false`);
 }
 
 const bodyOf = ({ folder }: Place, Image: string): Record<string, unknown> => ({
@@ -95,7 +96,7 @@ const bodyOf = ({ folder }: Place, Image: string): Record<string, unknown> => ({
   Cmd: ['run', '--config', `${FOLDER_INSIDE}/${FIRST_CONFIG}`],
   User: '0',
   Env: ['XDG_CONFIG_HOME=/data', 'XDG_DATA_HOME=/data'],
-  Labels: { 'shoal.proxy': 'true' },
+  Labels: { [PROXY_LABEL]: 'true' },
   HostConfig: {
     NetworkMode: 'host',
     UsernsMode: 'host',

@@ -1,4 +1,5 @@
-import { HOST_LABEL, type Owner } from '../owner.ts';
+import { HOST_LABEL } from '../../../protocol/contract/labels.ts';
+import type { Owner } from '../owner.ts';
 import type { Connection } from './connection.ts';
 
 /** An event about a container that has our host label. */

@@ -5,11 +5,12 @@
  * added later. So before a container with a new hostname starts, the running containers get firewall rules that
  * redirect queries for that name to the mesh's DNS.
  */
+
+import { MESH_LABEL } from '../../../protocol/contract/labels.ts';
 import type { ContainerPlan } from '../../../protocol/engine.ts';
 import { encodeName, lowerCase } from '../../../protocol/naming/name.ts';
 import { run } from '../../network/tools.ts';
 import { gate } from '../gate.ts';
-import { MESH_LABEL } from '../owner.ts';
 import { settledWithin } from '../pace.ts';
 import type { Connection } from './connection.ts';
 import { NOBODY } from './create.ts';

@@ -1,17 +1,9 @@
+import { CONTAINER_LABEL, HOST_LABEL } from '../../../protocol/contract/labels.ts';
 import type { Healthcheck } from '../../../protocol/contract/spec.ts';
 import type { ObservedContainer, ObservedPort } from '../../../protocol/engine.ts';
 import { gate } from '../gate.ts';
 import { probeText } from '../last-words.ts';
-import {
-  areInherited,
-  claimOf,
-  HOST_LABEL,
-  isOurs,
-  joinedOf,
-  type Labels,
-  NAME_LABEL,
-  type Owner,
-} from '../owner.ts';
+import { areInherited, claimOf, isOurs, joinedOf, type Labels, type Owner } from '../owner.ts';
 import { CallFailed, type Connection, isStatus } from './connection.ts';
 import { lastLineReader } from './last-line.ts';
 import { type Pauses, pauseBook } from './pauses.ts';
@@ -102,7 +94,7 @@ export function dockerObserver(
       if (found.Name !== `/${name}`) return { kind: 'absent' };
       const labels = found.Config.Labels ?? {};
       if (!isOurs(owner, labels)) return { kind: 'foreign' };
-      if (labels[NAME_LABEL] !== name && areInherited(labels, await labelsOf(found.Image)))
+      if (labels[CONTAINER_LABEL] !== name && areInherited(labels, await labelsOf(found.Image)))
         return { kind: 'foreign' };
       const container = await lastLines.add(fromInspected(found, oomKilled.has(found.Id)));
       const checkedAt = Date.parse(found.State.Health?.Log?.at(-1)?.Start ?? '') || 0;

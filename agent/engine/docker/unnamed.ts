@@ -1,5 +1,6 @@
 /** Finds the volumes without a name that a container has, and hands them to the next container (rule D18). */
 import { posix } from 'node:path';
+import { BORROWS_LABEL, UNNAMED_LABEL } from '../../../protocol/contract/labels.ts';
 import type {
   ContainerOptions,
   ContainerPlan,
@@ -12,11 +13,6 @@ import type { Labels, Owner } from '../owner.ts';
 import { type Connection, isStatus } from './connection.ts';
 import { isImageReference } from './image.ts';
 import { isKeptPath } from './image-files.ts';
-
-/** label with the paths of a container's volumes without a name, as JSON: true for those that outlive updates */
-const UNNAMED_LABEL = 'shoal.unnamed';
-/** label of a container with `volumes_from`: whether one of those volumes has no name and outlives updates */
-const BORROWS_LABEL = 'shoal.borrows-data';
 
 /** The fields that are read from Docker's description of a container. */
 export interface WithMounts {

@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { isFolder } from '../../../protocol/contract/folder.ts';
+import { HOST_LABEL, MESH_LABEL } from '../../../protocol/contract/labels.ts';
 import type { VolumePlan } from '../../../protocol/engine.ts';
 import { isVolumeName } from '../../../protocol/records/volume.ts';
 import { deviceOf } from '../../../protocol/services/options/mounts.ts';
@@ -9,7 +10,7 @@ import { firstLineOf } from '../../error-text.ts';
 import { type StoredVolume, VolumeInUse } from '../contract.ts';
 import { emptiness, ensureFolder, isMissing, listFolders } from '../folders.ts';
 import { missingPath, missingVolume } from '../missing-volume.ts';
-import { HOST_LABEL, isOurs, type Labels, MESH_LABEL, type Owner } from '../owner.ts';
+import { isOurs, type Labels, type Owner } from '../owner.ts';
 import { mendFolder, useFolder } from '../replace-folder.ts';
 import type { Timing } from '../timing.ts';
 import { withBody } from './client.ts';

@@ -1,10 +1,11 @@
 /** Lists the running containers of an engine that write volumes, whoever has started them (rule D16). */
 import { isImageId } from '../../../protocol/contract/image-name.ts';
+import { CLAIM_LABEL } from '../../../protocol/contract/labels.ts';
 import type { ContainerPlan, Writer } from '../../../protocol/engine.ts';
 import { whyBlocked, writerOf } from '../../../protocol/volumes/writers.ts';
 import { writtenBy } from '../../../protocol/volumes/written.ts';
 import { StartBlocked } from '../contract.ts';
-import { CLAIM_LABEL, type Labels } from '../owner.ts';
+import type { Labels } from '../owner.ts';
 import type { Connection } from './connection.ts';
 
 /** The fields that are read from Docker's list of running containers. */

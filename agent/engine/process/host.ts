@@ -1,12 +1,12 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { HOST_LABEL } from '../../../protocol/contract/labels.ts';
 import type { ContainerPlan, ObservedContainer } from '../../../protocol/engine.ts';
 import type { StopOp } from '../operations.ts';
 import {
   BAD_NAME,
   claimOf,
   FOREIGN_NAME,
-  HOST_LABEL,
   isContainerName,
   isOurs,
   NO_MESH,

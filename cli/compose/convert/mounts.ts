@@ -1,7 +1,7 @@
 /** Translates mounts into Docker's form. */
-import { SELINUX_LABEL } from '../../../protocol/contract/selinux.ts';
+
+import { SAME_HOST_LABEL, SELINUX_LABEL, SHARED_LABEL } from '../../../protocol/contract/labels.ts';
 import { isSocketPath } from '../../../protocol/contract/socket.ts';
-import { SAME_HOST_LABEL, SHARED_LABEL } from '../../../protocol/contract/spec.ts';
 import type { MountDraft, ProjectDraft, ServiceDraft, VolumeDraft } from '../draft.ts';
 import { isMade } from '../resolve/volumes.ts';
 

@@ -2,6 +2,8 @@
  * Translates published ports. Docker's specification has no field for a host address, so ports with an address are also
  * written into a label.
  */
+
+import { PORT_ADDRESSES_LABEL } from '../../../protocol/contract/labels.ts';
 import type { PortConfig } from '../../../protocol/contract/spec.ts';
 import type { PortDraft } from '../draft.ts';
 import { byText } from './by-text.ts';
@@ -12,7 +14,7 @@ const byPublished = (a: PortConfig, b: PortConfig): number =>
   byText(a.Protocol ?? '', b.Protocol ?? '');
 
 /** Place of the label in Docker's TaskTemplate. */
-export const PORT_ADDRESSES = 'ContainerSpec.Labels.shoal.port-addresses';
+export const PORT_ADDRESSES = `ContainerSpec.Labels.${PORT_ADDRESSES_LABEL}`;
 
 /** Lists a port only once, even if it is published at several addresses. */
 export const convertPorts = (ports: readonly PortDraft[]): PortConfig[] => {

@@ -2,23 +2,26 @@
  * Translates a service into Docker's ServiceSpec, like `docker stack deploy`. The same file always gives the same
  * bytes: keys have a fixed order, maps are sorted, and absent keys stay absent. So a second deploy changes nothing.
  */
-import { DEPENDS_ON_LABEL, dependsOnText } from '../../../protocol/contract/depends-on.ts';
+import { dependsOnText } from '../../../protocol/contract/depends-on.ts';
 import { familiarImage } from '../../../protocol/contract/image-name.ts';
-import { DEFAULT_PORT_LABEL } from '../../../protocol/contract/route.ts';
 import {
   ATTACHABLE_LABEL,
-  type ContainerTemplate,
   CREATE_LABEL,
+  DEFAULT_PORT_LABEL,
+  DEPENDS_ON_LABEL,
   EXTERNAL_LABEL,
-  type Healthcheck,
-  IMAGE_LABEL,
   INTERNAL_OPTION,
   METRICS_LABEL,
-  namesIn,
   OTHER_WRITERS_LABEL,
-  type Placement,
   PULL_POLICY_LABEL,
   REBALANCE_LABEL,
+} from '../../../protocol/contract/labels.ts';
+import {
+  type ContainerTemplate,
+  type Healthcheck,
+  IMAGE_LABEL,
+  namesIn,
+  type Placement,
   type ResourceAmount,
   type RestartPolicy,
   type ServiceMode,

@@ -1,4 +1,6 @@
 /** Docker's specification has no keys for these options, so they are labels. `protocol/services/options/` applies them. */
+
+import { JOINS_LABEL, LABEL_PREFIX } from '../../../protocol/contract/labels.ts';
 import type { ServiceDraft, ShareDraft } from '../draft.ts';
 
 export const sharesAsLabels = (
@@ -12,10 +14,10 @@ export const sharesAsLabels = (
     ...volumesFrom.map((share): [string, ShareDraft] => ['volumes', share]),
   ];
   const modes = shares.flatMap(([part, share]): [string, string][] =>
-    share?.mode === undefined ? [] : [[`shoal.${part}`, share.mode]],
+    share?.mode === undefined ? [] : [[`${LABEL_PREFIX}${part}`, share.mode]],
   );
   const joins = shares.flatMap(([part, share]) =>
     share?.service === undefined ? [] : `${part}=${stack}_${share.service}${share.isReadOnly ? ':ro' : ''}`,
   );
-  return joins.length > 0 ? [...modes, ['shoal.joins', [...new Set(joins)].sort().join(' ')]] : modes;
+  return joins.length > 0 ? [...modes, [JOINS_LABEL, [...new Set(joins)].sort().join(' ')]] : modes;
 };

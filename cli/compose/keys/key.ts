@@ -2,8 +2,9 @@
  * Every key of the Compose specification has a verdict: honoured, refused, without effect, or needless. No key that would make a
  * difference with Docker is ignored without a message.
  */
+
+import { CREATE_LABEL } from '../../../protocol/contract/labels.ts';
 import { nearest } from '../../../protocol/contract/nearest.ts';
-import { CREATE_LABEL } from '../../../protocol/contract/spec.ts';
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, isNull, type Scope, within } from '../read/values.ts';

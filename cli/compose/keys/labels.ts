@@ -1,16 +1,18 @@
 /** Reads `labels` and `deploy.labels` of a service, and checks the label with the service's domains. */
-import { HOST_LABEL, readRoutes } from '../../../protocol/contract/route.ts';
+
+import { DOMAINS_LABEL } from '../../../protocol/contract/labels.ts';
+import { readRoutes } from '../../../protocol/contract/route.ts';
 import type { Value } from '../read/tree.ts';
 import { readLabels, reject, type Scope, within } from '../read/values.ts';
 
 export const readServiceLabels = (value: Value, scope: Scope): Map<string, string> | undefined => {
   const labels = readLabels(value, scope);
-  const routes = readRoutes(labels?.get(HOST_LABEL) ?? '');
-  return 'why' in routes ? reject(placeIn(value) ?? value, within(scope, HOST_LABEL), routes.why) : labels;
+  const routes = readRoutes(labels?.get(DOMAINS_LABEL) ?? '');
+  return 'why' in routes ? reject(placeIn(value) ?? value, within(scope, DOMAINS_LABEL), routes.why) : labels;
 };
 
 const placeIn = (labels: Value): Value | undefined => {
-  if (labels.kind === 'map') return labels.entries.get(HOST_LABEL)?.value;
+  if (labels.kind === 'map') return labels.entries.get(DOMAINS_LABEL)?.value;
   const items = labels.kind === 'list' ? labels.items : [];
-  return items.findLast((item) => item.kind === 'scalar' && item.text.startsWith(`${HOST_LABEL}=`));
+  return items.findLast((item) => item.kind === 'scalar' && item.text.startsWith(`${DOMAINS_LABEL}=`));
 };

@@ -1,7 +1,6 @@
 /** Reads `x-shoal` of a service: settings that only shoal knows. */
 
-import { MESH_SOCKET_LABEL } from '../../../protocol/contract/socket.ts';
-import { ENGINE_SOCKET_LABEL, SOCKET_LABEL } from '../../../protocol/contract/spec.ts';
+import { ENGINE_SOCKET_LABEL, MESH_SOCKET_LABEL, SOCKET_LABEL } from '../../../protocol/contract/labels.ts';
 import type { ServiceDraft } from '../draft.ts';
 import { expected, readFlag, readText, within } from '../read/values.ts';
 import { note } from '../report.ts';

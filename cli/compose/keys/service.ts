@@ -1,4 +1,6 @@
 /** The keys of a service. The table contains the whole Compose specification, in alphabetical order. */
+
+import { PRIVILEGED_LABEL, SHM_SIZE_LABEL } from '../../../protocol/contract/labels.ts';
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import {
@@ -154,7 +156,7 @@ export const SERVICE_KEYS: Keys<ServiceDraft> = {
   post_start: refused('do it in the entrypoint'),
   pre_start: refused('run it with `shoal run` before the deploy, or as a service that depends_on waits for'),
   pre_stop: refused('do it in the program, on its stop signal'),
-  privileged: option('ContainerSpec.Labels.shoal.privileged', (value, scope) =>
+  privileged: option(`ContainerSpec.Labels.${PRIVILEGED_LABEL}`, (value, scope) =>
     readFlag(value, scope) ? 'true' : undefined,
   ),
   profiles: field('profiles', (value, scope) => readList(value, scope, 'names', readText)),
@@ -172,7 +174,7 @@ export const SERVICE_KEYS: Keys<ServiceDraft> = {
   }),
   secrets: serviceFiles('secret'),
   security_opt: SERVICE_SECURITY,
-  shm_size: option('ContainerSpec.Labels.shoal.shm-size', (value, scope) =>
+  shm_size: option(`ContainerSpec.Labels.${SHM_SIZE_LABEL}`, (value, scope) =>
     readBytes(value, scope)?.toString(),
   ),
   stdin_open: option('ContainerSpec.OpenStdin', readFlag),

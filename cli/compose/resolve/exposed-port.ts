@@ -1,5 +1,7 @@
 /** Chooses the port of `expose` that domains lead to if they name no port and the service publishes none. */
-import { HOST_LABEL, HTTP_PORT, readRoutes, routeText } from '../../../protocol/contract/route.ts';
+
+import { DOMAINS_LABEL } from '../../../protocol/contract/labels.ts';
+import { HTTP_PORT, readRoutes, routeText } from '../../../protocol/contract/route.ts';
 import type { ServiceDraft } from '../draft.ts';
 import { note, type Report } from '../report.ts';
 
@@ -15,10 +17,12 @@ export function noteExposedPort(draft: ServiceDraft, key: string, report: Report
   const port = exposedPort(draft);
   const other = draft.expose?.find(({ first, last }) => first !== port || last !== port);
   if (port === undefined || !other) return;
-  const routes = readRoutes([draft.labels, draft.deploy?.labels].map((one) => one?.get(HOST_LABEL)).join());
+  const routes = readRoutes(
+    [draft.labels, draft.deploy?.labels].map((one) => one?.get(DOMAINS_LABEL)).join(),
+  );
   const route = 'why' in routes ? undefined : routes.find((one) => one.port === null && !one.redirect);
   if (!route) return;
   const example = routeText({ ...route, port: other.last === port ? other.first : other.last });
-  const message = `${route.name} leads to the first port, ${port}; for another one write ${example} in ${HOST_LABEL}`;
+  const message = `${route.name} leads to the first port, ${port}; for another one write ${example} in ${DOMAINS_LABEL}`;
   note(report, other.at, `${key}.expose`, message);
 }

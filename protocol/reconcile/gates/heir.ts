@@ -1,3 +1,4 @@
+import { CLAIM_LABEL } from '../../contract/labels.ts';
 import { claimId, slotService } from '../../slot.ts';
 import { whyBlocked, writerOf } from '../../volumes/writers.ts';
 import { containerPlan } from '../plan.ts';
@@ -15,7 +16,7 @@ export const heir: Gate = (state, { work, plan }) => {
     if (!service || !soleWriter) continue;
     const { name, image, labels } = containerPlan(state, service, other, []);
     const claim = claimId(other.slot, other.generation);
-    const writer = writerOf(name, image, { ...labels, 'shoal.claim': claim }, other.inherited);
+    const writer = writerOf(name, image, { ...labels, [CLAIM_LABEL]: claim }, other.inherited);
     const text = whyBlocked(soleWriter, [writer]);
     if (text !== null) return { wait: { kind: 'other-writer', text } };
   }

@@ -1,8 +1,8 @@
 /** Returns the facts about a host that constraints can name. */
 
+import { ROLE_LABEL } from '../../contract/labels.ts';
 import type { HostId } from '../../identity.ts';
 import { hostBody, hostName, knownHosts, labelsOf } from '../../membership/view.ts';
-import { ROLE_LABEL } from '../../records/node.ts';
 import type { State } from '../../state.ts';
 import type { Described } from './parse.ts';
 

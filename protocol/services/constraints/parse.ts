@@ -2,6 +2,8 @@
  * Parses Docker's constraint expressions: `node.hostname==x`, `node.labels.disk!=ssd`. Each subject has its own file and a place
  * in the list below.
  */
+
+import { NEEDS_LABEL } from '../../contract/labels.ts';
 import type { HostId } from '../../identity.ts';
 import { engineLabel } from './engine-label.ts';
 import { needs } from './needs.ts';
@@ -65,7 +67,7 @@ const withoutCapitals = (subject: string): string =>
  * Prefix for stored constraints that hosts of 0.1.0 cannot read. Such hosts then see a constraint that they
  * never meet (rule D10).
  */
-const NEW_TO_OLDER = 'node.labels.shoal.needs==';
+const NEW_TO_OLDER = `node.labels.${NEEDS_LABEL}==`;
 const READ_BY_OLDER = /^\s*node\.(hostname|id|labels\.[\w.\-/]+)\s*(==|!=)/;
 
 export const storedConstraint = (text: string): string =>

@@ -1,4 +1,5 @@
-import { CREATE_LABEL, type ServiceSpec } from '../../contract/spec.ts';
+import { CREATE_LABEL } from '../../contract/labels.ts';
+import type { ServiceSpec } from '../../contract/spec.ts';
 import type { ContainerOptions } from '../../engine.ts';
 import { type Check, ShapeError } from '../../wire/shape.ts';
 import { isObject } from '../parts.ts';

@@ -1,3 +1,4 @@
+import { IPC_LABEL } from '../../contract/labels.ts';
 import { oneOf } from '../../wire/shape.ts';
 import type { Option } from './option.ts';
 
@@ -6,7 +7,7 @@ import type { Option } from './option.ts';
  * `shareable` one.
  */
 export const ipcMode: Option<'host' | 'private' | 'shareable' | 'none'> = {
-  key: 'TaskTemplate.ContainerSpec.Labels.shoal.ipc',
+  key: `TaskTemplate.ContainerSpec.Labels.${IPC_LABEL}`,
   check: oneOf('host', 'private', 'shareable', 'none'),
   toDocker: (IpcMode) => ({ HostConfig: { IpcMode } }),
   needs: 'ipc',

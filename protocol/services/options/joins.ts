@@ -1,3 +1,4 @@
+import { JOINS_LABEL } from '../../contract/labels.ts';
 import type { ServiceSpec } from '../../contract/spec.ts';
 import { type Check, readStored, ShapeError, text } from '../../wire/shape.ts';
 import type { Option } from './option.ts';
@@ -11,7 +12,6 @@ export interface Join {
   isReadOnly: boolean;
 }
 
-const LABEL = 'shoal.joins';
 const JOIN = /^(?<part>network|pid|ipc|volumes)=(?<service>[a-zA-Z0-9][\w.-]{0,62})(?<mode>:ro)?$/;
 
 const check: Check<Join[]> = (value, path) =>
@@ -29,7 +29,7 @@ const check: Check<Join[]> = (value, path) =>
  * from host to host.
  */
 export const joins: Option<Join[]> = {
-  key: `TaskTemplate.ContainerSpec.Labels.${LABEL}`,
+  key: `TaskTemplate.ContainerSpec.Labels.${JOINS_LABEL}`,
   check,
   toDocker: () => ({}),
   needs: 'joins',
@@ -38,6 +38,6 @@ export const joins: Option<Join[]> = {
 const NONE: readonly Join[] = [];
 
 export function joinsOf({ TaskTemplate }: ServiceSpec): readonly Join[] {
-  const held = TaskTemplate.ContainerSpec.Labels?.[LABEL];
-  return held === undefined ? NONE : (readStored(check, held, LABEL) ?? NONE);
+  const held = TaskTemplate.ContainerSpec.Labels?.[JOINS_LABEL];
+  return held === undefined ? NONE : (readStored(check, held, JOINS_LABEL) ?? NONE);
 }

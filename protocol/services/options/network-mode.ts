@@ -1,9 +1,8 @@
+import { NETWORK_LABEL } from '../../contract/labels.ts';
 import type { ServiceSpec } from '../../contract/spec.ts';
 import { oneOf } from '../../wire/shape.ts';
 import { joinsOf } from './joins.ts';
 import type { Option } from './option.ts';
-
-export const NETWORK_LABEL = 'shoal.network';
 
 /** Selects another network than the overlay network: the host's network, Docker's default bridge, or none. */
 export const networkMode: Option<'host' | 'bridge' | 'none'> = {

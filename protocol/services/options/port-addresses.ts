@@ -1,3 +1,4 @@
+import { PORT_ADDRESSES_LABEL } from '../../contract/labels.ts';
 import { type Check, ShapeError } from '../../wire/shape.ts';
 import type { Option } from './option.ts';
 
@@ -14,7 +15,7 @@ const check: Check<string> = (value, path) => {
  * that it does not list.
  */
 export const portAddresses: Option<string> = {
-  key: 'TaskTemplate.ContainerSpec.Labels.shoal.port-addresses',
+  key: `TaskTemplate.ContainerSpec.Labels.${PORT_ADDRESSES_LABEL}`,
   check,
   toDocker: (value) => {
     const PortBindings: Record<string, { HostIp: string; HostPort: string }[]> = {};

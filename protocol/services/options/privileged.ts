@@ -1,8 +1,9 @@
+import { PRIVILEGED_LABEL } from '../../contract/labels.ts';
 import { oneOf } from '../../wire/shape.ts';
 import type { Option } from './option.ts';
 
 export const privileged: Option<'true' | 'false'> = {
-  key: 'TaskTemplate.ContainerSpec.Labels.shoal.privileged',
+  key: `TaskTemplate.ContainerSpec.Labels.${PRIVILEGED_LABEL}`,
   check: oneOf('true', 'false'),
   toDocker: (value) => ({ HostConfig: { Privileged: value === 'true' } }),
   needs: 'privileged',

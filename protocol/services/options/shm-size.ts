@@ -1,3 +1,4 @@
+import { SHM_SIZE_LABEL } from '../../contract/labels.ts';
 import { type Check, ShapeError } from '../../wire/shape.ts';
 import type { Option } from './option.ts';
 
@@ -7,7 +8,7 @@ const bytes: Check<string> = (value, path) => {
 };
 
 export const shmSize: Option<string> = {
-  key: 'TaskTemplate.ContainerSpec.Labels.shoal.shm-size',
+  key: `TaskTemplate.ContainerSpec.Labels.${SHM_SIZE_LABEL}`,
   check: bytes,
   toDocker: (value) => ({ HostConfig: { ShmSize: Number(value) } }),
   needs: 'shm_size',

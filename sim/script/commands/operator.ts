@@ -1,6 +1,6 @@
 /** Commands that operators give to a host, and the host's answers. They work for cores and for a mesh. */
 
-import { DEPENDS_ON_LABEL } from '../../../protocol/contract/depends-on.ts';
+import { DEPENDS_ON_LABEL } from '../../../protocol/contract/labels.ts';
 import type { PortConfig, ServiceMode, ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { CommandResult } from '../../../protocol/effect.ts';
 import type { Command } from '../../../protocol/input.ts';

@@ -5,6 +5,7 @@ import { boundaries } from './boundaries.ts';
 import { citations } from './citations.ts';
 import { cycles } from './cycles.ts';
 import { unusedExports } from './exports.ts';
+import { labels } from './labels.ts';
 import { layers } from './layers.ts';
 import { packages } from './packages.ts';
 import { readmes } from './readmes.ts';
@@ -21,6 +22,7 @@ export const RULES: Rule[] = [
   syntax,
   size,
   words,
+  labels,
   packages,
   readmes,
   citations,

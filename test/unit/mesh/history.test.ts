@@ -1,7 +1,8 @@
 /** Versions of a service, made by updates, rollbacks and deploys. */
 import { describe, expect, it } from 'vitest';
 import type { DeployResult } from '../../../protocol/contract/api.ts';
-import { IMAGE_LABEL, PULL_POLICY_LABEL, type ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { PULL_POLICY_LABEL } from '../../../protocol/contract/labels.ts';
+import { IMAGE_LABEL, type ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { findService, isFailure } from '../../../protocol/services/find.ts';
 import { historyOf } from '../../../protocol/services/history.ts';

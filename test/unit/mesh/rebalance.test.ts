@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { REBALANCE_LABEL, type ServiceSpec, type TaskTemplate } from '../../../protocol/contract/spec.ts';
+import { REBALANCE_LABEL } from '../../../protocol/contract/labels.ts';
+import type { ServiceSpec, TaskTemplate } from '../../../protocol/contract/spec.ts';
 import { whyService } from '../../../protocol/queries/why.ts';
 import { running } from '../../../protocol/rehearse/engine.ts';
 import { checkSpec } from '../../../protocol/services/check.ts';

@@ -1,7 +1,7 @@
 /** A stack for scenarios of releases: a migration before an app before a proxy. The names of images say how they behave. */
 
 import { DEFAULTS } from '../../../protocol/config.ts';
-import { DEPENDS_ON_LABEL } from '../../../protocol/contract/depends-on.ts';
+import { DEPENDS_ON_LABEL } from '../../../protocol/contract/labels.ts';
 import type { DeployResult } from '../../../protocol/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { listServices } from '../../../protocol/queries/services.ts';

@@ -1,7 +1,8 @@
 /** A slot keeps its volumes without a name, and stays on their host for as long as it can (rules D18, D19). */
 import { describe, expect, it } from 'vitest';
 import { planMove } from '../../../protocol/commands/move.ts';
-import { REBALANCE_LABEL, type ServiceSpec, type TaskTemplate } from '../../../protocol/contract/spec.ts';
+import { REBALANCE_LABEL } from '../../../protocol/contract/labels.ts';
+import type { ServiceSpec, TaskTemplate } from '../../../protocol/contract/spec.ts';
 import { die, running } from '../../../protocol/rehearse/engine.ts';
 import { allUnnamed } from '../../../protocol/volumes/unnamed.ts';
 import { boot, cutPower, type Host, killAgent, startAgent } from '../../../sim/host.ts';

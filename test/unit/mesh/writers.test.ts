@@ -1,6 +1,7 @@
 /** A task does not start beside another container that writes its volume, unless they share it by design (rule D16). */
 import { describe, expect, it } from 'vitest';
-import { OTHER_WRITERS_LABEL, type ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { OTHER_WRITERS_LABEL } from '../../../protocol/contract/labels.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { SoleWriter } from '../../../protocol/engine.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
 import { running } from '../../../protocol/rehearse/engine.ts';

@@ -1,5 +1,6 @@
 import { expect } from 'vitest';
-import { CREATE_LABEL, namesIn, type ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { CREATE_LABEL } from '../../../protocol/contract/labels.ts';
+import { namesIn, type ServiceSpec } from '../../../protocol/contract/spec.ts';
 
 /** For each container option an example value, and the part of Docker's create call that it leads to. */
 export const MADE: Record<string, [value: unknown, made: object]> = {

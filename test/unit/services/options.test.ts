@@ -2,7 +2,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createOptions } from '../../../agent/engine/docker/create.ts';
-import { CREATE_LABEL, type ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { CREATE_LABEL } from '../../../protocol/contract/labels.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { changesOf } from '../../../protocol/services/changes.ts';
 import { checkSpec } from '../../../protocol/services/check.ts';
 import { containerOptions, OPTIONS } from '../../../protocol/services/options/index.ts';

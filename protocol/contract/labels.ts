@@ -1,0 +1,129 @@
+/**
+ * All labels `shoal.*`. Their names are a promise to users and to hosts of other versions.
+ *
+ * `npm run docs` writes docs/reference/labels.md from this file: each heading `// ##` is a table, and the comment of each label
+ * under it is a row.
+ */
+
+/** Begins all labels. On the mesh itself, such labels hold the settings of `docker swarm update`. */
+export const LABEL_PREFIX = 'shoal.';
+/** Begins the labels of the mesh that revoke the invites of a role (rule T6). */
+export const ROTATED_PREFIX = 'shoal.rotated.';
+
+// ## Set by users on services
+
+/**
+ * Domains that the proxies serve for this service, with HTTPS. Write it under `deploy.labels`, where a change replaces no
+ * container, or under `labels`. [Domains and HTTPS](../guides/domains-and-https.md#options) has its forms.
+ */
+export const DOMAINS_LABEL = 'shoal.host';
+
+// ## Set by users on hosts
+
+/** `false`: this host runs no proxy for domains. */
+export const INGRESS_LABEL = 'shoal.ingress';
+
+// ## In `Labels` of a ServiceSpec
+
+/** `expose`: the port of domains that name none */
+export const DEFAULT_PORT_LABEL = 'shoal.default-port';
+/** `x-shoal: {allow_other_writers: true}`: tasks wait for no other writer of their volumes */
+export const OTHER_WRITERS_LABEL = 'shoal.allow-other-writers'; // rule D16
+/** `:z` and `:Z`: the sources of bind mounts that get an SELinux label, as in `{"/srv/db":"Z"}` */
+export const SELINUX_LABEL = 'shoal.selinux';
+/** `x-shoal: {metrics: true}`: the tasks may read the metrics of all agents */
+export const METRICS_LABEL = 'shoal.metrics';
+/** `x-shoal: {rebalance: ...}`: `true` or `false` */
+export const REBALANCE_LABEL = 'shoal.rebalance'; // rule C43
+/** `depends_on`: `SERVICE:CONDITION[:restart][:optional]`, separated by commas */
+export const DEPENDS_ON_LABEL = 'shoal.depends-on';
+/** `pull_policy`: `always`, `missing` or `never` */
+export const PULL_POLICY_LABEL = 'shoal.pull-policy';
+/** `external` volumes of the service, separated by commas: all replicas use the same ones */
+export const EXTERNAL_LABEL = 'shoal.external'; // Not in the mounts: that would replace older containers.
+/** the numbers that the mesh has chosen for ports of Docker's clients, separated by commas */
+export const CHOSEN_PORTS_LABEL = 'shoal.chosen-ports';
+/** `attachable`: those of its networks that plain containers may join, separated by commas */
+export const ATTACHABLE_LABEL = 'shoal.attachable';
+/** the routes of `shoal expose`; a deploy keeps them */
+export const EXPOSED_LABEL = 'shoal.exposed';
+/** marks the one-off service of `shoal run`, and names the original service */
+export const ONE_OFF_LABEL = 'shoal.run';
+
+// ## In `ContainerSpec.Labels`
+
+/** `x-shoal: {engine-socket: ...}`: `true` or `false` */
+export const ENGINE_SOCKET_LABEL = 'shoal.engine-socket';
+/** `x-shoal: {socket: ...}`: `read-only` */
+export const SOCKET_LABEL = 'shoal.socket';
+/** `privileged`: `true` or `false` */
+export const PRIVILEGED_LABEL = 'shoal.privileged';
+/** `network_mode`: `host`, `bridge` or `none` */
+export const NETWORK_LABEL = 'shoal.network';
+/** `pid`: `host` */
+export const PID_LABEL = 'shoal.pid';
+/** `ipc`: `host`, `private`, `shareable` or `none` */
+export const IPC_LABEL = 'shoal.ipc';
+/** `shm_size`, in bytes */
+export const SHM_SIZE_LABEL = 'shoal.shm-size';
+/** `volumes_from` and `service:NAME`, such as `network=shop_vpn volumes=shop_app:ro` */
+export const JOINS_LABEL = 'shoal.joins';
+/** `ports` with an address, such as `127.0.0.1:8080:80/tcp`, separated by commas */
+export const PORT_ADDRESSES_LABEL = 'shoal.port-addresses';
+/** all other options, as JSON of Docker's create call: `{"HostConfig":{"CpuShares":512}}` */
+export const CREATE_LABEL = 'shoal.create';
+/** `build`: the id of the image, which hosts get from each other */
+export const BUILT_ID_LABEL = 'shoal.built';
+/** written by each deploy: the mount of `docker.sock` leads to the mesh's Docker API */
+export const MESH_SOCKET_LABEL = 'shoal.mesh-socket';
+
+// ## In other places of a specification
+
+/** label of a volume, for `x-shoal: {same_host: true}` */
+export const SAME_HOST_LABEL = 'shoal.same-host';
+/** label of a volume, for `x-shoal: {shared: true}` */
+export const SHARED_LABEL = 'shoal.shared';
+/** driver option of a network attachment, for `internal: true` */
+export const INTERNAL_OPTION = 'shoal.internal';
+/** label of a host, for `docker node demote` and `promote` */
+export const ROLE_LABEL = 'shoal.role';
+/** label of a host, for the name that a Docker client has given to the node */
+export const NAME_LABEL = 'shoal.name';
+/** in a constraint: keeps a service away from hosts whose version of shoal lacks one of its options */
+export const NEEDS_LABEL = 'shoal.needs';
+
+// ## On containers
+
+/** name of the service */
+export const SERVICE_LABEL = 'shoal.service';
+/** id of the service */
+export const SERVICE_ID_LABEL = 'shoal.service.id';
+/** name of the task without its stack, such as `web.2`; also the variable `SHOAL_TASK` */
+export const TASK_LABEL = 'shoal.task';
+/** name of the host; also the variable `SHOAL_HOST` */
+export const NODE_LABEL = 'shoal.node';
+/** id of the host */
+export const HOST_LABEL = 'shoal.host';
+/** id of the mesh; an agent touches only containers of its own mesh and host */
+export const MESH_LABEL = 'shoal.mesh';
+/** the slot and the version of the service that the container runs */
+export const CLAIM_LABEL = 'shoal.claim';
+/** the name that the container was created with */
+export const CONTAINER_LABEL = 'shoal.container';
+/** `true` if `volumes_from` gives it a volume without a name that outlives updates */
+export const BORROWS_LABEL = 'shoal.borrows-data';
+/** the paths of its volumes without a name, as JSON: `true` for those that outlive updates */
+export const UNNAMED_LABEL = 'shoal.unnamed';
+/** the containers whose network, processes or volumes this one shares, if any */
+export const JOINED_LABEL = 'shoal.joined';
+
+// ## On the engine's other objects
+
+/** the container of the proxy for domains */
+export const PROXY_LABEL = 'shoal.proxy';
+/** the host's bridge network for tasks; the value is its subnet */
+export const BRIDGE_LABEL = 'shoal.network';
+/** an image that `shoal deploy` has built */
+export const BUILT_LABEL = 'shoal.image';
+/** the image of `npm start` */
+export const DEMO_LABEL = 'shoal.demo';
