@@ -3,6 +3,12 @@ import { isOperation, isUpgrade, STREAMS } from '../../../agent/api/handler.ts';
 import { API_PREFIX } from '../../../protocol/contract/api.ts';
 import { type ErrorCode, httpStatus } from '../../../protocol/contract/errors.ts';
 import { EXEC_FRAME, EXEC_PROTOCOL } from '../../../protocol/contract/exec-frames.ts';
+import {
+  CALLER_HEADER,
+  MOST_CALLER_CHARACTERS,
+  RIGHT_HEADER,
+  ROUTE_RIGHTS,
+} from '../../../protocol/contract/rights.ts';
 import { declarationOf, type Route, routesOf, typesIn } from '../contract.ts';
 import { type Blocks, code, fenced, linkTo, plain, table } from '../markdown.ts';
 
@@ -20,7 +26,7 @@ const GROUPS: Record<string, string[]> = {
 const ERRORS: Record<ErrorCode, string> = {
   BAD_REQUEST: 'The method, a parameter or the body is wrong.',
   BAD_SPEC: 'The specification of a service is wrong.',
-  NOT_ALLOWED: 'This host has joined as a worker and may not do that, or a registry refuses the login.',
+  NOT_ALLOWED: 'The caller may only read, this host has joined as a worker, or a registry refuses the login.',
   NOT_FOUND: 'There is no such route, or nothing has this name.',
   ALREADY_A_MEMBER: 'This host is in a mesh already.',
   NAME_TAKEN: 'Another object has this name.',
@@ -73,6 +79,7 @@ function routeBlocks(route: Route): Blocks {
   if (about === '')
     throw new Error(`${name}: write a comment above it in protocol/contract/ that says what it does`);
   const lines = [
+    `Needs: ${linkTo('Rights', code(ROUTE_RIGHTS[name as keyof typeof ROUTE_RIGHTS]))}`,
     ...(parts['query'] ? [`Query: ${typeText(parts['query'])}`] : []),
     ...(parts['body'] ? [`Body: ${typeText(parts['body'])}`] : []),
     answerText(route),
@@ -114,10 +121,31 @@ const introduction = (): Blocks => [
     'In a query, write `true` for a boolean. Types are written in TypeScript: `?` marks an optional key.',
 ];
 
+const rights = (): Blocks => [
+  '## Rights',
+  'Each route needs the right `read` or `admin`, and a client of the socket has `admin`. ' +
+    'A caller with `read` changes nothing, and sees environment variables without values, as `NAME=`. ' +
+    '[Security](../operate/security.md#rights) says what else it sees. Two headers apply here and in the Docker Engine API:',
+  table(
+    ['header', 'effect'],
+    [
+      [
+        code(`${RIGHT_HEADER}: read`),
+        'Lowers the right of this request. A route that needs `admin` answers 403.',
+      ],
+      [
+        code(`${CALLER_HEADER}: NAME`),
+        `Names the caller in [events](events.md), in at most ${MOST_CALLER_CHARACTERS} printable ASCII characters. The agent does not verify the name.`,
+      ],
+    ],
+  ),
+  'Agents of 0.2 ignore both headers. A proxy that relies on the first must also refuse the routes that need `admin` itself.',
+];
+
 export function api(): Blocks {
   const routes = routesOf();
   const groups = Map.groupBy(routes, groupOf);
-  const headings = [...Object.keys(GROUPS), 'Errors', 'Upgraded connections', 'Types'];
+  const headings = [...Object.keys(GROUPS), 'Rights', 'Errors', 'Upgraded connections', 'Types'];
   return [
     ...introduction(),
     headings.map((heading) => `* ${linkTo(heading)}`).join('\n'),
@@ -125,6 +153,7 @@ export function api(): Blocks {
       `## ${heading}`,
       ...(groups.get(heading) ?? []).flatMap(routeBlocks),
     ]),
+    ...rights(),
     '## Errors',
     'An error is `{ "error": { "code": "NOT_FOUND", "message": "..." } }`. The message is one line for people.',
     table(
