@@ -2,16 +2,18 @@
  * Runs `shoal agent`: reads the settings, starts everything in one process and waits for a signal. Containers run on
  * after it.
  */
-import { outwardDevice, ownAddress } from './address.ts';
+
 import { startApi } from './api/server.ts';
-import { checkWritable, claimDataDir, makePrivate } from './data-dir.ts';
-import { textOf } from './error-text.ts';
-import { createHost } from './host.ts';
 import { serveServices } from './http/for-services.ts';
 import { startHttp } from './http/server.ts';
 import { isAddressKept } from './joining/advertised.ts';
-import { createLog, type Log } from './log.ts';
-import { helpText, readSettings, type Settings, SettingsError } from './settings.ts';
+import type { Settings } from './settings.ts';
+import { checkWritable, claimDataDir, makePrivate } from './startup/data-dir.ts';
+import { createHost } from './startup/host.ts';
+import { helpText, readSettings, SettingsError } from './startup/settings.ts';
+import { outwardDevice, ownAddress } from './system/address.ts';
+import { textOf } from './system/error-text.ts';
+import { createLog, type Log } from './system/log.ts';
 
 const MIN_NODE_MAJOR = 24;
 

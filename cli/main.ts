@@ -2,15 +2,15 @@
 
 import { Command, CommanderError } from 'commander';
 import { wordHint } from '../protocol/contract/nearest.ts';
+import { OTHER_WORDS } from './arguments/other-words.ts';
+import { usageText } from './arguments/usage.ts';
 import { type CommandEntry, exampleText, type Job } from './commands/command.ts';
 import { COMMANDS } from './commands/index.ts';
 import { createContext, type GlobalOptions, type Io, type Reach } from './context.ts';
-import { endNow } from './ending.ts';
 import { CommandError, EXIT, UsageError } from './failure.ts';
-import { escaped } from './harmless.ts';
-import { OTHER_WORDS } from './other-words.ts';
-import { OWN, versionText } from './own-version.ts';
-import { usageText } from './usage.ts';
+import { escaped } from './output/harmless.ts';
+import { endNow } from './process/ending.ts';
+import { OWN, versionText } from './process/own-version.ts';
 
 const DESCRIPTION = 'Containers on many Docker hosts, and no master.';
 

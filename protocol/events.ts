@@ -1,6 +1,6 @@
 /**
  * The events of the mesh: the closed list of kinds, each with its sentence. No decision reads an event, and events
- * are not sent to other hosts: each host keeps its own (agent/events.ts), and a reader gathers them from all live
+ * are not sent to other hosts: each host keeps its own (agent/loop/events.ts), and a reader gathers them from all live
  * hosts.
  */
 import type { HostId } from './identity.ts';

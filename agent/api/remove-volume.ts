@@ -3,9 +3,9 @@ import type { VolumeInfo } from '../../protocol/contract/api.ts';
 import type { HostId } from '../../protocol/identity.ts';
 import type { State } from '../../protocol/state.ts';
 import { olderCopies, unusedSince } from '../../protocol/volumes/advice.ts';
+import type { Asked } from '../calls/ask-hosts.ts';
 import type { StoredVolume } from '../engine/engine.ts';
-import type { Asked } from './ask-hosts.ts';
-import { ApiError } from './handler.ts';
+import { ApiError } from '../requests/handler.ts';
 
 type Copies = VolumeInfo['copies'];
 

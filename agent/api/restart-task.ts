@@ -5,12 +5,12 @@ import { isFailure } from '../../protocol/services/find.ts';
 import { slotOf } from '../../protocol/slot.ts';
 import type { State } from '../../protocol/state.ts';
 import { CallRefused } from '../calls/opening.ts';
+import { peerOf, reach } from '../calls/reach.ts';
 import { remoteRestart, restartHere } from '../calls/restart.ts';
-import { firstLineOf } from '../error-text.ts';
+import { findTarget } from '../gather/containers.ts';
 import type { Member } from '../member.ts';
-import { findTarget } from './containers.ts';
-import { ApiError, memberOf, type Request, read } from './handler.ts';
-import { peerOf, reach } from './reach.ts';
+import { ApiError, memberOf, type Request, read } from '../requests/handler.ts';
+import { firstLineOf } from '../system/error-text.ts';
 
 interface Place {
   task: string;

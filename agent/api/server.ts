@@ -13,11 +13,7 @@ import { type ServerContext, serveDocker, upgradeDocker } from '../docker-api/se
 import { addressOf, socketPaths } from '../engine/docker/mesh-socket/paths.ts';
 import { dialOf, localDocker } from '../engine/engine.ts';
 import type { Host } from '../host.ts';
-import type { Log } from '../log.ts';
-import { type Operation, runOperation } from '../operation.ts';
-import { keepRoom } from '../room.ts';
-import type { Settings } from '../settings.ts';
-import { HANDLERS, OPERATED, STREAMED, UPGRADED } from './endpoints/index.ts';
+import { type Operation, runOperation } from '../operations/operation.ts';
 import {
   type Answer,
   ApiError,
@@ -28,13 +24,17 @@ import {
   type Route,
   STREAMS,
   UPGRADES,
-} from './handler.ts';
-import { openLines } from './lines.ts';
-import { MAX_BODY_BYTES, parseJson, readBody } from './read-body.ts';
-import { matchRoute } from './router.ts';
+} from '../requests/handler.ts';
+import { openLines } from '../requests/lines.ts';
+import { MAX_BODY_BYTES, parseJson, readBody } from '../requests/read-body.ts';
+import { matchRoute } from '../requests/router.ts';
+import { readUpgradeBody, refuseUpgrade } from '../requests/upgrade.ts';
+import type { Settings } from '../settings.ts';
+import type { Log } from '../system/log.ts';
+import { keepRoom } from '../system/room.ts';
+import { HANDLERS, OPERATED, STREAMED, UPGRADED } from './endpoints/index.ts';
 import { joinSession } from './session.ts';
 import { shareSocket } from './socket-group.ts';
-import { readUpgradeBody, refuseUpgrade } from './upgrade.ts';
 
 /**
  * Connection limits for all clients of the socket together. Streams may take only half, so that commands still

@@ -14,14 +14,14 @@ import {
 import type { HostId } from '../../protocol/identity.ts';
 import { isFailure } from '../../protocol/services/find.ts';
 import { CallRefused, type Peer } from '../calls/opening.ts';
+import { peerOf, reach } from '../calls/reach.ts';
 import type { Engine, ExecSession } from '../engine/engine.ts';
 import { roomIn } from '../engine/writing.ts';
-import { firstLineOf } from '../error-text.ts';
+import { findRunning } from '../gather/containers.ts';
 import type { Member } from '../member.ts';
 import type { CallStream } from '../mesh/mesh.ts';
-import { findRunning } from './containers.ts';
-import { ApiError, memberOf, type Request, read } from './handler.ts';
-import { peerOf, reach } from './reach.ts';
+import { ApiError, memberOf, type Request, read } from '../requests/handler.ts';
+import { firstLineOf } from '../system/error-text.ts';
 
 /** Starts the session, by this host's engine or by another agent. */
 export interface Beginning {

@@ -1,7 +1,7 @@
 /** Opens the agent's socket to the group that may use Docker's socket. Its members are as mighty as root already. */
 import { chmodSync, chownSync, statSync } from 'node:fs';
 import type { Server } from 'node:http';
-import type { Log } from '../log.ts';
+import type { Log } from '../system/log.ts';
 
 const GROUP_MAY_USE = 0o060;
 /** Docker may start after the agent. */

@@ -1,10 +1,14 @@
 /** The call `checkup`: another host takes part in a check of the network until the stream ends. */
+
+import type { HostId } from '../../protocol/identity.ts';
 import { decode, encode } from '../../protocol/wire/codec.ts';
 import { integer, list, nullable, object, oneOf, optional, text } from '../../protocol/wire/shape.ts';
-import type { CallContext } from '../calls.ts';
-import { oneLine } from '../error-text.ts';
+import type { Engine } from '../engine/engine.ts';
 import type { CallStream } from '../mesh/mesh.ts';
-import { type Checkup, openCheckup } from '../network/checkup.ts';
+import { type Checkup, openCheckup, type Target } from '../network/checkup.ts';
+import type { FirewallCheck } from '../network/firewall-check.ts';
+import type { Network } from '../network/network.ts';
+import { oneLine } from '../system/error-text.ts';
 import { accept, begin, type Peer, receive, refuseWorker } from './opening.ts';
 
 const MOST = 500;
@@ -30,12 +34,20 @@ const reached = object({
   ),
 });
 
+export interface CheckupContext {
+  engine: Engine;
+  network: Network | null;
+  firewall: FirewallCheck;
+  /** the addresses at which a network check reaches a member; null: no member has this id */
+  targetOf(host: HostId, echoPort: number | null): Target | null;
+}
+
 /**
  * Takes part in a network check. The caller names only hosts, and this host looks up their addresses itself. So a
  * caller cannot make this host probe other addresses in its private networks.
  */
 export async function serveCheckup(
-  { network, firewall, engine, targetOf }: Pick<CallContext, 'engine' | 'network' | 'firewall' | 'targetOf'>,
+  { network, firewall, engine, targetOf }: CheckupContext,
   isOperator: boolean,
   stream: CallStream,
 ): Promise<void> {

@@ -7,8 +7,8 @@ import { decode, encode } from '../../protocol/wire/codec.ts';
 import { integer, object } from '../../protocol/wire/shape.ts';
 import { dialNothing, type EngineLine, NoDocker, splice } from '../engine/docker/dial.ts';
 import type { Engine } from '../engine/engine.ts';
-import { firstLineOf } from '../error-text.ts';
 import type { CallStream } from '../mesh/mesh.ts';
+import { firstLineOf } from '../system/error-text.ts';
 import { accept, begin, type Peer, refuse, refuseWorker } from './opening.ts';
 
 const greeting = object({ version: integer(0, 1_000) });

@@ -3,7 +3,7 @@
 import type { MeshEvent } from '../../protocol/events.ts';
 import { decode, encode } from '../../protocol/wire/codec.ts';
 import { flag, integer, object } from '../../protocol/wire/shape.ts';
-import { type EventRing, readEvent } from '../events.ts';
+import { type EventRing, readEvent } from '../loop/events.ts';
 import type { CallStream } from '../mesh/mesh.ts';
 import { accept, begin, type Peer } from './opening.ts';
 

@@ -2,8 +2,8 @@
 import { decode, encode } from '../../protocol/wire/codec.ts';
 import { bytes, flag, integer, list, object, oneOf, optional, text } from '../../protocol/wire/shape.ts';
 import type { Engine, ExecOptions, ExecOutput, ExecSession, TerminalSize } from '../engine/engine.ts';
-import { firstLineOf } from '../error-text.ts';
 import type { CallStream } from '../mesh/mesh.ts';
+import { firstLineOf } from '../system/error-text.ts';
 import { accept, begin, type Peer, refuse, refuseWorker } from './opening.ts';
 
 const size = object({ columns: integer(0, 65_535), rows: integer(0, 65_535) });

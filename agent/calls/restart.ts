@@ -1,7 +1,7 @@
 /** The call `restart`: another host replaces the container of a task. */
 import { type Failure, failure } from '../../protocol/contract/errors.ts';
 import { object, text } from '../../protocol/wire/shape.ts';
-import type { Loop } from '../loop.ts';
+import type { Loop } from '../loop/loop.ts';
 import type { CallStream } from '../mesh/mesh.ts';
 import { accept, begin, type Peer, refuse, refuseWorker } from './opening.ts';
 

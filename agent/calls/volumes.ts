@@ -14,9 +14,9 @@ import {
   text,
 } from '../../protocol/wire/shape.ts';
 import { type Engine, type StoredVolume, VolumeInUse } from '../engine/engine.ts';
-import { firstLineOf } from '../error-text.ts';
-import type { Loop } from '../loop.ts';
+import type { Loop } from '../loop/loop.ts';
 import type { CallStream } from '../mesh/mesh.ts';
+import { firstLineOf } from '../system/error-text.ts';
 import { accept, begin, type Peer, receive, refuse, refuseWorker, reply } from './opening.ts';
 
 /** Most volumes in one request: a message has a size limit. */

@@ -1,10 +1,10 @@
 /** Finds the host on which a Compose project runs. */
 import type { HostId } from '../../protocol/identity.ts';
 import { hostName, liveHosts } from '../../protocol/membership/view.ts';
-import { type Asked, askHosts, presentHosts } from '../api/ask-hosts.ts';
-import { ApiError } from '../api/handler.ts';
-import { remoteComposeProject } from '../calls/compose.ts';
+import { type Asked, askHosts, presentHosts } from '../calls/ask-hosts.ts';
 import type { Member } from '../member.ts';
+import { ApiError } from '../requests/handler.ts';
+import { remoteComposeProject } from './call.ts';
 import { type Presence, presenceOf } from './containers.ts';
 
 const ASK_MS = 5_000;

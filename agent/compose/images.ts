@@ -11,21 +11,21 @@ import type { HostId } from '../../protocol/identity.ts';
 import { pullOf } from '../../protocol/placement/images.ts';
 import { findHost, isFailure } from '../../protocol/services/find.ts';
 import { specsAfter } from '../../protocol/volumes/search.ts';
-import { readBody } from '../api/body.ts';
-import { ApiError } from '../api/handler.ts';
-import { peerOf, reach } from '../api/reach.ts';
 import { CallRefused } from '../calls/opening.ts';
-import { remoteOperation } from '../calls/operation.ts';
+import { peerOf, reach } from '../calls/reach.ts';
 import { makePresent } from '../engine/docker/image.ts';
 import { puller } from '../engine/docker/pull.ts';
 import { LONGEST_TIMER_MS } from '../engine/pace.ts';
 import { TIMING } from '../engine/timing.ts';
-import { oneLineOf } from '../error-text.ts';
 import { loginsFrom } from '../files/from-core.ts';
 import { fetchImage } from '../images/fetch.ts';
 import type { Member } from '../member.ts';
-import type { Operation, Report } from '../operation.ts';
-import { everySeconds } from '../periodic.ts';
+import { remoteOperation } from '../operations/call.ts';
+import type { Operation, Report } from '../operations/operation.ts';
+import { readBody } from '../requests/body.ts';
+import { ApiError } from '../requests/handler.ts';
+import { oneLineOf } from '../system/error-text.ts';
+import { everySeconds } from '../system/periodic.ts';
 
 const pullBody = z.object({
   image: z.string(),

@@ -7,9 +7,9 @@ import type { WaitLimits } from '../../protocol/contract/waiting.ts';
 import type { ComposeContainer } from '../../protocol/volumes/compose-project.ts';
 import { type Connection, connectDocker } from '../engine/docker/connection.ts';
 import { readEngineUrl } from '../engine/url.ts';
-import { firstLineOf } from '../error-text.ts';
-import type { Log } from '../log.ts';
 import type { Settings } from '../settings.ts';
+import { firstLineOf } from '../system/error-text.ts';
+import type { Log } from '../system/log.ts';
 import { writePrivateFile } from '../trust/keys.ts';
 
 /** A replacement that is under way, with all that is needed to finish it or to undo it. */

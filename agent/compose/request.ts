@@ -2,9 +2,9 @@
 import { z } from 'zod';
 import type { StackDeploy } from '../../protocol/commands/replace-compose.ts';
 import type { WaitLimits } from '../../protocol/contract/waiting.ts';
-import { readBody } from '../api/body.ts';
-import { deployBody } from '../api/endpoints/services.ts';
-import { contentOf } from '../api/file-input.ts';
+import { readBody } from '../requests/body.ts';
+import { deployBody } from '../requests/deploy-body.ts';
+import { contentOf } from '../requests/file-input.ts';
 
 const replaceBody = deployBody
   .omit({ exact: true })

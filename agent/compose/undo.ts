@@ -2,12 +2,12 @@
 import { liveHosts } from '../../protocol/membership/view.ts';
 import { slotService } from '../../protocol/slot.ts';
 import { type ComposeContainer, namesOf, runningInOrder } from '../../protocol/volumes/compose-project.ts';
-import { commandAt } from '../api/handler.ts';
 import type { Connection } from '../engine/docker/connection.ts';
 import { delay } from '../engine/pace.ts';
-import { oneLineOf } from '../error-text.ts';
 import type { Member } from '../member.ts';
-import type { Report } from '../operation.ts';
+import type { Report } from '../operations/operation.ts';
+import { commandAt } from '../requests/handler.ts';
+import { oneLineOf } from '../system/error-text.ts';
 import { isStarting, readProject, setPolicy, startContainer, stopContainer } from './containers.ts';
 import { askForProject, hostNames, hostsWith } from './find.ts';
 import type { Entry } from './open.ts';

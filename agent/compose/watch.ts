@@ -13,11 +13,11 @@ import {
 import { serviceInfo } from '../../protocol/queries/services.ts';
 import { tasksOf } from '../../protocol/queries/tasks.ts';
 import type { State } from '../../protocol/state.ts';
-import { withActivity } from '../api/activity.ts';
-import { followLogs } from '../api/follow-logs.ts';
 import { delay } from '../engine/pace.ts';
+import { withActivity } from '../gather/activity.ts';
+import { followLogs } from '../gather/follow-logs.ts';
 import type { Member } from '../member.ts';
-import type { Report } from '../operation.ts';
+import type { Report } from '../operations/operation.ts';
 
 const LOOK_MS = 250;
 

@@ -4,8 +4,8 @@
  */
 import { readFile } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
-import { bringOpenings, openingsOfNames } from '../network/openings.ts';
-import { run } from '../network/tools.ts';
+import { bringOpenings, openingsOfNames } from '../system/firewall-openings.ts';
+import { run } from '../system/tools.ts';
 
 export const LINK_LOCAL = '169.254.20.10';
 

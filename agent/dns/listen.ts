@@ -2,7 +2,7 @@
  * Opens every address that DNS listens on, for UDP and TCP on the same port. If port 53 is taken, another port is
  * used; each failure is returned with its reason.
  */
-import { holderText } from '../port-holder.ts';
+import { holderText } from '../system/port-holder.ts';
 import type { Batch } from './batch.ts';
 import type { DnsAddress, FailedAddress } from './messages.ts';
 import type { Respond } from './respond.ts';

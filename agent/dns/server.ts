@@ -3,7 +3,7 @@
 import type { HostId } from '../../protocol/identity.ts';
 import { applyDelta, createZone, setLocalSubnets, wholeZone, type Zone } from '../../protocol/naming/zone.ts';
 import type { ZoneDelta } from '../../protocol/naming/zone-view.ts';
-import { everySeconds } from '../periodic.ts';
+import { everySeconds } from '../system/periodic.ts';
 import { createDnsWords, createStaleness, type DnsNumbers, questionsIn } from './counters.ts';
 import type { DnsAddress, FailedAddress, FromWorker, WorkerSettings } from './messages.ts';
 import { startThread } from './thread.ts';

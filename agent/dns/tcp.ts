@@ -3,7 +3,7 @@
  * are closed.
  */
 import { createServer, type Server, type Socket } from 'node:net';
-import { keepRoom } from '../room.ts';
+import { keepRoom } from '../system/room.ts';
 import { createDeframer, frame } from './framing.ts';
 import type { DnsAddress } from './messages.ts';
 import type { Respond } from './respond.ts';

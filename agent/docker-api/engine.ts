@@ -8,7 +8,7 @@ import {
 import { pipeline } from 'node:stream/promises';
 import { field } from '../engine/docker/connection.ts';
 import { splice } from '../engine/docker/dial.ts';
-import { oneLine, textOf } from '../error-text.ts';
+import { oneLine, textOf } from '../system/error-text.ts';
 import { DockerError, type DockerRequest } from './handler.ts';
 
 /** The parts of a request that select the engine and the API version, and that cancel the request. */

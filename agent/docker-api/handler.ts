@@ -1,7 +1,7 @@
 /** The request, the reply and the errors of a handler of Docker's API. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { Request } from '../api/handler.ts';
 import type { Dial } from '../engine/docker/dial.ts';
+import type { Request } from '../requests/handler.ts';
 
 export interface DockerRequest extends Omit<Request, 'body'> {
   /** without version and query, and still escaped */

@@ -1,6 +1,6 @@
 /** Reads bodies and query parameters as Docker does. */
 import { z } from 'zod';
-import { parseJson, readBody } from '../api/read-body.ts';
+import { parseJson, readBody } from '../requests/read-body.ts';
 import { DockerError, type DockerRequest } from './handler.ts';
 
 /** The parsed body, untrusted; undefined without one. The request can still be passed to an engine afterwards. */

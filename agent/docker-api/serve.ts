@@ -1,15 +1,15 @@
 /** Answers one request of Docker's API. No request can end the agent. */
 import { type IncomingMessage, ServerResponse } from 'node:http';
 import { httpStatus } from '../../protocol/contract/errors.ts';
-import { ApiError } from '../api/handler.ts';
-import { MAX_BODY_BYTES } from '../api/read-body.ts';
-import { readUpgradeBody } from '../api/upgrade.ts';
 import { CallFailed } from '../engine/docker/connection.ts';
 import { type Dial, NoDocker } from '../engine/docker/dial.ts';
-import { firstLineOf } from '../error-text.ts';
 import type { Host } from '../host.ts';
-import type { Log } from '../log.ts';
-import type { Room } from '../room.ts';
+import { ApiError } from '../requests/handler.ts';
+import { MAX_BODY_BYTES } from '../requests/read-body.ts';
+import { readUpgradeBody } from '../requests/upgrade.ts';
+import { firstLineOf } from '../system/error-text.ts';
+import type { Log } from '../system/log.ts';
+import type { Room } from '../system/room.ts';
 import { passToEngine } from './engine.ts';
 import { atHost } from './fleet/engines.ts';
 import { DockerError, type DockerRequest, type Reply } from './handler.ts';

@@ -1,5 +1,5 @@
 /** Writes answers that may last for ever, as fast as the client reads. */
-import { openPaced, type Paced } from '../api/lines.ts';
+import { openPaced, type Paced } from '../requests/lines.ts';
 import type { DockerRequest } from './handler.ts';
 
 /** Sends the headers at once, since clients wait for them. */

@@ -3,7 +3,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { release } from 'node:os';
 import { settledWithin } from '../engine/pace.ts';
-import { VERSION } from '../version.ts';
+import { VERSION } from '../system/version.ts';
 import { askEngine, openAnswer } from './engine.ts';
 import type { DockerRequest, DockerRoutes, Reply } from './handler.ts';
 import { NEWEST, OLDEST } from './version.ts';

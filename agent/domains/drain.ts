@@ -8,7 +8,7 @@ import { drainOf } from '../../protocol/domains/drain.ts';
 import type { Connection } from '../engine/docker/connection.ts';
 import type { Engine } from '../engine/engine.ts';
 import { TIMING } from '../engine/timing.ts';
-import type { Loop } from '../loop.ts';
+import type { Loop } from '../loop/loop.ts';
 
 const LOOK_MS = 200;
 const ESTABLISHED = '01';

@@ -5,14 +5,14 @@ import { hasProxy } from '../../protocol/membership/proxies.ts';
 import { liveHosts } from '../../protocol/membership/view.ts';
 import { addressTargets } from '../../protocol/queries/addresses.ts';
 import { entryTargets } from '../../protocol/queries/entry.ts';
-import { type Asked, askHosts, type Caller } from '../api/ask-hosts.ts';
-import { remoteProxy } from '../calls/proxy.ts';
+import { type Asked, askHosts, type Caller } from '../calls/ask-hosts.ts';
 import type { Connection } from '../engine/docker/connection.ts';
 import { loginsFrom } from '../files/from-core.ts';
 import type { Images } from '../images/open.ts';
-import type { Log } from '../log.ts';
 import { tryAddresses } from '../network/try-addresses.ts';
+import type { Log } from '../system/log.ts';
 import { keepOrdering } from './acme/orderer.ts';
+import { remoteProxy } from './calls.ts';
 import { tryEntry } from './checkup.ts';
 import { type HostProxy, openProxy, type ProxyStatus } from './proxy/proxy.ts';
 

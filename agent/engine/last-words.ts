@@ -1,6 +1,6 @@
 /** Finds the last line that a container or its health check wrote. That line often says why a task failed. */
 import { stripVTControlCharacters } from 'node:util';
-import { oneLine } from '../error-text.ts';
+import { oneLine } from '../system/error-text.ts';
 import type { LogLine } from './contract.ts';
 
 /** Number of lines to look at, because the last lines may be blank. */

@@ -6,7 +6,7 @@ import type {
   PullPolicy,
   Requirement,
 } from '../../protocol/engine.ts';
-import { oneLineOf } from '../error-text.ts';
+import { oneLineOf } from '../system/error-text.ts';
 import { StartBlocked } from './contract.ts';
 import { type Gate, gate } from './gate.ts';
 import { type Lanes, lanes } from './lanes.ts';

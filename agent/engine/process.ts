@@ -1,7 +1,7 @@
 import { platform } from 'node:os';
 import { resolve } from 'node:path';
 import type { EngineEvent } from '../../protocol/engine.ts';
-import { oneLineOf } from '../error-text.ts';
+import { oneLineOf } from '../system/error-text.ts';
 import type { Engine, EngineSetup, LogLine, LogOptions } from './contract.ts';
 import { usageReader } from './host-usage.ts';
 import { type Driver, operations } from './operations.ts';

@@ -2,7 +2,7 @@
 import { readContent } from '../../protocol/files/content.ts';
 import { loginOf } from '../../protocol/files/logins.ts';
 import type { HostId } from '../../protocol/identity.ts';
-import type { Loop } from '../loop.ts';
+import type { Loop } from '../loop/loop.ts';
 import type { Settings } from '../settings.ts';
 import { memoryFolder } from './memory.ts';
 import type { FilePlaces } from './with-files.ts';

@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import type { Confinement, ContainerPlan, EngineEvent } from '../../protocol/engine.ts';
 import { rootOf, snapText } from '../engine/docker/confinement.ts';
 import type { Engine } from '../engine/engine.ts';
-import { oneLineOf } from '../error-text.ts';
+import { oneLineOf } from '../system/error-text.ts';
 import { type FileContent, writeFile } from './write.ts';
 
 export interface FilePlaces {

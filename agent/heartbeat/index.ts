@@ -6,7 +6,7 @@ import { DEFAULTS } from '../../protocol/config.ts';
 import type { HeartbeatCounters, HeartbeatTunables } from '../../protocol/heartbeat/machine.ts';
 import type { HeartbeatFeed, HeartbeatIdentity, HeartbeatReport } from '../../protocol/heartbeat/types.ts';
 import type { Address } from '../../protocol/identity.ts';
-import { everySeconds } from '../periodic.ts';
+import { everySeconds } from '../system/periodic.ts';
 import { createFeedDiff } from './feed-diff.ts';
 import type { FromWorker, WorkerStart } from './messages.ts';
 import { createSharedWords, loadCounters, noteMainTurn, storeDigest } from './shared.ts';

@@ -3,8 +3,8 @@ import type { Server } from 'node:http';
 import { addressIn } from '../../protocol/addresses/range.ts';
 import { METRICS_PORT } from '../../protocol/contract/names.ts';
 import type { Host } from '../host.ts';
-import type { Log } from '../log.ts';
-import { everySeconds } from '../periodic.ts';
+import type { Log } from '../system/log.ts';
+import { everySeconds } from '../system/periodic.ts';
 import { startHttp } from './server.ts';
 
 const LOOK_EVERY_S = 2;

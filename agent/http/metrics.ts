@@ -10,7 +10,7 @@ import { serviceInfo, updateWaitMs } from '../../protocol/queries/services.ts';
 import type { State } from '../../protocol/state.ts';
 import type { DnsNumbers } from '../dns/counters.ts';
 import type { Host } from '../host.ts';
-import { VERSION } from '../version.ts';
+import { VERSION } from '../system/version.ts';
 import { restartsOf } from './restarts.ts';
 
 /** The help texts are also those of docs/reference/metrics.md: run `npm run docs` after a change. */

@@ -3,9 +3,9 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Address } from '../../protocol/identity.ts';
 import { ownTroubles } from '../../protocol/queries/hosts.ts';
 import type { Host } from '../host.ts';
-import type { Log } from '../log.ts';
-import { holderText } from '../port-holder.ts';
-import { keepRoom } from '../room.ts';
+import type { Log } from '../system/log.ts';
+import { holderText } from '../system/port-holder.ts';
+import { keepRoom } from '../system/room.ts';
 
 interface Page {
   status: number;

@@ -18,9 +18,9 @@ import {
 } from '../../protocol/images/removal.ts';
 import type { State } from '../../protocol/state.ts';
 import type { ImageStore } from '../engine/docker/image-store.ts';
-import { oneLineOf } from '../error-text.ts';
-import type { Log } from '../log.ts';
-import type { Loop } from '../loop.ts';
+import type { Loop } from '../loop/loop.ts';
+import { oneLineOf } from '../system/error-text.ts';
+import type { Log } from '../system/log.ts';
 import type { Ledger } from './ledger.ts';
 
 /** Pause before the engine is asked again about an image that had to stay, for example for an ended container. */

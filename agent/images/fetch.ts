@@ -1,12 +1,12 @@
 /** Fetches images that are in no registry from other hosts. */
 
 import { hostName, liveHosts } from '../../protocol/membership/view.ts';
-import { type Caller, peerOf, reach } from '../api/reach.ts';
-import { remoteImage } from '../calls/image.ts';
+import { type Caller, peerOf, reach } from '../calls/reach.ts';
 import { expectDone } from '../engine/copy.ts';
 import type { Count } from '../engine/docker/pull.ts';
 import type { Engine, ExecSession } from '../engine/engine.ts';
-import { firstLineOf } from '../error-text.ts';
+import { firstLineOf } from '../system/error-text.ts';
+import { remoteImage } from './call-image.ts';
 import { takeImage } from './take.ts';
 
 /** Asks the live hosts in turn, and loads the image from the first host that has it. Rejects with one line. */

@@ -3,8 +3,8 @@ import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
 import type { Brought } from '../../protocol/images/removal.ts';
 import { sameValue } from '../../protocol/wire/same.ts';
-import { oneLineOf } from '../error-text.ts';
-import type { Log } from '../log.ts';
+import { oneLineOf } from '../system/error-text.ts';
+import type { Log } from '../system/log.ts';
 
 const shape = z.array(
   z.object({

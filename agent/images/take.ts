@@ -2,7 +2,7 @@ import { PassThrough } from 'node:stream';
 import { OUTPUT_ALONE, resultOf } from '../engine/copy.ts';
 import type { Engine, ExecSession } from '../engine/engine.ts';
 import { roomIn } from '../engine/writing.ts';
-import { firstLineOf } from '../error-text.ts';
+import { firstLineOf } from '../system/error-text.ts';
 import { startTail } from '../volume-data/trailer.ts';
 
 /**

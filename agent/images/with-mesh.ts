@@ -3,7 +3,7 @@
 import type { EngineEvent } from '../../protocol/engine.ts';
 import type { Count } from '../engine/docker/pull.ts';
 import type { Engine } from '../engine/engine.ts';
-import { oneLineOf } from '../error-text.ts';
+import { oneLineOf } from '../system/error-text.ts';
 import type { Images } from './open.ts';
 import type { Transfers } from './transfers.ts';
 

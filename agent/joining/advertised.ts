@@ -7,12 +7,12 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { addressOf, hostState, knownHosts } from '../../protocol/membership/view.ts';
 import type { State } from '../../protocol/state.ts';
-import { currentAddress, isEverywhere, outwardDevice, ownAddress, reachable } from '../address.ts';
-import { textOf } from '../error-text.ts';
-import type { Log } from '../log.ts';
-import type { Loop } from '../loop.ts';
-import { everySeconds } from '../periodic.ts';
+import type { Loop } from '../loop/loop.ts';
 import type { Settings } from '../settings.ts';
+import { currentAddress, isEverywhere, outwardDevice, ownAddress, reachable } from '../system/address.ts';
+import { textOf } from '../system/error-text.ts';
+import type { Log } from '../system/log.ts';
+import { everySeconds } from '../system/periodic.ts';
 import { writePrivateFile } from '../trust/keys.ts';
 import { isPublicAddress, sourceFor } from './route.ts';
 

@@ -3,9 +3,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Address, HostId } from '../../protocol/identity.ts';
 import { isStarting } from '../../protocol/membership/unproven.ts';
 import { knownHosts } from '../../protocol/membership/view.ts';
-import { textOf } from '../error-text.ts';
 import type { Member } from '../member.ts';
 import { probeTcp } from '../mesh/probe.ts';
+import { textOf } from '../system/error-text.ts';
 import { CONNECT_MS, createPatience, FAULT_MS, isSlow, JOIN_MS } from './patience.ts';
 import { sourceFor } from './route.ts';
 

@@ -7,7 +7,7 @@ import type { Connection, Libp2p, Stream } from '@libp2p/interface';
 import type { Address, HostId, MeshId } from '../../protocol/identity.ts';
 import type { Certificate } from '../../protocol/trust/certificate.ts';
 import type { Crypto } from '../../protocol/trust/crypto.ts';
-import { everySeconds } from '../periodic.ts';
+import { everySeconds } from '../system/periodic.ts';
 import { remoteEnd, toMultiaddr } from './address.ts';
 import { type Admission, answerGreeting, welcome } from './admission.ts';
 import {

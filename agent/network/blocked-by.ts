@@ -1,6 +1,6 @@
 /**
  * Finds which firewall of this host drops packets, and the command that lets them pass. It ignores rules of iptables:
- * `openings.ts` has opened those, but that opens no chain of another table.
+ * `../system/firewall-openings.ts` has opened those, but that opens no chain of another table.
  */
 import { isOurs, readChains } from './ruleset.ts';
 

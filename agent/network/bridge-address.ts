@@ -1,7 +1,7 @@
 /** Finds the Docker bridge of this host's containers, and the host's address there. */
 import { ipv4Bytes, parseIpv4 } from '../../protocol/addresses/subnet.ts';
-import { BRIDGES } from './names.ts';
-import { run } from './tools.ts';
+import { BRIDGES } from '../system/link-names.ts';
+import { run } from '../system/tools.ts';
 
 export interface BridgeAddress {
   device: string;

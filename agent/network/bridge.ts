@@ -6,7 +6,7 @@ import { BRIDGE_LABEL } from '../../protocol/contract/labels.ts';
 import type { HostNetwork } from '../../protocol/network/state.ts';
 import { withBody } from '../engine/docker/client.ts';
 import { CallFailed, type Connection, isStatus } from '../engine/docker/connection.ts';
-import { BRIDGES } from './names.ts';
+import { BRIDGES } from '../system/link-names.ts';
 
 const CALL_MS = 10_000;
 const NAME = 'shoal';

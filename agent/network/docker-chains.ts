@@ -4,8 +4,8 @@
  */
 import { readdir, readFile } from 'node:fs/promises';
 import { type Connection, field, text } from '../engine/docker/connection.ts';
-import { hasLegacyTables } from './openings.ts';
-import { run, type Tool } from './tools.ts';
+import { hasLegacyTables } from '../system/firewall-openings.ts';
+import { run, type Tool } from '../system/tools.ts';
 
 const ASK_MS = 2_000;
 

@@ -1,6 +1,6 @@
 /** A server for one check and its client, which send some packets of full size there and back. */
 import { connect, createServer, type Socket } from 'node:net';
-import { ECHO_PORTS } from './names.ts';
+import { ECHO_PORTS } from '../system/link-names.ts';
 
 /** Enough for many packets of any usual size. */
 const BYTES = 32 * 1024;

@@ -9,15 +9,15 @@ import { answersAtAll } from '../dns/ask.ts';
 import { chainsGoneText } from '../engine/docker/chains-gone.ts';
 import { connectDocker, type DockerTarget } from '../engine/docker/connection.ts';
 import { localDocker } from '../engine/engine.ts';
-import type { Log } from '../log.ts';
 import type { Settings } from '../settings.ts';
+import { hasLegacyTables } from '../system/firewall-openings.ts';
+import { BRIDGES, ECHO_PORTS, TUNNEL, TUNNEL_PORT } from '../system/link-names.ts';
+import type { Log } from '../system/log.ts';
 import { lineToOpen, type Passage } from './blocked-by.ts';
 import { type BridgeAddress, findBridge } from './bridge-address.ts';
 import { missingChains, usesIptables } from './docker-chains.ts';
 import { askFromContainer } from './from-container.ts';
-import { BRIDGES, ECHO_PORTS, TUNNEL, TUNNEL_PORT } from './names.ts';
 import type { Network } from './network.ts';
-import { hasLegacyTables } from './openings.ts';
 import type { RuleChanges } from './rule-changes.ts';
 
 /** Pauses between checks. The kernel reports no changes of iptables-legacy, so the check is also repeated by time. */
@@ -181,7 +181,7 @@ const WHAT = {
 const opened = async (passage: Passage): Promise<string> =>
   `let it pass: ${(await lineToOpen(passage)) || `accept ${passage.nft.join(', and ')}`}`;
 
-/** Lists the packets to this host that agent and tunnel need, as `openings.ts` does for iptables. */
+/** Lists the packets to this host that agent and tunnel need, as `../system/firewall-openings.ts` does for iptables. */
 function inputOf(resolver: string, plan: NetworkPlan | null, port: number): Passage {
   const names = `ip daddr ${resolver} meta l4proto { tcp, udp } th dport 53`;
   if (!plan) return { hook: 'input', nft: [names], firewalld: ['--zone=docker --add-interface=docker0'] };

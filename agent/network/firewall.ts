@@ -1,13 +1,13 @@
 /**
  * Firewall rules that decide who may reach containers, and how containers reach out. These rules drop, and a drop in
- * any chain is final; `openings.ts` accepts packets that other rules would drop.
+ * any chain is final; `../system/firewall-openings.ts` accepts packets that other rules would drop.
  */
 
 import { addressIn, blockText } from '../../protocol/addresses/range.ts';
 import { METRICS_PORT } from '../../protocol/contract/names.ts';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
+import { BRIDGES, DEVICES, PORT_MARK, quoted, TABLE, TUNNEL, TUNNEL_PORT } from '../system/link-names.ts';
 import { directLinks } from './links.ts';
-import { BRIDGES, DEVICES, PORT_MARK, quoted, TABLE, TUNNEL, TUNNEL_PORT } from './names.ts';
 import { BLOCK, blockSetOf, byResident, emptied, setOf } from './nft-text.ts';
 import { clientPorts, routedRepliesOf, strayReplies, TO_SERVICES, translatedOf } from './translated.ts';
 

@@ -3,9 +3,9 @@
  * firewall does to containers, since its own packets pass other rules.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
+import { PROBE_LINK } from '../system/link-names.ts';
+import { run } from '../system/tools.ts';
 import { addressAfter, type BridgeAddress } from './bridge-address.ts';
-import { PROBE_LINK } from './names.ts';
-import { run } from './tools.ts';
 
 const ANSWER_MS = 2_000;
 /** A program may take long to start on a busy host. */

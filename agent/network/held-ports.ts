@@ -6,7 +6,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { Entry } from '../../protocol/network/entries.ts';
-import { holderText } from '../port-holder.ts';
+import { holderText } from '../system/port-holder.ts';
 
 type Port = Pick<Entry, 'protocol' | 'port'>;
 

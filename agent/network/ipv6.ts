@@ -1,6 +1,6 @@
 /** Finds out whether clients can reach this host by IPv6. Ports on every host answer none of them, and a deploy says so. */
 import { readFileSync } from 'node:fs';
-import { isForContainers } from './names.ts';
+import { isForContainers } from '../system/link-names.ts';
 
 /** Unique local addresses have this scope too; link-local ones and `::1` do not. */
 const GLOBAL_SCOPE = '00';

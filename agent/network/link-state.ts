@@ -1,7 +1,7 @@
 /** Reads what the kernel holds of the overlay network, in the words of the commands that make it. */
 import { z } from 'zod';
-import { ROUTE_PROTOCOL, TUNNEL } from './names.ts';
-import { run } from './tools.ts';
+import { ROUTE_PROTOCOL, TUNNEL } from '../system/link-names.ts';
+import { run } from '../system/tools.ts';
 
 export interface LinkState {
   /** null: there is no tunnel */

@@ -4,10 +4,17 @@ import { networkInterfaces } from 'node:os';
 import { addressIn, type Block, blockText, touchesBlock } from '../../protocol/addresses/range.ts';
 import { contains, parseIpv4, parseSubnet, type Subnet } from '../../protocol/addresses/subnet.ts';
 import type { NetworkPeer, NetworkPlan } from '../../protocol/network/plan.ts';
-import { isEverywhere } from '../address.ts';
+import { isEverywhere } from '../system/address.ts';
+import {
+  DEVICES,
+  ROUTE_PROTOCOL,
+  TUNNEL,
+  TUNNEL_BYTES,
+  TUNNEL_ID,
+  TUNNEL_PORT,
+} from '../system/link-names.ts';
+import { run } from '../system/tools.ts';
 import { type LinkState, readForwarding, readLinkState } from './link-state.ts';
-import { DEVICES, ROUTE_PROTOCOL, TUNNEL, TUNNEL_BYTES, TUNNEL_ID, TUNNEL_PORT } from './names.ts';
-import { run } from './tools.ts';
 import type { Underlay } from './underlay.ts';
 
 /** The kernel's folder with one entry for each device. */

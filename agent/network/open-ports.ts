@@ -3,13 +3,13 @@ import type { Entry } from '../../protocol/network/entries.ts';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
 import type { Connection } from '../engine/docker/connection.ts';
 import { containerWith } from '../engine/docker/port-taken.ts';
-import { textOf } from '../error-text.ts';
-import type { Log } from '../log.ts';
+import { textOf } from '../system/error-text.ts';
+import { PORTS_TABLE } from '../system/link-names.ts';
+import type { Log } from '../system/log.ts';
+import { run } from '../system/tools.ts';
 import { openHeldPorts, portName } from './held-ports.ts';
-import { PORTS_TABLE } from './names.ts';
 import { NO_PORT_RULES, onlyAddsTasks, portRulesOf } from './ports.ts';
 import { openFlows } from './stale-flows.ts';
-import { run } from './tools.ts';
 import { admitClients, openReflector, programWaysBack, removeWaysBack, routeBackends } from './ways-back.ts';
 
 export interface OpenPorts {

@@ -5,16 +5,16 @@
 import { isIPv4 } from 'node:net';
 import { freeRange } from '../../protocol/addresses/range.ts';
 import type { HostNetwork, NetworkConfig } from '../../protocol/network/state.ts';
-import { currentAddress } from '../address.ts';
-import { claim } from '../claim.ts';
 import type { DockerTarget } from '../engine/docker/connection.ts';
 import { localDocker } from '../engine/engine.ts';
-import { textOf } from '../error-text.ts';
-import type { Log } from '../log.ts';
 import type { Settings } from '../settings.ts';
+import { currentAddress } from '../system/address.ts';
+import { claim } from '../system/claim.ts';
+import { textOf } from '../system/error-text.ts';
+import type { Log } from '../system/log.ts';
+import { checkTools } from '../system/tools.ts';
 import { type Network, openNetwork } from './network.ts';
 import { type RuleChanges, watchRuleChanges } from './rule-changes.ts';
-import { checkTools } from './tools.ts';
 import { readMtu, readRoutedSubnets, type Underlay } from './underlay.ts';
 
 /** Name that one agent of a machine claims for the overlay network: rules and devices of two would be the same. */

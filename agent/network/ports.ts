@@ -11,7 +11,7 @@ import { addressIn, blockText, blockWith } from '../../protocol/addresses/range.
 import { BACKEND_PORTS, BACKEND_RANGE, type LocalBackend } from '../../protocol/network/backends.ts';
 import type { Entry } from '../../protocol/network/entries.ts';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
-import { PORT_MARK, PORTS_TABLE, TUNNEL } from './names.ts';
+import { PORT_MARK, PORTS_TABLE, TUNNEL } from '../system/link-names.ts';
 import { BLOCK, blockSetOf, elementsOf, emptied } from './nft-text.ts';
 import { numberOf } from './ways-back.ts';
 

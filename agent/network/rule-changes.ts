@@ -1,6 +1,6 @@
 /** Reports changes of the kernel's firewall as they happen, by one `nft monitor`, which costs nothing while nothing changes. */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { PORTS_TABLE, TABLE } from './names.ts';
+import { PORTS_TABLE, TABLE } from '../system/link-names.ts';
 
 /** One reload of a firewall may be many transactions: they are reported together. */
 const GATHER_MS = 100;

@@ -1,6 +1,6 @@
 /** Reads the kernel's rules of all programs, except those of the older flavour of iptables. */
-import { ADDRESSES_TABLE, PORTS_TABLE, TABLE } from './names.ts';
-import { run } from './tools.ts';
+import { ADDRESSES_TABLE, PORTS_TABLE, TABLE } from '../system/link-names.ts';
+import { run } from '../system/tools.ts';
 
 export interface Chain {
   /** `inet filter` */

@@ -8,7 +8,14 @@
  */
 import { blockWith } from '../../protocol/addresses/range.ts';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
-import { FIRST_CLIENT_PORT, LOW_PORT_MARK, quoted, TABLE, TUNNEL, TUNNEL_BYTES } from './names.ts';
+import {
+  FIRST_CLIENT_PORT,
+  LOW_PORT_MARK,
+  quoted,
+  TABLE,
+  TUNNEL,
+  TUNNEL_BYTES,
+} from '../system/link-names.ts';
 import { byResident, elementsOf, emptied, setOf } from './nft-text.ts';
 import type { Wiring } from './wiring.ts';
 

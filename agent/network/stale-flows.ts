@@ -4,11 +4,11 @@
  */
 import { networkInterfaces } from 'node:os';
 import type { Entry } from '../../protocol/network/entries.ts';
-import { textOf } from '../error-text.ts';
-import type { Log } from '../log.ts';
+import { textOf } from '../system/error-text.ts';
+import { PORT_MARK } from '../system/link-names.ts';
+import type { Log } from '../system/log.ts';
+import { run } from '../system/tools.ts';
 import { deleteUdpFlows, type Tuple } from './conntrack.ts';
-import { PORT_MARK } from './names.ts';
-import { run } from './tools.ts';
 
 export interface Flows {
   /** call this once the rules for `open` are loaded; `living`: tasks that may still answer; never throws */

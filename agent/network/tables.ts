@@ -3,14 +3,14 @@ import type { Block } from '../../protocol/addresses/range.ts';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
 import type { Translation } from '../../protocol/network/translations.ts';
 import { sameValue } from '../../protocol/wire/same.ts';
-import { textOf } from '../error-text.ts';
+import { textOf } from '../system/error-text.ts';
+import { hasLegacyTables } from '../system/firewall-openings.ts';
+import { ADDRESSES_TABLE, TABLE } from '../system/link-names.ts';
+import { run } from '../system/tools.ts';
 import { NO_RULES, rulesOf } from './firewall.ts';
-import { ADDRESSES_TABLE, TABLE } from './names.ts';
-import { hasLegacyTables } from './openings.ts';
 import { readChains } from './ruleset.ts';
 import { NO_SHORTCUT, shortcutOf } from './shortcut.ts';
 import { skippedChain } from './skipped.ts';
-import { run } from './tools.ts';
 import { NO_TRANSLATIONS, onlyAddsTasks, translationRulesOf } from './translations.ts';
 import { containerLinks, readWiring, type Wiring } from './wiring.ts';
 

@@ -3,8 +3,8 @@
  * would cost more than all other work. Our own changes of links count too; the next check then finds all in order.
  */
 import { existsSync, readFileSync } from 'node:fs';
-import { DEVICES, ROUTE_PROTOCOL } from './names.ts';
-import { hasLegacyTables } from './openings.ts';
+import { hasLegacyTables } from '../system/firewall-openings.ts';
+import { DEVICES, ROUTE_PROTOCOL } from '../system/link-names.ts';
 import type { RuleChanges } from './rule-changes.ts';
 import type { Underlay } from './underlay.ts';
 import { containerLinks } from './wiring.ts';

@@ -3,7 +3,7 @@ import { addressIn, blockText } from '../../protocol/addresses/range.ts';
 import { SERVICE_RANGE } from '../../protocol/addresses/service-block.ts';
 import { ANY_PORT } from '../../protocol/membership/endpoints.ts';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
-import { BRIDGES, FIRST_CLIENT_PORT, LOW_PORT_MARK, quoted } from './names.ts';
+import { BRIDGES, FIRST_CLIENT_PORT, LOW_PORT_MARK, quoted } from '../system/link-names.ts';
 import { BLOCK, blockSetOf, byResident, elementsOf, setOf } from './nft-text.ts';
 
 const FROM_CONTAINERS = `iifname { ${quoted(BRIDGES)} }`;

@@ -10,7 +10,7 @@ import { SERVICE_RANGE, serviceAddressIn } from '../../protocol/addresses/servic
 import type { Translation } from '../../protocol/network/translations.ts';
 import { hash32 } from '../../protocol/random.ts';
 import { sameValue } from '../../protocol/wire/same.ts';
-import { ADDRESSES_TABLE, BRIDGES, quoted } from './names.ts';
+import { ADDRESSES_TABLE, BRIDGES, quoted } from '../system/link-names.ts';
 import { elementsOf, emptied } from './nft-text.ts';
 
 export const NO_TRANSLATIONS = emptied('ip', ADDRESSES_TABLE);

@@ -3,8 +3,8 @@ import { ANY_PORT } from '../../protocol/membership/endpoints.ts';
 import type { AddressTarget } from '../../protocol/queries/addresses.ts';
 import type { Connection } from '../engine/docker/connection.ts';
 import { gate } from '../engine/gate.ts';
-import { textOf } from '../error-text.ts';
-import { run } from './tools.ts';
+import { textOf } from '../system/error-text.ts';
+import { run } from '../system/tools.ts';
 
 const ANSWER_MS = 3_500;
 const CALL_MS = 3_000;

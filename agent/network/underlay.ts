@@ -4,9 +4,9 @@ import { networkInterfaces } from 'node:os';
 import { z } from 'zod';
 import { parseSubnet, type Subnet } from '../../protocol/addresses/subnet.ts';
 import type { Address } from '../../protocol/identity.ts';
-import { outwardDevice } from '../address.ts';
-import { DEVICES, ROUTE_PROTOCOL } from './names.ts';
-import { run } from './tools.ts';
+import { outwardDevice } from '../system/address.ts';
+import { DEVICES, ROUTE_PROTOCOL } from '../system/link-names.ts';
+import { run } from '../system/tools.ts';
 
 /** This host's place among the others. */
 export interface Underlay {

@@ -7,8 +7,15 @@ import { z } from 'zod';
 import { addressIn, type Block, blockWith, parseRange } from '../../protocol/addresses/range.ts';
 import { BACKEND_RANGE } from '../../protocol/network/backends.ts';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
-import { BRIDGES, PORT_MARK, PORT_MARKS, ROUTE_PROTOCOL, TUNNEL, TUNNEL_BYTES } from './names.ts';
-import { run } from './tools.ts';
+import {
+  BRIDGES,
+  PORT_MARK,
+  PORT_MARKS,
+  ROUTE_PROTOCOL,
+  TUNNEL,
+  TUNNEL_BYTES,
+} from '../system/link-names.ts';
+import { run } from '../system/tools.ts';
 import { containerLinks } from './wiring.ts';
 
 /** Place of our rules among the host's routing rules: before those of Tailscale (from 5210), which would take replies to its clients. */

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { addressIn, type Block } from '../../protocol/addresses/range.ts';
-import { DEVICES, PROBE_LINK, TUNNEL } from './names.ts';
-import { run } from './tools.ts';
+import { DEVICES, PROBE_LINK, TUNNEL } from '../system/link-names.ts';
+import { run } from '../system/tools.ts';
 
 export interface Wiring {
   bridge: string;

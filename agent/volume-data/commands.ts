@@ -4,7 +4,7 @@
  */
 
 import type { Engine, ExecSession, VolumeFreeze } from '../engine/engine.ts';
-import { oneLine } from '../error-text.ts';
+import { oneLine } from '../system/error-text.ts';
 
 export interface Commands {
   /** name of the container */

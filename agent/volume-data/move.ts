@@ -7,14 +7,14 @@ import { hostName } from '../../protocol/membership/view.ts';
 import { dataElsewhere } from '../../protocol/placement/candidates.ts';
 import { findHost, isFailure } from '../../protocol/services/find.ts';
 import type { State } from '../../protocol/state.ts';
-import { type Caller, peerOf, reach } from '../api/reach.ts';
 import { CallRefused } from '../calls/opening.ts';
-import { remoteVolumeData } from '../calls/volume-data.ts';
+import { type Caller, peerOf, reach } from '../calls/reach.ts';
 import { expectDone, OUTPUT_ALONE } from '../engine/copy.ts';
 import type { Engine, ExecOutput, ExecSession, VolumeFreeze } from '../engine/engine.ts';
 import { markSpare } from '../engine/replace-folder.ts';
-import { firstLineOf } from '../error-text.ts';
-import type { Loop } from '../loop.ts';
+import type { Loop } from '../loop/loop.ts';
+import { firstLineOf } from '../system/error-text.ts';
+import { remoteVolumeData } from './call-data.ts';
 import { expectVolume, packVolume } from './pack.ts';
 
 export interface Mover extends Caller {

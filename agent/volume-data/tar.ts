@@ -1,6 +1,6 @@
 /** The host's own `tar` packs and unpacks volumes, with owners, modes and attributes. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
-import { oneLine } from '../error-text.ts';
+import { oneLine } from '../system/error-text.ts';
 
 const KEPT = ['--numeric-owner', '--xattrs', '--xattrs-include=*'];
 

@@ -6,7 +6,7 @@ import { OUTPUT_ALONE, resultOf } from '../engine/copy.ts';
 import type { Engine, ExecSession } from '../engine/engine.ts';
 import { freshFolder, isSpare, markSpare, replaceFolder } from '../engine/replace-folder.ts';
 import { roomIn } from '../engine/writing.ts';
-import { firstLineOf } from '../error-text.ts';
+import { firstLineOf } from '../system/error-text.ts';
 import type { Arrival, Arrivals } from './arrivals.ts';
 import { syncDisk } from './tar.ts';
 import { unpack } from './unpack.ts';

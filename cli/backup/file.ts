@@ -10,7 +10,7 @@ import { FILE_KINDS } from '../../protocol/contract/files.ts';
 import type { ServiceSpec } from '../../protocol/contract/spec.ts';
 import { placeOf } from '../compose/read/position.ts';
 import { CommandError } from '../failure.ts';
-import { readTextFile, STDIN, TextFileError } from '../text-file.ts';
+import { readTextFile, STDIN, TextFileError } from '../text/text-file.ts';
 
 const FORMAT = 'shoal backup';
 /** Raise this when an older shoal would misread the file. Additional keys do not need it. */

@@ -5,8 +5,8 @@ import type { Readable } from 'node:stream';
 import { layerFilter } from '../../protocol/contract/image-archive.ts';
 import type { Io } from '../context.ts';
 import { CommandError } from '../failure.ts';
-import { harmlessChunks } from '../harmless.ts';
-import { oneLine } from '../output.ts';
+import { harmlessChunks } from '../output/harmless.ts';
+import { oneLine } from '../output/output.ts';
 
 /** The `docker` program is missing, or cannot reach an engine. */
 export class NoDocker extends Error {}

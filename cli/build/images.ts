@@ -13,7 +13,7 @@ import type { ImageBuild } from '../compose/resolve/builds.ts';
 import type { Context, Io } from '../context.ts';
 import { joinCopy } from '../copy/there.ts';
 import { CommandError } from '../failure.ts';
-import { oneLine } from '../output.ts';
+import { oneLine } from '../output/output.ts';
 import { imageArchive, mustDocker, NoDocker, runDocker } from './docker.ts';
 import { askedPlatform, askFit, otherPlatform } from './platform.ts';
 import { shownAsSent } from './sent.ts';

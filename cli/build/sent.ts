@@ -1,8 +1,8 @@
 /** Shows how much of an image has gone to the agent. */
 import type { Context } from '../context.ts';
-import { bytes } from '../output.ts';
-import { createProgress } from '../progress.ts';
-import { createWaitDisplay } from '../wait-display.ts';
+import { bytes } from '../output/output.ts';
+import { createProgress } from '../output/progress.ts';
+import { createWaitDisplay } from '../wait/wait-display.ts';
 
 const SHOW_MS = 250;
 

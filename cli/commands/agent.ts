@@ -1,8 +1,8 @@
 /** `shoal agent`: replaces this process by the agent and passes all flags on. Imports nothing of the agent itself. */
 import { fileURLToPath } from 'node:url';
-import { agentProgram, agentVariables, NODE_FLAGS } from '../agent-process.ts';
-import { DEFAULT_SOCKET } from '../client.ts';
+import { DEFAULT_SOCKET } from '../client/client.ts';
 import { CommandError } from '../failure.ts';
+import { agentProgram, agentVariables, NODE_FLAGS } from '../process/agent-process.ts';
 import type { CommandModule } from './command.ts';
 
 export const examples: CommandModule['examples'] = [];

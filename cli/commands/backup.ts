@@ -4,8 +4,8 @@ import { resolve } from 'node:path';
 import type { Backup } from '../../protocol/contract/api.ts';
 import { titleOf } from '../../protocol/contract/files.ts';
 import { type Context, sayJson, tellFreshness } from '../context.ts';
-import { escaped } from '../harmless.ts';
-import { bytes, count } from '../output.ts';
+import { escaped } from '../output/harmless.ts';
+import { bytes, count } from '../output/output.ts';
 import type { CommandModule } from './command.ts';
 
 /** longer than usual: the agent reads and sends thousands of rows */

@@ -1,5 +1,5 @@
 /** `shoal __complete -- WORDS`: prints one completion a line. The scripts of `shoal completion` run it. */
-import { complete } from '../complete.ts';
+import { complete } from '../arguments/complete.ts';
 import { EXIT } from '../failure.ts';
 import type { CommandModule } from './command.ts';
 

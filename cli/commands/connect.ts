@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { pipeline } from 'node:stream/promises';
-import { connectionFault } from '../client.ts';
+import { connectionFault } from '../client/client.ts';
 import type { Context } from '../context.ts';
 import { JOINED } from '../ssh/connection.ts';
 import type { CommandModule } from './command.ts';

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { type Context, sayJson } from '../context.ts';
 import { type Contexts, changeContexts, type Remembered, readContexts } from '../contexts/store.ts';
 import { CommandError } from '../failure.ts';
-import { table } from '../table.ts';
+import { table } from '../output/table.ts';
 import type { CommandModule } from './command.ts';
 
 const NONE = 'there are no contexts yet: `shoal host add USER@HOST` makes one';

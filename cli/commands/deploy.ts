@@ -2,20 +2,20 @@
 import type { DeployResult } from '../../protocol/contract/api.ts';
 import type { PullChoice, ServiceSpec } from '../../protocol/contract/spec.ts';
 import { wantedOf } from '../../protocol/contract/standing.ts';
-import { withClientProxies } from '../client-proxies.ts';
+import { pullOption } from '../arguments/pull-option.ts';
 import { placeOf } from '../compose/read/position.ts';
 import { ComposeError, type Remark } from '../compose/report.ts';
 import type { ImageBuild } from '../compose/resolve/builds.ts';
 import { type Context, show } from '../context.ts';
-import { showPlan } from '../dry-run.ts';
+import { withClientProxies } from '../deploy/client-proxies.ts';
+import { showPlan } from '../deploy/dry-run.ts';
+import { checkLocalFiles } from '../deploy/local-files.ts';
+import { replaceCompose } from '../deploy/replace-compose.ts';
+import { listUnnamed, tellUnnamed } from '../deploy/unnamed-notes.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
-import { checkLocalFiles } from '../local-files.ts';
-import { oneLine } from '../output.ts';
-import { pullOption } from '../pull-option.ts';
-import { replaceCompose } from '../replace-compose.ts';
-import { monitorQuery, type ReleaseOptions, settle, withReleaseOptions } from '../settle.ts';
-import { table } from '../table.ts';
-import { listUnnamed, tellUnnamed } from '../unnamed-notes.ts';
+import { oneLine } from '../output/output.ts';
+import { table } from '../output/table.ts';
+import { monitorQuery, type ReleaseOptions, settle, withReleaseOptions } from '../wait/settle.ts';
 import { type CommandModule, collect } from './command.ts';
 
 type Options = {

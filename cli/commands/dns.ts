@@ -3,8 +3,8 @@ import type { DnsAnswer, ServiceAddresses } from '../../protocol/contract/names.
 import { hint } from '../../protocol/contract/nearest.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT } from '../failure.ts';
+import { table } from '../output/table.ts';
 import type { SetupOptions } from '../resolver/setup.ts';
-import { table } from '../table.ts';
 import type { CommandModule } from './command.ts';
 
 const HEAD = ['name', 'type', 'ttl', 'data'];

@@ -3,8 +3,8 @@ import type { Envelope, Freshness, NetworkInfo } from '../../protocol/contract/a
 import type { EntryInfo } from '../../protocol/contract/domains.ts';
 import { type Context, show } from '../context.ts';
 import { CommandError, EXIT } from '../failure.ts';
-import { count, oneLine } from '../output.ts';
-import { type Cell, table } from '../table.ts';
+import { count, oneLine } from '../output/output.ts';
+import { type Cell, table } from '../output/table.ts';
 import type { CommandModule } from './command.ts';
 
 /** longer than usual: hosts have five seconds for each of two checks */

@@ -7,9 +7,9 @@ import { type Context, show } from '../context.ts';
 import { certificateText, domainTable } from '../domains/table.ts';
 import { untilServed } from '../domains/wait.ts';
 import { CommandError, UsageError } from '../failure.ts';
-import { tree } from '../output.ts';
-import { type WaitOptions, withWaitOptions } from '../settle.ts';
-import { readTextFile, TextFileError } from '../text-file.ts';
+import { tree } from '../output/output.ts';
+import { readTextFile, TextFileError } from '../text/text-file.ts';
+import { type WaitOptions, withWaitOptions } from '../wait/settle.ts';
 import type { CommandModule } from './command.ts';
 
 type Flags = Partial<Record<keyof DomainSettings, string>>;

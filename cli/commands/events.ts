@@ -2,11 +2,11 @@
 
 import type { EventGap, EventInfo } from '../../protocol/contract/api.ts';
 import { type Context, writeTo } from '../context.ts';
-import { escaped } from '../harmless.ts';
-import { endOnInterrupt } from '../interrupt.ts';
-import { parseMoment } from '../moment.ts';
-import { oneLine, type Style } from '../output.ts';
-import { wrap } from '../table.ts';
+import { escaped } from '../output/harmless.ts';
+import { oneLine, type Style } from '../output/output.ts';
+import { wrap } from '../output/table.ts';
+import { endOnInterrupt } from '../process/interrupt.ts';
+import { parseMoment } from '../text/moment.ts';
 import type { CommandModule } from './command.ts';
 
 interface Options {

@@ -1,8 +1,8 @@
 /** `shoal exec [-it] TARGET COMMAND...`: runs a command in a task on any host, and ends with the command's exit code. */
 import type { ExecRequest } from '../../protocol/contract/api.ts';
 import type { Context } from '../context.ts';
-import { joinExec } from '../exec-session.ts';
 import { UsageError } from '../failure.ts';
+import { joinExec } from '../process/exec-session.ts';
 import { type CommandModule, collect } from './command.ts';
 
 interface Options {

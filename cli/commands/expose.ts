@@ -3,7 +3,7 @@ import { isWildcard, type Route, readRoutes, routeText } from '../../protocol/co
 import type { Context } from '../context.ts';
 import { untilServed } from '../domains/wait.ts';
 import { UsageError } from '../failure.ts';
-import { type WaitOptions, withWaitOptions } from '../settle.ts';
+import { type WaitOptions, withWaitOptions } from '../wait/settle.ts';
 import type { CommandModule } from './command.ts';
 
 type Options = { port?: string; path?: string; http?: boolean; www?: boolean } & WaitOptions;

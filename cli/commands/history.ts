@@ -2,8 +2,8 @@
 import type { VersionInfo } from '../../protocol/contract/api.ts';
 import { type Context, show } from '../context.ts';
 import { CommandError } from '../failure.ts';
-import { pinnedText, since } from '../output.ts';
-import { table } from '../table.ts';
+import { pinnedText, since } from '../output/output.ts';
+import { table } from '../output/table.ts';
 import type { CommandModule } from './command.ts';
 
 /** The history is shown without news of images if a host is slow. */

@@ -2,13 +2,13 @@
 import { type Command, Option } from 'commander';
 import type { HostInfo } from '../../protocol/contract/api.ts';
 import { type Context, show } from '../context.ts';
-import { moveData, tellStaying } from '../drain-data.ts';
-import { untilEmpty } from '../empty.ts';
 import { EXIT, UsageError } from '../failure.ts';
-import { tree } from '../output.ts';
+import { tree } from '../output/output.ts';
 import type { AddOptions } from '../provision/add.ts';
 import type { UpgradeOptions } from '../provision/upgrade.ts';
-import { parseTimeout, type WaitOptions, withWaitOptions } from '../settle.ts';
+import { moveData, tellStaying } from '../wait/drain-data.ts';
+import { untilEmpty } from '../wait/empty.ts';
+import { parseTimeout, type WaitOptions, withWaitOptions } from '../wait/settle.ts';
 import { type Act, type CommandModule, collect } from './command.ts';
 import { tellResults } from './deploy.ts';
 

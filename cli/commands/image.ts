@@ -3,8 +3,8 @@ import { Option } from 'commander';
 import type { ImageInfo, ImageList } from '../../protocol/contract/images.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT } from '../failure.ts';
-import { bytes, oneLine } from '../output.ts';
-import { table } from '../table.ts';
+import { bytes, oneLine } from '../output/output.ts';
+import { table } from '../output/table.ts';
 import type { CommandModule } from './command.ts';
 
 /** Longer than the agent waits for other hosts. */

@@ -1,7 +1,8 @@
 /** `shoal init`: makes this host the first of a new mesh. */
-import { awaitAgent } from '../await-agent.ts';
+
+import { publicAddressOption } from '../arguments/public-address.ts';
+import { awaitAgent } from '../client/await-agent.ts';
 import { show } from '../context.ts';
-import { publicAddressOption } from '../public-address.ts';
 import type { CommandModule } from './command.ts';
 
 export const examples: CommandModule['examples'] = [

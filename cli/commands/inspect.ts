@@ -1,6 +1,6 @@
 /** `shoal inspect NAME`: shows all details of a service, host or task. */
 import { show } from '../context.ts';
-import { tree } from '../output.ts';
+import { tree } from '../output/output.ts';
 import type { CommandModule } from './command.ts';
 
 export const examples: CommandModule['examples'] = [

@@ -1,7 +1,7 @@
 /** `shoal invite`: prints only the invite on standard output, so that scripts can pass it on. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { sayJson, tellFreshness } from '../context.ts';
-import { parseMillis } from '../duration.ts';
+import { parseMillis } from '../text/duration.ts';
 import type { CommandModule } from './command.ts';
 
 interface Options {

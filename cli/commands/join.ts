@@ -1,10 +1,10 @@
 /** `shoal join INVITE`: makes this host a member of a mesh. */
 import { text } from 'node:stream/consumers';
-import { awaitAgent } from '../await-agent.ts';
+import { publicAddressOption } from '../arguments/public-address.ts';
+import { awaitAgent } from '../client/await-agent.ts';
 import { type Context, show } from '../context.ts';
 import { UsageError } from '../failure.ts';
-import { oneLine } from '../output.ts';
-import { publicAddressOption } from '../public-address.ts';
+import { oneLine } from '../output/output.ts';
 import type { CommandModule } from './command.ts';
 
 /** longer than usual: the agent waits up to three minutes for a busy member */

@@ -2,8 +2,8 @@
 import { buffer } from 'node:stream/consumers';
 import { type Context, show } from '../context.ts';
 import { UsageError } from '../failure.ts';
+import { expiryWarning } from '../files/login-expiry.ts';
 import { ask, askHidden } from '../files/read.ts';
-import { expiryWarning } from '../login-expiry.ts';
 import type { CommandModule } from './command.ts';
 
 /** Docker's own registry, as with `docker login`. */

@@ -7,10 +7,10 @@ import { InvalidArgumentError } from 'commander';
 import type { LogLine } from '../../protocol/contract/api.ts';
 import type { Context } from '../context.ts';
 import { UsageError } from '../failure.ts';
-import { endOnInterrupt } from '../interrupt.ts';
-import { logPrinter } from '../log-printer.ts';
-import { parseMoment } from '../moment.ts';
-import { oneLine } from '../output.ts';
+import { logPrinter } from '../output/log-printer.ts';
+import { oneLine } from '../output/output.ts';
+import { endOnInterrupt } from '../process/interrupt.ts';
+import { parseMoment } from '../text/moment.ts';
 import { type CommandModule, NAMES } from './command.ts';
 
 interface Options {

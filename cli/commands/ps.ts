@@ -1,8 +1,8 @@
 /** `shoal ps [NAME...] [-a]`: lists tasks. */
 import type { TaskInfo, TaskState } from '../../protocol/contract/api.ts';
 import { type Context, show } from '../context.ts';
-import { imageText, type Style, since } from '../output.ts';
-import { type Cell, table } from '../table.ts';
+import { imageText, type Style, since } from '../output/output.ts';
+import { type Cell, table } from '../output/table.ts';
 import { type CommandModule, NAMES } from './command.ts';
 
 const HEAD = ['task', 'host', 'state', 'since', 'image', 'ports', 'message'];

@@ -5,9 +5,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TaskInfo } from '../../protocol/contract/api.ts';
 import { type Context, sayJson, show } from '../context.ts';
-import { orLast } from '../converge.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
-import { type WaitOptions, withWaitOptions } from '../settle.ts';
+import { orLast } from '../wait/converge.ts';
+import { type WaitOptions, withWaitOptions } from '../wait/settle.ts';
 import { type CommandModule, NAMES } from './command.ts';
 
 const POLL_MS = 250;

@@ -5,8 +5,8 @@ import type { Result } from '../backup/carry-out.ts';
 import type { StoredBackup } from '../backup/file.ts';
 import { type Context, sayJson, tellFreshness } from '../context.ts';
 import { CommandError, EXIT } from '../failure.ts';
-import { savedLine } from '../output.ts';
-import { table } from '../table.ts';
+import { savedLine } from '../output/output.ts';
+import { table } from '../output/table.ts';
 import type { CommandModule } from './command.ts';
 
 interface Options {

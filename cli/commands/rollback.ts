@@ -2,7 +2,7 @@
 import { InvalidArgumentError } from 'commander';
 import type { Context } from '../context.ts';
 import { CommandError } from '../failure.ts';
-import { monitorQuery, type ReleaseOptions, withReleaseOptions } from '../settle.ts';
+import { monitorQuery, type ReleaseOptions, withReleaseOptions } from '../wait/settle.ts';
 import type { CommandModule } from './command.ts';
 import { withGoneImages } from './history.ts';
 import { follow } from './update.ts';

@@ -7,13 +7,13 @@ import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ServiceSpec } from '../../protocol/contract/spec.ts';
 import type { Context } from '../context.ts';
-import { withUndo } from '../ending.ts';
 import { CommandError, UsageError } from '../failure.ts';
-import { logPrinter } from '../log-printer.ts';
 import { removeLeftovers } from '../one-off/leftovers.ts';
 import { type OneOff, oneOffSpec } from '../one-off/spec.ts';
 import { awaitEnd } from '../one-off/wait.ts';
-import { oneLine } from '../output.ts';
+import { logPrinter } from '../output/log-printer.ts';
+import { oneLine } from '../output/output.ts';
+import { withUndo } from '../process/ending.ts';
 import { type CommandModule, collect } from './command.ts';
 import { readEnv } from './exec.ts';
 

@@ -3,7 +3,7 @@ import type { Envelope, Routes, ServiceInfo } from '../../protocol/contract/api.
 import type { Wanted } from '../../protocol/contract/standing.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT, UsageError } from '../failure.ts';
-import { type ReleaseOptions, settle, withScaleOptions } from '../settle.ts';
+import { type ReleaseOptions, settle, withScaleOptions } from '../wait/settle.ts';
 import type { CommandModule } from './command.ts';
 import { tellResults } from './deploy.ts';
 

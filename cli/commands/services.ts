@@ -1,8 +1,8 @@
 /** `shoal services`: lists services. */
 import type { ServiceInfo } from '../../protocol/contract/api.ts';
 import { type Context, show } from '../context.ts';
-import { imageText } from '../output.ts';
-import { type Cell, table } from '../table.ts';
+import { imageText } from '../output/output.ts';
+import { type Cell, table } from '../output/table.ts';
 import type { CommandModule } from './command.ts';
 
 const HEAD = ['name', 'stack', 'mode', 'running', 'image', 'ports', 'remark'];

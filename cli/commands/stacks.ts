@@ -1,7 +1,7 @@
 /** `shoal stacks`: derives stacks from the services, since a stack is only a label that they share. */
 import type { ServiceInfo } from '../../protocol/contract/api.ts';
 import { show } from '../context.ts';
-import { table } from '../table.ts';
+import { table } from '../output/table.ts';
 import type { CommandModule } from './command.ts';
 
 interface Stack {

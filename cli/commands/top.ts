@@ -5,9 +5,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Envelope, UsageInfo } from '../../protocol/contract/api.ts';
 import { type Context, show } from '../context.ts';
-import { bytes, freshnessLine, mille, oneLine } from '../output.ts';
-import { enterRawMode } from '../raw-mode.ts';
-import { type Cell, table } from '../table.ts';
+import { bytes, freshnessLine, mille, oneLine } from '../output/output.ts';
+import { type Cell, table } from '../output/table.ts';
+import { enterRawMode } from '../process/raw-mode.ts';
 import type { CommandModule } from './command.ts';
 
 const EVERY_MS = 2_000;

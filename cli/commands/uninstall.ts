@@ -1,8 +1,8 @@
 /** `shoal uninstall [--keep] [--yes]`: replaces this process by the installer's script, which deletes the program. */
 import { fileURLToPath } from 'node:url';
-import { confirm } from '../confirm.ts';
 import type { Context } from '../context.ts';
 import { CommandError, EXIT } from '../failure.ts';
+import { confirm } from '../output/confirm.ts';
 import type { CommandModule } from './command.ts';
 
 interface Options {

@@ -5,10 +5,10 @@
 import { InvalidArgumentError } from 'commander';
 import type { DeployResult, Envelope } from '../../protocol/contract/api.ts';
 import type { PullChoice } from '../../protocol/contract/spec.ts';
+import { pullOption } from '../arguments/pull-option.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT, UsageError } from '../failure.ts';
-import { pullOption } from '../pull-option.ts';
-import { monitorQuery, type ReleaseOptions, settle, withReleaseOptions } from '../settle.ts';
+import { monitorQuery, type ReleaseOptions, settle, withReleaseOptions } from '../wait/settle.ts';
 import { type CommandModule, collect } from './command.ts';
 import { resultTable, tellResults } from './deploy.ts';
 

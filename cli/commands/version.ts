@@ -5,7 +5,7 @@
 import type { HostInfo, Ping } from '../../protocol/contract/api.ts';
 import { type Context, sayJson } from '../context.ts';
 import { CommandError } from '../failure.ts';
-import { OWN, type Versioned, versionText } from '../own-version.ts';
+import { OWN, type Versioned, versionText } from '../process/own-version.ts';
 import type { CommandModule } from './command.ts';
 
 const DEADLINE_MS = 1_000;

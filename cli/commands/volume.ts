@@ -2,13 +2,13 @@
 import type { Command } from 'commander';
 import type { Envelope, VolumeInfo } from '../../protocol/contract/api.ts';
 import { isFolder } from '../../protocol/contract/folder.ts';
-import { confirm } from '../confirm.ts';
 import { type Context, sayJson, show } from '../context.ts';
 import { backupVolume, moveVolume, restoreVolume } from '../copy/volume.ts';
 import { CommandError, EXIT } from '../failure.ts';
-import { bytes, since, tree } from '../output.ts';
-import { type WaitOptions, withWaitOptions } from '../settle.ts';
-import { type Cell, table } from '../table.ts';
+import { confirm } from '../output/confirm.ts';
+import { bytes, since, tree } from '../output/output.ts';
+import { type Cell, table } from '../output/table.ts';
+import { type WaitOptions, withWaitOptions } from '../wait/settle.ts';
 import type { Act, CommandModule } from './command.ts';
 import { tellResults } from './deploy.ts';
 

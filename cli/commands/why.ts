@@ -1,8 +1,8 @@
 /** `shoal why SERVICE[.SLOT]`: explains where each task runs, with the bids, refusals and loads that decided it. */
 import type { WhyInfo } from '../../protocol/contract/api.ts';
 import { type Context, show } from '../context.ts';
-import { mille, oneLine, type Style, span } from '../output.ts';
-import { type Cell, table } from '../table.ts';
+import { mille, oneLine, type Style, span } from '../output/output.ts';
+import { type Cell, table } from '../output/table.ts';
 import type { CommandModule } from './command.ts';
 
 const headline = ({ task, holder, state, message }: WhyInfo, context: Context): string => {

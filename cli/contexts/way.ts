@@ -1,9 +1,9 @@
 /** Sends requests to one host of a remembered mesh, and takes the next host when that one cannot be reached. */
-import { createClient } from '../client.ts';
+import { createClient } from '../client/client.ts';
+import type { Way } from '../client/way.ts';
 import { CommandError } from '../failure.ts';
 import { readSshAddress } from '../ssh/address.ts';
 import { bySsh } from '../ssh/way.ts';
-import type { Way } from '../way.ts';
 import { changeContexts, type Remembered } from './store.ts';
 
 /** Other hosts are at hand, so a silent one gets less time than with -H. */

@@ -3,9 +3,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { TaskInfo } from '../../protocol/contract/api.ts';
 import type { RestoredTask } from '../../protocol/contract/sessions.ts';
 import type { Context } from '../context.ts';
-import { orLast } from '../converge.ts';
-import { detachable } from '../detachable.ts';
-import { taskLine } from '../task-line.ts';
+import { taskLine } from '../output/task-line.ts';
+import { orLast } from '../wait/converge.ts';
+import { detachable } from '../wait/detachable.ts';
 
 const POLL_MS = 250;
 /** The same containers must run for this long. A program that cannot read its files often ends just after its start. */

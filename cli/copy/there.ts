@@ -3,8 +3,8 @@ import { posix } from 'node:path';
 import type { Duplex } from 'node:stream';
 import type { CopyRequest, FileInfo } from '../../protocol/contract/api.ts';
 import type { Context, Sink, Source } from '../context.ts';
-import { joinExec } from '../exec-session.ts';
 import { CommandError } from '../failure.ts';
+import { joinExec } from '../process/exec-session.ts';
 import { isContents, type Target } from './place.ts';
 
 /** longest chain of links to follow, as in Linux */

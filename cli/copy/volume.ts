@@ -2,11 +2,11 @@
 import type { RestoredTask, VolumeDataRequest } from '../../protocol/contract/sessions.ts';
 import { taskTable } from '../commands/ps.ts';
 import { type Context, type Sink, sayJson, show } from '../context.ts';
+import { leftByMove } from '../deploy/unnamed-notes.ts';
 import { EXIT, UsageError } from '../failure.ts';
-import { bytes, span } from '../output.ts';
-import { createProgress } from '../progress.ts';
-import type { WaitOptions } from '../settle.ts';
-import { leftByMove } from '../unnamed-notes.ts';
+import { bytes, span } from '../output/output.ts';
+import { createProgress } from '../output/progress.ts';
+import type { WaitOptions } from '../wait/settle.ts';
 import { untilRestarted } from './restored.ts';
 import { collect, joinCopy } from './there.ts';
 

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { createClient } from '../client.ts';
+import { createClient } from '../client/client.ts';
 import { freePorts } from './ports.ts';
 import { type Host, NAMES, noteRun, type Run } from './run.ts';
 import { until } from './wait.ts';

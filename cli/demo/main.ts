@@ -1,7 +1,7 @@
 /** The demo: starts three agents, deploys, plays the story or stays until Ctrl-C, and removes everything. */
 import { join } from 'node:path';
 import { EXIT } from '../failure.ts';
-import { span } from '../output.ts';
+import { span } from '../output/output.ts';
 import { formMesh, lastWarnings, ROOT, startAgents } from './agents.ts';
 import { shoalOn } from './command.ts';
 import { chooseEngine, type Engine } from './engine.ts';

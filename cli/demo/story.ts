@@ -1,6 +1,6 @@
 /** `npm start -- --once`: plays a story by itself: resolve, fetch, restart, lose a host, heal. */
-import { createClient } from '../client.ts';
-import { span } from '../output.ts';
+import { createClient } from '../client/client.ts';
+import { span } from '../output/output.ts';
 import { keepCount } from './count.ts';
 import { cutPower } from './power.ts';
 import type { Host, Run } from './run.ts';

@@ -1,7 +1,7 @@
 /** Shows domains: one row for each route, and their faults below. */
 import { type CertificateInfo, type DomainInfo, faultLines } from '../../protocol/contract/domains.ts';
-import { count, oneLine, type Style } from '../output.ts';
-import { type Cell, table } from '../table.ts';
+import { count, oneLine, type Style } from '../output/output.ts';
+import { type Cell, table } from '../output/table.ts';
 
 const HEAD = ['name', 'leads to', 'state', 'hosts', 'certificate'];
 

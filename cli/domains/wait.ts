@@ -3,10 +3,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Envelope } from '../../protocol/contract/api.ts';
 import { type DomainInfo, faultLines } from '../../protocol/contract/domains.ts';
 import { type Context, sayJson, show } from '../context.ts';
-import { detachable } from '../detachable.ts';
 import { EXIT } from '../failure.ts';
-import { oneLine } from '../output.ts';
-import type { WaitOptions } from '../settle.ts';
+import { oneLine } from '../output/output.ts';
+import { detachable } from '../wait/detachable.ts';
+import type { WaitOptions } from '../wait/settle.ts';
 import { domainTable } from './table.ts';
 
 const LOOK_MS = 500;

@@ -5,9 +5,9 @@ import { resultTable } from '../commands/deploy.ts';
 import { settleAll } from '../commands/update.ts';
 import { type Context, show } from '../context.ts';
 import { CommandError, EXIT } from '../failure.ts';
-import { bytes, since } from '../output.ts';
-import { monitorQuery, type ReleaseOptions, withReleaseOptions } from '../settle.ts';
-import { table } from '../table.ts';
+import { bytes, since } from '../output/output.ts';
+import { table } from '../output/table.ts';
+import { monitorQuery, type ReleaseOptions, withReleaseOptions } from '../wait/settle.ts';
 import { readContent } from './read.ts';
 import { meantName, tellIfDeclared } from './short-name.ts';
 

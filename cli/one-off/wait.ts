@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Envelope, HostState, TaskInfo } from '../../protocol/contract/api.ts';
 import type { Context } from '../context.ts';
 import { CommandError } from '../failure.ts';
-import { oneLine, span } from '../output.ts';
+import { oneLine, span } from '../output/output.ts';
 
 const POLL_MS = 250;
 /** timeout for an agent that restarts, or for a host with free capacity */

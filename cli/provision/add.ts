@@ -4,8 +4,8 @@ import { type Context, sayJson } from '../context.ts';
 import { readContexts, rememberHost } from '../contexts/store.ts';
 import { CommandError, EXIT } from '../failure.ts';
 import type { Package, Processor } from '../install/archive.ts';
-import { count, oneLine } from '../output.ts';
-import { versionText } from '../own-version.ts';
+import { count, oneLine } from '../output/output.ts';
+import { versionText } from '../process/own-version.ts';
 import { dataOf, type Facts, readFacts, runWithAgent } from './facts.ts';
 import {
   addressesOf,

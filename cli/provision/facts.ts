@@ -1,7 +1,7 @@
 /** Reads what a host is and has, and runs `shoal` there. Reading changes nothing. */
 import type { Ping } from '../../protocol/contract/api.ts';
 import type { Processor } from '../install/archive.ts';
-import { oneLine } from '../output.ts';
+import { oneLine } from '../output/output.ts';
 import { refusal } from './job.ts';
 import { type Ran, reasonOf, type Shell } from './shell.ts';
 

@@ -2,8 +2,8 @@
 import { createReadStream, statSync } from 'node:fs';
 import type { Context } from '../context.ts';
 import type { Package } from '../install/archive.ts';
-import { bytes, oneLine } from '../output.ts';
-import { versionText } from '../own-version.ts';
+import { bytes, oneLine } from '../output/output.ts';
+import { versionText } from '../process/own-version.ts';
 import { refusal } from './job.ts';
 import { quote, type Ran, reasonOf, type Shell } from './shell.ts';
 

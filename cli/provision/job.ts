@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { Context } from '../context.ts';
 import { CommandError, UsageError } from '../failure.ts';
-import { endOnInterrupt } from '../interrupt.ts';
+import { endOnInterrupt } from '../process/interrupt.ts';
 import { readSshAddress, type SshAddress } from '../ssh/address.ts';
 
 export interface JobOptions {

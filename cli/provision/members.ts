@@ -1,7 +1,7 @@
 /** Finds the mesh that a command means, and the way by ssh to each of its hosts. */
 import { existsSync } from 'node:fs';
 import type { HostInfo } from '../../protocol/contract/api.ts';
-import { DEFAULT_SOCKET } from '../client.ts';
+import { DEFAULT_SOCKET } from '../client/client.ts';
 import type { Context } from '../context.ts';
 import { readContexts } from '../contexts/store.ts';
 import { CommandError } from '../failure.ts';

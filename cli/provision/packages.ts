@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { fileURLToPath } from 'node:url';
 import { type Package, type Processor, readPackage } from '../install/archive.ts';
 import { hasMachineCode, makePackage, programOf, unpack } from '../install/make.ts';
-import { versionText } from '../own-version.ts';
+import { versionText } from '../process/own-version.ts';
 import { type Job, refusal } from './job.ts';
 import { reasonOf, type Shell } from './shell.ts';
 

@@ -1,7 +1,7 @@
 /** Tries the paths between one host and the others, by `shoal doctor` on that host. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HostInfo, NetworkInfo } from '../../protocol/contract/api.ts';
-import { oneLine } from '../output.ts';
+import { oneLine } from '../output/output.ts';
 import { dataOf, runWithAgent } from './facts.ts';
 import type { Reached } from './members.ts';
 import { reasonOf } from './shell.ts';

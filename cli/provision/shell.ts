@@ -6,7 +6,7 @@ import type { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { askHidden } from '../files/read.ts';
-import { oneLine } from '../output.ts';
+import { oneLine } from '../output/output.ts';
 import type { SshAddress } from '../ssh/address.ts';
 import { argumentsOf } from '../ssh/connection.ts';
 import { explainEnd } from '../ssh/explain.ts';

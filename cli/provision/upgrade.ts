@@ -5,7 +5,7 @@ import { hint } from '../../protocol/contract/nearest.ts';
 import { type Context, sayJson } from '../context.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
 import type { Package, Processor } from '../install/archive.ts';
-import { OWN, type Versioned, versionText } from '../own-version.ts';
+import { OWN, type Versioned, versionText } from '../process/own-version.ts';
 import { dataOf, readFacts, runWithAgent } from './facts.ts';
 import { install } from './install.ts';
 import { type Job, type JobOptions, readTarget, refusal, withJob } from './job.ts';

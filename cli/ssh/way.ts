@@ -2,7 +2,7 @@
 import { setMaxListeners } from 'node:events';
 import { Agent } from 'node:http';
 import type { Duplex } from 'node:stream';
-import type { Way } from '../way.ts';
+import type { Way } from '../client/way.ts';
 import type { SshAddress } from './address.ts';
 import { connectBySsh } from './connection.ts';
 

@@ -8,7 +8,7 @@ import { RUN } from '../../protocol/records/claim.ts';
 import type { Service } from '../../protocol/services/read.ts';
 import type { Slot } from '../../protocol/slot.ts';
 import type { State } from '../../protocol/state.ts';
-import type { Mesh } from '../mesh.ts';
+import type { Mesh } from '../mesh/mesh.ts';
 import { isHalfBroken } from './truth.ts';
 
 /** Slots of a service that have a holder, or that some live host could take. */

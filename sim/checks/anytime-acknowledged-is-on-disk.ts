@@ -1,7 +1,7 @@
 import { compareRows } from '../../protocol/records/merge.ts';
 import { rowKey } from '../../protocol/records/row.ts';
 import { entriesOfOrigin } from '../../protocol/records/table.ts';
-import { stateOf } from '../mesh.ts';
+import { stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 
 /** When a command is answered with "done", all operators' rows written through this host are on its disk. */

@@ -1,8 +1,8 @@
 import type { HostId } from '../../protocol/identity.ts';
 import { slotService } from '../../protocol/slot.ts';
 import type { Millis } from '../../protocol/time.ts';
-import type { Host } from '../host.ts';
-import { type Mesh, stateOf } from '../mesh.ts';
+import type { Host } from '../machine/host.ts';
+import { type Mesh, stateOf } from '../mesh/mesh.ts';
 import { type Check, remembering } from './check.ts';
 import { FAR_MS, isHeardOnly, isReachedFrom, overdue, secondVerdictMs, sidesOf } from './steady.ts';
 import { type Answer, answered, begun, isDoubled, runningOn } from './truth.ts';

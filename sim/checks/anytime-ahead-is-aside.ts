@@ -3,8 +3,8 @@ import { isKind, KINDS } from '../../protocol/records/index.ts';
 import { rowKey } from '../../protocol/records/row.ts';
 import type { State } from '../../protocol/state.ts';
 import { hlcWall, type Millis } from '../../protocol/time.ts';
-import { TRUE_WALL_MS } from '../clocks.ts';
-import type { Host } from '../host.ts';
+import { TRUE_WALL_MS } from '../machine/clocks.ts';
+import type { Host } from '../machine/host.ts';
 import { type Check, remembering } from './check.ts';
 import { begun } from './truth.ts';
 

@@ -5,7 +5,7 @@ import { rowKey } from '../../protocol/records/row.ts';
 import { claimId } from '../../protocol/slot.ts';
 import type { State } from '../../protocol/state.ts';
 import type { Millis } from '../../protocol/time.ts';
-import type { Agent, Host } from '../host.ts';
+import type { Agent, Host } from '../machine/host.ts';
 import { type Check, remembering } from './check.ts';
 
 interface Bid {

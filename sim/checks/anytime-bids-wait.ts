@@ -4,11 +4,11 @@ import { type ClaimBody, RUN } from '../../protocol/records/claim.ts';
 import type { Entry } from '../../protocol/records/kind.ts';
 import { rowKey } from '../../protocol/records/row.ts';
 import { entriesOf, entryOf, hasEntry } from '../../protocol/records/table.ts';
-import { running } from '../../protocol/rehearse/engine.ts';
 import type { State } from '../../protocol/state.ts';
 import { sameValue } from '../../protocol/wire/same.ts';
-import type { Host } from '../host.ts';
-import type { Mesh } from '../mesh.ts';
+import { running } from '../engine/engine.ts';
+import type { Host } from '../machine/host.ts';
+import type { Mesh } from '../mesh/mesh.ts';
 import type { Check, Memory } from './check.ts';
 import { cutsOf, steadyMs } from './steady.ts';
 

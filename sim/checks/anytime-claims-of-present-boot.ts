@@ -11,7 +11,7 @@ import { claimId } from '../../protocol/slot.ts';
 import type { Millis } from '../../protocol/time.ts';
 import { decode } from '../../protocol/wire/codec.ts';
 import { sameValue } from '../../protocol/wire/same.ts';
-import type { Host } from '../host.ts';
+import type { Host } from '../machine/host.ts';
 import { type Check, remembering } from './check.ts';
 import { isWell, overdue } from './steady.ts';
 import { begun } from './truth.ts';

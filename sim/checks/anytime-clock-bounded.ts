@@ -1,6 +1,6 @@
 import { hlcWall } from '../../protocol/time.ts';
-import { TRUE_WALL_MS } from '../clocks.ts';
-import type { Host } from '../host.ts';
+import { TRUE_WALL_MS } from '../machine/clocks.ts';
+import type { Host } from '../machine/host.ts';
 import { type Check, type Memory, remembering } from './check.ts';
 import { begun } from './truth.ts';
 

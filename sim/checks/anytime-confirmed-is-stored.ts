@@ -1,5 +1,5 @@
 import { isOnDisk } from '../../protocol/records/index.ts';
-import { stateOf } from '../mesh.ts';
+import { stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 import { isDoubled } from './truth.ts';
 

@@ -1,6 +1,6 @@
 import type { State } from '../../protocol/state.ts';
 import type { Millis } from '../../protocol/time.ts';
-import type { Mesh } from '../mesh.ts';
+import type { Mesh } from '../mesh/mesh.ts';
 import { type Check, type Memory, remembering } from './check.ts';
 import { FAR_MS, isHeardOnly, overdue, secondVerdictMs, sidesOf } from './steady.ts';
 import { answered, begun, isDoubled, isSucceeded, runningOn } from './truth.ts';

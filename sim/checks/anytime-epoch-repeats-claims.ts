@@ -6,7 +6,7 @@ import type { Row } from '../../protocol/records/row.ts';
 import { entryOf } from '../../protocol/records/table.ts';
 import { claimId, slotService } from '../../protocol/slot.ts';
 import { decode } from '../../protocol/wire/codec.ts';
-import type { Host } from '../host.ts';
+import type { Host } from '../machine/host.ts';
 import type { Check } from './check.ts';
 import { runningOn } from './truth.ts';
 

@@ -1,6 +1,6 @@
 import { KINDS } from '../../protocol/records/index.ts';
 import { decode } from '../../protocol/wire/codec.ts';
-import type { Agent, Host } from '../host.ts';
+import type { Agent, Host } from '../machine/host.ts';
 import { type Check, remembering } from './check.ts';
 
 /** Hosts under watch, and agents that were checked already or ran before the watch began. */

@@ -4,8 +4,8 @@ import { addressOf, hostName, hostState } from '../../protocol/membership/view.t
 import { entriesOf, ownerBody } from '../../protocol/records/table.ts';
 import type { State } from '../../protocol/state.ts';
 import type { Millis } from '../../protocol/time.ts';
-import type { Host } from '../host.ts';
-import { stateOf } from '../mesh.ts';
+import type { Host } from '../machine/host.ts';
+import { stateOf } from '../mesh/mesh.ts';
 import { type Check, remembering } from './check.ts';
 
 /**

@@ -1,8 +1,8 @@
 import { entriesOf } from '../../protocol/records/table.ts';
-import { runningPlans } from '../../protocol/rehearse/engine-writers.ts';
 import { writtenBy } from '../../protocol/volumes/written.ts';
-import type { Host } from '../host.ts';
-import type { Mesh } from '../mesh.ts';
+import { runningPlans } from '../engine/writers.ts';
+import type { Host } from '../machine/host.ts';
+import type { Mesh } from '../mesh/mesh.ts';
 import { type Check, type Memory, remembering } from './check.ts';
 import { isReachedFrom, sidesOf, steadyMs } from './steady.ts';
 

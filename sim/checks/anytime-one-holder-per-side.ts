@@ -1,9 +1,9 @@
 import type { ClaimId } from '../../protocol/engine.ts';
-import { isOpenBothWays } from '../../protocol/rehearse/paths.ts';
 import { slotService, splitClaimId } from '../../protocol/slot.ts';
 import type { Millis } from '../../protocol/time.ts';
-import type { Host } from '../host.ts';
-import type { Mesh } from '../mesh.ts';
+import type { Host } from '../machine/host.ts';
+import type { Mesh } from '../mesh/mesh.ts';
+import { isOpenBothWays } from '../network/paths.ts';
 import { type Check, remembering } from './check.ts';
 import { isCutFromMost, overdue, sidesOf } from './steady.ts';
 import { serving } from './truth.ts';

@@ -12,7 +12,7 @@ import type { Service } from '../../protocol/services/read.ts';
 import type { Slot } from '../../protocol/slot.ts';
 import type { State } from '../../protocol/state.ts';
 import { decode } from '../../protocol/wire/codec.ts';
-import type { Host } from '../host.ts';
+import type { Host } from '../machine/host.ts';
 import type { Check } from './check.ts';
 import { isWrittenNow } from './truth.ts';
 

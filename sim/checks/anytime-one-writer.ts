@@ -1,12 +1,12 @@
 import { SERVICE_LABEL } from '../../protocol/contract/labels.ts';
 import type { ContainerPlan } from '../../protocol/engine.ts';
-import { runningPlans } from '../../protocol/rehearse/engine-writers.ts';
-import { isOpenBothWays } from '../../protocol/rehearse/paths.ts';
 import { type Slot, slotIndex, splitClaimId } from '../../protocol/slot.ts';
 import type { Millis } from '../../protocol/time.ts';
 import { writtenBy } from '../../protocol/volumes/written.ts';
-import type { Host } from '../host.ts';
-import type { Mesh } from '../mesh.ts';
+import { runningPlans } from '../engine/writers.ts';
+import type { Host } from '../machine/host.ts';
+import type { Mesh } from '../mesh/mesh.ts';
+import { isOpenBothWays } from '../network/paths.ts';
 import { ALONE_LABEL } from '../workload/deploy-store.ts';
 import { type Check, type Memory, remembering } from './check.ts';
 import { isCutFromMost, overdue, sidesOf } from './steady.ts';

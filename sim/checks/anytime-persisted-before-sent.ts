@@ -1,8 +1,8 @@
 import { isOnDisk } from '../../protocol/records/index.ts';
 import { compareRows } from '../../protocol/records/merge.ts';
 import { type Row, rowKey } from '../../protocol/records/row.ts';
-import type { Host } from '../host.ts';
-import { type Mesh, stateOf } from '../mesh.ts';
+import type { Host } from '../machine/host.ts';
+import { type Mesh, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 
 /**

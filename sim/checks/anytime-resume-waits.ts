@@ -10,7 +10,7 @@ import type { State } from '../../protocol/state.ts';
 import type { Millis } from '../../protocol/time.ts';
 import { decode } from '../../protocol/wire/codec.ts';
 import { sameValue } from '../../protocol/wire/same.ts';
-import type { Agent, Host } from '../host.ts';
+import type { Agent, Host } from '../machine/host.ts';
 import { type Check, remembering } from './check.ts';
 
 const recall = remembering(() => new WeakMap<Agent, Start>());

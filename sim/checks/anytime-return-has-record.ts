@@ -6,8 +6,8 @@ import type { AlertBody } from '../../protocol/records/alert.ts';
 import { rowKey } from '../../protocol/records/row.ts';
 import { entriesOf } from '../../protocol/records/table.ts';
 import type { State } from '../../protocol/state.ts';
-import type { Host } from '../host.ts';
-import { type Mesh, stateOf } from '../mesh.ts';
+import type { Host } from '../machine/host.ts';
+import { type Mesh, stateOf } from '../mesh/mesh.ts';
 import { type Check, type Memory, remembering } from './check.ts';
 import { begun, wasDoubled } from './truth.ts';
 

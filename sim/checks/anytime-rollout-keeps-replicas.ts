@@ -5,8 +5,8 @@ import { GROUPS, isGlobal, replicasOf, type Service } from '../../protocol/servi
 import { slotService, splitClaimId } from '../../protocol/slot.ts';
 import { hlcWall } from '../../protocol/time.ts';
 import { isExclusive } from '../../protocol/volumes/replacement.ts';
-import type { Host } from '../host.ts';
-import { alive, type Mesh, stateOf } from '../mesh.ts';
+import type { Host } from '../machine/host.ts';
+import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { type Check, remembering } from './check.ts';
 import { isWell } from './steady.ts';
 import { isBegun, serving } from './truth.ts';

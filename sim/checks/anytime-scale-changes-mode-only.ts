@@ -1,6 +1,6 @@
 import { rowKey } from '../../protocol/records/row.ts';
 import { entriesOfOrigin } from '../../protocol/records/table.ts';
-import { stateOf } from '../mesh.ts';
+import { stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 
 /** A write stamps only the groups that it changes. So scaling starts no new generation. */

@@ -1,6 +1,6 @@
 import { hostBody, knownHosts, ringMembers } from '../../protocol/membership/view.ts';
 import { hasEntry } from '../../protocol/records/table.ts';
-import type { Mesh } from '../mesh.ts';
+import type { Mesh } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 import { begun } from './truth.ts';
 

@@ -1,8 +1,8 @@
 import type { HostId } from '../../protocol/identity.ts';
 import { rowKey } from '../../protocol/records/row.ts';
 import { rowFingerprint } from '../../protocol/records/table.ts';
-import type { Host } from '../host.ts';
-import type { Mesh } from '../mesh.ts';
+import type { Host } from '../machine/host.ts';
+import type { Mesh } from '../mesh/mesh.ts';
 import { type Check, remembering } from './check.ts';
 import { wasDoubled } from './truth.ts';
 

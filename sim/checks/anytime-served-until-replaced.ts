@@ -17,8 +17,8 @@ import { slotIndex, slotService } from '../../protocol/slot.ts';
 import type { State } from '../../protocol/state.ts';
 import { isExclusive } from '../../protocol/volumes/replacement.ts';
 import { decode } from '../../protocol/wire/codec.ts';
-import type { Host } from '../host.ts';
-import type { Mesh } from '../mesh.ts';
+import type { Host } from '../machine/host.ts';
+import type { Mesh } from '../mesh/mesh.ts';
 import { type Check, remembering } from './check.ts';
 import { serving, wasDoubled } from './truth.ts';
 

@@ -1,6 +1,6 @@
 import { isOnDisk } from '../../protocol/records/index.ts';
 import type { State } from '../../protocol/state.ts';
-import type { Host } from '../host.ts';
+import type { Host } from '../machine/host.ts';
 import { type Check, remembering } from './check.ts';
 import { isWell } from './steady.ts';
 import { inTurn } from './truth.ts';

@@ -4,8 +4,8 @@ import { hostBody, hostState } from '../../protocol/membership/view.ts';
 import type { Row } from '../../protocol/records/row.ts';
 import { entriesOf } from '../../protocol/records/table.ts';
 import type { State } from '../../protocol/state.ts';
-import type { Host } from '../host.ts';
-import type { Mesh } from '../mesh.ts';
+import type { Host } from '../machine/host.ts';
+import type { Mesh } from '../mesh/mesh.ts';
 import { type Check, type Memory, remembering } from './check.ts';
 import { begun, wasDoubled } from './truth.ts';
 

@@ -7,7 +7,7 @@ import { entriesOf } from '../../protocol/records/table.ts';
 import { slotService } from '../../protocol/slot.ts';
 import { isAwayFromData } from '../../protocol/volumes/home.ts';
 import { decode } from '../../protocol/wire/codec.ts';
-import type { Host } from '../host.ts';
+import type { Host } from '../machine/host.ts';
 import type { Check } from './check.ts';
 import { serving } from './truth.ts';
 

@@ -9,8 +9,8 @@ import type { Entry } from '../../protocol/records/kind.ts';
 import type { Row, RowKey } from '../../protocol/records/row.ts';
 import type { State } from '../../protocol/state.ts';
 import type { Millis } from '../../protocol/time.ts';
-import type { Host } from '../host.ts';
-import type { Mesh } from '../mesh.ts';
+import type { Host } from '../machine/host.ts';
+import type { Mesh } from '../mesh/mesh.ts';
 
 /**
  * anytime: looked at each virtual second, with or without faults. eventually: must hold within a time limit

@@ -1,6 +1,6 @@
 import { compareRows } from '../../protocol/records/merge.ts';
 import { isRemovedService } from '../../protocol/records/service.ts';
-import { alive, stateOf } from '../mesh.ts';
+import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { desiredSlots, viewSlot } from '../../protocol/placement/slots.ts';
-import { alive, stateOf } from '../mesh.ts';
+import { alive, stateOf } from '../mesh/mesh.ts';
 import { isAdmitted } from './admitted.ts';
 import type { Check } from './check.ts';
 import { isBeyondHelp } from './truth.ts';

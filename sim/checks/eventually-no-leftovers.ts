@@ -1,7 +1,7 @@
 import type { ObservedContainer } from '../../protocol/engine.ts';
 import { claimsOfHost } from '../../protocol/membership/endpoints.ts';
 import { slotService, splitClaimId } from '../../protocol/slot.ts';
-import { alive, stateOf } from '../mesh.ts';
+import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 import { isHeardOf } from './truth.ts';
 

@@ -2,7 +2,7 @@ import type { Work } from '../../protocol/claims/work.ts';
 import { mayReturn } from '../../protocol/placement/rollout-rows.ts';
 import { entriesOf } from '../../protocol/records/table.ts';
 import type { State } from '../../protocol/state.ts';
-import { alive, stateOf } from '../mesh.ts';
+import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 
 /** No command, row or container waits for anything any more. */

@@ -1,9 +1,9 @@
 import { hostName } from '../../protocol/membership/view.ts';
-import { running } from '../../protocol/rehearse/engine.ts';
 import { isGlobal } from '../../protocol/services/read.ts';
 import { slotIndex } from '../../protocol/slot.ts';
-import type { Host } from '../host.ts';
-import { alive, type Mesh, stateOf } from '../mesh.ts';
+import { running } from '../engine/engine.ts';
+import type { Host } from '../machine/host.ts';
+import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { fillableSlots, isUnreported, standIns } from './admitted.ts';
 import type { Check } from './check.ts';
 import { isBeyondHelp, isHalfBroken, isSucceeded } from './truth.ts';

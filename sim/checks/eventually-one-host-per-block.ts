@@ -1,5 +1,5 @@
 import { blockOf } from '../../protocol/network/lease.ts';
-import { alive, stateOf } from '../mesh.ts';
+import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 
 /**

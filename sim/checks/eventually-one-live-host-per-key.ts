@@ -1,4 +1,4 @@
-import { containersOf } from '../twins.ts';
+import { containersOf } from '../mesh/twins.ts';
 import type { Check } from './check.ts';
 
 /** If two live hosts share a key, one of them has left the mesh, and its containers run on as they did. */

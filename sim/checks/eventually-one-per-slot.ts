@@ -1,9 +1,9 @@
 import type { ClaimId } from '../../protocol/engine.ts';
 import { viewSlot } from '../../protocol/placement/slots.ts';
-import { running } from '../../protocol/rehearse/engine.ts';
 import { claimId, slotService, splitClaimId } from '../../protocol/slot.ts';
-import type { Host } from '../host.ts';
-import { alive, type Mesh, stateOf } from '../mesh.ts';
+import { running } from '../engine/engine.ts';
+import type { Host } from '../machine/host.ts';
+import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { fillableSlots, standIns } from './admitted.ts';
 import type { Check } from './check.ts';
 import { isBeyondHelp, isHalfBroken, isHeardOf, isNear } from './truth.ts';

@@ -1,5 +1,5 @@
 import { tasksOf } from '../../protocol/queries/tasks.ts';
-import { alive, stateOf } from '../mesh.ts';
+import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 
 export const openSlotsExplained: Check = {

@@ -2,7 +2,7 @@ import { familiarImage, withoutDigest } from '../../protocol/contract/image-name
 import { formerInSlot } from '../../protocol/placement/rollout-rows.ts';
 import { hostPortsOf } from '../../protocol/services/read.ts';
 import { claimId, slotService, splitClaimId } from '../../protocol/slot.ts';
-import { alive, type Mesh, stateOf } from '../mesh.ts';
+import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { standIns } from './admitted.ts';
 import type { Check } from './check.ts';
 

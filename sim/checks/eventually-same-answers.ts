@@ -2,7 +2,7 @@ import { listHosts } from '../../protocol/queries/hosts.ts';
 import { listServices } from '../../protocol/queries/services.ts';
 import { tasksOf } from '../../protocol/queries/tasks.ts';
 import type { State } from '../../protocol/state.ts';
-import { alive, stateOf } from '../mesh.ts';
+import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 
 /** Every host gives the same answers about services, tasks and hosts. */

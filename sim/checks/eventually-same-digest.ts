@@ -1,4 +1,4 @@
-import { alive, stateOf } from '../mesh.ts';
+import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 
 export const sameDigest: Check = {

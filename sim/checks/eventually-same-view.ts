@@ -1,5 +1,5 @@
 import { hostState, knownHosts } from '../../protocol/membership/view.ts';
-import { alive, stateOf } from '../mesh.ts';
+import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 import { isHalfBroken, isNear } from './truth.ts';
 

@@ -1,6 +1,6 @@
 import type { ZoneService } from '../../protocol/naming/zone-view.ts';
-import type { Host } from '../host.ts';
-import { alive } from '../mesh.ts';
+import type { Host } from '../machine/host.ts';
+import { alive } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 
 export const sameZone: Check = {

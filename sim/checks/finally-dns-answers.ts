@@ -1,8 +1,8 @@
 import { blockWith } from '../../protocol/addresses/range.ts';
 import { applyDelta, createZone } from '../../protocol/naming/zone.ts';
 import { slotService, splitClaimId } from '../../protocol/slot.ts';
-import type { Host } from '../host.ts';
-import { alive, type Mesh, stateOf } from '../mesh.ts';
+import type { Host } from '../machine/host.ts';
+import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { addressesOf } from './ask.ts';
 import type { Check } from './check.ts';
 import { isHalfBroken, isNear, serving } from './truth.ts';

@@ -2,7 +2,7 @@ import { createRandom, nextBelow } from '../../protocol/random.ts';
 import { mergeRow } from '../../protocol/records/merge.ts';
 import type { Row } from '../../protocol/records/row.ts';
 import { createTable, type Table } from '../../protocol/records/table.ts';
-import { alive, type Mesh, stateOf } from '../mesh.ts';
+import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 
 /** All rows of all hosts, merged in any order and more than once, give what every host holds. */

@@ -1,5 +1,5 @@
 import { whyService } from '../../protocol/queries/why.ts';
-import { alive, stateOf } from '../mesh.ts';
+import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 
 /** For each slot, `why` names the holder, the refusals or another reason. */

@@ -1,6 +1,6 @@
 import { REMOVED } from '../../protocol/records/service.ts';
-import { running } from '../../protocol/rehearse/engine.ts';
-import { alive, stateOf } from '../mesh.ts';
+import { running } from '../engine/engine.ts';
+import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 
 /** Once a removal was acknowledged, no host lists the service or runs a container of it. */

@@ -1,7 +1,7 @@
 import { isOnDisk } from '../../protocol/records/index.ts';
 import { mergeRow } from '../../protocol/records/merge.ts';
 import { createTable } from '../../protocol/records/table.ts';
-import { alive, stateOf } from '../mesh.ts';
+import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 
 /**

@@ -1,5 +1,5 @@
 /** Lists all invariants. To add one, write its file, named for when it holds, and add a line here. */
-import type { Mesh } from '../mesh.ts';
+import type { Mesh } from '../mesh/mesh.ts';
 import { accusedRefutes } from './anytime-accused-refutes.ts';
 import { acknowledgedIsOnDisk } from './anytime-acknowledged-is-on-disk.ts';
 import { addressIsItsOwn } from './anytime-address-is-its-own.ts';

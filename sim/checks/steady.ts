@@ -4,10 +4,10 @@
  */
 import type { HostId } from '../../protocol/identity.ts';
 import { addressOf, hostBody } from '../../protocol/membership/view.ts';
-import { isOpen, isOpenBothWays } from '../../protocol/rehearse/paths.ts';
 import type { Millis } from '../../protocol/time.ts';
-import type { Host } from '../host.ts';
-import { type Mesh, stateOf } from '../mesh.ts';
+import type { Host } from '../machine/host.ts';
+import { type Mesh, stateOf } from '../mesh/mesh.ts';
+import { isOpen, isOpenBothWays } from '../network/paths.ts';
 import { lasting, type Memory, remembering } from './check.ts';
 import { isDoubled } from './truth.ts';
 

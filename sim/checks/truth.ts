@@ -8,13 +8,13 @@ import type { Entry } from '../../protocol/records/kind.ts';
 import type { Row } from '../../protocol/records/row.ts';
 import { isRemovedService, type ServiceBody } from '../../protocol/records/service.ts';
 import { entriesOf } from '../../protocol/records/table.ts';
-import { running } from '../../protocol/rehearse/engine.ts';
 import { slotIndex, slotService } from '../../protocol/slot.ts';
 import type { State } from '../../protocol/state.ts';
 import { decode } from '../../protocol/wire/codec.ts';
-import type { Forgotten } from '../disk.ts';
-import type { Host } from '../host.ts';
-import { alive, type Mesh, stateOf } from '../mesh.ts';
+import { running } from '../engine/engine.ts';
+import type { Forgotten } from '../machine/disk.ts';
+import type { Host } from '../machine/host.ts';
+import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import type { Memory } from './check.ts';
 
 /** True if another live machine has this host's key. A row may then be about either machine. */

@@ -6,9 +6,9 @@ import type { Row } from '../../protocol/records/row.ts';
 import { entryOf } from '../../protocol/records/table.ts';
 import type { State } from '../../protocol/state.ts';
 import type { Millis } from '../../protocol/time.ts';
-import type { Agent, Host } from '../host.ts';
-import { type Mesh, stateOf } from '../mesh.ts';
-import { after } from '../world.ts';
+import type { Agent, Host } from '../machine/host.ts';
+import { type Mesh, stateOf } from '../mesh/mesh.ts';
+import { after } from '../world/world.ts';
 import {
   type Asked,
   type Call,

@@ -1,6 +1,6 @@
 /** Reads the command line of `npm run sim` into one request. A mistake is a UsageError of one line. */
 import { parseArgs } from 'node:util';
-import type { PlanOptions } from '../plan.ts';
+import type { PlanOptions } from '../run/plan.ts';
 
 export const USAGE = `npm run sim -- SEED            one seed: its options, phases, result and timeline
 npm run sim -- --seeds N       N seeds in brief, from seed --from S on (default: 1)

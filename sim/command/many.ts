@@ -1,8 +1,8 @@
 /** Plays many seeds in several processes, and reports which fail and how fast it went. */
-import { RARE } from '../counters.ts';
-import type { PlanOptions } from '../plan.ts';
-import { playSeeds, type SeedResult } from '../pool.ts';
-import { invariantOf, judgeSeed } from '../verdict.ts';
+import { RARE } from '../run/counters.ts';
+import type { PlanOptions } from '../run/plan.ts';
+import { invariantOf, judgeSeed } from '../run/verdict.ts';
+import { playSeeds, type SeedResult } from './pool.ts';
 import { createProgress } from './progress.ts';
 import { say } from './show.ts';
 import { shrinkAndKeep } from './small.ts';

@@ -1,9 +1,9 @@
 /** Plays one run: a seed, a recording, or what is left of one after shrinking. */
 import { basename } from 'node:path';
-import type { Recording } from '../event.ts';
-import { planOf } from '../plan.ts';
-import { readScript } from '../script-file.ts';
-import { judgeRecording, judgeSeed, type Verdict } from '../verdict.ts';
+import type { Recording } from '../run/event.ts';
+import { planOf } from '../run/plan.ts';
+import { readScript } from '../run/script-file.ts';
+import { judgeRecording, judgeSeed, type Verdict } from '../run/verdict.ts';
 import { type Common, UsageError } from './arguments.ts';
 import { runTranscript, scenarioFile } from './scenario.ts';
 import { showOptions, showResult, showTimeline } from './show.ts';

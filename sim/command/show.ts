@@ -1,12 +1,12 @@
 /** Prints one run for a person: options, phases, result and timeline. Writes the page if asked. */
 import { writeFileSync } from 'node:fs';
-import type { Recording } from '../event.ts';
-import { type PageFacts, pageOf } from '../html.ts';
-import type { Plan } from '../plan.ts';
-import { printTimeline, type Timeline } from '../timeline.ts';
-import { invariantsOf, type Verdict } from '../verdict.ts';
-import { replayWatched } from '../watched.ts';
-import { START_MS } from '../world.ts';
+import type { Recording } from '../run/event.ts';
+import type { Plan } from '../run/plan.ts';
+import { invariantsOf, type Verdict } from '../run/verdict.ts';
+import { type PageFacts, pageOf } from '../timeline/html.ts';
+import { printTimeline, type Timeline } from '../timeline/timeline.ts';
+import { replayWatched } from '../timeline/watched.ts';
+import { START_MS } from '../world/world.ts';
 import type { Common } from './arguments.ts';
 
 export const say = (line: string): void => void process.stdout.write(`${line}\n`);

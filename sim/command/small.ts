@@ -1,10 +1,10 @@
 /** Shrinks a failing run and keeps the result in test/script/seeds. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import type { Recording } from '../event.ts';
-import { scriptText } from '../script-file.ts';
-import { shrink } from '../shrink.ts';
-import { invariantOf, invariantsOf, judgeRecording, type Verdict } from '../verdict.ts';
+import type { Recording } from '../run/event.ts';
+import { scriptText } from '../run/script-file.ts';
+import { shrink } from '../run/shrink.ts';
+import { invariantOf, invariantsOf, judgeRecording, type Verdict } from '../run/verdict.ts';
 import { say } from './show.ts';
 
 export const BANK = join(import.meta.dirname, '../../test/script/seeds');

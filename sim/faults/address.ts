@@ -1,8 +1,8 @@
 /** A machine is switched off and comes back under another address. */
 import { nextBelow } from '../../protocol/random.ts';
-import { type Action, pick } from '../event.ts';
-import { cutPower } from '../host.ts';
-import { hostNamed } from '../mesh.ts';
+import { cutPower } from '../machine/host.ts';
+import { hostNamed } from '../mesh/mesh.ts';
+import { type Action, pick } from '../run/event.ts';
 import { wait } from './draws.ts';
 
 export const address: Action = {

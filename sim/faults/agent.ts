@@ -1,7 +1,8 @@
 /** Kills an agent with kill -9. Its containers run on, and most agents are started again. */
-import { type Action, pick } from '../event.ts';
-import { killAgent } from '../host.ts';
-import { hostNamed } from '../mesh.ts';
+
+import { killAgent } from '../machine/host.ts';
+import { hostNamed } from '../mesh/mesh.ts';
+import { type Action, pick } from '../run/event.ts';
 import { chance, wait } from './draws.ts';
 
 const DOWN_MS = 90_000;

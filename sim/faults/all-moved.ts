@@ -3,10 +3,10 @@
  * one is (rule V8).
  */
 import { nextBelow } from '../../protocol/random.ts';
-import { countRare } from '../counters.ts';
-import type { Action } from '../event.ts';
-import { cutPower } from '../host.ts';
-import { hostNamed } from '../mesh.ts';
+import { cutPower } from '../machine/host.ts';
+import { hostNamed } from '../mesh/mesh.ts';
+import { countRare } from '../run/counters.ts';
+import type { Action } from '../run/event.ts';
 import { wait } from './draws.ts';
 
 export const allMoved: Action = {

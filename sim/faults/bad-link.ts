@@ -1,7 +1,7 @@
 /** Up to three in ten packets from one host to another are lost. */
 import { nextFraction } from '../../protocol/random.ts';
-import { pick } from '../event.ts';
-import { wayTo } from '../mesh.ts';
+import { wayTo } from '../mesh/mesh.ts';
+import { pick } from '../run/event.ts';
 import { lasting } from './lasting.ts';
 
 export const badLink = lasting({

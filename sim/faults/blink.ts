@@ -2,7 +2,7 @@
  * The power fails for so short a time that the machine is back before any host has judged it. Sometimes this
  * happens to all machines at once.
  */
-import { type Action, pick } from '../event.ts';
+import { type Action, pick } from '../run/event.ts';
 import { chance, wait } from './draws.ts';
 
 const OFF_MS = { least: 100, most: 2_000 };

@@ -1,7 +1,8 @@
 /** A machine that is off is switched on, and an agent that is down is started. */
-import { type Action, pick } from '../event.ts';
-import { boot, startAgent } from '../host.ts';
-import { hostNamed } from '../mesh.ts';
+
+import { boot, startAgent } from '../machine/host.ts';
+import { hostNamed } from '../mesh/mesh.ts';
+import { type Action, pick } from '../run/event.ts';
 
 export const bootHost: Action = {
   draw: (mesh, random) => {

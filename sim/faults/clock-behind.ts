@@ -1,7 +1,7 @@
 /** A clock is an hour, a day or decades behind, and is then set right. */
 
-import { TRUE_WALL_MS } from '../clocks.ts';
-import { pick } from '../event.ts';
+import { TRUE_WALL_MS } from '../machine/clocks.ts';
+import { pick } from '../run/event.ts';
 import { lasting } from './lasting.ts';
 
 /** The last offset sets the clock to 1970. */

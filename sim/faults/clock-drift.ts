@@ -1,6 +1,6 @@
 /** A clock runs too fast or too slow by up to one in a hundred. */
 import { nextFraction } from '../../protocol/random.ts';
-import { setDrift } from '../clocks.ts';
+import { setDrift } from '../machine/clocks.ts';
 import { lasting } from './lasting.ts';
 
 export const clockDrift = lasting({

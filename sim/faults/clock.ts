@@ -1,7 +1,7 @@
 /** A wall clock jumps, but by less than two clocks may differ (60 s), so commands go on. */
 import { nextFraction } from '../../protocol/random.ts';
-import { type Action, pick } from '../event.ts';
-import { hostNamed } from '../mesh.ts';
+import { hostNamed } from '../mesh/mesh.ts';
+import { type Action, pick } from '../run/event.ts';
 
 export const clock: Action = {
   draw: (mesh, random) => {

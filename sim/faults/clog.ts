@@ -1,7 +1,7 @@
 /** Packets from one host to another take up to five seconds longer. */
 import { nextFraction } from '../../protocol/random.ts';
-import { pick } from '../event.ts';
-import { wayTo } from '../mesh.ts';
+import { wayTo } from '../mesh/mesh.ts';
+import { pick } from '../run/event.ts';
 import { lasting } from './lasting.ts';
 
 export const clog = lasting({

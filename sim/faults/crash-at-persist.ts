@@ -2,8 +2,9 @@
  * An agent or its whole machine ends at its next batch: before it is written, in the middle, or before the
  * agent learns of it.
  */
-import { type Action, pick } from '../event.ts';
-import { hostNamed } from '../mesh.ts';
+
+import { hostNamed } from '../mesh/mesh.ts';
+import { type Action, pick } from '../run/event.ts';
 import { wait } from './draws.ts';
 
 const BOUNDARIES = ['before', 'middle', 'after'] as const;

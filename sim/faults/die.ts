@@ -1,8 +1,8 @@
 /** A container ends by itself. */
 import { nextFraction } from '../../protocol/random.ts';
-import { die as end, running } from '../../protocol/rehearse/engine.ts';
-import { type Action, pick } from '../event.ts';
-import { hostNamed } from '../mesh.ts';
+import { die as end, running } from '../engine/engine.ts';
+import { hostNamed } from '../mesh/mesh.ts';
+import { type Action, pick } from '../run/event.ts';
 
 export const die: Action = {
   draw: (mesh, random) => {

@@ -3,7 +3,7 @@
  * otherwise they end, and DNS and other hosts must not wait for the engine.
  */
 import { nextFraction } from '../../protocol/random.ts';
-import { startEngine, stopEngine } from '../../protocol/rehearse/engine.ts';
+import { startEngine, stopEngine } from '../engine/engine.ts';
 import { lasting } from './lasting.ts';
 
 export const engineAway = lasting({

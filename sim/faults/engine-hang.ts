@@ -1,5 +1,5 @@
 /** A container engine answers nothing for a while. Then it carries out what was asked. */
-import { hang, recover } from '../../protocol/rehearse/engine.ts';
+import { hang, recover } from '../engine/engine.ts';
 import { lasting } from './lasting.ts';
 
 export const engineHang = lasting({

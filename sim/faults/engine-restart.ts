@@ -1,8 +1,8 @@
 /** A container engine restarts, and all its containers have ended. */
 import { nextBelow } from '../../protocol/random.ts';
-import { restart } from '../../protocol/rehearse/engine.ts';
-import { type Action, pick } from '../event.ts';
-import { hostNamed } from '../mesh.ts';
+import { restart } from '../engine/engine.ts';
+import { hostNamed } from '../mesh/mesh.ts';
+import { type Action, pick } from '../run/event.ts';
 
 export const engineRestart: Action = {
   draw: (mesh, random) => {

@@ -2,7 +2,7 @@
  * A container engine sends no events for a while. Its agent learns what it missed from the next list of
  * containers.
  */
-import { recover } from '../../protocol/rehearse/engine.ts';
+import { recover } from '../engine/engine.ts';
 import { lasting } from './lasting.ts';
 
 export const eventsLost = lasting({

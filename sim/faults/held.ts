@@ -2,8 +2,8 @@
  * Tells whether a host's store may be lost without losing any row. Faults check this when they act, so that the answer
  * is right in a replay too.
  */
-import type { Host } from '../host.ts';
-import { alive, type Mesh, stateOf } from '../mesh.ts';
+import type { Host } from '../machine/host.ts';
+import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 
 /**
  * True if every host runs and all hold the same rows on disk. Rows that are held aside are in memory only, so

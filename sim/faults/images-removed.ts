@@ -1,6 +1,7 @@
 /** Somebody removes all images of a host. Running containers go on, and new ones find no image. */
-import { type Action, pick } from '../event.ts';
-import { hostNamed } from '../mesh.ts';
+
+import { hostNamed } from '../mesh/mesh.ts';
+import { type Action, pick } from '../run/event.ts';
 
 export const imagesRemoved: Action = {
   draw: (mesh, random) => [

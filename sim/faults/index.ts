@@ -1,5 +1,5 @@
 /** Lists all faults. To add one, write its file and add a line here. */
-import type { Action } from '../event.ts';
+import type { Action } from '../run/event.ts';
 import { address } from './address.ts';
 import { agent } from './agent.ts';
 import { allMoved } from './all-moved.ts';

@@ -3,9 +3,9 @@
  * had acknowledged are lost, which is not the core's fault. All other rows must come back from its neighbours (rule
  * R5).
  */
-import { syncTruly } from '../disk.ts';
-import { type Action, pick } from '../event.ts';
-import { hostNamed } from '../mesh.ts';
+import { syncTruly } from '../machine/disk.ts';
+import { hostNamed } from '../mesh/mesh.ts';
+import { type Action, pick } from '../run/event.ts';
 import { chance, wait } from './draws.ts';
 
 const what = 'lying-disk';

@@ -1,8 +1,8 @@
 /** Somebody pauses a container for a while, renames it, or starts one that has ended. */
 import { nextFraction } from '../../protocol/random.ts';
-import { type EngineModel, pause, rename, startByHand } from '../../protocol/rehearse/engine.ts';
-import { type Action, type Args, pick } from '../event.ts';
-import { hostNamed } from '../mesh.ts';
+import { type EngineModel, pause, rename, startByHand } from '../engine/engine.ts';
+import { hostNamed } from '../mesh/mesh.ts';
+import { type Action, type Args, pick } from '../run/event.ts';
 import { wait } from './draws.ts';
 
 const ENDS: Record<string, string> = { paused: 'goes on' };

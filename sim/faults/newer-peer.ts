@@ -8,11 +8,11 @@ import { decodeMessage } from '../../protocol/gossip/validate.ts';
 import type { Row } from '../../protocol/records/row.ts';
 import { signRow } from '../../protocol/records/sign.ts';
 import { encode } from '../../protocol/wire/codec.ts';
-import { TRUE_WALL_MS } from '../clocks.ts';
-import { chainOf, createCrypto, hostIdOf, MESH } from '../crypto.ts';
-import { type Action, pick } from '../event.ts';
-import { receive } from '../fabric.ts';
-import { alive, hostNamed, stateOf } from '../mesh.ts';
+import { TRUE_WALL_MS } from '../machine/clocks.ts';
+import { chainOf, createCrypto, hostIdOf, MESH } from '../machine/crypto.ts';
+import { alive, hostNamed, stateOf } from '../mesh/mesh.ts';
+import { receive } from '../network/fabric.ts';
+import { type Action, pick } from '../run/event.ts';
 
 const NEWER = 'newer';
 const ROWS_EACH = 3;

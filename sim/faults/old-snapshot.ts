@@ -1,9 +1,10 @@
 /** A store goes back to an earlier state while its agent restarts. Only rows that other hosts hold too may be lost. */
-import { countRare } from '../counters.ts';
-import { keepSnapshot, restoreSnapshot } from '../disk.ts';
-import { type Action, pick } from '../event.ts';
-import { killAgent, startAgent } from '../host.ts';
-import { hostNamed } from '../mesh.ts';
+
+import { keepSnapshot, restoreSnapshot } from '../machine/disk.ts';
+import { killAgent, startAgent } from '../machine/host.ts';
+import { hostNamed } from '../mesh/mesh.ts';
+import { countRare } from '../run/counters.ts';
+import { type Action, pick } from '../run/event.ts';
 import { wait } from './draws.ts';
 import { isHeldByOthers } from './held.ts';
 

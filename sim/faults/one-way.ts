@@ -1,7 +1,8 @@
 /** Packets from one host to another are lost. The other direction works. */
-import { cutOneWay } from '../../protocol/rehearse/paths.ts';
-import { type Action, pick } from '../event.ts';
-import { hostNamed } from '../mesh.ts';
+
+import { hostNamed } from '../mesh/mesh.ts';
+import { cutOneWay } from '../network/paths.ts';
+import { type Action, pick } from '../run/event.ts';
 import { wait } from './draws.ts';
 
 export const oneWay: Action = {

@@ -3,9 +3,9 @@
  * a ring; or repairs it.
  */
 import { nextBelow, type Random } from '../../protocol/random.ts';
-import { cutBothWays } from '../../protocol/rehearse/paths.ts';
-import { type Action, pick, type Step } from '../event.ts';
-import { heal, hostNamed, type Mesh, split } from '../mesh.ts';
+import { heal, hostNamed, type Mesh, split } from '../mesh/mesh.ts';
+import { cutBothWays } from '../network/paths.ts';
+import { type Action, pick, type Step } from '../run/event.ts';
 import { chance, wait } from './draws.ts';
 
 const LASTS_MS = { least: 500, most: 120_000 };

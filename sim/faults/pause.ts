@@ -1,7 +1,8 @@
 /** Freezes an agent and its heartbeat thread for 1 to 300 s, as SIGSTOP does. */
-import { type Action, pick } from '../event.ts';
-import { freeze } from '../host.ts';
-import { hostNamed } from '../mesh.ts';
+
+import { freeze } from '../machine/host.ts';
+import { hostNamed } from '../mesh/mesh.ts';
+import { type Action, pick } from '../run/event.ts';
 import { wait } from './draws.ts';
 
 export const pause: Action = {

@@ -1,7 +1,8 @@
 /** A machine loses power: its agent sends nothing more, and its containers end. Most machines come back. */
-import { type Action, pick } from '../event.ts';
-import { cutPower } from '../host.ts';
-import { hostNamed } from '../mesh.ts';
+
+import { cutPower } from '../machine/host.ts';
+import { hostNamed } from '../mesh/mesh.ts';
+import { type Action, pick } from '../run/event.ts';
 import { chance, wait } from './draws.ts';
 
 const OFF_MS = { least: 1_000, most: 40_000 };

@@ -1,5 +1,5 @@
 /** The registry cannot be reached, or is very slow. */
-import { pick } from '../event.ts';
+import { pick } from '../run/event.ts';
 import { lasting } from './lasting.ts';
 
 export const registry = lasting({

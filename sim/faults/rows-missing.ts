@@ -1,10 +1,10 @@
 /** A store was repaired at a restart: its counters are right, but some rows are gone (rule R6). */
 import { nextBelow } from '../../protocol/random.ts';
-import { countRare } from '../counters.ts';
-import { dropRows } from '../disk.ts';
-import { type Action, pick } from '../event.ts';
-import { killAgent, startAgent } from '../host.ts';
-import { hostNamed } from '../mesh.ts';
+import { dropRows } from '../machine/disk.ts';
+import { killAgent, startAgent } from '../machine/host.ts';
+import { hostNamed } from '../mesh/mesh.ts';
+import { countRare } from '../run/counters.ts';
+import { type Action, pick } from '../run/event.ts';
 import { isHeldByOthers } from './held.ts';
 
 export const rowsMissing: Action = {

@@ -1,7 +1,8 @@
 /** The main loop of an agent stalls. Heartbeats, containers and the kernel go on. */
-import { type Action, pick } from '../event.ts';
-import { stallMain } from '../host.ts';
-import { hostNamed } from '../mesh.ts';
+
+import { stallMain } from '../machine/host.ts';
+import { hostNamed } from '../mesh/mesh.ts';
+import { type Action, pick } from '../run/event.ts';
 import { wait } from './draws.ts';
 
 export const stall: Action = {

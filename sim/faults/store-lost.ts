@@ -1,10 +1,10 @@
 /** A store is lost while its agent restarts. Only rows that other hosts hold too may be lost with it. */
 
-import { countRare } from '../counters.ts';
-import { wipe } from '../disk.ts';
-import { type Action, pick } from '../event.ts';
-import { killAgent, startAgent } from '../host.ts';
-import { hostNamed } from '../mesh.ts';
+import { wipe } from '../machine/disk.ts';
+import { killAgent, startAgent } from '../machine/host.ts';
+import { hostNamed } from '../mesh/mesh.ts';
+import { countRare } from '../run/counters.ts';
+import { type Action, pick } from '../run/event.ts';
 import { isHeldByOthers } from './held.ts';
 
 export const storeLost: Action = {

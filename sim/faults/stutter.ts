@@ -3,7 +3,7 @@
  * delay timers.
  */
 import { nextBelow } from '../../protocol/random.ts';
-import { type Action, pick } from '../event.ts';
+import { type Action, pick } from '../run/event.ts';
 import { wait } from './draws.ts';
 
 const MOST_STALLS = 12;

@@ -3,10 +3,10 @@
  * do (rule V6).
  */
 import { nextBelow } from '../../protocol/random.ts';
-import { type Action, pick } from '../event.ts';
-import type { Host } from '../host.ts';
-import { hostNamed } from '../mesh.ts';
-import { startTwin } from '../twins.ts';
+import type { Host } from '../machine/host.ts';
+import { hostNamed } from '../mesh/mesh.ts';
+import { startTwin } from '../mesh/twins.ts';
+import { type Action, pick } from '../run/event.ts';
 
 export const twin: Action = {
   draw: (mesh, random) => {

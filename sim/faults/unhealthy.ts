@@ -1,8 +1,8 @@
 /** A container's health check fails from now on, or somebody removes the container. */
 import { nextFraction } from '../../protocol/random.ts';
-import { running, sicken, takeAway } from '../../protocol/rehearse/engine.ts';
-import { type Action, pick } from '../event.ts';
-import { hostNamed } from '../mesh.ts';
+import { running, sicken, takeAway } from '../engine/engine.ts';
+import { hostNamed } from '../mesh/mesh.ts';
+import { type Action, pick } from '../run/event.ts';
 
 export const unhealthy: Action = {
   draw: (mesh, random) => {

@@ -1,8 +1,9 @@
 /** The agent of the previous version is replaced by today's. Store and containers stay. */
-import { countRare } from '../counters.ts';
-import { type Action, pick } from '../event.ts';
-import { type Host, killAgent, startAgent } from '../host.ts';
-import { hostNamed } from '../mesh.ts';
+
+import { type Host, killAgent, startAgent } from '../machine/host.ts';
+import { hostNamed } from '../mesh/mesh.ts';
+import { countRare } from '../run/counters.ts';
+import { type Action, pick } from '../run/event.ts';
 
 const what = 'upgrade';
 

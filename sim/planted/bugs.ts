@@ -1,7 +1,7 @@
 /** Reads the planted bugs. Each is a patch file with a header that describes it. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { PlanOptions } from '../plan.ts';
+import type { PlanOptions } from '../run/plan.ts';
 
 export interface Bug {
   name: string;

@@ -8,7 +8,7 @@ export const ROOT = join(import.meta.dirname, '../..');
 const PARTS = [
   'protocol',
   'sim',
-  'agent/loop.ts',
+  'agent/loop/loop.ts',
   'test/script',
   'test/unit/mesh',
   'package.json',

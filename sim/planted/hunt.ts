@@ -2,8 +2,8 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { PlanOptions } from '../plan.ts';
-import { invariantOf } from '../verdict.ts';
+import type { PlanOptions } from '../run/plan.ts';
+import { invariantOf } from '../run/verdict.ts';
 
 const run = promisify(execFile);
 const PLAYER = join(import.meta.dirname, 'player.ts');

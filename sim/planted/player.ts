@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type { PlanOptions } from '../plan.ts';
+import type { PlanOptions } from '../run/plan.ts';
 
 /** Runs are short: most bugs show early, and more seeds can be played in the same time. */
 const HOSTS = 5;
@@ -21,7 +21,7 @@ const [copy = '.', first = '1', last = first, passed = '{"seeds":[],"invariants"
 const { seeds, invariants }: Passed = JSON.parse(passed);
 const options: PlanOptions = { hosts: HOSTS, chaosMs: CHAOS_MS, ...JSON.parse(plan) };
 const load = (path: string): string => pathToFileURL(join(copy, path)).href;
-const { playUntilBroken }: typeof import('../run.ts') = await import(load('sim/run.ts'));
+const { playUntilBroken }: typeof import('../run/run.ts') = await import(load('sim/run/run.ts'));
 
 /** Returns the seed's first fault, or null. */
 function judge(seed: number): string | null {

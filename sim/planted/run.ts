@@ -3,7 +3,7 @@
  * also tries the named scenarios if no seed finds the bug; `--write` updates the table.
  */
 import { parseArgs } from 'node:util';
-import { invariantOf } from '../verdict.ts';
+import { invariantOf } from '../run/verdict.ts';
 import { type Bug, readBugs } from './bugs.ts';
 import { applyPatch, copyTree, removeCopy } from './copy.ts';
 import { type Attempt, hunt, huntUnder, type Noise, noiseOf } from './hunt.ts';

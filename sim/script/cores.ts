@@ -9,8 +9,8 @@ import type { Event, ProbeOutcome } from '../../protocol/input.ts';
 import type { Row } from '../../protocol/records/row.ts';
 import type { State } from '../../protocol/state.ts';
 import type { Millis } from '../../protocol/time.ts';
-import { TRUE_WALL_MS } from '../clocks.ts';
-import { chainOf, createCrypto, hostIdOf, MESH } from '../crypto.ts';
+import { TRUE_WALL_MS } from '../machine/clocks.ts';
+import { chainOf, createCrypto, hostIdOf, MESH } from '../machine/crypto.ts';
 
 export interface Core {
   readonly name: string;

@@ -2,7 +2,7 @@
 import { hostName, knownHosts } from '../../protocol/membership/view.ts';
 import type { Service } from '../../protocol/services/read.ts';
 import type { State } from '../../protocol/state.ts';
-import { alive, type Mesh, stateOf } from '../mesh.ts';
+import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { type Cores, createCores } from './cores.ts';
 import type { Args } from './parse.ts';
 

@@ -1,6 +1,6 @@
 /** Operators drain hosts and activate them again. */
 import { nextFraction } from '../../protocol/random.ts';
-import { pick } from '../event.ts';
+import { pick } from '../run/event.ts';
 import { commanding } from './command.ts';
 
 export const availability = commanding('availability', (mesh, random) => ({

@@ -1,9 +1,9 @@
 /** Gives commands to any host, on whichever side of a partition. */
 import type { Command } from '../../protocol/input.ts';
 import type { Random } from '../../protocol/random.ts';
-import { type Action, type Args, pick } from '../event.ts';
-import type { Host } from '../host.ts';
-import { command, hostNamed, type Mesh } from '../mesh.ts';
+import type { Host } from '../machine/host.ts';
+import { command, hostNamed, type Mesh } from '../mesh/mesh.ts';
+import { type Action, type Args, pick } from '../run/event.ts';
 import { withFindings } from './search.ts';
 
 /** Names that all operations share. */

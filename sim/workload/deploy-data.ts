@@ -3,8 +3,8 @@
 import { viewSlot } from '../../protocol/placement/slots.ts';
 import { nextBelow, nextFraction } from '../../protocol/random.ts';
 import { RUN } from '../../protocol/records/claim.ts';
-import { pick } from '../event.ts';
-import { alive, type Mesh, serviceSpec, stateOf } from '../mesh.ts';
+import { alive, type Mesh, serviceSpec, stateOf } from '../mesh/mesh.ts';
+import { pick } from '../run/event.ts';
 import { commanding } from './command.ts';
 import { BROKEN, IMAGES } from './images.ts';
 

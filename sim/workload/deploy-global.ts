@@ -1,6 +1,7 @@
 /** Deploys one task on each host, with a fixed host port. An update must stop the old task first. */
-import { pick } from '../event.ts';
-import { serviceSpec } from '../mesh.ts';
+
+import { serviceSpec } from '../mesh/mesh.ts';
+import { pick } from '../run/event.ts';
 import { commanding } from './command.ts';
 import { FIXED_PORT, IMAGES } from './images.ts';
 

@@ -3,8 +3,8 @@
  * already promised.
  */
 import { nextBelow } from '../../protocol/random.ts';
-import { pick } from '../event.ts';
-import { serviceSpec } from '../mesh.ts';
+import { serviceSpec } from '../mesh/mesh.ts';
+import { pick } from '../run/event.ts';
 import { commanding } from './command.ts';
 
 const GIB = 2 ** 30;

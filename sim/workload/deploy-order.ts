@@ -2,8 +2,8 @@
 
 import { DEPENDS_ON_LABEL } from '../../protocol/contract/labels.ts';
 import { nextBelow } from '../../protocol/random.ts';
-import { pick } from '../event.ts';
-import { serviceSpec } from '../mesh.ts';
+import { serviceSpec } from '../mesh/mesh.ts';
+import { pick } from '../run/event.ts';
 import { commanding } from './command.ts';
 import { IMAGES } from './images.ts';
 

@@ -1,7 +1,7 @@
 /** Deploys a service with a fixed host port. Later deploys change only that port. */
 import { nextBelow } from '../../protocol/random.ts';
-import { pick } from '../event.ts';
-import { serviceSpec } from '../mesh.ts';
+import { serviceSpec } from '../mesh/mesh.ts';
+import { pick } from '../run/event.ts';
 import { commanding } from './command.ts';
 
 const PORTS = [8_081, 8_082, 8_083];

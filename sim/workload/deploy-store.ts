@@ -1,9 +1,9 @@
 /** Deploys a stack with one database. The file may give the service a new name, and keeps its volume. */
 import type { Command } from '../../protocol/input.ts';
 import type { Random } from '../../protocol/random.ts';
-import { pick } from '../event.ts';
 import { chance } from '../faults/draws.ts';
-import { serviceSpec } from '../mesh.ts';
+import { serviceSpec } from '../mesh/mesh.ts';
+import { pick } from '../run/event.ts';
 import { commanding } from './command.ts';
 import { DATABASES } from './images.ts';
 

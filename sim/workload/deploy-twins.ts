@@ -1,7 +1,7 @@
 /** Removes the stack of a database, cuts the mesh in two, and deploys the stack on both sides. */
 import { nextBelow } from '../../protocol/random.ts';
-import { type Action, pick, type Step } from '../event.ts';
 import { wait } from '../faults/draws.ts';
+import { type Action, pick, type Step } from '../run/event.ts';
 import { give, reachable } from './command.ts';
 import { STORES, storeFile } from './deploy-store.ts';
 

@@ -1,7 +1,7 @@
 import type { ServiceSpec } from '../../protocol/contract/spec.ts';
 import { nextBelow, nextFraction, type Random } from '../../protocol/random.ts';
-import { pick } from '../event.ts';
-import { serviceSpec } from '../mesh.ts';
+import { serviceSpec } from '../mesh/mesh.ts';
+import { pick } from '../run/event.ts';
 import { commanding, NAMES } from './command.ts';
 import { IMAGES } from './images.ts';
 

@@ -1,5 +1,5 @@
 /** Images of the simulated services. */
-import type { ImageModel } from '../../protocol/rehearse/engine.ts';
+import type { ImageModel } from '../engine/engine.ts';
 
 export const IMAGES = ['web:1', 'web:2', 'slow:1', 'slow:2'];
 

@@ -1,5 +1,5 @@
 /** Lists everything that operators do. To add an operation, write its file and add a line here. */
-import type { Action } from '../event.ts';
+import type { Action } from '../run/event.ts';
 import { availability } from './availability.ts';
 import { deploy } from './deploy.ts';
 import { deployData } from './deploy-data.ts';

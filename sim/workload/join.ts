@@ -1,6 +1,7 @@
 /** A new host joins during the run, through the first member that answers. */
-import type { Action } from '../event.ts';
-import { addHost, type Mesh } from '../mesh.ts';
+
+import { addHost, type Mesh } from '../mesh/mesh.ts';
+import type { Action } from '../run/event.ts';
 
 const MOST_HOSTS = 9;
 /** Large meshes take far longer to play, so new hosts only replace hosts that have left. */

@@ -1,6 +1,6 @@
 /** Operators set and remove labels of hosts. */
 import { nextFraction } from '../../protocol/random.ts';
-import { pick } from '../event.ts';
+import { pick } from '../run/event.ts';
 import { commanding } from './command.ts';
 
 export const label = commanding('label', (mesh, random) => {

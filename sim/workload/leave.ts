@@ -1,11 +1,11 @@
 /** A host leaves for good: its containers are stopped, and its neighbours get a moment to hear of it. */
 
-import { countRare } from '../counters.ts';
-import { type Action, pick } from '../event.ts';
-import { cutPower, type Host } from '../host.ts';
-import { command, hostNamed, type Mesh } from '../mesh.ts';
-import { succeed } from '../twins.ts';
-import { after } from '../world.ts';
+import { cutPower, type Host } from '../machine/host.ts';
+import { command, hostNamed, type Mesh } from '../mesh/mesh.ts';
+import { succeed } from '../mesh/twins.ts';
+import { countRare } from '../run/counters.ts';
+import { type Action, pick } from '../run/event.ts';
+import { after } from '../world/world.ts';
 import { mayLoseOne, mayShrink, members } from './members.ts';
 
 const FAREWELL_MS = 2_000;

@@ -2,8 +2,8 @@
 
 import { hostBody } from '../../protocol/membership/view.ts';
 import { isRemovedHost } from '../../protocol/records/merge.ts';
-import type { Host } from '../host.ts';
-import { type Mesh, stateOf } from '../mesh.ts';
+import type { Host } from '../machine/host.ts';
+import { type Mesh, stateOf } from '../mesh/mesh.ts';
 
 export const members = (mesh: Mesh): Host[] => mesh.hosts.filter((host) => host.hasJoined && !host.isGone);
 

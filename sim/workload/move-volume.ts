@@ -1,17 +1,17 @@
 /** Moves a volume to another host, in the steps of `agent/volume-data/move.ts` (rule D14). */
 import { planMove } from '../../protocol/commands/move.ts';
-import { halt } from '../../protocol/rehearse/engine.ts';
-import { runningPlans } from '../../protocol/rehearse/engine-writers.ts';
-import { isOpenBothWays } from '../../protocol/rehearse/paths.ts';
 import { isFailure } from '../../protocol/services/find.ts';
 import type { Millis } from '../../protocol/time.ts';
 import { writtenBy } from '../../protocol/volumes/written.ts';
-import { countRare } from '../counters.ts';
-import { type Action, pick } from '../event.ts';
+import { halt } from '../engine/engine.ts';
+import { runningPlans } from '../engine/writers.ts';
 import { wait } from '../faults/draws.ts';
-import type { Host } from '../host.ts';
-import { command, hostNamed, type Mesh, stateOf } from '../mesh.ts';
-import { after } from '../world.ts';
+import type { Host } from '../machine/host.ts';
+import { command, hostNamed, type Mesh, stateOf } from '../mesh/mesh.ts';
+import { isOpenBothWays } from '../network/paths.ts';
+import { countRare } from '../run/counters.ts';
+import { type Action, pick } from '../run/event.ts';
+import { after } from '../world/world.ts';
 import { reachable } from './command.ts';
 
 /** `text`: the volume; `ms`: how long the copy takes */

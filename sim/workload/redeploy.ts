@@ -1,6 +1,7 @@
 /** Removes the stack of a database and deploys it again, often before the former task has ended. */
-import { type Action, pick } from '../event.ts';
+
 import { wait } from '../faults/draws.ts';
+import { type Action, pick } from '../run/event.ts';
 import { give, reachable } from './command.ts';
 import { STORES, storeFile } from './deploy-store.ts';
 

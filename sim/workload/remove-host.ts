@@ -1,8 +1,8 @@
 /** An operator removes a host without power for good, through another host that sees it as down. */
 
-import { countRare } from '../counters.ts';
-import { type Action, pick } from '../event.ts';
-import { command, hostNamed } from '../mesh.ts';
+import { command, hostNamed } from '../mesh/mesh.ts';
+import { countRare } from '../run/counters.ts';
+import { type Action, pick } from '../run/event.ts';
 import { mayLoseOne, mayShrink, members } from './members.ts';
 
 export const removeHost: Action = {

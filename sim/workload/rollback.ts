@@ -1,4 +1,4 @@
-import { pick } from '../event.ts';
+import { pick } from '../run/event.ts';
 import { commanding, NAMES } from './command.ts';
 
 /**

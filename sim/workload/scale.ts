@@ -1,5 +1,5 @@
 import { nextBelow } from '../../protocol/random.ts';
-import { pick } from '../event.ts';
+import { pick } from '../run/event.ts';
 import { commanding, NAMES } from './command.ts';
 
 export const scale = commanding('scale', (_mesh, random) => ({

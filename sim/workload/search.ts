@@ -1,10 +1,10 @@
 /** Asks hosts for volumes before a command, as the agent's API does (rule D3). */
 import type { Command } from '../../protocol/input.ts';
 import { hostState } from '../../protocol/membership/view.ts';
-import { isOpenBothWays } from '../../protocol/rehearse/paths.ts';
 import { volumesToFind } from '../../protocol/volumes/search.ts';
-import type { Host } from '../host.ts';
-import { type Mesh, stateOf } from '../mesh.ts';
+import type { Host } from '../machine/host.ts';
+import { type Mesh, stateOf } from '../mesh/mesh.ts';
+import { isOpenBothWays } from '../network/paths.ts';
 
 export function withFindings(mesh: Mesh, host: Host, command: Command): Command {
   if (command.command !== 'deploy' && command.command !== 'scale') return command;

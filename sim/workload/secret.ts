@@ -1,8 +1,8 @@
 /** Sets, changes and removes the secret of the databases. A change replaces their tasks. */
 import { nextBelow } from '../../protocol/random.ts';
-import { type Action, pick } from '../event.ts';
 import { chance } from '../faults/draws.ts';
-import { command, hostNamed } from '../mesh.ts';
+import { command, hostNamed } from '../mesh/mesh.ts';
+import { type Action, pick } from '../run/event.ts';
 import { reachable } from './command.ts';
 import { SECRET } from './deploy-store.ts';
 

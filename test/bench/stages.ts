@@ -1,6 +1,6 @@
 /**
  * Profiles a deploy: how long each stage takes, and how much processor time an agent uses in it. The times come from the
- * agents' debug logs (`agent/trace.ts`) and the engines' events, which share the clock of this machine.
+ * agents' debug logs (`agent/loop/trace.ts`) and the engines' events, which share the clock of this machine.
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';

@@ -5,7 +5,7 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { claimDataDir, makePrivate } from '../../agent/data-dir.ts';
+import { claimDataDir, makePrivate } from '../../agent/startup/data-dir.ts';
 
 // Delete the folder only at the end, since the kernel reuses the inode numbers of deleted folders.
 const folder = mkdtempSync(join(tmpdir(), 'shoal-claim-'));

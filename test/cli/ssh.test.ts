@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { createClient } from '../../cli/client.ts';
+import { createClient } from '../../cli/client/client.ts';
 import { readSshAddress } from '../../cli/ssh/address.ts';
 import { bySsh } from '../../cli/ssh/way.ts';
 import { createHost, deploy, endAll, type Host, LAUNCHER, on, startAgent } from './hosts.ts';

@@ -1,9 +1,9 @@
 /** Text from users and containers cannot steer a terminal, and a pipe gets log lines unchanged and whole. */
 import { Readable } from 'node:stream';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { wholeLines } from '../../agent/api/whole-lines.ts';
-import { harmlessChunks } from '../../cli/harmless.ts';
-import { tree } from '../../cli/output.ts';
+import { wholeLines } from '../../agent/gather/whole-lines.ts';
+import { harmlessChunks } from '../../cli/output/harmless.ts';
+import { tree } from '../../cli/output/output.ts';
 import { type FakeAgent, host, refuse, startFakeAgent, WRITTEN } from './fake-agent.ts';
 import { shoal } from './run.ts';
 

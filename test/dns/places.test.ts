@@ -1,6 +1,6 @@
 /** The addresses at which an agent's DNS answers, by its flags. */
 import { expect, test } from 'vitest';
-import { readSettings } from '../../agent/settings.ts';
+import { readSettings } from '../../agent/startup/settings.ts';
 
 const places = (...flags: string[]): string[] =>
   readSettings(

@@ -5,12 +5,12 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parse } from 'yaml';
-import { contentOf } from '../../agent/api/file-input.ts';
+import { contentOf } from '../../agent/requests/file-input.ts';
 import { parseRange } from '../../protocol/addresses/range.ts';
 import { planDeploy } from '../../protocol/commands/dry-run.ts';
 import type { Routes } from '../../protocol/contract/api.ts';
 import { isFailure } from '../../protocol/services/find.ts';
-import { commandOk, type Mesh, stateOf } from '../../sim/mesh.ts';
+import { commandOk, type Mesh, stateOf } from '../../sim/mesh/mesh.ts';
 import { refuse, startFakeAgent } from '../cli/fake-agent.ts';
 import { shoal } from '../cli/run.ts';
 import { hostOf, readyMesh } from '../unit/mesh/scenario.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { buildOf } from '../../cli/bundle/build.ts';
 import { NATIVE } from '../../cli/bundle/bundle.ts';
-import { versionText } from '../../cli/own-version.ts';
+import { versionText } from '../../cli/process/own-version.ts';
 import { NODE, REPO } from './agent.ts';
 import type { Bed, Host } from './bed.ts';
 import * as scene from './scenario.ts';

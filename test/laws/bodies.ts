@@ -11,7 +11,7 @@ import type { Bodies, Kind } from '../../protocol/records/index.ts';
 import { WATERMARK } from '../../protocol/records/watermark.ts';
 import { slotOf } from '../../protocol/slot.ts';
 import { stampedAt, stampText } from '../../protocol/time.ts';
-import { hostIdOf } from '../../sim/crypto.ts';
+import { hostIdOf } from '../../sim/machine/crypto.ts';
 
 /** The places and contents that rows of a kind may have. */
 export interface KindRows<Body> {

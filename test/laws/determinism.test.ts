@@ -8,8 +8,8 @@ import type * as Agent from '../../protocol/agent.ts';
 import type { Effect } from '../../protocol/effect.ts';
 import type { Input } from '../../protocol/input.ts';
 import type { State } from '../../protocol/state.ts';
-import { withoutAmbient } from '../../sim/guard.ts';
-import { play } from '../../sim/run.ts';
+import { play } from '../../sim/run/run.ts';
+import { withoutAmbient } from '../../sim/world/guard.ts';
 
 interface Recording {
   start: Parameters<typeof Agent.createAgent>;

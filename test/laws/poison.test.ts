@@ -20,7 +20,7 @@ import { GROUPS } from '../../protocol/services/read.ts';
 import type { State } from '../../protocol/state.ts';
 import { hlcFromWall } from '../../protocol/time.ts';
 import { encode } from '../../protocol/wire/codec.ts';
-import { chainOf, createCrypto, hostIdOf, MESH } from '../../sim/crypto.ts';
+import { chainOf, createCrypto, hostIdOf, MESH } from '../../sim/machine/crypto.ts';
 import { HOSTS, NAMES, SERVICES } from './bodies.ts';
 import { ALL_KINDS, wildRows } from './rows.ts';
 

@@ -1,11 +1,11 @@
 /** Calls between agents over real links: a command with input and output, and peers that do not know or allow a call. */
 import { afterEach, describe, expect, test } from 'vitest';
+import { type CallContext, serveCall } from '../../agent/api/calls.ts';
 import { remoteCheckup } from '../../agent/calls/checkup.ts';
 import { remoteEnded } from '../../agent/calls/ended.ts';
 import { remoteExec } from '../../agent/calls/exec.ts';
 import { CallRefused } from '../../agent/calls/opening.ts';
 import { remoteRestart } from '../../agent/calls/restart.ts';
-import { type CallContext, serveCall } from '../../agent/calls.ts';
 import type { Engine, ExecOptions, ExecOutput, ExecSession } from '../../agent/engine/engine.ts';
 import type { CallStream } from '../../agent/mesh/mesh.ts';
 import { decode, encode } from '../../protocol/wire/codec.ts';

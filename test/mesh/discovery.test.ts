@@ -3,7 +3,7 @@ import { createSocket } from 'node:dgram';
 import { afterEach, expect, it } from 'vitest';
 import { GROUP, type Multicast, openMulticast } from '../../agent/mesh/multicast.ts';
 import { createSeeds } from '../../agent/mesh/seeds.ts';
-import { readSettings } from '../../agent/settings.ts';
+import { readSettings } from '../../agent/startup/settings.ts';
 import type { Address } from '../../protocol/identity.ts';
 import { until } from './nodes.ts';
 

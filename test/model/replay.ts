@@ -1,6 +1,6 @@
 /** Plays a trail of the model checker on a simulated mesh with the real core. */
-import { die, running } from '../../protocol/rehearse/engine.ts';
-import { boot, cutPower, type Host } from '../../sim/host.ts';
+import { die, running } from '../../sim/engine/engine.ts';
+import { boot, cutPower, type Host } from '../../sim/machine/host.ts';
 import {
   createMesh,
   deploy,
@@ -10,7 +10,7 @@ import {
   runUntilTrue,
   serviceSpec,
   split,
-} from '../../sim/mesh.ts';
+} from '../../sim/mesh/mesh.ts';
 
 export interface Replay {
   /** host that held the slot before the first fault */

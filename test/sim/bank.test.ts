@@ -2,8 +2,8 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { readScript } from '../../sim/script-file.ts';
-import { judgeRecording } from '../../sim/verdict.ts';
+import { readScript } from '../../sim/run/script-file.ts';
+import { judgeRecording } from '../../sim/run/verdict.ts';
 
 const BANK = join(import.meta.dirname, '../script/seeds');
 const files = existsSync(BANK) ? readdirSync(BANK).filter((name) => name.endsWith('.json')) : [];

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { ANNOUNCE_MS } from '../../protocol/membership/discovery.ts';
 import { hostState } from '../../protocol/membership/view.ts';
-import type { Host } from '../../sim/host.ts';
-import { createMesh, heal, runFor, runUntilTrue, split, stateOf } from '../../sim/mesh.ts';
+import type { Host } from '../../sim/machine/host.ts';
+import { createMesh, heal, runFor, runUntilTrue, split, stateOf } from '../../sim/mesh/mesh.ts';
 
 const areAll = (judges: Host[], hosts: Host[], verdict: string): boolean =>
   judges.every((judge) => hosts.every(({ id }) => hostState(stateOf(judge), id) === verdict));

@@ -1,6 +1,6 @@
 /** Plays runs of the simulator's default size in this process, and checks that each mesh also comes to rest. */
 import { expect, it } from 'vitest';
-import { play } from '../../sim/run.ts';
+import { play } from '../../sim/run/run.ts';
 
 it.each([1, 2, 3, 5, 8, 16, 22, 27, 37, 53])('seed %i ends at rest, with every invariant kept', (seed) => {
   const { faults, restless } = play(seed);

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import type { Recording, SimEvent } from '../../sim/event.ts';
-import { planOf } from '../../sim/plan.ts';
-import { record, replay } from '../../sim/run.ts';
-import { shrink } from '../../sim/shrink.ts';
-import { printTimeline } from '../../sim/timeline.ts';
-import { replayWatched } from '../../sim/watched.ts';
+import type { Recording, SimEvent } from '../../sim/run/event.ts';
+import { planOf } from '../../sim/run/plan.ts';
+import { record, replay } from '../../sim/run/run.ts';
+import { shrink } from '../../sim/run/shrink.ts';
+import { printTimeline } from '../../sim/timeline/timeline.ts';
+import { replayWatched } from '../../sim/timeline/watched.ts';
 
 const event = (i: number): SimEvent => ({
   atMs: 5_000 + i * 100,

@@ -16,12 +16,12 @@ export const CLEAN: Record<string, string> = {
   }),
   'README.md': '# shoal\n',
   'agent/README.md': README,
-  'agent/loop.ts':
-    "import { step } from '../protocol/agent.ts';\nexport const turn = (): number => step();\n",
+  'agent/loop/loop.ts':
+    "import { step } from '../../protocol/agent.ts';\nexport const turn = (): number => step();\n",
   'agent/main.ts': [
     "import { createServer } from 'node:http';",
     "import { createLibp2p } from 'libp2p';",
-    "import { turn } from './loop.ts';",
+    "import { turn } from './loop/loop.ts';",
     'createServer(() => {',
     '  turn();',
     '});',
@@ -52,8 +52,8 @@ export const CLEAN: Record<string, string> = {
   'sim/README.md': README,
   'sim/checks/index.ts': "import { kept } from './kept.ts';\nexport const CHECKS = [kept];\n",
   'sim/checks/kept.ts': "export const kept: Check = { name: 'kept', source: 'rule C1' };\n",
-  'sim/world.ts':
-    "import { turn } from '../agent/loop.ts';\nimport { step } from '../protocol/agent.ts';\nturn();\nstep();\n",
+  'sim/world/world.ts':
+    "import { turn } from '../../agent/loop/loop.ts';\nimport { step } from '../../protocol/agent.ts';\nturn();\nstep();\n",
   'test/README.md': README,
   'test/unit/agent.test.ts': [
     "import fc from 'fast-check';",

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { imageFault } from '../../protocol/contract/image-name.ts';
 import type { Command } from '../../protocol/input.ts';
 import { listServices } from '../../protocol/queries/services.ts';
-import { command, deploy, runFor, serviceSpec, stateOf } from '../../sim/mesh.ts';
+import { command, deploy, runFor, serviceSpec, stateOf } from '../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from './mesh/scenario.ts';
 
 const HEX = 'ab'.repeat(32);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { createLoop, type Drivers, type Loop } from '../../agent/loop.ts';
+import { createLoop, type Drivers, type Loop } from '../../agent/loop/loop.ts';
 import { defaultConfig } from '../../protocol/config.ts';
-import { chainOf, createCrypto, hostIdOf, MESH } from '../../sim/crypto.ts';
+import { chainOf, createCrypto, hostIdOf, MESH } from '../../sim/machine/crypto.ts';
 
 const WALL_MS = 1_772_323_200_000;
 

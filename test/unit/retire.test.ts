@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { openEngine } from '../../agent/engine/engine.ts';
-import { retirable, stopOwnContainers } from '../../agent/retire.ts';
+import { retirable, stopOwnContainers } from '../../agent/loop/retire.ts';
 import type { ServiceSpec } from '../../protocol/contract/spec.ts';
 import type { EngineOp } from '../../protocol/engine.ts';
-import { deploy, runUntilTrue, serviceSpec, stateOf } from '../../sim/mesh.ts';
+import { deploy, runUntilTrue, serviceSpec, stateOf } from '../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './mesh/scenario.ts';
 
 it('a host that leaves gives each container its own stop grace, but at most 100 s', async () => {

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { findTarget } from '../../agent/api/containers.ts';
-import { findMeant, findTargets } from '../../agent/api/targets.ts';
+import { findTarget } from '../../agent/gather/containers.ts';
+import { findMeant, findTargets } from '../../agent/gather/targets.ts';
 import { STACK_LABEL } from '../../protocol/contract/spec.ts';
 import { hostName } from '../../protocol/membership/view.ts';
 import { findService, isFailure } from '../../protocol/services/find.ts';
-import { deploy, serviceSpec, stateOf } from '../../sim/mesh.ts';
+import { deploy, serviceSpec, stateOf } from '../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './mesh/scenario.ts';
 
 it('a task whose service name exists in several stacks is refused with a list of them', () => {

@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { notBefore } from '../../agent/timer.ts';
+import { notBefore } from '../../agent/loop/timer.ts';
 
 afterEach(() => vi.useRealTimers());
 

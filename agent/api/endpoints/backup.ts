@@ -14,11 +14,11 @@ import {
 import { listFiles } from '../../../protocol/queries/files.ts';
 import type { State } from '../../../protocol/state.ts';
 import { stampedAt } from '../../../protocol/time.ts';
-import { VERSION } from '../../version.ts';
-import { labelsField, readBody } from '../body.ts';
-import { inputOf } from '../file-input.ts';
-import { command, type Handlers, memberOf } from '../handler.ts';
-import { locateVolume } from '../locate-volume.ts';
+import { locateVolume } from '../../gather/locate-volume.ts';
+import { labelsField, readBody } from '../../requests/body.ts';
+import { inputOf } from '../../requests/file-input.ts';
+import { command, type Handlers, memberOf } from '../../requests/handler.ts';
+import { VERSION } from '../../system/version.ts';
 
 const networkBody = z.strictObject({
   name: z.string(),

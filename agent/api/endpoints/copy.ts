@@ -2,8 +2,8 @@
 import { z } from 'zod';
 import { remoteCopy } from '../../calls/copy.ts';
 import type { ExecSession } from '../../engine/engine.ts';
-import { readBody } from '../body.ts';
-import type { Request } from '../handler.ts';
+import { readBody } from '../../requests/body.ts';
+import type { Request } from '../../requests/handler.ts';
 import { beginIn } from '../session.ts';
 
 const copyBody = z.strictObject({

@@ -9,9 +9,9 @@ import { askedOrder } from '../../domains/acme/retry.ts';
 import { certificatesIn, readCertificate } from '../../domains/certificate.ts';
 import { rangeFault } from '../../domains/ranges.ts';
 import { reportDomains } from '../../domains/report.ts';
-import { textOf } from '../../error-text.ts';
-import { readBody } from '../body.ts';
-import { ApiError, command, type Handlers, memberOf, type Request, read } from '../handler.ts';
+import { readBody } from '../../requests/body.ts';
+import { ApiError, command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+import { textOf } from '../../system/error-text.ts';
 
 const pem = z
   .string()

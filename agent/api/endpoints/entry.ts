@@ -5,10 +5,10 @@ import { knowsDomains } from '../../../protocol/membership/proxies.ts';
 import { hostName, liveHosts } from '../../../protocol/membership/view.ts';
 import { countAddresses } from '../../../protocol/queries/addresses.ts';
 import { entryTargets } from '../../../protocol/queries/entry.ts';
-import { remoteEntry } from '../../calls/proxy.ts';
+import { askHosts } from '../../calls/ask-hosts.ts';
+import { remoteEntry } from '../../domains/calls.ts';
 import { reportDomains } from '../../domains/report.ts';
-import { askHosts } from '../ask-hosts.ts';
-import { type Handlers, memberOf } from '../handler.ts';
+import { type Handlers, memberOf } from '../../requests/handler.ts';
 
 const CHECK_MS = 10_000;
 

@@ -4,11 +4,11 @@ import type { Failure } from '../../../protocol/contract/errors.ts';
 import type { MeshEvent } from '../../../protocol/events.ts';
 import { hostName } from '../../../protocol/membership/view.ts';
 import { findHost, findService, isFailure } from '../../../protocol/services/find.ts';
+import { gatherEvents } from '../../gather/events.ts';
 import type { Member } from '../../member.ts';
-import { gatherEvents } from '../gather-events.ts';
-import { ApiError, memberOf, type Request, read } from '../handler.ts';
-import { openLines } from '../lines.ts';
-import { wholeNumber } from '../query.ts';
+import { ApiError, memberOf, type Request, read } from '../../requests/handler.ts';
+import { openLines } from '../../requests/lines.ts';
+import { wholeNumber } from '../../requests/query.ts';
 
 type Test = (event: MeshEvent) => boolean;
 

@@ -5,11 +5,11 @@ import { FILE_KINDS, type FileKind, type StoredFile } from '../../../protocol/co
 import { listFiles } from '../../../protocol/queries/files.ts';
 import { swarmFiles } from '../../../protocol/swarm/files.ts';
 import type { LoginCheck, RegistryLogin } from '../../engine/contract.ts';
-import { firstLineOf } from '../../error-text.ts';
-import { labelsField, readBody } from '../body.ts';
-import { contentOf, fileBody } from '../file-input.ts';
-import { ApiError, command, type Handlers, memberOf, type Request, read } from '../handler.ts';
-import { monitorIn } from '../query.ts';
+import { labelsField, readBody } from '../../requests/body.ts';
+import { contentOf, fileBody } from '../../requests/file-input.ts';
+import { ApiError, command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+import { monitorIn } from '../../requests/query.ts';
+import { firstLineOf } from '../../system/error-text.ts';
 
 const setBody = fileBody.extend({ stack: z.string().nullable().optional() });
 

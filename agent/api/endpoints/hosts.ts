@@ -3,8 +3,8 @@ import { z } from 'zod';
 import { hostInfo, listHosts } from '../../../protocol/queries/hosts.ts';
 import { findHost, isFailure } from '../../../protocol/services/find.ts';
 import type { State } from '../../../protocol/state.ts';
-import { readBody } from '../body.ts';
-import { ApiError, command, type Handlers, read } from '../handler.ts';
+import { readBody } from '../../requests/body.ts';
+import { ApiError, command, type Handlers, read } from '../../requests/handler.ts';
 
 const availabilityBody = z.strictObject({ availability: z.enum(['active', 'pause', 'drain']) });
 const labelsBody = z.strictObject({

@@ -6,15 +6,15 @@ import type { ImageFit, ImageList } from '../../../protocol/contract/images.ts';
 import { platformOf } from '../../../protocol/contract/platform.ts';
 import { hostName } from '../../../protocol/membership/view.ts';
 import { checkSpec } from '../../../protocol/services/check.ts';
-import { remoteImages } from '../../calls/images.ts';
+import { askHosts, presentHosts } from '../../calls/ask-hosts.ts';
 import type { ExecSession } from '../../engine/engine.ts';
-import { firstLineOf } from '../../error-text.ts';
+import { findEmulated } from '../../gather/platforms.ts';
+import { remoteImages } from '../../images/call-images.ts';
 import { takeImage } from '../../images/take.ts';
 import type { Member } from '../../member.ts';
-import { askHosts, presentHosts } from '../ask-hosts.ts';
-import { readBody } from '../body.ts';
-import { ApiError, type Handlers, memberOf, type Request } from '../handler.ts';
-import { findEmulated } from '../platforms.ts';
+import { readBody } from '../../requests/body.ts';
+import { ApiError, type Handlers, memberOf, type Request } from '../../requests/handler.ts';
+import { firstLineOf } from '../../system/error-text.ts';
 
 /** Timeouts for a host's answer. The result names the hosts that are left out. */
 const LIST_MS = 12_000;

@@ -3,8 +3,8 @@
  * group here.
  */
 import type { ExecSession } from '../../engine/engine.ts';
-import type { Operation } from '../../operation.ts';
-import type { Answer, Handlers, OPERATIONS, Request, STREAMS, UPGRADES } from '../handler.ts';
+import type { Operation } from '../../operations/operation.ts';
+import type { Answer, Handlers, OPERATIONS, Request, STREAMS, UPGRADES } from '../../requests/handler.ts';
 import { backup } from './backup.ts';
 import { beginCopy } from './copy.ts';
 import { domains } from './domains.ts';

@@ -4,14 +4,14 @@ import { z } from 'zod';
 import { type Compared, checkLocalFiles } from '../../../protocol/commands/local-files.ts';
 import { inodeOf, type LocalFile } from '../../../protocol/contract/local-files.ts';
 import { isFailure } from '../../../protocol/services/find.ts';
+import { askHosts, presentHosts } from '../../calls/ask-hosts.ts';
 import { remoteVolumes } from '../../calls/volumes.ts';
+import { findVolumes } from '../../gather/find-volumes.ts';
 import type { Member } from '../../member.ts';
-import { askHosts, presentHosts } from '../ask-hosts.ts';
-import { readBody } from '../body.ts';
-import { contentOf } from '../file-input.ts';
-import { findVolumes } from '../find-volumes.ts';
-import { ApiError, type Handlers, memberOf, read } from '../handler.ts';
-import { deployBody } from './services.ts';
+import { readBody } from '../../requests/body.ts';
+import { deployBody } from '../../requests/deploy-body.ts';
+import { contentOf } from '../../requests/file-input.ts';
+import { ApiError, type Handlers, memberOf, read } from '../../requests/handler.ts';
 
 const LOOK_MS = 2_000;
 

@@ -3,11 +3,11 @@ import type { ServerResponse } from 'node:http';
 import type { Failure } from '../../../protocol/contract/errors.ts';
 import { findHost, isFailure } from '../../../protocol/services/find.ts';
 import type { State } from '../../../protocol/state.ts';
-import { readSeveral } from '../follow-several.ts';
-import { ApiError, memberOf, type Request } from '../handler.ts';
-import { openLines } from '../lines.ts';
-import { wholeNumber } from '../query.ts';
-import { type Chosen, findTargets } from '../targets.ts';
+import { readSeveral } from '../../gather/follow-several.ts';
+import { type Chosen, findTargets } from '../../gather/targets.ts';
+import { ApiError, memberOf, type Request } from '../../requests/handler.ts';
+import { openLines } from '../../requests/lines.ts';
+import { wholeNumber } from '../../requests/query.ts';
 
 export async function streamLogs(request: Request, response: ServerResponse): Promise<void> {
   const member = memberOf(request);

@@ -1,7 +1,7 @@
 /** Endpoints for making, joining and leaving a mesh, and for invites. */
 import { z } from 'zod';
-import { readBody } from '../body.ts';
-import { command, type Handlers, memberOf } from '../handler.ts';
+import { readBody } from '../../requests/body.ts';
+import { command, type Handlers, memberOf } from '../../requests/handler.ts';
 
 const initBody = z.strictObject({ publicAddress: z.ipv4().optional() });
 const joinBody = initBody.extend({ invite: z.string(), force: z.boolean().optional() });

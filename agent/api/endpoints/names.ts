@@ -1,6 +1,6 @@
 /** Endpoints that show the status of the agent's DNS server, and its answer to a query from this host. */
 import { explain } from '../../../protocol/naming/explain.ts';
-import { type Handlers, memberOf } from '../handler.ts';
+import { type Handlers, memberOf } from '../../requests/handler.ts';
 
 export const names = {
   'GET /dns': async (request) => {

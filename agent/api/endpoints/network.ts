@@ -10,12 +10,12 @@ import { leasesOf } from '../../../protocol/network/lease.ts';
 import { unencryptedText } from '../../../protocol/network/unencrypted.ts';
 import type { State } from '../../../protocol/state.ts';
 import { remoteCheckup } from '../../calls/checkup.ts';
-import { textOf } from '../../error-text.ts';
+import { peerOf, reach } from '../../calls/reach.ts';
 import type { Member } from '../../member.ts';
 import { type Checkup, openCheckup, type Reached, type Target, targetOf } from '../../network/checkup.ts';
-import { TUNNEL_PORT } from '../../network/names.ts';
-import { type Handlers, memberOf } from '../handler.ts';
-import { peerOf, reach } from '../reach.ts';
+import { type Handlers, memberOf } from '../../requests/handler.ts';
+import { textOf } from '../../system/error-text.ts';
+import { TUNNEL_PORT } from '../../system/link-names.ts';
 
 /** Timeout for each step of the check on one host. The answer names the hosts that timed out. */
 const PART_MS = 5_000;

@@ -1,12 +1,12 @@
 /** The endpoint that replaces a Compose project. The agent of the project's host does the work, so the loss of this host does no harm. */
 import type { Replacement } from '../../../protocol/contract/operations.ts';
-import { remoteOperation } from '../../calls/operation.ts';
+import { peerOf, reach } from '../../calls/reach.ts';
 import { findProject, hostNames } from '../../compose/find.ts';
 import { replaceCompose } from '../../compose/replace.ts';
 import { readRequest } from '../../compose/request.ts';
-import type { Operation } from '../../operation.ts';
-import { type Answer, ApiError, memberOf, type Request } from '../handler.ts';
-import { peerOf, reach } from '../reach.ts';
+import { remoteOperation } from '../../operations/call.ts';
+import type { Operation } from '../../operations/operation.ts';
+import { type Answer, ApiError, memberOf, type Request } from '../../requests/handler.ts';
 
 export function beginReplaceCompose(request: Request): Operation<Answer<Replacement>> {
   const { stack } = readRequest(request.body).deploy;

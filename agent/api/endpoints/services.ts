@@ -5,7 +5,7 @@ import { planDeploy } from '../../../protocol/commands/dry-run.ts';
 import type { TagFindings } from '../../../protocol/commands/pin.ts';
 import type { PlatformFindings } from '../../../protocol/commands/platforms.ts';
 import type { DeployResult, ServiceInfo } from '../../../protocol/contract/api.ts';
-import { PULL_CHOICES, type ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { PULL_CHOICES } from '../../../protocol/contract/spec.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { isOneOff } from '../../../protocol/placement/one-off.ts';
 import { listServices, serviceDetail } from '../../../protocol/queries/services.ts';
@@ -15,28 +15,24 @@ import type { Service } from '../../../protocol/services/read.ts';
 import type { State } from '../../../protocol/state.ts';
 import type { VolumeFindings } from '../../../protocol/volumes/search.ts';
 import { besideCompose } from '../../compose/find.ts';
-import { readBody } from '../body.ts';
-import { contentOf, fileBody } from '../file-input.ts';
-import { findVolumes } from '../find-volumes.ts';
-import { type Answer, ApiError, command, type Handlers, memberOf, type Request, read } from '../handler.ts';
-import { findPlatforms } from '../platforms.ts';
-import { monitorIn } from '../query.ts';
-import { findTags } from '../tags.ts';
-import { withUnnamedNotes } from '../unnamed-notes.ts';
+import { findVolumes } from '../../gather/find-volumes.ts';
+import { findPlatforms } from '../../gather/platforms.ts';
+import { findTags } from '../../gather/tags.ts';
+import { withUnnamedNotes } from '../../gather/unnamed-notes.ts';
+import { readBody } from '../../requests/body.ts';
+import { deployBody } from '../../requests/deploy-body.ts';
+import { contentOf } from '../../requests/file-input.ts';
+import {
+  type Answer,
+  ApiError,
+  command,
+  type Handlers,
+  memberOf,
+  type Request,
+  read,
+} from '../../requests/handler.ts';
+import { monitorIn } from '../../requests/query.ts';
 
-/** The core checks each specification; this schema only requires at least one. */
-export const deployBody = z.strictObject({
-  stack: z
-    .string()
-    .regex(/^[a-z0-9][a-z0-9_-]*$/i, "a stack's name may contain letters, digits, '-' and '_'")
-    .optional(),
-  services: z.array(z.custom<ServiceSpec>((value) => typeof value === 'object' && value !== null)).min(1),
-  prune: z.boolean().optional(),
-  exact: z.boolean().optional(),
-  pull: z.enum(PULL_CHOICES).optional(),
-  succeeds: z.record(z.string(), z.array(z.string()).max(100)).optional(),
-  files: z.array(fileBody).optional(),
-});
 const updateBody = z.strictObject({
   image: z.string().min(1).optional(),
   pull: z.enum(PULL_CHOICES).optional(),

@@ -9,11 +9,11 @@ import { tasksOf } from '../../../protocol/queries/tasks.ts';
 import { whyService } from '../../../protocol/queries/why.ts';
 import { findHost, findService, isFailure, notFound } from '../../../protocol/services/find.ts';
 import type { State } from '../../../protocol/state.ts';
-import { withActivity } from '../activity.ts';
-import { findTarget } from '../containers.ts';
-import { ApiError, type Handlers, memberOf, read } from '../handler.ts';
+import { withActivity } from '../../gather/activity.ts';
+import { findTarget } from '../../gather/containers.ts';
+import { findMeant, findTargets, isChosen } from '../../gather/targets.ts';
+import { ApiError, type Handlers, memberOf, read } from '../../requests/handler.ts';
 import { restartTask } from '../restart-task.ts';
-import { findMeant, findTargets, isChosen } from '../targets.ts';
 
 export const tasks = {
   'GET /tasks': async (request) => {

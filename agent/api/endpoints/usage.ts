@@ -7,10 +7,10 @@ import { taskName } from '../../../protocol/placement/task-name.ts';
 import { hostInfo } from '../../../protocol/queries/hosts.ts';
 import { slotService } from '../../../protocol/slot.ts';
 import type { State } from '../../../protocol/state.ts';
+import { type Asked, askHosts, presentHosts } from '../../calls/ask-hosts.ts';
 import { remoteUsage } from '../../calls/usage.ts';
 import type { ContainerUsage } from '../../engine/engine.ts';
-import { type Asked, askHosts, presentHosts } from '../ask-hosts.ts';
-import { type Handlers, memberOf } from '../handler.ts';
+import { type Handlers, memberOf } from '../../requests/handler.ts';
 
 /** Timeout for a host's answer. The result names the hosts that are left out. */
 const GATHER_MS = 4_000;

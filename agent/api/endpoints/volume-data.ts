@@ -20,14 +20,14 @@ import { filledHome, holdersOf } from '../../../protocol/volumes/home.ts';
 import { isOnEachHost } from '../../../protocol/volumes/known.ts';
 import { lostOn, lostVolumesOf } from '../../../protocol/volumes/lost.ts';
 import { unnamedUseOf, usersOf, volumesOf } from '../../../protocol/volumes/of-slot.ts';
-import { remoteMoveVolume } from '../../calls/move-volume.ts';
 import { CallRefused } from '../../calls/opening.ts';
-import { remoteVolumeData, type VolumeRequest, volumeSession } from '../../calls/volume-data.ts';
 import type { ExecOutput, ExecSession } from '../../engine/engine.ts';
-import { firstLineOf } from '../../error-text.ts';
+import { readBody } from '../../requests/body.ts';
+import { ApiError, command, memberOf, type Request, read } from '../../requests/handler.ts';
+import { firstLineOf } from '../../system/error-text.ts';
+import { remoteVolumeData, type VolumeRequest, volumeSession } from '../../volume-data/call-data.ts';
+import { remoteMoveVolume } from '../../volume-data/call-move.ts';
 import { moveVolume } from '../../volume-data/move.ts';
-import { readBody } from '../body.ts';
-import { ApiError, command, memberOf, type Request, read } from '../handler.ts';
 import { beginThere } from '../session.ts';
 
 const dataBody = z.strictObject({

@@ -6,15 +6,23 @@ import type { Command } from '../../../protocol/input.ts';
 import { listVolumes, volumeInfo } from '../../../protocol/queries/volumes.ts';
 import { findHost, isFailure, notFound } from '../../../protocol/services/find.ts';
 import { holdersOf, homeOf } from '../../../protocol/volumes/home.ts';
+import { type Asked, askHosts } from '../../calls/ask-hosts.ts';
 import { CallRefused } from '../../calls/opening.ts';
+import { peerOf, reach } from '../../calls/reach.ts';
 import { remoteRemoveVolume, remoteVolumes, removeVolumeHere } from '../../calls/volumes.ts';
 import type { StoredVolume } from '../../engine/engine.ts';
-import { firstLineOf } from '../../error-text.ts';
 import type { Member } from '../../member.ts';
-import { type Asked, askHosts } from '../ask-hosts.ts';
-import { readBody } from '../body.ts';
-import { type Answer, ApiError, command, type Handlers, memberOf, type Request, read } from '../handler.ts';
-import { peerOf, reach } from '../reach.ts';
+import { readBody } from '../../requests/body.ts';
+import {
+  type Answer,
+  ApiError,
+  command,
+  type Handlers,
+  memberOf,
+  type Request,
+  read,
+} from '../../requests/handler.ts';
+import { firstLineOf } from '../../system/error-text.ts';
 import { goingBackNotes, refuseRemoval } from '../remove-volume.ts';
 
 const LOOK_MS = 2_000;

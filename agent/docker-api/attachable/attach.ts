@@ -10,7 +10,7 @@ import { spareResolver } from '../../../protocol/network/spare-resolver.ts';
 import { isLoopback } from '../../../protocol/services/options/dns.ts';
 import { type SwarmNetwork, swarmNetworks } from '../../../protocol/swarm/networks.ts';
 import { NOBODY } from '../../engine/docker/create.ts';
-import { oneLineOf } from '../../error-text.ts';
+import { oneLineOf } from '../../system/error-text.ts';
 import { parseExactly, passToEngine, tellEngine } from '../engine.ts';
 import { locate } from '../fleet/locate.ts';
 import { bridgeOf, chosenAddress, type Endpoint } from '../fleet/networks.ts';

@@ -1,8 +1,8 @@
 /** Follows what happens to guests outside this API: their engine restarts and removes them, and services come to their networks. */
 import { ownGuests } from '../../../protocol/network/guests.ts';
-import { oneLineOf } from '../../error-text.ts';
-import type { Log } from '../../log.ts';
-import { everySeconds } from '../../periodic.ts';
+import { oneLineOf } from '../../system/error-text.ts';
+import type { Log } from '../../system/log.ts';
+import { everySeconds } from '../../system/periodic.ts';
 import { byAddress, inTurn, type Local } from './own-engine.ts';
 import { wireGuests } from './wiring.ts';
 

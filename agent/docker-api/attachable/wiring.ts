@@ -9,7 +9,7 @@ import { leasesOf } from '../../../protocol/network/lease.ts';
 import type { State } from '../../../protocol/state.ts';
 import { LOAD, redirectRules } from '../../engine/docker/host-names.ts';
 import { emptied } from '../../network/nft-text.ts';
-import { run } from '../../network/tools.ts';
+import { run } from '../../system/tools.ts';
 import { bridgeOf } from '../fleet/networks.ts';
 import { byAddress, inspected, type Local, type Plain } from './own-engine.ts';
 

@@ -2,7 +2,7 @@
 import type { z } from 'zod';
 import { type Dial, NoDocker } from '../../engine/docker/dial.ts';
 import { delay } from '../../engine/pace.ts';
-import { oneLineOf } from '../../error-text.ts';
+import { oneLineOf } from '../../system/error-text.ts';
 import { askEngine } from '../engine.ts';
 import { DockerError, type DockerRequest } from '../handler.ts';
 import { flagOf } from '../input.ts';

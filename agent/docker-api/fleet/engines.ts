@@ -3,15 +3,15 @@ import type { HostState } from '../../../protocol/contract/api.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { hostState } from '../../../protocol/membership/view.ts';
 import { findHost, isFailure } from '../../../protocol/services/find.ts';
-import { presentHosts } from '../../api/ask-hosts.ts';
-import { ApiError, memberOf } from '../../api/handler.ts';
-import { peerOf, reach } from '../../api/reach.ts';
+import { presentHosts } from '../../calls/ask-hosts.ts';
 import { remoteDockerLine } from '../../calls/docker.ts';
 import { CallRefused } from '../../calls/opening.ts';
+import { peerOf, reach } from '../../calls/reach.ts';
 import { type Dial, NoDocker } from '../../engine/docker/dial.ts';
-import { oneLineOf } from '../../error-text.ts';
 import type { Member } from '../../member.ts';
 import type { CallStream } from '../../mesh/mesh.ts';
+import { ApiError, memberOf } from '../../requests/handler.ts';
+import { oneLineOf } from '../../system/error-text.ts';
 import { DockerError, type DockerRequest } from '../handler.ts';
 
 export interface HostEngine {

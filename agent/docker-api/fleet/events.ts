@@ -1,7 +1,7 @@
 /** `docker events`: the events of all engines and of the mesh in one stream. */
 import type { SwarmEvent } from '../../../protocol/swarm/events.ts';
-import type { Paced } from '../../api/lines.ts';
 import { settledWithin } from '../../engine/pace.ts';
+import type { Paced } from '../../requests/lines.ts';
 import { DockerError, type DockerRequest } from '../handler.ts';
 import { type Filters, filtersOf, hasLabels, timeOf } from '../input.ts';
 import { openStream } from '../streams.ts';

@@ -3,8 +3,8 @@ import { type Failure, httpStatus } from '../../../protocol/contract/errors.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { isFailure } from '../../../protocol/services/find.ts';
 import type { State } from '../../../protocol/state.ts';
-import { ApiError, command } from '../../api/handler.ts';
 import type { Member } from '../../member.ts';
+import { ApiError, command } from '../../requests/handler.ts';
 import { DockerError, type DockerRequest } from '../handler.ts';
 
 const NO_MEMBER =

@@ -1,6 +1,6 @@
 /** The events of services, nodes, configs, secrets and networks, from all hosts. */
 import { type SwarmEvent, swarmEvent } from '../../../protocol/swarm/events.ts';
-import { gatherEvents } from '../../api/gather-events.ts';
+import { gatherEvents } from '../../gather/events.ts';
 import type { DockerRequest } from '../handler.ts';
 
 /** Timeout for a host's past events. */

@@ -24,7 +24,7 @@ import {
   optional,
   text,
 } from '../../../protocol/wire/shape.ts';
-import { TUNNEL_BYTES } from '../../network/names.ts';
+import { TUNNEL_BYTES } from '../../system/link-names.ts';
 import { askEngine, passToEngine } from '../engine.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, type Reply } from '../handler.ts';
 import { filtersOf, hasLabels } from '../input.ts';

@@ -13,7 +13,7 @@ import { rotationOf } from '../../../protocol/swarm/rotation.ts';
 import type { Role } from '../../../protocol/trust/certificate.ts';
 import { type Check, integer, object, optional, ShapeError, text } from '../../../protocol/wire/shape.ts';
 import type { Member } from '../../member.ts';
-import { TUNNEL_PORT } from '../../network/names.ts';
+import { TUNNEL_PORT } from '../../system/link-names.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, type Reply } from '../handler.ts';
 import { flagOf } from '../input.ts';
 import { look, order, refusal, swarmMember } from './core.ts';

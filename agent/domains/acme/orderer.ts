@@ -21,10 +21,10 @@ import {
 import type { CommandResult, Kept } from '../../../protocol/effect.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { faultText } from '../../../protocol/queries/domains.ts';
-import { oneLine, oneLineOf, textOf } from '../../error-text.ts';
-import type { Log } from '../../log.ts';
-import type { Loop } from '../../loop.ts';
-import { everySeconds } from '../../periodic.ts';
+import type { Loop } from '../../loop/loop.ts';
+import { oneLine, oneLineOf, textOf } from '../../system/error-text.ts';
+import type { Log } from '../../system/log.ts';
+import { everySeconds } from '../../system/periodic.ts';
 import { readCertificate } from '../certificate.ts';
 import type { ProxyStatus } from '../proxy/proxy.ts';
 import { newKey, thumbprintOf } from './keys.ts';

@@ -9,7 +9,7 @@ import { hasImage } from '../../engine/docker/image-data.ts';
 import { puller } from '../../engine/docker/pull.ts';
 import { removeContainer } from '../../engine/docker/stop.ts';
 import { TIMING } from '../../engine/timing.ts';
-import { textOf } from '../../error-text.ts';
+import { textOf } from '../../system/error-text.ts';
 import type { Place } from './container.ts';
 
 /** Pause before an image that failed is tried again, since registries limit pulls. */

@@ -3,10 +3,10 @@
 import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { type ProxyPlan, proxyPlan } from '../../../protocol/domains/proxy.ts';
-import { oneLineOf, textOf } from '../../error-text.ts';
-import type { Log } from '../../log.ts';
-import type { Loop } from '../../loop.ts';
-import { everySeconds } from '../../periodic.ts';
+import type { Loop } from '../../loop/loop.ts';
+import { oneLineOf, textOf } from '../../system/error-text.ts';
+import type { Log } from '../../system/log.ts';
+import { everySeconds } from '../../system/periodic.ts';
 import { isUsable } from '../certificate.ts';
 import { load, loadedId } from './admin.ts';
 import { appsOf } from './config.ts';

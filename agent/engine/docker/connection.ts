@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import { addAbortSignal, type Duplex } from 'node:stream';
-import { oneLine } from '../../error-text.ts';
+import { oneLine } from '../../system/error-text.ts';
 import { LONGEST_TIMER_MS } from '../pace.ts';
 import { type Endpoint, type EngineCall, openClient, Refused } from './client.ts';
 

@@ -2,7 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import { basename } from 'node:path';
 import { PassThrough } from 'node:stream';
 import type { FileInfo } from '../../../protocol/contract/api.ts';
-import { firstLineOf } from '../../error-text.ts';
+import { firstLineOf } from '../../system/error-text.ts';
 import { type CopyOptions, foundFile, OUTPUT_ALONE } from '../copy.ts';
 import type { ExecOutput, ExecSession } from '../exec.ts';
 import { LONGEST_TIMER_MS } from '../pace.ts';

@@ -1,5 +1,5 @@
 /** Reads Docker's multiplexed streams: the output of containers and of commands in them. */
-import { oneLine } from '../../error-text.ts';
+import { oneLine } from '../../system/error-text.ts';
 import type { ExecOutput } from '../exec.ts';
 import { LONGEST_LINE_BYTES } from '../lines.ts';
 import { CallFailed } from './connection.ts';

@@ -9,7 +9,7 @@
 import { MESH_LABEL } from '../../../protocol/contract/labels.ts';
 import type { ContainerPlan } from '../../../protocol/engine.ts';
 import { encodeName, lowerCase } from '../../../protocol/naming/name.ts';
-import { run } from '../../network/tools.ts';
+import { run } from '../../system/tools.ts';
 import { gate } from '../gate.ts';
 import { settledWithin } from '../pace.ts';
 import type { Connection } from './connection.ts';

@@ -1,7 +1,7 @@
 /** Saves and loads images as archives, like `docker save` and `docker load`. */
 import type { Readable } from 'node:stream';
 import { chainKeys, MOST_CHAINS, readContents } from '../../../protocol/contract/image-archive.ts';
-import { oneLine } from '../../error-text.ts';
+import { oneLine } from '../../system/error-text.ts';
 import { LONGEST_TIMER_MS } from '../pace.ts';
 import { CallFailed, type Connection, field, isStatus, text } from './connection.ts';
 import { isImageReference } from './image.ts';

@@ -1,5 +1,5 @@
 import type { ContainerPlan, PortPlan } from '../../../protocol/engine.ts';
-import { holderText } from '../../port-holder.ts';
+import { holderText } from '../../system/port-holder.ts';
 import { CallFailed, type Connection } from './connection.ts';
 
 interface Listed {

@@ -1,4 +1,4 @@
-import { oneLine, oneLineOf } from '../../error-text.ts';
+import { oneLine, oneLineOf } from '../../system/error-text.ts';
 import type { Timing } from '../timing.ts';
 import { CallFailed, type Connection, field, text } from './connection.ts';
 import { repositoryAndTag } from './image.ts';

@@ -7,7 +7,7 @@ import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { registryIn } from '../../../protocol/contract/image-name.ts';
-import { oneLineOf, textOf } from '../../error-text.ts';
+import { oneLineOf, textOf } from '../../system/error-text.ts';
 import { field, text } from './connection.ts';
 
 /** Login in the form that the engine expects. */

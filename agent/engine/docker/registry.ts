@@ -1,7 +1,7 @@
 /** Lets the engine ask registries about images, as for `docker service create`. */
 
 import { familiarImage } from '../../../protocol/contract/image-name.ts';
-import { oneLineOf } from '../../error-text.ts';
+import { oneLineOf } from '../../system/error-text.ts';
 import { CallFailed, type Connection, field, text } from './connection.ts';
 import { isDenied, type Search } from './registry-login.ts';
 

@@ -4,7 +4,7 @@
  */
 import type { TagQuery } from '../../../protocol/commands/tags.ts';
 import { digestOf, repositoryOf } from '../../../protocol/contract/image-name.ts';
-import { oneLineOf } from '../../error-text.ts';
+import { oneLineOf } from '../../system/error-text.ts';
 import type { TagAnswer } from '../contract.ts';
 import { settledWithin } from '../pace.ts';
 import type { Timing } from '../timing.ts';

@@ -6,7 +6,7 @@ import { HOST_LABEL, MESH_LABEL } from '../../../protocol/contract/labels.ts';
 import type { VolumePlan } from '../../../protocol/engine.ts';
 import { isVolumeName } from '../../../protocol/records/volume.ts';
 import { deviceOf } from '../../../protocol/services/options/mounts.ts';
-import { firstLineOf } from '../../error-text.ts';
+import { firstLineOf } from '../../system/error-text.ts';
 import { type StoredVolume, VolumeInUse } from '../contract.ts';
 import { emptiness, ensureFolder, isMissing, listFolders } from '../folders.ts';
 import { missingPath, missingVolume } from '../missing-volume.ts';

@@ -1,6 +1,6 @@
 import type { EngineInfo } from '../../../protocol/engine.ts';
 import { untilRoundMs } from '../../../protocol/time.ts';
-import { oneLineOf } from '../../error-text.ts';
+import { oneLineOf } from '../../system/error-text.ts';
 import type { Owner } from '../owner.ts';
 import { backOff, delay } from '../pace.ts';
 import type { Timing } from '../timing.ts';

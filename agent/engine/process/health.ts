@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Healthcheck } from '../../../protocol/contract/spec.ts';
-import { oneLineOf } from '../../error-text.ts';
+import { oneLineOf } from '../../system/error-text.ts';
 import { probeText } from '../last-words.ts';
 import { delay, LONGEST_TIMER_MS, settledWithin } from '../pace.ts';
 import { signalGroup } from './group.ts';

@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { createServer } from 'node:net';
 import type { PortPlan } from '../../../protocol/engine.ts';
-import { holderText } from '../../port-holder.ts';
+import { holderText } from '../../system/port-holder.ts';
 
 type Protocol = PortPlan['protocol'];
 

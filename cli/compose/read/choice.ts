@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs';
 import { delimiter, dirname, join, relative, resolve } from 'node:path';
 import { UsageError } from '../../failure.ts';
-import { STDIN } from '../../text-file.ts';
+import { STDIN } from '../../text/text-file.ts';
 import type { Report } from '../report.ts';
 import { type Source, withFiles } from './files.ts';
 import type { Lookup } from './interpolate.ts';

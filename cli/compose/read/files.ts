@@ -1,6 +1,6 @@
 /** Reads the text files that belong to a project. Faults become problems, with the name that the user gave the file. */
 
-import { readTextFile, type STDIN, TextFileError } from '../../text-file.ts';
+import { readTextFile, type STDIN, TextFileError } from '../../text/text-file.ts';
 import { problem, type Report } from '../report.ts';
 import { parseDotenv } from './dotenv.ts';
 import type { Lookup } from './interpolate.ts';

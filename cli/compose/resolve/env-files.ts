@@ -2,7 +2,7 @@
 
 import { relative } from 'node:path';
 import { templateFault } from '../../../protocol/contract/templates.ts';
-import { lostLetters, placeAfter, readTextFile, TextFileError } from '../../text-file.ts';
+import { lostLetters, placeAfter, readTextFile, TextFileError } from '../../text/text-file.ts';
 import type { EnvFileDraft, ProjectDraft } from '../draft.ts';
 import { parseDotenv, parseRaw } from '../read/dotenv.ts';
 import type { Lookup } from '../read/interpolate.ts';

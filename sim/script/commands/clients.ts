@@ -3,9 +3,9 @@
 import type { ServiceChange } from '../../../protocol/contract/spec.ts';
 import { explain } from '../../../protocol/naming/explain.ts';
 import { applyDelta, createZone, type Zone } from '../../../protocol/naming/zone.ts';
-import { running } from '../../../protocol/rehearse/engine.ts';
-import type { Host } from '../../host.ts';
-import { alive, stateOf } from '../../mesh.ts';
+import { running } from '../../engine/engine.ts';
+import type { Host } from '../../machine/host.ts';
+import { alive, stateOf } from '../../mesh/mesh.ts';
 import { word } from '../parse.ts';
 import { agreed, type Handler, serviceId, serviceIn, viewsOn } from '../session.ts';
 import { hostAt } from './mesh.ts';

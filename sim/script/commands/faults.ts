@@ -1,9 +1,9 @@
 /** Commands that break a simulated mesh. */
-import { die, running, startEngine, stopEngine } from '../../../protocol/rehearse/engine.ts';
-import { cutBothWays } from '../../../protocol/rehearse/paths.ts';
-import { keepSnapshot, restoreSnapshot } from '../../disk.ts';
-import { freeze, stallMain } from '../../host.ts';
-import { heal, split } from '../../mesh.ts';
+import { die, running, startEngine, stopEngine } from '../../engine/engine.ts';
+import { keepSnapshot, restoreSnapshot } from '../../machine/disk.ts';
+import { freeze, stallMain } from '../../machine/host.ts';
+import { heal, split } from '../../mesh/mesh.ts';
+import { cutBothWays } from '../../network/paths.ts';
 import { millis, numberOption, word } from '../parse.ts';
 import { type Handler, serviceId } from '../session.ts';
 import { forEach, hostAt } from './mesh.ts';

@@ -1,13 +1,13 @@
 /** Commands for a simulated mesh: its size, its time, and which machines run. */
 
-import type { ImageModel } from '../../../protocol/rehearse/engine.ts';
-import { restart, running } from '../../../protocol/rehearse/engine.ts';
 import { createMemory } from '../../checks/check.ts';
 import { sameView } from '../../checks/eventually-same-view.ts';
-import { wipe } from '../../disk.ts';
-import { boot, cutPower, type Host, killAgent, startAgent } from '../../host.ts';
-import { alive, createMesh, runFor, runUntilTrue, stateOf } from '../../mesh.ts';
-import { startTwin } from '../../twins.ts';
+import type { ImageModel } from '../../engine/engine.ts';
+import { restart, running } from '../../engine/engine.ts';
+import { wipe } from '../../machine/disk.ts';
+import { boot, cutPower, type Host, killAgent, startAgent } from '../../machine/host.ts';
+import { alive, createMesh, runFor, runUntilTrue, stateOf } from '../../mesh/mesh.ts';
+import { startTwin } from '../../mesh/twins.ts';
 import { millis, numberOption, word } from '../parse.ts';
 import type { Handler, Session } from '../session.ts';
 

@@ -7,8 +7,8 @@ import { signRow } from '../../../protocol/records/sign.ts';
 import { writeRow } from '../../../protocol/records/write.ts';
 import { hlcFromWall } from '../../../protocol/time.ts';
 import { encode } from '../../../protocol/wire/codec.ts';
-import { TRUE_WALL_MS } from '../../clocks.ts';
-import { createCrypto, MESH } from '../../crypto.ts';
+import { TRUE_WALL_MS } from '../../machine/clocks.ts';
+import { createCrypto, MESH } from '../../machine/crypto.ts';
 import { type Core, coreNamed, hand, rowsOf, settleCore } from '../cores.ts';
 import { type Args, millis, numberOption, word } from '../parse.ts';
 import {

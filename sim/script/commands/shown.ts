@@ -2,9 +2,9 @@
 
 import type { ZoneService } from '../../../protocol/naming/zone-view.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { running } from '../../../protocol/rehearse/engine.ts';
-import { RESTLESS } from '../../fabric.ts';
-import { alive } from '../../mesh.ts';
+import { running } from '../../engine/engine.ts';
+import { alive } from '../../mesh/mesh.ts';
+import { RESTLESS } from '../../network/fabric.ts';
 import { type Args, millis, word } from '../parse.ts';
 import {
   agreed,

@@ -1,5 +1,5 @@
 /** shoal on the hosts of the bed. Its agents are stopped while another program is measured. */
-import { createClient } from '../../../cli/client.ts';
+import { createClient } from '../../../cli/client/client.ts';
 import { PULL_POLICY_LABEL } from '../../../protocol/contract/labels.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { Bed } from '../../hosts/bed.ts';

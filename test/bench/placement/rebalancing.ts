@@ -1,7 +1,7 @@
 /** Measures how tasks move to a host that joins, and to one that keeps failing. */
-import { running } from '../../../protocol/rehearse/engine.ts';
-import { boot, cutPower, type Host } from '../../../sim/host.ts';
-import { addHost, deploy, type Mesh, runFor, serviceSpec } from '../../../sim/mesh.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
+import { addHost, deploy, type Mesh, runFor, serviceSpec } from '../../../sim/mesh/mesh.ts';
 import type { Figures } from '../figures.ts';
 import { meshOf } from './simulated.ts';
 

@@ -6,7 +6,7 @@ import { RUN } from '../../../protocol/records/claim.ts';
 import { entriesOf } from '../../../protocol/records/table.ts';
 import { idOfName } from '../../../protocol/services/read.ts';
 import { slotOf } from '../../../protocol/slot.ts';
-import { createMesh, type Mesh, runFor, runUntilTrue, stateOf } from '../../../sim/mesh.ts';
+import { createMesh, type Mesh, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
 import type { Figures } from '../figures.ts';
 import { createLedger, type Ledger } from './ledger.ts';
 import { type Happening, happeningsOf, type Size, type Task } from './list.ts';

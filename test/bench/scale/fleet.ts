@@ -1,9 +1,9 @@
 /** A mesh to measure: either all its hosts are real cores (whole.ts), or one is (light.ts). */
 import type { HostId } from '../../../protocol/identity.ts';
 import type { Millis } from '../../../protocol/time.ts';
-import type { Host } from '../../../sim/host.ts';
-import { serviceSpec } from '../../../sim/mesh.ts';
-import { runUntil, type World } from '../../../sim/world.ts';
+import type { Host } from '../../../sim/machine/host.ts';
+import { serviceSpec } from '../../../sim/mesh/mesh.ts';
+import { runUntil, type World } from '../../../sim/world/world.ts';
 import type { Usage } from './meter.ts';
 
 export interface Fleet {

@@ -1,8 +1,8 @@
 /** Counts what the real cores of a mesh send, and the processor time that they take. */
 import { encodeMessage } from '../../../protocol/gossip/validate.ts';
 import type { Message } from '../../../protocol/message.ts';
-import type { Sent } from '../../../sim/fabric.ts';
-import type { Agent } from '../../../sim/host.ts';
+import type { Agent } from '../../../sim/machine/host.ts';
+import type { Sent } from '../../../sim/network/fabric.ts';
 
 export interface Usage {
   bytes: number;

@@ -3,9 +3,9 @@ import type { HostId } from '../../../protocol/identity.ts';
 import { isStartWindowOver } from '../../../protocol/membership/verdict.ts';
 import { hostState } from '../../../protocol/membership/view.ts';
 import type { Millis } from '../../../protocol/time.ts';
-import type { Host } from '../../../sim/host.ts';
-import { stateOf } from '../../../sim/mesh.ts';
-import { after } from '../../../sim/world.ts';
+import type { Host } from '../../../sim/machine/host.ts';
+import { stateOf } from '../../../sim/mesh/mesh.ts';
+import { after } from '../../../sim/world/world.ts';
 import { type Fleet, runFor, runUntilDone, SERVICE, SETTLE_MS } from './fleet.ts';
 
 export type Report = (name: string, unit: string, value: number | 'never') => void;

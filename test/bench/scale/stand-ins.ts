@@ -10,9 +10,9 @@ import type { Row } from '../../../protocol/records/row.ts';
 import { signRow } from '../../../protocol/records/sign.ts';
 import type { State } from '../../../protocol/state.ts';
 import { encode } from '../../../protocol/wire/codec.ts';
-import { TRUE_WALL_MS } from '../../../sim/clocks.ts';
-import { chainOf, createCrypto, hostIdOf, MESH } from '../../../sim/crypto.ts';
-import { createMesh, stateOf } from '../../../sim/mesh.ts';
+import { TRUE_WALL_MS } from '../../../sim/machine/clocks.ts';
+import { chainOf, createCrypto, hostIdOf, MESH } from '../../../sim/machine/crypto.ts';
+import { createMesh, stateOf } from '../../../sim/mesh/mesh.ts';
 import { runFor } from './fleet.ts';
 
 export interface StandIn {

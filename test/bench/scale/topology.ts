@@ -2,9 +2,9 @@
 import { DEFAULTS } from '../../../protocol/config.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { createRings, observersOf } from '../../../protocol/membership/rings.ts';
-import { type Paths, sendReliably } from '../../../protocol/rehearse/paths.ts';
 import type { Millis } from '../../../protocol/time.ts';
-import { after, createWorld, runUntil, START_MS } from '../../../sim/world.ts';
+import { type Paths, sendReliably } from '../../../sim/network/paths.ts';
+import { after, createWorld, runUntil, START_MS } from '../../../sim/world/world.ts';
 
 export type Topology = ReadonlyMap<HostId, ReadonlySet<HostId>>;
 

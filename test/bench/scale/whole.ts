@@ -2,8 +2,8 @@
 import type { HostId } from '../../../protocol/identity.ts';
 import { rowKey } from '../../../protocol/records/row.ts';
 import type { Millis } from '../../../protocol/time.ts';
-import { boot, cutPower, type Host } from '../../../sim/host.ts';
-import { command, createMesh, deploy, type Mesh, stateOf } from '../../../sim/mesh.ts';
+import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
+import { command, createMesh, deploy, type Mesh, stateOf } from '../../../sim/mesh/mesh.ts';
 import { type Fleet, runFor, runUntilDone, SERVICE, SETTLE_MS } from './fleet.ts';
 import { countCpu, countSent, createUsage } from './meter.ts';
 

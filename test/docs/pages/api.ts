@@ -1,5 +1,5 @@
 /** The page of the HTTP API, from the routes and types of protocol/contract/ with their comments. */
-import { isOperation, isUpgrade, STREAMS } from '../../../agent/api/handler.ts';
+import { isOperation, isUpgrade, STREAMS } from '../../../agent/requests/handler.ts';
 import { API_PREFIX } from '../../../protocol/contract/api.ts';
 import { type ErrorCode, httpStatus } from '../../../protocol/contract/errors.ts';
 import { EXEC_FRAME, EXEC_PROTOCOL } from '../../../protocol/contract/exec-frames.ts';

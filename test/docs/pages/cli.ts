@@ -1,9 +1,9 @@
 /** The page of commands, from the same definitions as `shoal --help`. */
 import { Command, Help } from 'commander';
+import { OTHER_WORDS } from '../../../cli/arguments/other-words.ts';
 import type { CommandEntry, CommandModule } from '../../../cli/commands/command.ts';
 import { COMMANDS } from '../../../cli/commands/index.ts';
 import { addGlobals } from '../../../cli/main.ts';
-import { OTHER_WORDS } from '../../../cli/other-words.ts';
 import { type Blocks, code, fenced, linkTo, plain, sentence, table } from '../markdown.ts';
 
 const help = new Help();

@@ -1,5 +1,5 @@
 import type { ContainerPlan } from '../../../protocol/engine.ts';
-import type { ImageModel } from '../../../protocol/rehearse/engine.ts';
+import type { ImageModel } from '../../../sim/engine/engine.ts';
 
 /** One behaviour of containers, as a program and as the model's description of it. */
 interface Behaviour {

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { whyNoDockerd } from '../../engine/dockerd.ts';
 import { realSide } from './model-real.ts';
-import { rehearsedSide } from './model-rehearsed.ts';
 import type { Side } from './model-side.ts';
+import { simulatedSide } from './model-simulated.ts';
 import { CHAPTERS } from './model-steps.ts';
 import { LIMIT_MS, type Step } from './model-words.ts';
 
@@ -37,7 +37,7 @@ async function play(side: Side, { act, tells, may = [], isBlind }: Step): Promis
 
 const without = whyNoDockerd();
 const kinds = [
-  { kind: 'the model', raise: async () => rehearsedSide(1), why: null },
+  { kind: 'the model', raise: async () => simulatedSide(1), why: null },
   { kind: 'dockerd', raise: realSide, why: without },
 ];
 

@@ -1,8 +1,8 @@
 import { type Engine, openEngine } from '../../../agent/engine/engine.ts';
 import type { Timing } from '../../../agent/engine/timing.ts';
 import type { EngineOp } from '../../../protocol/engine.ts';
-import type { Outage } from '../../../protocol/rehearse/engine.ts';
-import type { LostAnswer } from '../../../protocol/rehearse/trouble.ts';
+import type { Outage } from '../../../sim/engine/engine.ts';
+import type { LostAnswer } from '../../../sim/engine/trouble.ts';
 import { HOST, MESH, QUICK } from '../../engine/beds.ts';
 import { eventually, raiseDockerd, TEST_IMAGE, type TestDockerd, untilReady } from '../../engine/dockerd.ts';
 import { type Fault, type FaultyProxy, faultyProxy } from '../../engine/proxy.ts';

@@ -1,6 +1,6 @@
 import type { EngineOp } from '../../../protocol/engine.ts';
-import type { Outage } from '../../../protocol/rehearse/engine.ts';
-import type { LostAnswer } from '../../../protocol/rehearse/trouble.ts';
+import type { Outage } from '../../../sim/engine/engine.ts';
+import type { LostAnswer } from '../../../sim/engine/trouble.ts';
 
 /** Things that people, chance and the machine do without the agent. Names are those of containers. */
 export interface Hands {

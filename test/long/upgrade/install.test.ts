@@ -3,7 +3,7 @@ import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { buildOf } from '../../../cli/bundle/build.ts';
-import { type Client, createClient } from '../../../cli/client.ts';
+import { type Client, createClient } from '../../../cli/client/client.ts';
 import type { Ping } from '../../../protocol/contract/api.ts';
 import { REPO } from '../../hosts/agent.ts';
 import { type Bed, type Host, ok, prepareImages, type Result, raiseBed, until } from '../../hosts/bed.ts';

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { type Bug, readBugs } from '../../../sim/planted/bugs.ts';
 import { applyPatch, copyTree, removeCopy } from '../../../sim/planted/copy.ts';
 import { hunt } from '../../../sim/planted/hunt.ts';
-import { invariantOf } from '../../../sim/verdict.ts';
+import { invariantOf } from '../../../sim/run/verdict.ts';
 
 /**
  * Bugs that few seeds find, each with the invariant that must break. `npm run sim:planted` looks for all

@@ -31,7 +31,7 @@ const BORDERS: Record<string, Border> = {
     packages: ['commander', 'rolldown', 'tar-stream', 'yaml', 'zod'],
   },
   agent: { files: (path) => within('agent', 'protocol')(path) || path === MANIFEST },
-  sim: { files: (path) => within('sim', 'protocol')(path) || path === 'agent/loop.ts', packages: [] },
+  sim: { files: (path) => within('sim', 'protocol')(path) || path === 'agent/loop/loop.ts', packages: [] },
   protocol: { files: within('protocol'), packages: [], noNode: true },
   test: { files: within('test', 'agent', 'cli', 'protocol', 'sim') },
 };
@@ -44,13 +44,13 @@ export const boundaries: Rule = {
     return { faults, seen: sources.reduce((sum, source) => sum + source.imports.length, 0) };
   },
   plants: [
-    plant('cli', 'agent', 'cli/client.ts', "import { turn } from '../agent/loop.ts';"),
+    plant('cli', 'agent', 'cli/client.ts', "import { turn } from '../agent/loop/loop.ts';"),
     plant('cli', 'protocol/agent.ts', 'cli/client.ts', "import type { step } from '../protocol/agent.ts';"),
     plant('cli', 'libp2p', 'cli/client.ts', "import { createLibp2p } from 'libp2p';"),
     plant('agent', 'cli', 'agent/api.ts', "import { COMMANDS } from '../cli/commands/index.ts';"),
     plant('sim', 'agent/main.ts', 'sim/host.ts', "import '../agent/main.ts';"),
     plant('sim', 'libp2p', 'sim/host.ts', "const node = await import('libp2p');"),
-    plant('protocol', 'agent', 'protocol/placement/a.ts', "export { turn } from '../../agent/loop.ts';"),
+    plant('protocol', 'agent', 'protocol/placement/a.ts', "export { turn } from '../../agent/loop/loop.ts';"),
     plant('protocol', 'node:fs', 'protocol/a.ts', "import { readFileSync } from 'node:fs';"),
     plant('protocol', 'fs', 'protocol/a.ts', "import type { Stats } from 'fs';"),
     plant('protocol', 'msgpackr', 'protocol/a.ts', "import { pack } from 'msgpackr';"),

@@ -2,19 +2,36 @@ import type { Rule } from '../rule.ts';
 import { sourceOf } from '../source.ts';
 import { scripts, type Tree } from '../tree.ts';
 
-/** Finds folders of the core that need each other, by types too. Each may need only folders that do not need it. */
+/** Finds folders of the core or the agent that need each other, by types too. Each may need only folders that do not need it. */
 export const layers: Rule = {
-  name: 'the folders of protocol/ need each other in one direction',
+  name: 'the folders of protocol/ and agent/ need each other in one direction',
   check: (tree) => {
-    const needs = neededFolders(tree);
-    const faults: string[] = [];
-    for (const [folder, needed] of needs)
-      for (const [other, example] of needed)
-        if (reaches(needs, other, folder))
-          faults.push(`${example}: protocol/${folder}/ needs ${other}/, which needs ${folder}/ in its turn`);
-    return { faults, seen: needs.size };
+    const faults = looseCode(tree);
+    let seen = 0;
+    for (const top of ['protocol', 'agent']) {
+      const needs = neededFolders(tree, top);
+      seen += needs.size;
+      for (const [folder, needed] of needs)
+        for (const [other, example] of needed)
+          if (reaches(needs, other, folder))
+            faults.push(`${example}: ${top}/${folder}/ needs ${other}/, which needs ${folder}/ in its turn`);
+    }
+    return { faults, seen };
   },
   plants: [
+    {
+      what: 'two folders of the agent',
+      files: {
+        'agent/a/one.ts': "import { two } from '../b/two.ts';\nexport type One = typeof two;\n",
+        'agent/b/two.ts': "import type { One } from '../a/one.ts';\nexport const two: One = 2;\n",
+      },
+      fault: /agent\/a\/one\.ts: agent\/a\/ needs b\/, which needs a\/ in its turn/,
+    },
+    {
+      what: 'code beside the folders of the agent',
+      files: { 'agent/a.ts': 'export const a = 1;\n' },
+      fault: /agent\/a\.ts: .*move it into a folder/,
+    },
     {
       what: 'two folders, one by a type',
       files: {
@@ -35,19 +52,27 @@ export const layers: Rule = {
   ],
 };
 
-/** Folder of a file of the core; undefined for files beside the folders, which all may use. */
-const folderOf = (path: string): string | undefined => /^protocol\/([^/]+)\//.exec(path)?.[1];
+/** Folder of a file within `top`; undefined for files beside the folders, which all may use. */
+const folderOf = (path: string, top: string): string | undefined =>
+  new RegExp(`^${top}/([^/]+)/`).exec(path)?.[1];
+
+/** Code beside the agent's folders would be a way round their order, so only types and the entry point lie there. */
+const looseCode = (tree: Tree): string[] =>
+  scripts(tree, 'agent')
+    .filter(([path]) => folderOf(path, 'agent') === undefined && path !== 'agent/main.ts')
+    .filter(([, text]) => /^export (?!interface|type)/m.test(text))
+    .map(([path]) => `${path}: exports more than types: move it into a folder`);
 
 /** For each folder the folders that it needs, each with one file as an example. */
-function neededFolders(tree: Tree): Map<string, Map<string, string>> {
+function neededFolders(tree: Tree, top: string): Map<string, Map<string, string>> {
   const needs = new Map<string, Map<string, string>>();
-  for (const [path, text] of scripts(tree, 'protocol')) {
-    const folder = folderOf(path);
+  for (const [path, text] of scripts(tree, top)) {
+    const folder = folderOf(path, top);
     if (folder === undefined) continue;
     const needed = needs.get(folder) ?? new Map<string, string>();
     needs.set(folder, needed);
     for (const { target } of sourceOf(path, text).imports) {
-      const other = target && folderOf(target);
+      const other = target && folderOf(target, top);
       if (other && other !== folder) needed.set(other, path);
     }
   }

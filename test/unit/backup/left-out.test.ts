@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { differences } from '../../../cli/backup/difference.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { backupServices, backupVolumes } from '../../../protocol/queries/backup.ts';
-import { commandOk, deploy, type Mesh, stateOf } from '../../../sim/mesh.ts';
+import { commandOk, deploy, type Mesh, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from '../mesh/scenario.ts';
 
 const db = (Source?: string): ServiceSpec => ({

@@ -8,8 +8,8 @@ import { type Row, rowKey } from '../../../protocol/records/row.ts';
 import { entriesOf, insertEntry } from '../../../protocol/records/table.ts';
 import { writeRow } from '../../../protocol/records/write.ts';
 import type { Asked, Wrote } from '../../../sim/checks/check.ts';
-import type { Host } from '../../../sim/host.ts';
-import { type Mesh, stateOf } from '../../../sim/mesh.ts';
+import type { Host } from '../../../sim/machine/host.ts';
+import { type Mesh, stateOf } from '../../../sim/mesh/mesh.ts';
 import { claimOf, containerOf, dropRow, hostOf, peerOf, rowsOf } from './edit.ts';
 import type { Proof } from './proof.ts';
 

@@ -9,9 +9,9 @@ import type { Entry } from '../../../protocol/records/kind.ts';
 import type { Row } from '../../../protocol/records/row.ts';
 import { removeRow } from '../../../protocol/records/table.ts';
 import { writeRow } from '../../../protocol/records/write.ts';
-import { die, running } from '../../../protocol/rehearse/engine.ts';
-import type { Host } from '../../../sim/host.ts';
-import { type Mesh, stateOf } from '../../../sim/mesh.ts';
+import { die, running } from '../../../sim/engine/engine.ts';
+import type { Host } from '../../../sim/machine/host.ts';
+import { type Mesh, stateOf } from '../../../sim/mesh/mesh.ts';
 
 export const hostOf = (mesh: Mesh, number: number): Host => mesh.hosts[number - 1]!;
 

@@ -10,7 +10,7 @@ import {
   type Wrote,
 } from '../../../sim/checks/check.ts';
 import { CHECKS } from '../../../sim/checks/index.ts';
-import { createMesh, deploy, type Mesh, runFor, serviceSpec } from '../../../sim/mesh.ts';
+import { createMesh, deploy, type Mesh, runFor, serviceSpec } from '../../../sim/mesh/mesh.ts';
 
 export interface Proof {
   /** prepares the mesh without breaking it */

@@ -8,11 +8,11 @@ import type { Entry } from '../../../protocol/records/kind.ts';
 import type { Row } from '../../../protocol/records/row.ts';
 import { entryOf } from '../../../protocol/records/table.ts';
 import { writeRow } from '../../../protocol/records/write.ts';
-import { die, perform } from '../../../protocol/rehearse/engine.ts';
 import { slotService } from '../../../protocol/slot.ts';
 import { createMemory } from '../../../sim/checks/check.ts';
-import { killAgent, startAgent } from '../../../sim/host.ts';
-import { createMesh, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { die, perform } from '../../../sim/engine/engine.ts';
+import { killAgent, startAgent } from '../../../sim/machine/host.ts';
+import { createMesh, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { claimOf, containerOf, dropRow, hostOf, peerOf, rowsOf } from './edit.ts';
 import { checkNamed, smallMesh } from './proof.ts';
 

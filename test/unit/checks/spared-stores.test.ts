@@ -8,10 +8,10 @@ import { type Row, rowKey } from '../../../protocol/records/row.ts';
 import { entriesOf, insertEntry } from '../../../protocol/records/table.ts';
 import { writeRow } from '../../../protocol/records/write.ts';
 import { createMemory } from '../../../sim/checks/check.ts';
-import { wipe } from '../../../sim/disk.ts';
-import type { Host } from '../../../sim/host.ts';
-import { stateOf } from '../../../sim/mesh.ts';
-import { startTwin, succeed } from '../../../sim/twins.ts';
+import { wipe } from '../../../sim/machine/disk.ts';
+import type { Host } from '../../../sim/machine/host.ts';
+import { stateOf } from '../../../sim/mesh/mesh.ts';
+import { startTwin, succeed } from '../../../sim/mesh/twins.ts';
 import { claimOf, dropRow, hostOf, rowsOf } from './edit.ts';
 import { checkNamed, smallMesh } from './proof.ts';
 

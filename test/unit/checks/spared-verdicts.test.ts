@@ -10,9 +10,9 @@ import type { Message } from '../../../protocol/message.ts';
 import { type Row, rowKey } from '../../../protocol/records/row.ts';
 import { insertEntry } from '../../../protocol/records/table.ts';
 import { writeRow } from '../../../protocol/records/write.ts';
-import { cutBothWays } from '../../../protocol/rehearse/paths.ts';
 import { type Check, createMemory, type Memory } from '../../../sim/checks/check.ts';
-import { createMesh, type Mesh, runFor, stateOf } from '../../../sim/mesh.ts';
+import { createMesh, type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
+import { cutBothWays } from '../../../sim/network/paths.ts';
 import { hostOf, peerOf, rowsOf } from './edit.ts';
 import { checkNamed, smallMesh } from './proof.ts';
 

@@ -10,13 +10,13 @@ import type { Entry } from '../../../protocol/records/kind.ts';
 import { rowKey } from '../../../protocol/records/row.ts';
 import { insertEntry } from '../../../protocol/records/table.ts';
 import { writeRow } from '../../../protocol/records/write.ts';
-import { cure, die, restart, sicken } from '../../../protocol/rehearse/engine.ts';
 import { claimId } from '../../../protocol/slot.ts';
 import { encode } from '../../../protocol/wire/codec.ts';
 import { createMemory } from '../../../sim/checks/check.ts';
-import { healCore } from '../../../sim/heal.ts';
-import { freeze } from '../../../sim/host.ts';
-import { command, runFor, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { cure, die, restart, sicken } from '../../../sim/engine/engine.ts';
+import { freeze } from '../../../sim/machine/host.ts';
+import { command, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
+import { healCore } from '../../../sim/run/heal.ts';
 import { claimOf, containerOf, dropRow, endTwice, hostOf, peerOf, rowsOf, taskOn } from './edit.ts';
 import { checkNamed, smallMesh } from './proof.ts';
 

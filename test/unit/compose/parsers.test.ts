@@ -4,7 +4,7 @@ import { parseBytes, parseNanoCpus } from '../../../cli/compose/read/amount.ts';
 import { numberText } from '../../../cli/compose/read/number.ts';
 import { timeText } from '../../../cli/compose/read/time.ts';
 import { splitWords } from '../../../cli/compose/read/words.ts';
-import { parseMillis, parseNanos } from '../../../cli/duration.ts';
+import { parseMillis, parseNanos } from '../../../cli/text/duration.ts';
 import { familiarImage } from '../../../protocol/contract/image-name.ts';
 import { nearest } from '../../../protocol/contract/nearest.ts';
 

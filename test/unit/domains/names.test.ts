@@ -17,7 +17,7 @@ import {
   serviceSpec,
   split,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, idsOf, readyMesh } from '../mesh/scenario.ts';
 
 const FLAT = { range: parseRange('10.208.0.0/12')! };

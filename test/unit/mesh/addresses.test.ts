@@ -11,8 +11,8 @@ import { ADDRESSES_GROUP } from '../../../protocol/services/addresses.ts';
 import { beginCommand, writeGroup } from '../../../protocol/services/write.ts';
 import { editedSpec } from '../../../protocol/swarm/given-spec.ts';
 import { swarmService } from '../../../protocol/swarm/services.ts';
-import { cutPower, type Host, startAgent, stopAgent } from '../../../sim/host.ts';
-import { commandOk, type Mesh, runFor, runUntilTrue, stateOf } from '../../../sim/mesh.ts';
+import { cutPower, type Host, startAgent, stopAgent } from '../../../sim/machine/host.ts';
+import { commandOk, type Mesh, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, idsOf, readyMesh } from './scenario.ts';
 
 const range = parseRange('10.208.0.0/12')!;

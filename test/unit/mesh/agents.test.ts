@@ -3,10 +3,19 @@ import { claimsOfHost } from '../../../protocol/membership/endpoints.ts';
 import { observersIn } from '../../../protocol/membership/observers.ts';
 import { hostState } from '../../../protocol/membership/view.ts';
 import { listHosts } from '../../../protocol/queries/hosts.ts';
-import { die, running } from '../../../protocol/rehearse/engine.ts';
 import { answered } from '../../../sim/checks/truth.ts';
-import type { Host } from '../../../sim/host.ts';
-import { boot, cutPower, freeze, killAgent, stallMain, startAgent, stopAgent } from '../../../sim/host.ts';
+import { die, running } from '../../../sim/engine/engine.ts';
+import type { Host } from '../../../sim/machine/host.ts';
+import {
+  boot,
+  cutPower,
+  freeze,
+  killAgent,
+  stallMain,
+  startAgent,
+  stopAgent,
+} from '../../../sim/machine/host.ts';
+import { thaw } from '../../../sim/machine/process.ts';
 import {
   alive,
   commandOk,
@@ -19,8 +28,7 @@ import {
   serviceSpec,
   split,
   stateOf,
-} from '../../../sim/mesh.ts';
-import { thaw } from '../../../sim/process.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, claimsOf, hostOf, idsOf, readyMesh, runningOn, starts } from './scenario.ts';
 
 const endpoints = (host: Host, name: string): string[] =>

@@ -1,9 +1,17 @@
 import { describe, expect, it } from 'vitest';
 import { DEFAULTS } from '../../../protocol/config.ts';
 import type { PortConfig } from '../../../protocol/contract/spec.ts';
-import { running } from '../../../protocol/rehearse/engine.ts';
-import { killAgent, startAgent } from '../../../sim/host.ts';
-import { command, commandOk, deploy, runFor, runUntilTrue, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import { killAgent, startAgent } from '../../../sim/machine/host.ts';
+import {
+  command,
+  commandOk,
+  deploy,
+  runFor,
+  runUntilTrue,
+  serviceSpec,
+  stateOf,
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, claimsOf, hostOf, readyMesh, runningOn, starts } from './scenario.ts';
 
 const fixedPort: PortConfig = { TargetPort: 80, PublishedPort: 8080, PublishMode: 'host' };

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { observersIn } from '../../../protocol/membership/observers.ts';
 import { hostState } from '../../../protocol/membership/view.ts';
-import { cutBothWays } from '../../../protocol/rehearse/paths.ts';
-import { killAgent, startAgent } from '../../../sim/host.ts';
-import { heal, runFor, runUntilTrue, stateOf } from '../../../sim/mesh.ts';
+import { killAgent, startAgent } from '../../../sim/machine/host.ts';
+import { heal, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
+import { cutBothWays } from '../../../sim/network/paths.ts';
 import { hostOf, readyMesh } from './scenario.ts';
 
 it('a host refutes accusations more and more rarely while only a host that does not observe it can reach it', () => {

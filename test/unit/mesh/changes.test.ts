@@ -12,7 +12,7 @@ import {
   serviceSpec,
   split,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, idsOf, readyMesh, starts } from './scenario.ts';
 
 const port = (PublishedPort: number) => ({

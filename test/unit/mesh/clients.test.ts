@@ -3,8 +3,8 @@ import { expect, it } from 'vitest';
 import { parseRange } from '../../../protocol/addresses/range.ts';
 import { explain } from '../../../protocol/naming/explain.ts';
 import { applyDelta, createZone } from '../../../protocol/naming/zone.ts';
-import { running } from '../../../protocol/rehearse/engine.ts';
-import { commandOk, deploy, runUntilTrue, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import { commandOk, deploy, runUntilTrue, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
 it('a container resolves the names of its stack before it is healthy, and until it ends', () => {

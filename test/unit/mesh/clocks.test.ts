@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { wipe } from '../../../sim/disk.ts';
-import { boot, cutPower, killAgent, startAgent, stopAgent } from '../../../sim/host.ts';
+import { wipe } from '../../../sim/machine/disk.ts';
+import { boot, cutPower, killAgent, startAgent, stopAgent } from '../../../sim/machine/host.ts';
 import {
   commandOk,
   deploy,
@@ -10,7 +10,7 @@ import {
   serviceSpec,
   split,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, idsOf, readyMesh } from './scenario.ts';
 
 const SINCE_1970_MS = 1_772_323_200_000;

@@ -1,7 +1,7 @@
 /** Collecting removed services: stored state grows with what exists, not with time. */
 import { expect, it } from 'vitest';
-import { running } from '../../../protocol/rehearse/engine.ts';
-import { type Host, killAgent, startAgent } from '../../../sim/host.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import { type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {
   commandOk,
   deploy,
@@ -11,7 +11,7 @@ import {
   serviceSpec,
   split,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
 /** makes the mesh collect tombstones within seconds instead of minutes */

@@ -9,9 +9,8 @@ import { hostBody, hostState, knownHosts, noteChanged, peerOf } from '../../../p
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
 import { entriesOf } from '../../../protocol/records/table.ts';
 import { writeRow } from '../../../protocol/records/write.ts';
-import { cutBothWays } from '../../../protocol/rehearse/paths.ts';
 import type { State } from '../../../protocol/state.ts';
-import { boot, cutPower, type Host, killAgent, stallMain, startAgent } from '../../../sim/host.ts';
+import { boot, cutPower, type Host, killAgent, stallMain, startAgent } from '../../../sim/machine/host.ts';
 import {
   alive,
   deploy,
@@ -21,7 +20,8 @@ import {
   serviceSpec,
   split,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
+import { cutBothWays } from '../../../sim/network/paths.ts';
 import { atRest, hostOf, idsOf, readyMesh, starts } from './scenario.ts';
 
 /** sum of 2.2 s of silence and a heartbeat, a TCP probe of 1 s, a grace of 1 s, hold, pull and start */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { addHost, commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { addHost, commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, claimsOf, hostOf, readyMesh, runningOn, starts } from './scenario.ts';
 
 describe('a deploy', () => {

@@ -4,8 +4,8 @@ import type { Effect } from '../../../protocol/effect.ts';
 import { discoveryText, hearAnnouncement, seekMissing } from '../../../protocol/membership/discovery.ts';
 import type { State } from '../../../protocol/state.ts';
 import { decode, encode } from '../../../protocol/wire/codec.ts';
-import { cutPower } from '../../../sim/host.ts';
-import { type Mesh, runFor, stateOf } from '../../../sim/mesh.ts';
+import { cutPower } from '../../../sim/machine/host.ts';
+import { type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from './scenario.ts';
 
 const AT = '10.9.9.9';

@@ -2,9 +2,9 @@
 import { expect, it } from 'vitest';
 import { claimsOfHost } from '../../../protocol/membership/endpoints.ts';
 import { RUN } from '../../../protocol/records/claim.ts';
-import { rename } from '../../../protocol/rehearse/engine.ts';
-import { keepSnapshot, restoreSnapshot, wipe } from '../../../sim/disk.ts';
-import { killAgent, startAgent } from '../../../sim/host.ts';
+import { rename } from '../../../sim/engine/engine.ts';
+import { keepSnapshot, restoreSnapshot, wipe } from '../../../sim/machine/disk.ts';
+import { killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {
   commandOk,
   deploy,
@@ -14,7 +14,7 @@ import {
   serviceSpec,
   split,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, claimsOf, hostOf, idsOf, readyMesh, runningOn } from './scenario.ts';
 
 it.each([7, 9])(

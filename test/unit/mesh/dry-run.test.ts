@@ -4,8 +4,8 @@ import type { DeployPlan } from '../../../protocol/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { hostName } from '../../../protocol/membership/view.ts';
 import { encode } from '../../../protocol/wire/codec.ts';
-import type { Host } from '../../../sim/host.ts';
-import { deploy, type Mesh, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import type { Host } from '../../../sim/machine/host.ts';
+import { deploy, type Mesh, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, claimsOf, hostOf, readyMesh } from './scenario.ts';
 
 const MIB = 1024 * 1024;

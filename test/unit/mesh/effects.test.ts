@@ -4,7 +4,7 @@ import { droppedOptionNotes } from '../../../protocol/commands/dropped-options.t
 import { type Compared, checkLocalFiles } from '../../../protocol/commands/local-files.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { hostBody, hostName } from '../../../protocol/membership/view.ts';
-import { deploy, type Mesh, stateOf } from '../../../sim/mesh.ts';
+import { deploy, type Mesh, stateOf } from '../../../sim/mesh/mesh.ts';
 import { load } from '../compose/load-text.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 

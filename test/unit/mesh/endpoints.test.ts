@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { hostBody, hostState, peerOf } from '../../../protocol/membership/view.ts';
 import { writeRow } from '../../../protocol/records/write.ts';
-import { die, running } from '../../../protocol/rehearse/engine.ts';
-import { killAgent, stallMain } from '../../../sim/host.ts';
-import { deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { die, running } from '../../../sim/engine/engine.ts';
+import { killAgent, stallMain } from '../../../sim/machine/host.ts';
+import { deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
 it('an endpoint is dead if one observer misses it and another one misses its whole host (rule V11)', () => {

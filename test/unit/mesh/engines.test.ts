@@ -1,5 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { containerName } from '../../../protocol/placement/auction.ts';
+import { slotOf } from '../../../protocol/slot.ts';
+import { watch } from '../../../sim/checks/index.ts';
+import { answered } from '../../../sim/checks/truth.ts';
 import {
   hang,
   pause,
@@ -8,11 +11,8 @@ import {
   running,
   startEngine,
   stopEngine,
-} from '../../../protocol/rehearse/engine.ts';
-import { slotOf } from '../../../protocol/slot.ts';
-import { watch } from '../../../sim/checks/index.ts';
-import { answered } from '../../../sim/checks/truth.ts';
-import { type Host, killAgent, startAgent } from '../../../sim/host.ts';
+} from '../../../sim/engine/engine.ts';
+import { type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {
   commandOk,
   deploy,
@@ -22,7 +22,7 @@ import {
   serviceSpec,
   split,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
 const checked = { Healthcheck: { Test: ['CMD', 'true'] } };

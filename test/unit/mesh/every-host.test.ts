@@ -4,9 +4,18 @@ import { parseRange } from '../../../protocol/addresses/range.ts';
 import type { PortConfig, ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { entriesHere } from '../../../protocol/network/entries.ts';
 import { serviceInfo } from '../../../protocol/queries/services.ts';
-import { running } from '../../../protocol/rehearse/engine.ts';
 import { checkSpec } from '../../../protocol/services/check.ts';
-import { command, deploy, heal, type Mesh, runFor, serviceSpec, split, stateOf } from '../../../sim/mesh.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import {
+  command,
+  deploy,
+  heal,
+  type Mesh,
+  runFor,
+  serviceSpec,
+  split,
+  stateOf,
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
 const range = parseRange('10.208.0.0/21')!;

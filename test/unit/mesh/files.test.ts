@@ -9,8 +9,8 @@ import { versions } from '../../../protocol/files/versions.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { hostState } from '../../../protocol/membership/view.ts';
 import type { Row } from '../../../protocol/records/row.ts';
-import { createCrypto } from '../../../sim/crypto.ts';
-import { cutPower, type Host } from '../../../sim/host.ts';
+import { createCrypto } from '../../../sim/machine/crypto.ts';
+import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import {
   addHost,
   command,
@@ -20,7 +20,7 @@ import {
   runUntilTrue,
   serviceSpec,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, idsOf, readyMesh, runningOn } from './scenario.ts';
 
 const bytesOf = (text: string): Uint8Array => Uint8Array.from(text, (letter) => letter.charCodeAt(0));

@@ -3,10 +3,10 @@ import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
 import { listVolumes } from '../../../protocol/queries/volumes.ts';
-import { running } from '../../../protocol/rehearse/engine.ts';
 import { volumesToFind } from '../../../protocol/volumes/search.ts';
-import { boot, cutPower, type Host } from '../../../sim/host.ts';
-import { command, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
+import { command, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
 const using = (mounts: object[], replicas = 1, Constraints: string[] = []): ServiceSpec =>

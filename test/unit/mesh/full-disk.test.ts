@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { observersIn } from '../../../protocol/membership/observers.ts';
 import { hostState, listedAddress } from '../../../protocol/membership/view.ts';
 import { ownTroubles } from '../../../protocol/queries/hosts.ts';
-import { stopEngine } from '../../../protocol/rehearse/engine.ts';
-import { boot, cutPower, type Host, killAgent, stallMain, startAgent } from '../../../sim/host.ts';
+import { stopEngine } from '../../../sim/engine/engine.ts';
+import { boot, cutPower, type Host, killAgent, stallMain, startAgent } from '../../../sim/machine/host.ts';
 import {
   command,
   createMesh,
@@ -13,7 +13,7 @@ import {
   runUntilTrue,
   serviceSpec,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
 /** Ids of hosts to which this host's DNS leads. */

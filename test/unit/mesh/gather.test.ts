@@ -1,8 +1,8 @@
 /** A host that starts many tasks of a service writes their claims together (rule C45). */
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { die, running, takeAway } from '../../../protocol/rehearse/engine.ts';
-import type { Host } from '../../../sim/host.ts';
+import { die, running, takeAway } from '../../../sim/engine/engine.ts';
+import type { Host } from '../../../sim/machine/host.ts';
 import {
   commandOk,
   deploy,
@@ -11,7 +11,7 @@ import {
   runUntilTrue,
   serviceSpec,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, claimsOf, hostOf, idsOf, readyMesh } from './scenario.ts';
 
 const REPLICAS = 60;

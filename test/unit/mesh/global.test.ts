@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { deploy, runFor, serviceSpec } from '../../../sim/mesh.ts';
+import { deploy, runFor, serviceSpec } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, idsOf, readyMesh } from './scenario.ts';
 
 const PORT = 8080;

@@ -6,7 +6,15 @@ import { IMAGE_LABEL, type ServiceSpec } from '../../../protocol/contract/spec.t
 import type { Command } from '../../../protocol/input.ts';
 import { findService, isFailure } from '../../../protocol/services/find.ts';
 import { historyOf } from '../../../protocol/services/history.ts';
-import { command, commandOk, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import {
+  command,
+  commandOk,
+  deploy,
+  type Mesh,
+  runFor,
+  serviceSpec,
+  stateOf,
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, idsOf, readyMesh, starts } from './scenario.ts';
 
 const web = (image: string, over: Partial<ServiceSpec> = {}): ServiceSpec =>

@@ -4,8 +4,8 @@ import { RUN } from '../../../protocol/records/claim.ts';
 import type { Row } from '../../../protocol/records/row.ts';
 import { signRow } from '../../../protocol/records/sign.ts';
 import { encode } from '../../../protocol/wire/codec.ts';
-import { createCrypto, MESH } from '../../../sim/crypto.ts';
-import { type Host, killAgent } from '../../../sim/host.ts';
+import { createCrypto, MESH } from '../../../sim/machine/crypto.ts';
+import { type Host, killAgent } from '../../../sim/machine/host.ts';
 import {
   commandOk,
   deploy,
@@ -14,7 +14,7 @@ import {
   runUntilTrue,
   serviceSpec,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { readyMesh, starts } from './scenario.ts';
 
 /** Makes a row that no honest agent would write, signed by h1. */

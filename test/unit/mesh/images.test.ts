@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { deploy, runFor, serviceSpec } from '../../../sim/mesh.ts';
+import { deploy, runFor, serviceSpec } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
 it('an image that is in no registry is on two hosts, also if one task runs (rule N20)', () => {

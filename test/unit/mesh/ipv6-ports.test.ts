@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { parseRange } from '../../../protocol/addresses/range.ts';
 import type { PortConfig } from '../../../protocol/contract/spec.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
 const PORT: PortConfig = { TargetPort: 80, PublishedPort: 8080 };

@@ -4,8 +4,8 @@ import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { hostState } from '../../../protocol/membership/view.ts';
 import { serviceInfo } from '../../../protocol/queries/services.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { wipe } from '../../../sim/disk.ts';
-import { cutPower, type Host, killAgent, startAgent } from '../../../sim/host.ts';
+import { wipe } from '../../../sim/machine/disk.ts';
+import { cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {
   addHost,
   commandOk,
@@ -15,7 +15,7 @@ import {
   runUntilTrue,
   serviceSpec,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh, runningOn, starts } from './scenario.ts';
 
 const JOB = { exitMs: 1_000, exitCode: 0 };

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { knownHosts } from '../../../protocol/membership/view.ts';
-import { running } from '../../../protocol/rehearse/engine.ts';
-import { cutPower, type Host } from '../../../sim/host.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import {
   addHost,
   createMesh,
@@ -11,7 +11,7 @@ import {
   runUntilTrue,
   serviceSpec,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
 /** Adds a host whose inviter fails before it has sent the list of members. */

@@ -4,8 +4,8 @@ import type { ObservedContainer } from '../../../protocol/engine.ts';
 import { claimsOfHost } from '../../../protocol/membership/endpoints.ts';
 import { awayWithTasks, endedContainers } from '../../../protocol/queries/ended.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { die, restart, running } from '../../../protocol/rehearse/engine.ts';
-import { cutPower, type Host, killAgent, startAgent } from '../../../sim/host.ts';
+import { die, restart, running } from '../../../sim/engine/engine.ts';
+import { cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {
   commandOk,
   deploy,
@@ -14,7 +14,7 @@ import {
   runUntilTrue,
   serviceSpec,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
 const ended = ({ engine }: Host): ObservedContainer[] =>

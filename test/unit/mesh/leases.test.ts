@@ -4,10 +4,9 @@ import { DEFAULTS } from '../../../protocol/config.ts';
 import type { Event } from '../../../protocol/input.ts';
 import { blockOf, leasesOf } from '../../../protocol/network/lease.ts';
 import { spareResolver } from '../../../protocol/network/spare-resolver.ts';
-import { die, running, takeAway } from '../../../protocol/rehearse/engine.ts';
-import { partition } from '../../../protocol/rehearse/paths.ts';
-import { hostIdOf } from '../../../sim/crypto.ts';
-import { type Host, killAgent, startAgent } from '../../../sim/host.ts';
+import { die, running, takeAway } from '../../../sim/engine/engine.ts';
+import { hostIdOf } from '../../../sim/machine/crypto.ts';
+import { type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {
   addHost,
   commandOk,
@@ -20,8 +19,9 @@ import {
   serviceSpec,
   split,
   stateOf,
-} from '../../../sim/mesh.ts';
-import { after } from '../../../sim/world.ts';
+} from '../../../sim/mesh/mesh.ts';
+import { partition } from '../../../sim/network/paths.ts';
+import { after } from '../../../sim/world/world.ts';
 import { atRest, hostOf, idsOf, readyMesh, runningOn } from './scenario.ts';
 
 const RANGE = parseRange('10.208.0.0/21')!;

@@ -1,8 +1,16 @@
 /** `shoal leave`: the last live host needs `force`, since the mesh ends with it. */
 import { expect, it } from 'vitest';
 import { listHosts } from '../../../protocol/queries/hosts.ts';
-import { type Host, killAgent, startAgent } from '../../../sim/host.ts';
-import { command, commandOk, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
+import {
+  command,
+  commandOk,
+  deploy,
+  type Mesh,
+  runFor,
+  serviceSpec,
+  stateOf,
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, readyMesh } from './scenario.ts';
 
 const refusal = (mesh: Mesh, host: Host): string | null => {

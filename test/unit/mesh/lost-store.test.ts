@@ -2,8 +2,8 @@
 import { expect, it } from 'vitest';
 import { hostBody, hostState } from '../../../protocol/membership/view.ts';
 import { writeRow } from '../../../protocol/records/write.ts';
-import { wipe } from '../../../sim/disk.ts';
-import { boot, cutPower, killAgent, startAgent } from '../../../sim/host.ts';
+import { wipe } from '../../../sim/machine/disk.ts';
+import { boot, cutPower, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {
   addHost,
   deploy,
@@ -13,9 +13,9 @@ import {
   serviceSpec,
   split,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { addCore, createCores, hand, rowsOf } from '../../../sim/script/cores.ts';
-import { after } from '../../../sim/world.ts';
+import { after } from '../../../sim/world/world.ts';
 import { atRest, hostOf, idsOf, readyMesh } from './scenario.ts';
 
 it('running containers are judged only when all rows have come, not after the first message (rule R14)', () => {

@@ -3,8 +3,8 @@ import { confirmStored } from '../../../protocol/gossip/confirm.ts';
 import { claimsOfHost } from '../../../protocol/membership/endpoints.ts';
 import { republishOwn } from '../../../protocol/membership/self.ts';
 import { entriesOfOrigin } from '../../../protocol/records/table.ts';
-import { cutBothWays } from '../../../protocol/rehearse/paths.ts';
-import { createMesh, deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { createMesh, deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
+import { cutBothWays } from '../../../sim/network/paths.ts';
 import { hostOf, readyMesh } from './scenario.ts';
 
 test('a host writes its claims again in a new epoch, so that no slot opens (rule R5)', () => {

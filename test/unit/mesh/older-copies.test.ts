@@ -6,8 +6,8 @@ import type { Command } from '../../../protocol/input.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
 import { withMissingAdvice } from '../../../protocol/volumes/advice.ts';
 import type { VolumeFindings } from '../../../protocol/volumes/search.ts';
-import { boot, cutPower } from '../../../sim/host.ts';
-import { command, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { boot, cutPower } from '../../../sim/machine/host.ts';
+import { command, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { withFindings } from '../../../sim/workload/search.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 

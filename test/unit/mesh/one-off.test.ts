@@ -4,9 +4,9 @@ import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { hostState } from '../../../protocol/membership/view.ts';
 import { backupServices } from '../../../protocol/queries/backup.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { running } from '../../../protocol/rehearse/engine.ts';
-import { die } from '../../../protocol/rehearse/engine-hands.ts';
-import { boot, cutPower, type Host } from '../../../sim/host.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import { die } from '../../../sim/engine/hands.ts';
+import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
 import {
   commandOk,
   deploy,
@@ -15,7 +15,7 @@ import {
   runUntilTrue,
   serviceSpec,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh, starts } from './scenario.ts';
 
 const Labels = { 'shoal.run': 'web', 'com.docker.stack.namespace': 'shop' };

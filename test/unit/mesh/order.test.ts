@@ -5,8 +5,8 @@ import { refreshStanding } from '../../../protocol/placement/standings.ts';
 import { listServices } from '../../../protocol/queries/services.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
 import { whyService } from '../../../protocol/queries/why.ts';
-import { running as containers, die } from '../../../protocol/rehearse/engine.ts';
-import { boot, cutPower, type Host, killAgent, startAgent } from '../../../sim/host.ts';
+import { running as containers, die } from '../../../sim/engine/engine.ts';
+import { boot, cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {
   command,
   commandOk,
@@ -16,7 +16,7 @@ import {
   runUntilTrue,
   serviceSpec,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from './scenario.ts';
 
 const IMAGES: Record<string, object> = {

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { hostBody, hostState } from '../../../protocol/membership/view.ts';
 import { writeRow } from '../../../protocol/records/write.ts';
-import { running } from '../../../protocol/rehearse/engine.ts';
-import { cutBothWays } from '../../../protocol/rehearse/paths.ts';
 import { watch } from '../../../sim/checks/index.ts';
-import { killAgent } from '../../../sim/host.ts';
-import { commandOk, deploy, heal, runFor, serviceSpec, split, stateOf } from '../../../sim/mesh.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import { killAgent } from '../../../sim/machine/host.ts';
+import { commandOk, deploy, heal, runFor, serviceSpec, split, stateOf } from '../../../sim/mesh/mesh.ts';
+import { cutBothWays } from '../../../sim/network/paths.ts';
 import { atRest, idsOf, readyMesh } from './scenario.ts';
 
 describe('a partition', () => {

@@ -11,7 +11,7 @@ import {
   runUntilTrue,
   serviceSpec,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh, runningOn } from './scenario.ts';
 
 const placed = (replicas: number, Placement: Placement, Image = 'web:1'): ServiceSpec =>

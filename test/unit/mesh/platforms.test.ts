@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { whyService } from '../../../protocol/queries/why.ts';
-import { running } from '../../../protocol/rehearse/engine.ts';
+import { running } from '../../../sim/engine/engine.ts';
 import {
   command,
   commandOk,
@@ -12,7 +12,7 @@ import {
   runFor,
   serviceSpec,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf } from './scenario.ts';
 
 const [AMD, ARM] = ['linux/amd64', 'linux/arm64'];

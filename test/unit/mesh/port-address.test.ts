@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
 import { entriesOf } from '../../../protocol/records/table.ts';
-import { command, deploy, type Mesh, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { command, deploy, type Mesh, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
 const EndpointSpec = { Ports: [{ TargetPort: 80, PublishedPort: 8080, PublishMode: 'host' as const }] };

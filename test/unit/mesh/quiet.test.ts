@@ -1,10 +1,18 @@
 import { describe, expect, it } from 'vitest';
 import { isEngineGone } from '../../../protocol/membership/endpoints.ts';
 import { hostState } from '../../../protocol/membership/view.ts';
-import { stopEngine } from '../../../protocol/rehearse/engine.ts';
-import { cutBothWays } from '../../../protocol/rehearse/paths.ts';
-import { cutPower, killAgent } from '../../../sim/host.ts';
-import { commandOk, deploy, heal, runFor, runUntilTrue, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { stopEngine } from '../../../sim/engine/engine.ts';
+import { cutPower, killAgent } from '../../../sim/machine/host.ts';
+import {
+  commandOk,
+  deploy,
+  heal,
+  runFor,
+  runUntilTrue,
+  serviceSpec,
+  stateOf,
+} from '../../../sim/mesh/mesh.ts';
+import { cutBothWays } from '../../../sim/network/paths.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
 describe('a mesh at rest', () => {

@@ -10,7 +10,7 @@ import { KINDS } from '../../../protocol/records/index.ts';
 import { entriesOf } from '../../../protocol/records/table.ts';
 import { decode, encode } from '../../../protocol/wire/codec.ts';
 import { ShapeError } from '../../../protocol/wire/shape.ts';
-import { boot, cutPower } from '../../../sim/host.ts';
+import { boot, cutPower } from '../../../sim/machine/host.ts';
 import {
   commandOk,
   deploy,
@@ -19,7 +19,7 @@ import {
   runUntilTrue,
   serviceSpec,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import * as frozen from '../wire-fixtures/frozen-0.1.0.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 

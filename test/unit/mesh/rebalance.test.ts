@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { REBALANCE_LABEL } from '../../../protocol/contract/labels.ts';
 import type { ServiceSpec, TaskTemplate } from '../../../protocol/contract/spec.ts';
 import { whyService } from '../../../protocol/queries/why.ts';
-import { running } from '../../../protocol/rehearse/engine.ts';
 import { checkSpec } from '../../../protocol/services/check.ts';
-import { wipe } from '../../../sim/disk.ts';
-import { cutPower, type Host, killAgent, startAgent } from '../../../sim/host.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import { wipe } from '../../../sim/machine/disk.ts';
+import { cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {
   addHost,
   commandOk,
@@ -15,7 +15,7 @@ import {
   runUntilTrue,
   serviceSpec,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, idsOf, readyMesh, starts } from './scenario.ts';
 
 const MINUTE = 60_000;

@@ -6,9 +6,9 @@ import { usesOf } from '../../../protocol/files/uses.ts';
 import { newestOf } from '../../../protocol/files/versions.ts';
 import { fileInfo } from '../../../protocol/queries/files.ts';
 import { volumeInfo } from '../../../protocol/queries/volumes.ts';
-import { running } from '../../../protocol/rehearse/engine.ts';
-import { boot, cutPower } from '../../../sim/host.ts';
-import { commandOk, heal, type Mesh, runFor, runUntilTrue, split, stateOf } from '../../../sim/mesh.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import { boot, cutPower } from '../../../sim/machine/host.ts';
+import { commandOk, heal, type Mesh, runFor, runUntilTrue, split, stateOf } from '../../../sim/mesh/mesh.ts';
 import { AFTER_MIGRATION, imagesOf, infoOf, release, releaseMesh, service, shop } from './releases.ts';
 import { hostOf } from './scenario.ts';
 

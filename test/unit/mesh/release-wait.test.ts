@@ -6,8 +6,8 @@ import { wantedOf } from '../../../protocol/contract/standing.ts';
 import { createWait, type WaitLimits } from '../../../protocol/contract/waiting.ts';
 import { listServices } from '../../../protocol/queries/services.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { cutPower } from '../../../sim/host.ts';
-import { commandOk, type Mesh, runFor, stateOf } from '../../../sim/mesh.ts';
+import { cutPower } from '../../../sim/machine/host.ts';
+import { commandOk, type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { AFTER_MIGRATION, imagesOf, infoOf, release, releaseMesh, service, shop } from './releases.ts';
 import { hostOf } from './scenario.ts';
 

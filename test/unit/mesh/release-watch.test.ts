@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { viewsOf } from '../../../protocol/placement/watch.ts';
 import { isTooEarlyToVerify, updateStatus } from '../../../protocol/swarm/update-status.ts';
-import { type Mesh, runFor, runUntilTrue, stateOf } from '../../../sim/mesh.ts';
+import { type Mesh, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
 import { imagesOf, infoOf, release, releaseMesh, service } from './releases.ts';
 import { atRest, hostOf, idsOf } from './scenario.ts';
 

@@ -5,9 +5,9 @@ import { DEPENDS_ON_LABEL } from '../../../protocol/contract/labels.ts';
 import type { DeployResult } from '../../../protocol/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { listServices } from '../../../protocol/queries/services.ts';
-import { type ImageModel, running } from '../../../protocol/rehearse/engine.ts';
-import type { Host } from '../../../sim/host.ts';
-import { alive, commandOk, type Mesh, type MeshOptions, stateOf } from '../../../sim/mesh.ts';
+import { type ImageModel, running } from '../../../sim/engine/engine.ts';
+import type { Host } from '../../../sim/machine/host.ts';
+import { alive, commandOk, type Mesh, type MeshOptions, stateOf } from '../../../sim/mesh/mesh.ts';
 import { readyMesh } from './scenario.ts';
 
 /** `NAME:ok-5` ends with 0 after 5 s, `NAME:fail-8` with 1 after 8 s, `NAME:slow-9` is healthy after 9 s. */

@@ -3,8 +3,8 @@ import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
 import { listVolumes } from '../../../protocol/queries/volumes.ts';
-import { running } from '../../../protocol/rehearse/engine.ts';
-import { cutPower, type Host } from '../../../sim/host.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import {
   commandOk,
   deploy,
@@ -15,7 +15,7 @@ import {
   serviceSpec,
   split,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
 const using = (replicas: number, Labels: Record<string, string> = {}): ServiceSpec =>

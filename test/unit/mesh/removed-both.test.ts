@@ -1,8 +1,7 @@
 /** A removal by a host that was itself removed counts only if its remover knew of it (rule T7). */
 import { expect, it } from 'vitest';
 import { hostState, knownHosts } from '../../../protocol/membership/view.ts';
-import { dial } from '../../../sim/connections.ts';
-import { boot, cutPower, type Host, startAgent, stopAgent } from '../../../sim/host.ts';
+import { boot, cutPower, type Host, startAgent, stopAgent } from '../../../sim/machine/host.ts';
 import {
   addHost,
   commandOk,
@@ -14,7 +13,8 @@ import {
   serviceSpec,
   split,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
+import { dial } from '../../../sim/network/connections.ts';
 import { atRest, hostOf, readyMesh, runningOn } from './scenario.ts';
 
 function remove(mesh: Mesh, by: Host, ...gone: Host[]): void {

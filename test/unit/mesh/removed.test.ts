@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { hostState } from '../../../protocol/membership/view.ts';
-import { cutPower } from '../../../sim/host.ts';
+import { cutPower } from '../../../sim/machine/host.ts';
 import {
   addHost,
   commandOk,
@@ -11,7 +11,7 @@ import {
   serviceSpec,
   split,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh, runningOn } from './scenario.ts';
 
 it('services that a removed host has deployed stay, and reach hosts that join later', () => {

@@ -4,7 +4,7 @@ import { planReplacement, type ReplacePlan } from '../../../protocol/commands/re
 import { DEPENDS_ON_LABEL } from '../../../protocol/contract/labels.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { type ComposeContainer, namesOf, runningInOrder } from '../../../protocol/volumes/compose-project.ts';
-import { serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from './scenario.ts';
 
 const mesh = readyMesh(3);

@@ -4,8 +4,8 @@ import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { Requirement } from '../../../protocol/engine.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
 import { whyService } from '../../../protocol/queries/why.ts';
-import { running } from '../../../protocol/rehearse/engine.ts';
-import { command, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import { command, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
 const STICK: Requirement = 'path:/dev/ttyUSB0';

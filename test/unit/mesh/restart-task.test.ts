@@ -1,8 +1,8 @@
 /** `shoal restart`: one task gets a new container on its host, and nothing else changes. */
 import { expect, it } from 'vitest';
-import { running } from '../../../protocol/rehearse/engine.ts';
 import { slotOf } from '../../../protocol/slot.ts';
-import { command, commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import { command, commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, idsOf, readyMesh, runningOn } from './scenario.ts';
 
 it.each([0, 8080])('a restart replaces only the container of that task (host port %i)', (PublishedPort) => {

@@ -4,8 +4,8 @@ import type { RestartPolicy, ServiceSpec } from '../../../protocol/contract/spec
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
 import { whyService } from '../../../protocol/queries/why.ts';
 import { startAllowanceMs } from '../../../protocol/reconcile/plan.ts';
-import { type ImageModel, running } from '../../../protocol/rehearse/engine.ts';
-import type { Host } from '../../../sim/host.ts';
+import { type ImageModel, running } from '../../../sim/engine/engine.ts';
+import type { Host } from '../../../sim/machine/host.ts';
 import {
   commandOk,
   deploy,
@@ -14,7 +14,7 @@ import {
   runUntilTrue,
   serviceSpec,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh, starts } from './scenario.ts';
 
 const SECOND = 1e9;

@@ -1,9 +1,17 @@
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { serviceInfo } from '../../../protocol/queries/services.ts';
-import type { ImageModel } from '../../../protocol/rehearse/engine.ts';
-import { killAgent, startAgent } from '../../../sim/host.ts';
-import { command, deploy, type Mesh, runFor, runUntilTrue, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import type { ImageModel } from '../../../sim/engine/engine.ts';
+import { killAgent, startAgent } from '../../../sim/machine/host.ts';
+import {
+  command,
+  deploy,
+  type Mesh,
+  runFor,
+  runUntilTrue,
+  serviceSpec,
+  stateOf,
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh, runningOn } from './scenario.ts';
 
 const image = (name: string): Partial<ImageModel> => (name === 'db:bad' ? { exitMs: 500, exitCode: 1 } : {});

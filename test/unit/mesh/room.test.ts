@@ -2,9 +2,9 @@ import { expect, it } from 'vitest';
 import type { ObservedContainer } from '../../../protocol/engine.ts';
 import { claimsOfHost } from '../../../protocol/membership/endpoints.ts';
 import { RUN } from '../../../protocol/records/claim.ts';
-import { restart, running } from '../../../protocol/rehearse/engine.ts';
-import { keepSnapshot, restoreSnapshot } from '../../../sim/disk.ts';
-import { type Host, killAgent, startAgent } from '../../../sim/host.ts';
+import { restart, running } from '../../../sim/engine/engine.ts';
+import { keepSnapshot, restoreSnapshot } from '../../../sim/machine/disk.ts';
+import { type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {
   commandOk,
   deploy,
@@ -13,7 +13,7 @@ import {
   runUntilTrue,
   serviceSpec,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from './scenario.ts';
 
 const TASK = {

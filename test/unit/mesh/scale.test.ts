@@ -4,7 +4,7 @@ import { createRings, mayBeObservedBy, observersOf } from '../../../protocol/mem
 import { nominate } from '../../../protocol/placement/nominate.ts';
 import { createRandom, hash32, nextBelow } from '../../../protocol/random.ts';
 import { slotOf } from '../../../protocol/slot.ts';
-import { stateOf } from '../../../sim/mesh.ts';
+import { stateOf } from '../../../sim/mesh/mesh.ts';
 import type { Fleet } from '../../bench/scale/fleet.ts';
 import { createLight } from '../../bench/scale/light.ts';
 import { readSizes } from '../../bench/scale/main.ts';

@@ -1,9 +1,16 @@
 /** Functions that several scenarios use. */
 
-import { running } from '../../../protocol/rehearse/engine.ts';
 import { faults } from '../../../sim/checks/index.ts';
-import type { Host } from '../../../sim/host.ts';
-import { createMesh, type Mesh, type MeshOptions, runFor, runUntilTrue, stateOf } from '../../../sim/mesh.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import type { Host } from '../../../sim/machine/host.ts';
+import {
+  createMesh,
+  type Mesh,
+  type MeshOptions,
+  runFor,
+  runUntilTrue,
+  stateOf,
+} from '../../../sim/mesh/mesh.ts';
 
 const SHORT_WATCH = { firstTaskMs: 1_000, laterTaskMs: 500 };
 

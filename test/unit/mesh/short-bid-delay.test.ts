@@ -4,7 +4,7 @@ import { answeredBy, noteStored } from '../../../protocol/gossip/bid-delay.ts';
 import { confirmStored } from '../../../protocol/gossip/confirm.ts';
 import { claimsOfHost } from '../../../protocol/membership/endpoints.ts';
 import { RUN } from '../../../protocol/records/claim.ts';
-import { command, type Mesh, runFor, runUntilTrue, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { command, type Mesh, runFor, runUntilTrue, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh, starts } from './scenario.ts';
 
 const ownClaims = (mesh: Mesh) =>

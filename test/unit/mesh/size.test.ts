@@ -4,7 +4,7 @@ import { rowMisfit } from '../../../protocol/records/write.ts';
 import { checkSpec, MAX_REPLICAS } from '../../../protocol/services/check.ts';
 import { slotOf } from '../../../protocol/slot.ts';
 import { hlcFromWall, stampText } from '../../../protocol/time.ts';
-import { command, runFor, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { command, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from './scenario.ts';
 
 it('the number of replicas is limited to what one row of an update can list', () => {

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { noteStall } from '../../../protocol/membership/news.ts';
 import { isHeard } from '../../../protocol/membership/verdict.ts';
 import { peerOf } from '../../../protocol/membership/view.ts';
-import { stateOf } from '../../../sim/mesh.ts';
+import { stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from './scenario.ts';
 
 it("a host's silence is noticed even if the own main loop stalls again and again", () => {

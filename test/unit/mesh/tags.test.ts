@@ -6,7 +6,15 @@ import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { serviceDetail } from '../../../protocol/queries/services.ts';
 import type { Service } from '../../../protocol/services/read.ts';
-import { command, commandOk, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import {
+  command,
+  commandOk,
+  deploy,
+  type Mesh,
+  runFor,
+  serviceSpec,
+  stateOf,
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, idsOf, readyMesh, starts } from './scenario.ts';
 
 const digest = (letter: string): string => `sha256:${letter.repeat(64)}`;

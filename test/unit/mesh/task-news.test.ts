@@ -1,8 +1,8 @@
 /** How the news of started tasks travels (rule R10). */
 import { describe, expect, it } from 'vitest';
 import { RUN } from '../../../protocol/records/claim.ts';
-import { cutBothWays } from '../../../protocol/rehearse/paths.ts';
-import { deploy, type Mesh, runFor, runUntilTrue, serviceSpec } from '../../../sim/mesh.ts';
+import { deploy, type Mesh, runFor, runUntilTrue, serviceSpec } from '../../../sim/mesh/mesh.ts';
+import { cutBothWays } from '../../../sim/network/paths.ts';
 import { claimsOf, hostOf, readyMesh } from './scenario.ts';
 
 const ON_H1 = serviceSpec('web', 1);

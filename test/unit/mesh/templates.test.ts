@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { ContainerTemplate, ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { running } from '../../../protocol/rehearse/engine.ts';
 import { volumesToFind } from '../../../protocol/volumes/search.ts';
-import { command, deploy, type Mesh, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import { command, deploy, type Mesh, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
 const web = (replicas: number, over: Partial<ContainerTemplate>): ServiceSpec =>

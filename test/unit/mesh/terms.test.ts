@@ -5,10 +5,10 @@ import type { Entry } from '../../../protocol/records/kind.ts';
 import { signRow } from '../../../protocol/records/sign.ts';
 import { entriesOf, entryOf, idsOf } from '../../../protocol/records/table.ts';
 import { encode } from '../../../protocol/wire/codec.ts';
-import { createCrypto, MESH } from '../../../sim/crypto.ts';
-import { receive } from '../../../sim/fabric.ts';
-import { cutPower, type Host } from '../../../sim/host.ts';
-import { deploy, runFor, runUntilTrue, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { createCrypto, MESH } from '../../../sim/machine/crypto.ts';
+import { cutPower, type Host } from '../../../sim/machine/host.ts';
+import { deploy, runFor, runUntilTrue, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
+import { receive } from '../../../sim/network/fabric.ts';
 import { hostOf, readyMesh } from './scenario.ts';
 
 const claimsOf = (host: Host): Entry<ClaimBody>[] => {

@@ -3,9 +3,17 @@ import { expect, it } from 'vitest';
 import { planDeploy } from '../../../protocol/commands/dry-run.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { running } from '../../../protocol/rehearse/engine.ts';
-import { cutPower, type Host } from '../../../sim/host.ts';
-import { command, commandOk, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import { cutPower, type Host } from '../../../sim/machine/host.ts';
+import {
+  command,
+  commandOk,
+  deploy,
+  type Mesh,
+  runFor,
+  serviceSpec,
+  stateOf,
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
 const joining = (name: string, joins: string, over: Partial<ServiceSpec> = {}, Image = name): ServiceSpec =>

@@ -3,13 +3,13 @@ import { hostState } from '../../../protocol/membership/view.ts';
 import { RUN } from '../../../protocol/records/claim.ts';
 import { type Row, rowKey } from '../../../protocol/records/row.ts';
 import { signRow } from '../../../protocol/records/sign.ts';
-import { running } from '../../../protocol/rehearse/engine.ts';
-import { hang, recover } from '../../../protocol/rehearse/engine-outage.ts';
 import { encode } from '../../../protocol/wire/codec.ts';
-import { TRUE_WALL_MS } from '../../../sim/clocks.ts';
-import { createCrypto, MESH } from '../../../sim/crypto.ts';
-import { keepSnapshot, restoreSnapshot, wipe } from '../../../sim/disk.ts';
-import { boot, cutPower, type Host, killAgent, startAgent } from '../../../sim/host.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import { hang, recover } from '../../../sim/engine/outage.ts';
+import { TRUE_WALL_MS } from '../../../sim/machine/clocks.ts';
+import { createCrypto, MESH } from '../../../sim/machine/crypto.ts';
+import { keepSnapshot, restoreSnapshot, wipe } from '../../../sim/machine/disk.ts';
+import { boot, cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {
   addHost,
   command,
@@ -21,7 +21,7 @@ import {
   serviceSpec,
   split,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, claimsOf, hostOf, idsOf, readyMesh, starts } from './scenario.ts';
 
 const ownClaims = (host: Host) => claimsOf(host).filter(({ origin }) => origin === host.id);

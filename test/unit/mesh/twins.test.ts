@@ -6,12 +6,12 @@ import { signRow } from '../../../protocol/records/sign.ts';
 import { ownerBody } from '../../../protocol/records/table.ts';
 import { hlcTick } from '../../../protocol/time.ts';
 import { encode } from '../../../protocol/wire/codec.ts';
-import { createCrypto, MESH } from '../../../sim/crypto.ts';
-import { wipe } from '../../../sim/disk.ts';
-import { receive } from '../../../sim/fabric.ts';
-import { killAgent, startAgent } from '../../../sim/host.ts';
-import { deploy, type Mesh, runFor, runUntilTrue, serviceSpec, stateOf } from '../../../sim/mesh.ts';
-import { containersOf, startTwin } from '../../../sim/twins.ts';
+import { createCrypto, MESH } from '../../../sim/machine/crypto.ts';
+import { wipe } from '../../../sim/machine/disk.ts';
+import { killAgent, startAgent } from '../../../sim/machine/host.ts';
+import { deploy, type Mesh, runFor, runUntilTrue, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
+import { containersOf, startTwin } from '../../../sim/mesh/twins.ts';
+import { receive } from '../../../sim/network/fabric.ts';
 import { atRest, hostOf, readyMesh, runningOn } from './scenario.ts';
 
 const PLACE = '10.250.0.1';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { unheardText } from '../../../protocol/membership/unheard.ts';
-import { runFor, stateOf } from '../../../sim/mesh.ts';
+import { runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from './scenario.ts';
 
 it('a host names linked hosts whose heartbeats never arrive', () => {

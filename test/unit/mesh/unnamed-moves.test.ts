@@ -1,8 +1,8 @@
 /** A move of a named volume says which volumes without a name stay behind (rule D20). */
 import { expect, it } from 'vitest';
-import { leftByMove } from '../../../cli/unnamed-notes.ts';
+import { leftByMove } from '../../../cli/deploy/unnamed-notes.ts';
 import { listVolumes } from '../../../protocol/queries/volumes.ts';
-import { deploy, stateOf } from '../../../sim/mesh.ts';
+import { deploy, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
 it('a move names the volumes without a name of its own services only', () => {

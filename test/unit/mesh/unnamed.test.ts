@@ -3,10 +3,10 @@ import { describe, expect, it } from 'vitest';
 import { planMove } from '../../../protocol/commands/move.ts';
 import { REBALANCE_LABEL } from '../../../protocol/contract/labels.ts';
 import type { ServiceSpec, TaskTemplate } from '../../../protocol/contract/spec.ts';
-import { die, running } from '../../../protocol/rehearse/engine.ts';
 import { allUnnamed } from '../../../protocol/volumes/unnamed.ts';
-import { boot, cutPower, type Host, killAgent, startAgent } from '../../../sim/host.ts';
-import { addHost, commandOk, deploy, type Mesh, runFor, stateOf } from '../../../sim/mesh.ts';
+import { die, running } from '../../../sim/engine/engine.ts';
+import { boot, cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
+import { addHost, commandOk, deploy, type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
 interface Wish {

@@ -7,11 +7,11 @@ import { allowedSlots } from '../../../protocol/placement/rollout-rows.ts';
 import { serviceInfo } from '../../../protocol/queries/services.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
 import { stewardOf } from '../../../protocol/reconcile/rollout.ts';
-import { type ImageModel, running } from '../../../protocol/rehearse/engine.ts';
 import { historyOf } from '../../../protocol/services/history.ts';
 import type { Service } from '../../../protocol/services/read.ts';
 import { splitClaimId } from '../../../protocol/slot.ts';
-import { killAgent } from '../../../sim/host.ts';
+import { type ImageModel, running } from '../../../sim/engine/engine.ts';
+import { killAgent } from '../../../sim/machine/host.ts';
 import {
   type Answer,
   deploy,
@@ -22,7 +22,7 @@ import {
   serviceSpec,
   split,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, claimsOf, hostOf, idsOf, readyMesh, starts } from './scenario.ts';
 
 const SECOND = 1e9;

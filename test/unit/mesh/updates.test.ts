@@ -5,10 +5,10 @@ import { reasonToRelease } from '../../../protocol/placement/release.ts';
 import { allowedSlots } from '../../../protocol/placement/rollout-rows.ts';
 import { viewSlot } from '../../../protocol/placement/slots.ts';
 import { entriesOf } from '../../../protocol/records/table.ts';
-import type { ImageModel } from '../../../protocol/rehearse/engine.ts';
-import { running } from '../../../protocol/rehearse/engine.ts';
-import { wipe } from '../../../sim/disk.ts';
-import { type Host, killAgent, startAgent, stopAgent } from '../../../sim/host.ts';
+import type { ImageModel } from '../../../sim/engine/engine.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import { wipe } from '../../../sim/machine/disk.ts';
+import { type Host, killAgent, startAgent, stopAgent } from '../../../sim/machine/host.ts';
 import {
   command,
   deploy,
@@ -19,7 +19,7 @@ import {
   serviceSpec,
   split,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, claimsOf, hostOf, idsOf, readyMesh, runningOn, starts } from './scenario.ts';
 
 const version = (

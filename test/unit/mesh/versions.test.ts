@@ -1,9 +1,9 @@
 /** Hosts of neighbouring versions work together. Older ones keep and forward rows that they cannot read. */
 import { expect, it } from 'vitest';
 import { KINDS } from '../../../protocol/records/index.ts';
-import { killAgent, startAgent } from '../../../sim/host.ts';
-import { commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh.ts';
-import { NEWER_KINDS } from '../../../sim/older.ts';
+import { killAgent, startAgent } from '../../../sim/machine/host.ts';
+import { commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
+import { NEWER_KINDS } from '../../../sim/mesh/older.ts';
 import * as frozen from '../wire-fixtures/frozen-0.1.0.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 

@@ -4,9 +4,9 @@ import { bestHostFor, planMove } from '../../../protocol/commands/move.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { listVolumes } from '../../../protocol/queries/volumes.ts';
-import { die, running } from '../../../protocol/rehearse/engine.ts';
-import { boot, cutPower, type Host } from '../../../sim/host.ts';
-import { command, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { die, running } from '../../../sim/engine/engine.ts';
+import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
+import { command, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, readyMesh } from './scenario.ts';
 
 const spec = serviceSpec('db', 1, {

@@ -1,8 +1,8 @@
 /** Volumes with options may contain the same data under several names, so their tasks stay together (rule D7). */
 import { expect, it } from 'vitest';
-import { running } from '../../../protocol/rehearse/engine.ts';
-import { boot, cutPower } from '../../../sim/host.ts';
-import { command, deploy, type Mesh, runFor, serviceSpec } from '../../../sim/mesh.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import { boot, cutPower } from '../../../sim/machine/host.ts';
+import { command, deploy, type Mesh, runFor, serviceSpec } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
 const using = (replicas: number, Options: Record<string, string>) =>

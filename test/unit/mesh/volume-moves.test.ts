@@ -4,8 +4,8 @@ import { bestHostFor, planMove } from '../../../protocol/commands/move.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { listVolumes } from '../../../protocol/queries/volumes.ts';
 import { homeOf } from '../../../protocol/volumes/home.ts';
-import type { Host } from '../../../sim/host.ts';
-import { command, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import type { Host } from '../../../sim/machine/host.ts';
+import { command, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, readyMesh } from './scenario.ts';
 
 const withVolume = (

@@ -2,9 +2,9 @@
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { listVolumes } from '../../../protocol/queries/volumes.ts';
-import { running } from '../../../protocol/rehearse/engine.ts';
-import { cutPower } from '../../../sim/host.ts';
-import { deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import { cutPower } from '../../../sim/machine/host.ts';
+import { deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
 const using = (Constraints: string[] = []): ServiceSpec =>

@@ -2,10 +2,10 @@
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { Command } from '../../../protocol/input.ts';
-import { running } from '../../../protocol/rehearse/engine.ts';
 import { volumesToFind } from '../../../protocol/volumes/search.ts';
-import { cutPower } from '../../../sim/host.ts';
-import { command, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import { cutPower } from '../../../sim/machine/host.ts';
+import { command, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
 const using = (name: string, replicas = 1): ServiceSpec =>

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { DeployResult } from '../../../protocol/contract/api.ts';
 import { EXTERNAL_LABEL, ONE_OFF_LABEL, SAME_HOST_LABEL } from '../../../protocol/contract/labels.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import type { Host } from '../../../sim/host.ts';
+import type { Host } from '../../../sim/machine/host.ts';
 import {
   type Answer,
   command,
@@ -12,7 +12,7 @@ import {
   type Mesh,
   runFor,
   serviceSpec,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, idsOf, readyMesh } from './scenario.ts';
 
 const using = (name: string, replicas: number, over: Partial<ServiceSpec> = {}): ServiceSpec =>

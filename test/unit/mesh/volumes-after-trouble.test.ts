@@ -1,9 +1,9 @@
 /** A task finds its data after a partition, a move, or a failed update (rules D23, D8). */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { halt, running } from '../../../protocol/rehearse/engine.ts';
-import type { Host } from '../../../sim/host.ts';
-import { commandOk, deploy, heal, type Mesh, runFor, serviceSpec, split } from '../../../sim/mesh.ts';
+import { halt, running } from '../../../sim/engine/engine.ts';
+import type { Host } from '../../../sim/machine/host.ts';
+import { commandOk, deploy, heal, type Mesh, runFor, serviceSpec, split } from '../../../sim/mesh/mesh.ts';
 import { BROKEN, imageModel } from '../../../sim/workload/images.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 

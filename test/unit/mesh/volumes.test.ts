@@ -2,11 +2,11 @@ import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { listServices } from '../../../protocol/queries/services.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { die, restart, running } from '../../../protocol/rehearse/engine.ts';
 import { splitClaimId } from '../../../protocol/slot.ts';
 import { watch } from '../../../sim/checks/index.ts';
-import { wipe } from '../../../sim/disk.ts';
-import { boot, cutPower, type Host, killAgent, startAgent } from '../../../sim/host.ts';
+import { die, restart, running } from '../../../sim/engine/engine.ts';
+import { wipe } from '../../../sim/machine/disk.ts';
+import { boot, cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {
   addHost,
   command,
@@ -19,7 +19,7 @@ import {
   serviceSpec,
   split,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, idsOf, readyMesh, runningOn } from './scenario.ts';
 
 const database = (replicas = 1, Image = 'db:1', over: Partial<ServiceSpec> = {}): ServiceSpec =>

@@ -4,9 +4,9 @@ import { OTHER_WRITERS_LABEL } from '../../../protocol/contract/labels.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { SoleWriter } from '../../../protocol/engine.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { running } from '../../../protocol/rehearse/engine.ts';
 import { whyBlocked, writerOf } from '../../../protocol/volumes/writers.ts';
-import { command, commandOk, heal, type Mesh, runFor, split, stateOf } from '../../../sim/mesh.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import { command, commandOk, heal, type Mesh, runFor, split, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
 const writer = (name: string, over: Partial<ServiceSpec> = {}): ServiceSpec => ({

@@ -3,8 +3,8 @@ import { openSync } from 'node:fs';
 import { superviseHealth } from '../../../agent/engine/process/health.ts';
 import type { Stored } from '../../../agent/engine/process/state.ts';
 import { watchRuleChanges } from '../../../agent/network/rule-changes.ts';
-import { run } from '../../../agent/network/tools.ts';
 import { watchTouches } from '../../../agent/network/touched.ts';
+import { run } from '../../../agent/system/tools.ts';
 
 const { stdout } = process;
 const { promise: isOver, resolve: end } = Promise.withResolvers<void>();

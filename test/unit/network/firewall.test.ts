@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { chainsGone } from '../../../agent/engine/docker/chains-gone.ts';
 import { CallFailed, type Connection } from '../../../agent/engine/docker/connection.ts';
-import { oneLine } from '../../../agent/error-text.ts';
 import { lineToOpen, type Passage } from '../../../agent/network/blocked-by.ts';
 import { addressAfter } from '../../../agent/network/bridge-address.ts';
 import { missingChains } from '../../../agent/network/docker-chains.ts';
 import { authorOf } from '../../../agent/network/rule-changes.ts';
+import { oneLine } from '../../../agent/system/error-text.ts';
 
 /** Makes a program that always prints this text. */
 function programPrints(name: string, text: string): void {

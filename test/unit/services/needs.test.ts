@@ -8,7 +8,7 @@ import { latest } from '../../../protocol/records/table.ts';
 import { historyOf } from '../../../protocol/services/history.ts';
 import { withNeeds, withoutNeeds } from '../../../protocol/services/needs.ts';
 import { GROUPS } from '../../../protocol/services/read.ts';
-import { commandOk, deploy, type Mesh, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import { commandOk, deploy, type Mesh, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, idsOf, readyMesh, runningOn } from '../mesh/scenario.ts';
 
 const limited = (Pids: number, Placement?: ServiceSpec['TaskTemplate']['Placement']): ServiceSpec =>

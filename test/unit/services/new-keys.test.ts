@@ -14,7 +14,7 @@ import {
   runUntilTrue,
   serviceSpec,
   stateOf,
-} from '../../../sim/mesh.ts';
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh, runningOn } from '../mesh/scenario.ts';
 
 const SECOND = 1e9;

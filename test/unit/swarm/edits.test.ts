@@ -25,8 +25,17 @@ import { swarmService } from '../../../protocol/swarm/services.ts';
 import { withDefaults } from '../../../protocol/swarm/shown-spec.ts';
 import { formerTask, swarmTasks } from '../../../protocol/swarm/tasks.ts';
 import { type Certificate, decodeChain, type Role } from '../../../protocol/trust/certificate.ts';
-import type { Host } from '../../../sim/host.ts';
-import { command, commandOk, deploy, heal, runFor, serviceSpec, split, stateOf } from '../../../sim/mesh.ts';
+import type { Host } from '../../../sim/machine/host.ts';
+import {
+  command,
+  commandOk,
+  deploy,
+  heal,
+  runFor,
+  serviceSpec,
+  split,
+  stateOf,
+} from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, idsOf, readyMesh, runningOn } from '../mesh/scenario.ts';
 
 const STALE = /update out of sequence/;

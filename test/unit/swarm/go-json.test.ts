@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { givenSpec } from '../../../protocol/swarm/given-spec.ts';
 import { fromGoJson, meaningOf } from '../../../protocol/swarm/go-json.ts';
-import { stateOf } from '../../../sim/mesh.ts';
+import { stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from '../mesh/scenario.ts';
 
 const RUNS = { seed: 1, numRuns: 1_000 };

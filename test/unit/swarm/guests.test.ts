@@ -5,8 +5,8 @@ import type { GuestChange } from '../../../protocol/commands/guests.ts';
 import { namesAround } from '../../../protocol/naming/guests.ts';
 import { guestAt } from '../../../protocol/network/guests.ts';
 import type { NetworkPlan } from '../../../protocol/network/plan.ts';
-import type { Host } from '../../../sim/host.ts';
-import { commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh.ts';
+import type { Host } from '../../../sim/machine/host.ts';
+import { commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { load, mistakes } from '../compose/load-text.ts';
 import { atRest, hostOf, readyMesh } from '../mesh/scenario.ts';
 

@@ -12,7 +12,7 @@ import { editedSpec, givenSpec } from '../../../protocol/swarm/given-spec.ts';
 import { fromGoJson } from '../../../protocol/swarm/go-json.ts';
 import { swarmNetworks } from '../../../protocol/swarm/networks.ts';
 import { swarmService } from '../../../protocol/swarm/services.ts';
-import { commandOk, runFor, stateOf } from '../../../sim/mesh.ts';
+import { commandOk, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { load } from '../compose/load-text.ts';
 import { hostOf, readyMesh } from '../mesh/scenario.ts';
 

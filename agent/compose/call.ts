@@ -1,0 +1,28 @@
+/** The call `composeProject`: counts the containers that a Compose project, and the stack of its name, have on another host. */
+import { integer, object, text } from '../../protocol/wire/shape.ts';
+import { begin, type Peer, receive, refuseWorker, reply } from '../calls/opening.ts';
+import type { CallStream } from '../mesh/mesh.ts';
+import type { Presence } from './containers.ts';
+
+const question = object({ stack: text(300) });
+const presence = object({
+  running: integer(0, 1_000_000),
+  all: integer(0, 1_000_000),
+  tasks: integer(0, 1_000_000),
+});
+
+export async function serveComposeProject(
+  look: (stack: string) => Promise<Presence>,
+  isOperator: boolean,
+  request: unknown,
+  stream: CallStream,
+): Promise<void> {
+  if (!isOperator) return refuseWorker(stream, 'ask other hosts for their containers');
+  const found = await look(question(request, 'request').stack);
+  await reply(stream, found);
+}
+
+export async function remoteComposeProject(stream: CallStream, stack: string, peer: Peer): Promise<Presence> {
+  await begin(stream, 'composeProject', { stack }, peer);
+  return presence(await receive(stream), 'project');
+}

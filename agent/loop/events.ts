@@ -1,0 +1,148 @@
+/**
+ * Keeps this host's newest events in memory and in two files of bounded size, so that they outlive the agent. No
+ * decision depends on events, so the files are not synced, and a full disk only loses some events.
+ */
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { appendFile, rename } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import type { MeshEvent } from '../../protocol/events.ts';
+import { hlcWall } from '../../protocol/time.ts';
+import { integer, nullable, object, text } from '../../protocol/wire/shape.ts';
+import type { Log } from '../system/log.ts';
+
+export interface EventRing {
+  add(event: MeshEvent): void;
+  /** events since this moment (Unix ms), oldest first */
+  since(sinceMs: number): MeshEvent[];
+  /** calls the listener for each new event, until the returned function is called */
+  onAdded(listener: (event: MeshEvent) => void): () => void;
+  /** resolves once all events are in the file */
+  close(): Promise<void>;
+}
+
+export interface RingBounds {
+  /** events kept in memory and read back at the start */
+  events: number;
+  /** the file is rotated above this size; one older file is kept */
+  fileBytes: number;
+}
+
+const BOUNDS: RingBounds = { events: 5_000, fileBytes: 2 * 1024 * 1024 };
+const LONGEST = 2_000;
+
+const name = nullable(text(500));
+const shape = object({
+  id: text(300),
+  topic: name,
+  stamp: integer(),
+  kind: text(40),
+  host: name,
+  hostId: name,
+  service: name,
+  serviceId: name,
+  task: name,
+  from: name,
+  by: name,
+  detail: nullable(text(LONGEST)),
+  cause: nullable(text(LONGEST)),
+  text: text(2 * LONGEST),
+});
+
+/** Checks one event from a file or from another host, which may be of a later version. Throws ShapeError. */
+export const readEvent = (value: unknown): MeshEvent => shape(value, 'event');
+
+export const order = (a: MeshEvent, b: MeshEvent): number => a.stamp - b.stamp || (a.id < b.id ? -1 : 1);
+
+export const eventFiles = (dataDir: string): string => join(dataDir, 'events');
+
+export const forgetEvents = (dataDir: string): void =>
+  rmSync(eventFiles(dataDir), { recursive: true, force: true });
+
+/** Opens the ring; without a readable file it begins empty. Never throws. */
+export function openEventRing(dataDir: string, log: Log, bounds: RingBounds = BOUNDS): EventRing {
+  const file = join(eventFiles(dataDir), 'events.jsonl');
+  const older = `${file}.1`;
+  const listeners = new Set<(event: MeshEvent) => void>();
+  const held = new Map([older, file].flatMap(readEvents).map((event) => [event.id, event]));
+  // Begin with a newline: the last agent may have died in the middle of a line, which would corrupt our first
+  // event.
+  let unwritten: string[] = ['\n'];
+  let writing: Promise<void> | null = null;
+  let isComplained = false;
+  trim(held, bounds.events);
+
+  async function writeOut(): Promise<void> {
+    while (unwritten.length > 0) {
+      const lines = unwritten.join('');
+      unwritten = [];
+      try {
+        await append(file, older, lines, bounds.fileBytes);
+        isComplained = false;
+      } catch (error) {
+        if (!isComplained)
+          log('warn', 'events cannot be written to disk: they are lost when the agent stops', {
+            file,
+            reason: String(error),
+          });
+        isComplained = true;
+      }
+    }
+    writing = null;
+  }
+
+  return {
+    add(event) {
+      // Several rows of one change may report the same event. The second report replaces the first if its text
+      // differs.
+      if (held.get(event.id)?.text === event.text) return;
+      held.delete(event.id);
+      held.set(event.id, event);
+      trim(held, bounds.events);
+      unwritten.push(`${JSON.stringify(event)}\n`);
+      // Wait for the other events of this turn, so that all are written at once.
+      writing ??= Promise.resolve().then(writeOut);
+      for (const listener of listeners) listener(event);
+    },
+    since: (sinceMs) => [...held.values()].filter(({ stamp }) => hlcWall(stamp) >= sinceMs).sort(order),
+    onAdded(listener) {
+      listeners.add(listener);
+      return () => void listeners.delete(listener);
+    },
+    close: async () => {
+      await writing;
+    },
+  };
+}
+
+/** Drops the events that were added first. */
+function trim(held: Map<string, MeshEvent>, most: number): void {
+  for (const id of held.keys()) {
+    if (held.size <= most) return;
+    held.delete(id);
+  }
+}
+
+async function append(file: string, older: string, lines: string, most: number): Promise<void> {
+  const found = statSync(file, { throwIfNoEntry: false });
+  if (!found) mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+  else if (found.size > most) await rename(file, older);
+  await appendFile(file, lines, { mode: 0o600 });
+}
+
+/** Reads a file of events and skips lines that a crash cut off or that cannot be parsed. */
+function readEvents(file: string): MeshEvent[] {
+  if (!existsSync(file)) return [];
+  try {
+    return readFileSync(file, 'utf8').split('\n').flatMap(parse);
+  } catch {
+    return [];
+  }
+}
+
+function parse(line: string): MeshEvent[] {
+  try {
+    return line === '' ? [] : [readEvent(JSON.parse(line))];
+  } catch {
+    return [];
+  }
+}

@@ -1,0 +1,398 @@
+/**
+ * The loop between the pure core and IO. Each turn steps the core through all queued inputs, then runs the effects:
+ * first persist (one synced batch), then all outgoing effects, then timers. The loop decides nothing, and its
+ * drivers are arguments, so that the simulator runs this file too (rules R8, V7).
+ */
+import { createAgent, type Restored, step } from '../../protocol/agent.ts';
+import type { Config } from '../../protocol/config.ts';
+import { failure } from '../../protocol/contract/errors.ts';
+import type { CommandResult, Effect, LinkTarget, Meta } from '../../protocol/effect.ts';
+import type { EngineEvent, EngineOp } from '../../protocol/engine.ts';
+import type { MeshEvent } from '../../protocol/events.ts';
+import type { HeartbeatFeed } from '../../protocol/heartbeat/types.ts';
+import type { Address, HostId } from '../../protocol/identity.ts';
+import type { Command, Event, ProbeOutcome, RequestId } from '../../protocol/input.ts';
+import { liveHosts } from '../../protocol/membership/view.ts';
+import type { Message } from '../../protocol/message.ts';
+import type { ZoneDelta } from '../../protocol/naming/zone-view.ts';
+import type { NetworkPlan } from '../../protocol/network/plan.ts';
+import { NOTICES } from '../../protocol/notices.ts';
+import { type Row, type RowKey, rowKey } from '../../protocol/records/row.ts';
+import type { State } from '../../protocol/state.ts';
+import type { Millis } from '../../protocol/time.ts';
+import type { HostCrypto } from '../../protocol/trust/sealing.ts';
+
+export interface Batch {
+  put: Row[];
+  remove: RowKey[];
+  meta: Meta;
+}
+
+/** All IO that the loop needs. Drivers take callbacks, since promises do not run under the simulator's virtual time. */
+export interface Drivers {
+  now(): Millis;
+  wall(): Millis;
+  after(ms: Millis, run: () => void): void;
+  /** runs a turn soon, once everything that arrives at this moment is queued */
+  soon(run: () => void): void;
+  persist(batch: Batch, done: (error: string | null) => void): void;
+  /** reads what the store holds, after a failed persist */
+  reload(done: (held: { rows: Row[]; meta: Meta }) => void): void;
+  send(to: HostId, message: Message): void;
+  broadcast(message: Message): void;
+  links(ring: readonly LinkTarget[], known: readonly LinkTarget[]): void;
+  drop(host: HostId): void;
+  seek(announcement: Uint8Array, linked: Address[]): void;
+  dial(at: Address): void;
+  heartbeat(feed: HeartbeatFeed): void;
+  engine(op: EngineOp): void;
+  probe(address: string, port: number, timeoutMs: Millis, done: (outcome: ProbeOutcome) => void): void;
+  zone(delta: ZoneDelta): void;
+  network(plan: NetworkPlan): void;
+  /** ends this host's membership of the mesh */
+  quit(why: string, keepsContainers: boolean): void;
+  event(event: MeshEvent): void;
+  log(level: 'debug' | 'info' | 'warn' | 'error', text: string, data: Record<string, unknown>): void;
+  /** a turn is over and its effects have run: more messages may be posted */
+  turned?(): void;
+}
+
+export interface Loop {
+  post(event: Event): void;
+  command(command: Command, done: (result: CommandResult) => void): void;
+  /** reads the core's state between turns; must not change it */
+  read<T>(query: (state: State) => T): T;
+  /** no further turn runs; nothing is persisted any more */
+  stop(): void;
+}
+
+const RETRY_MS = 1_000;
+const MAX_TURN = 512;
+/** The agent exits after this many failed steps within a minute, since a single bad input cannot cause so many. */
+const MAX_CRASHES = 20;
+const CRASH_WINDOW_MS = 60_000;
+
+/** Everything a loop remembers between turns. */
+interface Runner {
+  readonly config: Config;
+  readonly restored: Restored;
+  readonly crypto: HostCrypto;
+  readonly drivers: Drivers;
+  state: State;
+  queue: Event[];
+  /** true while the store reads or writes: no turn runs, and inputs queue */
+  busy: boolean;
+  begun: boolean;
+  stopped: boolean;
+  nextRequest: RequestId;
+  /** why the store refuses to write; null: it works */
+  refusal: string | null;
+  /** rows that were not stored because the store refuses */
+  backlog: { put: Map<RowKey, Row>; remove: Set<RowKey> };
+  callers: Map<RequestId, (result: CommandResult) => void>;
+  /** inputs that a reloaded core needs again */
+  peers: Map<HostId, Event>;
+  /** whether the engine works, as it was last reported */
+  engine: EngineEvent | null;
+  network: Event | null;
+  /** services that the DNS zone has now: a reloaded core must remove the services that are gone */
+  named: Set<string>;
+  crashes: Millis[];
+}
+
+export function createLoop(config: Config, restored: Restored, crypto: HostCrypto, drivers: Drivers): Loop {
+  const runner: Runner = {
+    config,
+    restored,
+    crypto,
+    drivers,
+    state: createAgent(config, restored, crypto),
+    queue: [],
+    busy: false,
+    begun: false,
+    stopped: false,
+    nextRequest: 1,
+    refusal: null,
+    backlog: { put: new Map(), remove: new Set() },
+    callers: new Map(),
+    peers: new Map(),
+    engine: null,
+    network: null,
+    named: new Set(),
+    crashes: [],
+  };
+  return {
+    post: (event) => post(runner, event),
+    command: (command, done) => {
+      const request = runner.nextRequest++;
+      runner.callers.set(request, done);
+      post(runner, { kind: 'command', request, command });
+    },
+    read: (query) => query(runner.state),
+    stop: () => {
+      runner.stopped = true;
+    },
+  };
+}
+
+function post(runner: Runner, event: Event): void {
+  if (runner.stopped) return;
+  if (event.kind === 'start') return begin(runner);
+  remember(runner, event);
+  runner.queue.push(event);
+  if (runner.begun && !runner.busy && runner.queue.length === 1) runner.drivers.soon(() => turn(runner));
+}
+
+/**
+ * Starts the turns. Messages that came before wait until then: otherwise the host would answer with the state of its
+ * last run.
+ */
+function begin(runner: Runner): void {
+  runner.begun = true;
+  runner.queue.unshift({ kind: 'start' });
+  runner.drivers.soon(() => turn(runner));
+}
+
+function remember(runner: Runner, event: Event): void {
+  if (event.kind === 'peerUp') runner.peers.set(event.host, event);
+  else if (event.kind === 'peerDown') runner.peers.delete(event.host);
+  else if (event.kind === 'engine' && ['up', 'down'].includes(event.event.event)) runner.engine = event.event;
+  else if (event.kind === 'network') runner.network = event;
+}
+
+function turn(runner: Runner): void {
+  if (runner.busy || runner.stopped) return;
+  const events = runner.queue.splice(0, MAX_TURN);
+  const effects: Effect[] = [];
+  for (const event of events) {
+    const crashed = runStep(runner, event, effects);
+    if (crashed === null) continue;
+    // The step may be half done, so drop all effects of this turn and load the state from disk.
+    answerFailed(runner, events, crashed, 'INTERNAL');
+    return reload(runner);
+  }
+  if (events.length > 0) commit(runner, events, effects);
+}
+
+/** Steps the core. Returns null, or the error of a step that failed. */
+function runStep({ state, drivers, crashes }: Runner, event: Event, effects: Effect[]): string | null {
+  try {
+    for (const effect of step(state, { now: drivers.now(), wall: drivers.wall(), ...event }))
+      effects.push(effect);
+    return null;
+  } catch (error) {
+    const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
+    const [level, words] = NOTICES['step-failed'];
+    drivers.log(level, words, { kind: 'step-failed', event: event.kind, error: text });
+    crashes.push(drivers.now());
+    if (crashes.length > MAX_CRASHES) crashes.shift();
+    const oldest = crashes[0] ?? 0;
+    if (crashes.length === MAX_CRASHES && drivers.now() - oldest < CRASH_WINDOW_MS) throw error;
+    return text;
+  }
+}
+
+function commit(runner: Runner, events: Event[], effects: Effect[]): void {
+  const batch = joinBatches(effects);
+  if (!batch) return finish(runner, effects);
+  if (runner.refusal !== null) {
+    keepForLater(runner, batch);
+    return finish(runner, effects);
+  }
+  runner.busy = true;
+  runner.drivers.persist(batch, (error) => {
+    runner.busy = false;
+    if (runner.stopped) return;
+    if (error === null) return finish(runner, effects);
+    answerFailed(runner, events, error);
+    runner.refusal = error;
+    runner.drivers.after(RETRY_MS, () => retryStore(runner));
+    reload(runner);
+  });
+}
+
+function finish(runner: Runner, effects: Effect[]): void {
+  for (const effect of effects) if (effect.kind !== 'timer') run(runner, effect);
+  for (const effect of effects) if (effect.kind === 'timer') run(runner, effect);
+  runner.drivers.turned?.();
+  if (!runner.busy && runner.queue.length > 0) runner.drivers.soon(() => turn(runner));
+}
+
+function run(runner: Runner, effect: Effect): void {
+  const { drivers, state } = runner;
+  // Drop probe results and timers of a core that was reloaded since: the new core numbers its own from 1 again.
+  const told = (event: Event): void => {
+    if (runner.state === state) post(runner, event);
+  };
+  switch (effect.kind) {
+    case 'persist':
+      return;
+    case 'send':
+      return drivers.send(effect.to, effect.message);
+    case 'broadcast':
+      return drivers.broadcast(effect.message);
+    case 'engine':
+      return drivers.engine(effect.op);
+    case 'probe':
+      return drivers.probe(effect.address, effect.port, effect.timeoutMs, (outcome) =>
+        told({ kind: 'probed', probe: effect.probe, outcome }),
+      );
+    case 'links':
+      return drivers.links(effect.ring, effect.known);
+    case 'drop':
+      return drivers.drop(effect.host);
+    case 'seek':
+      return drivers.seek(effect.announcement, effect.linked);
+    case 'dial':
+      return drivers.dial(effect.at);
+    case 'heartbeat':
+      return drivers.heartbeat(effect.feed);
+    case 'zone':
+      noteNamed(runner, effect.delta);
+      return drivers.zone(effect.delta);
+    case 'network':
+      return drivers.network(effect.plan);
+    case 'quit':
+      return drivers.quit(effect.why, effect.keepsContainers);
+    case 'reply':
+      return answer(runner, effect.request, effect.result);
+    case 'timer':
+      return drivers.after(effect.afterMs, () =>
+        told({ kind: 'timer', timer: effect.timer, token: effect.token }),
+      );
+    case 'event':
+      return drivers.event(effect.event);
+    case 'log':
+      return drivers.log(effect.level, effect.text, effect.data);
+  }
+}
+
+function noteNamed({ named }: Runner, { services }: ZoneDelta): void {
+  for (const [id, service] of services) {
+    if (service) named.add(id);
+    else named.delete(id);
+  }
+}
+
+function answer({ callers }: Runner, request: RequestId, result: CommandResult): void {
+  callers.get(request)?.(result);
+  callers.delete(request);
+}
+
+function answerFailed(
+  runner: Runner,
+  events: Event[],
+  error: string,
+  code: 'READ_ONLY' | 'INTERNAL' = 'READ_ONLY',
+): void {
+  const cause = code === 'READ_ONLY' ? 'this host could not store it' : 'this is a fault in shoal';
+  const message = `nothing was done: ${cause} (${error.split('\n')[0]})`;
+  for (const event of events) {
+    if (event.kind !== 'command') continue;
+    answer(runner, event.request, { ok: false, failure: failure(code, message) });
+  }
+}
+
+/** Throws the core's memory away and starts it from the disk (rule R8). */
+function reload(runner: Runner): void {
+  const { drivers } = runner;
+  runner.busy = true;
+  drivers.reload((held) => {
+    runner.busy = false;
+    if (runner.stopped) return;
+    const { config, crypto, restored, named } = runner;
+    const { facts, nextToken } = runner.state;
+    const kept = { named, facts, nextToken, alive: liveHosts(runner.state) };
+    runner.state = createAgent(config, { ...restored, ...held, ...kept }, crypto);
+    answerUnconfirmed(runner);
+    runner.queue = [...toldAgain(runner), ...runner.queue.filter(({ kind }) => !OF_OLD_CORE.has(kind))];
+    if (runner.engine?.event === 'up') drivers.engine({ op: 'inventory' });
+    drivers.soon(() => turn(runner));
+  });
+}
+
+/** Inputs that mean nothing to a new core. */
+const OF_OLD_CORE = new Set<Event['kind']>(['start', 'storeFailed', 'timer', 'probed']);
+
+/** Lists the inputs that a reloaded core needs before any queued input. */
+function toldAgain({ peers, engine, network, refusal }: Runner): Event[] {
+  const events: Event[] = [];
+  if (refusal !== null) events.push({ kind: 'storeFailed', reason: refusal });
+  events.push({ kind: 'start' });
+  events.push(...peers.values());
+  if (engine) events.push({ kind: 'engine', event: engine });
+  if (network) events.push(network);
+  return events;
+}
+
+/** After a reload, answers the commands that were stored but still waited for confirmation by other hosts. */
+function answerUnconfirmed(runner: Runner): void {
+  const waiting = new Set(runner.queue.flatMap((event) => (event.kind === 'command' ? [event.request] : [])));
+  const message =
+    'the command was stored, but this host had to reload its state: check the result before you repeat it';
+  for (const request of [...runner.callers.keys()]) {
+    if (!waiting.has(request)) answer(runner, request, { ok: false, failure: failure('TIMED_OUT', message) });
+  }
+}
+
+/** Keeps rows in memory until the store works again. They are never confirmed to other hosts. */
+function keepForLater({ backlog }: Runner, batch: Batch): void {
+  for (const row of batch.put) {
+    backlog.put.set(rowKey(row), row);
+    backlog.remove.delete(rowKey(row));
+  }
+  for (const key of batch.remove) {
+    backlog.put.delete(key);
+    backlog.remove.add(key);
+  }
+}
+
+function retryStore(runner: Runner): void {
+  const { backlog, drivers } = runner;
+  const again = (): void => drivers.after(RETRY_MS, () => retryStore(runner));
+  if (runner.stopped) return;
+  if (runner.busy) return again();
+  runner.busy = true;
+  const batch: Batch = {
+    put: [...backlog.put.values()],
+    remove: [...backlog.remove],
+    meta: { ...runner.state.meta },
+  };
+  drivers.persist(batch, (error) => {
+    runner.busy = false;
+    if (runner.stopped) return;
+    if (error !== null) {
+      again();
+      if (runner.queue.length > 0) drivers.soon(() => turn(runner));
+      return;
+    }
+    runner.refusal = null;
+    for (const row of batch.put) backlog.put.delete(rowKey(row));
+    for (const key of batch.remove) backlog.remove.delete(key);
+    // Reload: the read-only core made no decisions while much may have changed, so start afresh as a new agent
+    // would.
+    reload(runner);
+  });
+}
+
+/** Joins all persists of a turn into one batch, where later writes win. Null: the turn writes nothing. */
+export function joinBatches(effects: Effect[]): Batch | null {
+  // Most turns write nothing, and need no maps.
+  if (!effects.some(({ kind }) => kind === 'persist')) return null;
+  const put = new Map<RowKey, Row>();
+  const remove = new Set<RowKey>();
+  let meta: Meta | null = null;
+  for (const effect of effects) {
+    if (effect.kind !== 'persist') continue;
+    for (const key of effect.remove) {
+      put.delete(key);
+      remove.add(key);
+    }
+    for (const row of effect.put) {
+      put.set(rowKey(row), row);
+      remove.delete(rowKey(row));
+    }
+    meta = effect.meta;
+  }
+  return meta && { put: [...put.values()], remove: [...remove], meta };
+}

@@ -1,0 +1,54 @@
+/** Collects what the core starts with: its configuration, the facts about this host, and the stored rows. */
+import { randomInt } from 'node:crypto';
+import type { Restored } from '../../protocol/agent.ts';
+import { type Config, defaultConfig } from '../../protocol/config.ts';
+import { nonceAt } from '../../protocol/membership/twin.ts';
+import { encodeChain, verifyChain } from '../../protocol/trust/certificate.ts';
+import type { HostCrypto } from '../../protocol/trust/sealing.ts';
+import { resolverOfContainers } from '../dns/local.ts';
+import type { Dns } from '../dns/server.ts';
+import type { Held } from '../loop/store.ts';
+import type { Settings } from '../settings.ts';
+import { readBootId } from '../system/boot.ts';
+import { BUILD, VERSION } from '../system/version.ts';
+import type { Identity } from '../trust/keys.ts';
+
+export function restoredOf(settings: Settings, identity: Identity, crypto: HostCrypto, held: Held): Restored {
+  return {
+    identity: {
+      self: identity.host,
+      mesh: identity.mesh,
+      role: roleOf(identity, crypto),
+      chain: encodeChain(identity.chain),
+    },
+    facts: {
+      name: settings.name,
+      address: settings.advertise,
+      port: settings.listen.port,
+      labels: settings.labels,
+      boot: readBootId(settings.runDir),
+      // Hosts before 0.3.0 print this text unchanged, so they show the build too.
+      version: BUILD === undefined ? VERSION : `${VERSION}+${BUILD}`,
+      nonce: nonceAt(Date.now(), randomInt(2 ** 32 - 1)),
+    },
+    ...held,
+    seed: randomInt(2 ** 32 - 1),
+  };
+}
+
+function roleOf(identity: Identity, crypto: Parameters<typeof verifyChain>[2]): 'operator' | 'worker' {
+  // If the clock is behind the certificate's start, verify at that start. A host without a clock battery was still
+  // admitted (rule R13).
+  const begun = Math.max(Date.now(), ...identity.chain.map(({ notBefore }) => notBefore));
+  const verdict = verifyChain(identity.chain, identity.mesh, crypto, begun);
+  if (!verdict.ok) throw new Error(`the certificate of this host is not valid: ${verdict.why}`);
+  return verdict.role;
+}
+
+export function configOf(settings: Settings, dns: Dns): Config {
+  const resolver = resolverOfContainers(dns);
+  const containerDns = resolver !== undefined && settings.engine.startsWith('unix:') ? [resolver] : [];
+  const { domain, seeds, rebalances, monitorMs } = settings;
+  const watches = monitorMs === null ? {} : { firstTaskMs: monitorMs, laterTaskMs: monitorMs };
+  return { ...defaultConfig(watches), domain, containerDns, hasSeeds: seeds.length > 0, rebalances };
+}

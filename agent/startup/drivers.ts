@@ -1,0 +1,98 @@
+/** Makes the loop's drivers of a real host: each turns one effect into IO. */
+import { performance } from 'node:perf_hooks';
+import { encodeMessage } from '../../protocol/gossip/validate.ts';
+import type { Message } from '../../protocol/message.ts';
+import type { Dns } from '../dns/server.ts';
+import type { Engine } from '../engine/engine.ts';
+import type { Heartbeat } from '../heartbeat/index.ts';
+import type { EventRing } from '../loop/events.ts';
+import type { Drivers } from '../loop/loop.ts';
+import type { Store } from '../loop/store.ts';
+import { notBefore } from '../loop/timer.ts';
+import type { Mesh } from '../mesh/mesh.ts';
+import type { Multicast } from '../mesh/multicast.ts';
+import { probeTcp } from '../mesh/probe.ts';
+import type { Seeds } from '../mesh/seeds.ts';
+import type { Network } from '../network/network.ts';
+import { raiseStarts } from '../system/boot.ts';
+import type { Log } from '../system/log.ts';
+
+export function createDrivers(parts: {
+  store: Store;
+  mesh: Mesh;
+  multicast: Multicast;
+  seeds: Seeds;
+  engine: Engine;
+  dns: Dns;
+  beats: Heartbeat;
+  events: EventRing;
+  network: Network | null;
+  log: Log;
+  quit: Drivers['quit'];
+  turned(): void;
+  dataDir: string;
+}): Drivers {
+  const { store, mesh, multicast, seeds, engine, dns, beats, events, network, log, quit, turned, dataDir } =
+    parts;
+  let startsTold: number | undefined;
+  /** Caches encoded messages, since one message often goes to several hosts. */
+  const encoded = new WeakMap<Message, Uint8Array>();
+  return {
+    now: () => performance.now(),
+    wall: () => Date.now(),
+    after: notBefore,
+    soon: (run) =>
+      void setImmediate(() => {
+        beats.alive();
+        run();
+      }),
+    persist: (batch, done) => {
+      store.persist(batch).then(
+        () => done(null),
+        (error) => done(error instanceof Error ? error.message : String(error)),
+      );
+    },
+    reload: (done) => {
+      store.held().then(done, (error) => {
+        log('error', 'the store cannot be read: the agent stops, and repairs it at its next start', {
+          reason: String(error),
+        });
+        process.exitCode = 1;
+        process.kill(process.pid, 'SIGTERM');
+      });
+    },
+    send: (to, message) => {
+      const bytes = encoded.get(message) ?? encodeMessage(message);
+      encoded.set(message, bytes);
+      mesh.send(to, bytes);
+    },
+    broadcast: (message) => mesh.broadcast(encodeMessage(message)),
+    links: (ring, known) => {
+      mesh.know(known);
+      mesh.setLinks(ring);
+    },
+    drop: (host) => mesh.drop(host),
+    seek: (announcement, linked) => {
+      multicast.say(announcement);
+      seeds.dial(linked);
+    },
+    dial: ({ address, port }) => {
+      mesh
+        .dial(address, port)
+        .catch((error) => log('info', `another host was not reached: ${String(error)}`));
+    },
+    heartbeat: (feed) => {
+      const { starts } = feed;
+      if (starts !== undefined && starts !== startsTold && raiseStarts(dataDir, starts)) startsTold = starts;
+      beats.feed(feed);
+    },
+    engine: (op) => engine.perform(op),
+    probe: (address, port, timeoutMs, done) => void probeTcp(address, port, timeoutMs).then(done),
+    zone: (delta) => dns.update(delta),
+    network: (plan) => network?.program(plan),
+    quit,
+    event: (event) => events.add(event),
+    log: (level, text, data) => log(level, text, data),
+    turned,
+  };
+}

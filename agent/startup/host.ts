@@ -1,0 +1,310 @@
+/** Starts this host's agent, and makes it a member of a mesh or ends its membership. */
+
+import { existsSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Membership } from '../../protocol/contract/api.ts';
+import { failure } from '../../protocol/contract/errors.ts';
+import { addressOf, hostState, knownHosts } from '../../protocol/membership/view.ts';
+import type { State } from '../../protocol/state.ts';
+import { rotationOf } from '../../protocol/swarm/rotation.ts';
+import { LINK_LOCAL, removeLinkLocal } from '../dns/link-local.ts';
+import { socketPaths } from '../engine/docker/mesh-socket/paths.ts';
+import type { EntryOptions, Host } from '../host.ts';
+import { resetAddress } from '../joining/advertised.ts';
+import { getIn, withdraw } from '../joining/get-in.ts';
+import { forgetEvents } from '../loop/events.ts';
+import { stopOwnContainers } from '../loop/retire.ts';
+import type { Member } from '../member.ts';
+import { takeLeftoversAway } from '../network/open.ts';
+import { ApiError } from '../requests/handler.ts';
+import type { Settings } from '../settings.ts';
+import { checkListen } from '../system/listen.ts';
+import type { Log } from '../system/log.ts';
+import { BUILD, VERSION } from '../system/version.ts';
+import { hasIdentity, type Identity, identityPath, loadIdentity, readKeyFiles } from '../trust/keys.ts';
+import { initMesh, joinMesh, makeInvite } from '../trust/membership-files.ts';
+import { createNodeCrypto } from '../trust/node-crypto.ts';
+import { startMember } from './member.ts';
+
+const OTHERS_IN_INVITE = 3;
+/** An invite with more than 32 addresses is refused. */
+const OWN_IN_INVITE = 16;
+const INVITE_MS = 24 * 60 * 60_000;
+const BUSY = 'this host is joining or leaving a mesh: try again in a few seconds';
+/** Time for the leave record to reach the neighbours before the links close. */
+const FAREWELL_MS = 500;
+/**
+ * Timeout for neighbours to confirm the last record of a stopping agent. That normally takes milliseconds, but the
+ * store may hang.
+ */
+const GOODBYE_MS = 1_000;
+
+export async function createHost(settings: Settings, log: Log): Promise<Host> {
+  let member: Member | null = null;
+  /** true while the host joins or leaves: no other change of membership may begin then */
+  let changing = true;
+  /** why this host is no longer a member, for the API */
+  let notice: string | null = null;
+  const quit = (why: string, keepsContainers: boolean): void => {
+    notice = why;
+    // Wait until the core's last record has been sent.
+    setTimeout(() => void stepAside(keepsContainers), FAREWELL_MS);
+  };
+
+  /**
+   * Gives up the membership because another live host has this host's key, or operators removed this host. Its
+   * identity and store are set aside.
+   */
+  async function stepAside(keepsContainers: boolean): Promise<void> {
+    // The host is still joining: try again shortly.
+    if (changing) return void setTimeout(() => void stepAside(keepsContainers), FAREWELL_MS);
+    if (!member) return;
+    const leaving = member;
+    changing = true;
+    member = null;
+    try {
+      if (!keepsContainers) {
+        await stopOwnContainers(leaving, log);
+        await takeNetworkAway(leaving, log);
+      }
+      await leaving.close();
+      setIdentityAside(settings.dataDir);
+      setStoreAside(settings.dataDir, log);
+    } finally {
+      changing = false;
+    }
+  }
+
+  if (hasIdentity(settings.dataDir))
+    member = await startMember(settings, loadIdentity(settings.dataDir), log, quit);
+  // Check the ports now, so that the operator learns of a conflict at the start and not at `join`.
+  else await checkListen(settings.listen);
+  member?.work();
+  changing = false;
+
+  /** Makes this host a member. Refuses while another change of membership is under way. */
+  async function become(
+    make: () => { identity: Identity; addresses: string[] },
+    options: EntryOptions,
+  ): Promise<Membership> {
+    if (changing) throw new ApiError('ALREADY_A_MEMBER', BUSY);
+    if (member) {
+      throw new ApiError(
+        'ALREADY_A_MEMBER',
+        'this host is a member of a mesh already: run `shoal leave` first',
+      );
+    }
+    changing = true;
+    try {
+      setStoreAside(settings.dataDir, log);
+      const { identity, addresses } = make();
+      const entered = await enter(identity, addresses, options);
+      return { mesh: identity.mesh, host: settings.name, id: identity.host, ...entered };
+    } finally {
+      changing = false;
+    }
+  }
+
+  /** Starts the member and connects to other hosts. A join that fails leaves no identity behind. */
+  async function enter(
+    identity: Identity,
+    addresses: string[],
+    { publicAddress, force = false, range }: EntryOptions,
+  ): Promise<Pick<Membership, 'address' | 'notes'>> {
+    let started: Member | undefined;
+    let notes: string[] = [];
+    try {
+      resetAddress(settings.dataDir, publicAddress);
+      started = await startMember(
+        { ...settings, networkRange: range ?? settings.networkRange },
+        identity,
+        log,
+        quit,
+      );
+      notice = null;
+      if (addresses.length > 0) notes = await getIn(started, addresses, settings.dataDir, force);
+      started.work();
+    } catch (error) {
+      if (started) await withdraw(started);
+      if (started) await takeNetworkAway(started, log);
+      await started?.close();
+      await takeNamesAway(settings);
+      forget(settings.dataDir);
+      const why = error instanceof Error ? error.message : String(error);
+      if (addresses.length === 0) throw new ApiError('INTERNAL', `no mesh was made: ${why}`);
+      throw new ApiError('UNREACHABLE', `not joined: ${why}`);
+    }
+    member = started;
+    await firstLook(started, addresses.length > 0);
+    return { address: started.address.now(), notes };
+  }
+
+  async function end(leaving: Member, keep: boolean): Promise<void> {
+    if (!keep) await stopOwnContainers(leaving, log);
+    // Deleting the socket that containers mount ends the process that keeps it open.
+    for (const isReadOnly of keep ? [] : [false, true])
+      rmSync(socketPaths(settings.socket, isReadOnly).mounted, { force: true });
+    await new Promise((resolve) => setTimeout(resolve, FAREWELL_MS));
+    member = null;
+    await takeNetworkAway(leaving, log);
+    await leaving.close();
+    forget(settings.dataDir);
+  }
+
+  return {
+    name: settings.name,
+    settled: member ? firstLook(member, member.loop.read(knownHosts).length > 1) : Promise.resolve(),
+    get member() {
+      return member;
+    },
+    get notice() {
+      return notice;
+    },
+    ping: () => ({
+      version: VERSION,
+      build: BUILD,
+      host: settings.name,
+      id: member?.identity.host ?? '',
+      mesh: member?.identity.mesh ?? null,
+      ready: member?.loop.read((state) => state.local.isReady) ?? false,
+    }),
+    init: async (range, options) => {
+      let rootKey: string | undefined;
+      try {
+        const made = await become(
+          () => {
+            const { identity, rootKeyPath } = refusing(() => initMesh(settings.dataDir, Date.now()));
+            rootKey = rootKeyPath;
+            return { identity, addresses: [] };
+          },
+          { ...options, range },
+        );
+        log('info', 'move the root key to a safe place: hosts do not need it to run', { path: rootKey });
+        return made;
+      } catch (error) {
+        // Delete the root key of a failed `init`: an operator might mistake it for the key of another mesh.
+        if (rootKey !== undefined) rmSync(rootKey, { force: true });
+        throw error;
+      }
+    },
+    join: (invite, options = {}) =>
+      become(() => refusing(() => joinMesh(settings.dataDir, invite, Date.now())), options),
+    invite: ({ role = 'operator', expiresMs = INVITE_MS, uses }) => {
+      if (!member) throw new ApiError('NOT_A_MEMBER', 'this host is not a member of a mesh');
+      const { identity, address } = member;
+      const addresses = member.loop.read((state) => memberAddresses(state, address.all()));
+      const options = {
+        role,
+        lifetimeMs: expiresMs,
+        rotation: member.loop.read((state) => rotationOf(state, role)),
+        addresses,
+        wall: Date.now(),
+        ...(uses === undefined ? {} : { uses }),
+      };
+      return refusing(() => makeInvite(identity, createNodeCrypto(identity.signing.seed), options)).text;
+    },
+    keyFiles: () => {
+      if (!member) throw new ApiError('NOT_A_MEMBER', 'this host is not a member of a mesh');
+      return readKeyFiles(settings.dataDir, member.identity.mesh);
+    },
+    leave: async (keep, farewell) => {
+      if (changing) throw new ApiError('BAD_REQUEST', BUSY);
+      changing = true;
+      try {
+        const leaving = member;
+        const isOut = !leaving && notice === null;
+        const answer = isOut ? null : await farewell();
+        if (leaving) await end(leaving, keep);
+        else await takeLeftoversAway(settings, log);
+        await takeNamesAway(settings);
+        return answer;
+      } finally {
+        changing = false;
+      }
+    },
+    close: async () => {
+      if (member) await sayGoodbye(member);
+      await member?.close();
+    },
+  };
+}
+
+/**
+ * Writes a last record which says that the agent stops. Other hosts then keep its containers in DNS, and do not
+ * suspect the host first.
+ */
+const sayGoodbye = ({ loop }: Member): Promise<void> =>
+  new Promise((resolve) => {
+    setTimeout(resolve, GOODBYE_MS);
+    loop.command({ command: 'goodbye' }, () => resolve());
+  });
+
+function refusing<T>(run: () => T): T {
+  try {
+    return run();
+  } catch (error) {
+    const { message } = failure('BAD_REQUEST', error instanceof Error ? error.message : String(error));
+    throw new ApiError('BAD_REQUEST', message);
+  }
+}
+
+/** Lists addresses for an invite: this host's own, then those of a few other hosts. The joining host dials them all. */
+function memberAddresses(state: State, addresses: string[]): string[] {
+  const own = addresses.slice(0, OWN_IN_INVITE).map((address) => ({ address, port: state.facts.port }));
+  const others = [...state.gossip.peers.keys()].flatMap((host) => addressOf(state, host) ?? []);
+  return [...own, ...others.slice(0, OTHERS_IN_INVITE)].map(({ address, port }) => `${address}:${port}`);
+}
+
+const FIRST_LOOK_MS = 3_000;
+
+/**
+ * Waits until the other hosts were heard and the engine has answered or failed, so that the next command gets a
+ * complete answer.
+ */
+async function firstLook({ loop }: Member, hasJoined: boolean): Promise<void> {
+  const until = Date.now() + FIRST_LOOK_MS;
+  const isOver = (): boolean =>
+    loop.read((state) => {
+      const others = knownHosts(state).filter((host) => host !== state.self);
+      const isHeard = others.every((host) => hostState(state, host) !== 'unknown');
+      return (
+        isHeard && others.length > 0 === hasJoined && (state.local.isReady || state.local.engineDown !== '')
+      );
+    });
+  while (Date.now() < until && !isOver()) await new Promise((resolve) => setTimeout(resolve, 20));
+}
+
+/** Removes the overlay network from this machine. A failure is only logged, as the host has left the mesh in any case. */
+async function takeNetworkAway(member: Member, log: Log): Promise<void> {
+  await member.domains.remove();
+  await member.network?.remove().catch((error: Error) => {
+    log('error', `the overlay network could not be removed from this host: ${error.message}`);
+  });
+}
+
+/** Removes the resolver's link-local address if this agent has added it. */
+const takeNamesAway = async ({ dns }: Settings): Promise<void> => {
+  if (dns.some(({ address }) => address === LINK_LOCAL)) await removeLinkLocal();
+};
+
+/**
+ * Sets aside a store without an identity: a membership was cut short, and its rows must not get into the next mesh.
+ */
+function setStoreAside(dataDir: string, log: Log): void {
+  const store = join(dataDir, 'store');
+  if (hasIdentity(dataDir) || !existsSync(store)) return;
+  const aside = `${store}.left-${Date.now()}`;
+  renameSync(store, aside);
+  log('warn', 'set aside the store of an earlier membership', { aside });
+}
+
+/** Renames the identity file instead of deleting it, so that an operator can still inspect it. */
+const setIdentityAside = (dataDir: string): void =>
+  renameSync(identityPath(dataDir), `${identityPath(dataDir)}.left-${Date.now()}`);
+
+function forget(dataDir: string): void {
+  rmSync(identityPath(dataDir), { force: true });
+  rmSync(join(dataDir, 'store'), { recursive: true, force: true });
+  forgetEvents(dataDir);
+  resetAddress(dataDir);
+}

@@ -1,0 +1,45 @@
+/** Asks the agent, before a deploy, whether the tasks would get the files that bind mounts name on this machine. */
+import { opendirSync, type Stats, statSync } from 'node:fs';
+import { isEmptyFolder } from '../../protocol/contract/empty-folder.ts';
+import { inodeOf, type LocalFile, type LocalFileRoutes } from '../../protocol/contract/local-files.ts';
+import type { BindSource } from '../compose/resolve/folders.ts';
+import type { Context } from '../context.ts';
+import { CommandError } from '../failure.ts';
+import { oneLine } from '../output/output.ts';
+
+type Deploy = Omit<LocalFileRoutes['POST /deploy/local-files']['body'], 'local'>;
+
+const statOf = (path: string): Stats | undefined => {
+  try {
+    return statSync(path);
+  } catch {
+    return undefined;
+  }
+};
+
+/** An empty file counts too, since a host would create a folder in its place. */
+const withContent = (source: BindSource): LocalFile[] => {
+  const found = statOf(source.path);
+  const hasContent = found?.isFile() || (found?.isDirectory() && !isEmptyFolder(source.path, opendirSync));
+  return found && hasContent ? [{ ...source, isFile: found.isFile(), inode: inodeOf(found) }] : [];
+};
+
+/** Prints the agent's notes. Throws CommandError if a task would get an empty folder in place of files. */
+export const checkLocalFiles = async (
+  context: Context,
+  deploy: Deploy,
+  sources: readonly BindSource[],
+): Promise<void> => {
+  const local = sources.flatMap(withContent);
+  if (local.length === 0) return;
+  try {
+    const { data } = await context.call('POST /deploy/local-files', { body: { ...deploy, local } });
+    for (const note of data.notes) context.tell(`note: ${oneLine(note)}`);
+  } catch (error) {
+    if (!(error instanceof CommandError && error.code === 'NOT_FOUND')) throw error;
+    const paths = local.map(({ written }) => written).join(', ');
+    context.tell(
+      `warning: this agent is too old to tell whether the hosts have ${paths}; a task that writes there gets an empty folder if they do not`,
+    );
+  }
+};

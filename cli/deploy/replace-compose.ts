@@ -1,0 +1,51 @@
+/** `shoal deploy --replace-compose`: asks the agent to replace a Compose project, and shows what it does. */
+import type { DeployPlan, DeployResult } from '../../protocol/contract/api.ts';
+import type { Replacement, ReplaceRequest } from '../../protocol/contract/operations.ts';
+import { type Context, sayJson } from '../context.ts';
+import { EXIT } from '../failure.ts';
+import { showOperation } from '../output/operation.ts';
+import { planText } from './dry-run.ts';
+
+const unnamedLines = ({ unnamed }: Replacement, verb: string): string[] =>
+  unnamed.map(
+    ({ task, path, volume }) => `${task} ${verb} the unnamed volume ${volume.slice(0, 12)} at ${path}`,
+  );
+
+const dryText = (context: Context, stack: string, data: Replacement): string =>
+  [
+    `These containers of the Compose project ${stack} on ${data.host} would stop, in this order:`,
+    ...data.stopped.map((name) => `  ${name}`),
+    ...unnamedLines(data, 'would take over'),
+    '',
+    planText(data.services as DeployPlan[], context.style),
+  ].join('\n');
+
+export const replaceCompose = async (
+  context: Context,
+  body: ReplaceRequest,
+  isDetached: boolean,
+  tableOf: (results: readonly DeployResult[]) => string,
+): Promise<number> => {
+  const lines = context.operation('POST /deploy/replace-compose', body);
+  const envelope = await showOperation(context, lines, isDetached);
+  if (!envelope) {
+    if (context.json) sayJson(context, { data: [], converged: false });
+    else context.say(`the replacement goes on: \`shoal ps ${body.stack}\` shows its progress`);
+    return EXIT.done;
+  }
+  const { data } = envelope;
+  const { services, ...replaced } = data;
+  const outcome = body.dryRun ? {} : { converged: true, tasks: [] };
+  if (context.json) sayJson(context, { ...envelope, data: services, ...outcome, replaced });
+  else if (body.dryRun) context.say(dryText(context, body.stack, data));
+  else {
+    context.say([tableOf(services), ...unnamedLines(data, 'has taken over')].join('\n'));
+    context.say(
+      context.style.good(`the stack ${body.stack} has replaced the Compose project on ${data.host}`),
+    );
+    context.tell(
+      'note: `docker compose down` removes the stopped containers; `docker compose up` would start second writers on the data',
+    );
+  }
+  return EXIT.done;
+};

@@ -1,0 +1,61 @@
+/** Tells after a deploy what has become of volumes without a name. Only their hosts learn of them, once the tasks have started. */
+import type { DeployResult, VolumeInfo } from '../../protocol/contract/api.ts';
+import { unnamedNote } from '../../protocol/contract/unnamed-note.ts';
+import type { Context } from '../context.ts';
+import { oneLine } from '../output/output.ts';
+
+type Unnamed = VolumeInfo & NonNullable<VolumeInfo['unnamed']>;
+
+/** Null: the agent does not answer, which is no failure of the deploy. */
+export const listUnnamed = (context: Context): Promise<Unnamed[] | null> =>
+  context.call('GET /volumes', {}).then(
+    ({ data }) => data.flatMap((volume) => (volume.unnamed ? { ...volume, ...volume.unnamed } : [])),
+    () => null,
+  );
+
+/** Names the paths that are new, unless the agent has done so, and the volumes that tasks have left behind. */
+export async function tellUnnamed(
+  context: Context,
+  before: readonly Unnamed[] | null,
+  results: readonly DeployResult[],
+): Promise<void> {
+  const after = before && (await listUnnamed(context));
+  if (!before || !after) return;
+  const isDeployed = ({ services }: Unnamed): boolean =>
+    results.some(({ service }) => services.includes(service));
+  const added = after.filter((one) => isDeployed(one) && !before.some(({ name }) => name === one.name));
+  const named = added
+    .filter(
+      ({ path, services }) => !before.some((one) => one.path === path && one.services[0] === services[0]),
+    )
+    .map(({ services, path }) => unnamedNote(services[0] ?? '', path))
+    .filter((note) => !results.some(({ notes }) => notes?.includes(note)));
+  const left = before
+    .filter(({ isFormer }) => !isFormer)
+    .filter(
+      (old) =>
+        added.some(({ task, path }) => task === old.task && path === old.path) ||
+        (isDeployed(old) && after.some(({ name, isFormer }) => name === old.name && isFormer)),
+    )
+    .map(
+      ({ task, path, name, host }) =>
+        `${task} has begun with an empty ${path}: its former files are in volume ${name} on ${host}`,
+    );
+  for (const note of new Set([...named, ...left])) context.tell(`note: ${oneLine(note)}`);
+}
+
+/** Says for each of these volumes that has no name what its task loses on another host. */
+export const leftBehind = (volumes: readonly VolumeInfo[]): string[] =>
+  volumes.flatMap(({ name, host, unnamed }) =>
+    unnamed
+      ? `${unnamed.task} begins with an empty ${unnamed.path} if another host takes it: its files stay in volume ${name} on ${host}`
+      : [],
+  );
+
+/** Says what the services of a volume leave behind when it moves. `all`: the volumes before the move. */
+export function leftByMove(all: readonly VolumeInfo[], volume: string): string[] {
+  const moved = all.find(({ name }) => name === volume);
+  const isBeside = ({ hostId, usedBy }: VolumeInfo): boolean =>
+    hostId === moved?.hostId && usedBy.some((service) => moved.usedBy.includes(service));
+  return leftBehind(all.filter(isBeside));
+}

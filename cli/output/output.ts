@@ -1,0 +1,140 @@
+/** Texts for people: colours, trees, units, and the lines that say how fresh an answer is and where a change was saved. */
+
+import { styleText } from 'node:util';
+import type { Envelope, Freshness } from '../../protocol/contract/api.ts';
+import { digestOf, withoutDigest } from '../../protocol/contract/image-name.ts';
+import { escaped, escapedInColour } from './harmless.ts';
+
+export interface Style {
+  /** width of the terminal; undefined if lines may have any length */
+  columns?: number | undefined;
+  /** makes a text with the colours of this style safe to print */
+  safe(text: string): string;
+  dim(text: string): string;
+  bold(text: string): string;
+  good(text: string): string;
+  bad(text: string): string;
+  /** one of several colours, always the same for one name */
+  tint(text: string, name: string): string;
+}
+
+const plain = (text: string): string => text;
+const PLAIN: Style = { safe: escaped, dim: plain, bold: plain, good: plain, bad: plain, tint: plain };
+
+const paint =
+  (format: Parameters<typeof styleText>[0]) =>
+  (text: string): string =>
+    styleText(format, text, { validateStream: false });
+
+const TINTS = (['cyan', 'yellow', 'magenta', 'blue', 'green'] as const).map((colour) => paint(colour));
+
+const tint = (text: string, name: string): string => {
+  const sum = [...name].reduce((hash, letter) => (hash * 31 + letter.charCodeAt(0)) % 65_521, 7);
+  return TINTS[sum % TINTS.length]!(text);
+};
+
+const COLOURED: Style = {
+  safe: escapedInColour,
+  dim: paint('dim'),
+  bold: paint('bold'),
+  good: paint('green'),
+  bad: paint('red'),
+  tint,
+};
+
+/** Style of a stream: colours and wrapped lines on a terminal only, and no colours with NO_COLOR. */
+export const createStyle = (
+  { isTTY, columns }: { isTTY?: boolean; columns?: number },
+  env: Readonly<Record<string, string | undefined>>,
+): Style => {
+  if (!isTTY) return PLAIN;
+  return { ...(env.NO_COLOR || env.TERM === 'dumb' ? PLAIN : COLOURED), columns: columns || undefined };
+};
+
+/** Replaces control characters by spaces. Otherwise foreign texts (messages, names) could control the terminal. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: these are what is taken out
+export const oneLine = (text: string): string => text.replace(/[\x00-\x1f\x7f-\x9f]+/g, ' ').trim();
+
+const isComposite = (value: unknown): value is object => typeof value === 'object' && value !== null;
+
+/** Formats any object as indented `key: value` lines. */
+export const tree = (value: object, indent = ''): string =>
+  Object.entries(value)
+    .filter(([, child]) => child !== undefined)
+    .map(([key, child]) => {
+      const name = Array.isArray(value) ? '-' : `${oneLine(key)}:`;
+      if (!isComposite(child)) return `${indent}${name} ${child === null ? '-' : oneLine(String(child))}`;
+      if (Object.keys(child).length === 0) return `${indent}${name} -`;
+      const below = tree(child, `${indent}  `);
+      // A list item starts on the line of its dash.
+      return `${indent}${name}${name === '-' ? ` ${below.trimStart()}` : `\n${below}`}`;
+    })
+    .join('\n');
+
+/** `0.8 s`, `12 s`, `5 min`, `3 h`, `2 d`. */
+export const span = (ms: number): string => {
+  const seconds = Math.max(0, ms) / 1_000;
+  if (seconds < 9.95) return `${seconds.toFixed(1)} s`;
+  if (seconds < 120) return `${Math.round(seconds)} s`;
+  if (seconds < 7_200) return `${Math.round(seconds / 60)} min`;
+  return seconds < 172_800 ? `${Math.round(seconds / 3_600)} h` : `${Math.round(seconds / 86_400)} d`;
+};
+
+/** Time since an ISO date, by this machine's clock. */
+export const since = (date: string | null, now = Date.now()): string => {
+  const then = date === null ? Number.NaN : Date.parse(date);
+  return Number.isNaN(then) ? '-' : span(now - then);
+};
+
+export const mille = (value: number): string => `${(value / 10).toFixed(0)} %`;
+
+const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
+
+export const bytes = (count: number): string => {
+  const power = count < 1 ? 0 : Math.min(UNITS.length - 1, Math.floor(Math.log2(count) / 10));
+  const amount = count / 1024 ** power;
+  return `${amount < 10 && power > 0 ? amount.toFixed(1) : Math.round(amount)} ${UNITS[power]}`;
+};
+
+const heard = ({ heardMsAgo }: Freshness['hosts'][number]): string =>
+  heardMsAgo === null ? 'never heard' : `heard ${span(heardMsAgo)} ago`;
+
+const silence = (name: string, freshness: Freshness): string => {
+  const host = freshness.hosts.find((other) => other.name === name);
+  return host ? `${name} (${host.state}, ${heard(host)})` : name;
+};
+
+/** `answered by a; news of 2 other hosts, at most 0.8 s old; no answer from c (failed, heard 12 s ago)`. */
+export const freshnessLine = (freshness: Freshness): string => {
+  const silent = new Set(freshness.silent);
+  const others = freshness.hosts.filter(({ name }) => name !== freshness.host && !silent.has(name));
+  const oldest = Math.max(...others.map(({ heardMsAgo }) => heardMsAgo ?? 0));
+  const news = `news of ${others.length} other host${others.length === 1 ? '' : 's'}, at most ${span(oldest)} old`;
+  const parts = [`answered by ${freshness.host}`];
+  if (others.length > 0) parts.push(news);
+  if (silent.size > 0)
+    parts.push(`no answer from ${[...silent].map((name) => silence(name, freshness)).join(', ')}`);
+  return parts.join('; ');
+};
+
+/** `saved on 4 of 5 hosts`; null: nothing was written. */
+export const savedLine = ({ kept, freshness }: Omit<Envelope<unknown>, 'data'>): string | null => {
+  if (!kept || kept.unchanged) return null;
+  const { others, of } = kept;
+  const rest = others < of ? '; the others get it in the background' : '';
+  if (of > 0) return `saved on ${others + 1} of ${of + 1} hosts${rest}`;
+  const isAlone = freshness.hosts.every(({ name, state }) => name === freshness.host || state === 'left');
+  return isAlone ? 'saved on this host' : 'saved on this host alone: no other host is alive';
+};
+
+/** Short name of an image: with its tag, or with the first letters of its digest if it has no tag. */
+export const imageText = (image: string): string =>
+  withoutDigest(image).replace(/(sha\d+:[0-9a-f]{12})[0-9a-f]+$/, '$1');
+
+/** `nginx:1.29 (869a757fa1ed)`: tag and digest, for lists in which one tag stands for several images. */
+export const pinnedText = (image: string): string => {
+  const digest = withoutDigest(image) === image ? undefined : digestOf(image)?.split(':')[1];
+  return imageText(image) + (digest === undefined ? '' : ` (${digest.slice(0, 12)})`);
+};
+
+export const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`;

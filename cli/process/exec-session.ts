@@ -1,0 +1,96 @@
+/** Connects this process's input and output to a command in a task until the command ends. */
+
+import type { Duplex } from 'node:stream';
+import {
+  EXEC_FRAME,
+  execFrame,
+  execFrameReader,
+  exitCodeOf,
+  resizeFrame,
+} from '../../protocol/contract/exec-frames.ts';
+import { type Io, type Sink, type Source, writeTo } from '../context.ts';
+import { CommandError } from '../failure.ts';
+import { harmlessChunks } from '../output/harmless.ts';
+import { enterRawMode } from './raw-mode.ts';
+
+export interface ExecMode {
+  tty: boolean;
+  input: boolean;
+}
+
+/** Returns the command's exit code. Throws CommandError when the connection to it is lost. */
+export const joinExec = async (connection: Duplex, io: Io, { tty, input }: ExecMode): Promise<number> => {
+  const source = input ? io.stdin : undefined;
+  const leaveRawMode = tty && source?.isTTY ? enterRawMode(source) : undefined;
+  const leaveSize = tty ? followSize(io.stdout, connection) : undefined;
+  // `takeOutput` reports a broken connection; an unhandled event would end the process.
+  connection.on('error', () => {});
+  try {
+    if (source) void sendInput(source, connection);
+    return await takeOutput(connection, io, tty);
+  } finally {
+    leaveSize?.();
+    leaveRawMode?.();
+    connection.destroy();
+    // An open input would keep the process alive.
+    source?.destroy();
+  }
+};
+
+const followSize = (screen: Sink, connection: Duplex): (() => void) => {
+  const tell = (): void => {
+    if (screen.columns && screen.rows) connection.write(resizeFrame(screen.columns, screen.rows));
+  };
+  screen.on?.('resize', tell);
+  return () => screen.off?.('resize', tell);
+};
+
+const PIECE_BYTES = 64 * 1024;
+
+const piecesOf = (data: Buffer): Buffer[] =>
+  Array.from({ length: Math.ceil(data.length / PIECE_BYTES) }, (_, at) =>
+    data.subarray(at * PIECE_BYTES, (at + 1) * PIECE_BYTES),
+  );
+
+const sendInput = async (source: Source, connection: Duplex): Promise<void> => {
+  try {
+    for await (const chunk of source) {
+      for (const piece of piecesOf(Buffer.from(chunk))) {
+        if (connection.destroyed) return;
+        const frame = execFrame(EXEC_FRAME.input, piece);
+        if (!connection.write(frame)) await new Promise((resolve) => connection.once('drain', resolve));
+      }
+    }
+    connection.write(execFrame(EXEC_FRAME.endInput));
+  } catch {
+    // Input that cannot be read counts as ended.
+    if (!connection.destroyed) connection.write(execFrame(EXEC_FRAME.endInput));
+  }
+};
+
+/** A command steers the terminal only if it was given one. */
+const writerTo = (sink: Sink, tty: boolean) => {
+  const filter = sink.isTTY && !tty ? harmlessChunks() : undefined;
+  return (bytes: Uint8Array) => writeTo(sink, filter?.(bytes) ?? bytes);
+};
+
+const takeOutput = async (connection: Duplex, io: Io, tty: boolean): Promise<number> => {
+  const [stdout, stderr] = [writerTo(io.stdout, tty), writerTo(io.stderr, tty)];
+  const read = execFrameReader();
+  try {
+    for await (const chunk of connection) {
+      for (const frame of read(chunk)) {
+        if (frame.type === EXEC_FRAME.exit) return exitCodeOf(frame);
+        if (frame.type === EXEC_FRAME.stdout) await stdout(frame.payload);
+        else if (frame.type === EXEC_FRAME.stderr) await stderr(frame.payload);
+        else if (frame.type === EXEC_FRAME.error) throw lost(new TextDecoder().decode(frame.payload));
+      }
+    }
+  } catch (error) {
+    if (error instanceof CommandError) throw error;
+    throw lost(`the agent broke off: ${error instanceof Error ? error.message : String(error)}`);
+  }
+  throw lost('the agent ended the connection before the command ended; it may still run');
+};
+
+const lost = (message: string): CommandError => new CommandError({ code: 'UNREACHABLE', message });

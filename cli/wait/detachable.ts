@@ -1,0 +1,23 @@
+/** Lets the user leave a wait with Ctrl-C. The change itself goes on. */
+import type { Context } from '../context.ts';
+import { createProgress, type Progress } from '../output/progress.ts';
+import { endOnInterrupt } from '../process/interrupt.ts';
+
+/** `viewer`: the command that shows the progress afterwards. */
+export const detachable = async <T>(
+  context: Context,
+  wait: (progress: Progress) => Promise<T>,
+  viewer = 'shoal ps',
+): Promise<T> => {
+  const progress = createProgress(context.io);
+  const stopListening = endOnInterrupt(() => {
+    progress.clear();
+    context.tell(`stopped waiting; the change goes on: \`${viewer}\` shows its progress`);
+  });
+  try {
+    return await wait(progress);
+  } finally {
+    progress.clear();
+    stopListening();
+  }
+};

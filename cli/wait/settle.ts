@@ -1,0 +1,158 @@
+/** Waits until services run as specified and shows the progress. Ctrl-C ends only the wait. */
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import type { Envelope } from '../../protocol/contract/api.ts';
+import type { Standing, Wanted } from '../../protocol/contract/standing.ts';
+import { shownState, taskText } from '../../protocol/contract/wait-rows.ts';
+import { DEFAULT_TIMEOUT_MS } from '../../protocol/contract/waiting.ts';
+import { taskTable } from '../commands/ps.ts';
+import { type Context, sayJson } from '../context.ts';
+import { EXIT } from '../failure.ts';
+import { oneLine, span } from '../output/output.ts';
+import { parseMillis } from '../text/duration.ts';
+import { waitForServices } from './converge.ts';
+import { detachable } from './detachable.ts';
+import { createWaitDisplay } from './wait-display.ts';
+
+/** Options of commands that wait. */
+export interface WaitOptions {
+  timeout: number;
+  detach?: boolean;
+}
+
+/** Options of commands that make a release, and wait for it. */
+export interface ReleaseOptions {
+  timeout?: number;
+  monitor?: number;
+  detach?: boolean;
+}
+
+export const parseTimeout = (text: string): number => {
+  const ms = parseMillis(/^\d+$/.test(text) ? `${text}s` : text);
+  if (ms === undefined) throw new InvalidArgumentError('Expected a duration such as 90s or 2m.');
+  return ms;
+};
+
+export const withWaitOptions = (command: Command): Command =>
+  command
+    .addOption(
+      new Option('--timeout <duration>', 'longest time to wait')
+        .argParser(parseTimeout)
+        .default(DEFAULT_TIMEOUT_MS, '60s'),
+    )
+    .option('-d, --detach', 'do not wait');
+
+const withPatientTimeout = (command: Command): Command =>
+  command.option(
+    '--timeout <duration>',
+    'longest time to wait (default: 60s after the last progress)',
+    parseTimeout,
+  );
+
+export const withScaleOptions = (command: Command): Command =>
+  withPatientTimeout(command).option('-d, --detach', 'do not wait');
+
+export const withReleaseOptions = (command: Command): Command =>
+  withPatientTimeout(command)
+    .option(
+      '--monitor <duration>',
+      'how long to watch new tasks (default: 10s the first, 5s the others)',
+      parseTimeout,
+    )
+    .option('-d, --detach', 'do not wait');
+
+/** The agents watch the tasks of an update, so they must hear of `--monitor`. */
+export const monitorQuery = ({ monitor }: ReleaseOptions): { monitorMs?: number } => ({
+  monitorMs: monitor === undefined ? undefined : Math.round(monitor),
+});
+
+const standingLine = ({ name, running, desired, update, progress }: Standing): string =>
+  [`${name}: ${running} of ${desired} run`, update, progress && oneLine(progress)]
+    .filter((part) => part)
+    .join(', ');
+
+const allText = (all: number, finished: number): string => {
+  if (finished === 0) return all === 1 ? '1 task runs' : `all ${all} tasks run`;
+  const over = finished === 1 ? '1 task has finished' : `${finished} tasks have finished`;
+  if (finished >= all) return finished === 1 ? over : `all ${over}`;
+  return `${all - finished === 1 ? '1 task runs' : `${all - finished} tasks run`}, ${finished} finished`;
+};
+
+const sum = (standings: readonly Standing[], part: 'running' | 'finished'): number =>
+  standings.reduce((total, standing) => total + standing[part], 0);
+
+const sayEnd = (
+  context: Context,
+  standings: readonly Standing[],
+  isDone: boolean,
+  waitedMs: number,
+): void => {
+  if (isDone) {
+    context.say(context.style.good(allText(sum(standings, 'running'), sum(standings, 'finished'))));
+    return;
+  }
+  const late = standings.filter((standing) => !standing.isDone);
+  const lost = late.filter(({ isLost }) => isLost);
+  const troubled = late.flatMap((standing) => standing.troubled);
+  const shown = troubled.map((task) => ({ ...task, state: shownState(task), message: taskText(task) }));
+  if (shown.length > 0) context.say(taskTable(shown, context));
+  // Services that were merely on their way say nothing about the cause.
+  const causes = lost.length > 0 ? lost : late;
+  const what = causes.every(({ running, desired }) => running >= desired) ? 'not done' : 'not all tasks run';
+  context.tell(`shoal: ${what} after ${span(waitedMs)}: ${causes.map(causeLine).join('; ')}`);
+  const advice = adviceFor(causes);
+  if (advice) context.tell(advice);
+};
+
+/** Logs of CI often show only standard error, so this line repeats why the first task does not run. */
+const causeLine = (standing: Standing): string => {
+  const told = standing.troubled.find((task) => taskText(task) && !task.isFormer);
+  const isSaid = standing.update === 'paused' && standing.progress !== null;
+  if (!told || isSaid) return standingLine(standing);
+  const { isPulling, detail } = told.activity ?? {};
+  const why = `${isPulling ? `${told.host} pulls ` : ''}${taskText(told)}${detail ? `, ${detail}` : ''}`;
+  return `${standingLine(standing)} (${told.name}: ${oneLine(why)})`;
+};
+
+const adviceFor = (causes: readonly Standing[]): string | undefined => {
+  const troubled = causes.flatMap((standing) => standing.troubled);
+  const over = troubled.find(
+    ({ state, exitCode, isFormer }) => state === 'failed' && exitCode !== null && !isFormer,
+  );
+  const paused = causes.filter(({ update }) => update === 'paused');
+  if (causes.some(({ isReplaced }) => isReplaced)) return '`shoal events` shows what has happened';
+  if (over)
+    return `\`shoal logs ${over.name}\` shows its output, and \`shoal update --force ${over.service}\` runs it again`;
+  if (paused.some(({ progress }) => progress !== null))
+    return 'repeat this to let the update go on, or go back with `shoal rollback`';
+  if (paused.length > 0) return 'the update has stopped, and the old version runs: deploy another one';
+  if (causes.some(({ wentBack }) => wentBack))
+    return 'the version before runs: repeat this to try the new one again';
+  return troubled[0] && `\`shoal why ${troubled[0].name}\` shows the reason; shoal keeps trying`;
+};
+
+const wait = async (context: Context, wanted: Wanted[], { timeout, monitor }: ReleaseOptions) => {
+  const limits = { timeoutMs: timeout, monitorMs: monitor };
+  const start = performance.now();
+  const standings = await detachable(context, (progress) =>
+    waitForServices(context, wanted, limits, createWaitDisplay(context, progress)),
+  );
+  const isDone = standings.every((standing) => standing.isDone);
+  return { standings, isDone, waitedMs: performance.now() - start };
+};
+
+/**
+ * Waits as long as `waitOptions` says and returns the exit code. With --json it prints the agent's answer to the command
+ * together with the outcome.
+ */
+export const settle = async (
+  context: Context,
+  wanted: Wanted[],
+  waitOptions: ReleaseOptions,
+  envelope: Envelope<unknown>,
+): Promise<number> => {
+  const { standings, isDone, waitedMs } = await wait(context, wanted, waitOptions);
+  const tasks = standings.flatMap(({ troubled }) => troubled);
+  if (context.json) sayJson(context, { ...envelope, converged: isDone, tasks });
+  else sayEnd(context, standings, isDone, waitedMs);
+  return isDone ? EXIT.done : EXIT.failed;
+};

@@ -1,0 +1,72 @@
+/** Shows a wait on standard error: as one live table on a terminal, and as plain lines anywhere else. */
+import type { WaitRow } from '../../protocol/contract/wait-rows.ts';
+import type { Context } from '../context.ts';
+import { createStyle, oneLine } from '../output/output.ts';
+import { isLive, type Progress } from '../output/progress.ts';
+import { table } from '../output/table.ts';
+
+export interface WaitDisplay {
+  show(rows: readonly WaitRow[]): void;
+  /** prints a line that stays, above the table */
+  print(line: string): void;
+}
+
+/** Plain lines begin after this time, in which watches do not count. Failures are printed at once. */
+const QUIET_MS = 5_000;
+/** Shortest time between two plain lines of a row that differ only in their detail. */
+const DETAIL_MS = 5_000;
+
+const textOf = ({ message, detail }: WaitRow): string => [message, detail].filter((text) => text).join(', ');
+
+/** Returns a function that takes the rows of each moment, and returns the lines that are due. */
+export function plainLines(): (now: number, rows: readonly WaitRow[]) => string[] {
+  const printed = new Map<string, { steady: string; detail: string | null; at: number }>();
+  let waitedMs = 0;
+  let last: { at: number; isWaiting: boolean } | undefined;
+  const isDue = (now: number, row: WaitRow): boolean => {
+    const { name, host, state, message, detail, kind } = row;
+    const [key, steady] = [`${name} ${host}`, `${state} ${message}`];
+    const before = printed.get(key);
+    const isWanted =
+      kind === 'failure' ||
+      (kind === 'done' ? before !== undefined : waitedMs >= QUIET_MS && state !== 'bidding');
+    const isNews =
+      before?.steady !== steady ||
+      (detail !== null && detail !== before.detail && now - before.at >= DETAIL_MS);
+    if (isWanted && isNews) printed.set(key, { steady, detail, at: now });
+    return isWanted && isNews;
+  };
+  return (now, rows) => {
+    if (last?.isWaiting) waitedMs += now - last.at;
+    last = { at: now, isWaiting: rows.some(({ kind }) => kind === 'wait' || kind === 'failure') };
+    // A slot can have two tasks on one host, whose lines would take turns for ever.
+    const newest = new Map(rows.map((row) => [`${row.name} ${row.host}`, row]));
+    return [...newest.values()].filter((row) => isDue(now, row)).map(lineOf);
+  };
+}
+
+const lineOf = (row: WaitRow): string =>
+  oneLine(
+    `${row.name}${row.host ? ` on ${row.host}` : ''}: ${[row.state, textOf(row)].filter((text) => text).join(', ')}`,
+  );
+
+const tableLines = (rows: readonly WaitRow[]): string[] => {
+  if (rows.length === 0) return [];
+  const cells = rows.map((row) => [row.name, row.host ?? '', row.state, textOf(row)]);
+  // Without colours and wrapping, since the lines are cut to the terminal by their length.
+  return table(['name', 'host', 'state', 'message'], cells, createStyle({}, {})).split('\n');
+};
+
+export function createWaitDisplay(context: Context, progress: Progress): WaitDisplay {
+  const due = plainLines();
+  return {
+    show(rows) {
+      if (isLive(context.io)) progress.show(tableLines(rows));
+      else for (const line of due(performance.now(), rows)) context.tell(line);
+    },
+    print(line) {
+      progress.clear();
+      context.tell(line);
+    },
+  };
+}

@@ -1,0 +1,66 @@
+/**
+ * A container engine in virtual time, with the agent's driver for it. The engine outlives the agent; each new agent attaches to
+ * it again. `test/long/engine/model-conformance.test.ts` compares it with a real dockerd.
+ */
+import type { EngineOp, Requirement } from '../../protocol/engine.ts';
+import { call } from './calls.ts';
+import { inventory } from './driver.ts';
+import { about, type Driver, type EngineModel, imageOf, isFailing, SERVER_ERROR } from './model.ts';
+import { isReference, start } from './start.ts';
+import { stop } from './stop.ts';
+
+export { attach, detach } from './driver.ts';
+export { cure, die, halt, pause, rename, sicken, startByHand, takeAway } from './hands.ts';
+export { listens, running } from './life.ts';
+export { createEngine, type EngineModel, type ImageModel } from './model.ts';
+export { hang, type Outage, recover, restart, startEngine, stopEngine } from './outage.ts';
+
+export function perform(engine: EngineModel, op: EngineOp): void {
+  const { driver } = engine;
+  const name = op.op === 'start' ? op.container.name : op.op === 'stop' ? op.name : '';
+  if (op.op === 'stop' && engine.containers.get(name)?.seen.state === 'running') engine.stopped.add(name);
+  if (engine.foreign.has(name)) engine.touched.push(`${op.op} ${name}`);
+  if (!driver) return;
+  switch (op.op) {
+    case 'pull':
+      return pull(engine, driver, op.image);
+    case 'look':
+      return look(engine, driver, op.requirements);
+    case 'start':
+      return start(engine, driver, op.container);
+    case 'stop':
+      return stop(engine, driver, op);
+    case 'inventory':
+      return inventory(engine, driver);
+  }
+}
+
+const look = ({ lacks }: EngineModel, driver: Driver, requirements: Requirement[]): void =>
+  driver.report({
+    event: 'looked',
+    requirements,
+    missing: requirements.filter((requirement) => lacks.has(requirement)),
+  });
+
+function pull(engine: EngineModel, driver: Driver, image: string): void {
+  const fail = (reason: string): void => driver.report({ event: 'pullFailed', image, reason });
+  if (driver.outage !== null) return fail(`the container engine is down: ${driver.outage}`);
+  if (!isReference(image)) return fail(`"${image}" is no image reference`);
+  const isHere = engine.images.has(image);
+  const { pullMs, missing } = imageOf(engine, image);
+  call(engine, driver, {
+    ms: about(engine, isHere ? 1 : pullMs),
+    factor: () => (isHere ? 1 : engine.trouble.pullFactor),
+    deadlineMs: isHere ? engine.timing.callMs : engine.timing.pullIdleMs,
+    act() {
+      if (isFailing(engine)) return SERVER_ERROR;
+      if (engine.images.has(image)) return null;
+      if (engine.trouble.registryDown) return 'the registry does not answer';
+      if (missing) return 'the registry does not have it';
+      engine.images.add(image);
+      return null;
+    },
+    next: (reason) => (reason === null ? driver.report({ event: 'pulled', image }) : fail(reason)),
+    lost: fail,
+  });
+}

@@ -1,0 +1,187 @@
+/** Containers of a simulated engine while they run: they become healthy, end and use ports. */
+
+import { JOINED_LABEL } from '../../protocol/contract/labels.ts';
+import type { ContainerPlan, ObservedContainer, PortPlan } from '../../protocol/engine.ts';
+import { isAnonymous } from '../../protocol/services/options/mounts.ts';
+import type { Millis } from '../../protocol/time.ts';
+import { isScratchPath } from '../../protocol/volumes/unnamed.ts';
+import { whenAwake } from './calls.ts';
+import { observe } from './driver.ts';
+import { about, type Container, type EngineModel, imageOf } from './model.ts';
+
+const FIRST_FREE_PORT = 32_768;
+const UNHEALTHY_MS = 3_000;
+
+export const running = (engine: EngineModel): ObservedContainer[] =>
+  [...engine.containers.values()].map(({ seen }) => seen).filter(({ state }) => state === 'running');
+
+/** Whether a container on this host accepts connections at that port. */
+export const listens = (engine: EngineModel, port: number): boolean =>
+  running(engine).some((seen) => seen.ports.some((p) => p.protocol === 'tcp' && p.published === port));
+
+const isChecked = ({ options: { Healthcheck } }: ContainerPlan): boolean =>
+  Healthcheck !== undefined && Healthcheck.Test?.[0] !== 'NONE';
+
+export function create(engine: EngineModel, plan: ContainerPlan): Container {
+  const { name, claim, ports, options } = plan;
+  const id = `${engine.info.startId}-${++engine.created}`;
+  const grace = options.StopTimeout === undefined ? {} : { stopGraceMs: options.StopTimeout * 1000 };
+  const { means } = imageOf(engine, plan.image);
+  const image = means ? { image: means } : {};
+  const seen: ObservedContainer = {
+    id,
+    name,
+    claim,
+    ...image,
+    state: 'created',
+    health: 'none',
+    ports,
+    ...grace,
+    ...unnamedOf(plan),
+    ...(plan.labels[JOINED_LABEL] && { joined: plan.labels[JOINED_LABEL] }),
+  };
+  const container = { plan, seen, run: 1, isSick: false, isPaused: false, failedFirst: false };
+  engine.containers.set(name, container);
+  return container;
+}
+
+/** Simulated images declare no volumes, so only mounts without a source get volumes without a name. */
+function unnamedOf({ name, options, unnamed: plan }: ContainerPlan): Pick<ObservedContainer, 'unnamed'> {
+  const mounts = options.HostConfig?.['Mounts'];
+  const unnamed = (Array.isArray(mounts) ? mounts : []).filter(isAnonymous).map(
+    ({ Target: path }, at) =>
+      plan?.inherited.find((one) => one.path === path) ?? {
+        path,
+        volume: `${name}.${at}`,
+        isKept: plan?.mayKeep === true && !isScratchPath(path),
+      },
+  );
+  return unnamed.length > 0 ? { unnamed } : {};
+}
+
+/** Returns why the container cannot be started now, or null. */
+export function refusalOf(engine: EngineModel, { plan }: Container): string | null {
+  const taken = plan.ports.find((port) => port.published > 0 && isTaken(engine, port));
+  if (taken) return `port ${taken.published}/${taken.protocol} is taken by another container`;
+  return imageOf(engine, plan.image).refusal;
+}
+
+/** The facts about a container that stay the same when it starts or ends. */
+const lasting = ({ id, name, claim, image, stopGraceMs, joined, unnamed }: ObservedContainer) => ({
+  id,
+  name,
+  claim,
+  ...(image === undefined ? {} : { image }),
+  ...(stopGraceMs === undefined ? {} : { stopGraceMs }),
+  ...(joined === undefined ? {} : { joined }),
+  ...(unnamed === undefined ? {} : { unnamed }),
+});
+
+export function launch(engine: EngineModel, container: Container): void {
+  const { plan } = container;
+  const serial = ++engine.created;
+  container.run += 1;
+  container.seen = {
+    ...lasting(container.seen),
+    state: 'running',
+    health: isChecked(plan) ? 'starting' : 'none',
+    address: plan.attach?.address ?? `172.17.${serial >> 8}.${serial & 255}`,
+    ports: plan.ports.map((port) => ({
+      ...port,
+      ...addressOf(plan, port),
+      published: port.published || freePort(engine, serial),
+    })),
+  };
+  const { exitMs, exitCode, isOutOfMemory } = imageOf(engine, plan.image);
+  if (exitMs !== null)
+    later(engine, container, exitMs, () => end(engine, container, exitCode, isOutOfMemory));
+  probe(engine, container);
+}
+
+/** The only address at which Docker would open this port, if the plan names one. */
+function addressOf(
+  { options }: ContainerPlan,
+  { target, protocol, published }: PortPlan,
+): { address?: string } {
+  const bindings: { HostIp: string; HostPort: string }[] | undefined = Object(
+    options.HostConfig?.['PortBindings'],
+  )[`${target}/${protocol}`];
+  const bound = bindings?.find(({ HostPort }) => Number(HostPort) === published);
+  return bound && bound.HostIp !== '0.0.0.0' ? { address: bound.HostIp } : {};
+}
+
+/** Runs the first health checks after a start or a pause. */
+function probe(engine: EngineModel, container: Container): void {
+  if (!isChecked(container.plan)) return;
+  const { healthyMs } = imageOf(engine, container.plan.image);
+  later(engine, container, healthyMs ?? UNHEALTHY_MS, () =>
+    whenAwake(engine, () => setHealth(engine, container, healthyMs === null || container.isSick)),
+  );
+}
+
+export function setHealth(engine: EngineModel, container: Container, isSick: boolean): void {
+  const { plan, seen, isPaused } = container;
+  if (seen.state !== 'running' || !isChecked(plan) || isPaused) return;
+  show(container, isSick);
+  if (isSick) container.seen.probe = imageOf(engine, plan.image).probe;
+  else delete container.seen.probe;
+  observe(engine, seen.name);
+}
+
+/** Pauses a container or lets it go on. The engine does not check a paused container, and reports it as unhealthy. */
+export function setPaused(engine: EngineModel, container: Container, isPaused: boolean): void {
+  if (container.seen.state !== 'running' || container.isPaused === isPaused) return;
+  container.isPaused = isPaused;
+  if (!isPaused) probe(engine, container);
+  else if (isChecked(container.plan)) show(container, true);
+  observe(engine, container.seen.name);
+}
+
+function show(container: Container, isSick: boolean): void {
+  container.seen.health = isSick ? 'unhealthy' : 'healthy';
+  container.failedFirst ||= isSick;
+}
+
+function later(engine: EngineModel, container: Container, ms: Millis, act: () => void): void {
+  const { run } = container;
+  engine.world.after(about(engine, ms), () => {
+    if (container.run === run && engine.containers.get(container.seen.name) === container) act();
+  });
+}
+
+/** Marks the container as ended. It then shows the ports that it was created with. */
+export function end(engine: EngineModel, container: Container, exitCode: number, oomKilled = false): void {
+  const { plan, seen } = container;
+  const health = isChecked(plan) ? 'unhealthy' : 'none';
+  const { lastLine } = imageOf(engine, plan.image);
+  container.run += 1;
+  container.isPaused = false;
+  container.failedFirst ||= engine.isUp;
+  if (!engine.stopped.has(seen.name)) engine.died += 1;
+  container.seen = {
+    ...lasting(seen),
+    state: 'exited',
+    health,
+    ports: plan.ports,
+    exitCode,
+    oomKilled,
+    endedAt: engine.world.now(),
+    ...(lastLine !== null && { lastLine }),
+    ...(seen.probe !== undefined && { probe: seen.probe }),
+  };
+  observe(engine, seen.name);
+}
+
+const keyOf = ({ protocol, published }: PortPlan): string => `${published}/${protocol}`;
+const portsInUse = (engine: EngineModel): string[] => [
+  ...[...engine.foreign.values()].flat().map((port) => `${port}/tcp`),
+  ...running(engine).flatMap((seen) => seen.ports.map(keyOf)),
+];
+const isTaken = (engine: EngineModel, port: PortPlan): boolean => portsInUse(engine).includes(keyOf(port));
+
+function freePort(engine: EngineModel, serial: number): number {
+  const used = new Set(portsInUse(engine).map((key) => Number.parseInt(key, 10)));
+  let port = FIRST_FREE_PORT + (serial % 20_000);
+  while (used.has(port)) port += 1;
+  return port;
+}

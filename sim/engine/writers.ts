@@ -1,0 +1,25 @@
+/** Tells which containers of a simulated engine write a volume. */
+
+import { CLAIM_LABEL } from '../../protocol/contract/labels.ts';
+import type { ContainerPlan, Writer } from '../../protocol/engine.ts';
+import { writerOf } from '../../protocol/volumes/writers.ts';
+import { writtenBy } from '../../protocol/volumes/written.ts';
+import type { Driver, EngineModel } from './model.ts';
+
+export const runningPlans = ({ containers }: EngineModel): ContainerPlan[] =>
+  [...containers.values()].flatMap(({ plan, seen }) => (seen.state === 'running' ? plan : []));
+
+/** Lists the writers as the driver does before a start: running containers, and starts that are under way. */
+export const writersBeside = (engine: EngineModel, driver: Driver, own: string): Writer[] =>
+  [...driver.underWay, ...runningPlans(engine)]
+    .filter(({ name }) => name !== own)
+    .map((plan) =>
+      writerOf(plan.name, plan.image, { ...plan.labels, [CLAIM_LABEL]: plan.claim }, writtenBy(plan)),
+    );
+
+/** Records the other writers of a container's volumes in the moment of its start. An overlap may be too short for a later look. */
+export function noteOverlaps(engine: EngineModel, started: ContainerPlan): void {
+  for (const volume of writtenBy(started))
+    for (const other of runningPlans(engine))
+      if (writtenBy(other).includes(volume)) engine.overlaps.push({ volume, started, other });
+}

@@ -1,0 +1,362 @@
+/**
+ * One simulated host: a machine with a disk, a container engine and, while it runs, an agent with the real
+ * loop.
+ */
+import { type Batch, createLoop, type Drivers, type Loop } from '../../agent/loop/loop.ts';
+import type { Config } from '../../protocol/config.ts';
+import type { LinkTarget } from '../../protocol/effect.ts';
+import type { EngineOp } from '../../protocol/engine.ts';
+import { createHeartbeat, type HeartbeatState } from '../../protocol/heartbeat/machine.ts';
+import { startsAbove } from '../../protocol/heartbeat/types.ts';
+import type { Address, HostId } from '../../protocol/identity.ts';
+import { nonceAt } from '../../protocol/membership/twin.ts';
+import type { Message } from '../../protocol/message.ts';
+import { hash32, nextFraction, type Random } from '../../protocol/random.ts';
+import type { HostFacts } from '../../protocol/state.ts';
+import type { Millis } from '../../protocol/time.ts';
+import {
+  attach,
+  createEngine,
+  detach,
+  type EngineModel,
+  type ImageModel,
+  perform,
+  restart,
+} from '../engine/engine.ts';
+import { asOlder, asOlderSays } from '../mesh/older.ts';
+import { countBatch, countLog, countRare } from '../run/counters.ts';
+import { after, fold, streamOf, type World } from '../world/world.ts';
+import { monotonic, TRUE_WALL_MS, wall } from './clocks.ts';
+import { chainOf, createCrypto, createMac, hostIdOf, MESH } from './crypto.ts';
+import { crash, crashAtBoundary, createDisk, type Disk, loseUnsynced, read, write } from './disk.ts';
+import { stepMachine, tickHeartbeat } from './heartbeats.ts';
+import { createHostNet, type HostNet, programNet } from './host-network.ts';
+import { createProcess, enter, type Process, thaw } from './process.ts';
+
+/** The calls that an agent makes to the network. See network.ts. */
+export interface Wire {
+  datagram(from: Host, address: string, port: number, bytes: Uint8Array): void;
+  send(from: Host, to: HostId, message: Message): void;
+  broadcast(from: Host, message: Message): void;
+  announce(from: Host, said: Uint8Array): void;
+  dial(from: Host, at: Address): void;
+  setLinks(from: Host, ring: readonly LinkTarget[], known: readonly LinkTarget[]): void;
+  probe(
+    from: Host,
+    address: string,
+    port: number,
+    timeoutMs: Millis,
+    done: Parameters<Drivers['probe']>[3],
+  ): void;
+  opened(agent: Agent): void;
+  /** closes the agent's sockets, as its kernel does, unless the machine is off */
+  closed(host: Host, agent: Agent): void;
+}
+
+export interface Host {
+  readonly name: string;
+  readonly id: HostId;
+  /** called when the host is no member any more and its agent ends by itself */
+  onQuit: (keepsContainers: boolean) => void;
+  readonly world: World;
+  readonly wire: Wire;
+  readonly config: Config;
+  readonly role: 'operator' | 'worker';
+  labels: Record<string, string>;
+  address: string;
+  port: number;
+  disk: Disk;
+  engine: EngineModel;
+  net: HostNet;
+  hasPower: boolean;
+  boots: number;
+  /** number of agent starts; it survives a lost store, so that other hosts do not take the host's heartbeats for replays */
+  starts: number;
+  /** wall clock minus the true time */
+  clockOffsetMs: Millis;
+  /** share by which the wall clock is too fast, and since when */
+  clockDrift: number;
+  driftsSince: Millis;
+  /** delay of each turn of the agent */
+  slowMs: Millis;
+  /** the agent is of the previous version (see older.ts) */
+  isOlder: boolean;
+  /** the host has left or was removed: it is never started again */
+  isGone: boolean;
+  /** the host was connected to a member once, so its agent knows an address to dial */
+  hasJoined: boolean;
+  random: Random;
+  tap: Tap | null;
+  agent: Agent | null;
+}
+
+/** Observes an agent's requests to its machine, for checks. A tap must change nothing. */
+export interface Tap {
+  /** called right after the turn that wrote these rows: the agent's state is still the one that decided */
+  persist(batch: Batch): void;
+  engine(op: EngineOp): void;
+}
+
+/** A running agent. */
+export interface Agent {
+  loop: Loop;
+  machine: HeartbeatState;
+  process: Process;
+}
+
+const START_AGENT_MS = 80;
+/** time between the last message of an agent that leaves its key to another host and its end */
+const FAREWELL_MS = 500;
+const LOGS_KEPT = 5_000;
+
+export interface HostOptions {
+  name: string;
+  address: string;
+  config: Config;
+  role?: 'operator' | 'worker';
+  labels?: Record<string, string>;
+  image?: (name: string) => Partial<ImageModel>;
+  memoryBytes?: number;
+  isOlder?: boolean;
+}
+
+export function createHost(world: World, wire: Wire, options: HostOptions): Host {
+  const {
+    name,
+    address,
+    config,
+    role = 'operator',
+    labels = {},
+    image = () => ({}),
+    memoryBytes,
+    isOlder = false,
+  } = options;
+  const engineWorld = {
+    now: () => world.now,
+    after: (ms: Millis, run: () => void) => after(world, ms, run),
+    random: streamOf(world, `engine ${name}`),
+    image,
+  };
+  return {
+    name,
+    id: hostIdOf(name),
+    onQuit: () => undefined,
+    world,
+    wire,
+    config,
+    role,
+    labels,
+    address,
+    port: 7946,
+    disk: createDisk(streamOf(world, `disk ${name}`)),
+    engine: createEngine(engineWorld, {
+      startId: `${name}-engine-0`,
+      ...(memoryBytes ? { memoryBytes } : {}),
+    }),
+    net: createHostNet(),
+    hasPower: true,
+    boots: 0,
+    starts: 0,
+    clockOffsetMs: 0,
+    clockDrift: 0,
+    driftsSince: 0,
+    slowMs: 0,
+    isOlder,
+    isGone: false,
+    hasJoined: false,
+    random: streamOf(world, `host ${name}`),
+    tap: null,
+    agent: null,
+  };
+}
+
+export function startAgent(host: Host): void {
+  if (host.agent || !host.hasPower || host.isGone) return;
+  const { world, disk, config } = host;
+  host.starts = Math.max(host.starts + 1, Math.floor(wall(host) / 1_000));
+  const { rows, meta } = read(disk);
+  if (disk.isTorn) countRare(world, 'torn batch recovered');
+  disk.isTorn = false;
+  const process = createProcess();
+  const identity = {
+    self: host.id,
+    mesh: MESH,
+    role: host.role,
+    chain: chainOf(host.name, host.role, TRUE_WALL_MS),
+  };
+  const seed = hash32(`${world.seed} ${host.name} ${host.starts}`);
+  const restored = { identity, facts: factsOf(host), rows, meta, seed };
+  const open = (): Loop => createLoop(config, restored, createCrypto(host.name), driversOf(host, process));
+  const loop = host.isOlder ? asOlder(open) : open();
+  const heartbeats = { mesh: MESH, self: host.id, epoch: 0, starts: host.starts };
+  const machine = createHeartbeat(heartbeats, createMac(host.id), config.tunables);
+  host.agent = { loop, machine, process };
+  host.wire.opened(host.agent);
+  const begin = (): void => {
+    loop.post({ kind: 'start' });
+    attach(host.engine, (event) => enter(process, () => loop.post({ kind: 'engine', event })));
+    tickHeartbeat(host, process);
+  };
+  after(world, START_AGENT_MS * nextFraction(host.random), () => enter(process, begin));
+}
+
+const factsOf = (host: Host): HostFacts => ({
+  name: host.name,
+  address: host.address,
+  port: host.port,
+  labels: host.labels,
+  boot: `${host.name}-boot-${host.boots}`,
+  ...(host.isOlder ? { version: '0.1.0', meets: undefined } : { version: '0.2.0' }),
+  nonce: nonceAt(wall(host), hash32(`${host.world.seed} ${host.address} ${host.boots} ${host.starts}`)),
+});
+
+/** Ends the agent as kill -9 does: the kernel closes its sockets, and its containers run on. */
+export function killAgent(host: Host): void {
+  const { agent } = host;
+  if (!agent) return;
+  host.disk.crashAt = null;
+  agent.process.isAlive = false;
+  agent.loop.stop();
+  host.agent = null;
+  detach(host.engine);
+  crash(host.disk);
+  host.wire.closed(host, agent);
+}
+
+/** Stops the agent as SIGTERM does: it tells the other hosts before it ends. */
+export function stopAgent(host: Host): void {
+  const { agent } = host;
+  agent?.loop.command({ command: 'goodbye' }, () => {
+    if (host.agent === agent) killAgent(host);
+  });
+}
+
+/** Ends the agent while it writes this batch, and in half of the cases its machine too. */
+function crashNow(host: Host, batch: Batch): void {
+  countRare(host.world, `crash at a persist: ${host.disk.crashAt}`);
+  const takesAll = nextFraction(host.random) < 0.5;
+  crashAtBoundary(host.disk, batch);
+  after(host.world, 0, () => (takesAll ? cutPower(host) : killAgent(host)));
+}
+
+/** Switches the machine off: its agent sends nothing more, and all its containers end. */
+export function cutPower(host: Host): void {
+  host.hasPower = false;
+  killAgent(host);
+  if (loseUnsynced(host.disk) > 0) countRare(host.world, 'synced writes lost with the power');
+  restart(host.engine, `${host.name}-engine-${host.boots + 1}`);
+}
+
+export function boot(host: Host): void {
+  if (host.hasPower || host.isGone) return;
+  host.hasPower = true;
+  host.boots += 1;
+  startAgent(host);
+}
+
+/**
+ * Stalls the main loop, as a long synchronous computation does. The heartbeat thread and the kernel go on.
+ */
+export function stallMain(host: Host, ms: Millis): void {
+  if (!host.agent) return;
+  const { process } = host.agent;
+  const { now } = host.world;
+  // A second stall only prolongs the first: the loop has not turned in between.
+  if (process.stalledUntil <= now) process.stalledSince = now;
+  process.stalledUntil = Math.max(process.stalledUntil, now + ms);
+}
+
+export function freeze(host: Host, ms: Millis): void {
+  const process = host.agent?.process;
+  if (!process || process.frozen) return;
+  const waiting: Process['frozen'] = [];
+  process.frozen = waiting;
+  // The process may have been thawed early and frozen again since.
+  after(host.world, ms, () => process.frozen === waiting && thaw(process));
+}
+
+function driversOf(host: Host, process: Process): Drivers {
+  const { world, wire, disk } = host;
+  const later = (ms: Millis, run: () => void): void => after(world, ms, () => enter(process, run));
+  const leaves = (text: string): void => fold(world, `${host.name} ${text}`);
+  return {
+    now: () => monotonic(host),
+    wall: () => wall(host),
+    after: later,
+    soon: (run) => {
+      const turn = (): void => {
+        if (process.due.delete(turn)) turnOf(host, run);
+      };
+      process.due.add(turn);
+      later(Math.max(host.slowMs, process.stalledUntil - world.now), turn);
+    },
+    persist: (batch, done) => {
+      leaves(`persist ${batch.put.length} ${batch.remove.length} ${batch.meta.seq}`);
+      host.agent?.loop.read((state) => countBatch(world, state, batch));
+      host.tap?.persist(batch);
+      if (disk.crashAt) return crashNow(host, batch);
+      write(world, disk, batch, (error) => enter(process, () => done(error)));
+    },
+    reload: (done) => later(2, () => turnOf(host, () => done(read(disk)))),
+    send: (to, message) => {
+      leaves(`send ${to} ${message.type}`);
+      wire.send(host, to, host.isOlder ? asOlderSays(message) : message);
+    },
+    broadcast: (message) => {
+      leaves(`broadcast ${message.type === 'rows' ? message.rows.length : 0}`);
+      wire.broadcast(host, message);
+    },
+    links: (ring, known) => wire.setLinks(host, ring, known),
+    // simulated connections have no retransmission delay that a drop would avoid
+    drop: () => undefined,
+    seek: (announcement) => {
+      // A host that waits for its admission belongs to no mesh yet, and two such hosts must not form one.
+      if (!host.isOlder && host.hasJoined) wire.announce(host, announcement);
+    },
+    dial: (at) => wire.dial(host, at),
+    heartbeat: (feed) => {
+      if (feed.starts !== undefined && feed.starts !== process.startsGiven) {
+        process.startsGiven = feed.starts;
+        host.starts = startsAbove(host.starts, feed.starts);
+      }
+      later(0, () => stepMachine(host, { kind: 'feed', feed }));
+    },
+    engine: (op) => {
+      leaves(`${op.op} ${op.op === 'start' ? op.container.name : op.op === 'stop' ? op.name : ''}`);
+      host.tap?.engine(op);
+      perform(host.engine, op);
+    },
+    probe: (address, port, timeoutMs, done) =>
+      wire.probe(host, address, port, timeoutMs, (outcome) => enter(process, () => done(outcome))),
+    quit: (_why, keepsContainers) => later(FAREWELL_MS, () => host.onQuit(keepsContainers)),
+    zone: ({ services, hosts, flat }) => {
+      for (const [id, service] of services) {
+        if (service) process.zone.services.set(id, service);
+        else process.zone.services.delete(id);
+      }
+      process.zone.hosts = hosts ?? process.zone.hosts;
+      process.zone.flat = flat ?? process.zone.flat;
+    },
+    network: (plan) => programNet(host, later, plan),
+    // events are only for people; a run is the same without them
+    event: (event) => {
+      process.events.push(event);
+      if (process.events.length > LOGS_KEPT) process.events.shift();
+    },
+    log: (level, text, data) => {
+      countLog(world, data);
+      process.logs.push({ at: world.now, level, text, data });
+      if (process.logs.length > LOGS_KEPT) process.logs.shift();
+    },
+  };
+}
+
+/** Runs a turn of the core, with older record kinds only if the host is of the previous version. */
+function turnOf({ isOlder, agent }: Host, run: () => void): void {
+  if (isOlder)
+    asOlder(
+      run,
+      agent?.loop.read((state) => state),
+    );
+  else run();
+}

@@ -1,0 +1,127 @@
+/** Connects the hosts by datagrams, TCP probes and the agents' connections, over paths that can be cut. */
+
+import { decodeMessage, encodeMessage } from '../../protocol/gossip/validate.ts';
+import type { ProbeOutcome } from '../../protocol/input.ts';
+import { ANY_PORT } from '../../protocol/membership/endpoints.ts';
+import type { Message } from '../../protocol/message.ts';
+import type { Millis } from '../../protocol/time.ts';
+import { listens, running } from '../engine/engine.ts';
+import { stepMachine } from '../machine/heartbeats.ts';
+import type { Host, Wire } from '../machine/host.ts';
+import { enter } from '../machine/process.ts';
+import { after, streamOf, type World } from '../world/world.ts';
+import { broadcast, closeAll, createLinks, dial, send, setRing, tend } from './connections.ts';
+import { count, hostAt, type Network } from './fabric.ts';
+import { createPaths, isOpenBothWays, sendDatagram, sendReliably } from './paths.ts';
+
+export type { Network };
+
+export function createNetwork(world: World): Network {
+  const net: Network = {
+    world,
+    paths: createPaths(streamOf(world, 'network')),
+    announcements: streamOf(world, 'announcements'),
+    hosts: new Map(),
+    links: new Map(),
+    connections: new Set(),
+    nextFlood: 1,
+    floodLoss: 0,
+    sent: new Map(),
+    isCoded: false,
+    onSend: () => undefined,
+  };
+  after(world, 0, () => tend(net));
+  return net;
+}
+
+export const createWire = (net: Network): Wire => ({
+  datagram: (from, address, port, bytes) => datagram(net, from, address, port, bytes),
+  send: (from, to, message) => send(net, from, to, pass(net, from, message)),
+  broadcast: (from, message) => broadcast(net, from, pass(net, from, message)),
+  announce: (from, said) => announce(net, from, said),
+  dial: (from, at) => dial(net, from, at, () => undefined),
+  setLinks: (from, ring, known) => setRing(net, from, ring, known),
+  probe: (from, address, port, timeoutMs, done) => probe(net, from, address, port, timeoutMs, done),
+  opened: (agent) => void net.links.set(agent, createLinks()),
+  closed: (host, agent) => {
+    closeAll(net, host, agent);
+    net.links.delete(agent);
+  },
+});
+
+/**
+ * Hands a message over so that neither side can change the other's data: as a frozen object, or decoded again
+ * by the real codec.
+ */
+function pass(net: Network, from: Host, message: Message): Message {
+  if (!net.isCoded) return freezeMessage(message);
+  const { maxMessageBytes, maxBodyBytes } = from.config.tunables;
+  const decoded = decodeMessage(encodeMessage(message), { maxMessageBytes, maxBodyBytes });
+  if ('message' in decoded) return decoded.message;
+  throw new Error(`message ${message.type} does not survive the codec: ${JSON.stringify(decoded)}`);
+}
+
+function freezeMessage(message: Message): Message {
+  if (message.type === 'rows') for (const row of message.rows) Object.freeze(row);
+  return Object.freeze(message);
+}
+
+function datagram(net: Network, from: Host, address: string, port: number, bytes: Uint8Array): void {
+  count(net, 'datagram', bytes);
+  const source = { address: from.address, port: from.port };
+  const to = hostAt(net, address);
+  if (!to) return;
+  for (const ms of sendDatagram(net.paths, from.id, to.id)) {
+    after(net.world, ms, () => {
+      if (!to.agent || to.port !== port || to.address !== address) return;
+      enter(to.agent.process, () => stepMachine(to, { kind: 'datagram', bytes, ...source }));
+    });
+  }
+}
+
+/** Sends a multicast. All simulated hosts are on one network, and each gets it or not, like any datagram. */
+function announce(net: Network, from: Host, said: Uint8Array): void {
+  count(net, 'announcement', said);
+  const { address } = from;
+  // Announcements have random numbers of their own, so the rest of a run does not depend on them.
+  const paths = { ...net.paths, random: net.announcements };
+  for (const to of net.hosts.values()) {
+    if (to === from || to.isOlder) continue;
+    for (const ms of sendDatagram(paths, from.id, to.id))
+      after(net.world, ms, () => {
+        const { agent } = to;
+        if (agent) enter(agent.process, () => agent.loop.post({ kind: 'announced', said, address }));
+      });
+  }
+}
+
+/**
+ * A TCP connect. A live kernel accepts for its listeners and refuses other ports; a dead host does not
+ * answer.
+ */
+function probe(
+  net: Network,
+  from: Host,
+  address: string,
+  port: number,
+  timeoutMs: Millis,
+  done: (outcome: ProbeOutcome) => void,
+): void {
+  count(net, 'probe', 'probe');
+  const to = hostAt(net, address) ?? hostOfPortless(net, address, port);
+  const ms = to ? sendReliably(net.paths, from.id, to.id) + sendReliably(net.paths, to.id, from.id) : 0;
+  if (!to?.hasPower || ms > timeoutMs || !isOpenBothWays(net.paths, from.id, to.id)) {
+    after(net.world, timeoutMs, () => done('timeout'));
+    return;
+  }
+  after(net.world, ms, () => done(accepts(to, port) ? 'open' : 'refused'));
+}
+
+/** Finds the host of a running container that is tried at its own address, where nothing listens (rule V21). */
+const hostOfPortless = (net: Network, address: string, port: number): Host | undefined =>
+  port === ANY_PORT
+    ? [...net.hosts.values()].find(({ engine }) => running(engine).some((seen) => seen.address === address))
+    : undefined;
+
+const accepts = (host: Host, port: number): boolean =>
+  host.hasPower && (port === host.port ? host.agent !== null : listens(host.engine, port));

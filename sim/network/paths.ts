@@ -1,0 +1,92 @@
+/** Links between hosts of a simulated mesh: delay, loss and cuts, for each direction. */
+import type { HostId } from '../../protocol/identity.ts';
+import { nextFraction, type Random } from '../../protocol/random.ts';
+import type { Millis } from '../../protocol/time.ts';
+
+export interface Paths {
+  /** shortest delay in one direction; each packet also waits a random time with the mean `jitterMs` */
+  delayMs: Millis;
+  jitterMs: Millis;
+  /** share of packets lost, 0..1 */
+  loss: number;
+  /** share of datagrams that arrive twice, and share of datagrams that arrive late and out of order */
+  duplicates: number;
+  reordered: number;
+  /** `FROM>TO` for links that carry nothing */
+  cuts: Set<string>;
+  /** `FROM>TO` for clogged links, with the delay that they add */
+  clogs: Map<string, Millis>;
+  /** `FROM>TO` for links with their own share of loss */
+  lossy: Map<string, number>;
+  random: Random;
+}
+
+export const createPaths = (random: Random): Paths => ({
+  delayMs: 0.2,
+  jitterMs: 0.3,
+  loss: 0,
+  duplicates: 0,
+  reordered: 0,
+  cuts: new Set(),
+  clogs: new Map(),
+  lossy: new Map(),
+  random,
+});
+
+export const isOpen = ({ cuts }: Paths, from: HostId, to: HostId): boolean =>
+  cuts.size === 0 || !cuts.has(`${from}>${to}`);
+export const isOpenBothWays = (paths: Paths, a: HostId, b: HostId): boolean =>
+  isOpen(paths, a, b) && isOpen(paths, b, a);
+
+export const cutOneWay = (paths: Paths, from: HostId, to: HostId): void =>
+  void paths.cuts.add(`${from}>${to}`);
+export function cutBothWays(paths: Paths, a: HostId, b: HostId): void {
+  cutOneWay(paths, a, b);
+  cutOneWay(paths, b, a);
+}
+
+/** Cuts all links between hosts of different groups. Hosts in no group still reach everybody. */
+export function partition(paths: Paths, groups: HostId[][]): void {
+  for (const [i, group] of groups.entries()) {
+    for (const other of groups.slice(i + 1).flat()) for (const host of group) cutBothWays(paths, host, other);
+  }
+}
+
+export const mend = (paths: Paths): void => paths.cuts.clear();
+
+const OVERTAKEN_MS = 1_500;
+
+function delay({ delayMs, jitterMs, random, clogs }: Paths, way: string): Millis {
+  const clogged = clogs.size === 0 ? 0 : (clogs.get(way) ?? 0);
+  return delayMs - jitterMs * Math.log(1 - nextFraction(random)) + clogged;
+}
+
+/** Looks nothing up while no link has its own loss, since that is the usual case. */
+const lossOn = ({ loss, lossy }: Paths, way: string): number =>
+  lossy.size === 0 ? loss : Math.max(loss, lossy.get(way) ?? 0);
+
+/** Sends one datagram. Returns the delay of each copy that arrives. */
+export function sendDatagram(paths: Paths, from: HostId, to: HostId): Millis[] {
+  const way = `${from}>${to}`;
+  const { random, duplicates, reordered } = paths;
+  const lost = nextFraction(random) < lossOn(paths, way);
+  const ms = delay(paths, way) + (chance(random, reordered) ? OVERTAKEN_MS * nextFraction(random) : 0);
+  if (lost || (paths.cuts.size > 0 && paths.cuts.has(way))) return [];
+  return chance(random, duplicates) ? [ms, delay(paths, way)] : [ms];
+}
+
+/** True for this share of calls. Without a share it draws no random number, so that other draws stay the same. */
+const chance = (random: Random, share: number): boolean => share > 0 && nextFraction(random) < share;
+
+const RETRANSMIT_MS = 200;
+
+/**
+ * Returns the delay of a message on a connection, where a lost packet is sent again. The caller checks whether the link is cut.
+ */
+export function sendReliably(paths: Paths, from: HostId, to: HostId): Millis {
+  const way = `${from}>${to}`;
+  const loss = lossOn(paths, way);
+  let ms = delay(paths, way);
+  for (let pause = RETRANSMIT_MS; nextFraction(paths.random) < loss; pause *= 2) ms += pause;
+  return ms;
+}

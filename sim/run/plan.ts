@@ -1,0 +1,100 @@
+/**
+ * Derives everything about a run from its seed: size of the mesh, network, faults and commands. It is printed
+ * before the run.
+ */
+import { createRandom, hash32, nextBelow, nextFraction } from '../../protocol/random.ts';
+import type { Millis } from '../../protocol/time.ts';
+import { FAULTS } from '../faults/index.ts';
+import { ON_STORES, OPERATIONS } from '../workload/index.ts';
+import { pick } from './event.ts';
+import { BROKEN } from './rest.ts';
+
+export interface Plan {
+  seed: number;
+  hosts: number;
+  loss: number;
+  jitterMs: Millis;
+  isCoded: boolean;
+  /** how long faults and commands go on */
+  chaosMs: Millis;
+  /** mean time between two commands and between two faults */
+  commandEveryMs: Millis;
+  faultEveryMs: Millis;
+  faults: string[];
+  /** hosts that begin with the previous version */
+  older: string[];
+  operations: string[];
+  /** hosts that stay broken at the end, as `NAME HOW` (see rest.ts) */
+  rest: string[];
+  /** containers are on the overlay network, which has hardly more blocks than there are hosts */
+  isFlat: boolean;
+}
+
+/** The options of a caller. All the rest follows from the seed. */
+export type PlanOptions = Partial<Omit<Plan, 'seed'>>;
+
+/**
+ * Leaves out faults that cannot happen together. Hosts of the older version find nobody after a move; and
+ * only in few runs does the whole mesh move.
+ */
+function possible(faults: string[], older: string[], moves: boolean): string[] {
+  const not = older.length > 0 ? ['address', 'all-moved'] : moves ? ['upgrade'] : ['upgrade', 'all-moved'];
+  return faults.filter((fault) => !not.includes(fault));
+}
+
+/** These operations use random streams of their own, so that old seeds replay unchanged. */
+const DATA = 'deploy-data';
+const ORDER = 'deploy-order';
+const STORES = Object.keys(ON_STORES);
+
+/** Chooses a random share of the kinds of faults or operations. If each run had all kinds, they would mask one another. */
+const someOf = (random: { seed: number }, names: string[], share: number): string[] =>
+  names.filter(() => nextFraction(random) < share);
+
+/**
+ * The longest time that a seed chooses for itself. Longer runs have as many faults and commands, but further
+ * apart, so that slow processes finish in between.
+ */
+const LONGEST_MS = 300_000;
+const SHORTEST_MS = 20_000;
+
+export function planOf(seed: number, options: PlanOptions = {}): Plan {
+  const random = createRandom(seed * 2_654_435_761);
+  const hosts = options.hosts ?? 1 + nextBelow(random, 7);
+  const names = Array.from({ length: hosts }, (_, i) => `h${i + 1}`);
+  const usual = Object.keys(OPERATIONS).filter((name) => ![DATA, ORDER, ...STORES].includes(name));
+  const operations = someOf(random, usual, 0.7);
+  const volumes = createRandom(hash32(`volumes of ${seed}`));
+  const orders = createRandom(hash32(`orders of ${seed}`));
+  const stores = createRandom(hash32(`stores of ${seed}`));
+  const ways = createRandom(hash32(`ways of ${seed}`));
+  const versions = createRandom(hash32(`versions of ${seed}`));
+  const older = nextBelow(versions, 4) === 0 ? someOf(versions, names, 0.5) : [];
+  const moves = nextBelow(versions, 3) === 0;
+  const spread = Math.max(1, (options.chaosMs ?? 0) / LONGEST_MS);
+  const rest = nextBelow(random, 3) === 0 ? someOf(random, names, nextFraction(random) * 0.8) : [];
+  return {
+    seed,
+    hosts,
+    loss: nextBelow(random, 3) === 0 ? nextFraction(random) * 0.1 : 0,
+    jitterMs: 0.1 + nextFraction(random) ** 4 * 60,
+    isCoded: seed % 16 === 0,
+    chaosMs: SHORTEST_MS + Math.round(nextFraction(random) ** 3 * (LONGEST_MS - SHORTEST_MS)),
+    commandEveryMs: (1_000 + nextBelow(random, 8_000)) * spread,
+    faultEveryMs: (2_000 + nextBelow(random, 15_000)) * spread,
+    faults: possible(someOf(random, Object.keys(FAULTS), 0.5), older, moves),
+    older,
+    operations: [
+      ...operations,
+      // A run without any deploy would test nothing.
+      ...(operations.includes('deploy') ? [] : ['deploy']),
+      // Hosts of the previous version know neither volumes nor a start order.
+      ...(older.length === 0 && nextBelow(volumes, 3) === 0 ? [DATA] : []),
+      ...(older.length === 0 && nextBelow(orders, 6) === 0 ? [ORDER] : []),
+      ...(older.length === 0 && nextBelow(stores, 3) === 0 ? STORES : []),
+    ],
+    rest: (rest.length < hosts ? rest : rest.slice(1)).map((name) => `${name} ${pick(ways, BROKEN)}`),
+    isFlat: false,
+    ...options,
+  };
+}

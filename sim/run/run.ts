@@ -1,0 +1,385 @@
+/**
+ * One run in two phases. Safety: anything may fail at any time. Liveness: a core of hosts is repaired, the other hosts
+ * may stay broken. Then all invariants must come to hold in the core, and all work must end.
+ */
+
+import type { Range } from '../../protocol/addresses/range.ts';
+import { claimStatus } from '../../protocol/claims/status.ts';
+import { versions } from '../../protocol/files/versions.ts';
+import { ANNOUNCE_MS } from '../../protocol/membership/discovery.ts';
+import { claimsOfHost } from '../../protocol/membership/endpoints.ts';
+import { LONG_PAUSE_MS } from '../../protocol/membership/refute.ts';
+import { hostState, isEverybodyHeard, knownHosts } from '../../protocol/membership/view.ts';
+import { isInDoubt } from '../../protocol/placement/newcomers.ts';
+import { crashLoop, quarantineIn } from '../../protocol/placement/quarantine.ts';
+import { nextFraction, type Random } from '../../protocol/random.ts';
+import { slotService } from '../../protocol/slot.ts';
+import { hlcWall, type Millis } from '../../protocol/time.ts';
+import { createRestWatcher, faults, lastFaults, watch } from '../checks/index.ts';
+import type { Watcher } from '../checks/watch.ts';
+import { FAULTS } from '../faults/index.ts';
+import { alive, command, createMesh, type Mesh, runFor, stateOf } from '../mesh/mesh.ts';
+import { RESTLESS } from '../network/fabric.ts';
+import { imageModel } from '../workload/images.ts';
+import { OPERATIONS } from '../workload/index.ts';
+import { removeRivals } from '../workload/rivals.ts';
+import { withoutAmbient } from '../world/guard.ts';
+import { at, START_MS, streamOf } from '../world/world.ts';
+import { type Action, pick, type Recording, type SimEvent } from './event.ts';
+import { healCore } from './heal.ts';
+import { type Plan, type PlanOptions, planOf } from './plan.ts';
+import { watchRare } from './rare.ts';
+import { isAgentSilent } from './rest.ts';
+
+export interface Outcome {
+  plan: Plan;
+  /** the run as data: `replay` of it ends with the same digest, and also works with some events left out */
+  recording: Recording;
+  /** broken invariants, the first one first; empty if all hold */
+  faults: string[];
+  /** virtual time from the end of the faults until all invariants held */
+  settledMs: Millis;
+  /** messages that hosts still sent in `QUIET_MS` after that, by type */
+  restless: string[];
+  digest: number;
+  /** rare states reached, by name (see counters.ts) */
+  counters: Record<string, number>;
+  timeline: string[];
+  mesh: Mesh;
+}
+
+/** A range of only 32 blocks, so that hosts which join apart often take the same one. */
+const FEW_BLOCKS: Range = { first: 0x0a_d0_00, bits: 19 };
+const SETTLE_LIMIT_MS = 90_000;
+const START_UP_MS = 4_000;
+/** Time for acknowledged rows of a host that was cut off to reach the other hosts before operators act again. */
+const SPREAD_MS = 3_000;
+/** Time to notice a frozen host, and to place and start what it ran. */
+const FOUND_MS = 10_000;
+const LOOK_EVERY_MS = 250;
+const LOOK_ENOUGH_EVERY_MS = 1_000;
+const STAYS_MS = 5_000;
+/** a host that is cut off judges all other hosts and starts their tasks, which takes longer than in the core */
+const OUTSIDE_MS = 40_000;
+/**
+ * time for the last work to end before messages are counted, as after an engine restart or a released port
+ */
+const QUIET_MS = 10_000;
+/** quarantines end after five minutes, and may begin again */
+const LAST_MOVES_MS = 30 * 60_000;
+/** Time for a row that was written at the last moment to reach the other hosts. */
+const IN_FLIGHT_MS = 1_000;
+
+/**
+ * Called with the new mesh before anything happens. It may add looks with `after`, and must change nothing.
+ */
+export type Watch = (mesh: Mesh) => void;
+
+export const play = (seed: number, options: PlanOptions = {}, onMesh?: Watch): Outcome =>
+  run(planOf(seed, options), draw, onMesh);
+
+/** Plays the seed until the first broken invariant. The recording and the faults are not complete then. */
+export const playUntilBroken = (seed: number, options: PlanOptions = {}): Outcome =>
+  run(planOf(seed, options), draw, undefined, ({ violations }) => violations.length > 0);
+
+/** Plays the seed and returns what happened in it as data. */
+export const record = (seed: number, options: PlanOptions = {}, onMesh?: Watch): Recording =>
+  play(seed, options, onMesh).recording;
+
+/** Plays exactly the recorded events. The result is the same each time, even if events were left out. */
+export function replay(recording: Recording, onMesh?: Watch): Outcome {
+  const plant = (session: Session): void => {
+    for (const event of recording.events)
+      at(session.mesh.world, START_MS + event.atMs, () => happen(session, event));
+  };
+  return run(recording.options, plant, onMesh);
+}
+
+/** A run under way. */
+interface Session {
+  readonly plan: Plan;
+  readonly mesh: Mesh;
+  readonly watcher: Watcher;
+  readonly events: SimEvent[];
+  readonly timeline: string[];
+  readonly isEnough: (watcher: Watcher) => boolean;
+}
+
+function run(
+  plan: Plan,
+  plant: (session: Session) => void,
+  onMesh?: Watch,
+  isEnough: Session['isEnough'] = () => false,
+): Outcome {
+  return withoutAmbient(() => {
+    const mesh = createMesh({
+      hosts: plan.hosts,
+      seed: plan.seed,
+      image: imageModel,
+      older: plan.older,
+      ...(plan.isFlat && { range: FEW_BLOCKS }),
+    });
+    const session: Session = { plan, mesh, watcher: watch(mesh), events: [], timeline: [], isEnough };
+    mesh.net.isCoded = plan.isCoded;
+    mesh.net.paths.jitterMs = plan.jitterMs;
+    watchRare(mesh);
+    onMesh?.(mesh);
+    plant(session);
+    runFor(mesh, START_UP_MS);
+    mesh.net.paths.loss = plan.loss;
+    for (let leftMs = plan.chaosMs; leftMs > 0 && !isEnough(session.watcher); leftMs -= LOOK_ENOUGH_EVERY_MS)
+      runFor(mesh, Math.min(leftMs, LOOK_ENOUGH_EVERY_MS));
+    return conclude(session);
+  });
+}
+
+function conclude(session: Session): Outcome {
+  const { plan, mesh, watcher, timeline } = session;
+  if (session.isEnough(watcher)) return outcomeOf(session, 0, [], []);
+  healCore(mesh, plan.rest);
+  timeline.push(
+    `${seconds(mesh)} the faults end${plan.rest.length > 0 ? `; still broken: ${plan.rest.join(', ')}` : ''}`,
+  );
+  const mendedAt = mesh.world.now;
+  runFor(mesh, SPREAD_MS);
+  activateAll(mesh);
+  const settledMs = settle(mesh, mendedAt);
+  runFor(mesh, mesh.outside.size > 0 ? OUTSIDE_MS : STAYS_MS);
+  const before = runQuietly(mesh);
+  const look = (): string[] => [...faults(mesh), ...lastFaults(mesh, watcher.memory)];
+  let atEnd = look();
+  if (atEnd.length > 0) {
+    runFor(mesh, IN_FLIGHT_MS);
+    atEnd = look();
+  }
+  return outcomeOf(session, settledMs, restlessness(mesh, before), atEnd);
+}
+
+/** Waits for the last moves, and then runs for `QUIET_MS`. Returns the counts of messages before that. */
+function runQuietly(mesh: Mesh): Map<string, number> {
+  for (let ms = 0; ; ms += QUIET_MS) {
+    const isAnyDue = endsQuarantineSoon(mesh) || givesUpSoon(mesh) || refutesSoon(mesh) || hasOffers(mesh);
+    const before = new Map(mesh.net.sent);
+    const files = filesHeld(mesh);
+    runFor(mesh, QUIET_MS);
+    // Rebalancing is looked at afterwards, since it may begin at any time, as when a crash loop has ended.
+    if (ms >= LAST_MOVES_MS || !(isAnyDue || isRebalancing(mesh) || filesHeld(mesh) < files)) return before;
+  }
+}
+
+/** Counts the versions of secrets on all hosts. Unneeded ones are removed at intervals (rule D12). */
+const filesHeld = (mesh: Mesh): number => alive(mesh).flatMap((host) => versions(stateOf(host).table)).length;
+
+function outcomeOf(
+  { plan, mesh, watcher, events, timeline }: Session,
+  settledMs: Millis,
+  restless: string[],
+  atEnd: string[],
+): Outcome {
+  const { digest } = mesh.world;
+  const recording = { options: plan, events };
+  const counters = Object.fromEntries(mesh.world.counters);
+  const broken = [...violationsOf(watcher), ...atEnd];
+  return { plan, recording, faults: broken, settledMs, restless, digest, counters, timeline, mesh };
+}
+
+const violationsOf = ({ violations }: Watcher): string[] =>
+  violations.map(
+    ({ at: when, check, text }) => `${check}: at ${((when - START_MS) / 1000).toFixed(3)} s ${text}`,
+  );
+
+const seconds = (mesh: Mesh): string => ((mesh.world.now - START_MS) / 1000).toFixed(3);
+
+function happen(session: Session, event: Omit<SimEvent, 'atMs'>): void {
+  const action = actionOf(event.what);
+  if (!action) throw new Error(`no fault and no operation is called ${event.what}`);
+  const { mesh, events, timeline } = session;
+  events.push({ atMs: mesh.world.now - START_MS, what: event.what, args: event.args });
+  timeline.push(`${seconds(mesh)} ${event.what}: ${action.act(mesh, event.args)}`);
+}
+
+const actionOf = (what: string): Action | undefined => OPERATIONS[what] ?? FAULTS[what];
+
+/** Draws faults and commands until the safety phase ends. */
+function draw(session: Session): void {
+  const { plan, mesh } = session;
+  const from = START_MS + START_UP_MS;
+  for (const [stream, kinds, everyMs] of [
+    ['workload', plan.operations, plan.commandEveryMs],
+    ['faults', plan.faults, plan.faultEveryMs],
+  ] as const) {
+    if (kinds.length > 0) drawNext(session, streamOf(mesh.world, stream), kinds, everyMs, from);
+  }
+}
+
+function drawNext(session: Session, random: Random, kinds: string[], everyMs: Millis, from: Millis): void {
+  const { mesh, plan } = session;
+  const due = from + Math.max(1, Math.round(-Math.log(1 - nextFraction(random)) * everyMs));
+  const endAt = START_MS + START_UP_MS + plan.chaosMs;
+  if (due >= endAt) return;
+  at(mesh.world, due, () => {
+    for (const { afterMs, what, args } of actionOf(pick(random, kinds))?.draw(mesh, random) ?? []) {
+      if (afterMs === 0) happen(session, { what, args });
+      else if (due + afterMs < endAt) at(mesh.world, due + afterMs, () => happen(session, { what, args }));
+    }
+    drawNext(session, random, kinds, everyMs, due);
+  });
+}
+
+/** Activates all hosts. If all stayed drained, nothing would run, and there would be nothing to check. */
+function activateAll(mesh: Mesh): void {
+  const [host] = alive(mesh);
+  if (!host) return;
+  for (const other of mesh.hosts.filter(({ isGone }) => !isGone))
+    command(mesh, host, { command: 'setAvailability', host: other.name, availability: 'active' });
+}
+
+function settle(mesh: Mesh, from: Millis): Millis {
+  runFor(mesh, LOOK_EVERY_MS);
+  const limitMs = SETTLE_LIMIT_MS + longestPauseMs(mesh) + longestAsideMs(mesh) + longestSeekMs(mesh);
+  const isAtRest = createRestWatcher();
+  const leastMs = believedMs(mesh);
+  const isWaiting = (): boolean =>
+    mesh.world.now - from < leastMs || !isAtRest(mesh) || longestAsideMs(mesh) > 0;
+  while (isWaiting() && mesh.world.now - from < limitMs) {
+    removeRivals(mesh);
+    runFor(mesh, LOOK_EVERY_MS);
+  }
+  return mesh.world.now - from;
+}
+
+/**
+ * How long other hosts trust claims without a TCP port while the holder's agent does not answer. Only then do these
+ * tasks move (rule V3).
+ */
+const believedMs = ({ outside }: Mesh): Millis =>
+  Math.max(
+    0,
+    ...[...outside].map(([host, how]) =>
+      isAgentSilent(how) ? host.config.tunables.agentDownAfterMs + FOUND_MS : 0,
+    ),
+  );
+
+/** The longest pause before a task that failed repeatedly is tried again. */
+function longestPauseMs(mesh: Mesh): Millis {
+  const all = alive(mesh).flatMap((host) => {
+    const { local, now } = stateOf(host);
+    return [...local.failures.values()].map(({ retryAt }) => retryAt - now);
+  });
+  return Math.max(0, ...all);
+}
+
+/**
+ * True if a host is about to withdraw its note of a crash loop, which is minutes old by then. Messages must
+ * not be counted at that moment.
+ */
+function endsQuarantineSoon(mesh: Mesh): boolean {
+  return alive(mesh).some((host) => {
+    const state = stateOf(host);
+    const then = { ...state, now: state.now + 2 * QUIET_MS };
+    return claimsOfHost(state, state.self).some((claim) => {
+      const service = state.services.get(slotService(claim.row.id));
+      return service && quarantineIn(state, claim) !== undefined && !crashLoop(then, service);
+    });
+  });
+}
+
+/**
+ * True if a claim without a TCP port is about to expire: with a hung engine or agent it is believed for a
+ * minute (rule V3).
+ */
+const givesUpSoon = (mesh: Mesh): boolean =>
+  alive(mesh).some((host) => {
+    const state = stateOf(host);
+    return knownHosts(state)
+      .flatMap((other) => claimsOfHost(state, other))
+      .map((claim) => claimStatus(state, claim).opensAt - state.now)
+      .some((inMs) => inMs > -QUIET_MS && inMs < 2 * QUIET_MS);
+  });
+
+/** True if a host is about to refute an accusation after its backoff (rule V15). */
+const refutesSoon = (mesh: Mesh): boolean =>
+  alive(mesh).some((host) => {
+    const { now, membership } = stateOf(host);
+    const inMs = membership.lastRefutedAt + LONG_PAUSE_MS - now;
+    return membership.accusedAt !== null && inMs > 0 && inMs < 2 * QUIET_MS;
+  });
+
+/** True if a host offers a task. It hands the task over or takes the offer back within seconds (rule C41). */
+const hasOffers = (mesh: Mesh): boolean =>
+  alive(mesh).some((host) => stateOf(host).local.rebalancing.offers.size > 0);
+
+/** True if tasks are being rebalanced to a new host, have just moved, or are about to move (rule C42). */
+const isRebalancing = (mesh: Mesh): boolean =>
+  hasOffers(mesh) ||
+  alive(mesh).some((host) => {
+    const state = stateOf(host);
+    const { now, local, config } = state;
+    const { arrivals } = local.rebalancing;
+    const isNear = (from: Millis): boolean =>
+      from > now - QUIET_MS - config.tunables.drainMs && from < now + 2 * config.tunables.rebalanceAfterMs;
+    const isHeldUp = isEverybodyHeard(state) && isInDoubt({ ...state, now: now - QUIET_MS });
+    return [...arrivals.newcomers.values()].some(({ from }) => isHeldUp || isNear(from));
+  });
+
+/**
+ * Time for two hosts with one key to find each other by multicast. The other hosts may be connected to only one of
+ * them, so neither misses a peer.
+ */
+const longestSeekMs = ({ twins }: Mesh): Millis => (twins.size > 0 ? ANNOUNCE_MS : 0);
+
+/** How long it takes until all rows that a fast clock stamped ahead are read. */
+function longestAsideMs(mesh: Mesh): Millis {
+  const waits = alive(mesh).flatMap((host) => {
+    const { table, wall, config } = stateOf(host);
+    return [...table.aside.values()].map(
+      (row) => hlcWall(row.hlc) - wall - config.tunables.maxClockSkewMs + LOOK_EVERY_MS,
+    );
+  });
+  return Math.max(0, ...waits);
+}
+
+/**
+ * Lists message types that hosts still send although all work has ended. Types that never end are left out.
+ */
+const restlessness = (mesh: Mesh, before: Map<string, number>): string[] => {
+  const left = (what: string): number => (mesh.net.sent.get(what) ?? 0) - (before.get(what) ?? 0);
+  // While hosts confirm tombstones one after the other, two heartbeats in a row may carry different digests.
+  const isCompared = (what: string): boolean =>
+    (left('collection') > 0 && COMPARING.has(what)) ||
+    (isAnyWithoutEpoch(mesh) && REPAIRING.has(what)) ||
+    (isAnyProbedInVain(mesh) && what === 'rows') ||
+    ((what === 'ping' || what === 'pong') && left(what) <= 1 + pingsToUnknown(mesh));
+  return [...mesh.net.sent.keys()]
+    .filter((what) => !RESTLESS.has(what) && what !== 'stored' && !isCompared(what) && left(what) > 0)
+    .map((what) => `${what} ${left(what)}`);
+};
+
+/** Messages that compare tables. If nothing differs, no row follows. */
+const COMPARING: ReadonlySet<string> = new Set(['buckets', 'held']);
+const REPAIRING: ReadonlySet<string> = new Set(['buckets', 'held', 'want', 'rows']);
+
+/**
+ * The most pings that may go to broken hosts in `QUIET_MS`. A host that started later pings them every five seconds,
+ * since no observer of theirs is left. One more may arrive late over a slow link.
+ */
+const pingsToUnknown = ({ hosts }: Mesh): number =>
+  hosts
+    .filter(({ agent }) => agent !== null)
+    .map(stateOf)
+    .flatMap((state) => knownHosts(state).filter((id) => hostState(state, id) === 'unknown')).length *
+  (1 + QUIET_MS / 5_000);
+
+/**
+ * True if a host's agent does not answer while packets are lost. Other hosts probe it over TCP, and now and then it
+ * seems to be off.
+ */
+const isAnyProbedInVain = ({ outside, net }: Mesh): boolean =>
+  net.paths.lossy.size > 0 && [...outside.values()].some(isAgentSilent);
+
+/**
+ * True if a host has lost its store and has a full disk. It cannot write its new epoch, so it differs from all other
+ * hosts, which back off their comparisons.
+ */
+const isAnyWithoutEpoch = ({ outside }: Mesh): boolean =>
+  [...outside].some(([host, how]) => how === 'full' && host.agent && stateOf(host).local.nextEpoch !== null);
