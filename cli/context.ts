@@ -1,9 +1,11 @@
 /** The context of a command: the agent, the caller's environment, and the output streams. */
+
 import { existsSync } from 'node:fs';
 import type { Readable } from 'node:stream';
 import type { Envelope, Freshness } from '../protocol/contract/api.ts';
+import { CALLER_NAME } from '../protocol/contract/rights.ts';
 import { type Client, createClient, DEFAULT_SOCKET } from './client/client.ts';
-import { bySocket, type Way } from './client/way.ts';
+import { asCaller, bySocket, type Way } from './client/way.ts';
 import { currentOf, type Remembered, readContexts } from './contexts/store.ts';
 import { byContext } from './contexts/way.ts';
 import { UsageError } from './failure.ts';
@@ -76,6 +78,12 @@ const wayOf = ({ env }: Io, { host, socket }: GlobalOptions): Way => {
   return bySsh(readSshAddress(env.SHOAL_HOST, 'SHOAL_HOST'), env);
 };
 
+/** Returns the name that events give to this command. A name that no header can carry is left out. */
+const userOf = (env: Io['env']): string | null => {
+  const name = env.SUDO_USER || env.USER || env.LOGNAME || '';
+  return CALLER_NAME.test(name) ? name : null;
+};
+
 const socketOf = (env: Io['env']): string => env.SHOAL_SOCKET || DEFAULT_SOCKET;
 
 /**
@@ -111,6 +119,11 @@ export const createContext = (io: Io, options: GlobalOptions, reach: Reach = 'me
   const named = options.host ?? ((!isHere && options.socket === undefined && io.env.SHOAL_HOST) || null);
   const tell = (text: string): void => void io.stderr.write(`${tellStyle.safe(text)}\n`);
   const [style, tellStyle] = [createStyle(io.stdout, io.env), createStyle(io.stderr, io.env)];
+  const way = isHere
+    ? bySocket(socket)
+    : remembered
+      ? byContext(remembered, io.env, tell)
+      : wayOf(io, options);
   return {
     io,
     socket,
@@ -121,7 +134,7 @@ export const createContext = (io: Io, options: GlobalOptions, reach: Reach = 'me
     // `void`: a command that ends with `return say(...)` would otherwise return the result of `write` as its exit code.
     say: (text) => void io.stdout.write(`${style.safe(text)}\n`),
     tell,
-    ...createClient(isHere ? socket : remembered ? byContext(remembered, io.env, tell) : wayOf(io, options)),
+    ...createClient(asCaller(way, { name: userOf(io.env), right: 'admin' })),
   };
 };
 

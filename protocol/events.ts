@@ -230,6 +230,8 @@ export interface MeshEvent extends Subject {
   serviceId: string | null;
   /** host where an operator asked for it */
   by: string | null;
+  /** name that the operator's client gave; usually known only on the host `by` */
+  caller: string | null;
   /** the reason, in words */
   cause: string | null;
   /** the whole event in one line */
@@ -244,6 +246,8 @@ export interface Happening extends Partial<Omit<Subject, 'host'>> {
   /** `detail` in words, for the sentence */
   change?: string;
   by?: HostId | null;
+  /** absent: the caller of this step's command, if `by` is this host */
+  caller?: string | undefined;
   cause?: string | null;
   topic?: string | null;
   /** id and stamp for events from rows that all hosts read: the same everywhere */
@@ -257,6 +261,7 @@ export function happened(state: State, happening: Happening): void {
     shared,
     host = state.self,
     by = null,
+    caller = (by === state.self && state.out.caller) || null,
     cause = null,
     serviceId = null,
     topic = null,
@@ -272,11 +277,13 @@ export function happened(state: State, happening: Happening): void {
   const who = by === null ? null : hostName(state, by);
   const words = EVENT_KINDS[kind].words({ ...subject, detail: happening.change ?? subject.detail });
   const why = words.endsWith('.') ? ` (${cause})` : `: ${cause}`;
-  const text = `${words}${cause ? why : ''}${who === null ? '' : `, by an operator on ${who}`}`;
+  // Of two reports of one event, readers keep the longer text. So the caller's name is added, and replaces nothing.
+  const asked = who === null ? '' : `, by an operator on ${who}${caller === null ? '' : ` (${caller})`}`;
+  const text = `${words}${cause ? why : ''}${asked}`;
   const id = shared?.id ?? `${state.self}/${stamp}`;
   emit(state, {
     kind: 'event',
-    event: { ...subject, id, topic, stamp, kind, hostId: host, serviceId, by: who, cause, text },
+    event: { ...subject, id, topic, stamp, kind, hostId: host, serviceId, by: who, caller, cause, text },
   });
 }
 

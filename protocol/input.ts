@@ -27,12 +27,14 @@ import type { VolumeFindings } from './volumes/search.ts';
 export type RequestId = number;
 export type ProbeOutcome = 'open' | 'refused' | 'timeout' | 'unreachable';
 
+/** A command of an operator. The answer is a `reply` effect with the same request id. `caller`: the name that events give. */
+export type Command = Order & { caller?: string | null };
+
 /**
- * A command of an operator. The answer is a `reply` effect with the same request id. `tags`: the digests that
- * registries have just reported for the command's images (see commands/pin.ts). `volumes`: which hosts have
- * the volumes that it needs (see volumes/search.ts). `monitorMs`: how long new tasks are watched (rule C28).
+ * `tags`: the digests that registries have just reported for the command's images (see commands/pin.ts). `volumes`: which hosts
+ * have the volumes that it needs (see volumes/search.ts). `monitorMs`: how long new tasks are watched (rule C28).
  */
-export type Command =
+type Order =
   /**
    * `prune`: removes the stack's other services; `exact`: also resets settings that no compose file can
    * express, for a restore

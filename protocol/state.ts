@@ -130,6 +130,8 @@ interface Out {
   written: Written[];
   /** set while rows are written with the stamp of an earlier command */
   asOf?: Hlc;
+  /** name of the caller whose command this step carries out */
+  caller?: string | undefined;
   effects: Effect[];
 }
 

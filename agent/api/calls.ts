@@ -1,10 +1,11 @@
 /** Registers the calls: requests from one host to another, outside of gossip. A call has its file with its feature, or in calls/. */
 
 import type { Failure } from '../../protocol/contract/errors.ts';
+import { CALLER_NAME, type Caller } from '../../protocol/contract/rights.ts';
 import type { HostId } from '../../protocol/identity.ts';
 import type { EndedContainer } from '../../protocol/queries/ended.ts';
 import { decode } from '../../protocol/wire/codec.ts';
-import { object, text } from '../../protocol/wire/shape.ts';
+import { nullable, object, text } from '../../protocol/wire/shape.ts';
 import { serveActivity } from '../calls/activity.ts';
 import { type CheckupContext, serveCheckup } from '../calls/checkup.ts';
 import { serveCopy } from '../calls/copy.ts';
@@ -60,7 +61,13 @@ export interface CallContext extends CheckupContext {
   log: Log;
 }
 
-type Serve = (context: CallContext, from: HostId, request: unknown, stream: CallStream) => Promise<void>;
+type Serve = (context: CallContext, request: unknown, stream: CallStream, caller: Caller) => Promise<void>;
+
+/** A worker has the right `read`, and an operator `admin`. `action` completes "a worker cannot …". */
+type Call = { needs: 'read'; serve: Serve } | { needs: 'admin'; action: string; serve: Serve };
+
+const forReaders = (serve: Serve): Call => ({ needs: 'read', serve });
+const forAdmins = (action: string, serve: Serve): Call => ({ needs: 'admin', action, serve });
 
 function started({ member }: CallContext): Member {
   const found = member();
@@ -68,55 +75,84 @@ function started({ member }: CallContext): Member {
   return found;
 }
 
-const CALLS: Record<string, Serve> = {
-  logs: ({ engine }, _from, request, stream) => serveLogs(engine, request, stream),
-  exec: (context, from, request, stream) =>
-    serveExec(context.engine, context.isOperator(from), request, stream),
-  copy: (context, from, request, stream) =>
-    serveCopy(context.engine, context.isOperator(from), request, stream),
-  docker: (context, from, _request, stream) =>
-    serveDockerLine(context.engine, context.isOperator(from), stream),
-  checkup: (context, from, _request, stream) => serveCheckup(context, context.isOperator(from), stream),
-  restart: (context, from, request, stream) =>
-    serveRestart(context.restart, context.isOperator(from), request, stream),
-  proxy: ({ domains }, _from, _request, stream) => serveProxy(domains().status(), stream),
-  entry: (context, from, _request, stream) =>
-    serveEntry(context.domains().check, context.isOperator(from), stream),
-  usage: ({ engine }, _from, _request, stream) => serveUsage(engine, stream),
-  volumes: (context, from, request, stream) =>
-    serveVolumes(context.engine, context.isOperator(from), request, stream),
-  writers: (context, from, request, stream) =>
-    serveWriters(context.engine, context.isOperator(from), request, stream),
-  removeVolume: (context, from, request, stream) =>
-    serveRemoveVolume(context.removeVolume, context.isOperator(from), request, stream),
-  volumeData: (context, from, request, stream) =>
-    serveVolumeData(context.engine, context.isOperator(from), request, stream),
-  moveVolume: (context, from, request, stream) =>
-    serveMoveVolume(context.moveVolume, context.isOperator(from), request, stream),
-  image: ({ engine }, _from, request, stream) => serveImage(engine, request, stream),
-  images: (context, from, request, stream) =>
-    serveImages(context.images, context.isOperator(from), request, stream),
-  platforms: (context, _from, request, stream) => servePlatforms(started(context).images, request, stream),
-  composeProject: (context, from, request, stream) =>
-    serveComposeProject(
-      (stack) => presenceOf(started(context).compose.docker, stack),
-      context.isOperator(from),
-      request,
-      stream,
-    ),
-  replaceCompose: (context, from, _request, stream) =>
-    serveOperation((body) => replaceCompose(started(context), body), context.isOperator(from), stream),
-  prepareImage: (context, from, _request, stream) =>
-    serveOperation((body) => prepareImage(started(context), body), context.isOperator(from), stream),
-  activity: (context, _from, _request, stream) => serveActivity(started(context), stream),
-  ended: ({ endedOf }, _from, request, stream) => serveEnded(endedOf, request, stream),
-  events: ({ events }, _from, request, stream) => serveEvents(events, request, stream),
+export const CALLS: Record<string, Call> = {
+  activity: forReaders((context, _request, stream) => serveActivity(started(context), stream)),
+  ended: forReaders(({ endedOf }, request, stream) => serveEnded(endedOf, request, stream)),
+  events: forReaders(({ events }, request, stream) => serveEvents(events, request, stream)),
+  // Workers fetch images too, since they run tasks.
+  image: forReaders(({ engine }, request, stream) => serveImage(engine, request, stream)),
+  logs: forReaders(({ engine }, request, stream) => serveLogs(engine, request, stream)),
+  platforms: forReaders((context, request, stream) =>
+    servePlatforms(started(context).images, request, stream),
+  ),
+  proxy: forReaders(({ domains }, _request, stream) => serveProxy(domains().status(), stream)),
+  usage: forReaders(({ engine }, _request, stream) => serveUsage(engine, stream)),
+
+  exec: forAdmins('run commands on other hosts', ({ engine }, request, stream) =>
+    serveExec(engine, request, stream),
+  ),
+  copy: forAdmins('copy files on other hosts', ({ engine }, request, stream) =>
+    serveCopy(engine, request, stream),
+  ),
+  docker: forAdmins('use the engines of other hosts', ({ engine }, _request, stream) =>
+    serveDockerLine(engine, stream),
+  ),
+  checkup: forAdmins('check other hosts', (context, _request, stream) => serveCheckup(context, stream)),
+  entry: forAdmins('check other hosts', ({ domains }, _request, stream) =>
+    serveEntry(domains().check, stream),
+  ),
+  restart: forAdmins('restart tasks on other hosts', ({ restart }, request, stream) =>
+    serveRestart(restart, request, stream),
+  ),
+  // Volume names may reveal what an operator runs.
+  volumes: forAdmins('ask other hosts for their volumes', ({ engine }, request, stream) =>
+    serveVolumes(engine, request, stream),
+  ),
+  writers: forAdmins('ask other hosts for their containers', ({ engine }, request, stream) =>
+    serveWriters(engine, request, stream),
+  ),
+  removeVolume: forAdmins('remove the volumes of other hosts', ({ removeVolume }, request, stream) =>
+    serveRemoveVolume(removeVolume, request, stream),
+  ),
+  volumeData: forAdmins('read or write the volumes of other hosts', ({ engine }, request, stream) =>
+    serveVolumeData(engine, request, stream),
+  ),
+  moveVolume: forAdmins('move the volumes of other hosts', ({ moveVolume }, request, stream) =>
+    serveMoveVolume(moveVolume, request, stream),
+  ),
+  images: forAdmins('list or remove the images of other hosts', ({ images }, request, stream) =>
+    serveImages(images, request, stream),
+  ),
+  composeProject: forAdmins('ask other hosts for their containers', (context, request, stream) =>
+    serveComposeProject((stack) => presenceOf(started(context).compose.docker, stack), request, stream),
+  ),
+  replaceCompose: forAdmins('replace Compose projects', (context, _request, stream, caller) =>
+    serveOperation((body) => replaceCompose(started(context), body, caller), stream),
+  ),
+  prepareImage: forAdmins('have other hosts pull images', (context, _request, stream) =>
+    serveOperation((body) => prepareImage(started(context), body), stream),
+  ),
 };
 
-const named = object({ call: text(40) });
+/** `caller`: the name of the client on whose behalf the other agent asks */
+const named = object({ call: text(40), caller: nullable(text()) });
 
 /** A peer must send its request within this time after it opened a stream. */
 const FIRST_MS = 10_000;
+
+/** Refuses an unknown call, and a host without the call's right (rule A5). */
+function admit(context: CallContext, from: HostId, request: unknown, stream: CallStream): Promise<void> {
+  const { call: name, caller } = named(request, 'request');
+  const call = Object.hasOwn(CALLS, name) ? CALLS[name] : undefined;
+  if (!call) return refuse(stream, 'BAD_REQUEST', `this agent does not know the call ${name}: update it`);
+  const right = context.isOperator(from) ? 'admin' : 'read';
+  if (call.needs === 'admin' && right !== 'admin')
+    return refuse(stream, 'NOT_ALLOWED', `a host that joined as a worker cannot ${call.action}`);
+  return call.serve(context, request, stream, {
+    name: CALLER_NAME.test(caller ?? '') ? caller : null,
+    right,
+  });
+}
 
 /** Answers one request stream of a peer. Never throws. */
 export async function serveCall(context: CallContext, from: HostId, stream: CallStream): Promise<void> {
@@ -125,11 +161,7 @@ export async function serveCall(context: CallContext, from: HostId, stream: Call
     const first = await stream.read();
     clearTimeout(late);
     if (!first) return;
-    const request = decode(first);
-    const { call } = named(request, 'request');
-    const serve = Object.hasOwn(CALLS, call) ? CALLS[call] : undefined;
-    if (serve) await serve(context, from, request, stream);
-    else await refuse(stream, 'BAD_REQUEST', `this agent does not know the call ${call}: update it`);
+    await admit(context, from, decode(first), stream);
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
     context.log('debug', 'a call of another host failed', { from, reason: why });

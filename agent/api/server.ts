@@ -1,4 +1,5 @@
 /** Serves the agent's API on a unix socket that only root and Docker's group may use. Bodies have a size limit, and no request can end the agent. */
+
 import { chmodSync, lstatSync, mkdirSync, unlinkSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { connect } from 'node:net';
@@ -7,6 +8,7 @@ import type { Duplex } from 'node:stream';
 import { API_PREFIX, type Envelope } from '../../protocol/contract/api.ts';
 import { type Failure, failure, httpStatus } from '../../protocol/contract/errors.ts';
 import { EXEC_PROTOCOL } from '../../protocol/contract/exec-frames.ts';
+import { allows, type Caller, type Right, ROUTE_RIGHTS } from '../../protocol/contract/rights.ts';
 import { freshness } from '../../protocol/queries/hosts.ts';
 import { keepGuests } from '../docker-api/attachable/keep.ts';
 import { type ServerContext, serveDocker, upgradeDocker } from '../docker-api/serve.ts';
@@ -14,6 +16,7 @@ import { addressOf, socketPaths } from '../engine/docker/mesh-socket/paths.ts';
 import { dialOf, localDocker } from '../engine/engine.ts';
 import type { Host } from '../host.ts';
 import { type Operation, runOperation } from '../operations/operation.ts';
+import { callerIn, jsonFor, needsAdmin } from '../requests/caller.ts';
 import {
   type Answer,
   ApiError,
@@ -58,20 +61,16 @@ const isOwn = ({ isMounted }: ServerContext, { url = '' }: IncomingMessage): boo
  */
 export async function startApi({ socket, engine }: Settings, host: Host, log: Log): Promise<Server[]> {
   const parts = { host, log, engine: dialOf(engine) };
-  const server = await listen(socket, { ...parts, isMounted: false });
+  const server = await listen(socket, { ...parts, isMounted: false, caller: { name: null, right: 'admin' } });
   const dockerSocket = localDocker(engine)?.socketPath;
   if (dockerSocket === undefined) return [server];
   shareSocket(server, socket, dockerSocket, log);
   const { folder, agent } = socketPaths(socket);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
-  const mounted = { ...parts, isMounted: true };
+  const mounted = (right: Right) => ({ ...parts, isMounted: true, caller: { name: 'a container', right } });
   const reading = addressOf(socketPaths(socket, true).agent);
   server.once('close', keepGuests(parts));
-  return [
-    server,
-    await listen(addressOf(agent), mounted),
-    await listen(reading, { ...mounted, isReadOnly: true }),
-  ];
+  return [server, await listen(addressOf(agent), mounted('admin')), await listen(reading, mounted('read'))];
 }
 
 /** Each socket has its own limits, so that containers cannot lock operators out. */
@@ -127,9 +126,10 @@ async function serve(
   try {
     const url = URL.parse(message.url ?? '/', 'http://agent');
     if (!url) throw new ApiError('BAD_REQUEST', `${message.url} is not a path`);
-    const found = findRoute(message.method ?? 'GET', url.pathname);
+    const found = admit(context, message, url.pathname);
     const request: Request = {
       params: found.params,
+      caller: found.caller,
       query: url.searchParams,
       body: parseJson(await readBody(message)),
       host,
@@ -148,7 +148,7 @@ async function serve(
     }
     const answer = await HANDLERS[found.route](request);
     const envelope: Envelope<unknown> = { ...answer, freshness: freshnessOf(host) };
-    reply(response, 200, envelope);
+    reply(response, 200, jsonFor(found.caller, envelope));
   } catch (error) {
     fail(response, failureOf(error, message, log));
   }
@@ -204,12 +204,12 @@ async function upgrade(
   try {
     if (!isOwn(context, message)) return await upgradeDocker(context, message, head);
     const { pathname } = new URL(message.url ?? '/', 'http://agent');
-    const { route, params } = findRoute(message.method ?? 'GET', pathname);
+    const { route, params, caller } = admit(context, message, pathname);
     if (!isUpgrade(route)) throw new ApiError('BAD_REQUEST', `${pathname} takes no upgrade`);
     if (message.headers.upgrade !== EXEC_PROTOCOL)
       throw new ApiError('BAD_REQUEST', `${pathname} speaks ${EXEC_PROTOCOL} only`);
     const { body, rest } = await readUpgradeBody(message, socket, head, MAX_BODY_BYTES);
-    const request: Request = { params, query: new URLSearchParams(), body: parseJson(body), host };
+    const request: Request = { params, query: new URLSearchParams(), body: parseJson(body), host, caller };
     socket.once('close', room.occupy(message.socket));
     const { begin, lost } = UPGRADED[route];
     await streaming(context, async () => joinSession(socket, await begin(request), rest, lost));
@@ -222,6 +222,19 @@ function failureOf(error: unknown, message: IncomingMessage, log: Log): Failure 
   if (error instanceof ApiError) return error.failure;
   log('error', 'an API request failed', { url: message.url, error: String(error) });
   return failure('INTERNAL', errorLine(error));
+}
+
+/** Finds the route of a request, and refuses a caller without the route's right (rule A5). */
+function admit(
+  context: ServerContext,
+  message: IncomingMessage,
+  path: string,
+): ReturnType<typeof findRoute> & { caller: Caller } {
+  const { method = 'GET' } = message;
+  const found = findRoute(method, path);
+  const caller = callerIn(message, context.caller);
+  if (!allows(caller.right, ROUTE_RIGHTS[found.route])) throw needsAdmin(method, path);
+  return { ...found, caller };
 }
 
 function findRoute(
@@ -241,14 +254,14 @@ function freshnessOf({ name, member }: Host): Envelope<unknown>['freshness'] {
   return { ...fresh, warnings: [...warnings, ...member.firewall.known()] };
 }
 
-function reply(response: ServerResponse, status: number, body: unknown): void {
+function reply(response: ServerResponse, status: number, json: string): void {
   response.writeHead(status, { 'content-type': 'application/json' });
-  response.end(`${JSON.stringify(body)}\n`);
+  response.end(json);
 }
 
 function fail(response: ServerResponse, error: Failure): void {
   if (response.headersSent) response.end();
-  else reply(response, httpStatus(error.code), { error });
+  else reply(response, httpStatus(error.code), `${JSON.stringify({ error })}\n`);
 }
 
 const errorLine = (error: unknown): string =>

@@ -9,7 +9,7 @@ import { type Checkup, openCheckup, type Target } from '../network/checkup.ts';
 import type { FirewallCheck } from '../network/firewall-check.ts';
 import type { Network } from '../network/network.ts';
 import { oneLine } from '../system/error-text.ts';
-import { accept, begin, type Peer, receive, refuseWorker } from './opening.ts';
+import { accept, begin, type Peer, receive } from './opening.ts';
 
 const MOST = 500;
 const port = integer(1, 65_535);
@@ -48,10 +48,8 @@ export interface CheckupContext {
  */
 export async function serveCheckup(
   { network, firewall, engine, targetOf }: CheckupContext,
-  isOperator: boolean,
   stream: CallStream,
 ): Promise<void> {
-  if (!isOperator) return refuseWorker(stream, 'check other hosts');
   const checkup = await openCheckup(network, firewall, engine.faults?.());
   try {
     await accept(stream);

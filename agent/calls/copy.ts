@@ -12,14 +12,9 @@ const copyRequest = object({
   path: text(4_096),
 });
 
-export function serveCopy(
-  engine: Engine,
-  isOperator: boolean,
-  request: unknown,
-  stream: CallStream,
-): Promise<void> {
+export function serveCopy(engine: Engine, request: unknown, stream: CallStream): Promise<void> {
   const { container, ...options } = copyRequest(request, 'request');
-  return serveSession(isOperator, () => engine.copy(container, options), stream);
+  return serveSession(() => engine.copy(container, options), stream);
 }
 
 /** Throws CallRefused when the other host cannot copy. */

@@ -9,17 +9,12 @@ import { dialNothing, type EngineLine, NoDocker, splice } from '../engine/docker
 import type { Engine } from '../engine/engine.ts';
 import type { CallStream } from '../mesh/mesh.ts';
 import { firstLineOf } from '../system/error-text.ts';
-import { accept, begin, type Peer, refuse, refuseWorker } from './opening.ts';
+import { accept, begin, type Peer, refuse } from './opening.ts';
 
 const greeting = object({ version: integer(0, 1_000) });
 const PIECE_BYTES = 64 * 1024;
 
-export async function serveDockerLine(
-  { dial = dialNothing }: Engine,
-  isOperator: boolean,
-  stream: CallStream,
-): Promise<void> {
-  if (!isOperator) return refuseWorker(stream, 'use the engines of other hosts');
+export async function serveDockerLine({ dial = dialNothing }: Engine, stream: CallStream): Promise<void> {
   let line: EngineLine;
   try {
     line = await dial(stream.closed);

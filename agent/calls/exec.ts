@@ -4,7 +4,7 @@ import { bytes, flag, integer, list, object, oneOf, optional, text } from '../..
 import type { Engine, ExecOptions, ExecOutput, ExecSession, TerminalSize } from '../engine/engine.ts';
 import type { CallStream } from '../mesh/mesh.ts';
 import { firstLineOf } from '../system/error-text.ts';
-import { accept, begin, type Peer, refuse, refuseWorker } from './opening.ts';
+import { accept, begin, type Peer, refuse } from './opening.ts';
 
 const size = object({ columns: integer(0, 65_535), rows: integer(0, 65_535) });
 const execRequest = object({
@@ -27,23 +27,13 @@ const toCaller = object({
   failed: optional(text(2_000)),
 });
 
-export function serveExec(
-  engine: Engine,
-  isOperator: boolean,
-  request: unknown,
-  stream: CallStream,
-): Promise<void> {
+export function serveExec(engine: Engine, request: unknown, stream: CallStream): Promise<void> {
   const { container, ...options } = execRequest(request, 'request');
-  return serveSession(isOperator, () => engine.exec(container, options), stream);
+  return serveSession(() => engine.exec(container, options), stream);
 }
 
 /** Connects a caller on another host to a session on this host, such as a command in a container. */
-export async function serveSession(
-  isOperator: boolean,
-  begin: () => Promise<ExecSession>,
-  stream: CallStream,
-): Promise<void> {
-  if (!isOperator) return refuseWorker(stream, 'run commands or copy files on other hosts');
+export async function serveSession(begin: () => Promise<ExecSession>, stream: CallStream): Promise<void> {
   let session: ExecSession;
   try {
     session = await begin();

@@ -32,10 +32,6 @@ export async function refuse(stream: CallStream, code: ErrorCode, message: strin
   await stream.end();
 }
 
-/** Refuses a caller that is no operator. `action` completes "cannot …". */
-export const refuseWorker = (stream: CallStream, action: string): Promise<void> =>
-  refuse(stream, 'NOT_ALLOWED', `a host that joined as a worker cannot ${action}`);
-
 /** Accepts a call whose whole answer is one message. */
 export async function reply(stream: CallStream, message: unknown): Promise<void> {
   await accept(stream);

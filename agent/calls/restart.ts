@@ -3,7 +3,7 @@ import { type Failure, failure } from '../../protocol/contract/errors.ts';
 import { object, text } from '../../protocol/wire/shape.ts';
 import type { Loop } from '../loop/loop.ts';
 import type { CallStream } from '../mesh/mesh.ts';
-import { accept, begin, type Peer, refuse, refuseWorker } from './opening.ts';
+import { accept, begin, type Peer, refuse } from './opening.ts';
 
 /** Replaces the container of a task here. Null: the restart has begun. */
 export const restartHere = (command: Loop['command'] | null, slot: string): Promise<Failure | null> =>
@@ -18,11 +18,9 @@ const wanted = object({ slot: text(80) });
 /** Answers the call. `restart` returns null once the restart has begun. */
 export async function serveRestart(
   restart: (slot: string) => Promise<Failure | null>,
-  isOperator: boolean,
   request: unknown,
   stream: CallStream,
 ): Promise<void> {
-  if (!isOperator) return refuseWorker(stream, 'restart tasks on other hosts');
   const refused = await restart(wanted(request, 'restart').slot);
   if (refused) return refuse(stream, refused.code, refused.message);
   await accept(stream);

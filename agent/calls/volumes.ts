@@ -17,7 +17,7 @@ import { type Engine, type StoredVolume, VolumeInUse } from '../engine/engine.ts
 import type { Loop } from '../loop/loop.ts';
 import type { CallStream } from '../mesh/mesh.ts';
 import { firstLineOf } from '../system/error-text.ts';
-import { accept, begin, type Peer, receive, refuse, refuseWorker, reply } from './opening.ts';
+import { accept, begin, type Peer, receive, refuse, reply } from './opening.ts';
 
 /** Most volumes in one request: a message has a size limit. */
 export const MOST_VOLUMES = 10_000;
@@ -44,16 +44,7 @@ const answer = object({ volumes: list(stored, MOST_VOLUMES) });
 const ENDING_MS = 15_000;
 const RETRY_MS = 200;
 
-/** Volume names may reveal what an operator runs, so workers may not ask for them. */
-const ASKING = 'ask other hosts for their volumes';
-
-export async function serveVolumes(
-  engine: Engine,
-  isOperator: boolean,
-  request: unknown,
-  stream: CallStream,
-): Promise<void> {
-  if (!isOperator) return refuseWorker(stream, ASKING);
+export async function serveVolumes(engine: Engine, request: unknown, stream: CallStream): Promise<void> {
   const { names, isMeasured, keys } = question(request, 'volumes');
   let volumes: StoredVolume[];
   try {
@@ -111,11 +102,9 @@ const wanted = object({ volume: volumeName });
 /** `remove` returns null once the volume is gone. */
 export async function serveRemoveVolume(
   remove: (volume: string) => Promise<Failure | null>,
-  isOperator: boolean,
   request: unknown,
   stream: CallStream,
 ): Promise<void> {
-  if (!isOperator) return refuseWorker(stream, ASKING);
   const refused = await remove(wanted(request, 'removeVolume').volume);
   if (refused) return refuse(stream, refused.code, refused.message);
   await accept(stream);

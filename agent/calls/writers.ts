@@ -3,7 +3,7 @@ import type { Writer } from '../../protocol/engine.ts';
 import { flag, list, nullable, object, text } from '../../protocol/wire/shape.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { CallStream } from '../mesh/mesh.ts';
-import { begin, type Peer, receive, refuseWorker, reply } from './opening.ts';
+import { begin, type Peer, receive, reply } from './opening.ts';
 import { MOST_VOLUMES, volumeName } from './volumes.ts';
 
 const MOST_WRITERS = 1_000;
@@ -14,13 +14,7 @@ const writer = object({
   ...{ claim: label, service: label, stack: label, isOneOff: flag },
 });
 
-export async function serveWriters(
-  engine: Engine,
-  isOperator: boolean,
-  request: unknown,
-  stream: CallStream,
-): Promise<void> {
-  if (!isOperator) return refuseWorker(stream, 'ask other hosts for their containers');
+export async function serveWriters(engine: Engine, request: unknown, stream: CallStream): Promise<void> {
   const writers = (await engine.writers?.(question(request, 'writers').names)) ?? [];
   await reply(stream, writers.slice(0, MOST_WRITERS));
 }

@@ -1,6 +1,6 @@
 /** The call `composeProject`: counts the containers that a Compose project, and the stack of its name, have on another host. */
 import { integer, object, text } from '../../protocol/wire/shape.ts';
-import { begin, type Peer, receive, refuseWorker, reply } from '../calls/opening.ts';
+import { begin, type Peer, receive, reply } from '../calls/opening.ts';
 import type { CallStream } from '../mesh/mesh.ts';
 import type { Presence } from './containers.ts';
 
@@ -13,11 +13,9 @@ const presence = object({
 
 export async function serveComposeProject(
   look: (stack: string) => Promise<Presence>,
-  isOperator: boolean,
   request: unknown,
   stream: CallStream,
 ): Promise<void> {
-  if (!isOperator) return refuseWorker(stream, 'ask other hosts for their containers');
   const found = await look(question(request, 'request').stack);
   await reply(stream, found);
 }

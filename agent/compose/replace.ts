@@ -9,6 +9,7 @@ import {
 import { isFolder } from '../../protocol/contract/folder.ts';
 import type { Replacement } from '../../protocol/contract/operations.ts';
 import type { DeployResult } from '../../protocol/contract/results.ts';
+import type { Caller } from '../../protocol/contract/rights.ts';
 import { wantedOf } from '../../protocol/contract/standing.ts';
 import type { WaitLimits } from '../../protocol/contract/waiting.ts';
 import { isFailure } from '../../protocol/services/find.ts';
@@ -38,14 +39,19 @@ import { undo } from './undo.ts';
 import { untilRunning } from './watch.ts';
 
 export const replaceCompose =
-  (member: Member, body: unknown): Operation<Answer<Replacement>> =>
+  (member: Member, body: unknown, caller: Caller): Operation<Answer<Replacement>> =>
   async (report) => {
     const { deploy, limits, dryRun } = readRequest(body);
     const { docker } = member.compose;
     if (!docker) throw new ApiError('NOT_FOUND', 'this host has no Docker, and so no Compose project');
     return alone(member, deploy.stack, async () => {
       const tags = await findTags(member, deploy);
-      const given = { ...deploy, tags, platforms: await findPlatforms(member, deploy, tags) };
+      const given = {
+        ...deploy,
+        caller: caller.name,
+        tags,
+        platforms: await findPlatforms(member, deploy, tags),
+      };
       const first = await plan(member, docker, given);
       for (const note of first.notes) report({ note });
       if (dryRun) return { data: resultOf(member, first, first.services) };

@@ -1,5 +1,7 @@
 /** The request, the reply and the errors of a handler of Docker's API. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Right } from '../../protocol/contract/rights.ts';
 import type { Dial } from '../engine/docker/dial.ts';
 import type { Request } from '../requests/handler.ts';
 
@@ -36,8 +38,20 @@ export interface Reply {
 /** A handler returns nothing if it has written the answer itself. */
 export type DockerHandler = (request: DockerRequest) => Reply | Promise<Reply | undefined> | Promise<void>;
 
+export interface DockerRoute {
+  needs: Right;
+  handler: DockerHandler;
+}
+
+/**
+ * The method does not decide: `archive`, `export`, `attach/ws`, `top` and `/configs` are GET too, and show files, input or
+ * variables. If the answer has `Env`, the handler must return the body, so that the values can be left out.
+ */
+export const forReaders = (handler: DockerHandler): DockerRoute => ({ needs: 'read', handler });
+export const forAdmins = (handler: DockerHandler): DockerRoute => ({ needs: 'admin', handler });
+
 /** Keys are like `GET /nodes/:id`. A parameter `*name` may contain slashes, and the method `*` is any method. */
-export type DockerRoutes = Record<string, DockerHandler>;
+export type DockerRoutes = Record<string, DockerRoute>;
 
 /** An error that a handler throws. The answer is `{ message }` with this status. */
 export class DockerError extends Error {

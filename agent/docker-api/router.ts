@@ -1,19 +1,18 @@
-/** Finds the handler of a request. The first route that matches wins. */
+/** Finds the route of a request. The first route that matches wins. */
 import { unescape as decode } from 'node:querystring';
-import type { DockerHandler, DockerRoutes } from './handler.ts';
+import type { DockerRoute, DockerRoutes } from './handler.ts';
 
-interface Found {
-  handler: DockerHandler;
+interface Found extends DockerRoute {
   params: Record<string, string>;
 }
 
 export function routerOf(routes: DockerRoutes): (method: string, path: string) => Found | null {
-  const table = Object.entries(routes).map(([route, handler]) => ({ pattern: patternOf(route), handler }));
+  const table = Object.entries(routes).map(([key, route]) => ({ pattern: patternOf(key), route }));
   return (method, path) => {
     const line = `${method} ${decode(path)}`;
-    for (const { pattern, handler } of table) {
+    for (const { pattern, route } of table) {
       const match = pattern.exec(line);
-      if (match) return { handler, params: { ...match.groups } };
+      if (match) return { ...route, params: { ...match.groups } };
     }
     return null;
   };

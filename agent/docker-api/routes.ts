@@ -1,8 +1,9 @@
-/** The routes that the agent answers itself. All other requests pass to the engine. */
+/** All routes of Docker's API, each with the right that it needs. The first route that matches wins. */
 
 import { ATTACHABLE } from './attachable/routes.ts';
+import { passToEngine } from './engine.ts';
 import { FLEET } from './fleet/routes.ts';
-import type { DockerRoutes } from './handler.ts';
+import { type DockerRoutes, forAdmins, forReaders } from './handler.ts';
 import { SWARM } from './swarm/routes.ts';
 import { SYSTEM } from './system.ts';
 
@@ -11,4 +12,7 @@ export const ROUTES: DockerRoutes = {
   ...FLEET,
   ...SYSTEM,
   ...SWARM,
+  'GET /images/json': forReaders(passToEngine),
+  // The engine has further routes, and later versions add more.
+  '* *path': forAdmins(passToEngine),
 };

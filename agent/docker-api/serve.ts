@@ -1,18 +1,20 @@
 /** Answers one request of Docker's API. No request can end the agent. */
+
 import { type IncomingMessage, ServerResponse } from 'node:http';
 import { httpStatus } from '../../protocol/contract/errors.ts';
+import { allows, type Caller } from '../../protocol/contract/rights.ts';
 import { CallFailed } from '../engine/docker/connection.ts';
 import { type Dial, NoDocker } from '../engine/docker/dial.ts';
 import type { Host } from '../host.ts';
+import { callerIn, needsAdmin } from '../requests/caller.ts';
 import { ApiError } from '../requests/handler.ts';
 import { MAX_BODY_BYTES } from '../requests/read-body.ts';
 import { readUpgradeBody } from '../requests/upgrade.ts';
 import { firstLineOf } from '../system/error-text.ts';
 import type { Log } from '../system/log.ts';
 import type { Room } from '../system/room.ts';
-import { passToEngine } from './engine.ts';
 import { atHost } from './fleet/engines.ts';
-import { DockerError, type DockerRequest, type Reply } from './handler.ts';
+import { DockerError, type DockerHandler, type DockerRequest, type Reply } from './handler.ts';
 import { readingOnly } from './read-only.ts';
 import { routerOf } from './router.ts';
 import { ROUTES } from './routes.ts';
@@ -26,8 +28,8 @@ export interface ServerContext {
   engine: Dial;
   /** true: the socket that containers mount, which shows the containers of this host alone (rule A1) */
   isMounted: boolean;
-  /** true: the socket of containers that may only read (rule A3) */
-  isReadOnly?: boolean;
+  /** the caller of a request on this socket, unless headers name it or lower its right */
+  caller: Caller;
   /** Counts a stream until the returned function is called. Throws when too many are open. */
   countStream(): () => void;
 }
@@ -45,11 +47,11 @@ export async function serveDocker(
   response.setHeader('Api-Version', `1.${NEWEST}`);
   try {
     const request = requestOf(context, message, response, bytes);
-    const { handler = passToEngine, params = {} } = findRoute(message.method ?? 'GET', request.path) ?? {};
+    const { handler, params } = admit(context, request);
     // Wait for the first news of other hosts. Until then their tasks look lost, and a proxy would drop its routes
     // to them.
     await context.host.settled;
-    const answer = await (context.isReadOnly ? readingOnly(handler) : handler)({ ...request, params });
+    const answer = await handler({ ...request, params });
     if (answer) reply(response, answer);
   } catch (error) {
     const status = statusOf(error);
@@ -62,6 +64,27 @@ export async function serveDocker(
     else reply(response, { status: status ?? 500, body: { message: firstLineOf(error) } });
   }
 }
+
+/** Finds the handler of a request, and refuses a caller without the route's right (rule A5). */
+function admit(
+  context: ServerContext,
+  { message, path, isUpgrade, caller }: DockerRequest,
+): { handler: DockerHandler; params: DockerRequest['params'] } {
+  const { method = 'GET' } = message;
+  const route = findRoute(method, path);
+  if (!route) throw new DockerError(404, 'page not found');
+  // A body or an upgraded connection would carry bytes to the engine that no route has named.
+  if (allows(caller.right, isUpgrade || hasBody(message) ? 'admin' : route.needs))
+    return caller.right === 'admin' ? route : { ...route, handler: readingOnly(route.handler) };
+  if (context.caller.right === 'admin') throw needsAdmin(method, path);
+  throw new DockerError(
+    403,
+    `${method} ${path} is refused: this socket is read-only (x-shoal: {socket: read-only})`,
+  );
+}
+
+const hasBody = ({ headers }: IncomingMessage): boolean =>
+  Number(headers['content-length']) > 0 || headers['transfer-encoding'] !== undefined;
 
 /**
  * Serves an upgrade request. Node creates no response for it and does not read its body, so this function does both
@@ -90,7 +113,7 @@ export async function upgradeDocker(
 }
 
 function requestOf(
-  { host, room, engine, isMounted, countStream }: ServerContext,
+  { host, room, engine, isMounted, caller, countStream }: ServerContext,
   message: IncomingMessage,
   response: ServerResponse,
   bytes: Buffer | null,
@@ -104,13 +127,13 @@ function requestOf(
   const occupy = (): void => whenGone(room.occupy(message.socket));
   // Protect only complete requests and streams from eviction. Otherwise endless bodies could use up the connection
   // limit.
-  if (Number(message.headers['content-length']) > 0 || message.headers['transfer-encoding'])
-    message.once('end', occupy);
+  if (hasBody(message)) message.once('end', occupy);
   else occupy();
   const [, inPath, path = url.pathname] = /^\/node\/([^/]+)(\/.*)$/.exec(url.pathname) ?? [];
   const request: DockerRequest = {
     ...{ host, engine, message, response, bytes },
     ...splitVersion(path),
+    caller: callerIn(message, caller),
     isMounted,
     onlyHost: isMounted ? host.name : null,
     params: {},

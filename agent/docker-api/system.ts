@@ -5,7 +5,7 @@ import { release } from 'node:os';
 import { settledWithin } from '../engine/pace.ts';
 import { VERSION } from '../system/version.ts';
 import { askEngine, openAnswer } from './engine.ts';
-import type { DockerRequest, DockerRoutes, Reply } from './handler.ts';
+import { type DockerRequest, type DockerRoutes, forReaders, type Reply } from './handler.ts';
 import { NEWEST, OLDEST } from './version.ts';
 
 /** Each docker command begins with these routes, so they must answer while the engine hangs. */
@@ -61,4 +61,8 @@ async function version(request: DockerRequest): Promise<Reply> {
   return { body: { ...withoutEngine, ...engine, ...spoken, Platform: { Name: 'shoal' }, Components } };
 }
 
-export const SYSTEM: DockerRoutes = { 'HEAD /_ping': ping, 'GET /_ping': ping, 'GET /version': version };
+export const SYSTEM: DockerRoutes = {
+  'HEAD /_ping': forReaders(ping),
+  'GET /_ping': forReaders(ping),
+  'GET /version': forReaders(version),
+};

@@ -3,7 +3,7 @@
  * domains.
  */
 import { flag, list, nullable, object, optional, text } from '../../protocol/wire/shape.ts';
-import { begin, type Peer, receive, refuseWorker, reply } from '../calls/opening.ts';
+import { begin, type Peer, receive, reply } from '../calls/opening.ts';
 import type { CallStream } from '../mesh/mesh.ts';
 import type { ProxyStatus } from './proxy/proxy.ts';
 
@@ -27,12 +27,7 @@ export const remoteProxy = async (stream: CallStream, peer: Peer): Promise<Proxy
   status(await ask(stream, 'proxy', peer), 'proxy');
 
 /** This host takes the targets from its own rows, so a caller cannot make it probe other addresses. */
-export async function serveEntry(
-  check: () => Promise<string[]>,
-  isOperator: boolean,
-  stream: CallStream,
-): Promise<void> {
-  if (!isOperator) return refuseWorker(stream, 'check other hosts');
+export async function serveEntry(check: () => Promise<string[]>, stream: CallStream): Promise<void> {
   await reply(stream, (await check()).slice(0, MOST_FAULTS));
 }
 

@@ -13,10 +13,9 @@ import { giveImage } from './give.ts';
  */
 const wanted = object({ image: text(500), chains: optional(list(text(16), MOST_CHAINS)) });
 
-/** Workers may fetch images too, since they run tasks. */
 export function serveImage(engine: Engine, request: unknown, stream: CallStream): Promise<void> {
   const { image, chains } = wanted(request, 'request');
-  return serveSession(true, () => giveImage(engine, image, chains), stream);
+  return serveSession(() => giveImage(engine, image, chains), stream);
 }
 
 /** Throws CallRefused when the other host does not have the image. */

@@ -1,7 +1,7 @@
 /** The call `images`: lists the images of another host, or removes those that nothing needs. */
 import { encode } from '../../protocol/wire/codec.ts';
 import { flag, integer, list, nullable, object, oneOf, text } from '../../protocol/wire/shape.ts';
-import { accept, begin, type Peer, receive, refuse, refuseWorker } from '../calls/opening.ts';
+import { accept, begin, type Peer, receive, refuse } from '../calls/opening.ts';
 import type { CallStream } from '../mesh/mesh.ts';
 import { firstLineOf } from '../system/error-text.ts';
 import type { HostImages } from './cleanup.ts';
@@ -19,11 +19,9 @@ const image = object({
 /** Sends a message for each image, since a message has a size limit. */
 export async function serveImages(
   images: Pick<Images, 'list' | 'prune'>,
-  isOperator: boolean,
   request: unknown,
   stream: CallStream,
 ): Promise<void> {
-  if (!isOperator) return refuseWorker(stream, 'list or remove the images of other hosts');
   let found: HostImages;
   try {
     found = await (question(request, 'images').prune ? images.prune() : images.list());

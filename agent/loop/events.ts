@@ -43,6 +43,7 @@ const shape = object({
   task: name,
   from: name,
   by: name,
+  caller: name,
   detail: nullable(text(LONGEST)),
   cause: nullable(text(LONGEST)),
   text: text(2 * LONGEST),

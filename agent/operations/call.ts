@@ -1,7 +1,9 @@
 /** Carries an operation over a call: the request goes there as JSON in pieces, and each line comes back as one message. */
+
 import { z } from 'zod';
 import { isErrorCode } from '../../protocol/contract/errors.ts';
-import { accept, begin, CallRefused, type Peer, refuse } from '../calls/opening.ts';
+import type { Caller } from '../../protocol/contract/rights.ts';
+import { accept, begin, CallRefused, type Peer } from '../calls/opening.ts';
 import type { CallStream } from '../mesh/mesh.ts';
 import { MAX_BODY_BYTES } from '../requests/read-body.ts';
 import { firstLineOf } from '../system/error-text.ts';
@@ -32,15 +34,8 @@ const line = z.union([
 /** `operationOf` gets the request's body, which is untrusted. */
 export async function serveOperation(
   operationOf: (body: unknown) => Operation<object>,
-  isOperator: boolean,
   stream: CallStream,
 ): Promise<void> {
-  if (!isOperator)
-    return refuse(
-      stream,
-      'NOT_ALLOWED',
-      'this host joined as a worker: give the command on an operator host',
-    );
   await accept(stream);
   const pieces: Uint8Array[] = [];
   let bytes = 0;
@@ -59,9 +54,9 @@ export async function serveOperation(
 
 /** The result has the type that the call's contract gives it: the other agent is a member. */
 export const remoteOperation =
-  <T>(stream: CallStream, call: string, body: unknown, peer: Peer): Operation<T> =>
+  <T>(stream: CallStream, call: string, body: unknown, peer: Peer, caller?: Caller): Operation<T> =>
   async (report) => {
-    await begin(stream, call, {}, peer);
+    await begin(stream, call, { caller: caller?.name ?? null }, peer);
     const bytes = Buffer.from(JSON.stringify(body));
     for (let at = 0; at < bytes.length; at += PIECE_BYTES)
       await stream.write(bytes.subarray(at, at + PIECE_BYTES));

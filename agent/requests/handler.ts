@@ -1,6 +1,8 @@
 /** Types of the endpoint groups: each exports one handler for each of its routes in protocol/contract/api.ts. */
+
 import type { Routes } from '../../protocol/contract/api.ts';
 import { type ErrorCode, type Failure, failure } from '../../protocol/contract/errors.ts';
+import type { Caller } from '../../protocol/contract/rights.ts';
 import type { Kept } from '../../protocol/effect.ts';
 import type { Command } from '../../protocol/input.ts';
 import type { State } from '../../protocol/state.ts';
@@ -23,6 +25,7 @@ export interface Request {
   /** parsed JSON, untrusted; undefined without a body */
   body: unknown;
   host: Host;
+  caller: Caller;
 }
 
 export interface Answer<T> {
@@ -67,8 +70,8 @@ export const read = <T>(request: Pick<Request, 'host'>, query: (state: State) =>
   memberOf(request).loop.read(query);
 
 /** Runs a command in the core and waits until it is acknowledged. The contract fixes the type of the answer. */
-export const command = <T>(request: Pick<Request, 'host'>, wanted: Command): Promise<Answer<T>> =>
-  commandAt(memberOf(request), wanted);
+export const command = <T>(request: Pick<Request, 'host' | 'caller'>, wanted: Command): Promise<Answer<T>> =>
+  commandAt(memberOf(request), { ...wanted, caller: request.caller.name });
 
 export function commandAt<T>({ loop }: Pick<Member, 'loop'>, wanted: Command): Promise<Answer<T>> {
   return new Promise((resolve, reject) => {

@@ -26,12 +26,11 @@ export const volumeSession = (
 
 export function serveVolumeData(
   engine: Engine & Arrivals,
-  isOperator: boolean,
   request: unknown,
   stream: CallStream,
 ): Promise<void> {
   const options = wanted(request, 'request');
-  return serveSession(isOperator, () => volumeSession(engine, options), stream);
+  return serveSession(() => volumeSession(engine, options), stream);
 }
 
 /** Throws CallRefused when the other host cannot read or write the volume. */

@@ -11,12 +11,11 @@ const wanted = object({ volume: volumeName, to: optional(text(300)) });
 
 export function serveMoveVolume(
   move: (request: MoveRequest) => Promise<ExecSession>,
-  isOperator: boolean,
   request: unknown,
   stream: CallStream,
 ): Promise<void> {
   const options = wanted(request, 'request');
-  return serveSession(isOperator, () => move(options), stream);
+  return serveSession(() => move(options), stream);
 }
 
 /** Throws CallRefused when the other host cannot move the volume. */

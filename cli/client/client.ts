@@ -156,7 +156,7 @@ const send = (
     ...way.options,
     method,
     path: pathOf(path, input),
-    headers: { ...type, ...headers },
+    headers: { ...way.options.headers, ...type, ...headers },
     signal,
   };
   return request(options).end(body);

@@ -52,6 +52,7 @@ import { forgetVolume, freeRemoteVolumes, useVolume } from './volumes.ts';
 
 export function onCommand(state: State, request: RequestId, command: Command): void {
   const before = state.meta.seq;
+  state.out.caller = command.caller ?? undefined;
   const result = carryOut(state, command);
   if (isFailure(result)) {
     invariant(state.meta.seq === before, 'a refused command writes nothing');

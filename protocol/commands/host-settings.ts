@@ -28,7 +28,11 @@ export function labelHost(
   remove: string[],
 ): unknown | Failure {
   const changes = labelChanges(state, set, remove);
-  return isFailure(changes) ? changes : onHost(state, host, (id) => writeLabels(state, id, changes));
+  if (isFailure(changes)) return changes;
+  return onHost(state, host, (id) => {
+    writeLabels(state, id, changes);
+    if (changes.length > 0) happened(state, { kind: 'host.labelled', host: id, by: state.self });
+  });
 }
 
 /** Values by group; undefined removes a label. */

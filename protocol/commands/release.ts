@@ -6,6 +6,7 @@ import { readDependsOn } from '../contract/depends-on.ts';
 import { DEPENDS_ON_LABEL } from '../contract/labels.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { makesVersion } from '../contract/standing.ts';
+import { tellRows } from '../events/rows.ts';
 import type { HostId } from '../identity.ts';
 import { hostBody, hostName, hostState, knownHosts, liveHosts } from '../membership/view.ts';
 import { unmetOf } from '../placement/awaited.ts';
@@ -58,6 +59,8 @@ export const isWaitingFor = ({ next }: Service, name: string): boolean =>
 const serviceNamed = ({ table }: State, name: string): Service | undefined =>
   readService(table, idOfName(table, name) ?? '');
 
+const callerOf = ({ out: { caller } }: State): Pick<NextValue, 'caller'> => (caller ? { caller } : {});
+
 /** Writes a changed specification, or holds it back. Returns the field groups that change, now or later. */
 export function writeRelease(
   state: State,
@@ -79,6 +82,7 @@ export function writeRelease(
     awaits,
     spec,
     found: Object.fromEntries(own),
+    ...callerOf(state),
   } satisfies NextValue);
   // Scaling waits for nothing: further tasks start in the present release.
   if (spec.Mode && groups.includes(GROUPS.mode) && modeOf(spec) === modeOf(held.spec))
@@ -95,6 +99,7 @@ export function amendRelease(state: State, { id, spec: held, next }: Service, sp
     awaits: next.awaits,
     spec: amended,
     found: next.found ?? {},
+    ...callerOf(state),
   } satisfies NextValue);
 }
 
@@ -112,7 +117,7 @@ export function misfitOfRelease(
   );
 }
 
-/** Room for the hosts that have the release's new volumes. */
+/** Room for the hosts that have the release's new volumes, and for the caller's name. */
 const FOUND_BYTES = 2_000;
 
 /** Gives up a release that waits. Returns false if there is none. */
@@ -138,7 +143,12 @@ export function advanceReleases(state: State): void {
     // Rows of a newer command may be on their way to a host that has just started.
     else if (!unmet && state.local.isReady && releaserOf(state, id, next) === state.self) {
       releases.delete(id);
+      const before = state.out.written.length;
       putInPlace(state, id, next);
+      tellRows(
+        state,
+        state.out.written.slice(before).map(({ row }) => row),
+      );
     }
   }
 }

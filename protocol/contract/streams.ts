@@ -21,6 +21,8 @@ export interface EventInfo {
   from: string | null;
   /** host whose operator asked for it */
   by: string | null;
+  /** name that the operator's client gave, such as the user of the `shoal` command; null without a name, or if the host `by` does not answer */
+  caller: string | null;
   /** changed field groups, an image, an exit code */
   detail: string | null;
   /** reason in words */

@@ -12,7 +12,7 @@ import { REMOVED } from '../records/service.ts';
 import { entryOf } from '../records/table.ts';
 import { changesOfMade, inWords } from '../services/changes.ts';
 import { isOfThePast, PREVIOUS_GROUP, readMade } from '../services/history.ts';
-import { NEXT_GROUP } from '../services/next-release.ts';
+import { callerOfRelease, NEXT_GROUP } from '../services/next-release.ts';
 import { PLATFORMS_GROUP } from '../services/platforms.ts';
 import { GROUPS, readService } from '../services/read.ts';
 import type { State } from '../state.ts';
@@ -82,7 +82,8 @@ function tellChange(state: State, id: string, { id: serviceId, hlc, by, groups }
   const detail = changed.map(groupName).sort().join(', ');
   const words = new Set(changed.map((group) => changeText(state, serviceId, group, by, hlc)));
   const change = [...words].sort().join(', ');
-  happened(state, { kind: 'service.updated', ...about, detail, change });
+  const caller = callerOfRelease(state.table, serviceId, hlc);
+  happened(state, { kind: 'service.updated', ...about, detail, change, caller });
 }
 
 /** Describes a change, as `image web:1 -> web:2` if the version before is known. */

@@ -3,12 +3,24 @@
  * on (rule C27). It stands in a field group of its own, so the service keeps its present specification meanwhile.
  */
 import { CONDITIONS, type Dependency } from '../contract/depends-on.ts';
+import { MOST_CALLER_CHARACTERS } from '../contract/rights.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import type { HostId } from '../identity.ts';
 import { currentGeneration } from '../records/generation.ts';
 import { latest, type Table } from '../records/table.ts';
 import { type Hlc, stampedAt } from '../time.ts';
-import { dictionary, flag, integer, list, object, oneOf, optional, plain, text } from '../wire/shape.ts';
+import {
+  dictionary,
+  flag,
+  integer,
+  list,
+  object,
+  oneOf,
+  optional,
+  plain,
+  readStored,
+  text,
+} from '../wire/shape.ts';
 import { isReadable } from './check.ts';
 
 export const NEXT_GROUP = 'NextRelease';
@@ -24,6 +36,8 @@ export interface NextValue {
   spec?: ServiceSpec;
   /** hosts that had the release's new volumes at the time of the deploy (rule D3) */
   found?: Record<string, HostId[]>;
+  /** name of the deploy's caller, for the event of the release */
+  caller?: string;
 }
 
 export interface NextRelease extends NextValue {
@@ -48,6 +62,13 @@ export function nextReleaseOf(table: Table, id: string): NextRelease | undefined
   const { hlc: stamp, origin } = entry.row;
   const present = stampedAt(currentGeneration(table, id));
   return (value.spec ? stamp > present : stamp >= present) ? { ...value, stamp, origin } : undefined;
+}
+
+/** Returns the caller of the deploy with this stamp, if its release had to wait. */
+export function callerOfRelease(table: Table, id: string, stamp: Hlc): string | undefined {
+  const entry = latest(table, 'service', id, NEXT_GROUP);
+  if (entry?.row.hlc !== stamp) return undefined;
+  return readStored(text(MOST_CALLER_CHARACTERS), Object(entry.body.value).caller, 'caller');
 }
 
 /** Members may write anything, so an unreadable value counts as none. */

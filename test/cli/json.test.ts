@@ -39,7 +39,7 @@ const CONTRACT: [command: string, document: string, data: string][] = [
   ['scale test_web=1', 'converged data freshness kept tasks', SERVICE],
   ['update -d test_web --env A=b', 'data freshness kept', 'changed id result service'],
   ['host activate json', 'data freshness kept', HOST],
-  ['events', 'at by cause detail from host hostId id kind seenBy service serviceId task text', ''],
+  ['events', 'at by caller cause detail from host hostId id kind seenBy service serviceId task text', ''],
   ['ps nothing', 'error', ''],
 ];
 

@@ -2,7 +2,7 @@
 import { Readable } from 'node:stream';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { DockerError } from '../../agent/docker-api/handler.ts';
+import { DockerError, forAdmins } from '../../agent/docker-api/handler.ts';
 import { filtersOf, hasLabels, timeOf } from '../../agent/docker-api/input.ts';
 import { routerOf } from '../../agent/docker-api/router.ts';
 import { frameOf } from '../../agent/docker-api/streams.ts';
@@ -47,7 +47,7 @@ it('a label filter needs each key, and the whole value if it has one', () => {
 });
 
 it('a name in a path reaches its handler unchanged, also with slashes', () => {
-  const find = routerOf({ '* /containers/*name/:action': () => ({}) });
+  const find = routerOf({ '* /containers/*name/:action': forAdmins(() => ({})) });
   const holds = (parts: string[]): void => {
     const path = `/containers/${parts.map(encodeURIComponent).join('/')}/json`;
     expect(find('GET', path)?.params).toEqual({ name: parts.join('/'), action: 'json' });

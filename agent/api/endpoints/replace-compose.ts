@@ -17,13 +17,14 @@ export function beginReplaceCompose(request: Request): Operation<Answer<Replacem
     const { host, others } = await findProject(member, stack);
     if (others.length > 0)
       report({ note: `another Compose project ${stack} goes on running on ${hostNames(member, others)}` });
-    if (host === member.identity.host) return replaceCompose(member, request.body)(report);
+    if (host === member.identity.host) return replaceCompose(member, request.body, request.caller)(report);
     const stream = await reach(member, host, member.compose.closing);
     return remoteOperation<Answer<Replacement>>(
       stream,
       'replaceCompose',
       request.body,
       peerOf(member, host),
+      request.caller,
     )(report);
   };
 }

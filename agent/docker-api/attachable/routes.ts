@@ -5,7 +5,14 @@ import { passToEngine } from '../engine.ts';
 import { containersOf } from '../fleet/list.ts';
 import { endpointsOf } from '../fleet/networks.ts';
 import { toItsHost } from '../fleet/routes.ts';
-import { DockerError, type DockerHandler, type DockerRequest, type DockerRoutes } from '../handler.ts';
+import {
+  DockerError,
+  type DockerHandler,
+  type DockerRequest,
+  type DockerRoutes,
+  forAdmins,
+  forReaders,
+} from '../handler.ts';
 import { order } from '../swarm/core.ts';
 import { meshNetwork } from '../swarm/networks.ts';
 import { briefly } from '../system.ts';
@@ -56,11 +63,11 @@ const starting =
   };
 
 export const ATTACHABLE: DockerRoutes = {
-  'POST /containers/create': createContainer,
-  'POST /containers/*wanted/start': starting('/start'),
-  'POST /containers/*wanted/restart': starting('/restart'),
-  'GET /networks/:id': inspect,
-  'DELETE /networks/:id': remove,
-  'POST /networks/:id/connect': connect,
-  'POST /networks/:id/disconnect': disconnect,
+  'POST /containers/create': forAdmins(createContainer),
+  'POST /containers/*wanted/start': forAdmins(starting('/start')),
+  'POST /containers/*wanted/restart': forAdmins(starting('/restart')),
+  'GET /networks/:id': forReaders(inspect),
+  'DELETE /networks/:id': forAdmins(remove),
+  'POST /networks/:id/connect': forAdmins(connect),
+  'POST /networks/:id/disconnect': forAdmins(disconnect),
 };

@@ -3,7 +3,7 @@
  * container's engine.
  */
 import { askExactly, passToEngine } from '../engine.ts';
-import type { DockerHandler, DockerRoutes } from '../handler.ts';
+import { type DockerHandler, type DockerRoutes, forAdmins, forReaders } from '../handler.ts';
 import { streamEvents } from './events.ts';
 import { listContainers } from './list.ts';
 import { type Kind, locate } from './locate.ts';
@@ -39,13 +39,15 @@ const commit: DockerHandler = async (request) => {
 };
 
 export const FLEET: DockerRoutes = {
-  'GET /events': streamEvents,
-  'GET /containers/json': listContainers,
-  'GET /containers/*wanted/json': inspect,
-  'GET /containers/*wanted/attach/ws': toItsHost('containers', '/attach/ws'),
-  'DELETE /containers/*wanted/checkpoints/:action': toItsHost('containers', '/checkpoints'),
-  'DELETE /containers/*wanted': toItsHost('containers'),
-  '* /containers/*wanted/:action': toItsHost('containers'),
-  '* /exec/:wanted/:action': toItsHost('exec'),
-  'POST /commit': commit,
+  'GET /events': forReaders(streamEvents),
+  'GET /containers/json': forReaders(listContainers),
+  'GET /containers/*wanted/json': forReaders(inspect),
+  'GET /containers/*wanted/logs': forReaders(toItsHost('containers', '/logs')),
+  'GET /containers/*wanted/stats': forReaders(toItsHost('containers', '/stats')),
+  'GET /containers/*wanted/attach/ws': forAdmins(toItsHost('containers', '/attach/ws')),
+  'DELETE /containers/*wanted/checkpoints/:action': forAdmins(toItsHost('containers', '/checkpoints')),
+  'DELETE /containers/*wanted': forAdmins(toItsHost('containers')),
+  '* /containers/*wanted/:action': forAdmins(toItsHost('containers')),
+  '* /exec/:wanted/:action': forAdmins(toItsHost('exec')),
+  'POST /commit': forAdmins(commit),
 };

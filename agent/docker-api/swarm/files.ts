@@ -9,7 +9,7 @@ import { type SwarmFile, type SwarmFileKind, swarmFiles } from '../../../protoco
 import { isFileOverwritten } from '../../../protocol/swarm/lost-edits.ts';
 import { findObject, idFromName, inUse, nameTaken, STALE } from '../../../protocol/swarm/objects.ts';
 import { type Check, object, optional, ShapeError, text } from '../../../protocol/wire/shape.ts';
-import { DockerError, type DockerRequest, type DockerRoutes } from '../handler.ts';
+import { DockerError, type DockerRequest, type DockerRoutes, forAdmins } from '../handler.ts';
 import { filtersOf } from '../input.ts';
 import { look, order, orRefuse, refusal } from './core.ts';
 import { COMMON_FILTERS, checkedBody, idIn, isAmong, matches, versionIn } from './input.ts';
@@ -50,23 +50,23 @@ function routesOf(kind: SwarmFileKind): DockerRoutes {
   }
 
   return {
-    [`GET /${kind}s`]: (request) => {
+    [`GET /${kind}s`]: forAdmins((request) => {
       const filters = filtersOf(request, [...COMMON_FILTERS, 'names']);
       const files = all(request).filter(
         ({ ID, Spec }) => matches(filters, ID, Spec.Name, Spec.Labels) && isAmong(Spec.Name, filters.names),
       );
       return { body: files.map((file) => shown(request, file)) };
-    },
-    [`GET /${kind}s/:id`]: (request) => ({ body: shown(request, named(request)) }),
-    [`POST /${kind}s/create`]: async (request) => {
+    }),
+    [`GET /${kind}s/:id`]: forAdmins((request) => ({ body: shown(request, named(request)) })),
+    [`POST /${kind}s/create`]: forAdmins(async (request) => {
       const name = await store(request);
       return { status: 201, body: { ID: look(request, (state) => idFromName(state, kind, name)) } };
-    },
-    [`POST /${kind}s/:id/update`]: async (request) => {
+    }),
+    [`POST /${kind}s/:id/update`]: forAdmins(async (request) => {
       await store(request, named(request));
       return {};
-    },
-    [`DELETE /${kind}s/:id`]: async (request) => {
+    }),
+    [`DELETE /${kind}s/:id`]: forAdmins(async (request) => {
       const name = named(request).Spec.Name;
       const users = look(request, (state) => listFiles(state, kind)).find(
         (file) => file.name === name,
@@ -74,7 +74,7 @@ function routesOf(kind: SwarmFileKind): DockerRoutes {
       if (users?.length) throw refusal(inUse(kind, name, users));
       await order(request, { command: 'removeFile', kind, name });
       return { status: 204 };
-    },
+    }),
   };
 }
 

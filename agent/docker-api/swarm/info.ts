@@ -3,7 +3,7 @@
 import { freshness } from '../../../protocol/queries/hosts.ts';
 import { idleSettings } from '../../../protocol/swarm/cluster.ts';
 import { askEngine } from '../engine.ts';
-import type { DockerRequest, DockerRoutes } from '../handler.ts';
+import { type DockerRequest, type DockerRoutes, forReaders } from '../handler.ts';
 import { briefly } from '../system.ts';
 import { look, swarmMember } from './core.ts';
 import { allNodes } from './nodes.ts';
@@ -44,7 +44,7 @@ function warningsOf(request: DockerRequest): string[] {
 }
 
 export const INFO: DockerRoutes = {
-  'GET /info': async (request) => {
+  'GET /info': forReaders(async (request) => {
     const engine = await askEngine<{ Warnings?: string[] | null }>(briefly(request), '/info').catch(
       () => null,
     );
@@ -52,5 +52,5 @@ export const INFO: DockerRoutes = {
     const Swarm = { ...(member ? swarmInfo(request) : INACTIVE), Error: notice ?? '' };
     const Warnings = [...(engine?.Warnings ?? []), ...(member ? warningsOf(request) : [])];
     return { body: { OSType: 'linux', ...engine, Name: name, Swarm, Warnings } };
-  },
+  }),
 };

@@ -6,7 +6,7 @@ import type { SwarmTask } from '../../../protocol/swarm/tasks.ts';
 import { taskId } from '../../../protocol/task-id.ts';
 import { followLogs, logOf } from '../../gather/follow-logs.ts';
 import type { LogQuery } from '../../gather/log-reader.ts';
-import { DockerError, type DockerRequest, type DockerRoutes } from '../handler.ts';
+import { DockerError, type DockerRequest, type DockerRoutes, forReaders } from '../handler.ts';
 import { flagOf, timeOf } from '../input.ts';
 import { frameOf, openStream, outputType } from '../streams.ts';
 import { swarmMember } from './core.ts';
@@ -66,9 +66,9 @@ function textOf(request: DockerRequest, { id }: Service, given: LogLine): string
 }
 
 export const LOGS: DockerRoutes = {
-  'GET /services/:id/logs': (request) => stream(request, namedService(request)),
-  'GET /tasks/:id/logs': (request) => {
+  'GET /services/:id/logs': forReaders((request) => stream(request, namedService(request))),
+  'GET /tasks/:id/logs': forReaders((request) => {
     const { task } = namedTask(request);
     return stream(request, namedService(request, task.ServiceID), task);
-  },
+  }),
 };

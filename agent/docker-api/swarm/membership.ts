@@ -15,7 +15,7 @@ import { meshRange } from '../../../protocol/swarm/cluster.ts';
 import { type Check, flag, list, object, optional, ShapeError, text } from '../../../protocol/wire/shape.ts';
 import { textOf } from '../../system/error-text.ts';
 import { TUNNEL_PORT } from '../../system/link-names.ts';
-import { DockerError, type DockerRequest, type DockerRoutes, type Reply } from '../handler.ts';
+import { DockerError, type DockerRequest, type DockerRoutes, forAdmins, type Reply } from '../handler.ts';
 import { flagOf } from '../input.ts';
 import { look, order } from './core.ts';
 import { checkedBody } from './input.ts';
@@ -120,7 +120,7 @@ async function leave(request: DockerRequest): Promise<Reply> {
 }
 
 export const MEMBERSHIP: DockerRoutes = {
-  'POST /swarm/init': init,
-  'POST /swarm/join': join,
-  'POST /swarm/leave': leave,
+  'POST /swarm/init': forAdmins(init),
+  'POST /swarm/join': forAdmins(join),
+  'POST /swarm/leave': forAdmins(leave),
 };

@@ -26,7 +26,14 @@ import {
 } from '../../../protocol/wire/shape.ts';
 import { TUNNEL_BYTES } from '../../system/link-names.ts';
 import { askEngine, passToEngine } from '../engine.ts';
-import { DockerError, type DockerRequest, type DockerRoutes, type Reply } from '../handler.ts';
+import {
+  DockerError,
+  type DockerRequest,
+  type DockerRoutes,
+  forAdmins,
+  forReaders,
+  type Reply,
+} from '../handler.ts';
 import { filtersOf, hasLabels } from '../input.ts';
 import { briefly } from '../system.ts';
 import { look, order, orRefuse } from './core.ts';
@@ -160,4 +167,7 @@ async function create(request: DockerRequest): Promise<Reply | undefined> {
   return { status: 201, body: { Id, Warning } };
 }
 
-export const NETWORKS: DockerRoutes = { 'GET /networks': list, 'POST /networks/create': create };
+export const NETWORKS: DockerRoutes = {
+  'GET /networks': forReaders(list),
+  'POST /networks/create': forAdmins(create),
+};

@@ -5,7 +5,7 @@ import { isOverwritten } from '../../../protocol/swarm/lost-edits.ts';
 import { type SwarmNode, swarmNodes } from '../../../protocol/swarm/nodes.ts';
 import { findObject, STALE } from '../../../protocol/swarm/objects.ts';
 import { object, oneOf, optional, text } from '../../../protocol/wire/shape.ts';
-import { DockerError, type DockerRequest, type DockerRoutes } from '../handler.ts';
+import { DockerError, type DockerRequest, type DockerRoutes, forAdmins, forReaders } from '../handler.ts';
 import { filtersOf, flagOf, hasLabels } from '../input.ts';
 import { cached, listOf } from './cache.ts';
 import { look, order, orRefuse, refusal } from './core.ts';
@@ -29,7 +29,7 @@ const nodeSpec = object({
 });
 
 export const NODES: DockerRoutes = {
-  'GET /nodes': (request) => {
+  'GET /nodes': forReaders((request) => {
     const filters = filtersOf(request, [...COMMON_FILTERS, 'node.label', 'role', 'membership']);
     const isWanted = ({ ID, Spec, Description }: SwarmNode): boolean =>
       matches(filters, ID, Description.Hostname, Description.Engine.Labels) &&
@@ -37,9 +37,9 @@ export const NODES: DockerRoutes = {
       isAmong(Spec.Role, filters.role) &&
       isAmong('accepted', filters.membership);
     return listOf(allNodes(request).filter(isWanted));
-  },
-  'GET /nodes/:id': (request) => ({ body: namedNode(request) }),
-  'POST /nodes/:id/update': async (request) => {
+  }),
+  'GET /nodes/:id': forReaders((request) => ({ body: namedNode(request) })),
+  'POST /nodes/:id/update': forAdmins(async (request) => {
     const { Labels = {}, ...rest } = await checkedBody(
       request,
       NODE_KEYS,
@@ -56,8 +56,8 @@ export const NODES: DockerRoutes = {
     });
     if (look(request, (state) => isOverwritten(state, 'node', host, changed))) throw refusal(STALE);
     return {};
-  },
-  'DELETE /nodes/:id': async (request) => {
+  }),
+  'DELETE /nodes/:id': forAdmins(async (request) => {
     const { ID, Status } = namedNode(request);
     if (Status.State === 'ready' || (Status.State !== 'down' && !flagOf(request, 'force')))
       throw new DockerError(
@@ -66,5 +66,5 @@ export const NODES: DockerRoutes = {
       );
     await order(request, { command: 'removeHost', host: ID });
     return {};
-  },
+  }),
 };

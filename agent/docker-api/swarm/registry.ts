@@ -7,7 +7,7 @@ import type { Content } from '../../../protocol/files/content.ts';
 import { isDenied } from '../../engine/docker/registry-login.ts';
 import type { Member } from '../../member.ts';
 import { passToEngine } from '../engine.ts';
-import { DockerError, type DockerRequest, type DockerRoutes } from '../handler.ts';
+import { DockerError, type DockerRequest, type DockerRoutes, forAdmins } from '../handler.ts';
 
 const part = z.string().nullish();
 const loginForm = z.object({ username: part, password: part, identitytoken: part, registrytoken: part });
@@ -61,7 +61,7 @@ export function takeFailedLookup(member: Member, image: string): TagFindings | u
 
 export const REGISTRY: DockerRoutes = {
   /** An engine waits half a minute for a silent registry, and knows no logins of the mesh. So the agent looks the tag up. */
-  'GET /distribution/*name/json': async (request) => {
+  'GET /distribution/*name/json': forAdmins(async (request) => {
     const image = request.params['name'] ?? '';
     const fault = imageFault(image);
     if (fault) throw new DockerError(400, fault);
@@ -73,5 +73,5 @@ export const REGISTRY: DockerRoutes = {
     noteLookup(member, familiarImage(image), found);
     if ('why' in found) throw new DockerError(isDenied(found.why) ? 403 : 500, `${image}: ${found.why}`);
     return { body: found.description ?? { Descriptor: { digest: found.digest }, Platforms: [] } };
-  },
+  }),
 };

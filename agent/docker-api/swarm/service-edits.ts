@@ -18,7 +18,7 @@ import { findVolumes } from '../../gather/find-volumes.ts';
 import { findPlatforms } from '../../gather/platforms.ts';
 import { findTags } from '../../gather/tags.ts';
 import { withUnnamedNotes } from '../../gather/unnamed-notes.ts';
-import { DockerError, type DockerRequest, type DockerRoutes, type Reply } from '../handler.ts';
+import { DockerError, type DockerRequest, type DockerRoutes, forAdmins, type Reply } from '../handler.ts';
 import { look, order, refusal, swarmMember } from './core.ts';
 import { bodyOf, versionIn } from './input.ts';
 import { loginIn, loginsIn, takeFailedLookup } from './registry.ts';
@@ -118,6 +118,6 @@ async function store(
 }
 
 export const SERVICE_EDITS: DockerRoutes = {
-  'POST /services/create': create,
-  'POST /services/:id/update': update,
+  'POST /services/create': forAdmins(create),
+  'POST /services/:id/update': forAdmins(update),
 };

@@ -4,7 +4,7 @@ import type { Service } from '../../../protocol/services/read.ts';
 import { findObject } from '../../../protocol/swarm/objects.ts';
 import { swarmService } from '../../../protocol/swarm/services.ts';
 import { withDefaults } from '../../../protocol/swarm/shown-spec.ts';
-import type { DockerRequest, DockerRoutes } from '../handler.ts';
+import { type DockerRequest, type DockerRoutes, forAdmins, forReaders } from '../handler.ts';
 import { filtersOf, flagOf } from '../input.ts';
 import { cached, listOf } from './cache.ts';
 import { look, order, orRefuse } from './core.ts';
@@ -31,7 +31,7 @@ export const namedService = (request: DockerRequest, wanted = idIn(request)): Se
   );
 
 export const SERVICES: DockerRoutes = {
-  'GET /services': (request) => {
+  'GET /services': forReaders((request) => {
     const filters = filtersOf(request, [...COMMON_FILTERS, 'mode', 'runtime']);
     const services = allServices(request).filter(
       ({ id, name, spec }) =>
@@ -41,16 +41,17 @@ export const SERVICES: DockerRoutes = {
     );
     const show = flagOf(request, 'status') ? counted : plain;
     return listOf(look(request, (state) => services.map((service) => show(state, service))));
-  },
-  'GET /services/:id': (request) =>
+  }),
+  'GET /services/:id': forReaders((request) =>
     look(request, (state) => {
       const shown = plain(state, namedService(request));
       return {
         body: flagOf(request, 'insertDefaults') ? { ...shown, Spec: withDefaults(state, shown.Spec) } : shown,
       };
     }),
-  'DELETE /services/:id': async (request) => {
+  ),
+  'DELETE /services/:id': forAdmins(async (request) => {
     await order(request, { command: 'removeServices', services: [namedService(request).id] });
     return {};
-  },
+  }),
 };

@@ -14,7 +14,14 @@ import type { Role } from '../../../protocol/trust/certificate.ts';
 import { type Check, integer, object, optional, ShapeError, text } from '../../../protocol/wire/shape.ts';
 import type { Member } from '../../member.ts';
 import { TUNNEL_PORT } from '../../system/link-names.ts';
-import { DockerError, type DockerRequest, type DockerRoutes, type Reply } from '../handler.ts';
+import {
+  DockerError,
+  type DockerRequest,
+  type DockerRoutes,
+  forAdmins,
+  forReaders,
+  type Reply,
+} from '../handler.ts';
 import { flagOf } from '../input.ts';
 import { look, order, refusal, swarmMember } from './core.ts';
 import { checkedBody, versionIn } from './input.ts';
@@ -103,7 +110,7 @@ function joinToken(request: DockerRequest, role: Role): string {
   const member = swarmMember(request);
   // Containers get no token: socket proxies allow every GET, and rotating a leaked token does not remove a host
   // that has joined.
-  if (request.isMounted) return '';
+  if (request.isMounted || request.caller.right !== 'admin') return '';
   const rotation = look(request, (state) => rotationOf(state, role));
   const held = tokens.get(member)?.[role];
   if (held?.rotation === rotation && Math.abs(Date.now() - held.at) < TOKEN_MS) return held.text;
@@ -113,16 +120,16 @@ function joinToken(request: DockerRequest, role: Role): string {
 }
 
 export const SETTINGS: DockerRoutes = {
-  'GET /swarm': (request) => {
+  'GET /swarm': forReaders((request) => {
     const JoinTokens = { Worker: joinToken(request, 'worker'), Manager: joinToken(request, 'operator') };
     return { body: { ...clusterOf(request), JoinTokens } };
-  },
-  'POST /swarm/update': update,
-  'GET /swarm/unlockkey': (request) => {
+  }),
+  'POST /swarm/update': forAdmins(update),
+  'GET /swarm/unlockkey': forAdmins((request) => {
     swarmMember(request);
     return { body: { UnlockKey: '' } };
-  },
-  'POST /swarm/unlock': () => {
+  }),
+  'POST /swarm/unlock': forAdmins(() => {
     throw new DockerError(409, NOT_LOCKED);
-  },
+  }),
 };

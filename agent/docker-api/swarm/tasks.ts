@@ -3,7 +3,7 @@ import { isFailure } from '../../../protocol/services/find.ts';
 import { findObject } from '../../../protocol/swarm/objects.ts';
 import { formerTask, type ListedTask, type SwarmTask, swarmTasks } from '../../../protocol/swarm/tasks.ts';
 import { isTooEarlyToVerify } from '../../../protocol/swarm/update-status.ts';
-import { DockerError, type DockerRequest, type DockerRoutes, type Reply } from '../handler.ts';
+import { DockerError, type DockerRequest, type DockerRoutes, forReaders, type Reply } from '../handler.ts';
 import { filtersOf, hasLabels } from '../input.ts';
 import { cached, listOf } from './cache.ts';
 import { look } from './core.ts';
@@ -67,6 +67,6 @@ export const namedTask = (request: DockerRequest): ListedTask =>
   });
 
 export const TASKS: DockerRoutes = {
-  'GET /tasks': list,
-  'GET /tasks/:id': (request) => ({ body: namedTask(request).task }),
+  'GET /tasks': forReaders(list),
+  'GET /tasks/:id': forReaders((request) => ({ body: namedTask(request).task })),
 };

@@ -21,6 +21,11 @@ export function events(): Blocks {
         kinds.map(([kind, { when, words }]) => [code(kind), plain(when), plain(words(NAMES))]),
       ),
     ]),
+    '## Who asked',
+    'An event of a command ends like `by an operator on h1 (alice)`: `by` is the host that took the command, and `caller` is the name that ' +
+      'the client gave. The `shoal` command gives `SUDO_USER`, `USER` or `LOGNAME`, and other clients [send a header](api.md#rights). ' +
+      'A container that mounts the socket and gives no name is `a container`.',
+    'Nothing verifies the name, so events are no audit log. Only the host `by` records it: it is missing while that host does not answer.',
     '## Keys',
     '`shoal events --json` and [`GET /events`](api.md#get-events) print one JSON document a line: an event, or a gap.',
     fenced('ts', declarationOf('EventInfo'), '', declarationOf('EventGap')),

@@ -18,6 +18,7 @@ const event = (wall: number, over: Partial<MeshEvent> = {}): MeshEvent => ({
   host: 'x',
   hostId: 'x1',
   detail: null,
+  caller: null,
   cause: null,
   text: `x failed at ${wall}`,
   ...over,

@@ -1,0 +1,221 @@
+/** Calls each route of both APIs and each call between hosts with too few rights, as their tables list them (rule A5). */
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, type OutgoingHttpHeaders, request } from 'node:http';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { CALLS, type CallContext, serveCall } from '../../agent/api/calls.ts';
+import { ROUTES } from '../../agent/docker-api/routes.ts';
+import { addressOf, socketPaths } from '../../agent/engine/docker/mesh-socket/paths.ts';
+import type { CallStream } from '../../agent/mesh/mesh.ts';
+import { isUpgrade } from '../../agent/requests/handler.ts';
+import { API_PREFIX } from '../../protocol/contract/api.ts';
+import { EXEC_PROTOCOL } from '../../protocol/contract/exec-frames.ts';
+import { CALLER_HEADER, RIGHT_HEADER, type Right, ROUTE_RIGHTS } from '../../protocol/contract/rights.ts';
+import { decode, encode } from '../../protocol/wire/codec.ts';
+import { createHost, endAll, type Host, on, startAgent } from './hosts.ts';
+import { shoal } from './run.ts';
+
+const READ = { [RIGHT_HEADER]: 'read' };
+const SECRET = 'hush-hush';
+const CONTENT = Buffer.from(SECRET).toString('base64');
+const Env = [`PASSWORD=${SECRET}`];
+
+let host: Host;
+/** requests for the name `probe` that have reached the played engine */
+const reached: string[] = [];
+const engine = createServer(({ method, url = '' }, response) => {
+  if (url.includes('probe')) reached.push(`${method} ${url}`);
+  response.setHeader('Api-Version', '1.41');
+  if (url.endsWith('/_ping')) response.end('OK');
+  else if (/\/(containers|images)\/json/.test(url)) response.end('[]');
+  else if (url.includes('/containers/web/'))
+    response.end(url.endsWith('/json') ? JSON.stringify({ Id: 'abc', Name: '/web', Config: { Env } }) : url);
+  else response.writeHead(404).end('page not found');
+});
+
+interface Asking {
+  headers?: OutgoingHttpHeaders;
+  body?: object;
+  socketPath?: string;
+}
+
+/** Returns the status and the body as one text. */
+async function ask(
+  route: string,
+  { headers = {}, body, socketPath = host.socket }: Asking = {},
+): Promise<string> {
+  const [method, path] = route.split(' ');
+  const data = body && JSON.stringify(body);
+  const length = data ? { 'content-length': data.length } : {};
+  const sent = request({ socketPath, method, path, headers: { ...headers, ...length }, agent: false }).end(
+    data,
+  );
+  const [answer] = (await once(sent, 'response')) as [IncomingMessage];
+  return `${answer.statusCode} ${await text(answer)}`;
+}
+
+const own = (route: string, asking?: Asking): Promise<string> =>
+  ask(route.replace(' ', ` ${API_PREFIX}`), asking);
+
+/** Fills the parameters of a route. */
+const filled = (route: string, name: string): string =>
+  route
+    .replace(/^\*/, 'POST')
+    .replace(' *', ' /*')
+    .replace(':kind', 'config')
+    .replace(/[:*]\w+/g, name);
+
+const needing = (right: Right, table: Record<string, Right | { needs: Right }>): string[] =>
+  Object.entries(table).flatMap(([key, row]) =>
+    (typeof row === 'string' ? row : row.needs) === right ? key : [],
+  );
+
+beforeAll(async () => {
+  host = await createHost('h1');
+  const path = join(host.dir, 'engine.sock');
+  engine.listen(path);
+  await startAgent(host, ['--socket', host.socket, '--engine', `unix://${path}`, '--network', 'none']);
+  await on(host, 'init');
+  const web = {
+    Name: 'web',
+    TaskTemplate: { ContainerSpec: { Image: 'web:1', Env } },
+    Mode: { Replicated: { Replicas: 0 } },
+  };
+  expect(await own('POST /deploy', { body: { services: [web], pull: 'never' } })).toMatch(/^200/);
+  for (const kind of ['config', 'secret'])
+    expect(await own('POST /files', { body: { kind, name: 'web', content: CONTENT } })).toMatch(/^200/);
+});
+
+afterAll(async () => {
+  await endAll();
+  engine.close().closeAllConnections();
+});
+
+const expectHarmless = (answer: string): void => {
+  expect(answer).not.toMatch(/^403/);
+  for (const secret of [SECRET, CONTENT]) expect(answer).not.toContain(secret);
+};
+
+describe("a reader of shoal's API", () => {
+  it.each(needing('admin', ROUTE_RIGHTS))('is refused %s', async (route) => {
+    const upgrade = isUpgrade(route) && { connection: 'Upgrade', upgrade: EXEC_PROTOCOL };
+    const answer = await own(filled(route, 'web'), { headers: { ...READ, ...upgrade } });
+    expect(answer).toMatch(/^403 .*NOT_ALLOWED.*needs the right admin/);
+  });
+
+  it.each(needing('read', ROUTE_RIGHTS))('gets no secret from %s', async (route) => {
+    expectHarmless(await own(filled(route, 'web'), { headers: READ }));
+  });
+
+  it('sees the names of variables, and an admin their values too', async () => {
+    expect(await own('GET /services/web', { headers: READ })).toContain('"PASSWORD="');
+    expect(await own('GET /services/web')).toContain(SECRET);
+  });
+});
+
+describe.each<[string, () => Asking]>([
+  ['by its header', () => ({ headers: READ })],
+  [
+    'by its socket, whatever its header says',
+    () => ({
+      socketPath: addressOf(socketPaths(host.socket, true).agent),
+      headers: { [RIGHT_HEADER]: 'admin' },
+    }),
+  ],
+])("a reader of Docker's API %s", (_, reader) => {
+  const SHOWING = ['archive', 'export', 'top', 'changes'].map((end) => `GET /containers/:id/${end}`);
+  const OF_ENGINE = ['GET /images/:name/get', 'GET /images/:name/json', 'GET /exec/:id/json', 'GET /:later'];
+
+  it.each([...needing('admin', ROUTES), ...SHOWING, ...OF_ENGINE])('is refused %s', async (route) => {
+    expect(await ask(filled(route, 'probe'), reader())).toMatch(/^403 .*read-only/);
+    expect(reached).toEqual([]);
+  });
+
+  it.each(needing('read', ROUTES))('gets no secret from %s', async (route) => {
+    const query = route === 'GET /events' ? '?since=1&until=2' : '';
+    expectHarmless(await ask(filled(route, 'web') + query, reader()));
+  });
+
+  it('gets neither values of variables nor join tokens', async () => {
+    for (const path of ['/containers/web/json', '/services/web'])
+      expect(await ask(`GET ${path}`, reader())).toContain('"PASSWORD="');
+    expect(await ask('GET /containers/web/logs?details=1', reader())).toMatch(/^200 .*\/logs$/);
+    expect(await ask('GET /swarm', reader())).toContain('"JoinTokens":{"Worker":"","Manager":""}');
+    expect(await ask('GET /swarm')).toMatch(/"Manager":"[^"]/);
+  });
+
+  it('sends nothing to the engine by a body or an upgrade', async () => {
+    const { headers, ...rest } = reader();
+    const upgrade = { ...headers, connection: 'Upgrade', upgrade: 'tcp' };
+    expect(await ask('GET /images/json', { ...reader(), body: {} })).toMatch(/^403/);
+    expect(await ask('GET /images/json', { ...rest, headers: upgrade })).toMatch(/^403/);
+  });
+});
+
+it.each<OutgoingHttpHeaders>([
+  { [RIGHT_HEADER]: 'readonly' },
+  { [RIGHT_HEADER]: '' },
+  { [RIGHT_HEADER]: ['read', 'admin'] },
+  { [CALLER_HEADER]: 'a'.repeat(65) },
+  { [CALLER_HEADER]: 'a\tb' },
+])('the header %j is refused', async (headers) => {
+  for (const answer of [
+    await own('DELETE /services/web', { headers }),
+    await ask('DELETE /services/web', { headers }),
+  ])
+    expect(answer).toMatch(/^400 .*header x-shoal-\w+: write/);
+});
+
+it('events name the user of the command, a client that names itself, and a container', async () => {
+  const label = (name: string, env: Record<string, string>) =>
+    shoal(['host', 'label', 'h1', `${name}=1`], { socket: host.socket, env });
+  await label('a', { USER: 'root', SUDO_USER: 'alice' });
+  await label('b', { USER: 'jürgen' });
+  await ask('POST /secrets/create', {
+    headers: { [CALLER_HEADER]: 'ci' },
+    body: { Name: 'x', Data: CONTENT },
+  });
+  await ask('DELETE /secrets/x', { socketPath: addressOf(socketPaths(host.socket).agent) });
+  const lines = (await on(host, 'events', '--json')).out.trim().split('\n');
+  const asked = lines.map((line) => JSON.parse(line)).filter(({ by }) => by !== null);
+  expect(asked.slice(-4).map(({ kind, caller }) => [kind, caller])).toEqual([
+    ['host.labelled', 'alice'],
+    ['host.labelled', null],
+    ['secret.created', 'ci'],
+    ['secret.removed', 'a container'],
+  ]);
+  expect((await on(host, 'events')).out).toContain('were changed, by an operator on h1 (alice)');
+});
+
+describe('a worker', () => {
+  /** Returns the answers to a call, on a host that has no part with which to serve it. */
+  async function answersTo(call: string): Promise<unknown[]> {
+    const answers: unknown[] = [];
+    const stream: Partial<CallStream> = {
+      read: async () => encode({ call }),
+      write: async (bytes) => void answers.push(decode(bytes)),
+      end: async () => undefined,
+      abort: () => undefined,
+    };
+    const context: Partial<CallContext> = { isOperator: () => false, log: () => undefined };
+    await serveCall(context as CallContext, 'worker', stream as CallStream);
+    return answers;
+  }
+
+  it.each(needing('admin', CALLS))('is refused the call %s', async (call) => {
+    expect(await answersTo(call)).toEqual([
+      { refused: { code: 'NOT_ALLOWED', message: expect.stringContaining('joined as a worker') } },
+    ]);
+  });
+
+  it('is refused a call that no row names', async () => {
+    expect(await answersTo('constructor')).toMatchObject([{ refused: { code: 'BAD_REQUEST' } }]);
+  });
+
+  it('may make the calls that workers of earlier versions make', async () => {
+    const open = ['activity', 'ended', 'events', 'image', 'logs', 'platforms', 'proxy', 'usage'];
+    expect(needing('read', CALLS).sort()).toEqual(open);
+    for (const call of open) expect(JSON.stringify(await answersTo(call))).not.toContain('NOT_ALLOWED');
+  });
+});
