@@ -11,6 +11,7 @@ import type { RetirableEngine } from './loop/retire.ts';
 import type { Mesh } from './mesh/mesh.ts';
 import type { FirewallCheck } from './network/firewall-check.ts';
 import type { Network } from './network/network.ts';
+import type { Operations } from './operations/registry.ts';
 import type { Identity } from './trust/keys.ts';
 import type { Arrivals } from './volume-data/arrivals.ts';
 
@@ -25,6 +26,7 @@ export interface Member {
   firewall: FirewallCheck;
   domains: Domains;
   compose: ComposeHost;
+  operations: Operations;
   images: Images & Transfers;
   identity: Identity;
   address: Advertised;

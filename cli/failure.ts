@@ -11,6 +11,9 @@ export class CommandError extends Error {
   }
 }
 
+/** The agent did not answer, or the connection to it broke. */
+export class ConnectionFault extends CommandError {}
+
 /** The command line itself is wrong: exit code 2. */
 export class UsageError extends Error {}
 

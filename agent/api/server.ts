@@ -5,30 +5,31 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { connect } from 'node:net';
 import { dirname } from 'node:path';
 import type { Duplex } from 'node:stream';
-import { API_PREFIX, type Envelope } from '../../protocol/contract/api.ts';
+import { API_PREFIX } from '../../protocol/contract/api.ts';
 import { type Failure, failure, httpStatus } from '../../protocol/contract/errors.ts';
 import { EXEC_PROTOCOL } from '../../protocol/contract/exec-frames.ts';
 import { allows, type Caller, type Right, ROUTE_RIGHTS } from '../../protocol/contract/rights.ts';
-import { freshness } from '../../protocol/queries/hosts.ts';
 import { keepGuests } from '../docker-api/attachable/keep.ts';
 import { type ServerContext, serveDocker, upgradeDocker } from '../docker-api/serve.ts';
 import { addressOf, socketPaths } from '../engine/docker/mesh-socket/paths.ts';
 import { dialOf, localDocker } from '../engine/engine.ts';
 import type { Host } from '../host.ts';
-import { type Operation, runOperation } from '../operations/operation.ts';
+import type { Planned } from '../operations/registry.ts';
 import { callerIn, jsonFor, needsAdmin } from '../requests/caller.ts';
 import {
   type Answer,
   ApiError,
+  envelopeOf,
   isOperation,
+  isStream,
   isUpgrade,
+  memberOf,
   OPERATIONS,
   type Request,
   type Route,
   STREAMS,
   UPGRADES,
 } from '../requests/handler.ts';
-import { openLines } from '../requests/lines.ts';
 import { MAX_BODY_BYTES, parseJson, readBody } from '../requests/read-body.ts';
 import { matchRoute } from '../requests/router.ts';
 import { readUpgradeBody, refuseUpgrade } from '../requests/upgrade.ts';
@@ -36,6 +37,7 @@ import type { Settings } from '../settings.ts';
 import type { Log } from '../system/log.ts';
 import { keepRoom } from '../system/room.ts';
 import { HANDLERS, OPERATED, STREAMED, UPGRADED } from './endpoints/index.ts';
+import { streamOperation } from './endpoints/operations.ts';
 import { joinSession } from './session.ts';
 import { shareSocket } from './socket-group.ts';
 
@@ -138,33 +140,33 @@ async function serve(
     response.once('close', context.room.occupy(message.socket));
     if (isUpgrade(found.route))
       throw new ApiError('BAD_REQUEST', `${url.pathname} needs an upgraded connection`);
-    if (found.route === 'GET /events' || found.route === 'GET /services/:service/logs') {
+    if (isStream(found.route)) {
       const answer = STREAMED[found.route];
       return await streaming(context, () => answer(request, response));
     }
     if (isOperation(found.route)) {
-      const operation = OPERATED[found.route](request);
-      return await streaming(context, () => operate(operation, host, response));
+      const planned = OPERATED[found.route](request);
+      return await streaming(context, () => operate(planned, request, response));
     }
     const answer = await HANDLERS[found.route](request);
-    const envelope: Envelope<unknown> = { ...answer, freshness: freshnessOf(host) };
+    const envelope = envelopeOf<unknown>(request, answer);
     reply(response, 200, jsonFor(found.caller, envelope));
   } catch (error) {
     fail(response, failureOf(error, message, log));
   }
 }
 
-async function operate(
-  operation: Operation<Answer<unknown>>,
-  host: Host,
+/** Begins an operation, which goes on when this client is gone, and lets the client follow it. */
+function operate(
+  { run, ...about }: Planned<Answer<unknown>, object>,
+  request: Request,
   response: ServerResponse,
 ): Promise<void> {
-  const lines = openLines(response);
-  await runOperation(
-    async (report) => ({ ...(await operation(report)), freshness: freshnessOf(host) }),
-    lines.write,
-  );
-  lines.end();
+  const id = memberOf(request).operations.begin({
+    ...about,
+    run: async (...given) => envelopeOf(request, await run(...given)),
+  });
+  return streamOperation(request, response, id);
 }
 
 function streamCounter(): ServerContext['countStream'] {
@@ -246,12 +248,6 @@ function findRoute(
   if (!Array.isArray(found)) return found;
   if (found.length > 0) throw new ApiError('BAD_REQUEST', `${method} ${path}: use ${found.join(' or ')}`);
   throw new ApiError('NOT_FOUND', `${method} ${path}: there is no such endpoint`);
-}
-
-function freshnessOf({ name, member }: Host): Envelope<unknown>['freshness'] {
-  if (!member) return { host: name, hosts: [], silent: [], warnings: [] };
-  const { warnings, ...fresh } = member.loop.read(freshness);
-  return { ...fresh, warnings: [...warnings, ...member.firewall.known()] };
 }
 
 function reply(response: ServerResponse, status: number, json: string): void {

@@ -24,6 +24,7 @@ const row = z.object({
 
 const line = z.union([
   z.object({ step: z.string() }),
+  z.object({ message: z.string() }),
   z.object({ note: z.string() }),
   z.object({ progress: z.array(z.string()), rows: z.array(row).optional() }),
   z.object({ output: z.string() }),

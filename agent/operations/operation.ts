@@ -8,24 +8,24 @@ import { CallRefused } from '../calls/opening.ts';
 import { ApiError } from '../requests/handler.ts';
 import { firstLineOf } from '../system/error-text.ts';
 
-export type Report = (news: OperationNews) => void;
-export type Operation<T> = (report: Report) => Promise<T>;
+export type Report<Own = never> = (news: OperationNews | Own) => void;
+export type Operation<T, Own = never> = (report: Report<Own>) => Promise<T>;
 
 /** The last progress is repeated at this interval, so that a reader can tell a long step from a lost agent. */
 const REPEAT_MS = 3_000;
 
 /** Never rejects. The operation does not wait for `write`, since a reader that hangs must not hold it up. */
-export async function runOperation<T>(
-  operation: Operation<T>,
+export async function runOperation<T, Own extends object = never>(
+  operation: Operation<T, Own>,
   write: (line: object) => Promise<void>,
 ): Promise<void> {
   let written = Promise.resolve();
-  let progress: OperationNews = { progress: [] };
+  let progress: object = { progress: [] };
   const send = (line: object): void => {
     written = written.then(() => write(line)).catch(() => undefined);
   };
   const timer = setInterval(() => send(progress), REPEAT_MS).unref();
-  const report: Report = (news) => {
+  const report: Report<Own> = (news) => {
     if ('progress' in news && JSON.stringify(news) === JSON.stringify(progress)) return;
     if ('progress' in news) progress = news;
     if ('step' in news) progress = { progress: [] };

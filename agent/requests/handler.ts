@@ -1,10 +1,11 @@
 /** Types of the endpoint groups: each exports one handler for each of its routes in protocol/contract/api.ts. */
 
-import type { Routes } from '../../protocol/contract/api.ts';
+import type { Envelope, Routes } from '../../protocol/contract/api.ts';
 import { type ErrorCode, type Failure, failure } from '../../protocol/contract/errors.ts';
 import type { Caller } from '../../protocol/contract/rights.ts';
 import type { Kept } from '../../protocol/effect.ts';
 import type { Command } from '../../protocol/input.ts';
+import { freshness } from '../../protocol/queries/hosts.ts';
 import type { State } from '../../protocol/state.ts';
 import type { Host } from '../host.ts';
 import type { Member } from '../member.ts';
@@ -35,7 +36,9 @@ export interface Answer<T> {
 }
 
 /** Routes that stream their answer, without an envelope. */
-export const STREAMS = ['GET /services/:service/logs', 'GET /events'] as const;
+export const STREAMS = ['GET /services/:service/logs', 'GET /events', 'GET /operations/:operation'] as const;
+export const isStream = (route: string): route is (typeof STREAMS)[number] =>
+  STREAMS.some((each) => each === route);
 /** Routes that run an operation (agent/operations/operation.ts), and stream its progress. */
 export const OPERATIONS = ['POST /deploy/replace-compose'] as const;
 export const isOperation = (route: string): route is (typeof OPERATIONS)[number] =>
@@ -64,6 +67,14 @@ export function memberOf(request: Pick<Request, 'host'>): Member {
     'NOT_A_MEMBER',
     'this host is not a member of a mesh yet: run `shoal init` for the first host, `shoal join INVITE` for others',
   );
+}
+
+/** Adds to an answer how fresh it is. */
+export function envelopeOf<T>({ host }: Pick<Request, 'host'>, answer: Answer<T>): Envelope<T> {
+  const { name, member } = host;
+  if (!member) return { ...answer, freshness: { host: name, hosts: [], silent: [], warnings: [] } };
+  const { warnings, ...fresh } = member.loop.read(freshness);
+  return { ...answer, freshness: { ...fresh, warnings: [...warnings, ...member.firewall.known()] } };
 }
 
 export const read = <T>(request: Pick<Request, 'host'>, query: (state: State) => T): T =>

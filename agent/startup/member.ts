@@ -42,6 +42,7 @@ import { openFirewallCheck } from '../network/firewall-check.ts';
 import type { Network } from '../network/network.ts';
 import { openFlatNetwork } from '../network/open.ts';
 import { watchRuleChanges } from '../network/rule-changes.ts';
+import { openOperations } from '../operations/registry.ts';
 import type { Settings } from '../settings.ts';
 import { countStart } from '../system/boot.ts';
 import { checkListen } from '../system/listen.ts';
@@ -220,7 +221,10 @@ async function openNetworks({ settings, identity, log, inbox, closers }: Parts, 
   return { network, firewall, config: flat?.config ?? null };
 }
 
-function memberOf(parts: Parts, running: Omit<Member, 'address' | 'compose' | 'work' | 'close'>): Member {
+function memberOf(
+  parts: Parts,
+  running: Omit<Member, 'address' | 'compose' | 'operations' | 'work' | 'close'>,
+): Member {
   const { settings, address, closers, log } = parts;
   const { loop, engine, dns, network } = running;
   const compose = openCompose(settings, log);
@@ -229,12 +233,14 @@ function memberOf(parts: Parts, running: Omit<Member, 'address' | 'compose' | 'w
     ...running,
     address,
     compose,
+    operations: openOperations(log),
     work: () => {
       parts.isWorking = true;
       stops.push(runEngine(engine, loop, dns, network), address.follow(loop));
       resumeReplacements(member);
     },
     close: async () => {
+      member.operations.close();
       compose.close();
       for (const stop of stops) stop();
       loop.stop();

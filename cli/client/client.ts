@@ -17,8 +17,7 @@ import {
   type VolumeMoveRequest,
 } from '../../protocol/contract/api.ts';
 import { EXEC_PROTOCOL } from '../../protocol/contract/exec-frames.ts';
-import type { OperationRoutes } from '../../protocol/contract/operations.ts';
-import { CommandError } from '../failure.ts';
+import { CommandError, ConnectionFault } from '../failure.ts';
 import { bySocket, type Way } from './way.ts';
 
 export const DEFAULT_SOCKET = '/run/shoal/shoal.sock';
@@ -71,10 +70,7 @@ export interface Client {
   /** Events of the mesh as they arrive, with the same deadlines as `logs`. */
   events(input: CallInput<'GET /events'>): AsyncIterable<EventInfo | EventGap>;
   /** Starts an operation of the agent, and yields its lines. The operation goes on when the reader leaves. */
-  operation<R extends keyof OperationRoutes>(
-    route: R,
-    body: OperationRoutes[R]['body'],
-  ): AsyncIterable<OperationRoutes[R]['out']>;
+  operation<R extends Route>(route: R, input: CallInput<R>): AsyncIterable<Routes[R]['out']>;
   /** Starts a command in a task and returns its connection, see protocol/contract/exec-frames.ts. */
   exec(body: ExecRequest): Promise<Duplex>;
   /** Copies files to or from a task: a tar takes the place of the command's input or output. */
@@ -115,7 +111,7 @@ export const connectionFault = (error: unknown, name: string): CommandError => {
     return new CommandError({ code: 'NOT_ALLOWED', message });
   }
   const reason = REASONS[codeOf(error)] ?? (error instanceof Error ? error.message : String(error));
-  return new CommandError({ code: 'UNREACHABLE', message: `no agent answers at ${name}: ${reason}` });
+  return new ConnectionFault({ code: 'UNREACHABLE', message: `no agent answers at ${name}: ${reason}` });
 };
 
 /** Explains a failed call. An expired deadline is reported as such, whatever error it caused in the connection. */
@@ -129,7 +125,7 @@ const connectionError = (
   if (!signal.aborted) return connectionFault(error, name);
   const message = `the agent at ${name} did not answer ${route} within ${ms / 1000} s`;
   const advice = isChange(route) ? '; it may still do it, so check the result before you repeat it' : '';
-  return new CommandError({ code: 'TIMED_OUT', message: message + advice });
+  return new ConnectionFault({ code: 'TIMED_OUT', message: message + advice });
 };
 
 const pathOf = (path: string, { params = {}, query = {} }: LooseInput): string => {
@@ -380,7 +376,8 @@ export const createClient = (agent: string | Way): Client => {
     call,
     logs: (input) => streamLines(way, 'GET /services/:service/logs', input, isLogLine),
     events: (input) => streamLines(way, 'GET /events', input, isEvent),
-    operation: (route, body) => streamLines(way, route, { body }, (line): line is never => isObject(line)),
+    operation: (route, input) =>
+      streamLines(way, route, input as LooseInput, (line): line is never => isObject(line)),
     exec: (body) => startExec(way, 'POST /exec', body),
     copy: (body) => startExec(way, 'POST /copy', body),
     volumeData: (body) => startExec(way, 'POST /volume-data', body),

@@ -26,8 +26,8 @@ export const replaceCompose = async (
   isDetached: boolean,
   tableOf: (results: readonly DeployResult[]) => string,
 ): Promise<number> => {
-  const lines = context.operation('POST /deploy/replace-compose', body);
-  const envelope = await showOperation(context, lines, isDetached);
+  const lines = context.operation('POST /deploy/replace-compose', { body });
+  const envelope = await showOperation(context, lines, { isDetached });
   if (!envelope) {
     if (context.json) sayJson(context, { data: [], converged: false });
     else context.say(`the replacement goes on: \`shoal ps ${body.stack}\` shows its progress`);

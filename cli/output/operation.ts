@@ -3,37 +3,109 @@
 import type { Envelope } from '../../protocol/contract/api.ts';
 import type { OperationLine } from '../../protocol/contract/operations.ts';
 import type { Context } from '../context.ts';
-import { CommandError } from '../failure.ts';
-import { detachable } from '../wait/detachable.ts';
-import { createWaitDisplay } from '../wait/wait-display.ts';
+import { CommandError, ConnectionFault } from '../failure.ts';
+import { endOnInterrupt } from '../process/interrupt.ts';
+import { tellDetached } from '../wait/detachable.ts';
+import { createWaitDisplay, type WaitDisplay } from '../wait/wait-display.ts';
 import { harmless } from './harmless.ts';
 import { oneLine } from './output.ts';
+import { createProgress, type Progress } from './progress.ts';
 
-const GOES_ON = 'the agent carries the change to its end by itself, and its log tells the result';
+export interface Showing<Line> {
+  /** true: Ctrl-C cancels the operation now. By default Ctrl-C only ends the wait. */
+  cancels?(): boolean;
+  /** sees each line but the last */
+  onLine?(line: Line, display: WaitDisplay): void;
+}
+
+const CANCEL_MS = 5_000;
 
 /** Returns the result, or throws the agent's error. With `isDetached` it returns null once the first step has begun. */
-export const showOperation = <T>(
+export function showOperation<T, Own extends object = never>(
   context: Context,
-  lines: AsyncIterable<OperationLine<T>>,
-  isDetached: boolean,
-): Promise<Envelope<T> | null> =>
-  detachable(context, async (progress) => {
-    const display = createWaitDisplay(context, progress);
-    let hasBegun = false;
-    try {
-      for await (const line of lines) {
-        if ('result' in line) return line.result;
-        if ('progress' in line) display.show(line.rows ?? []);
-        if ('output' in line) display.print(harmless(line.output));
-        if ('note' in line) display.print(`note: ${oneLine(line.note)}`);
-        if (!('step' in line)) continue;
-        display.print(oneLine(line.step));
-        hasBegun = true;
-        if (isDetached) return null;
-      }
-    } catch (error) {
-      const isLost = error instanceof CommandError && ['UNREACHABLE', 'TIMED_OUT'].includes(error.code);
-      if (!hasBegun || !isLost) throw error;
-    }
-    throw new CommandError({ code: 'UNREACHABLE', message: `the connection broke: ${GOES_ON}` });
+  lines: AsyncIterable<OperationLine<T> | Own>,
+  showing: Showing<OperationLine<T> | Own> & { isDetached: boolean },
+): Promise<Envelope<T> | null>;
+export function showOperation<T, Own extends object = never>(
+  context: Context,
+  lines: AsyncIterable<OperationLine<T> | Own>,
+  showing?: Showing<OperationLine<T> | Own>,
+): Promise<Envelope<T>>;
+export async function showOperation<T, Own extends object = never>(
+  context: Context,
+  lines: AsyncIterable<OperationLine<T> | Own>,
+  { isDetached = false, cancels, onLine }: Showing<OperationLine<T> | Own> & { isDetached?: boolean } = {},
+): Promise<Envelope<T> | null> {
+  const progress = createProgress(context.io);
+  const display = createWaitDisplay(context, progress);
+  const begun = Promise.withResolvers<string | null>();
+  let id: string | null = null;
+  let isInterrupted = false;
+  const stopListening = endOnInterrupt(async () => {
+    isInterrupted = true;
+    progress.clear();
+    if (cancels?.()) await cancel(context, await begun.promise);
+    else tellDetached(context);
   });
+  try {
+    for await (const each of lines) {
+      const line = each as OperationLine<T>;
+      if ('operation' in line) {
+        id = line.operation.id;
+        begun.resolve(id);
+      }
+      if ('result' in line) return line.result;
+      if (isInterrupted) continue;
+      showLine(line, display, progress);
+      onLine?.(each, display);
+      if ('step' in line && isDetached) return null;
+    }
+    throw new ConnectionFault({ code: 'UNREACHABLE', message: 'the agent has closed the connection' });
+  } catch (error) {
+    throw error instanceof CommandError ? explained(error, id) : error;
+  } finally {
+    begun.resolve(null);
+    progress.clear();
+    stopListening();
+    // The process is about to end. Stay silent, or the cancelled operation would print an error.
+    if (isInterrupted) await new Promise(() => {});
+  }
+}
+
+function showLine(line: OperationLine<unknown>, display: WaitDisplay, progress: Progress): void {
+  if ('progress' in line && line.rows) display.show(line.rows);
+  else if ('progress' in line) progress.show(line.progress.map(harmless));
+  if ('output' in line) display.print(harmless(line.output));
+  if ('note' in line) display.print(`note: ${oneLine(line.note)}`);
+  if ('message' in line) display.print(oneLine(line.message));
+  if ('step' in line) display.print(oneLine(line.step));
+}
+
+async function cancel(context: Context, operation: string | null): Promise<void> {
+  if (operation === null) return;
+  try {
+    await context.call('POST /operations/:operation/cancel', {
+      params: { operation },
+      deadlineMs: CANCEL_MS,
+    });
+  } catch (error) {
+    if (!(error instanceof CommandError)) throw error;
+    context.tell(
+      `shoal: operation ${operation} may go on, since it could not be cancelled: ${error.message}`,
+    );
+  }
+}
+
+function explained(error: CommandError, id: string | null): CommandError {
+  if (id === null && error.code === 'NOT_FOUND' && error.message.endsWith('there is no such endpoint'))
+    return new CommandError({
+      code: error.code,
+      message:
+        'the agent of this host is too old for this command: upgrade it with `shoal host upgrade`, or ask another host with -H',
+    });
+  if (id === null || !(error instanceof ConnectionFault)) return error;
+  return new CommandError({
+    code: 'UNREACHABLE',
+    message: `the connection broke: unless the agent has ended, it carries operation ${id} to its end, and its log tells the result`,
+  });
+}

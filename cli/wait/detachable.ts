@@ -4,15 +4,18 @@ import { createProgress, type Progress } from '../output/progress.ts';
 import { endOnInterrupt } from '../process/interrupt.ts';
 
 /** `viewer`: the command that shows the progress afterwards. */
+export const tellDetached = (context: Context, viewer = 'shoal ps'): void =>
+  context.tell(`stopped waiting; the change goes on: \`${viewer}\` shows its progress`);
+
 export const detachable = async <T>(
   context: Context,
   wait: (progress: Progress) => Promise<T>,
-  viewer = 'shoal ps',
+  viewer?: string,
 ): Promise<T> => {
   const progress = createProgress(context.io);
   const stopListening = endOnInterrupt(() => {
     progress.clear();
-    context.tell(`stopped waiting; the change goes on: \`${viewer}\` shows its progress`);
+    tellDetached(context, viewer);
   });
   try {
     return await wait(progress);

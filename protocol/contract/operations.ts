@@ -8,6 +8,12 @@ import type { PullChoice, ServiceSpec } from './spec.ts';
 import type { WaitRow } from './wait-rows.ts';
 
 export interface OperationRoutes {
+  /** Lists the operations that run on this agent, and the last ones that have ended, oldest first. */
+  'GET /operations': { out: OperationInfo[] };
+  /** Follows an operation of this agent: first its last 1,000 lines, then the new ones until its end. */
+  'GET /operations/:operation': { out: OperationLine<unknown> };
+  /** Asks an operation to stop, and answers at once. Its last line tells how it has ended. An operation that has ended stays as it is. */
+  'POST /operations/:operation/cancel': { out: OperationInfo };
   /**
    * Replaces the running Compose project named `stack` by these services, on whatever host it runs. If they do not run within
    * `timeoutMs` (default: 60 s after the last progress) and for `monitorMs`, the stack is removed and the project starts again. `dryRun` changes nothing.
@@ -15,15 +21,31 @@ export interface OperationRoutes {
   'POST /deploy/replace-compose': { body: ReplaceRequest; out: OperationLine<Replacement> };
 }
 
-/** A line in the answer of an operation. The last line has `result` or `error`. A line comes at least every 5 s. */
-export type OperationLine<T> = OperationNews | { result: Envelope<T> } | { error: Failure };
+export interface OperationInfo {
+  id: string;
+  /** such as "drain h2" */
+  title: string;
+  /** ISO date of its start */
+  since: string;
+  state: 'running' | 'done' | 'failed' | 'cancelled';
+  isCancellable: boolean;
+  error: Failure | null;
+}
+
+/** A line in the answer of an operation. The first line has `operation`, the last `result` or `error`. A line comes at least every 5 s. */
+export type OperationLine<T> =
+  | { operation: OperationInfo }
+  | OperationNews
+  | { result: Envelope<T> }
+  | { error: Failure };
 
 /**
- * `step` says what begins now, and `note` is a remark for the operator. `progress` replaces the lines of the last
+ * `step` says what begins now, `message` what has happened, and `note` is a remark for the operator. `progress` replaces the lines of the last
  * `progress`, and `rows` says the same as a table. `output` is a line of a job, after the name of its task.
  */
 export type OperationNews =
   | { step: string }
+  | { message: string }
   | { note: string }
   | { progress: string[]; rows?: WaitRow[] | undefined }
   | { output: string };

@@ -88,6 +88,11 @@ export const ROUTE_RIGHTS = {
   'GET /domain-settings': 'read',
   'POST /domain-settings': 'admin',
 
+  'GET /operations': 'read',
+  // The lines repeat what the operation has answered to an admin.
+  'GET /operations/:operation': 'admin',
+  'POST /operations/:operation/cancel': 'admin',
+
   'GET /events': 'read',
   'GET /usage': 'read',
   'GET /network': 'read',

@@ -3,7 +3,7 @@
  * group here.
  */
 import type { ExecSession } from '../../engine/engine.ts';
-import type { Operation } from '../../operations/operation.ts';
+import type { Planned } from '../../operations/registry.ts';
 import type { Answer, Handlers, OPERATIONS, Request, STREAMS, UPGRADES } from '../../requests/handler.ts';
 import { backup } from './backup.ts';
 import { beginCopy } from './copy.ts';
@@ -19,6 +19,7 @@ import { streamLogs } from './logs.ts';
 import { membership } from './membership.ts';
 import { names } from './names.ts';
 import { network } from './network.ts';
+import { operations, streamOperation } from './operations.ts';
 import { beginReplaceCompose } from './replace-compose.ts';
 import { services } from './services.ts';
 import { tasks } from './tasks.ts';
@@ -41,18 +42,20 @@ export const HANDLERS = {
   ...files,
   ...domains,
   ...entry,
+  ...operations,
 } satisfies Handlers;
 
 /** Endpoints that write their answer line by line. */
 export const STREAMED = {
   'GET /services/:service/logs': streamLogs,
   'GET /events': streamEvents,
+  'GET /operations/:operation': streamOperation,
 } satisfies Record<(typeof STREAMS)[number], unknown>;
 
 /** Endpoints that check a request and return its operation. */
 export const OPERATED = {
   'POST /deploy/replace-compose': beginReplaceCompose,
-} satisfies Record<(typeof OPERATIONS)[number], (request: Request) => Operation<Answer<unknown>>>;
+} satisfies Record<(typeof OPERATIONS)[number], (request: Request) => Planned<Answer<unknown>, object>>;
 
 interface Upgraded {
   begin(request: Request): Promise<ExecSession>;

@@ -6,14 +6,15 @@ import { replaceCompose } from '../../compose/replace.ts';
 import { readRequest } from '../../compose/request.ts';
 import { remoteOperation } from '../../operations/call.ts';
 import type { Operation } from '../../operations/operation.ts';
+import type { Planned } from '../../operations/registry.ts';
 import { type Answer, ApiError, memberOf, type Request } from '../../requests/handler.ts';
 
-export function beginReplaceCompose(request: Request): Operation<Answer<Replacement>> {
+export function beginReplaceCompose(request: Request): Planned<Answer<Replacement>> {
   const { stack } = readRequest(request.body).deploy;
   const member = memberOf(request);
   if (member.loop.read(({ identity }) => identity.role) !== 'operator')
     throw new ApiError('NOT_ALLOWED', 'this host joined as a worker: give the command on an operator host');
-  return async (report) => {
+  const run: Operation<Answer<Replacement>> = async (report) => {
     const { host, others } = await findProject(member, stack);
     if (others.length > 0)
       report({ note: `another Compose project ${stack} goes on running on ${hostNames(member, others)}` });
@@ -27,4 +28,5 @@ export function beginReplaceCompose(request: Request): Operation<Answer<Replacem
       request.caller,
     )(report);
   };
+  return { title: `replace the Compose project ${stack}`, isCancellable: false, run };
 }

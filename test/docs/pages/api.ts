@@ -20,6 +20,7 @@ const GROUPS: Record<string, string[]> = {
   Volumes: ['volumes', 'volume-data', 'volume-move'],
   'Configs, secrets and images': ['files', 'logins', 'images', 'image-data'],
   'Networks, DNS and domains': ['networks', 'dns', 'domains', 'unexpose', 'domain-settings'],
+  Operations: ['operations'],
   Diagnosis: ['events', 'usage', 'network', 'entry', 'inspect', 'targets', 'why'],
 };
 
@@ -32,6 +33,7 @@ const ERRORS: Record<ErrorCode, string> = {
   NAME_TAKEN: 'Another object has this name.',
   STALE_VERSION: 'The object has changed since the client read it. Read it again.',
   NOT_RUNNING: 'The request needs a task that runs.',
+  CANCELLED: 'A client has cancelled the operation.',
   INTERNAL: 'An unexpected error. The log of the agent may say more.',
   UNREACHABLE: 'Another host that is needed does not answer.',
   REGISTRY_FAILED: 'The registry of a running release gave no digest for a tag. Nothing was stored.',
@@ -142,6 +144,19 @@ const rights = (): Blocks => [
   'Agents of 0.2 ignore both headers. A proxy that relies on the first must also refuse the routes that need `admin` itself.',
 ];
 
+const operations = (): Blocks => [
+  `An operation is a long change that the agent carries out. Its route answers with one ${linkTo('OperationLine')} after the other, and the first has its id. ` +
+    'A wrong request gets an error with its status; later errors are the last line. ' +
+    'A client that closes its connection cancels nothing, and any client of the same agent can follow the operation again.',
+  'Each agent knows only the operations that were begun on it, and forgets them when it restarts. Its log has the outcome of each.',
+  fenced(
+    'sh',
+    `curl --unix-socket /run/shoal/shoal.sock http://shoal${API_PREFIX}/operations`,
+    `curl -N --unix-socket /run/shoal/shoal.sock http://shoal${API_PREFIX}/operations/ID`,
+    `curl -X POST --unix-socket /run/shoal/shoal.sock http://shoal${API_PREFIX}/operations/ID/cancel`,
+  ),
+];
+
 export function api(): Blocks {
   const routes = routesOf();
   const groups = Map.groupBy(routes, groupOf);
@@ -151,6 +166,7 @@ export function api(): Blocks {
     headings.map((heading) => `* ${linkTo(heading)}`).join('\n'),
     ...Object.keys(GROUPS).flatMap((heading) => [
       `## ${heading}`,
+      ...(heading === 'Operations' ? operations() : []),
       ...(groups.get(heading) ?? []).flatMap(routeBlocks),
     ]),
     ...rights(),
