@@ -97,6 +97,11 @@ const expectHarmless = (answer: string): void => {
   for (const secret of [SECRET, CONTENT]) expect(answer).not.toContain(secret);
 };
 
+it('one route that a reader may use is no GET or HEAD', () => {
+  const open = [...needing('read', ROUTE_RIGHTS), ...needing('read', ROUTES)];
+  expect(open.filter((route) => !/^(GET|HEAD) /.test(route))).toEqual(['POST /images/fit']);
+});
+
 describe("a reader of shoal's API", () => {
   it.each(needing('admin', ROUTE_RIGHTS))('is refused %s', async (route) => {
     const upgrade = isUpgrade(route) && { connection: 'Upgrade', upgrade: EXEC_PROTOCOL };
