@@ -4,17 +4,17 @@ import type { Edit } from './commands/edit-service.ts';
 import type { GuestChange } from './commands/guests.ts';
 import type { TagFindings } from './commands/pin.ts';
 import type { PlatformFindings } from './commands/platforms.ts';
+import type { NetworkInput } from './contract/backup.ts';
 import type { FileKind } from './contract/files.ts';
 import type { Route } from './contract/route.ts';
 import type { PullChoice, ServiceChange, ServiceSpec } from './contract/spec.ts';
 import type { EngineEvent } from './engine.ts';
-import type { Content } from './files/content.ts';
 import type { HeartbeatReport } from './heartbeat/types.ts';
 import type { HostId } from './identity.ts';
 import type { DiskSpace } from './load.ts';
 import type { Message } from './message.ts';
-import type { Network } from './network/declared.ts';
 import type { HostNetwork } from './network/state.ts';
+import type { Content } from './objects/files/content.ts';
 import type { Availability } from './records/node.ts';
 import type { Slot } from './slot.ts';
 import type { SwarmFileKind } from './swarm/files.ts';
@@ -71,8 +71,11 @@ type Order =
       labels: Record<string, string>;
       version: number | null;
     }
-  | { command: 'createNetwork'; network: Network }
+  | { command: 'createNetwork'; network: NetworkInput }
   | { command: 'removeNetwork'; name: string }
+  /** `type`: the word of a type in `objects/index.ts` */
+  | { command: 'putObject'; type: string; name: string; value: unknown }
+  | { command: 'removeObject'; type: string; name: string }
   /** a plain container of this host joins or leaves attachable networks */
   | ({ command: 'setGuest' } & GuestChange)
   | { command: 'editHost'; host: HostId; spec: NodeSpec; version: number }

@@ -2,10 +2,12 @@
  * Sets the pace of the core's clock tick: fast while something happens, and once a second when idle (rule
  * K4).
  */
+
 import { isFloodTimer } from './gossip/spread.ts';
 import type { HostId } from './identity.ts';
 import type { Input } from './input.ts';
 import { isUnsettled } from './membership/doubtful.ts';
+import { isServiceRow } from './services/rows.ts';
 import { type State, startTimer } from './state.ts';
 import { untilRoundMs } from './time.ts';
 
@@ -49,7 +51,7 @@ function isOfTasks(input: Input): boolean {
       const { message } = input;
       if (message.type !== 'rows') return message.type === 'stored';
       return (
-        message.how === 'flood' && message.rows.every(({ kind }) => kind === 'claim' || kind === 'service')
+        message.how === 'flood' && message.rows.every((row) => row.kind === 'claim' || isServiceRow(row))
       );
     }
     default:

@@ -2,9 +2,8 @@
  * Computes anew, after every input, whatever the input may have changed: hosts, services, claims, containers
  * and DNS records. Repeats this until nothing more changes.
  */
+
 import { advanceReleases } from './commands/release.ts';
-import { endUnneeded } from './files/needed.ts';
-import { shareKeys } from './files/readers.ts';
 import { releaseAside, retryOrphans } from './gossip/apply.ts';
 import { collectTombstones } from './gossip/collect.ts';
 import { leaveIfKeyTaken, leaveWhenRemoved } from './gossip/farewell.ts';
@@ -24,6 +23,10 @@ import { publishZone } from './naming/publish.ts';
 import { guestsOf } from './network/guests.ts';
 import { keepLease } from './network/lease.ts';
 import { publishNetwork } from './network/plan.ts';
+import { noteAbsence } from './objects/files/absence.ts';
+import { endUnneeded } from './objects/files/needed.ts';
+import { shareKeys } from './objects/readers.ts';
+import { wakeForObjects } from './objects/wake.ts';
 import { evaluateService, evaluateSlot } from './placement/auction.ts';
 import { keepCopies } from './placement/image-copies.ts';
 import { endQuarantines } from './placement/quarantine.ts';
@@ -186,6 +189,7 @@ function settleSlots(state: State, slots: Set<Slot>, evaluated: Set<string>, tou
 }
 
 function takeDirty(state: State): Set<string> {
+  wakeForObjects(state);
   const ids = state.dirty.all
     ? new Set([
         ...liveServices(state.table),
@@ -310,6 +314,7 @@ function review(state: State): void {
   lookAgain(state);
   keepCopies(state);
   shareKeys(state);
+  noteAbsence(state);
   endQuarantines(state);
   seekMissing(state);
   pingUnknownHosts(state);

@@ -89,6 +89,8 @@ export interface State {
   timers: Map<string, number>;
   /** ids of the file versions that nothing needed at the last check */
   unneeded: ReadonlySet<string>;
+  /** the hosts that are not alive, with their verdicts, and this host's stamp when that last changed (rule O3) */
+  absence: { hosts: string; since: Hlc } | null;
   nextToken: number;
   /** stamp of the last event */
   lastEvent: Hlc;
@@ -106,6 +108,8 @@ interface Dirty {
   services: Set<string>;
   /** slots of which only claims have changed: the rest of their services stays as it is */
   slots: Set<Slot>;
+  /** rows of objects that came or went; their types say what else must be computed (`objects/wake.ts`) */
+  objects: Row[];
   /** true if a change of hosts, such as their verdicts or loads, may move any slot */
   all: boolean;
   /** true if links, the heartbeat machine's data or the hosts in DNS may have changed */

@@ -1,7 +1,9 @@
 /** Reads configs, secrets and logins from the core when the engine needs them. */
-import { readContent } from '../../protocol/files/content.ts';
-import { loginOf } from '../../protocol/files/logins.ts';
+
 import type { HostId } from '../../protocol/identity.ts';
+import { readContent } from '../../protocol/objects/files/content.ts';
+import { read } from '../../protocol/objects/store.ts';
+import { login } from '../../protocol/objects/types/login.ts';
 import type { Loop } from '../loop/loop.ts';
 import type { Settings } from '../settings.ts';
 import { memoryFolder } from './memory.ts';
@@ -26,6 +28,6 @@ export const placesOf = (
 export const loginsFrom =
   (core: Core) =>
   (registry: string): string | null => {
-    const held = core.read?.((state) => loginOf(state, registry));
+    const held = core.read?.((state) => read(state, login, registry)?.bytes);
     return held ? Buffer.from(held).toString() : null;
   };

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { labelsCheck } from '../../protocol/files/details.ts';
+import { labelsCheck } from '../../protocol/objects/types/shapes.ts';
 import { readStored } from '../../protocol/wire/shape.ts';
 import { ApiError } from './handler.ts';
 

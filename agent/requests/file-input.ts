@@ -1,8 +1,8 @@
 /** Turns the files of a request into the form of the core. */
 import { z } from 'zod';
 import { FILE_KINDS, type FileInput } from '../../protocol/contract/files.ts';
-import type { Content } from '../../protocol/files/content.ts';
 import { packFolder, unpackFolder } from '../../protocol/files/folder.ts';
+import type { Content } from '../../protocol/objects/files/content.ts';
 import { ShapeError } from '../../protocol/wire/shape.ts';
 import { ApiError } from './handler.ts';
 

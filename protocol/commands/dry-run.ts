@@ -81,7 +81,7 @@ export const copyOf = (state: State): State => ({
   order: createOrder(),
   openSlots: new Map(state.openSlots),
   standby: new Map(),
-  dirty: { services: new Set(), slots: new Set(), all: false, view: false, works: false },
+  dirty: { services: new Set(), slots: new Set(), objects: [], all: false, view: false, works: false },
   timers: new Map(),
   out: { put: new Map(), remove: new Set(), mustPersist: false, written: [], effects: [] },
 });

@@ -3,12 +3,12 @@
 import { type Failure, failure } from '../contract/errors.ts';
 import type { DeployResult } from '../contract/results.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
-import { secretsOf } from '../files/readers.ts';
 import type { Command, RequestId } from '../input.ts';
 import { invariant } from '../invariants.ts';
 import { clockOffsets } from '../membership/clocks.ts';
 import { publishHost } from '../membership/self.ts';
 import { hostName, hostState } from '../membership/view.ts';
+import { secretsOf } from '../objects/readers.ts';
 import { takeOverFinished } from '../placement/finished.ts';
 import { serviceInfo } from '../queries/services.ts';
 import { volumesLeftBy, volumesOutside } from '../queries/volumes.ts';
@@ -42,6 +42,7 @@ import { editHost, labelHost, onHost } from './host-settings.ts';
 import { leave } from './leave.ts';
 import { moveVolumes } from './move.ts';
 import { createNetwork, removeNetwork } from './networks.ts';
+import { putObject, removeObject } from './objects.ts';
 import { refuseOtherFolder } from './other-folder.ts';
 import { completeResults } from './renewal.ts';
 import { restartTask } from './restart.ts';
@@ -153,6 +154,10 @@ function execute(state: State, command: Command): unknown | Failure {
       return createNetwork(state, command.network);
     case 'removeNetwork':
       return removeNetwork(state, command.name);
+    case 'putObject':
+      return putObject(state, command);
+    case 'removeObject':
+      return removeObject(state, command);
     case 'setGuest':
       return setGuest(state, command);
     case 'editHost':
@@ -171,6 +176,20 @@ function execute(state: State, command: Command): unknown | Failure {
       return labelHost(state, command.host, command.set, command.remove);
     case 'removeHost':
       return removeHost(state, command.host);
+    case 'goodbye':
+      return sayGoodbye(state);
+    case 'leave':
+      return leave(state, command.force ?? false);
+    default:
+      return executeOnVolume(state, command);
+  }
+}
+
+function executeOnVolume(
+  state: State,
+  command: Extract<Command, { volume: string } | { command: 'moveVolumes' }>,
+): unknown | Failure {
+  switch (command.command) {
     case 'useVolume':
       return useVolume(state, command);
     case 'moveVolumes':
@@ -185,10 +204,6 @@ function execute(state: State, command: Command): unknown | Failure {
       return noteArrived(state, command.volume);
     case 'volumeGone':
       return noteGone(state, command.volume);
-    case 'goodbye':
-      return sayGoodbye(state);
-    case 'leave':
-      return leave(state, command.force ?? false);
   }
 }
 

@@ -2,19 +2,21 @@
 
 import type { DeployResult } from '../contract/api.ts';
 import { type Failure, failure } from '../contract/errors.ts';
-import { type FileKind, isDomainKind } from '../contract/files.ts';
+import type { FileKind } from '../contract/files.ts';
 import { hint } from '../contract/nearest.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { happened } from '../events.ts';
 import { type Use, usesOf, withVersions } from '../files/uses.ts';
-import { newestOf, readVersion, versions, versionsOf } from '../files/versions.ts';
 import type { Command } from '../input.ts';
+import { newestOf, readVersion, versions } from '../objects/files/versions.ts';
+import { FILE_TYPES } from '../objects/index.ts';
+import { remove } from '../objects/store.ts';
 import { isOneOff } from '../placement/one-off.ts';
 import { fileInfo } from '../queries/files.ts';
 import { changesOf } from '../services/changes.ts';
 import { notFound } from '../services/find.ts';
 import { GROUPS, isJob, type Service } from '../services/read.ts';
-import { removeService, writeChanges } from '../services/write.ts';
+import { writeChanges } from '../services/write.ts';
 import type { State } from '../state.ts';
 import { restartAfterDeploy } from './followers.ts';
 import { keyOf, type Prepared, prepareFiles } from './new-files.ts';
@@ -65,7 +67,8 @@ export function setFile(state: State, { file, stack }: CommandOf<'setFile'>): un
   if ('code' in prepared) return prepared;
   const before = newestOf(state.table, file.kind, file.name);
   prepared.write();
-  if (isDomainKind(file.kind)) endOutdated(state, file);
+  const { ends } = FILE_TYPES[file.kind];
+  if (ends) remove(state, ends, file.name);
   const id = prepared.ids.get(keyOf(file)) ?? '';
   if (id !== before?.id) tellFile(state, file, before ? 'updated' : 'created');
   const updated: DeployResult[] = [];
@@ -100,15 +103,6 @@ function giveVersions(
   return { changed: [GROUPS.task], changes: changesOf(waiting, amended) };
 }
 
-/**
- * Removes old versions of a domain's document, such as a certificate. No rollback needs them, so only the new
- * version and the one before it stay. A new certificate also removes its order.
- */
-function endOutdated(state: State, { kind, name }: CommandOf<'setFile'>['file']): void {
-  const orders = kind === 'certificate' ? versionsOf(state.table, 'order', name) : [];
-  for (const { id } of [...versionsOf(state.table, kind, name).slice(2), ...orders]) removeService(state, id);
-}
-
 /** A job that has its files runs only once, and must not begin again because a password has changed. */
 const keepsFiles = ({ table }: State, { spec }: Service): boolean =>
   isJob(spec) && usesOf(spec).every(({ id }) => readVersion(table, id) !== undefined);
@@ -118,8 +112,7 @@ export function removeFile(
   state: State,
   { kind, name }: CommandOf<'removeFile'>,
 ): { removed: string } | Failure {
-  const all = versionsOf(state.table, kind, name);
-  const [newest] = all;
+  const newest = newestOf(state.table, kind, name);
   if (!newest) return notFound(kind, name, namesOf(state, kind));
   const { services } = fileInfo(state, newest);
   if (services.length > 0)
@@ -127,7 +120,7 @@ export function removeFile(
       'BUSY',
       `${services.join(', ')} uses ${kind} ${name}: remove the service first, or deploy it without`,
     );
-  for (const { id } of all) removeService(state, id);
+  remove(state, FILE_TYPES[kind], name);
   tellFile(state, newest, 'removed');
   return { removed: name };
 }

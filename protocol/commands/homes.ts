@@ -2,6 +2,7 @@
  * Chooses the host for the data of new tasks, in the same batch as the command (rule D4). Otherwise both sides of a partition that
  * follows at once would create a volume.
  */
+
 import { isFolder } from '../contract/folder.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import type { HostId } from '../identity.ts';
@@ -16,6 +17,7 @@ import { isRemovedService } from '../records/service.ts';
 import { volumeOfId } from '../records/volume.ts';
 import { groupSlots, leaderOf } from '../services/groups.ts';
 import { isGlobal, readService, type Service } from '../services/read.ts';
+import { isServiceRow } from '../services/rows.ts';
 import { type Slot, slotService } from '../slot.ts';
 import type { State } from '../state.ts';
 import { homeOf, isCreated, writeHome, writeSharing } from '../volumes/home.ts';
@@ -91,7 +93,7 @@ const servicesToPlace = (state: State): Set<string> =>
   new Set(
     state.out.written.flatMap(({ row }) => {
       if (row.kind === 'volume') return usersOf(state, volumeOfId(row.id)).map(({ id }) => id);
-      return row.kind === 'service' ? row.id : [];
+      return isServiceRow(row) ? row.id : [];
     }),
   );
 

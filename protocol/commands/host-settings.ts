@@ -55,16 +55,21 @@ function writeLabels(state: State, id: string, changes: LabelChanges): void {
 }
 
 /** Writes only the labels that differ, so that changes on other hosts survive (rule R2). Returns their groups. */
-export function replaceLabels(state: State, id: string, wanted: Labels): string[] | Failure {
-  const held = labelsOf(state, id);
+function replaceLabels(state: State, id: string, wanted: Labels): string[] | Failure {
+  const changes = beginLabelEdit(state, labelsOf(state, id), wanted);
+  if (isFailure(changes)) return changes;
+  writeLabels(state, id, changes);
+  return changes.map(([group]) => group);
+}
+
+/** Checks the labels that differ, and takes the stamp for writing them. */
+export function beginLabelEdit(state: State, held: Labels, wanted: Labels): LabelChanges | Failure {
   const set = Object.entries(wanted).filter(([key, value]) => held[key] !== value);
   const remove = Object.keys(held).filter((key) => !Object.hasOwn(wanted, key));
   const changes = labelChanges(state, Object.fromEntries(set), remove);
-  if (isFailure(changes)) return changes;
   // The version of a node counts whole milliseconds, and must grow with this write.
-  state.meta.hlc = hlcFromWall(hlcWall(state.meta.hlc) + 1);
-  writeLabels(state, id, changes);
-  return changes.map(([group]) => group);
+  if (!isFailure(changes)) state.meta.hlc = hlcFromWall(hlcWall(state.meta.hlc) + 1);
+  return changes;
 }
 
 /** Takes all settings from a Docker client. Returns the groups that have changed. */

@@ -1,14 +1,13 @@
 /** Checks the files of a command, and chooses the versions that they become. Nothing is written before the whole command is checked. */
+
 import { type Failure, failure } from '../contract/errors.ts';
-import { FILE_NAME, isDomainKind, MOST_BYTES, MOST_STACK_BYTES, REGISTRY_NAME } from '../contract/files.ts';
-import { DOMAIN_NAME } from '../contract/route.ts';
-import { type Content, readContent, writeVersion } from '../files/content.ts';
-import { unneededVersions } from '../files/needed.ts';
-import { readersOf } from '../files/readers.ts';
-import { newestOf, type Version, versions } from '../files/versions.ts';
-import { removeService } from '../services/write.ts';
+import { MOST_BYTES, MOST_STACK_BYTES } from '../contract/files.ts';
+import { type Content, readContent, writeVersion } from '../objects/files/content.ts';
+import { unneededVersions } from '../objects/files/needed.ts';
+import { newestOf, type Version, versions } from '../objects/files/versions.ts';
+import { FILE_TYPES } from '../objects/index.ts';
+import { newId, removeService } from '../services/write.ts';
 import type { State } from '../state.ts';
-import { stampText } from '../time.ts';
 import { sameValue } from '../wire/same.ts';
 
 /**
@@ -40,8 +39,7 @@ export function prepareFiles(
     if (fault !== null) return failure('BAD_REQUEST', fault);
     const held = newestOf(state.table, content.kind, content.name);
     const isKept = held && !unneeded.has(held) && isSame(state, held, content);
-    if (!isKept) state.meta.hlc += 1;
-    const id = isKept ? held.id : stampText(state.meta.hlc, state.self);
+    const id = isKept ? held.id : newId(state);
     ids.set(keyOf(content), id);
     if (!isKept) added.push({ id, content });
   }
@@ -52,8 +50,7 @@ export function prepareFiles(
     ids,
     write() {
       for (const { id } of ended ?? []) removeService(state, id);
-      for (const { id, content } of added)
-        writeVersion(state, id, content, stack, readersOf(state, { id, kind: content.kind }));
+      for (const { id, content } of added) writeVersion(state, id, content, stack);
     },
   };
 }
@@ -64,9 +61,8 @@ const sizeOf = (all: readonly { length: number }[]): number =>
   all.reduce((sum, { length }) => sum + length, 0);
 
 function faultOf({ kind, name, bytes }: Content): string | null {
-  const pattern = kind === 'login' ? REGISTRY_NAME : isDomainKind(kind) ? DOMAIN_NAME : FILE_NAME;
-  if (!pattern.test(name))
-    return `'${name}' is no name of a ${kind}: use letters, digits, '_', '.' and '-', at most 100`;
+  const { pattern, advice: rule } = FILE_TYPES[kind].names;
+  if (!pattern.test(name)) return `'${name}' is no name of a ${kind}: ${rule}`;
   if (bytes.length <= MOST_BYTES[kind]) return null;
   const advice = kind === 'config' ? 'put it into the image or a volume' : 'keep only what must stay secret';
   return `${kind} ${name} has ${bytes.length} bytes, at most ${MOST_BYTES[kind]} are possible: ${advice}`;

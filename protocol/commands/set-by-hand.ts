@@ -1,9 +1,9 @@
 /** Tells when a deploy replaces the content that an operator has given a config or secret by a command. */
 
 import type { ServiceSpec } from '../contract/spec.ts';
-import type { Content } from '../files/content.ts';
 import { usesOf } from '../files/uses.ts';
-import { newestOf } from '../files/versions.ts';
+import type { Content } from '../objects/files/content.ts';
+import { newestOf } from '../objects/files/versions.ts';
 import type { State } from '../state.ts';
 import { keyOf, type Prepared } from './new-files.ts';
 

@@ -1,6 +1,6 @@
 /** Configs, secrets and logins of registries, as the command line and the agent share them. */
 
-/** Kinds of the documents that domains need (`domains/documents.ts`). */
+/** Kinds of the documents that domains need (`objects/types/`). */
 const DOMAIN_KINDS = ['settings', 'account', 'challenge', 'order', 'certificate'] as const;
 export type DomainKind = (typeof DOMAIN_KINDS)[number];
 export const isDomainKind = (kind: string): kind is DomainKind => DOMAIN_KINDS.some((one) => one === kind);

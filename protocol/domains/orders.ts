@@ -2,13 +2,13 @@
 import { AUTHORITIES } from '../contract/domains.ts';
 import { type DomainKind, isDomainKind } from '../contract/files.ts';
 import { isWildcard } from '../contract/route.ts';
-import { isHere } from '../files/content.ts';
-import { hasKey } from '../files/keys.ts';
-import { isOperator } from '../files/readers.ts';
-import { newestOf, type Version, versions } from '../files/versions.ts';
 import type { HostId } from '../identity.ts';
 import { knowsDomains } from '../membership/proxies.ts';
 import { hostState, isEverybodyHeard, knownHosts } from '../membership/view.ts';
+import { isHere } from '../objects/files/content.ts';
+import { newestOf, type Version, versions } from '../objects/files/versions.ts';
+import { hasKey } from '../objects/keys.ts';
+import { isOperator } from '../objects/readers.ts';
 import type { State } from '../state.ts';
 import type { Millis } from '../time.ts';
 import {

@@ -1,7 +1,8 @@
 /** Names services and field groups in events. */
+
 import { isLabelGroup, labelKey } from '../records/label.ts';
-import { latest } from '../records/table.ts';
 import { GROUPS } from '../services/read.ts';
+import { groupRow } from '../services/rows.ts';
 import type { State } from '../state.ts';
 
 export const groupName = (group: string): string =>
@@ -11,6 +12,6 @@ export const groupName = (group: string): string =>
 export function serviceName(state: State, id: string): string | undefined {
   const known = state.services.get(id)?.name;
   if (known !== undefined) return known;
-  const value = latest(state.table, 'service', id, GROUPS.name)?.body.value;
+  const value = groupRow(state.table, id, GROUPS.name)?.body.value;
   return typeof value === 'string' ? value : undefined;
 }

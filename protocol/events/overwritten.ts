@@ -5,17 +5,21 @@
  */
 
 import { type Happening, happened } from '../events.ts';
-import { readContent } from '../files/content.ts';
-import { detailsOf } from '../files/details.ts';
-import { newestOf, readVersion } from '../files/versions.ts';
+import type { HostId } from '../identity.ts';
 import { hostName } from '../membership/view.ts';
-import { declaredNetworks, NETWORK_GROUP } from '../network/declared.ts';
-import { FILE_GROUPS } from '../records/file.ts';
+import { readContent } from '../objects/files/content.ts';
+import { detailsOf } from '../objects/files/details.ts';
+import { newestOf, readVersion } from '../objects/files/versions.ts';
+import { headerOf } from '../objects/headers.ts';
+import { namesakesOf, open } from '../objects/store.ts';
+import { network } from '../objects/types/network.ts';
+import { FILE_GROUPS, NETWORK_GROUP } from '../records/object.ts';
 import type { Row } from '../records/row.ts';
-import { entryOf, latest } from '../records/table.ts';
+import { entryOf } from '../records/table.ts';
 import { isOfThePast } from '../services/history.ts';
 import { PLATFORMS_GROUP } from '../services/platforms.ts';
 import { GROUPS } from '../services/read.ts';
+import { groupRow, groupRowBy, isServiceRow } from '../services/rows.ts';
 import type { State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
 import { groupName, serviceName } from './names.ts';
@@ -30,23 +34,26 @@ export function tellOverwritten(state: State, row: Row): void {
 function lossOf(state: State, row: Row): Happening | undefined {
   const { kind, id, group } = row;
   if (kind === 'node') {
-    if (!losesToOwn(state, kind, row)) return undefined;
+    if (!losesToOwn(state, row)) return undefined;
     const detail = groupName(group);
     if (id === state.identity.mesh) return { kind: 'mesh.overwritten', detail };
     return { kind: 'host.overwritten', host: id, detail, by: state.self };
   }
-  if (kind !== 'service' || group === GROUPS.pin || group === PLATFORMS_GROUP || isOfThePast(group))
+  if (!isServiceRow(row) || group === GROUPS.pin || group === PLATFORMS_GROUP || isOfThePast(group))
     return undefined;
   if (group === FILE_GROUPS.about || group === FILE_GROUPS.details) return fileLoss(state, row);
   if (group === NETWORK_GROUP) return networkLoss(state, row);
-  const service = losesToOwn(state, kind, row) ? serviceName(state, id) : undefined;
+  const service = losesToOwn(state, row) ? serviceName(state, id) : undefined;
   if (service === undefined) return undefined;
   return { kind: 'service.overwritten', service, serviceId: id, detail: groupName(group) };
 }
 
-function losesToOwn({ table, self }: State, kind: 'service' | 'node', row: Row): boolean {
-  const own = entryOf(table, kind, row.id, row.group, self);
-  const lost = entryOf(table, kind, row.id, row.group, row.origin);
+function losesToOwn({ table, self }: State, row: Row): boolean {
+  const rowBy = (origin: HostId) =>
+    isServiceRow(row)
+      ? groupRowBy(table, row.id, row.group, origin)
+      : entryOf(table, 'node', row.id, row.group, origin);
+  const [own, lost] = [rowBy(self), rowBy(row.origin)];
   return !!own && lost?.row === row && own.row.hlc >= row.hlc && !sameValue(own.body.value, lost.body.value);
 }
 
@@ -63,8 +70,8 @@ function fileLoss(state: State, row: Row): Happening | undefined {
   const isContent = row.group === FILE_GROUPS.about;
   const isLost =
     newest === row.id
-      ? !isContent && losesToOwn(state, 'service', row)
-      : latest(table, 'service', newest, FILE_GROUPS.about)?.row.origin === self &&
+      ? !isContent && losesToOwn(state, row)
+      : groupRow(table, newest, FILE_GROUPS.about)?.row.origin === self &&
         (isContent
           ? !sameValue(readContent(state, row.id), readContent(state, newest))
           : !sameValue(detailsOf(table, row.id).labels, detailsOf(table, newest).labels));
@@ -72,10 +79,10 @@ function fileLoss(state: State, row: Row): Happening | undefined {
   return isLost ? { kind: `${kind}.overwritten`, detail: name, change } : undefined;
 }
 
-function networkLoss({ table, self }: State, { id }: Row): Happening | undefined {
-  const all = declaredNetworks(table);
-  const lost = all.find((network) => network.id === id);
-  const kept = all.find(({ name }) => name === lost?.name);
-  if (!kept || !entryOf(table, 'service', kept.id, NETWORK_GROUP, self)) return undefined;
-  return sameValue({ ...kept, id }, lost) ? undefined : { kind: 'network.conflict', detail: kept.name };
+function networkLoss(state: State, { id }: Row): Happening | undefined {
+  const lost = headerOf(state.table, id);
+  const [kept] = lost ? namesakesOf(state, network, lost.name) : [];
+  if (!lost || kept?.row.origin !== state.self) return undefined;
+  const isSame = sameValue(open(state, network, kept), open(state, network, lost));
+  return isSame ? undefined : { kind: 'network.conflict', detail: kept.name };
 }

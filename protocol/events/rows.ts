@@ -15,6 +15,7 @@ import { isOfThePast, PREVIOUS_GROUP, readMade } from '../services/history.ts';
 import { callerOfRelease, NEXT_GROUP } from '../services/next-release.ts';
 import { PLATFORMS_GROUP } from '../services/platforms.ts';
 import { GROUPS, readService } from '../services/read.ts';
+import { groupRowBy, isServiceRow } from '../services/rows.ts';
 import type { State } from '../state.ts';
 import { type Hlc, hlcFromWall, stampText } from '../time.ts';
 import { decodeChain } from '../trust/certificate.ts';
@@ -23,7 +24,7 @@ import { SUCCEEDS_GROUP } from '../volumes/writers.ts';
 import { groupName, serviceName } from './names.ts';
 import { tellOverwritten } from './overwritten.ts';
 
-const TOLD = new Set(['service', 'node', 'member']);
+const isTold = (row: Row): boolean => isServiceRow(row) || row.kind === 'node' || row.kind === 'member';
 /** True for rows that are kept for a rollback or a later release, or that describe what runs: they are no changes. */
 const isUntold = (group: string): boolean => UNTOLD.has(group) || isOfThePast(group);
 const UNTOLD = new Set([
@@ -37,11 +38,8 @@ const UNTOLD = new Set([
 
 export function tellRows(state: State, rows: Row[]): void {
   // Most steps bring no such row.
-  if (!rows.some(({ kind }) => TOLD.has(kind))) return;
-  tellServices(
-    state,
-    rows.filter(({ kind }) => kind === 'service'),
-  );
+  if (!rows.some(isTold)) return;
+  tellServices(state, rows.filter(isServiceRow));
   for (const row of rows) {
     if (row.kind === 'node') tellNode(state, row);
     else if (row.kind === 'member') tellMember(state, row.id);
@@ -90,12 +88,12 @@ function tellChange(state: State, id: string, { id: serviceId, hlc, by, groups }
 function changeText({ table }: State, id: string, group: string, by: HostId, hlc: Hlc): string {
   if (isLabelGroup(group)) return groupName(group);
   if (group !== GROUPS.task) return GROUP_WORDS[group] ?? inWords(group);
-  const previous = entryOf(table, 'service', id, PREVIOUS_GROUP, by);
+  const previous = groupRowBy(table, id, PREVIOUS_GROUP, by);
   // Every change also writes the former version, except a forced restart of all tasks, which makes no
   // version.
   if (previous?.row.hlc !== hlc) return 'all tasks replaced';
   const before = readMade(Object(previous.body.value).task, []);
-  const after = readMade(entryOf(table, 'service', id, group, by)?.body.value, []);
+  const after = readMade(groupRowBy(table, id, group, by)?.body.value, []);
   const changes = before && after ? changesOfMade(before, after) : [];
   return changes.join(', ') || 'container settings';
 }

@@ -1,14 +1,15 @@
 /** Finds the images that the versions of services need, and tells whether this host knows all of them (rule N22). */
+
 import { digestOf, familiarImage } from '../contract/image-name.ts';
 import { BUILT_ID_LABEL } from '../contract/labels.ts';
 import { settingsOf } from '../domains/documents.ts';
 import { hostState, isEverybodyHeard, knownHosts, liveHosts } from '../membership/view.ts';
 import { TASK_GROUP } from '../records/generation.ts';
 import { isRemovedService } from '../records/service.ts';
-import { entriesOf, hasEntry, latest } from '../records/table.ts';
 import { isOfThePast, PREVIOUS_GROUP } from '../services/history.ts';
 import { pinnedTask } from '../services/parts.ts';
 import { liveServices } from '../services/read.ts';
+import { groupRow, serviceRows } from '../services/rows.ts';
 import type { State } from '../state.ts';
 
 export interface Need {
@@ -35,14 +36,14 @@ function needsOf({ table, services }: State, service: string): Need[] {
       ? [{ image, builtId: typeof id === 'string' ? id : null, service, version }]
       : [];
   };
-  const written = latest(table, 'service', service, TASK_GROUP);
-  const groups = new Set(entriesOf(table, 'service', service).map(({ row }) => row.group));
+  const written = groupRow(table, service, TASK_GROUP);
+  const groups = new Set(serviceRows(table, service).map(({ row }) => row.group));
   return [
     ...needOf(services.get(service)?.spec.TaskTemplate, 'current'),
     ...needOf(services.get(service)?.next?.spec?.TaskTemplate, 'current'),
     ...needOf(written && pinnedTask(table, service, written), 'current'),
     ...[...groups].filter(isOfThePast).flatMap((group) => {
-      const { task } = Object(latest(table, 'service', service, group)?.body.value);
+      const { task } = Object(groupRow(table, service, group)?.body.value);
       return needOf(task, group === PREVIOUS_GROUP ? 'previous' : 'older');
     }),
   ];
@@ -65,7 +66,7 @@ export function needFinder(needs: readonly Need[]): (id: string, names: readonly
 
 /** False if this host has lost the service's rows. Such a service may come back from another host or from a backup. */
 export const isAccountedFor = ({ table }: State, service: string): boolean =>
-  isRemovedService(table, service) || hasEntry(table, 'service', service, TASK_GROUP);
+  isRemovedService(table, service) || groupRow(table, service, TASK_GROUP) !== undefined;
 
 /** Says why this host may lack versions that other hosts know; null if its state is complete. */
 export function whyIncomplete(state: State): string | null {

@@ -4,9 +4,9 @@ import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
 import type { Condition } from '../contract/depends-on.ts';
 import { type ClaimBody, RUN } from '../records/claim.ts';
-import { latest } from '../records/table.ts';
 import { type Awaited, NEXT_GROUP, type NextRelease } from '../services/next-release.ts';
 import { idOfName, type Service } from '../services/read.ts';
+import { groupRow } from '../services/rows.ts';
 import type { State } from '../state.ts';
 import { hlcWall, stampedAt } from '../time.ts';
 import { isStopped, wantedClaims } from './rollout-rows.ts';
@@ -37,7 +37,7 @@ function outcomeOf(state: State, other: Service, awaited: Awaited, next: NextRel
   if (other.next?.spec) return 'open';
   if (stamp < awaited.since) {
     // The awaited release has not arrived here yet, or an operator has dropped it.
-    const droppedAt = latest(state.table, 'service', other.id, NEXT_GROUP)?.row.hlc ?? 0;
+    const droppedAt = groupRow(state.table, other.id, NEXT_GROUP)?.row.hlc ?? 0;
     return droppedAt > awaited.since ? 'failed' : 'open';
   }
   // A migration that an operator has taken back has not prepared the way for this release.

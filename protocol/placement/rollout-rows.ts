@@ -4,9 +4,10 @@ import type { ClaimEntry } from '../claims/order.ts';
 import { RUN } from '../records/claim.ts';
 import type { Generation } from '../records/generation.ts';
 import { generationFloor } from '../records/rollout.ts';
-import { entriesOf, latest, type Table } from '../records/table.ts';
+import { entriesOf, type Table } from '../records/table.ts';
 import { specOf } from '../services/history.ts';
 import { type Service, stampOf } from '../services/read.ts';
+import { groupRow } from '../services/rows.ts';
 import { configGroupOf, updatePolicyOf } from '../services/update-policy.ts';
 import type { Slot } from '../slot.ts';
 import type { State } from '../state.ts';
@@ -41,7 +42,7 @@ export function updateFailures({ table }: State, service: Service): UpdateFailur
 
 /** Identifies the settings by which an update is judged. */
 export function configStamp(table: Table, service: Service): string {
-  const config = latest(table, 'service', service.id, configGroupOf(service));
+  const config = groupRow(table, service.id, configGroupOf(service));
   return config ? stampOf(config) : '';
 }
 

@@ -1,11 +1,15 @@
 /** Lists the desired state as objects that commands can create again: the main part of a backup. */
+
 import type { BackupHost, BackupService, BackupVolume, NetworkInput } from '../contract/api.ts';
 import { hostName, knownHosts } from '../membership/view.ts';
-import { declaredNetworks } from '../network/declared.ts';
+import { list } from '../objects/store.ts';
+import { network } from '../objects/types/network.ts';
 import { isOneOff } from '../placement/one-off.ts';
+import type { Entry } from '../records/kind.ts';
 import { isLabelGroup, labelKey } from '../records/label.ts';
 import { entriesOf, latest } from '../records/table.ts';
 import { volumeId } from '../records/volume.ts';
+import { serviceRows } from '../services/rows.ts';
 import { slotService } from '../slot.ts';
 import type { State } from '../state.ts';
 import { filledHome } from '../volumes/home.ts';
@@ -28,7 +32,7 @@ export function backupServices(state: State): BackupService[] {
         spec,
         ...(succeeds.length > 0 && { succeeds }),
         ...(unnamed.length > 0 && { unnamed }),
-        stamp: stampOf(state, 'service', id),
+        stamp: stampOf(serviceRows(state.table, id)),
       };
     })
     .sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -44,7 +48,7 @@ export const backupHosts = (state: State): BackupHost[] =>
       availability: availabilityOf(state, host),
       ...(latest(state.table, 'node', host, 'availability')?.body.value === 'pause' && { isPaused: true }),
       labels: operatorLabels(state, host),
-      stamp: stampOf(state, 'node', host),
+      stamp: stampOf(entriesOf(state.table, 'node', host)),
     }));
 
 /** Lists where the data of services is. Without this a restored service would begin with an empty volume on another host. */
@@ -55,7 +59,7 @@ export const backupVolumes = (state: State): BackupVolume[] =>
     .flatMap(({ name, host, hostId, copies, lostOn }): BackupVolume[] => {
       const rest = {
         isShared: heldSharing(state, name) ?? false,
-        stamp: stampOf(state, 'volume', volumeId(name)),
+        stamp: stampOf(entriesOf(state.table, 'volume', volumeId(name))),
       };
       if (lostOn !== undefined)
         return [{ name, host: lostHome(lostOn), hostName: lostOn, isLost: true, ...rest }];
@@ -66,13 +70,10 @@ export const backupVolumes = (state: State): BackupVolume[] =>
         : [];
     });
 
-export const backupNetworks = ({ table }: State): NetworkInput[] =>
-  declaredNetworks(table)
-    .filter(({ name }, at, all) => all.findIndex((first) => first.name === name) === at)
-    .map(({ id: _id, ...network }) => network);
+export const backupNetworks = (state: State): NetworkInput[] =>
+  list(state, network).flatMap(({ value }) => value ?? []);
 
-const stampOf = (state: State, kind: 'service' | 'node' | 'volume', id: string): number =>
-  Math.max(0, ...entriesOf(state.table, kind, id).map(({ row }) => row.hlc));
+const stampOf = (entries: readonly Entry[]): number => Math.max(0, ...entries.map(({ row }) => row.hlc));
 
 function availabilityOf({ table }: State, host: string): BackupHost['availability'] {
   const value = latest(table, 'node', host, 'availability')?.body.value;

@@ -1,7 +1,7 @@
 /** Describes configs, secrets and logins for operators, never with their content. */
 import type { FileKind, StoredFile } from '../contract/files.ts';
 import { usesOf } from '../files/uses.ts';
-import { declaringStack, type Version, versions } from '../files/versions.ts';
+import { declaringStack, type Version, versions } from '../objects/files/versions.ts';
 import type { State } from '../state.ts';
 import { hlcWall, isoText, LAST_DATE_MS, stampedAt } from '../time.ts';
 

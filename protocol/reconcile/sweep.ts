@@ -15,6 +15,7 @@ import { RUN } from '../records/claim.ts';
 import { isRemovedHost } from '../records/merge.ts';
 import { isRemovedService } from '../records/service.ts';
 import { reservationsOf } from '../services/read.ts';
+import { isServiceRow } from '../services/rows.ts';
 import { claimId, slotService, splitClaimId } from '../slot.ts';
 import { emit, type State } from '../state.ts';
 import { keptContainers, mayKeep } from './kept.ts';
@@ -114,7 +115,7 @@ export const runsUnknownService = (state: State): boolean =>
   [...state.local.containers.values()].some((container) => isOfUnknownService(state, container));
 
 function isHeldAside({ table }: State, service: string): boolean {
-  for (const row of table.aside.values()) if (row.kind === 'service' && row.id === service) return true;
+  for (const row of table.aside.values()) if (isServiceRow(row) && row.id === service) return true;
   return false;
 }
 

@@ -2,8 +2,8 @@
 import type { HostId } from '../identity.ts';
 import { slotService } from '../slot.ts';
 import type { State } from '../state.ts';
-import { decidesReaders, isPieceGroup } from './file.ts';
 import { isOnDisk } from './index.ts';
+import { isPieceGroup, isWakingGroup } from './object.ts';
 import { type Row, rowKey } from './row.ts';
 
 export function queuePersist(state: State, row: Row): void {
@@ -27,7 +27,7 @@ export function noteChange(state: State, row: Row): void {
   switch (row.kind) {
     case 'service':
       state.dirty.services.add(row.id);
-      if (decidesReaders(row.group)) noteAllServices(state);
+      noteObject(state, row);
       // A task may wait for the last piece of its file.
       if (isPieceGroup(row.group)) state.dirty.works = true;
       break;
@@ -63,8 +63,13 @@ export function noteChange(state: State, row: Row): void {
   }
 }
 
+/** Keeps the row of an object until its type has said what it wakes (`objects/wake.ts`). */
+export function noteObject(state: State, row: Row): void {
+  if (row.kind === 'service' && isWakingGroup(row.group)) state.dirty.objects.push(row);
+}
+
 /** Marks all services for evaluation, idle ones too, since their tasks may run on other hosts now. */
-function noteAllServices(state: State): void {
+export function noteAllServices(state: State): void {
   state.dirty.all = true;
   state.atRest.clear();
 }

@@ -1,6 +1,6 @@
 /**
  * The settings that operators give a host: availability, labels and removal. Each is a field group. The rows
- * with the id of the mesh contain its own settings (`swarm/cluster.ts`).
+ * with the id of the mesh contain its own settings (`objects/formats/label.ts`).
  */
 
 import type { HostId } from '../identity.ts';

@@ -5,7 +5,7 @@ import { invariant } from '../invariants.ts';
 import { log, type State } from '../state.ts';
 import { type Hlc, hlcTick } from '../time.ts';
 import { encode } from '../wire/codec.ts';
-import { noteChange, queuePersist, queueRemove } from './changed.ts';
+import { noteChange, noteObject, queuePersist, queueRemove } from './changed.ts';
 import { type Bodies, KINDS, type Kind } from './index.ts';
 import { mergeRow } from './merge.ts';
 import type { Row } from './row.ts';
@@ -66,6 +66,7 @@ export function writeAt<K extends Kind>(
   state.out.mustPersist = true;
   state.gossip.outbox.set(rowKey(row), row);
   noteChange(state, row);
+  for (const dropped of result.dropped) noteObject(state, dropped);
 }
 
 /** Lets `write` finish an earlier command. Its rows get that command's stamp, and groups that have changed since stay. */

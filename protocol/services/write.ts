@@ -28,10 +28,14 @@ export function beginCommand(state: State): void {
   state.meta.hlc = hlcTick(state.meta.hlc, state.wall);
 }
 
-/** Creates a service. Its id is the stamp of its creation (rule R3). */
-export function createService(state: State, spec: ServiceSpec): string {
+/** Returns the id for a new service or object: the stamp of its creation (rule R3). */
+export function newId(state: State): string {
   state.meta.hlc += 1;
-  const id = stampText(state.meta.hlc, state.self);
+  return stampText(state.meta.hlc, state.self);
+}
+
+export function createService(state: State, spec: ServiceSpec): string {
+  const id = newId(state);
   writeGroup(state, id, GROUPS.name, spec.Name);
   writeChanges(state, id, spec);
   return id;

@@ -1,8 +1,10 @@
-/** The mesh as a swarm. Its settings are labels in rows of kind `node` under the mesh's id, which hosts of every version keep and merge. */
+/** The mesh as a swarm. Each of its settings is an object of the type `mesh-setting`. */
+
 import { BLOCK_BITS, type Range, rangeText } from '../addresses/range.ts';
 import { LABEL_PREFIX, NAME_LABEL } from '../contract/labels.ts';
-import { labelsOf } from '../membership/view.ts';
 import { leasesOf } from '../network/lease.ts';
+import { list } from '../objects/store.ts';
+import { meshSetting } from '../objects/types/mesh-setting.ts';
 import type { State } from '../state.ts';
 import { decodeChain } from '../trust/certificate.ts';
 import { nodeObject } from './nodes.ts';
@@ -50,12 +52,17 @@ const ABSENT = {
 export const meshRange = (state: State): Range | null =>
   leasesOf(state).range ?? state.config.network?.range ?? null;
 
+export const settingLabels = (state: State): Labels =>
+  Object.fromEntries(
+    list(state, meshSetting).flatMap(({ name, value }) => (value === null ? [] : [[name, value]])),
+  );
+
 export function swarmCluster(state: State): SwarmCluster {
   const { mesh, chain } = state.identity;
   const range = meshRange(state);
   return {
     ...nodeObject(state, mesh, decodeChain(chain).at(-1)?.notBefore ?? 0),
-    Spec: { ...specOf(labelsOf(state, mesh)), ...ABSENT },
+    Spec: { ...specOf(settingLabels(state)), ...ABSENT },
     TLSInfo: {},
     RootRotationInProgress: false,
     DefaultAddrPool: range && [rangeText(range)],
@@ -97,6 +104,6 @@ export function clusterLabels(spec: ClusterSpec): Labels {
 
 /** Names the numbers that operators have set, and that have no effect. */
 export function idleSettings(state: State): string[] {
-  const labels = labelsOf(state, state.identity.mesh);
+  const labels = settingLabels(state);
   return PARTS.flatMap((part) => numbersIn(part).flatMap(({ key, label }) => (label in labels ? key : [])));
 }

@@ -1,5 +1,5 @@
 /** Configs and secrets as objects of a swarm. One object stands for all versions of a name. */
-import { changedAt, detailsOf } from '../files/details.ts';
+import { changedAt, detailsOf } from '../objects/files/details.ts';
 import { listFiles } from '../queries/files.ts';
 import type { State } from '../state.ts';
 import { hlcWall } from '../time.ts';

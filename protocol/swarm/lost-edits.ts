@@ -2,29 +2,16 @@
  * Tells whether an edit that this host has just stored was overwritten by another host's edit. Neighbours
  * send their own rows before they confirm an edit, so the client can be told with its answer.
  */
-import { readContent } from '../files/content.ts';
-import { detailsOf } from '../files/details.ts';
-import { newestOf } from '../files/versions.ts';
+
+import type { NetworkInput } from '../contract/backup.ts';
 import type { Command } from '../input.ts';
-import { declaredNetworks, type Network } from '../network/declared.ts';
-import { entryOf, latest } from '../records/table.ts';
+import { readContent } from '../objects/files/content.ts';
+import { detailsOf } from '../objects/files/details.ts';
+import { newestOf } from '../objects/files/versions.ts';
+import { read } from '../objects/store.ts';
+import { network } from '../objects/types/network.ts';
 import type { State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
-
-/** True if another host's different value has replaced this host's value in one of these groups. */
-export const isOverwritten = (
-  { table, self }: State,
-  kind: 'service' | 'node',
-  id: string,
-  groups: string[],
-): boolean =>
-  groups.some(
-    (group) =>
-      !sameValue(
-        entryOf(table, kind, id, group, self)?.body.value,
-        latest(table, kind, id, group)?.body.value,
-      ),
-  );
 
 export function isFileOverwritten(
   state: State,
@@ -35,7 +22,7 @@ export function isFileOverwritten(
   return bytes !== null && !sameValue(readContent(state, id)?.bytes, bytes);
 }
 
-export function isNetworkOutdone({ table }: State, network: Network): boolean {
-  const kept = declaredNetworks(table).find(({ name }) => name === network.name);
-  return !!kept && !sameValue(kept, { ...network, id: kept.id });
+export function isNetworkOutdone(state: State, wanted: NetworkInput): boolean {
+  const kept = read(state, network, wanted.name);
+  return kept !== null && !sameValue(kept, wanted);
 }

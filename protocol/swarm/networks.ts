@@ -2,10 +2,13 @@
  * Shows the networks of the mesh as Docker's overlay networks: networks that operators created, and networks
  * that services name.
  */
+
 import { rangeText } from '../addresses/range.ts';
+import type { NetworkInput } from '../contract/backup.ts';
 import type { Failure } from '../contract/errors.ts';
 import { networksOf } from '../network/circles.ts';
-import { declaredNetworks, type Network } from '../network/declared.ts';
+import { list } from '../objects/store.ts';
+import { network as declared } from '../objects/types/network.ts';
 import { attachableOf, attachmentsOf } from '../services/attachments.ts';
 import { isOnMeshNetwork } from '../services/options/network-mode.ts';
 import type { Service } from '../services/read.ts';
@@ -48,7 +51,7 @@ export function swarmNetworks(state: State): SwarmNetwork[] {
   const add = (network: Named, createdAt: Millis): void => {
     if (!found.has(network.name)) found.set(network.name, networkOf(state, network, createdAt));
   };
-  for (const network of declaredNetworks(state.table)) add(network, hlcWall(stampedAt(network.id)));
+  for (const { id, value } of list(state, declared)) if (value) add(value, hlcWall(stampedAt(id)));
   const attachable = new Set([...state.services.values()].flatMap(({ spec }) => attachableOf(spec)));
   for (const service of [...state.services.values()].sort((a, b) => a.createdAt - b.createdAt))
     for (const name of meshNetworksOf(service)) {
@@ -58,7 +61,7 @@ export function swarmNetworks(state: State): SwarmNetwork[] {
   return [...found.values()];
 }
 
-type Named = Partial<Network> & { name: string };
+type Named = Partial<NetworkInput> & { name: string };
 
 function networkOf(state: State, network: Named, createdAt: Millis): SwarmNetwork {
   const { name, labels = {}, isInternal = false, isAttachable = false, options = {} } = network;

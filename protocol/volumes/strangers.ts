@@ -2,8 +2,9 @@
  * Tells services of one compose file from services that only have its stack's name (rule D16). Two sides of a partition may each deploy a
  * file of their own, with one volume under two service names.
  */
+
 import type { ServiceSpec } from '../contract/spec.ts';
-import { latest } from '../records/table.ts';
+import { groupRow } from '../services/rows.ts';
 import { writeGroup } from '../services/write.ts';
 import type { State } from '../state.ts';
 import { list, object, readStored, text } from '../wire/shape.ts';
@@ -17,7 +18,7 @@ const shape = object({ volumes: list(text(MOST), MOST), services: list(text(MOST
 
 /** Undefined for a service that came without a whole file, or from an older version. */
 function sharesOf({ table }: State, id: string): ReturnType<typeof shape> | undefined {
-  const value = latest(table, 'service', id, SHARES_GROUP)?.body.value;
+  const value = groupRow(table, id, SHARES_GROUP)?.body.value;
   return value === undefined ? undefined : (readStored(shape, value, SHARES_GROUP) ?? undefined);
 }
 

@@ -2,12 +2,13 @@
  * Decides whether a running container that writes a task's volume keeps the task from starting (rule D16). The engine lists such
  * containers right before each start, since most of them are none of this host's tasks.
  */
+
 import { repositoryOf } from '../contract/image-name.ts';
 import { CLAIM_LABEL, ONE_OFF_LABEL, OTHER_WRITERS_LABEL, SERVICE_LABEL } from '../contract/labels.ts';
 import { type ServiceSpec, STACK_LABEL } from '../contract/spec.ts';
 import type { SoleWriter, Writer } from '../engine.ts';
-import { latest } from '../records/table.ts';
 import { isGlobal, type Service } from '../services/read.ts';
+import { groupRow } from '../services/rows.ts';
 import { type Slot, slotService, splitClaimId } from '../slot.ts';
 import type { State } from '../state.ts';
 import { writtenVolumesOf } from './of-slot.ts';
@@ -17,7 +18,7 @@ import { areStrangers } from './strangers.ts';
 export const SUCCEEDS_GROUP = 'Succeeds';
 
 export function succeededBy({ table }: State, id: string): string[] {
-  const ids = latest(table, 'service', id, SUCCEEDS_GROUP)?.body.value;
+  const ids = groupRow(table, id, SUCCEEDS_GROUP)?.body.value;
   return Array.isArray(ids) ? ids.filter((one) => typeof one === 'string') : [];
 }
 

@@ -5,11 +5,11 @@
 
 import type { Range } from '../../protocol/addresses/range.ts';
 import { claimStatus } from '../../protocol/claims/status.ts';
-import { versions } from '../../protocol/files/versions.ts';
 import { ANNOUNCE_MS } from '../../protocol/membership/discovery.ts';
 import { claimsOfHost } from '../../protocol/membership/endpoints.ts';
 import { LONG_PAUSE_MS } from '../../protocol/membership/refute.ts';
 import { hostState, isEverybodyHeard, knownHosts } from '../../protocol/membership/view.ts';
+import { versions } from '../../protocol/objects/files/versions.ts';
 import { isInDoubt } from '../../protocol/placement/newcomers.ts';
 import { crashLoop, quarantineIn } from '../../protocol/placement/quarantine.ts';
 import { nextFraction, type Random } from '../../protocol/random.ts';

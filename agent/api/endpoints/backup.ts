@@ -1,10 +1,12 @@
 /** Returns a backup as one document: the desired state, and every row that this host stores. Also restores networks and the homes of volumes. */
+
 import { z } from 'zod';
 import type { Backup, BackupFile } from '../../../protocol/contract/api.ts';
 import { FILE_KINDS } from '../../../protocol/contract/files.ts';
-import { isSecret, readContent } from '../../../protocol/files/content.ts';
-import { changedAt, detailsOf } from '../../../protocol/files/details.ts';
 import { encodeRow } from '../../../protocol/gossip/validate.ts';
+import { readContent } from '../../../protocol/objects/files/content.ts';
+import { changedAt, detailsOf } from '../../../protocol/objects/files/details.ts';
+import { FILE_TYPES } from '../../../protocol/objects/index.ts';
 import {
   backupHosts,
   backupNetworks,
@@ -58,16 +60,13 @@ const contentOf = (state: State): Pick<Backup, 'services' | 'hosts' | 'volumes' 
   ),
 });
 
-/**
- * Lists the newest version of each file. A backup without keys has no secret in plain text. Certificate orders are
- * left out, since they are placed again after a restore.
- */
+/** Lists the newest version of each file. A backup without keys has no sealed content. */
 const filesOf = (state: State, isWithKeys: boolean): BackupFile[] =>
-  FILE_KINDS.filter((kind) => kind !== 'order' && kind !== 'challenge').flatMap((kind) =>
+  FILE_KINDS.filter((kind) => FILE_TYPES[kind].isInBackups).flatMap((kind) =>
     listFiles(state, kind).map(({ name, stack, version }) => ({
       ...{ kind, name, stack, stamp: Math.min(Number.MAX_SAFE_INTEGER, stampedAt(version)) },
       labels: detailsOf(state.table, version).labels,
       labelsStamp: changedAt(state.table, version),
-      content: !isSecret({ kind }) || isWithKeys ? inputOf(readContent(state, version)) : null,
+      content: !FILE_TYPES[kind].sealedFor || isWithKeys ? inputOf(readContent(state, version)) : null,
     })),
   );

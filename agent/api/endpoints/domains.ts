@@ -1,9 +1,11 @@
 /** Endpoints for domains, their certificates and settings. No answer contains a key. */
+
 import { z } from 'zod';
 import { imageFault } from '../../../protocol/contract/image-name.ts';
 import { cleanName, nameFault, type Route, readRoutes } from '../../../protocol/contract/route.ts';
-import { changingSettings, MOST_TRUSTED, settingsOf, storing } from '../../../protocol/domains/documents.ts';
+import { changingSettings, settingsOf, storing } from '../../../protocol/domains/documents.ts';
 import { isNamedRange } from '../../../protocol/domains/trusted.ts';
+import { MOST_TRUSTED } from '../../../protocol/objects/types/domain-settings.ts';
 import { certificateInfo } from '../../../protocol/queries/domains.ts';
 import { askedOrder } from '../../domains/acme/retry.ts';
 import { certificatesIn, readCertificate } from '../../domains/certificate.ts';

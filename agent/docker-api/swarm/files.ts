@@ -1,8 +1,9 @@
 /** The routes of `docker config` and `docker secret`. No answer has the content of a secret. */
+
 import { z } from 'zod';
-import { readContent } from '../../../protocol/files/content.ts';
-import { labelsCheck } from '../../../protocol/files/details.ts';
-import { newestOf } from '../../../protocol/files/versions.ts';
+import { readContent } from '../../../protocol/objects/files/content.ts';
+import { newestOf } from '../../../protocol/objects/files/versions.ts';
+import { labelsCheck } from '../../../protocol/objects/types/shapes.ts';
 import { listFiles } from '../../../protocol/queries/files.ts';
 import { FILE_KEYS } from '../../../protocol/swarm/api-keys.ts';
 import { type SwarmFile, type SwarmFileKind, swarmFiles } from '../../../protocol/swarm/files.ts';

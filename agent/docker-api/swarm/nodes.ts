@@ -1,7 +1,8 @@
 /** The routes of `docker node`. */
-import { labelsCheck } from '../../../protocol/files/details.ts';
+
+import { labelsCheck } from '../../../protocol/objects/types/shapes.ts';
+import { isOverwritten } from '../../../protocol/records/overwritten.ts';
 import { NODE_KEYS } from '../../../protocol/swarm/api-keys.ts';
-import { isOverwritten } from '../../../protocol/swarm/lost-edits.ts';
 import { type SwarmNode, swarmNodes } from '../../../protocol/swarm/nodes.ts';
 import { findObject, STALE } from '../../../protocol/swarm/objects.ts';
 import { object, oneOf, optional, text } from '../../../protocol/wire/shape.ts';

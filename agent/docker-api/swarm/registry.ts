@@ -3,7 +3,7 @@ import { z } from 'zod';
 import type { TagFinding, TagFindings } from '../../../protocol/commands/pin.ts';
 import { clientQuery } from '../../../protocol/commands/tags.ts';
 import { familiarImage, imageFault, registryIn } from '../../../protocol/contract/image-name.ts';
-import type { Content } from '../../../protocol/files/content.ts';
+import type { Content } from '../../../protocol/objects/files/content.ts';
 import { isDenied } from '../../engine/docker/registry-login.ts';
 import type { Member } from '../../member.ts';
 import { passToEngine } from '../engine.ts';

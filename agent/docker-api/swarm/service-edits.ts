@@ -10,9 +10,9 @@ import { unnamedWarning } from '../../../protocol/contract/unnamed-note.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { lastEdit } from '../../../protocol/services/last-edit.ts';
 import type { Service } from '../../../protocol/services/read.ts';
+import { isServiceOverwritten } from '../../../protocol/services/rows.ts';
 import { SERVICE_KEYS } from '../../../protocol/swarm/api-keys.ts';
 import { editedSpec, givenSpec } from '../../../protocol/swarm/given-spec.ts';
-import { isOverwritten } from '../../../protocol/swarm/lost-edits.ts';
 import { STALE } from '../../../protocol/swarm/objects.ts';
 import { findVolumes } from '../../gather/find-volumes.ts';
 import { findPlatforms } from '../../gather/platforms.ts';
@@ -70,7 +70,7 @@ async function update(request: DockerRequest): Promise<Reply> {
   );
   // The neighbours have confirmed the change. A neighbour may have accepted a later change meanwhile, and the
   // client must be told.
-  if (look(request, (state) => isOverwritten(state, 'service', held.id, changed))) throw refusal(STALE);
+  if (look(request, (state) => isServiceOverwritten(state, held.id, changed))) throw refusal(STALE);
   const Warnings = [...warnings, ...notes];
   return { body: { Warnings: Warnings.length > 0 ? Warnings : null } };
 }

@@ -1,13 +1,13 @@
 /** The routes that read and change the swarm itself: its settings and its join tokens. */
 
 import { LABEL_PREFIX } from '../../../protocol/contract/labels.ts';
-import { labelsCheck } from '../../../protocol/files/details.ts';
+import { labelsCheck } from '../../../protocol/objects/types/shapes.ts';
 import { labelGroup } from '../../../protocol/records/label.ts';
 import { MAX_LABEL_LENGTH } from '../../../protocol/records/node.ts';
+import { isOverwritten } from '../../../protocol/records/overwritten.ts';
 import { MAX_NAME } from '../../../protocol/records/row.ts';
 import { SWARM_KEYS } from '../../../protocol/swarm/api-keys.ts';
 import { type ClusterSpec, clusterLabels, swarmCluster } from '../../../protocol/swarm/cluster.ts';
-import { isOverwritten } from '../../../protocol/swarm/lost-edits.ts';
 import { type Labels, STALE } from '../../../protocol/swarm/objects.ts';
 import { rotationOf } from '../../../protocol/swarm/rotation.ts';
 import type { Role } from '../../../protocol/trust/certificate.ts';

@@ -4,7 +4,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { TESTED_IMAGE } from '../../../protocol/contract/domains.ts';
 import {
   changingSettings,
-  MOST_FAULT,
   ONLY,
   type Order,
   readDocument,
@@ -20,6 +19,7 @@ import {
 } from '../../../protocol/domains/orders.ts';
 import type { CommandResult, Kept } from '../../../protocol/effect.ts';
 import type { Command } from '../../../protocol/input.ts';
+import { MOST_FAULT } from '../../../protocol/objects/types/order.ts';
 import { faultText } from '../../../protocol/queries/domains.ts';
 import type { Loop } from '../../loop/loop.ts';
 import { oneLine, oneLineOf, textOf } from '../../system/error-text.ts';

@@ -1,4 +1,4 @@
-import { isHere } from '../../files/content.ts';
+import { isHere } from '../../objects/files/content.ts';
 import { type Gate, waitFor } from './gate.ts';
 
 /** Waits for configs and secrets, whose rows may come later than those of their service. */

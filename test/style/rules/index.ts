@@ -11,6 +11,7 @@ import { packages } from './packages.ts';
 import { readmes } from './readmes.ts';
 import { registries } from './registries.ts';
 import { size } from './size.ts';
+import { storedKind } from './stored-kind.ts';
 import { syntax } from './syntax.ts';
 import { words } from './words.ts';
 
@@ -18,6 +19,7 @@ export const RULES: Rule[] = [
   boundaries,
   cycles,
   layers,
+  storedKind,
   ambient,
   syntax,
   size,

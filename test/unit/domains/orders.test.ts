@@ -13,8 +13,8 @@ import {
   storing,
 } from '../../../protocol/domains/documents.ts';
 import { dueNames, spentDocuments } from '../../../protocol/domains/orders.ts';
-import { versionsOf } from '../../../protocol/files/versions.ts';
 import type { Command } from '../../../protocol/input.ts';
+import { versionsOf } from '../../../protocol/objects/files/versions.ts';
 import { freshness } from '../../../protocol/queries/hosts.ts';
 import {
   addHost,

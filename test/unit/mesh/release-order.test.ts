@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { planDeploy } from '../../../protocol/commands/dry-run.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { usesOf } from '../../../protocol/files/uses.ts';
-import { newestOf } from '../../../protocol/files/versions.ts';
+import { newestOf } from '../../../protocol/objects/files/versions.ts';
 import { fileInfo } from '../../../protocol/queries/files.ts';
 import { volumeInfo } from '../../../protocol/queries/volumes.ts';
 import { running } from '../../../sim/engine/engine.ts';

@@ -1,10 +1,12 @@
 /** Docker's clients read an object, change it, and send all of it back with the version that they have read. */
+
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { readContent } from '../../../protocol/files/content.ts';
-import { newestOf } from '../../../protocol/files/versions.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { labelsOf } from '../../../protocol/membership/view.ts';
+import { readContent } from '../../../protocol/objects/files/content.ts';
+import { newestOf } from '../../../protocol/objects/files/versions.ts';
+import { isOverwritten } from '../../../protocol/records/overwritten.ts';
 import { describeHost } from '../../../protocol/services/constraints/describe.ts';
 import { isFailure } from '../../../protocol/services/find.ts';
 import type { State } from '../../../protocol/state.ts';
@@ -17,7 +19,7 @@ import {
 import { swarmFiles } from '../../../protocol/swarm/files.ts';
 import { editedSpec, givenSpec } from '../../../protocol/swarm/given-spec.ts';
 import { fromGoJson } from '../../../protocol/swarm/go-json.ts';
-import { isFileOverwritten, isNetworkOutdone, isOverwritten } from '../../../protocol/swarm/lost-edits.ts';
+import { isFileOverwritten, isNetworkOutdone } from '../../../protocol/swarm/lost-edits.ts';
 import { swarmNetworks } from '../../../protocol/swarm/networks.ts';
 import { type NodeSpec, swarmNodes } from '../../../protocol/swarm/nodes.ts';
 import { inviteSerial, restsOnEndedInvite, rotationOf } from '../../../protocol/swarm/rotation.ts';

@@ -2,14 +2,15 @@
  * The labels of a config or secret, and when it was first made. Each new version inherits both from the
  * previous version.
  */
-import { FILE_GROUPS } from '../records/file.ts';
-import { latest, type Table } from '../records/table.ts';
-import { writeAt } from '../records/write.ts';
-import type { State } from '../state.ts';
-import { type Hlc, hlcWall, stampedAt } from '../time.ts';
-import { dictionary, integer, object, readStored, text } from '../wire/shape.ts';
 
-export const labelsCheck = dictionary(text(4_096), 200);
+import { FILE_GROUPS } from '../../records/object.ts';
+import { latest, type Table } from '../../records/table.ts';
+import { writeAt } from '../../records/write.ts';
+import type { State } from '../../state.ts';
+import { type Hlc, hlcWall, stampedAt } from '../../time.ts';
+import { integer, object, readStored } from '../../wire/shape.ts';
+import { labelsCheck } from '../types/shapes.ts';
+
 const shape = object({ labels: labelsCheck, createdAt: integer() });
 type Details = ReturnType<typeof shape>;
 

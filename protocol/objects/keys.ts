@@ -1,11 +1,11 @@
 /**
- * The key of a secret, encrypted for each host that may read it (rule S1). Only operator hosts write such
+ * The key of sealed content, encrypted for each host that may read it (rule S1). Only operator hosts write such
  * keys, and each may pass them on.
  */
 import type { HostId } from '../identity.ts';
 import { knownHosts } from '../membership/view.ts';
-import { FILE_GROUPS } from '../records/file.ts';
 import type { Entry } from '../records/kind.ts';
+import { KEYS_GROUP } from '../records/object.ts';
 import type { ServiceBody } from '../records/service.ts';
 import { entriesOf } from '../records/table.ts';
 import { writeAt } from '../records/write.ts';
@@ -31,7 +31,7 @@ const known = new WeakMap<object, Locked>();
 
 const lockedKeys = ({ table }: State, id: string): Locked[] =>
   entriesOf(table, 'service', id)
-    .filter(({ row }) => row.group === FILE_GROUPS.keys)
+    .filter(({ row }) => row.group === KEYS_GROUP)
     .map((entry) => {
       const held = known.get(entry) ?? readBoxes(entry);
       known.set(entry, held);
@@ -45,6 +45,10 @@ function readBoxes({ row, body }: Entry<ServiceBody>): Locked {
     return { by: row.origin, boxes: {} };
   }
 }
+
+/** Derives the key for new content. */
+export const newKey = ({ crypto }: State, id: string, content: Uint8Array): Uint8Array =>
+  crypto.textKey(encode([id, crypto.hash(content)]));
 
 /** True if the host has a key of this version. All hosts read the same rows. */
 export const hasKey = (state: State, id: string, host: HostId): boolean =>
@@ -72,7 +76,7 @@ export function writeKeys(state: State, id: string, key: Uint8Array, hosts: read
   }
   // Write only a change. No key can be encrypted for a host whose certificate has an invalid X25519 key, so
   // the row would otherwise be written again and again.
-  if (!sameValue(boxes, own)) writeAt(state, 'service', id, FILE_GROUPS.keys, { writes: 1, value: boxes });
+  if (!sameValue(boxes, own)) writeAt(state, 'service', id, KEYS_GROUP, { writes: 1, value: boxes });
 }
 
 /**

@@ -1,14 +1,14 @@
 /** Writes the content of a version in pieces, and joins them again. The pieces of secrets are encrypted. */
 
-import type { FileKind } from '../contract/files.ts';
-import type { HostId } from '../identity.ts';
-import { FILE_GROUPS } from '../records/file.ts';
-import { latest } from '../records/table.ts';
-import { writeAt } from '../records/write.ts';
-import type { State } from '../state.ts';
-import { encode } from '../wire/codec.ts';
+import type { FileKind } from '../../contract/files.ts';
+import { FILE_GROUPS } from '../../records/object.ts';
+import { latest } from '../../records/table.ts';
+import { writeAt } from '../../records/write.ts';
+import type { State } from '../../state.ts';
+import { FILE_TYPES } from '../index.ts';
+import { newKey, openKey, writeKeys } from '../keys.ts';
+import { readersOf } from '../readers.ts';
 import { passDetailsOn } from './details.ts';
-import { openKey, writeKeys } from './keys.ts';
 import { declaringStack, newestOf, PIECE_BYTES, readVersion, type Version } from './versions.ts';
 
 export interface Content {
@@ -18,27 +18,24 @@ export interface Content {
   isFolder: boolean;
 }
 
-export const isSecret = ({ kind }: Pick<Version, 'kind'>): boolean =>
-  !['config', 'settings', 'challenge'].includes(kind);
+const isSecret = ({ kind }: Pick<Version, 'kind'>): boolean => FILE_TYPES[kind].sealedFor !== null;
 
-/** `readers`: hosts that may read a secret. */
 export function writeVersion(
   state: State,
   id: string,
   { kind, name, bytes, isFolder }: Content,
   stack: string | null,
-  readers: readonly HostId[],
 ): void {
   const pieces = Math.ceil(bytes.length / PIECE_BYTES);
   const write = (group: string, value: unknown): void =>
     writeAt(state, 'service', id, group, { writes: 1, value });
-  const key = isSecret({ kind }) ? state.crypto.textKey(encode([id, state.crypto.hash(bytes)])) : null;
+  const key = isSecret({ kind }) ? newKey(state, id, bytes) : null;
   const before = newestOf(state.table, kind, name);
   if (before) passDetailsOn(state, before.id, id);
   const formerStack = stack === null ? declaringStack(state.table, kind, name) : undefined;
   const about = { kind, name, stack, bytes: bytes.length, pieces, isFolder };
   write(FILE_GROUPS.about, { ...about, ...(formerStack !== undefined && { formerStack }) });
-  if (key) writeKeys(state, id, key, readers);
+  if (key) writeKeys(state, id, key, readersOf(state, FILE_TYPES[kind], id));
   for (let at = 0; at < pieces; at++) {
     const piece = bytes.slice(at * PIECE_BYTES, (at + 1) * PIECE_BYTES);
     write(FILE_GROUPS.piece + at, key ? state.crypto.encrypt(key, at, piece) : piece);

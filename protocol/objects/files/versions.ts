@@ -1,10 +1,10 @@
-/** Lists the versions of configs, secrets and logins. `records/file.ts` says how they are stored. */
-import { FILE_KINDS, type FileKind } from '../contract/files.ts';
-import { FILE_GROUPS } from '../records/file.ts';
-import { REMOVED } from '../records/service.ts';
-import { hasEntry, idsOf, latest, type Table } from '../records/table.ts';
-import { stampedAt } from '../time.ts';
-import { flag, integer, nullable, object, oneOf, optional, text } from '../wire/shape.ts';
+/** Lists the versions of configs, secrets and logins. `records/object.ts` says how they are stored. */
+import { FILE_KINDS, type FileKind } from '../../contract/files.ts';
+import { FILE_GROUPS } from '../../records/object.ts';
+import { REMOVED } from '../../records/service.ts';
+import { hasEntry, idsOf, latest, type Table } from '../../records/table.ts';
+import { stampedAt } from '../../time.ts';
+import { flag, integer, nullable, object, oneOf, optional, text } from '../../wire/shape.ts';
 
 /** Each piece fits into one row. */
 export const PIECE_BYTES = 60 * 1024;
@@ -20,7 +20,7 @@ const shape = object({
   // A reader allocates all bytes at once, so no member may declare more than the pieces can hold.
   bytes: integer(0, MOST_PIECES * PIECE_BYTES),
   pieces: integer(0, MOST_PIECES),
-  /** the content is a packed folder (`folder.ts`) */
+  /** the content is a packed folder (`files/folder.ts`) */
   isFolder: flag,
 });
 

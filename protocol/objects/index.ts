@@ -1,0 +1,35 @@
+/** All types of objects. To add one, write its file in `types/` and add a line here. */
+import type { FileKind } from '../contract/files.ts';
+import type { ObjectType } from './type.ts';
+import { account } from './types/account.ts';
+import { certificate } from './types/certificate.ts';
+import { challenge } from './types/challenge.ts';
+import { config } from './types/config.ts';
+import { domainSettings } from './types/domain-settings.ts';
+import { login } from './types/login.ts';
+import { meshSetting } from './types/mesh-setting.ts';
+import { network } from './types/network.ts';
+import { order } from './types/order.ts';
+import { secret } from './types/secret.ts';
+
+/** the types that `/files` of the API serves, by the words that it has for them */
+export const FILE_TYPES = {
+  config,
+  secret,
+  login,
+  settings: domainSettings,
+  account,
+  challenge,
+  order,
+  certificate,
+} satisfies Record<FileKind, ObjectType>;
+
+// biome-ignore format: one line for each type
+export const TYPES: ObjectType[] = [
+  ...Object.values(FILE_TYPES),
+  meshSetting,
+  network,
+];
+
+/** Undefined for a type that only a later version knows. */
+export const typeNamed = (word: string): ObjectType | undefined => TYPES.find(({ type }) => type === word);

@@ -1,0 +1,27 @@
+/** The settings for all domains that operators have set. Unset values use the defaults of this version of shoal. */
+import { MOST_BYTES } from '../../contract/files.ts';
+import { list, nullable, object, optional, text } from '../../wire/shape.ts';
+import type { ObjectType } from '../type.ts';
+import { DOMAIN_NAMES, pem, url } from './shapes.ts';
+
+export const MOST_TRUSTED = 500;
+
+const shape = object({
+  authority: optional(url),
+  root: nullable(pem),
+  email: nullable(text()),
+  image: optional(text()),
+  trustedProxies: optional(list(text(50), MOST_TRUSTED)),
+});
+
+export const domainSettings: ObjectType<ReturnType<typeof shape>> = {
+  type: 'settings',
+  shape,
+  names: DOMAIN_NAMES,
+  equalNames: 'newer',
+  sealedFor: null,
+  wakes: 'nothing',
+  isInBackups: true,
+  mostBytes: MOST_BYTES.settings,
+  format: 'document',
+};
