@@ -53,9 +53,15 @@ const restoreFile = async (
 const restoreNetwork = (context: Context, { networks = [] }: StoredBackup, { at }: Change) =>
   context.call('POST /networks', { body: networks[at]! });
 
+const restoreObject = (context: Context, { objects = [] }: StoredBackup, { at }: Change) => {
+  const { type, name, content } = objects[at]!;
+  return context.call('POST /objects', { body: { type, name, content: content ?? '' } });
+};
+
 const restorerOf = ({ type }: Change) => {
   if (type === 'service') return restoreService;
   if (type === 'host') return restoreHost;
+  if (type === 'object') return restoreObject;
   return type === 'network' ? restoreNetwork : restoreFile;
 };
 

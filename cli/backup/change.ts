@@ -6,7 +6,7 @@ import type { FileKind } from '../../protocol/contract/files.ts';
  * so it stays · impossible: `detail` has the reason
  */
 export interface Change {
-  type: 'service' | 'host' | 'volume' | 'network' | FileKind;
+  type: 'service' | 'host' | 'volume' | 'network' | 'object' | FileKind;
   name: string;
   action: 'create' | 'update' | 'same' | 'newer' | 'impossible';
   /** differing keys of the specification, labels and availability of a host, or the host of a volume */

@@ -7,6 +7,7 @@ import { type Change, findPresent, type Policy, type Present, verdict } from './
 import type { StoredBackup } from './file.ts';
 import { fileChange, withoutVersions } from './files.ts';
 import { networkChange } from './networks.ts';
+import { objectChange } from './objects.ts';
 import { leftAside, savedVolumes, volumeChange, volumeOf } from './volumes.ts';
 
 /**
@@ -15,7 +16,7 @@ import { leftAside, savedVolumes, volumeChange, volumeOf } from './volumes.ts';
  */
 export const differences = (
   stored: StoredBackup,
-  held: Pick<Backup, 'services' | 'hosts' | 'volumes' | 'files' | 'networks'>,
+  held: Pick<Backup, 'services' | 'hosts' | 'volumes' | 'files' | 'networks' | 'objects'>,
   present: readonly Present[],
   policy: Policy,
 ): Change[] => {
@@ -30,7 +31,8 @@ export const differences = (
   const hosts = byName(stored.hosts).map((at) => hostChange(stored, at, held, present, policy));
   const files = (stored.files ?? []).map((_, at) => fileChange(stored, at, held, policy));
   const networks = (stored.networks ?? []).map((_, at) => networkChange(stored, at, held));
-  return [...volumes, ...files, ...networks, ...services, ...hosts];
+  const objects = (stored.objects ?? []).map((_, at) => objectChange(stored, at, held, policy));
+  return [...volumes, ...files, ...networks, ...objects, ...services, ...hosts];
 };
 
 const serviceChange = (

@@ -81,6 +81,9 @@ const shape = z.object({
       }),
     )
     .optional(),
+  objects: z
+    .array(z.object({ type: z.string(), name: z.string(), content: z.string().nullable(), stamp }))
+    .optional(),
   rows: z.array(z.string()),
   keys: z.object({ identity: z.string(), root: z.string().nullable() }).nullable(),
 });

@@ -42,7 +42,12 @@ const backup = async (context: Context, file: string | undefined, keys: boolean)
       `the file holds the private keys of ${data.host}${root}: whoever reads it can act as this host`,
     );
   }
-  const missing = (data.files ?? []).filter(({ content }) => content === null).map(titleOf);
+  const missing = [
+    ...(data.files ?? []).filter(({ content }) => content === null).map(titleOf),
+    ...(data.objects ?? []).flatMap(({ type, name, content }) =>
+      content === null ? `the ${type} ${name}` : [],
+    ),
+  ];
   if (missing.length > 0 && !data.keys)
     context.tell(`note: ${missing.join(', ')} can be read only from a backup with --keys`);
   tellFreshness(context, freshness);

@@ -155,6 +155,8 @@ export interface Routes extends DomainRoutes, LocalFileRoutes, ImageRoutes, Oper
   'POST /files/:kind/:name/labels': { body: { labels: Record<string, string> }; out: null };
   /** Creates a network, as `docker network create` does. */
   'POST /networks': { body: NetworkInput; out: null };
+  /** Stores one of the `objects` of a backup. */
+  'POST /objects': { body: { type: string; name: string; content: string }; out: null };
   /**
    * Stores a registry login for all hosts, once the registry has accepted it. `unchecked` says why this host could not ask the
    * registry, and is null if it did.

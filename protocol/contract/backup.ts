@@ -17,6 +17,8 @@ export interface Backup {
   files?: BackupFile[];
   /** networks that operators have created; absent from older agents */
   networks?: NetworkInput[];
+  /** objects of all other types that backups have; absent if there are none */
+  objects?: BackupObject[];
   /** all rows of this host as stored, in base64, for finding out what happened; `restore` does not read them */
   rows: string[];
   /** this host's key files; `root` is null unless the mesh's root key lies beside them */
@@ -46,6 +48,14 @@ export interface BackupFile {
   /** both absent from older agents */
   labels?: Record<string, string>;
   labelsStamp?: number;
+  stamp: number;
+}
+
+/** `content`: base64; null for a sealed object if the backup was made without keys. */
+export interface BackupObject {
+  type: string;
+  name: string;
+  content: string | null;
   stamp: number;
 }
 

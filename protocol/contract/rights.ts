@@ -78,6 +78,7 @@ export const ROUTE_RIGHTS = {
   'POST /image-data': 'admin',
 
   'POST /networks': 'admin',
+  'POST /objects': 'admin',
   'GET /dns': 'read',
   'GET /dns/:name': 'read',
   'GET /domains': 'read',

@@ -1,12 +1,14 @@
-/** Returns a backup as one document: the desired state, and every row that this host stores. Also restores networks and the homes of volumes. */
+/** Returns a backup as one document: the desired state, and every row that this host stores. Also restores networks, objects and the homes of volumes. */
 
 import { z } from 'zod';
 import type { Backup, BackupFile } from '../../../protocol/contract/api.ts';
+import type { BackupObject } from '../../../protocol/contract/backup.ts';
 import { FILE_KINDS } from '../../../protocol/contract/files.ts';
 import { encodeRow } from '../../../protocol/gossip/validate.ts';
 import { readContent } from '../../../protocol/objects/files/content.ts';
 import { changedAt, detailsOf } from '../../../protocol/objects/files/details.ts';
-import { FILE_TYPES } from '../../../protocol/objects/index.ts';
+import { FILE_TYPES, TYPES } from '../../../protocol/objects/index.ts';
+import { list } from '../../../protocol/objects/store.ts';
 import {
   backupHosts,
   backupNetworks,
@@ -16,10 +18,11 @@ import {
 import { listFiles } from '../../../protocol/queries/files.ts';
 import type { State } from '../../../protocol/state.ts';
 import { stampedAt } from '../../../protocol/time.ts';
+import { decode, encode } from '../../../protocol/wire/codec.ts';
 import { locateVolume } from '../../gather/locate-volume.ts';
 import { labelsField, readBody } from '../../requests/body.ts';
 import { inputOf } from '../../requests/file-input.ts';
-import { command, type Handlers, memberOf } from '../../requests/handler.ts';
+import { ApiError, command, type Handlers, memberOf } from '../../requests/handler.ts';
 import { VERSION } from '../../system/version.ts';
 
 const networkBody = z.strictObject({
@@ -30,10 +33,13 @@ const networkBody = z.strictObject({
   options: labelsField.optional(),
 });
 
+const objectBody = z.strictObject({ type: z.string(), name: z.string(), content: z.base64() });
+
 export const backup = {
   'GET /backup': async (request) => {
     const { loop, identity } = memberOf(request);
     const isWithKeys = request.query.get('keys') === 'true';
+    const objects = loop.read((state) => objectsOf(state, isWithKeys));
     const data: Backup = {
       mesh: identity.mesh,
       host: request.host.name,
@@ -41,6 +47,7 @@ export const backup = {
       shoal: VERSION,
       ...loop.read(contentOf),
       files: loop.read((state) => filesOf(state, isWithKeys)),
+      ...(objects.length > 0 && { objects }),
       keys: isWithKeys ? request.host.keyFiles() : null,
     };
     return { data };
@@ -48,7 +55,33 @@ export const backup = {
   'POST /volumes/:volume/locate': locateVolume,
   'POST /networks': (request) =>
     command(request, { command: 'createNetwork', network: readBody(networkBody, request.body) }),
+  'POST /objects': (request) => {
+    const { type, name, content } = readBody(objectBody, request.body);
+    return command(request, { command: 'putObject', type, name, value: decoded(content) });
+  },
 } satisfies Partial<Handlers>;
+
+function decoded(content: string): unknown {
+  try {
+    return decode(new Uint8Array(Buffer.from(content, 'base64')));
+  } catch {
+    throw new ApiError('BAD_REQUEST', 'content: expected that of an object in a backup');
+  }
+}
+
+/** Lists the objects of the types that have no key of their own in a backup. */
+const objectsOf = (state: State, isWithKeys: boolean): BackupObject[] =>
+  TYPES.filter(({ isInBackups, format }) => isInBackups && !format).flatMap((type) =>
+    list(state, type).map(({ name, value, stamp }) => {
+      const isShown = value !== null && (isWithKeys || !type.sealedFor);
+      return {
+        type: type.type,
+        name,
+        content: isShown ? Buffer.from(encode(value)).toString('base64') : null,
+        stamp,
+      };
+    }),
+  );
 
 const contentOf = (state: State): Pick<Backup, 'services' | 'hosts' | 'volumes' | 'networks' | 'rows'> => ({
   services: backupServices(state),

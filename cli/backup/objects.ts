@@ -1,0 +1,20 @@
+/** Finds out which objects of a backup the mesh lacks, whatever their type. Pure. */
+import type { Backup } from '../../protocol/contract/api.ts';
+import { type Change, type Policy, verdict } from './change.ts';
+import type { StoredBackup } from './file.ts';
+
+export const objectChange = (
+  { objects = [] }: StoredBackup,
+  at: number,
+  held: Pick<Backup, 'objects'>,
+  policy: Policy,
+): Change => {
+  const { type, name, content, stamp } = objects[at]!;
+  const change = { type: 'object' as const, name: `${type} ${name}`, at, differs: [], detail: null };
+  const now = held.objects?.find((one) => one.type === type && one.name === name);
+  if (!now && content !== null) return { ...change, action: 'create' };
+  if (!now)
+    return { ...change, action: 'impossible', detail: 'the backup was made without --keys: set it again' };
+  const differs = content === null || now.content === content ? [] : ['content'];
+  return { ...change, action: verdict(differs, stamp, now.stamp, policy), differs };
+};
