@@ -1,5 +1,7 @@
 /** Replaces the container of one task, on whatever host it runs. */
-import { failure } from '../../protocol/contract/errors.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { STILL_STARTING } from '../../protocol/commands/restart.ts';
+import { type Failure, failure } from '../../protocol/contract/errors.ts';
 import { tasksOf } from '../../protocol/queries/tasks.ts';
 import { isFailure } from '../../protocol/services/find.ts';
 import { slotOf } from '../../protocol/slot.ts';
@@ -12,6 +14,10 @@ import type { Member } from '../member.ts';
 import { ApiError, memberOf, type Request, read } from '../requests/handler.ts';
 import { firstLineOf } from '../system/error-text.ts';
 
+/** Time for an agent that has just started to adopt its containers. The command line gives up after 45 s. */
+const STARTING_MS = 30_000;
+const RETRY_MS = 200;
+
 interface Place {
   task: string;
   slot: string;
@@ -22,11 +28,16 @@ interface Place {
 export async function restartTask(request: Request): Promise<{ restarting: string }> {
   const member = memberOf(request);
   const place = read(request, (state) => findPlace(state, request.params['task'] ?? ''));
-  if (place.hostId === member.identity.host) {
-    const refused = await restartHere(member.loop.command, place.slot);
-    if (refused) throw new ApiError(refused.code, refused.message);
-  } else await restartThere(member, place);
-  return { restarting: place.task };
+  const end = performance.now() + STARTING_MS;
+  for (;;) {
+    const refused = await (place.hostId === member.identity.host
+      ? restartHere(member.loop.command, place.slot)
+      : restartThere(member, place));
+    if (!refused) return { restarting: place.task };
+    if (refused.message !== STILL_STARTING.message || performance.now() >= end)
+      throw new ApiError(refused.code, `${place.task} on ${place.host}: ${refused.message}`);
+    await sleep(RETRY_MS);
+  }
 }
 
 function findPlace(state: State, name: string): Place {
@@ -44,14 +55,14 @@ function findPlace(state: State, name: string): Place {
   return { task: task.name, slot: slotOf(service.id, task.slot), hostId: task.hostId, host: task.host };
 }
 
-async function restartThere(member: Member, { task, slot, hostId, host }: Place): Promise<void> {
+async function restartThere(member: Member, { slot, hostId }: Place): Promise<Failure | null> {
   const over = new AbortController();
   try {
     const stream = await reach(member, hostId, over.signal);
     await remoteRestart(stream, slot, peerOf(member, hostId));
+    return null;
   } catch (error) {
     over.abort();
-    const code = error instanceof CallRefused ? error.code : 'UNREACHABLE';
-    throw new ApiError(code, `${task} on ${host}: ${firstLineOf(error)}`);
+    return failure(error instanceof CallRefused ? error.code : 'UNREACHABLE', firstLineOf(error));
   }
 }

@@ -1,5 +1,6 @@
 /** The call `restart`: another host replaces the container of a task. */
-import { type Failure, failure } from '../../protocol/contract/errors.ts';
+import { STILL_STARTING } from '../../protocol/commands/restart.ts';
+import type { Failure } from '../../protocol/contract/errors.ts';
 import { object, text } from '../../protocol/wire/shape.ts';
 import type { Loop } from '../loop/loop.ts';
 import type { CallStream } from '../mesh/mesh.ts';
@@ -8,8 +9,7 @@ import { accept, begin, type Peer, refuse } from './opening.ts';
 /** Replaces the container of a task here. Null: the restart has begun. */
 export const restartHere = (command: Loop['command'] | null, slot: string): Promise<Failure | null> =>
   new Promise((resolve) => {
-    if (!command)
-      return resolve(failure('NOT_RUNNING', 'its agent is still starting: try again in a few seconds'));
+    if (!command) return resolve(STILL_STARTING);
     command({ command: 'restartTask', slot }, (result) => resolve(result.ok ? null : result.failure));
   });
 

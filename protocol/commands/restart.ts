@@ -8,12 +8,20 @@ import { replaceContainer } from '../reconcile/work.ts';
 import { type Slot, slotService } from '../slot.ts';
 import type { State } from '../state.ts';
 
+/** The refusal of an agent that has not adopted its containers yet. The asking host waits for its end. */
+export const STILL_STARTING = failure('BUSY', 'its agent is still starting: try again in a few seconds');
+
 export function restartTask(state: State, slot: Slot): { restarting: string } | Failure {
   const name = taskName(state, slot) ?? slot;
   const service = state.services.get(slotService(slot));
   const running = [...state.local.work.values()].filter(
     (work) => work.slot === slot && work.phase === 'up' && ownClaim(state, work)?.body.finished === false,
   );
+  const { hasInventory, engineDown } = state.local;
+  if (running.length === 0 && !hasInventory)
+    return engineDown === ''
+      ? STILL_STARTING
+      : failure('NOT_RUNNING', `its container engine does not answer: ${engineDown}`);
   if (!service || running.length === 0) return failure('NOT_RUNNING', `${name} does not run here now`);
   // Skip containers of an older version: its specification is gone, so no replacement can be started.
   const work = running.find(({ generation }) => isWantedIn(state, service, slot, generation));

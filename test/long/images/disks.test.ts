@@ -107,10 +107,7 @@ describe.skipIf(!ready.ok)('the disks of hosts', () => {
       await bed.startAgent(task!.host);
       await untilAllAlive(bed);
       expect(idsOf(await running(bed, service))).toEqual(idsOf([task!]));
-      // An agent that has just started refuses until it has adopted its containers.
-      await expect
-        .poll(() => bed.shoal(1, 'restart', service), { timeout: HEAL_MS })
-        .toMatchObject({ code: 0 });
+      ok(await bed.shoal(1, 'restart', service));
       expect(idsOf(await running(bed, service))).not.toEqual(idsOf([task!]));
       expect(ok(await bed.shoal(1, 'exec', `${service}.1`, 'cat', '/data/file'))).toContain('kept');
     }

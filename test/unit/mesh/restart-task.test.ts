@@ -1,7 +1,9 @@
 /** `shoal restart`: one task gets a new container on its host, and nothing else changes. */
 import { expect, it } from 'vitest';
+import { restartTask, STILL_STARTING } from '../../../protocol/commands/restart.ts';
 import { slotOf } from '../../../protocol/slot.ts';
 import { running } from '../../../sim/engine/engine.ts';
+import { killAgent, startAgent } from '../../../sim/machine/host.ts';
 import { command, commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, idsOf, readyMesh, runningOn } from './scenario.ts';
 
@@ -39,4 +41,22 @@ it('a restart is refused for an old task whose new version cannot start', () => 
   runFor(mesh, 20_000);
   expect(refused.result).toMatchObject({ ok: false, failure: { code: 'BUSY' } });
   expect(idsOf(mesh)).toEqual(before);
+});
+
+it('an agent that has just started says so until it has adopted the container, and then restarts it', () => {
+  const mesh = readyMesh(1);
+  const host = hostOf(mesh, 1);
+  deploy(mesh, host, serviceSpec('web', 1));
+  atRest(mesh, 10_000);
+  const before = idsOf(mesh);
+  const slot = running(host.engine)[0]!.claim.split('|')[0]!;
+  killAgent(host);
+  startAgent(host);
+  expect(restartTask(stateOf(host), slot)).toBe(STILL_STARTING);
+  while (!stateOf(host).local.hasInventory) runFor(mesh, 1);
+  commandOk(mesh, host, { command: 'restartTask', slot });
+  runFor(mesh, 10_000);
+  atRest(mesh, 20_000);
+  expect(idsOf(mesh)).toHaveLength(1);
+  expect(idsOf(mesh)).not.toEqual(before);
 });
