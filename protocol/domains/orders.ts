@@ -4,6 +4,7 @@ import { type DomainKind, isDomainKind } from '../contract/files.ts';
 import { isWildcard } from '../contract/route.ts';
 import type { HostId } from '../identity.ts';
 import { knowsDomains } from '../membership/proxies.ts';
+import { responsibleFor } from '../membership/responsible.ts';
 import { hostState, isEverybodyHeard, knownHosts } from '../membership/view.ts';
 import { isHere } from '../objects/files/content.ts';
 import { newestOf, type Version, versions } from '../objects/files/versions.ts';
@@ -61,8 +62,7 @@ export function orderOf(state: State, name: string): Order | null {
 
 /** After each interrupted try the next host takes over, since one host may be unable to reach the CA. */
 export function ordererOf(state: State, name: string): HostId | undefined {
-  const hosts = orderers(state);
-  return hosts[(orderOf(state, name)?.breaks ?? 0) % hosts.length];
+  return responsibleFor(null, orderers(state), { turn: orderOf(state, name)?.breaks ?? 0 });
 }
 
 /** True if the certificates of this name come from the CA. HTTP challenges cannot prove a wildcard. */
@@ -158,14 +158,14 @@ export function dueNames(state: State): string[] {
 }
 
 /** True on the one host that tidies up, and only while it hears all operator hosts. */
-const isKeeper = (state: State): boolean =>
-  mayAct(state) && !isCut(state) && orderers(state)[0] === state.self;
+const tidiesUp = (state: State): boolean =>
+  mayAct(state) && !isCut(state) && responsibleFor(null, orderers(state)) === state.self;
 
 /** True if the mesh has domains but no stored image, and this host is the one to store it (rule E9). */
 export const mayPinImage = (state: State): boolean =>
   !isImageSet(state) &&
   state.network.backends.size > 0 &&
-  isKeeper(state) &&
+  tidiesUp(state) &&
   knownHosts(state).every((host) => ['alive', 'left'].includes(hostState(state, host))) &&
   !isOnItsWay(state, 'settings', ONLY);
 
@@ -175,7 +175,7 @@ export const mayPinImage = (state: State): boolean =>
  */
 export function spentDocuments(state: State): Version[] {
   const documents = versions(state.table).filter(({ kind }) => isDomainKind(kind));
-  if (documents.length === 0 || !isKeeper(state)) return [];
+  if (documents.length === 0 || !tidiesUp(state)) return [];
   const used = new Set(domainsOf(state).map(({ name }) => name));
   return documents.filter(({ kind, name }) => {
     if (used.has(name)) return false;

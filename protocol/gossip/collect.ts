@@ -7,10 +7,10 @@
 
 import type { HostId } from '../identity.ts';
 import { agreedWall } from '../membership/clocks.ts';
+import { responsibleFor } from '../membership/responsible.ts';
 import { hasManyReleases } from '../membership/self.ts';
 import { hostBody, hostState, isOnlyMember, knownHosts } from '../membership/view.ts';
 import { notice } from '../notices.ts';
-import { hash32 } from '../random.ts';
 import type { ConfirmationBody } from '../records/confirmation.ts';
 import { REMOVED } from '../records/service.ts';
 import { entryOf, hasEntry, idsOf } from '../records/table.ts';
@@ -65,11 +65,9 @@ const stayingHosts = (state: State): HostId[] =>
   knownHosts(state).filter((host) => !hostBody(state, host)?.left);
 
 /** Returns the one operator host that collects, chosen by hash. Two collectors would do no harm. */
-function collectorOf(state: State): HostId | undefined {
-  const weigh = (host: HostId): number => hash32(`tombstones^${host}`);
-  return stayingHosts(state)
-    .filter((host) => state.gossip.members.get(host)?.role === 'operator')
-    .reduce<HostId | undefined>((a, b) => (a === undefined || weigh(b) > weigh(a) ? b : a), undefined);
+export function collectorOf(state: State): HostId | undefined {
+  const able = stayingHosts(state).filter((host) => state.gossip.members.get(host)?.role === 'operator');
+  return responsibleFor('tombstones', able);
 }
 
 function collect(state: State, removed: string[]): void {

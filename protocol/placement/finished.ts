@@ -8,8 +8,8 @@ import { writeClaim } from '../claims/write.ts';
 import { standbyMs } from '../gossip/bid-delay.ts';
 import type { HostId } from '../identity.ts';
 import { claimsOfHost } from '../membership/endpoints.ts';
+import { responsibleFor } from '../membership/responsible.ts';
 import { hostBody, hostName, isDrained, liveHosts } from '../membership/view.ts';
-import { hash32 } from '../random.ts';
 import { NO_CONTAINER } from '../records/claim.ts';
 import { joinsOf } from '../services/options/joins.ts';
 import type { Service } from '../services/read.ts';
@@ -37,7 +37,8 @@ export function keepFinished(state: State, service: Service, view: SlotView): bo
   // A drained host keeps its own record, which counts again once it is active.
   if (isDrained(state, state.self) || finished.row.origin === state.self) return true;
   const until = (state.openSlots.get(view.slot)?.since ?? state.now) + standbyMs(state);
-  if (keeperOf(state, view.slot) === state.self || state.now >= until) takeOverRecord(state, view, finished);
+  if (recordHeirOf(state, view.slot) === state.self || state.now >= until)
+    takeOverRecord(state, view, finished);
   else lookAgainAt(state, service.id, until);
   return true;
 }
@@ -56,13 +57,9 @@ const givesFiles = ({ groups, services }: State, { name }: Service): boolean =>
  * Returns the host that is to take over the record. Other hosts step in after a delay, since the chosen host
  * may run version 0.1.0.
  */
-function keeperOf(state: State, slot: Slot): HostId | undefined {
-  const weigh = (host: HostId): number => hash32(`${slot}^${host}`);
+export function recordHeirOf(state: State, slot: Slot): HostId | undefined {
   const able = liveHosts(state).filter((host) => !isDrained(state, host));
-  return able.reduce<HostId | undefined>(
-    (best, host) => (best === undefined || weigh(host) > weigh(best) ? host : best),
-    undefined,
-  );
+  return responsibleFor(slot, able);
 }
 
 function takeOverRecord(state: State, view: SlotView, { row, body }: ClaimEntry): void {

@@ -1,12 +1,14 @@
 /** Keeps images that are in no registry on several hosts (rule N20). */
+
+import { responsibleFor } from '../membership/responsible.ts';
 import { hostBody, isDrained, liveHosts } from '../membership/view.ts';
-import { hash32 } from '../random.ts';
 import { built, isBuilt } from '../services/options/built.ts';
 import type { State } from '../state.ts';
 import type { Millis } from '../time.ts';
 import { fetchImage } from './images.ts';
 
-const COPIES = 2;
+/** The first two hosts in the order of an image keep a copy. */
+const TURNS = [0, 1];
 /** The engine may lose images, so each host checks its copies again after this time. */
 const LOOK_EVERY_MS: Millis = 60_000;
 
@@ -23,7 +25,7 @@ export function keepCopies(state: State): void {
   for (const service of services) {
     const image = service.spec.TaskTemplate.ContainerSpec.Image;
     const lookedAt = keptImages.get(image) ?? Number.NEGATIVE_INFINITY;
-    if (state.now - lookedAt < LOOK_EVERY_MS || !isKeeper(state, image)) continue;
+    if (state.now - lookedAt < LOOK_EVERY_MS || !keepsCopy(state, image)) continue;
     keptImages.set(image, state.now);
     fetchImage(state, service);
   }
@@ -33,13 +35,9 @@ export function keepCopies(state: State): void {
  * Returns true if this host keeps a spare copy of the image. All hosts compute the same answer. Hosts of
  * older versions cannot pull built images, and are left out.
  */
-function isKeeper(state: State, image: string): boolean {
-  const weigh = (host: string): number => hash32(`${image}^${host}`);
+export function keepsCopy(state: State, image: string): boolean {
   const able = liveHosts(state).filter(
     (host) => !isDrained(state, host) && hostBody(state, host)?.meets?.includes(built.needs ?? ''),
   );
-  return able
-    .toSorted((a, b) => weigh(b) - weigh(a))
-    .slice(0, COPIES)
-    .includes(state.self);
+  return TURNS.some((turn) => responsibleFor(image, able, { turn }) === state.self);
 }

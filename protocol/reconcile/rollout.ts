@@ -6,6 +6,7 @@
 import { claimStatus } from '../claims/status.ts';
 import { shorten } from '../contract/shorten.ts';
 import { claimsOfHost, isUnattended } from '../membership/endpoints.ts';
+import { responsibleFor } from '../membership/responsible.ts';
 import { liveHosts } from '../membership/view.ts';
 import { candidatesOf, itemOf } from '../placement/candidates.ts';
 import { firstRefusal } from '../placement/constraints/index.ts';
@@ -30,7 +31,6 @@ import {
   type Watch,
   watchUpdate,
 } from '../placement/watch.ts';
-import { hash32 } from '../random.ts';
 import { MAX_LINE, RUN } from '../records/claim.ts';
 import { isComplete, nextReturn, type RolloutBody } from '../records/rollout.ts';
 import { entriesOfService, ownerBody } from '../records/table.ts';
@@ -41,17 +41,13 @@ import { type Slot, slotService } from '../slot.ts';
 import { lookAgainAt, type State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
 
-const ABOVE_HASHES = 2 ** 32;
-
 /**
- * Returns the steward of a service: the live host with the highest rendezvous hash (Thaler, Ravishankar 1998). Hosts that
- * have lost their engine come last. Such a host cannot tell what has become of its own task, and would wait for it for ever.
+ * Returns the steward of a service. Hosts that have lost their engine come last: such a host cannot tell what has become of
+ * its own task, and would wait for it for ever.
  */
 export function stewardOf(state: State, service: string): string {
-  const { engineGone } = state.membership;
-  const weigh = (host: string): number =>
-    hash32(`${service}^${host}`) - (engineGone.has(host) ? ABOVE_HASHES : 0);
-  return liveHosts(state).reduce((best, host) => (weigh(host) > weigh(best) ? host : best), state.self);
+  const isPreferred = (host: string): boolean => !state.membership.engineGone.has(host);
+  return responsibleFor(service, [state.self, ...liveHosts(state)], { isPreferred }) ?? state.self;
 }
 
 /**
