@@ -19,6 +19,7 @@ import { createGossip } from './gossip/state.ts';
 import { hear } from './hear.ts';
 import type { HostId } from './identity.ts';
 import type { Input } from './input.ts';
+import { LEVEL } from './membership/level.ts';
 import { noteStall } from './membership/news.ts';
 import { nextIncarnation, publishSelf } from './membership/self.ts';
 import { createMembership } from './membership/state.ts';
@@ -69,7 +70,7 @@ export function createAgent(config: Config, restored: Restored, crypto: HostCryp
     config,
     crypto,
     identity: restored.identity,
-    facts: { meets: metNeeds(config), ...restored.facts },
+    facts: { meets: metNeeds(config), level: LEVEL, ...restored.facts },
     self: restored.identity.self,
     meta: metaOf(restored),
     now: 0,

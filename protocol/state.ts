@@ -40,6 +40,8 @@ export interface HostFacts {
    * features that services may need and that hosts of 0.1.0 lack (`services/needs.ts`); filled in by the core
    */
   meets?: string[] | undefined;
+  /** the level of this version (`membership/level.ts`); filled in by the core */
+  level?: number | undefined;
 }
 
 export interface Identity {

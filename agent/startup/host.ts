@@ -4,6 +4,7 @@ import { existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Membership } from '../../protocol/contract/api.ts';
 import { failure } from '../../protocol/contract/errors.ts';
+import { meshLevel } from '../../protocol/membership/level.ts';
 import { addressOf, hostState, knownHosts } from '../../protocol/membership/view.ts';
 import type { State } from '../../protocol/state.ts';
 import { rotationOf } from '../../protocol/swarm/rotation.ts';
@@ -166,6 +167,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host> {
       host: settings.name,
       id: member?.identity.host ?? '',
       mesh: member?.identity.mesh ?? null,
+      meshLevel: member?.loop.read(meshLevel),
       ready: member?.loop.read((state) => state.local.isReady) ?? false,
     }),
     init: async (range, options) => {

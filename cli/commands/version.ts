@@ -21,6 +21,7 @@ const askAgent = async (context: Context): Promise<Ping | CommandError> => {
 
 interface HostVersion extends Versioned {
   name: string;
+  level: number | undefined;
 }
 
 /** Versions of all hosts of the mesh; null without an agent or a mesh. */
@@ -28,7 +29,11 @@ const hostVersions = async (context: Context, agent: Ping | CommandError): Promi
   if (agent instanceof CommandError || agent.mesh === null) return null;
   const answer = await context.call('GET /hosts', { deadlineMs: DEADLINE_MS }).catch(() => null);
   const present = ({ state }: HostInfo): boolean => state !== 'left';
-  return answer?.data.filter(present).map(({ name, version, build }) => ({ name, version, build })) ?? null;
+  return (
+    answer?.data
+      .filter(present)
+      .map(({ name, version, build, level }) => ({ name, version, build, level })) ?? null
+  );
 };
 
 const namesOf = (hosts: readonly HostVersion[]): string => hosts.map(({ name }) => name).join(', ');
@@ -44,7 +49,8 @@ const meshLine = (hosts: readonly HostVersion[], { style }: Context): string => 
 
 const agentLine = (agent: Ping | CommandError): string => {
   if (agent instanceof CommandError) return `agent: ${agent.message}`;
-  return `agent ${versionText(agent)} on ${agent.host}, ${agent.mesh === null ? 'in no mesh yet' : `mesh ${agent.mesh}`}`;
+  const level = agent.meshLevel === undefined ? '' : ` at level ${agent.meshLevel}`;
+  return `agent ${versionText(agent)} on ${agent.host}, ${agent.mesh === null ? 'in no mesh yet' : `mesh ${agent.mesh}${level}`}`;
 };
 
 export const examples: CommandModule['examples'] = [

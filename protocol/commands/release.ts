@@ -8,13 +8,13 @@ import type { ServiceSpec } from '../contract/spec.ts';
 import { makesVersion } from '../contract/standing.ts';
 import { tellRows } from '../events/rows.ts';
 import type { HostId } from '../identity.ts';
-import { hostBody, hostName, hostState, knownHosts, liveHosts } from '../membership/view.ts';
+import { hostsWithout, obeys } from '../membership/level.ts';
+import { responsibleFor } from '../membership/responsible.ts';
+import { hostName, liveHosts } from '../membership/view.ts';
 import { unmetOf } from '../placement/awaited.ts';
 import { hasRun, waitFor } from '../placement/order.ts';
-import { hash32 } from '../random.ts';
 import type { ReasonOf } from '../reasons/reason.ts';
 import { rowMisfit, writingAsOf } from '../records/write.ts';
-import { RELEASES } from '../services/needs.ts';
 import { type Awaited, NEXT_GROUP, type NextRelease, type NextValue } from '../services/next-release.ts';
 import { modeOf } from '../services/parts.ts';
 import { GROUPS, idOfName, readService, type Service } from '../services/read.ts';
@@ -171,19 +171,14 @@ export function putInPlace(state: State, id: string, { spec, stamp, found }: Nex
 /** Returns the host that took the deploy, or while that one is away, another operator host that knows such releases. */
 function releaserOf(state: State, id: string, { origin }: NextRelease): HostId | undefined {
   const able = liveHosts(state).filter(
-    (host) => state.gossip.members.get(host)?.role === 'operator' && knowsReleases(state, host),
+    (host) => state.gossip.members.get(host)?.role === 'operator' && obeys(state, host, 'orderedReleases'),
   );
-  const weigh = (host: HostId): number => (host === origin ? 2 ** 32 : hash32(`${id}^${host}`));
-  return able.toSorted((a, b) => weigh(b) - weigh(a))[0];
+  return responsibleFor(id, able, { isPreferred: (host) => host === origin });
 }
-
-const knowsReleases = (state: State, host: HostId): boolean =>
-  hostBody(state, host)?.meets?.includes(RELEASES) ?? false;
 
 /** Warns of members that know no releases that wait. */
 export function olderHostNotes(state: State): string[] {
-  const older = knownHosts(state)
-    .filter((host) => hostState(state, host) !== 'left' && !knowsReleases(state, host))
+  const older = hostsWithout(state, 'orderedReleases')
     .map((host) => hostName(state, host))
     .sort();
   if (older.length === 0) return [];

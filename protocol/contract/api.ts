@@ -261,6 +261,8 @@ export interface Ping {
   host: string;
   id: HostId;
   mesh: MeshId | null;
+  /** the lowest level of all members; absent without a mesh, and in answers of 0.1 and 0.2 */
+  meshLevel?: number | undefined;
   /** false until the first view is loaded */
   ready: boolean;
 }

@@ -18,6 +18,8 @@ export interface HostInfo {
   version: string;
   /** commit of the agent, as in `Ping`; `0.1` or `0.2` for the two releases that print 0.1.0; absent if unknown */
   build?: string | undefined;
+  /** level of the host's version, 0 for 0.1 and 0.2; the lowest of all members is the mesh's; absent in answers of 0.1 and 0.2 */
+  level?: number | undefined;
   nanoCpus: number;
   memoryBytes: number;
   load: (Load & { ageMs: number }) | null;

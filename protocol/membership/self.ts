@@ -59,6 +59,7 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     twin: state.membership.twin.heard,
     starts: state.membership.twin.starts,
     meets: state.facts.meets,
+    level: state.facts.level,
     lacks: lacksOf(state),
     shut: state.network.up?.blocked?.slice(0, 50).map((line) => line.slice(0, 300)),
     ipv6: state.network.up ? state.network.up.hasIpv6 : held?.ipv6,

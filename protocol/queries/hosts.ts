@@ -6,6 +6,7 @@ import type { Freshness, HostInfo } from '../contract/api.ts';
 import type { HostId } from '../identity.ts';
 import { clockOffset } from '../membership/clocks.ts';
 import { claimsOfHost, isEngineGone } from '../membership/endpoints.ts';
+import { levelOf } from '../membership/level.ts';
 import { observersIn } from '../membership/observers.ts';
 import { twinText } from '../membership/twin.ts';
 import { alertsAbout } from '../membership/verdict.ts';
@@ -42,6 +43,7 @@ export function hostInfo(state: State, host: HostId): HostInfo {
     labels: labelsOf(state, host),
     engine: engineText(state, host),
     ...(body ? versionOf(body) : { version: '' }),
+    level: levelOf(state, host),
     nanoCpus: body?.nanoCpus ?? 0,
     memoryBytes: body?.memoryBytes ?? 0,
     load: self

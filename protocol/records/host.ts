@@ -59,6 +59,8 @@ const parse = object({
   starts: optional(integer(0, MAX_STARTS)),
   /** features of this version that services may need and that hosts of 0.1.0 lack (`services/needs.ts`) */
   meets: optional(list(text(40), 200)),
+  /** the level of this host's version; hosts of 0.1 and 0.2 write none (rule K6) */
+  level: optional(integer()),
   engineLabels: optional(dictionary(text(), 200)),
   /** requirements of services, such as files and devices, that this host lacks (`placement/requirements.ts`) */
   lacks: optional(list(requirement, MAX_LACKS)),

@@ -37,9 +37,6 @@ export const REBALANCING = 'rebalancing';
 /** Stands for translating the addresses of services, and for serving metrics to services (rule L3). No service needs it either. */
 export const SERVICE_ADDRESSES = 'service_addresses';
 
-/** Stands for putting releases in place that have waited (rule C27). No service needs it either. */
-export const RELEASES = 'releases';
-
 /** Need of services that must not reach out of the mesh. */
 const INTERNAL = 'internal';
 
@@ -63,7 +60,6 @@ const NEEDS = [
 /** Returns the needs that this host meets. Without the overlay network others could not reach its containers for their ports. */
 export const metNeeds = ({ network, rebalances }: Config): string[] => [
   ...NEEDS.filter((need) => network !== null || need !== EVERY_HOST),
-  RELEASES,
   TRUSTED_PROXIES,
   ...(rebalances ? [REBALANCING] : []),
   ...(network ? [SERVICE_ADDRESSES] : []),

@@ -206,7 +206,7 @@ const factsOf = (host: Host): HostFacts => ({
   port: host.port,
   labels: host.labels,
   boot: `${host.name}-boot-${host.boots}`,
-  ...(host.isOlder ? { version: '0.1.0', meets: undefined } : { version: '0.2.0' }),
+  ...(host.isOlder ? { version: '0.1.0', meets: undefined, level: undefined } : { version: '0.2.0' }),
   nonce: nonceAt(wall(host), hash32(`${host.world.seed} ${host.address} ${host.boots} ${host.starts}`)),
 });
 

@@ -151,6 +151,7 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
       twin: fc.option(word, { nil: undefined }),
       starts: fc.option(few, { nil: undefined }),
       meets: fc.option(fc.array(word, { maxLength: 2 }), { nil: undefined }),
+      level: fc.option(few, { nil: undefined }),
       engineLabels: fc.option(fc.dictionary(word, word, { maxKeys: 1 }), { nil: undefined }),
       lacks: fc.option(fc.array(fc.constant<Requirement>('path:/x'), { maxLength: 2 }), { nil: undefined }),
       ipv6: fc.option(fc.boolean(), { nil: undefined }),

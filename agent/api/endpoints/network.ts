@@ -4,6 +4,7 @@ import { blockText, rangeText } from '../../../protocol/addresses/range.ts';
 import type { NetworkInfo } from '../../../protocol/contract/api.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { discoveryText } from '../../../protocol/membership/discovery.ts';
+import { levelAdvice } from '../../../protocol/membership/level.ts';
 import { unheardText } from '../../../protocol/membership/unheard.ts';
 import { hostName, hostState, knownHosts } from '../../../protocol/membership/view.ts';
 import { leasesOf } from '../../../protocol/network/lease.ts';
@@ -103,6 +104,7 @@ function infoOf(state: State, parts: Part[]): NetworkInfo {
       unheardText(state),
       discoveryText(state),
       unencryptedText(state),
+      ...levelAdvice(state),
       ...parts.map((part) => slowPathText(state, part)),
     ].filter((text) => text !== null),
   };

@@ -104,6 +104,8 @@ describe.skipIf(!ready.ok)('a mesh of release 0.2', () => {
       `agents differ in version: ${TODAY}: h1; 0.2 (prints 0.1.0): h2, h3`,
     );
     expect(await shoal(2, ['version'])).toMatch(/agents differ in version: \S+: h1; 0\.1\.0: h2, h3/);
+    expect(await shoal(1, ['version'])).toContain('at level 0');
+    expect(await shoal(1, ['doctor', '--network'])).toContain('run `shoal host upgrade h2 h3`');
   });
 
   it('runs a stack that either version deploys, and connects its tasks across versions', async () => {
@@ -148,6 +150,7 @@ describe.skipIf(!ready.ok)('a mesh of release 0.2', () => {
     await replaceAgent(1, 'release', ['shop', 'new']);
     for (const index of [2, 3, 1]) await replaceAgent(index, 'today', ['shop', 'new']);
     expect(await skewAt(bed.host(3))).toBe('all 3 hosts run the same version');
+    expect(await shoal(3, ['version'])).toMatch(/at level [1-9]/);
     expect(await shoal(3, ['exec', 'kept_db', 'cat', '/run/secrets/password'])).toBe('opensesame');
     expect(await runningIds()).toEqual(before);
   });

@@ -191,7 +191,7 @@ it('a dry run shows the release that would wait, and a deploy names older hosts'
     {},
   ]);
   const older = stateOf(hostOf(mesh, 1)).table.hosts.get(hostOf(mesh, 3).id);
-  if (older) older.body = { ...older.body, meets: [] };
+  if (older) older.body = { ...older.body, level: undefined };
   expect(release(mesh, hostOf(mesh, 1), shop('ok-2', '2'))[0]?.notes?.join()).toContain('older hosts (h3)');
 });
 

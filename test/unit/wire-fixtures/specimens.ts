@@ -152,6 +152,7 @@ function host(): Bodies['host'] {
     twin: undefined,
     starts: undefined,
     meets: undefined,
+    level: undefined,
     engineLabels: undefined,
     lacks: undefined,
     shut: undefined,

@@ -1,0 +1,66 @@
+/** The level of the mesh: the lowest that all members have. Features that every host must obey wait for their level (rule K6). */
+
+import { type Failure, failure } from '../contract/errors.ts';
+import type { HostId } from '../identity.ts';
+import type { State } from '../state.ts';
+import { hostBody, hostName, hostState, knownHosts } from './view.ts';
+
+/**
+ * The features that every host must obey, each with the level that brought it. A new feature takes a level above those of all
+ * releases. `title` begins a sentence for users.
+ */
+const FEATURES = {
+  /** rule C27 */
+  orderedReleases: { level: 1, title: 'keeping the order of depends_on in updates' },
+} satisfies Record<string, { level: number; title: string }>;
+type Feature = keyof typeof FEATURES;
+
+/** The level of this version. */
+export const LEVEL = Math.max(...Object.values(FEATURES).map(({ level }) => level));
+
+/** A line names at most this many hosts. */
+const MOST_NAMED = 8;
+
+/** Hosts of 0.1 and 0.2 write no level. */
+export const levelOf = (state: State, host: HostId): number => hostBody(state, host)?.level ?? 0;
+
+/** A host that is down counts, since it may return with its old version. */
+const members = (state: State): HostId[] =>
+  knownHosts(state).filter((host) => hostState(state, host) !== 'left');
+
+export const meshLevel = (state: State): number =>
+  members(state).reduce((lowest, host) => Math.min(lowest, levelOf(state, host)), state.facts.level ?? 0);
+
+export const obeys = (state: State, host: HostId, feature: Feature): boolean =>
+  levelOf(state, host) >= FEATURES[feature].level;
+
+/** Returns the members whose version does not know the feature. */
+export const hostsWithout = (state: State, feature: Feature): HostId[] =>
+  members(state).filter((host) => !obeys(state, host, feature));
+
+/** Returns null if all members obey the feature. Otherwise the refusal names the hosts to upgrade, and the command. */
+export function refuseBelowLevel(state: State, feature: Feature): Failure | null {
+  const older = hostsWithout(state, feature);
+  if (older.length === 0) return null;
+  const { title, level } = FEATURES[feature];
+  const failed = older.filter((host) => hostState(state, host) === 'failed');
+  const chosen = older.length > MOST_NAMED ? '--all' : namesOf(state, older).join(' ');
+  const first = failed.length > 0 ? `start or remove ${listOf(state, failed)} (failed), then ` : '';
+  return failure(
+    'NOT_ALLOWED',
+    `${title} needs level ${level} on every host, and ${listOf(state, older)} ${older.length > 1 ? 'are' : 'is'} below it: ` +
+      `${first}run \`shoal host upgrade ${chosen}\``,
+  );
+}
+
+/** Returns one line for each feature that the mesh's level is too low for. */
+export const levelAdvice = (state: State): string[] =>
+  (Object.keys(FEATURES) as Feature[]).flatMap((feature) => refuseBelowLevel(state, feature)?.message ?? []);
+
+const namesOf = (state: State, hosts: HostId[]): string[] =>
+  hosts.map((host) => hostName(state, host)).sort();
+
+function listOf(state: State, hosts: HostId[]): string {
+  const named = namesOf(state, hosts).slice(0, MOST_NAMED).join(', ');
+  return hosts.length > MOST_NAMED ? `${named} and ${hosts.length - MOST_NAMED} more` : named;
+}
