@@ -4,8 +4,8 @@ import { titleOf } from '../contract/files.ts';
 import { usesOf } from '../files/uses.ts';
 import type { HostId } from '../identity.ts';
 import { knowsDomains } from '../membership/proxies.ts';
+import { responsibleFor } from '../membership/responsible.ts';
 import { hostBody, hostState, knownHosts } from '../membership/view.ts';
-import { hash32 } from '../random.ts';
 import { OBJECT_GROUP } from '../records/object.ts';
 import type { Service } from '../services/read.ts';
 import { beginCommand } from '../services/write.ts';
@@ -90,9 +90,8 @@ export function keeperOf(
   isAble: (host: HostId) => boolean = () => true,
   duty = 'files',
 ): HostId | undefined {
-  const weigh = (host: HostId): number => hash32(`${duty}^${host}`);
-  return knownHosts(state)
+  const able = knownHosts(state)
     .filter((host) => hostState(state, host) === 'alive' && isOperator(state, host))
-    .filter((host) => hostBody(state, host)?.meets?.includes('secrets') && isAble(host))
-    .reduce<HostId | undefined>((a, b) => (a === undefined || weigh(b) > weigh(a) ? b : a), undefined);
+    .filter((host) => hostBody(state, host)?.meets?.includes('secrets') && isAble(host));
+  return responsibleFor(duty, able);
 }

@@ -2,7 +2,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { ordererOf } from '../../../protocol/domains/orders.ts';
-import { keeperOf } from '../../../protocol/files/readers.ts';
 import { collectorOf } from '../../../protocol/gossip/collect.ts';
 import { responsibleFor } from '../../../protocol/membership/responsible.ts';
 import {
@@ -15,6 +14,7 @@ import {
   peerOf,
   viewOf,
 } from '../../../protocol/membership/view.ts';
+import { keeperOf } from '../../../protocol/objects/readers.ts';
 import { recordHeirOf } from '../../../protocol/placement/finished.ts';
 import { keepsCopy } from '../../../protocol/placement/image-copies.ts';
 import { hash32 } from '../../../protocol/random.ts';
