@@ -14,7 +14,7 @@ import { type Blocks, code, fenced, linkTo, plain, table } from '../markdown.ts'
 
 /** Headings of the page, each with the first parts of its paths. */
 const GROUPS: Record<string, string[]> = {
-  'Mesh and hosts': ['ping', 'init', 'join', 'invite', 'leave', 'backup', 'hosts'],
+  'Mesh and hosts': ['ping', 'init', 'join', 'invite', 'leave', 'backup', 'objects', 'hosts'],
   'Services and stacks': ['deploy', 'services', 'stacks'],
   Tasks: ['tasks', 'exec', 'copy'],
   Volumes: ['volumes', 'volume-data', 'volume-move'],
