@@ -6,6 +6,7 @@ import { connect } from 'node:net';
 import { dirname } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { API_PREFIX } from '../../protocol/contract/api.ts';
+import { MAX_RESTORE_BYTES } from '../../protocol/contract/backup-file.ts';
 import { type Failure, failure, httpStatus } from '../../protocol/contract/errors.ts';
 import { EXEC_PROTOCOL } from '../../protocol/contract/exec-frames.ts';
 import { allows, type Caller, type Right, ROUTE_RIGHTS } from '../../protocol/contract/rights.ts';
@@ -133,7 +134,9 @@ async function serve(
       params: found.params,
       caller: found.caller,
       query: url.searchParams,
-      body: parseJson(await readBody(message)),
+      body: parseJson(
+        await readBody(message, found.route === 'POST /restore' ? MAX_RESTORE_BYTES : MAX_BODY_BYTES),
+      ),
       host,
     };
     // The request is complete: protect its connection from eviction until the answer is sent.

@@ -11,7 +11,14 @@ export interface Planned<T, Own = never> {
   title: string;
   isCancellable: boolean;
   /** `cancelled` aborts with an ApiError at a client's request, and when the agent closes. */
-  run(report: Report<Own>, cancelled: AbortSignal): Promise<T>;
+  run(report: Report<Own>, cancelled: AbortSignal, followers: Followers<Own>): Promise<T>;
+}
+
+/** The clients that follow an operation now. */
+export interface Followers<Own> {
+  count(): number;
+  /** Sends a line that is not kept, and resolves once all have taken it. Output of any size so needs no memory here. */
+  pass(line: Own): Promise<void>;
 }
 
 export interface Operations {
@@ -38,7 +45,7 @@ interface Entry {
   /** all lines but progress, of which only the last one counts */
   lines: object[];
   progress: object | null;
-  followers: Set<(line: object) => void>;
+  followers: Set<(line: object) => Promise<void>>;
 }
 
 const isRunning = ({ info }: Entry): boolean => info.state === 'running';
@@ -72,8 +79,12 @@ export function openOperations(log: Log): Operations {
     };
     entries.set(id, entry);
     log('info', `began: ${title}`, { operation: id });
+    const followers: Followers<object> = {
+      count: () => entry.followers.size,
+      pass: async (line) => void (await Promise.all([...entry.followers].map((send) => send(line)))),
+    };
     void runOperation<object, object>(
-      (report) => run(report, entry.cancel.signal),
+      (report) => run(report, entry.cancel.signal, followers),
       async (line) => take(entry, line, log),
     );
     return id;
@@ -119,7 +130,7 @@ function take(entry: Entry, written: object, log: Log): void {
     log('warn', `${entry.info.state}: ${info.title}: ${error.message}`, { operation: info.id });
   }
   if ('step' in line || !isRunning(entry)) entry.progress = null;
-  for (const send of entry.followers) send(line);
+  for (const send of entry.followers) void send(line);
 }
 
 /** Each follower has its own queue, so a reader that hangs holds up neither the operation nor other readers. */
@@ -130,11 +141,12 @@ async function follow(
 ): Promise<void> {
   const over = Promise.withResolvers<void>();
   let written = Promise.resolve();
-  const send = (line: object): void => {
+  const send = (line: object): Promise<void> => {
     written = written.then(() => write(line)).catch(() => undefined);
     if (!isRunning(entry) || gone.aborted) over.resolve();
+    return written;
   };
-  for (const line of [{ operation: entry.info }, ...entry.lines, entry.progress]) if (line) send(line);
+  for (const line of [{ operation: entry.info }, ...entry.lines, entry.progress]) if (line) void send(line);
   gone.addEventListener('abort', () => over.resolve(), { once: true });
   entry.followers.add(send);
   await over.promise;

@@ -40,7 +40,12 @@ export const STREAMS = ['GET /services/:service/logs', 'GET /events', 'GET /oper
 export const isStream = (route: string): route is (typeof STREAMS)[number] =>
   STREAMS.some((each) => each === route);
 /** Routes that run an operation (agent/operations/operation.ts), and stream its progress. */
-export const OPERATIONS = ['POST /deploy/replace-compose'] as const;
+export const OPERATIONS = [
+  'POST /deploy/replace-compose',
+  'POST /restore',
+  'POST /run',
+  'POST /run/:service/resume',
+] as const;
 export const isOperation = (route: string): route is (typeof OPERATIONS)[number] =>
   OPERATIONS.some((each) => each === route);
 /** Routes that upgrade the connection. */

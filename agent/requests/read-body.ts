@@ -5,15 +5,14 @@ import { ApiError } from './handler.ts';
 export const MAX_BODY_BYTES = 4 * 1024 * 1024;
 export const BODY_MS = 30_000;
 
-export async function readBody(message: IncomingMessage): Promise<Buffer> {
+export async function readBody(message: IncomingMessage, mostBytes = MAX_BODY_BYTES): Promise<Buffer> {
   const late = setTimeout(() => message.destroy(), BODY_MS);
   const chunks: Buffer[] = [];
   let size = 0;
   try {
     for await (const chunk of message) {
       size += chunk.length;
-      if (size > MAX_BODY_BYTES)
-        throw new ApiError('BAD_REQUEST', `request body is over ${MAX_BODY_BYTES} bytes`);
+      if (size > mostBytes) throw new ApiError('BAD_REQUEST', `request body is over ${mostBytes} bytes`);
       chunks.push(chunk);
     }
   } finally {

@@ -313,7 +313,7 @@ async function* streamLines<T>(
   isLine: (value: unknown) => value is T,
 ): AsyncGenerator<T> {
   await way.ready();
-  const deadline = createDeadline(DEADLINE_MS);
+  const deadline = createDeadline(input.deadlineMs ?? DEADLINE_MS);
   const isFollowing = input.query?.follow ?? false;
   try {
     const signals = [deadline.signal, ...(input.abandon ? [input.abandon] : [])];

@@ -1,10 +1,10 @@
-/** `shoal restore FILE`: brings back what the mesh has lost or holds in an older state, and names what is still missing. */
+/** `shoal restore FILE`: gives a backup to the agent, and shows what is back and what is still missing. */
 import { resolve } from 'node:path';
-import type { Backup, HostInfo } from '../../protocol/contract/api.ts';
-import type { Result } from '../backup/carry-out.ts';
-import type { StoredBackup } from '../backup/file.ts';
+import type { Envelope } from '../../protocol/contract/api.ts';
+import type { Restored, RestoreRequest } from '../../protocol/contract/restore.ts';
 import { type Context, sayJson, tellFreshness } from '../context.ts';
-import { CommandError, EXIT } from '../failure.ts';
+import { CommandError, EXIT, UsageError } from '../failure.ts';
+import { showOperation } from '../output/operation.ts';
 import { savedLine } from '../output/output.ts';
 import { table } from '../output/table.ts';
 import type { CommandModule } from './command.ts';
@@ -16,22 +16,8 @@ interface Options {
   host?: string[];
 }
 
-/** `waits`: why a restored service cannot start */
-type Shown = Result & { waits: string | null };
-
+/** timeout for sending the backup, which is the agent's timeout for a body */
 const DEADLINE_MS = 30_000;
-
-/**
- * Refuses the backup of another mesh if this mesh has services that the backup does not know. A second restore, after
- * further hosts have joined, passes: the mesh then has only the services of the first restore.
- */
-const checkMesh = (stored: StoredBackup, held: Backup, force: boolean): void => {
-  const known = new Set(stored.services.map(({ name }) => name));
-  const own = held.services.filter(({ name }) => !known.has(name)).map(({ name }) => name);
-  if (stored.mesh === held.mesh || own.length === 0 || force) return;
-  const message = `the backup is of mesh ${stored.mesh}, but this host belongs to ${held.mesh}, which has services of its own (${own.join(', ')}): add --force to restore it anyway`;
-  throw new CommandError({ code: 'BAD_REQUEST', message });
-};
 
 const DONE = {
   create: 'created',
@@ -42,7 +28,7 @@ const DONE = {
 };
 const WOULD = { ...DONE, create: 'would be created', update: 'would be restored' };
 
-const textOf = (context: Context, results: readonly Shown[], dryRun: boolean): string => {
+const textOf = (context: Context, results: readonly Restored[], dryRun: boolean): string => {
   const words = dryRun ? WOULD : DONE;
   // Volumes are "located", not "created": they exist already, and only the record of their host is restored.
   const located = dryRun ? 'would be located' : 'located';
@@ -61,55 +47,32 @@ const textOf = (context: Context, results: readonly Shown[], dryRun: boolean): s
     : table(['type', 'name', 'result', 'what'], rows, context.style);
 };
 
-/** Adds to the services that are now as in the backup why they cannot start. */
-const withWaits = async (
-  context: Context,
-  { services }: StoredBackup,
-  results: readonly Result[],
-  hosts: readonly HostInfo[],
-): Promise<Shown[]> => {
-  const { waitingServices } = await import('../backup/waiting.ts');
-  const restored = results.filter(
-    ({ type, action, error }) =>
-      type === 'service' && error === null && !['newer', 'impossible'].includes(action),
-  );
-  const specs = restored.map(({ at }) => services[at]!.spec);
-  const reasons = await waitingServices(
-    context,
-    specs,
-    hosts.filter(({ state }) => state === 'alive').length,
-  );
-  return results.map((result) => ({
-    ...result,
-    waits: (restored.includes(result) && reasons.get(result.name)) || null,
-  }));
-};
-
-const isMissing = ({ action, error, waits }: Shown): boolean =>
+const isMissing = ({ action, error, waits }: Restored): boolean =>
   action === 'impossible' || error !== null || waits !== null;
 
+const ask = async (context: Context, body: RestoreRequest): Promise<Envelope<Restored[]>> => {
+  try {
+    const lines = context.operation('POST /restore', { body, deadlineMs: DEADLINE_MS });
+    return await showOperation(context, lines, { cancels: () => true });
+  } catch (error) {
+    // Only the agent can tell that a flag names a wrong host, but that is still wrong usage.
+    throw error instanceof CommandError && error.message.startsWith('--host ')
+      ? new UsageError(error.message)
+      : error;
+  }
+};
+
 const restore = async (context: Context, file: string, options: Options): Promise<number> => {
-  const { dryRun = false, overwrite = false, force = false } = options;
-  const { readBackup } = await import('../backup/file.ts');
-  const { differences } = await import('../backup/difference.ts');
-  const { withRenamedHosts } = await import('../backup/renamed.ts');
-  const { carryOut } = await import('../backup/carry-out.ts');
-  const read = readBackup(file === '-' ? file : resolve(context.io.cwd, file));
-  // Secrets can be compared only by their content, since a restored one has a new stamp.
-  const query = { keys: read.keys !== null };
-  const { data: held } = await context.call('GET /backup', { query, deadlineMs: DEADLINE_MS });
-  checkMesh(read, held, force);
-  const hosts = await context.call('GET /hosts', {});
-  const present = hosts.data.filter(({ state }: HostInfo) => state !== 'left');
-  const stored = withRenamedHosts(read, options.host ?? [], present);
-  const changes = differences(stored, held, present, { isSameMesh: stored.mesh === held.mesh, overwrite });
-  const { results, kept } = await carryOut(context, stored, changes, dryRun);
-  const shown = await withWaits(context, stored, results, present);
+  const { dryRun = false, overwrite = false, force = false, host: hosts = [] } = options;
+  const { readForRestore } = await import('../backup/file.ts');
+  const document = readForRestore(file === '-' ? file : resolve(context.io.cwd, file));
+  const answer = await ask(context, { ...document, dryRun, overwrite, force, hosts });
+  const shown = answer.data;
   const missing = shown.filter(isMissing);
-  if (context.json) sayJson(context, { data: shown.map(({ at: _at, ...rest }) => rest), dryRun });
+  if (context.json) sayJson(context, { data: shown, dryRun });
   else {
     context.say(textOf(context, shown, dryRun));
-    const saved = savedLine({ freshness: hosts.freshness, ...(kept && { kept }) });
+    const saved = savedLine(answer);
     if (saved !== null) context.say(saved);
     if (shown.some(({ type, action }) => action === 'newer' && type !== 'volume') && !overwrite)
       context.tell('`--overwrite` also undoes changes that were made after the backup');
@@ -117,7 +80,7 @@ const restore = async (context: Context, file: string, options: Options): Promis
       context.tell(
         `${missing.length} of ${shown.length} not back yet: do what the table says, then run this command again`,
       );
-    tellFreshness(context, hosts.freshness);
+    tellFreshness(context, answer.freshness);
   }
   return missing.length > 0 ? EXIT.failed : EXIT.done;
 };

@@ -1,5 +1,6 @@
 /** Shows an operation of the agent: its steps and notes on standard error, with its progress and the output of its jobs. */
 
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import type { Envelope } from '../../protocol/contract/api.ts';
 import type { OperationLine } from '../../protocol/contract/operations.ts';
 import type { Context } from '../context.ts';
@@ -19,6 +20,8 @@ export interface Showing<Line> {
 }
 
 const CANCEL_MS = 5_000;
+const CANCEL_TRIES = 5;
+const PAUSE_MS = 500;
 
 /** Returns the result, or throws the agent's error. With `isDetached` it returns null once the first step has begun. */
 export function showOperation<T, Own extends object = never>(
@@ -45,7 +48,7 @@ export async function showOperation<T, Own extends object = never>(
     isInterrupted = true;
     progress.clear();
     if (cancels?.()) await cancel(context, await begun.promise);
-    else tellDetached(context);
+    else if (id !== null) tellDetached(context);
   });
   try {
     for await (const each of lines) {
@@ -64,6 +67,8 @@ export async function showOperation<T, Own extends object = never>(
   } catch (error) {
     throw error instanceof CommandError ? explained(error, id) : error;
   } finally {
+    // Ctrl-C ends ssh too, and the end of the connection may be seen before the signal.
+    await setImmediate();
     begun.resolve(null);
     progress.clear();
     stopListening();
@@ -81,13 +86,27 @@ function showLine(line: OperationLine<unknown>, display: WaitDisplay, progress: 
   if ('step' in line) display.print(oneLine(line.step));
 }
 
+/** Ends something that may be gone already. Retries if the agent is unreachable, since Ctrl-C also ends the ssh connection to it. */
+export async function insist(ask: () => Promise<unknown>, tries = CANCEL_TRIES): Promise<void> {
+  try {
+    await ask();
+  } catch (error) {
+    if (error instanceof CommandError && error.code === 'NOT_FOUND') return;
+    if (!(error instanceof CommandError) || error.code !== 'UNREACHABLE' || tries === 1) throw error;
+    await sleep(PAUSE_MS);
+    await insist(ask, tries - 1);
+  }
+}
+
+export const cancelOperation = (context: Context, operation: string): Promise<void> =>
+  insist(() =>
+    context.call('POST /operations/:operation/cancel', { params: { operation }, deadlineMs: CANCEL_MS }),
+  );
+
 async function cancel(context: Context, operation: string | null): Promise<void> {
   if (operation === null) return;
   try {
-    await context.call('POST /operations/:operation/cancel', {
-      params: { operation },
-      deadlineMs: CANCEL_MS,
-    });
+    await cancelOperation(context, operation);
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
     context.tell(
@@ -96,7 +115,8 @@ async function cancel(context: Context, operation: string | null): Promise<void>
   }
 }
 
-function explained(error: CommandError, id: string | null): CommandError {
+/** Explains an agent without the route and, if the operation has an `id` already, a broken connection. */
+export function explained(error: CommandError, id: string | null): CommandError {
   if (id === null && error.code === 'NOT_FOUND' && error.message.endsWith('there is no such endpoint'))
     return new CommandError({
       code: error.code,

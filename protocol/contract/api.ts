@@ -15,7 +15,9 @@ import type { ImageRoutes } from './images.ts';
 import type { LocalFileRoutes } from './local-files.ts';
 import type { DnsAnswer, DnsPlaces } from './names.ts';
 import type { OperationRoutes } from './operations.ts';
+import type { RestoreRoutes } from './restore.ts';
 import type { DeployPlan, DeployResult, Monitor, VersionInfo } from './results.ts';
+import type { RunRoutes } from './run.ts';
 import type { ServiceDetail, ServiceInfo, TaskInfo, TaskState } from './services.ts';
 import type {
   CopyRequest,
@@ -50,7 +52,13 @@ export const API_PREFIX = '/shoal/v1';
  * All routes: `METHOD path` with its query or body, and with `out`, the type of `data` in the answer. Each route needs a comment,
  * which `npm run docs` writes into docs/reference/api.md.
  */
-export interface Routes extends DomainRoutes, LocalFileRoutes, ImageRoutes, OperationRoutes {
+export interface Routes
+  extends DomainRoutes,
+    LocalFileRoutes,
+    ImageRoutes,
+    OperationRoutes,
+    RestoreRoutes,
+    RunRoutes {
   /** Returns the agent's version, host and mesh. Answers also before the host has joined a mesh. */
   'GET /ping': { out: Ping };
   /** Makes this host the first of a new mesh. `publicAddress` is that of a NAT router which forwards to this host. */

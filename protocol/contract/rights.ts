@@ -27,6 +27,7 @@ export const ROUTE_RIGHTS = {
   'POST /leave': 'admin',
   // Even without keys, a backup has the contents of configs and the values of variables.
   'GET /backup': 'admin',
+  'POST /restore': 'admin',
   'GET /hosts': 'read',
   'GET /hosts/:host': 'read',
   'POST /hosts/:host/availability': 'admin',
@@ -51,6 +52,8 @@ export const ROUTE_RIGHTS = {
 
   'GET /tasks': 'read',
   'POST /tasks/:task/restart': 'admin',
+  'POST /run': 'admin',
+  'POST /run/:service/resume': 'admin',
   'POST /exec': 'admin',
   'POST /copy': 'admin',
 

@@ -4,8 +4,11 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { OwnRoutes } from '../../agent/api/own-routes.ts';
+import { removeLeftovers } from '../../agent/api/run/leftovers.ts';
 import type { ServiceInfo } from '../../protocol/contract/api.ts';
-import { refuse, service, startFakeAgent, task } from './fake-agent.ts';
+import type { ServiceSpec } from '../../protocol/contract/spec.ts';
+import { service, task } from './fake-agent.ts';
 import {
   createHost,
   endAgent,
@@ -18,7 +21,6 @@ import {
   twoHosts,
   until,
 } from './hosts.ts';
-import { shoal } from './run.ts';
 
 const FILE = `services:
   web:
@@ -145,7 +147,7 @@ describe('a command of shoal run', () => {
   });
 });
 
-it('shoal run removes commands of killed callers an hour after their end', async () => {
+it('a run removes the commands that lost agents have left, an hour after their end', async () => {
   const at = (hours: number): string => new Date(Date.now() - hours * 3_600_000).toISOString();
   const left: Record<string, { label?: string; exitCode: number | null; since: string }> = {
     'shop_web-run-old1': { label: 'shop_web', exitCode: 0, since: at(2) },
@@ -153,21 +155,23 @@ it('shoal run removes commands of killed callers an hour after their end', async
     'shop_web-run-runs': { label: 'shop_web', exitCode: null, since: at(2) },
     'shop_web-run-club': { exitCode: 0, since: at(2) },
   };
-  const removed: string[] = [];
-  const agent = await startFakeAgent({
-    'GET /services': () => ['shop_web', ...Object.keys(left)].map((name) => service({ id: name, name })),
-    'GET /services/:service': ({ path }) => {
-      const name = path.split('/').at(-1) ?? '';
-      const { label, ...over } = left[name] ?? {};
-      const Labels = label === undefined ? {} : { 'shoal.run': label };
-      const spec = { Name: name, Labels, TaskTemplate: { ContainerSpec: { Image: 'x' } } };
-      return { ...service({ name }), spec, tasks: [task(over)] };
-    },
-    'DELETE /services/:service': ({ path }) => removed.push(path.split('/').at(-1) ?? ''),
-    'POST /deploy': () => refuse('READ_ONLY', 'no'),
+  const specOf = (Name: string, label?: string): ServiceSpec => ({
+    Name,
+    Labels: label === undefined ? {} : { 'shoal.run': label },
+    TaskTemplate: { ContainerSpec: { Image: 'x' } },
   });
-  expect(await shoal(['run', 'shop_web', 'true'], { socket: agent.socket })).toMatchObject({ code: 1 });
-  // The second one is the service of this call.
-  expect(removed).toEqual(['shop_web-run-old1', expect.stringMatching(/^shop_web-run-\w{4}$/)]);
-  await agent.close();
+  const removed: string[] = [];
+  const answers: Record<string, (name: string) => unknown> = {
+    'GET /services': () => ['shop_web', ...Object.keys(left)].map((name) => service({ id: name, name })),
+    'GET /services/:service': (name) => {
+      const { label, ...over } = left[name] ?? {};
+      return { ...service({ name }), spec: specOf(name, label), tasks: [task(over)] };
+    },
+    'DELETE /services/:service': (name) => removed.push(name),
+  };
+  const routes: OwnRoutes = {
+    call: async (route, input) => ({ data: answers[route]!(input?.params?.['service'] ?? '') as never }),
+  };
+  await removeLeftovers(routes, specOf('shop_web'));
+  expect(removed).toEqual(['shop_web-run-old1']);
 });

@@ -71,6 +71,6 @@ export function routesOf(name = 'Routes'): Route[] {
       .trim(),
     parts: partsOf(members),
   }));
-  const bases = /^interface \w+ extends (.+) \{/m.exec(text)?.[1]?.split(', ') ?? [];
+  const bases = /^interface \w+\s+extends ([^{]+) \{/m.exec(text)?.[1]?.split(/,\s+/) ?? [];
   return [...own, ...bases.flatMap((base) => routesOf(base))];
 }

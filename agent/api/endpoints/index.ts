@@ -5,6 +5,9 @@
 import type { ExecSession } from '../../engine/engine.ts';
 import type { Planned } from '../../operations/registry.ts';
 import type { Answer, Handlers, OPERATIONS, Request, STREAMS, UPGRADES } from '../../requests/handler.ts';
+import { ownRoutes } from '../own-routes.ts';
+import { beginRestore } from '../restore/restore.ts';
+import { beginRun, resumeRun } from '../run/run.ts';
 import { backup } from './backup.ts';
 import { beginCopy } from './copy.ts';
 import { domains } from './domains.ts';
@@ -55,6 +58,9 @@ export const STREAMED = {
 /** Endpoints that check a request and return its operation. */
 export const OPERATED = {
   'POST /deploy/replace-compose': beginReplaceCompose,
+  'POST /restore': (request) => beginRestore(request, ownRoutes(HANDLERS, request)),
+  'POST /run': (request) => beginRun(request, ownRoutes(HANDLERS, request)),
+  'POST /run/:service/resume': (request) => resumeRun(request, ownRoutes(HANDLERS, request)),
 } satisfies Record<(typeof OPERATIONS)[number], (request: Request) => Planned<Answer<unknown>, object>>;
 
 interface Upgraded {

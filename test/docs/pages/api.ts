@@ -14,9 +14,9 @@ import { type Blocks, code, fenced, linkTo, plain, table } from '../markdown.ts'
 
 /** Headings of the page, each with the first parts of its paths. */
 const GROUPS: Record<string, string[]> = {
-  'Mesh and hosts': ['ping', 'init', 'join', 'invite', 'leave', 'backup', 'objects', 'hosts'],
+  'Mesh and hosts': ['ping', 'init', 'join', 'invite', 'leave', 'backup', 'restore', 'objects', 'hosts'],
   'Services and stacks': ['deploy', 'services', 'stacks'],
-  Tasks: ['tasks', 'exec', 'copy'],
+  Tasks: ['tasks', 'run', 'exec', 'copy'],
   Volumes: ['volumes', 'volume-data', 'volume-move'],
   'Configs, secrets and images': ['files', 'logins', 'images', 'image-data'],
   'Networks, DNS and domains': ['networks', 'dns', 'domains', 'unexpose', 'domain-settings'],

@@ -1,34 +1,33 @@
 /** Finds the restored services that cannot start until an operator acts. */
-
-import { BUILT_ID_LABEL } from '../../protocol/contract/labels.ts';
-import type { ServiceSpec } from '../../protocol/contract/spec.ts';
-import type { Context } from '../context.ts';
+import { BUILT_ID_LABEL } from '../../../protocol/contract/labels.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import type { OwnRoutes } from '../own-routes.ts';
 
 /** Placement filters whose refusal does not pass by itself. */
 const LASTING = ['data', 'constraint'];
 
 /** Returns the reason by the name of each such service. `liveHosts`: the number of hosts that are alive. */
 export async function waitingServices(
-  context: Context,
+  routes: OwnRoutes,
   specs: readonly ServiceSpec[],
   liveHosts: number,
 ): Promise<Map<string, string>> {
-  const { data: all } = await context.call('GET /tasks', {});
+  const { data: all } = await routes.call('GET /tasks');
   const reasons = new Map<string, string>();
   for (const spec of specs) {
     const tasks = all.filter(({ service }) => service === spec.Name);
     const hasPending = tasks.some(({ state }) => state === 'pending');
     const hasNotStarted = tasks.length > 0 && tasks.every(({ containerId }) => containerId === null);
     const reason =
-      (hasPending ? await whyNowhere(context, spec.Name, liveHosts) : undefined) ??
-      (hasNotStarted ? await whyNoImage(context, spec) : undefined);
+      (hasPending ? await whyNowhere(routes, spec.Name, liveHosts) : undefined) ??
+      (hasNotStarted ? await whyNoImage(routes, spec) : undefined);
     if (reason) reasons.set(spec.Name, reason);
   }
   return reasons;
 }
 
-async function whyNowhere(context: Context, target: string, liveHosts: number): Promise<string | undefined> {
-  const { data } = await context.call('GET /why/:target', { params: { target } });
+async function whyNowhere(routes: OwnRoutes, target: string, liveHosts: number): Promise<string | undefined> {
+  const { data } = await routes.call('GET /why/:target', { params: { target } });
   const stuck = data.find(
     ({ state, refused }) =>
       state === 'pending' && refused.filter(({ filter }) => LASTING.includes(filter)).length >= liveHosts,
@@ -36,9 +35,9 @@ async function whyNowhere(context: Context, target: string, liveHosts: number): 
   return stuck?.message ?? undefined;
 }
 
-async function whyNoImage(context: Context, { TaskTemplate }: ServiceSpec): Promise<string | undefined> {
+async function whyNoImage(routes: OwnRoutes, { TaskTemplate }: ServiceSpec): Promise<string | undefined> {
   const { Image: image, Labels } = TaskTemplate.ContainerSpec;
   if (Labels?.[BUILT_ID_LABEL] === undefined) return undefined;
-  const { data } = await context.call('GET /images/:image', { params: { image } });
+  const { data } = await routes.call('GET /images/:image', { params: { image } });
   return data.isHere ? undefined : 'no backup has its built image: run `shoal deploy --build` in its project';
 }

@@ -1,8 +1,8 @@
 /** Finds out which networks of a backup the mesh lacks. Pure. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Backup } from '../../protocol/contract/api.ts';
+import type { Backup } from '../../../protocol/contract/api.ts';
 import type { Change } from './change.ts';
-import type { StoredBackup } from './file.ts';
+import type { StoredBackup } from './request.ts';
 
 export const networkChange = (
   { networks = [] }: StoredBackup,

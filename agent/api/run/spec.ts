@@ -2,24 +2,17 @@
  * Derives the specification of a one-off command from its service, without the names and labels by which clients and
  * proxies find the service.
  */
-
 import {
   LABEL_PREFIX,
   ONE_OFF_LABEL,
   PULL_POLICY_LABEL,
   SELINUX_LABEL,
-} from '../../protocol/contract/labels.ts';
-import { type ServiceSpec, STACK_LABEL } from '../../protocol/contract/spec.ts';
+} from '../../../protocol/contract/labels.ts';
+import type { RunRequest } from '../../../protocol/contract/run.ts';
+import { type ServiceSpec, STACK_LABEL } from '../../../protocol/contract/spec.ts';
 
-export interface OneOff {
-  /** empty: the service's own command */
-  command: string[];
-  /** NAME=value */
-  env: string[];
-  workdir?: string | undefined;
-  user?: string | undefined;
-  host?: string | undefined;
-}
+/** `host` is the host's id. */
+type OneOff = Omit<RunRequest, 'service'>;
 
 const MAX_NAME = 63;
 
@@ -50,7 +43,7 @@ export const oneOffSpec = (service: ServiceSpec, oneOff: OneOff, mark: string): 
   const { ForceUpdate: _, LogDriver: _driver, Networks, ...task } = service.TaskTemplate;
   const { Hostname: _hostname, Labels = {}, ...container } = task.ContainerSpec;
   const options = Object.entries(Labels).filter(([key]) => key.startsWith(LABEL_PREFIX));
-  const { command, env, workdir, user, host } = oneOff;
+  const { command = [], env = [], workdir, user, host } = oneOff;
   const constraints = task.Placement?.Constraints ?? [];
   return {
     Name: `${oneOffPrefix(service)}${mark}`,

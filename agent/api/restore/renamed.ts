@@ -1,8 +1,8 @@
 /** Applies `restore --host OLD=NEW` to a backup: the new host takes the place of a lost one with another name. Pure. */
-import type { ServiceSpec } from '../../protocol/contract/spec.ts';
-import { UsageError } from '../failure.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { ApiError } from '../../requests/handler.ts';
 import type { Present } from './change.ts';
-import type { StoredBackup } from './file.ts';
+import type { StoredBackup } from './request.ts';
 
 const NAMES_HOST = /^(\s*node\.hostname\s*[=!]=\s*)(\S+)\s*$/;
 
@@ -37,9 +37,10 @@ export function withRenamedHosts(
 }
 
 function readPair(stored: StoredBackup, pair: string, present: readonly Present[]): [string, string] {
+  const wrong = (why: string) => new ApiError('BAD_REQUEST', `--host ${pair}: ${why}`);
   const [, old, fresh] = /^([^=]+)=([^=]*)$/.exec(pair) ?? [];
   if (old === undefined || fresh === undefined)
-    throw new UsageError(`--host ${pair}: write OLD=NEW, the name of a lost host and that of its successor`);
+    throw wrong('write OLD=NEW, the name of a lost host and that of its successor');
   const known = new Set([
     stored.host,
     ...stored.hosts.map(({ name }) => name),
@@ -48,11 +49,8 @@ function readPair(stored: StoredBackup, pair: string, present: readonly Present[
       constraintsOf(spec).flatMap((text) => NAMES_HOST.exec(text)?.[2] ?? []),
     ),
   ]);
-  if (!known.has(old))
-    throw new UsageError(
-      `--host ${pair}: the backup names no host ${old}, only ${[...known].sort().join(', ')}`,
-    );
+  if (!known.has(old)) throw wrong(`the backup names no host ${old}, only ${[...known].sort().join(', ')}`);
   if (fresh !== '' && !present.some(({ name }) => name === fresh))
-    throw new UsageError(`--host ${pair}: the mesh has no host ${fresh}: let it join first`);
+    throw wrong(`the mesh has no host ${fresh}: let it join first`);
   return [old, fresh];
 }

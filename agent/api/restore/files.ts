@@ -1,10 +1,10 @@
 /** Finds out which configs, secrets and logins of a backup the mesh lacks. Pure. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Backup } from '../../protocol/contract/api.ts';
-import type { FileKind } from '../../protocol/contract/files.ts';
-import type { ServiceSpec } from '../../protocol/contract/spec.ts';
+import type { Backup } from '../../../protocol/contract/api.ts';
+import type { FileKind } from '../../../protocol/contract/files.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { type Change, type Policy, verdict } from './change.ts';
-import type { StoredBackup } from './file.ts';
+import type { StoredBackup } from './request.ts';
 
 const adviceFor = (kind: FileKind, name: string): string => {
   if (kind === 'account') return 'shoal makes a new one';

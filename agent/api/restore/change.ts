@@ -1,21 +1,9 @@
 /** A change that a restore makes, and the rule that decides whether it is needed. */
-import type { FileKind } from '../../protocol/contract/files.ts';
+import type { Restored } from '../../../protocol/contract/restore.ts';
 
-/**
- * create: missing in the mesh · update: older in the mesh, or to be overwritten · same · newer: changed after the backup,
- * so it stays · impossible: `detail` has the reason
- */
-export interface Change {
-  type: 'service' | 'host' | 'volume' | 'network' | 'object' | FileKind;
-  name: string;
-  action: 'create' | 'update' | 'same' | 'newer' | 'impossible';
-  /** differing keys of the specification, labels and availability of a host, or the host of a volume */
-  differs: string[];
-  detail: string | null;
+export interface Change extends Omit<Restored, 'error' | 'waits'> {
   /** position in the backup's list of its type */
   at: number;
-  /** the host's id in this mesh; for a volume, the id of the host that has its data */
-  host?: string;
 }
 
 export interface Policy {

@@ -1,10 +1,10 @@
 /** Finds out what a restore has to do about the volumes of a backup. Pure. */
-import type { Backup } from '../../protocol/contract/api.ts';
-import { isOnServer, isSystemPath } from '../../protocol/contract/folder.ts';
-import type { ServiceSpec } from '../../protocol/contract/spec.ts';
-import { hasTemplate, withSlot } from '../../protocol/contract/templates.ts';
+import type { Backup } from '../../../protocol/contract/api.ts';
+import { isOnServer, isSystemPath } from '../../../protocol/contract/folder.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { hasTemplate, withSlot } from '../../../protocol/contract/templates.ts';
 import { type Change, findPresent, type Policy, type Present } from './change.ts';
-import type { StoredBackup } from './file.ts';
+import type { StoredBackup } from './request.ts';
 
 /** Lists the named volumes and writable bind mounts. The specification is not checked yet, so any part may be missing. */
 function mountsOf(spec: ServiceSpec): { source: string; isRemote: boolean }[] {

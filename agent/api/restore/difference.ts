@@ -1,13 +1,13 @@
 /** Compares a backup with what the mesh holds now and lists what a restore has to do. Pure. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Backup, BackupHost } from '../../protocol/contract/api.ts';
-import { digestOf, familiarImage, withoutDigest } from '../../protocol/contract/image-name.ts';
-import type { ServiceSpec } from '../../protocol/contract/spec.ts';
+import type { Backup, BackupHost } from '../../../protocol/contract/api.ts';
+import { digestOf, familiarImage, withoutDigest } from '../../../protocol/contract/image-name.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { type Change, findPresent, type Policy, type Present, verdict } from './change.ts';
-import type { StoredBackup } from './file.ts';
 import { fileChange, withoutVersions } from './files.ts';
 import { networkChange } from './networks.ts';
 import { objectChange } from './objects.ts';
+import type { StoredBackup } from './request.ts';
 import { leftAside, savedVolumes, volumeChange, volumeOf } from './volumes.ts';
 
 /**
