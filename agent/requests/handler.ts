@@ -45,6 +45,8 @@ export const OPERATIONS = [
   'POST /restore',
   'POST /run',
   'POST /run/:service/resume',
+  'POST /hosts/:host/drain',
+  'POST /volumes/:volume/move',
 ] as const;
 export const isOperation = (route: string): route is (typeof OPERATIONS)[number] =>
   OPERATIONS.some((each) => each === route);

@@ -14,7 +14,6 @@ import {
   type LogLine,
   type Routes,
   type VolumeDataRequest,
-  type VolumeMoveRequest,
 } from '../../protocol/contract/api.ts';
 import { EXEC_PROTOCOL } from '../../protocol/contract/exec-frames.ts';
 import { CommandError, ConnectionFault } from '../failure.ts';
@@ -79,8 +78,6 @@ export interface Client {
   volumeData(body: VolumeDataRequest): Promise<Duplex>;
   /** Gives an image to the engine of the agent's host: its layers take the place of the command's input. */
   imageData(body: ImageDataRequest): Promise<Duplex>;
-  /** Moves a volume to another host; the output counts the bytes. */
-  moveVolume(body: VolumeMoveRequest): Promise<Duplex>;
   /** Closes connections that were kept for further calls. */
   close(): void;
 }
@@ -382,7 +379,6 @@ export const createClient = (agent: string | Way): Client => {
     copy: (body) => startExec(way, 'POST /copy', body),
     volumeData: (body) => startExec(way, 'POST /volume-data', body),
     imageData: (body) => startExec(way, 'POST /image-data', body),
-    moveVolume: (body) => startExec(way, 'POST /volume-move', body),
     close: way.close,
   };
 };

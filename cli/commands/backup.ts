@@ -2,10 +2,11 @@
 
 import { resolve } from 'node:path';
 import type { Backup } from '../../protocol/contract/api.ts';
+import { bytes } from '../../protocol/contract/bytes.ts';
 import { titleOf } from '../../protocol/contract/files.ts';
 import { type Context, sayJson, tellFreshness } from '../context.ts';
 import { escaped } from '../output/harmless.ts';
-import { bytes, count } from '../output/output.ts';
+import { count } from '../output/output.ts';
 import type { CommandModule } from './command.ts';
 
 /** longer than usual: the agent reads and sends thousands of rows */

@@ -1,34 +1,17 @@
 /** `shoal host add|upgrade|inspect|drain|activate|label|remove`: commands for single hosts. */
 import { type Command, Option } from 'commander';
-import type { HostInfo } from '../../protocol/contract/api.ts';
 import { type Context, show } from '../context.ts';
-import { EXIT, UsageError } from '../failure.ts';
+import { UsageError } from '../failure.ts';
 import { tree } from '../output/output.ts';
 import type { AddOptions } from '../provision/add.ts';
 import type { UpgradeOptions } from '../provision/upgrade.ts';
-import { moveData, tellStaying } from '../wait/drain-data.ts';
-import { untilEmpty } from '../wait/empty.ts';
+import { drain } from '../wait/drain.ts';
 import { parseTimeout, type WaitOptions, withWaitOptions } from '../wait/settle.ts';
 import { type Act, type CommandModule, collect } from './command.ts';
 import { tellResults } from './deploy.ts';
 
 const inspect = async (context: Context, host: string): Promise<void> => {
   show(context, await context.call('GET /hosts/:host', { params: { host } }), tree);
-};
-
-const drain = async (
-  context: Context,
-  host: string,
-  { withData = false, ...waitOptions }: WaitOptions & { withData?: boolean },
-): Promise<number> => {
-  if (withData) await moveData(context, (await context.call('GET /hosts/:host', { params: { host } })).data);
-  const body = { availability: 'drain' } as const;
-  const answer = await context.call('POST /hosts/:host/availability', { params: { host }, body });
-  const text = ({ name }: HostInfo): string => `${name} is drained: its tasks move to other hosts`;
-  if (!context.json || waitOptions.detach) show(context, answer, text);
-  await tellStaying(context, answer.data);
-  if (waitOptions.detach) return EXIT.done;
-  return untilEmpty(context, answer, waitOptions.timeout);
 };
 
 const activate = async (context: Context, host: string): Promise<void> => {

@@ -1,7 +1,8 @@
 /** `shoal hosts`: lists hosts with the columns that show trouble at a glance. `shoal host inspect` has the rest. */
 import type { HostInfo } from '../../protocol/contract/api.ts';
+import { bytes } from '../../protocol/contract/bytes.ts';
 import { type Context, show } from '../context.ts';
-import { bytes, mille, span } from '../output/output.ts';
+import { mille, span } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';
 import type { CommandModule } from './command.ts';
 

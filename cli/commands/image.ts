@@ -1,9 +1,10 @@
 /** `shoal image ls|prune`: commands for the images on all hosts. */
 import { Option } from 'commander';
+import { bytes } from '../../protocol/contract/bytes.ts';
 import type { ImageInfo, ImageList } from '../../protocol/contract/images.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT } from '../failure.ts';
-import { bytes, oneLine } from '../output/output.ts';
+import { oneLine } from '../output/output.ts';
 import { table } from '../output/table.ts';
 import type { CommandModule } from './command.ts';
 

@@ -4,8 +4,9 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Envelope, UsageInfo } from '../../protocol/contract/api.ts';
+import { bytes } from '../../protocol/contract/bytes.ts';
 import { type Context, show } from '../context.ts';
-import { bytes, freshnessLine, mille, oneLine } from '../output/output.ts';
+import { freshnessLine, mille, oneLine } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';
 import { enterRawMode } from '../process/raw-mode.ts';
 import type { CommandModule } from './command.ts';

@@ -1,12 +1,13 @@
 /** `shoal volume ls|inspect|rm|prune|use|forget|backup|restore|move`: commands for the data of services. */
 import type { Command } from 'commander';
 import type { Envelope, VolumeInfo } from '../../protocol/contract/api.ts';
+import { bytes } from '../../protocol/contract/bytes.ts';
 import { isFolder } from '../../protocol/contract/folder.ts';
 import { type Context, sayJson, show } from '../context.ts';
 import { backupVolume, moveVolume, restoreVolume } from '../copy/volume.ts';
 import { CommandError, EXIT } from '../failure.ts';
 import { confirm } from '../output/confirm.ts';
-import { bytes, since, tree } from '../output/output.ts';
+import { since, tree } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';
 import { type WaitOptions, withWaitOptions } from '../wait/settle.ts';
 import type { Act, CommandModule } from './command.ts';

@@ -1,11 +1,12 @@
 /** Saves the files of a volume to standard output, reads them from standard input, and moves them between hosts. */
+import type { VolumeInfo } from '../../protocol/contract/api.ts';
+import type { Copied } from '../../protocol/contract/moves.ts';
 import type { RestoredTask, VolumeDataRequest } from '../../protocol/contract/sessions.ts';
 import { taskTable } from '../commands/ps.ts';
-import { type Context, type Sink, sayJson, show } from '../context.ts';
-import { leftByMove } from '../deploy/unnamed-notes.ts';
+import { type Context, sayJson, show } from '../context.ts';
 import { EXIT, UsageError } from '../failure.ts';
-import { bytes, span } from '../output/output.ts';
-import { createProgress } from '../output/progress.ts';
+import { showOperation } from '../output/operation.ts';
+import { span } from '../output/output.ts';
 import type { WaitOptions } from '../wait/settle.ts';
 import { untilRestarted } from './restored.ts';
 import { collect, joinCopy } from './there.ts';
@@ -64,34 +65,10 @@ export const restoreVolume = async (
   return isDone ? EXIT.done : EXIT.failed;
 };
 
-/**
- * Moves a volume; without `to` the volume's host chooses the destination. If this process ends earlier, the data stays
- * where it is.
- */
-export const carryVolume = async (context: Context, volume: string, to?: string): Promise<void> => {
-  const { data: before } = await context.call('GET /volumes', {});
-  const progress = createProgress(context.io);
-  const counter: Sink = {
-    write(data) {
-      const last = Buffer.from(data).toString().trim().split('\n').at(-1);
-      progress.show([`copied ${bytes(Number(last))} of ${volume}`]);
-      return true;
-    },
-    once: () => undefined,
-  };
-  try {
-    await joinCopy(context, await context.moveVolume({ volume, ...(to !== undefined && { to }) }), volume, {
-      stdout: counter,
-    });
-  } finally {
-    progress.clear();
-  }
-  for (const line of leftByMove(before, volume)) context.tell(line);
-};
-
+/** Ctrl-C gives the move up. */
 export const moveVolume = async (context: Context, volume: string, to: string): Promise<void> => {
-  await carryVolume(context, volume, to);
-  const answer = await context.call('GET /volumes/:volume', { params: { volume } });
+  const lines = context.operation('POST /volumes/:volume/move', { params: { volume }, body: { to } });
+  const answer = await showOperation<VolumeInfo, Copied>(context, lines, { cancels: () => true });
   show(context, answer, ({ services }) => {
     const tasks = services.length > 0 ? `, where ${services.join(', ')} starts now` : '';
     return `moved ${volume} to ${to}${tasks}`;

@@ -43,19 +43,3 @@ export async function tellUnnamed(
     );
   for (const note of new Set([...named, ...left])) context.tell(`note: ${oneLine(note)}`);
 }
-
-/** Says for each of these volumes that has no name what its task loses on another host. */
-export const leftBehind = (volumes: readonly VolumeInfo[]): string[] =>
-  volumes.flatMap(({ name, host, unnamed }) =>
-    unnamed
-      ? `${unnamed.task} begins with an empty ${unnamed.path} if another host takes it: its files stay in volume ${name} on ${host}`
-      : [],
-  );
-
-/** Says what the services of a volume leave behind when it moves. `all`: the volumes before the move. */
-export function leftByMove(all: readonly VolumeInfo[], volume: string): string[] {
-  const moved = all.find(({ name }) => name === volume);
-  const isBeside = ({ hostId, usedBy }: VolumeInfo): boolean =>
-    hostId === moved?.hostId && usedBy.some((service) => moved.usedBy.includes(service));
-  return leftBehind(all.filter(isBeside));
-}

@@ -1,11 +1,13 @@
 /** `shoal config` and `shoal secret` have the same subcommands: set, ls, rm. */
+
+import { bytes } from '../../protocol/contract/bytes.ts';
 import type { StoredFile } from '../../protocol/contract/files.ts';
 import type { CommandModule } from '../commands/command.ts';
 import { resultTable } from '../commands/deploy.ts';
 import { settleAll } from '../commands/update.ts';
 import { type Context, show } from '../context.ts';
 import { CommandError, EXIT } from '../failure.ts';
-import { bytes, since } from '../output/output.ts';
+import { since } from '../output/output.ts';
 import { table } from '../output/table.ts';
 import { monitorQuery, type ReleaseOptions, withReleaseOptions } from '../wait/settle.ts';
 import { readContent } from './read.ts';

@@ -88,14 +88,6 @@ export const since = (date: string | null, now = Date.now()): string => {
 
 export const mille = (value: number): string => `${(value / 10).toFixed(0)} %`;
 
-const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
-
-export const bytes = (count: number): string => {
-  const power = count < 1 ? 0 : Math.min(UNITS.length - 1, Math.floor(Math.log2(count) / 10));
-  const amount = count / 1024 ** power;
-  return `${amount < 10 && power > 0 ? amount.toFixed(1) : Math.round(amount)} ${UNITS[power]}`;
-};
-
 const heard = ({ heardMsAgo }: Freshness['hosts'][number]): string =>
   heardMsAgo === null ? 'never heard' : `heard ${span(heardMsAgo)} ago`;
 

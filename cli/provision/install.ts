@@ -1,8 +1,9 @@
 /** Runs the installer on a host. A failure leaves the version and the flags that ran before. */
 import { createReadStream, statSync } from 'node:fs';
+import { bytes } from '../../protocol/contract/bytes.ts';
 import type { Context } from '../context.ts';
 import type { Package } from '../install/archive.ts';
-import { bytes, oneLine } from '../output/output.ts';
+import { oneLine } from '../output/output.ts';
 import { versionText } from '../process/own-version.ts';
 import { refusal } from './job.ts';
 import { quote, type Ran, reasonOf, type Shell } from './shell.ts';

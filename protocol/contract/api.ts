@@ -13,6 +13,7 @@ import type { FileInput, StoredFile } from './files.ts';
 import type { HostInfo, HostState, NetworkInfo } from './hosts.ts';
 import type { ImageRoutes } from './images.ts';
 import type { LocalFileRoutes } from './local-files.ts';
+import type { MoveRoutes } from './moves.ts';
 import type { DnsAnswer, DnsPlaces } from './names.ts';
 import type { OperationRoutes } from './operations.ts';
 import type { RestoreRoutes } from './restore.ts';
@@ -56,6 +57,7 @@ export interface Routes
   extends DomainRoutes,
     LocalFileRoutes,
     ImageRoutes,
+    MoveRoutes,
     OperationRoutes,
     RestoreRoutes,
     RunRoutes {
@@ -234,7 +236,7 @@ export interface Routes
   'POST /volume-data': { body: VolumeDataRequest; out: never };
   /** Loads the output of `docker save` into the Docker Engine of this host. Other hosts get the image from there. */
   'POST /image-data': { body: ImageDataRequest; out: never };
-  /** Moves a volume to another host. Each line of the output counts the bytes copied. Closing the connection ends the move. */
+  /** Moves a volume as `POST /volumes/:volume/move` does, but closing the connection gives the move up. Each line of the output counts the bytes copied. */
   'POST /volume-move': { body: VolumeMoveRequest; out: never };
 }
 

@@ -31,6 +31,7 @@ export const ROUTE_RIGHTS = {
   'GET /hosts': 'read',
   'GET /hosts/:host': 'read',
   'POST /hosts/:host/availability': 'admin',
+  'POST /hosts/:host/drain': 'admin',
   'POST /hosts/:host/labels': 'admin',
   'DELETE /hosts/:host': 'admin',
 
@@ -63,6 +64,7 @@ export const ROUTE_RIGHTS = {
   'POST /volumes/:volume/use': 'admin',
   'POST /volumes/:volume/forget': 'admin',
   'POST /volumes/:volume/locate': 'admin',
+  'POST /volumes/:volume/move': 'admin',
   'POST /volume-data': 'admin',
   'POST /volume-move': 'admin',
 

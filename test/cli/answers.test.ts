@@ -296,33 +296,47 @@ describe('several names', () => {
   });
 });
 
-it('drain waits for the drained host, even if another host has the same name', async () => {
-  agent.answers['POST /hosts/:host/availability'] = () => host({ availability: 'drain' });
-  agent.answers['GET /tasks'] = ({ query }) =>
-    query.host === host().id ? [] : refuse('BAD_REQUEST', 'several hosts are named alpha');
-  expect(await ask('host', 'drain', host().id)).toMatchObject({ code: 0, err: '' });
-});
+describe('an operation of the agent', () => {
+  const operation = { id: 'abc', title: 'drain alpha' };
+  const drained = { data: host({ availability: 'drain' }), freshness: freshness() };
+  const answerWith = (...lines: object[]): void => {
+    agent.answers['POST /hosts/:host/drain'] = (_, response) => {
+      response.end([{ operation }, ...lines].map((line) => `${JSON.stringify(line)}\n`).join(''));
+      return WRITTEN;
+    };
+  };
 
-it('drain goes on waiting while the agent is slow', async () => {
-  agent.answers['POST /hosts/:host/availability'] = () => host({ availability: 'drain' });
-  const looks = [[task()], refuse('TIMED_OUT', 'too slow'), []];
-  agent.answers['GET /tasks'] = () => looks.shift();
-  expect(await ask('host', 'drain', 'alpha')).toMatchObject({ code: 0, err: '' });
-});
+  it('drain ends with 1 while containers of the host still stop', async () => {
+    const data = { host: host(), converged: false, tasks: [], containers: 2, waitedMs: 300 };
+    answerWith({ drained }, { result: { ...drained, data } });
+    expect(await ask('host', 'drain', '--timeout', '300ms', 'alpha')).toMatchObject({
+      code: 1,
+      out: expect.stringMatching(/^alpha is drained: /),
+      err: 'shoal: after 0.3 s alpha: 2 containers still stop\n',
+    });
+    expect(agent.asked[0]?.body).toEqual({ withData: false, timeoutMs: 300 });
+    const { out } = await ask('host', 'drain', '--json', 'alpha');
+    expect(JSON.parse(out)).toEqual({ ...drained, converged: false, tasks: [] });
+  });
 
-it('drain is done only when the containers of the host have ended', async () => {
-  const load = (containers: number) => ({ cpuMille: 0, memoryMille: 0, containers, ageMs: 0 });
-  const looks = [2, 1, 0];
-  agent.answers['POST /hosts/:host/availability'] = () => host({ availability: 'drain' });
-  agent.answers['GET /tasks'] = () => [];
-  agent.answers['GET /hosts/:host'] = () => host({ load: load(looks.shift() ?? 0) });
-  const { code, out } = await ask('host', 'drain', 'alpha');
-  expect({ code, looks }).toEqual({ code: 0, looks: [] });
-  expect(out).toMatch(/alpha runs nothing more\n$/);
-  agent.answers['GET /hosts/:host'] = () => host({ load: load(2) });
-  expect(await ask('host', 'drain', '--timeout', '300ms', 'alpha')).toMatchObject({
-    code: 1,
-    err: expect.stringMatching(/^shoal: after 0\.\d s alpha: 2 containers still stop\n$/),
+  it('is not cancelled when its connection breaks, and its own errors stay as they are', async () => {
+    answerWith();
+    expect(await ask('host', 'drain', '--with-data', 'alpha')).toMatchObject({
+      code: 1,
+      err: expect.stringMatching(/^shoal: the connection broke: .* operation abc /),
+    });
+    expect(agent.asked).toHaveLength(1);
+    answerWith(refuse('UNREACHABLE', 'beta is down'));
+    expect(await ask('host', 'drain', 'alpha')).toMatchObject({ code: 1, err: 'shoal: beta is down\n' });
+  });
+
+  it('needs an agent that has its route', async () => {
+    agent.answers['POST /volumes/:volume/move'] = ({ path }) =>
+      refuse('NOT_FOUND', `POST ${path}: there is no such endpoint`);
+    expect(await ask('volume', 'move', 'data', '--to', 'beta')).toMatchObject({
+      code: 1,
+      err: expect.stringMatching(/too old .*`shoal host upgrade`, or ask another host/),
+    });
   });
 });
 

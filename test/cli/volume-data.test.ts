@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { createClient } from '../../cli/client/client.ts';
 import { endAll, type Host, on, twoHosts, until, volumeFolder } from './hosts.ts';
 import { type Ran, shoal } from './run.ts';
 
@@ -126,6 +127,38 @@ it('a drained host names the tasks that stay for their data, or gives it away', 
   const stuck = await on(first, 'host', 'drain', 'second', '--with-data');
   expect(stuck).toMatchObject({ code: 1, err: expect.stringContaining('second was not drained: ') });
   expect(stuck.err).toContain('first is drained');
+});
+
+it('any client can find a move, follow it and cancel it, on the host with the data and on another one', async () => {
+  expect(await on(first, 'host', 'activate', 'first')).toMatchObject({ code: 0 });
+  await until('both hosts know that', async () =>
+    (await on(second, 'host', 'inspect', 'first')).out.includes('availability: active'),
+  );
+  // The copy must last until the cancel comes.
+  writeFileSync(join(volumeFolder(second, 'shop_db'), 'big'), Buffer.alloc(200_000_000, 1));
+  for (const { socket } of [second, first]) {
+    const client = createClient(socket);
+    const moving = shoal(['volume', 'move', 'shop_db', '--to', 'first'], { socket });
+    const running = async () =>
+      (await client.call('GET /operations', {})).data.find(({ state }) => state === 'running');
+    await until('the move is listed', async () => !!(await running()));
+    const params = { operation: (await running())!.id };
+    const lines = client.operation('GET /operations/:operation', { params });
+    await client.call('POST /operations/:operation/cancel', { params });
+    await expect(Readable.from(lines).toArray()).rejects.toMatchObject({ code: 'CANCELLED' });
+    expect(await moving).toMatchObject({
+      code: 1,
+      err: expect.stringContaining('shop_db stays where it is'),
+    });
+    await until(
+      'the target has deleted what had arrived',
+      async () => readFileSync(join(first.dir, 'data', 'arrivals.json'), 'utf8') === '[]',
+    );
+    await until('the task runs where it was', async () =>
+      (await on(second, 'ps', 'shop_db')).out.includes('second  running'),
+    );
+  }
+  expect(rowsOn(second)).toBe('saved');
 });
 
 it('names a volume that does not exist', async () => {

@@ -15,7 +15,7 @@ const labelsBody = z.strictObject({
 export const hosts = {
   'GET /hosts': async (request) => ({ data: read(request, listHosts) }),
   'GET /hosts/:host': async (request) => ({
-    data: read(request, (state) => hostInfo(state, named(state, request.params['host'] ?? ''))),
+    data: read(request, (state) => hostInfo(state, namedHost(state, request.params['host'] ?? ''))),
   }),
   'POST /hosts/:host/availability': (request) =>
     command(request, {
@@ -31,7 +31,7 @@ export const hosts = {
     command(request, { command: 'removeHost', host: request.params['host'] ?? '' }),
 } satisfies Partial<Handlers>;
 
-function named(state: State, name: string): string {
+export function namedHost(state: State, name: string): string {
   const found = findHost(state, name);
   if (isFailure(found)) throw new ApiError(found.code, found.message);
   return found;

@@ -11,6 +11,7 @@ import { beginRun, resumeRun } from '../run/run.ts';
 import { backup } from './backup.ts';
 import { beginCopy } from './copy.ts';
 import { domains } from './domains.ts';
+import { planDrain } from './drain.ts';
 import { entry } from './entry.ts';
 import { streamEvents } from './events.ts';
 import { beginExec } from './exec.ts';
@@ -20,6 +21,7 @@ import { beginImageData, images } from './images.ts';
 import { localFiles } from './local-files.ts';
 import { streamLogs } from './logs.ts';
 import { membership } from './membership.ts';
+import { beginVolumeMove, lostMove, planVolumeMove } from './move-volume.ts';
 import { names } from './names.ts';
 import { network } from './network.ts';
 import { operations, streamOperation } from './operations.ts';
@@ -27,7 +29,7 @@ import { beginReplaceCompose } from './replace-compose.ts';
 import { services } from './services.ts';
 import { tasks } from './tasks.ts';
 import { usage } from './usage.ts';
-import { beginVolumeData, beginVolumeMove } from './volume-data.ts';
+import { beginVolumeData } from './volume-data.ts';
 import { volumes } from './volumes.ts';
 
 export const HANDLERS = {
@@ -61,6 +63,8 @@ export const OPERATED = {
   'POST /restore': (request) => beginRestore(request, ownRoutes(HANDLERS, request)),
   'POST /run': (request) => beginRun(request, ownRoutes(HANDLERS, request)),
   'POST /run/:service/resume': (request) => resumeRun(request, ownRoutes(HANDLERS, request)),
+  'POST /hosts/:host/drain': planDrain,
+  'POST /volumes/:volume/move': planVolumeMove,
 } satisfies Record<(typeof OPERATIONS)[number], (request: Request) => Planned<Answer<unknown>, object>>;
 
 interface Upgraded {
@@ -76,7 +80,7 @@ export const UPGRADED = {
     lost: (why) => `the connection to the command broke (${why}): it may still run`,
   },
   'POST /copy': { begin: beginCopy, lost: (why) => `copying stopped: ${why}` },
-  'POST /volume-move': { begin: beginVolumeMove, lost: (why) => `the data stays where it is: ${why}` },
+  'POST /volume-move': { begin: beginVolumeMove, lost: lostMove },
   'POST /image-data': { begin: beginImageData, lost: (why) => `the image was not sent: ${why}` },
   'POST /volume-data': { begin: beginVolumeData, lost: (why) => `copying stopped: ${why}` },
 } satisfies Record<(typeof UPGRADES)[number], Upgraded>;

@@ -34,7 +34,7 @@ export const tasks = {
   }),
 } satisfies Partial<Handlers>;
 
-function listTasks(
+export function listTasks(
   state: State,
   names: string | null,
   host: string | null,

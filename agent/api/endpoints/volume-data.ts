@@ -20,14 +20,11 @@ import { filledHome, holdersOf } from '../../../protocol/volumes/home.ts';
 import { isOnEachHost } from '../../../protocol/volumes/known.ts';
 import { lostOn, lostVolumesOf } from '../../../protocol/volumes/lost.ts';
 import { unnamedUseOf, usersOf, volumesOf } from '../../../protocol/volumes/of-slot.ts';
-import { CallRefused } from '../../calls/opening.ts';
 import type { ExecOutput, ExecSession } from '../../engine/engine.ts';
 import { readBody } from '../../requests/body.ts';
 import { ApiError, command, memberOf, type Request, read } from '../../requests/handler.ts';
 import { firstLineOf } from '../../system/error-text.ts';
 import { remoteVolumeData, type VolumeRequest, volumeSession } from '../../volume-data/call-data.ts';
-import { remoteMoveVolume } from '../../volume-data/call-move.ts';
-import { moveVolume } from '../../volume-data/move.ts';
 import { beginThere } from '../session.ts';
 
 const dataBody = z.strictObject({
@@ -124,32 +121,8 @@ function taskWith(state: State, volume: string, host: HostId): string {
   );
 }
 
-const moveBody = z.strictObject({
-  volume: z.string().refine(isVolumeName, 'this is no name of a volume'),
-  to: z.string().min(1).optional(),
-});
-
-/**
- * The host that has the data runs the move, since only that host can tell that no task writes to the volume any
- * more.
- */
-export async function beginVolumeMove(request: Request): Promise<ExecSession> {
-  const options = readBody(moveBody, request.body);
-  const member = memberOf(request);
-  const { hostId, name } = read(request, (state) => {
-    const found = hostOf(state, options.volume, 'read');
-    return { hostId: found, name: hostName(state, found) };
-  });
-  const place = { hostId, host: name, subject: options.volume, where: 'which has it' };
-  if (hostId !== member.identity.host)
-    return beginThere(member, place, (stream, peer) => remoteMoveVolume(stream, options, peer));
-  return moveVolume(member, options).catch((error) => {
-    throw new ApiError(error instanceof CallRefused ? error.code : 'NOT_RUNNING', firstLineOf(error));
-  });
-}
-
 /** Finds the host that has the volume's data. A new volume is written on this host. */
-function hostOf(state: State, volume: string, action: VolumeRequest['action']): HostId {
+export function hostOf(state: State, volume: string, action: VolumeRequest['action']): HostId {
   const { hostId, copies } = volumeInfo(state, volume);
   const used = copies.filter(({ isUsed }) => isUsed);
   if (used.length > 1) {

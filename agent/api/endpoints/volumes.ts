@@ -130,7 +130,7 @@ const look = (
   });
 
 /** Marks the copies that their hosts have lost, and adds sizes if the client asks for them. Copies on hosts that do not answer get neither. */
-async function asFound(request: Request, listed: VolumeInfo[]): Promise<VolumeInfo[]> {
+export async function asFound(request: Request, listed: VolumeInfo[]): Promise<VolumeInfo[]> {
   const hosts = new Set(listed.flatMap(({ copies }) => copies.map(({ hostId }) => hostId)));
   const names = listed.map(({ name }) => name);
   const asked = await look(memberOf(request), [...hosts], names, request.query.get('sizes') === 'true');

@@ -1,11 +1,14 @@
 // A database moves between real hosts with all its rows. Whatever breaks off, one whole copy stays in use.
+import { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, BUSYBOX_IMAGE, ok, until } from '../../hosts/bed.ts';
 import { type Database, databaseOn } from '../../hosts/database.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
+import { PACK_MS, prepareRelease, startReleasedAgent } from '../upgrade/released.ts';
 
 const ready = available();
+const MORE = '"$(docker volume inspect -f "{{.Mountpoint}}" shop_data)/more"';
 
 describe.skipIf(!ready.ok)('a database that moves between two hosts', () => {
   let bed: Bed;
@@ -26,6 +29,12 @@ describe.skipIf(!ready.ok)('a database that moves between two hosts', () => {
       (await db.placeOf()) === index ? true : undefined,
     );
 
+  const stopsOn = (index: number) =>
+    until('the database stops', scene.HEAL_MS, async () => {
+      const { stdout } = await bed.docker(index, 'ps', '-q', '--filter', 'label=shoal.service=shop_db');
+      return stdout.trim() === '' ? true : undefined;
+    });
+
   it('keeps every row, also when either host loses its power in the middle', async () => {
     await db.deploy(1, BUSYBOX_IMAGE, 1);
     const first = await until('the database runs', scene.HEAL_MS, db.placeOf);
@@ -37,15 +46,10 @@ describe.skipIf(!ready.ok)('a database that moves between two hosts', () => {
     count = await db.grows(second, count);
 
     // Enough to copy that the power fails in the middle.
-    const fill =
-      'dd if=/dev/urandom of="$(docker volume inspect -f "{{.Mountpoint}}" shop_data)/more" bs=1M count=300';
-    ok(await bed.exec(second, ['sh', '-c', fill]));
+    ok(await bed.exec(second, ['sh', '-c', `dd if=/dev/urandom of=${MORE} bs=1M count=300`]));
     for (const lost of [first, second]) {
       const broken = move(second, first);
-      await until('the database stops', scene.HEAL_MS, async () => {
-        const { stdout } = await bed.docker(second, 'ps', '-q', '--filter', 'label=shoal.service=shop_db');
-        return stdout.trim() === '' ? true : undefined;
-      });
+      await stopsOn(second);
       await bed.kill(lost);
       expect((await broken).code).not.toBe(0);
       await bed.raise(lost);
@@ -59,4 +63,78 @@ describe.skipIf(!ready.ok)('a database that moves between two hosts', () => {
     await runsOn(first);
     await db.grows(first, count + 5);
   });
+
+  /** Gives a command on one host, and sends it a signal while the database is stopped for its move. */
+  async function signalled(asked: number, home: number, line: string, signal: string): Promise<void> {
+    const client = bed.exec(asked, ['sh', '-c', `echo $$ > /run/client.pid; exec shoal ${line}`]);
+    await stopsOn(home);
+    ok(await bed.exec(asked, ['sh', '-c', `kill -${signal} $(cat /run/client.pid)`]));
+    expect(await client).toMatchObject({ stdout: '', stderr: '' });
+  }
+
+  /** Waits for the end of the last operation of a host. */
+  const lastOn = (index: number) =>
+    until('the operation ends', 3 * scene.HEAL_MS, async () => {
+      const last = (await scene.api(bed.host(index)).call('GET /operations', {})).data.at(-1);
+      return last?.state === 'running' ? undefined : last;
+    });
+
+  it('moves and drains to the end when the client is killed, and stays at Ctrl-C', async () => {
+    const home = await until('the database runs', scene.HEAL_MS, db.placeOf);
+    const other = 3 - home;
+    let count = await db.grows(home, 5);
+    const drain = (index: number): string => `host drain h${index} --with-data`;
+
+    await signalled(other, home, drain(home), 'INT');
+    expect(await lastOn(other)).toMatchObject({ state: 'cancelled' });
+    await runsOn(home);
+    count = await db.grows(home, (await db.grows(home, count)) + 5);
+    expect(ok(await bed.shoal(other, 'hosts'))).not.toContain('drained');
+
+    await signalled(other, home, `volume move shop_data --to h${other}`, 'KILL');
+    expect(await lastOn(other)).toMatchObject({ title: `move shop_data to h${other}`, state: 'done' });
+    await runsOn(other);
+    count = await db.grows(other, count + 5);
+
+    await signalled(other, other, drain(other), 'KILL');
+    const { id } = await lastOn(other);
+    const lines = scene
+      .api(bed.host(other))
+      .operation('GET /operations/:operation', { params: { operation: id } });
+    expect(await Readable.from(lines).toArray()).toMatchObject([
+      { operation: { state: 'done' } },
+      { message: `moved shop_data to h${home}, with shop_db` },
+      { drained: { data: { availability: 'drain' } } },
+      { result: { data: { converged: true } } },
+    ]);
+    await runsOn(home);
+    await db.grows(home, count + 5);
+  });
+
+  it(
+    'moves to and from a host of release 0.2, whose agent cannot be asked for that',
+    async (test) => {
+      const release = await prepareRelease();
+      if (!release.ok) return test.skip(release.why);
+      const home = await until('the database runs', scene.HEAL_MS, db.placeOf);
+      const old = 3 - home;
+      const count = await db.grows(home, 5);
+      ok(await bed.exec(home, ['sh', '-c', `rm ${MORE}`]));
+      ok(await bed.shoal(home, 'host', 'activate', `h${old}`));
+      await bed.stopAgent(old);
+      await startReleasedAgent(bed, old);
+      await scene.untilAllAlive(bed);
+      ok(await move(home, old));
+      await runsOn(old);
+      await db.grows(old, count + 5);
+      expect(await scene.cli(bed.host(old), 'host', 'drain', `h${old}`)).toMatchObject({
+        code: 1,
+        err: expect.stringContaining('too old for this command'),
+      });
+      ok(await bed.shoal(home, 'host', 'drain', `h${old}`, '--with-data'));
+      await runsOn(home);
+      await db.grows(home, count + 10);
+    },
+    PACK_MS,
+  );
 });

@@ -1,0 +1,138 @@
+/** The endpoints that move a volume: an operation, and an upgraded connection whose end gives the move up. */
+
+import { z } from 'zod';
+import type { VolumeInfo } from '../../../protocol/contract/api.ts';
+import { bytes } from '../../../protocol/contract/bytes.ts';
+import type { Copied } from '../../../protocol/contract/moves.ts';
+import { hostName } from '../../../protocol/membership/view.ts';
+import { listVolumes, volumeInfo } from '../../../protocol/queries/volumes.ts';
+import { isVolumeName } from '../../../protocol/records/volume.ts';
+import { CallRefused } from '../../calls/opening.ts';
+import type { ExecSession } from '../../engine/engine.ts';
+import { delay } from '../../engine/pace.ts';
+import type { Report } from '../../operations/operation.ts';
+import type { Planned } from '../../operations/registry.ts';
+import { readBody } from '../../requests/body.ts';
+import { type Answer, ApiError, memberOf, type Request, read } from '../../requests/handler.ts';
+import { firstLineOf } from '../../system/error-text.ts';
+import { remoteMoveVolume } from '../../volume-data/call-move.ts';
+import { type MoveRequest, moveVolume } from '../../volume-data/move.ts';
+import { beginThere } from '../session.ts';
+import { hostOf } from './volume-data.ts';
+import { asFound } from './volumes.ts';
+
+const LOOK_MS = 50;
+/** Timeout for the record of a finished move to arrive from the volume's former host. */
+const NEWS_MS = 30_000;
+
+const targetBody = z.strictObject({ to: z.string().min(1).optional() });
+const moveBody = targetBody.extend({
+  volume: z.string().refine(isVolumeName, 'this is no name of a volume'),
+});
+
+export const lostMove = (why: string): string => `the data stays where it is: ${why}`;
+
+export const beginVolumeMove = async (request: Request): Promise<ExecSession> =>
+  beginMove(request, readBody(moveBody, request.body));
+
+export function planVolumeMove(request: Request): Planned<Answer<VolumeInfo>, Copied> {
+  const volume = request.params['volume'] ?? '';
+  const { to } = readBody(targetBody, request.body ?? {});
+  read(request, (state) => hostOf(state, volume, 'read'));
+  return {
+    title: `move ${volume}${to === undefined ? '' : ` to ${to}`}`,
+    isCancellable: true,
+    async run(report, cancelled) {
+      const moved = await carryVolume(
+        request,
+        { volume, ...(to !== undefined && { to }) },
+        report,
+        cancelled,
+      );
+      const [data = moved] = await asFound(request, [moved]);
+      return { data };
+    },
+  };
+}
+
+/** The host that has the data runs the move, since only that host can tell that no task writes to the volume any more. */
+async function beginMove(request: Request, options: MoveRequest): Promise<ExecSession> {
+  const member = memberOf(request);
+  const { hostId, name } = read(request, (state) => {
+    const found = hostOf(state, options.volume, 'read');
+    return { hostId: found, name: hostName(state, found) };
+  });
+  const place = { hostId, host: name, subject: options.volume, where: 'which has it' };
+  if (hostId !== member.identity.host)
+    return beginThere(member, place, (stream, peer) => remoteMoveVolume(stream, options, peer));
+  return moveVolume(member, options).catch((error) => {
+    throw new ApiError(error instanceof CallRefused ? error.code : 'NOT_RUNNING', firstLineOf(error));
+  });
+}
+
+/** Moves a volume, and returns it once this host knows its new place. Throws ApiError. */
+export async function carryVolume(
+  request: Request,
+  options: MoveRequest,
+  report: Report<Copied>,
+  cancelled: AbortSignal,
+): Promise<VolumeInfo> {
+  const { volume } = options;
+  const look = (): VolumeInfo => read(request, (state) => volumeInfo(state, volume));
+  const before = look();
+  const left = leftByMove(read(request, listVolumes), volume);
+  await untilCopied(await beginMove(request, options), volume, report, cancelled);
+  for (const message of left) report({ message });
+  const end = performance.now() + NEWS_MS;
+  while (look().hostId === before.hostId) {
+    if (performance.now() > end)
+      throw new ApiError(
+        'TIMED_OUT',
+        `${before.host} has moved ${volume}, but this host has not heard where to: look at \`shoal volume ls\``,
+      );
+    await delay(LOOK_MS);
+  }
+  return look();
+}
+
+async function untilCopied(
+  session: ExecSession,
+  volume: string,
+  report: Report<Copied>,
+  cancelled: AbortSignal,
+): Promise<void> {
+  const giveUp = (): void => session.close();
+  cancelled.addEventListener('abort', giveUp);
+  try {
+    cancelled.throwIfAborted();
+    for await (const output of session.output) {
+      const count = Number(Buffer.from(output.bytes).toString());
+      report({ progress: [`copied ${bytes(count)} of ${volume}`], copied: { volume, bytes: count } });
+    }
+    await session.exitCode();
+  } catch (error) {
+    giveUp();
+    if (!cancelled.aborted) throw new ApiError('UNREACHABLE', lostMove(firstLineOf(error)));
+    const { code, message } = (cancelled.reason as ApiError).failure;
+    throw new ApiError(code, `${volume} stays where it is, unless all its files had arrived: ${message}`);
+  } finally {
+    cancelled.removeEventListener('abort', giveUp);
+    report({ progress: [] });
+  }
+}
+
+/** Says for each of these volumes that has no name what its task loses on another host. */
+export const leftBehind = (volumes: readonly VolumeInfo[]): string[] =>
+  volumes.flatMap(({ name, host, unnamed }) =>
+    unnamed
+      ? `${unnamed.task} begins with an empty ${unnamed.path} if another host takes it: its files stay in volume ${name} on ${host}`
+      : [],
+  );
+
+/** Says what the services of a volume leave behind when it moves. `all`: the volumes before the move. */
+export function leftByMove(all: readonly VolumeInfo[], volume: string): string[] {
+  const moved = all.find(({ name }) => name === volume);
+  const isBeside = ({ hostId, usedBy }: VolumeInfo): boolean =>
+    hostId === moved?.hostId && usedBy.some((service) => moved.usedBy.includes(service));
+  return leftBehind(all.filter(isBeside));
+}
