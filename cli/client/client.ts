@@ -144,7 +144,8 @@ const send = (
 ): ClientRequest => {
   const [method = 'GET', path = '/'] = route.split(' ');
   const body = input.body === undefined ? undefined : JSON.stringify(input.body);
-  const type = body === undefined ? {} : { 'content-type': 'application/json' };
+  // Without keep-alive, an agent that refuses a large request closes the connection before its answer is read.
+  const type = body === undefined ? {} : { 'content-type': 'application/json', connection: 'keep-alive' };
   const options: RequestOptions = {
     ...way.options,
     method,
