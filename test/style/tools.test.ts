@@ -39,6 +39,11 @@ describe('this project has no faults of', { timeout: 180_000 }, () => {
       run('tsc', ['-p', 'protocol/tsconfig.json', ...ONE_CHECKER]),
       'run: npx tsc -p protocol/tsconfig.json',
     ));
+  test("types in the console's page, which must not use Node", () =>
+    mended(
+      run('tsc', ['-p', 'cli/console/page/tsconfig.json', ...ONE_CHECKER]),
+      'run: npx tsc -p cli/console/page/tsconfig.json',
+    ));
   test('lint and format', () =>
     mended(run('biome', ['check', '--reporter=summary']), 'run: npx biome check --write'));
 });

@@ -1,0 +1,2 @@
+/** A module imports its style sheet for the effect alone. */
+declare module '*.css';
