@@ -4,6 +4,11 @@ import type { Load } from '../load.ts';
 
 export type HostState = 'alive' | 'unknown' | 'suspect' | 'stalled' | 'agent-down' | 'failed' | 'left';
 
+export interface Reserved {
+  nanoCpus: number;
+  memoryBytes: number;
+}
+
 export interface HostInfo {
   id: HostId;
   name: string;
@@ -22,6 +27,8 @@ export interface HostInfo {
   level?: number | undefined;
   nanoCpus: number;
   memoryBytes: number;
+  /** sum of the reservations of its tasks; absent in answers of 0.1 and 0.2 */
+  reserved?: Reserved;
   load: (Load & { ageMs: number }) | null;
   tasks: number;
   clockOffsetMs: number | null;

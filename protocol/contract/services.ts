@@ -1,5 +1,7 @@
 /** Answers of the API about services and their tasks. */
 import type { HostId } from '../identity.ts';
+import type { Dependency } from './depends-on.ts';
+import type { Reserved } from './hosts.ts';
 import type { ServiceSpec } from './spec.ts';
 
 export interface ServiceInfo {
@@ -34,6 +36,11 @@ export interface ServiceInfo {
   monitorMs?: number;
   /** another service waits for this job to complete */
   isAwaited?: boolean;
+  /** names of its networks; absent in answers of 0.1 and 0.2, like the next two */
+  networks?: string[];
+  dependsOn?: Dependency[];
+  /** while an update runs or has paused: how many of the `desired` tasks run the version that is wanted now; else null */
+  updated?: number | null;
   /** first task that does not run as wanted, and why; null if all do or nothing is known yet */
   message: string | null;
 }
@@ -81,6 +88,12 @@ export interface TaskInfo {
   /** true if it does not run the latest release; absent from older agents and while no host has it, like the next */
   isFormer?: boolean;
   hasHealthCheck?: boolean;
+  /** absent in answers of 0.1 and 0.2, like the next two */
+  reserved?: Reserved;
+  /** restarts since the task got its version, as its restart policy counts them */
+  restarts?: number;
+  /** number of its version in the service's history; null if that version is no longer kept */
+  version?: number | null;
   /** one line that explains a state other than `running`, or warns about a running task */
   message: string | null;
   /** only on request, and once the host of a task that pulls or starts has answered */

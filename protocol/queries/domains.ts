@@ -1,6 +1,7 @@
 /** Describes the domains as far as the rows tell. The agent adds what proxies and DNS answer. */
-import type { CertificateInfo, DomainInfo } from '../contract/domains.ts';
+import type { CertificateInfo } from '../contract/domains.ts';
 import { isWildcard } from '../contract/route.ts';
+import type { KnownDomain } from '../contract/state.ts';
 import { type Certificate, certificateOf, type Order } from '../domains/documents.ts';
 import { dueAt, isOrdered, ordererOf, orderOf, overdueSince } from '../domains/orders.ts';
 import { type Domain, domainsOf, type ServiceRoute } from '../domains/routes.ts';
@@ -16,11 +17,6 @@ const WARN_MS = 14 * 24 * 3_600_000;
 
 /** Each answer carries the warnings, so further domains are only counted. */
 const MOST_WARNINGS = 3;
-
-interface KnownDomain extends Omit<DomainInfo, 'state' | 'hosts' | 'addresses'> {
-  /** the domain has no valid certificate, and none is to be expected soon */
-  isStuck: boolean;
-}
 
 const isoOf = (at: Millis): string => isoText(Math.min(at, LAST_DATE_MS));
 export const minuteText = (at: Millis): string => `${isoOf(at).slice(0, 16).replace('T', ' ')} UTC`;

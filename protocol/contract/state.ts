@@ -1,0 +1,71 @@
+/** The stream of the state: a snapshot of the mesh, then changes. */
+
+import type { Freshness } from './api.ts';
+import type { DomainInfo } from './domains.ts';
+import type { StoredFile } from './files.ts';
+import type { HostInfo } from './hosts.ts';
+import type { ServiceInfo, TaskInfo } from './services.ts';
+import type { Trouble } from './troubles.ts';
+import type { VolumeInfo } from './volume-info.ts';
+
+export interface StateRoutes {
+  /** Streams the state of the mesh: first a snapshot, then changes. A line comes at least every 2 s. */
+  'GET /state': { out: StateLine };
+}
+
+/** The first line has `snapshot`. A line with neither `snapshot` nor `change` only shows that the agent is there. */
+export interface StateLine {
+  snapshot?: MeshState;
+  change?: StateChange;
+  freshness: Freshness;
+}
+
+/** The key is unique in its list and means nothing else. Each list is sorted by key. */
+export type Keyed<T> = T & { key: string };
+
+export interface MeshState {
+  /** `load` and the other measured values are renewed every 2 s at most; `freshness` says when a host was last heard */
+  hosts: Keyed<HostInfo>[];
+  services: Keyed<ServiceInfo>[];
+  /** as `GET /tasks` lists them; two tasks have one `name` while one replaces the other */
+  tasks: Keyed<TaskInfo>[];
+  /** without sizes */
+  volumes: Keyed<VolumeInfo>[];
+  domains: Keyed<KnownDomain>[];
+  /** configs and secrets, without their content */
+  files: Keyed<StoredFile>[];
+  troubles: Trouble[];
+}
+
+/** A domain without what only proxies and public DNS can tell. `GET /domains` asks those too. */
+export interface KnownDomain extends Omit<DomainInfo, 'state' | 'hosts' | 'addresses'> {
+  /** the domain has no valid certificate, and none is to be expected soon */
+  isStuck: boolean;
+}
+
+export const STATE_LISTS = ['hosts', 'services', 'tasks', 'volumes', 'domains', 'files', 'troubles'] as const;
+
+/** Names only the lists that have changed. */
+export type StateChange = { [List in keyof MeshState]?: ListChange<MeshState[List][number]> };
+
+export interface ListChange<T> {
+  /** whole entries, which are new or replace those with the same key */
+  put: T[];
+  /** keys of removed entries */
+  gone: string[];
+}
+
+export const byKey = (a: { key: string }, b: { key: string }): number =>
+  a.key < b.key ? -1 : Number(a.key > b.key);
+
+/** Returns the state after a change. Lists and entries that have not changed stay the same objects. */
+export function applyChange(state: MeshState, change: StateChange): MeshState {
+  const changed = STATE_LISTS.map((list) => [list, changedList<{ key: string }>(state[list], change[list])]);
+  return Object.fromEntries(changed);
+}
+
+function changedList<T extends { key: string }>(list: T[], change: ListChange<T> | undefined): T[] {
+  if (!change) return list;
+  const dropped = new Set([...change.gone, ...change.put.map(({ key }) => key)]);
+  return [...list.filter(({ key }) => !dropped.has(key)), ...change.put].sort(byKey);
+}

@@ -1,0 +1,35 @@
+/** Troubles: what is wrong in the mesh now. */
+
+export type TroubleKind =
+  | 'host-failed'
+  | 'host-silent'
+  | 'host-fault'
+  | 'engine-down'
+  | 'disk-full'
+  | 'tasks-missing'
+  | 'crashing'
+  | 'waits-for-data'
+  | 'job-failed'
+  | 'service-fault'
+  | 'update-stopped'
+  | 'rolled-back'
+  | 'certificate'
+  | 'domain-fault';
+
+export interface Trouble {
+  /** stays the same while the trouble lasts, and is the same on all hosts */
+  key: string;
+  /** later versions may add kinds */
+  kind: TroubleKind;
+  /** critical: something does not serve, or a host is lost; warning: the applications still serve */
+  severity: 'critical' | 'warning';
+  subject: { type: 'host' | 'service' | 'domain'; name: string };
+  /** what is wrong, such as `shop_web runs 1 of 3 tasks` */
+  text: string;
+  /** null: not known */
+  cause: string | null;
+  /** what shoal has done or does about it; null: nothing */
+  done: string | null;
+  /** the command that tells more, quoted for a shell */
+  command: string;
+}
