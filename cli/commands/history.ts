@@ -1,8 +1,10 @@
 /** `shoal history SERVICE`: lists the versions of a service that `shoal rollback --to` can go back to. */
 import type { VersionInfo } from '../../protocol/contract/api.ts';
+import { pinnedText } from '../../protocol/contract/image-name.ts';
+import { isImageGone } from '../../protocol/contract/images.ts';
 import { type Context, show } from '../context.ts';
 import { CommandError } from '../failure.ts';
-import { pinnedText, since } from '../output/output.ts';
+import { since } from '../output/output.ts';
 import { table } from '../output/table.ts';
 import type { CommandModule } from './command.ts';
 
@@ -12,11 +14,11 @@ const IMAGES_MS = 3_000;
 /** `isImageGone`: the image was built, and no host has it any more */
 type Version = VersionInfo & { isImageGone?: true };
 
-const row = ({ number, at, by, image, changes, current, failed, isImageGone }: Version): string[] => [
+const row = ({ number, at, by, image, changes, current, failed, isImageGone: isGone }: Version): string[] => [
   current ? `${number} (now)` : String(number),
   at === null ? '' : `${since(at)} ago`,
   by ?? '',
-  pinnedText(image) + (isImageGone ? ' (no host has it)' : ''),
+  pinnedText(image) + (isGone ? ' (no host has it)' : ''),
   [...changes, ...(failed === undefined ? [] : [`failed: ${failed}`])].join('; '),
 ];
 
@@ -25,11 +27,9 @@ export async function withGoneImages(context: Context, versions: VersionInfo[]):
   const held = await context.call('GET /images', { deadlineMs: IMAGES_MS }).catch((error) => {
     if (!(error instanceof CommandError)) throw error;
   });
-  if (!held || held.data.silent.length > 0) return versions;
-  const isGone = ({ image, builtId }: VersionInfo): boolean =>
-    builtId !== undefined &&
-    !held.data.images.some(({ id, names }) => id === builtId || names.includes(image));
-  return versions.map((version) => (isGone(version) ? { ...version, isImageGone: true } : version));
+  return versions.map((version) =>
+    held && isImageGone(version, held.data) ? { ...version, isImageGone: true } : version,
+  );
 }
 
 const history = async (context: Context, service: string): Promise<void> => {

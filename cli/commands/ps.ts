@@ -1,7 +1,8 @@
 /** `shoal ps [NAME...] [-a]`: lists tasks. */
 import type { TaskInfo, TaskState } from '../../protocol/contract/api.ts';
+import { imageText } from '../../protocol/contract/image-name.ts';
 import { type Context, show } from '../context.ts';
-import { imageText, type Style, since } from '../output/output.ts';
+import { type Style, since } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';
 import { type CommandModule, NAMES } from './command.ts';
 

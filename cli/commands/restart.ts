@@ -4,6 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TaskInfo } from '../../protocol/contract/api.ts';
+import { hasRestarted, isRestartable, notRestartedText } from '../../protocol/contract/restarting.ts';
 import { type Context, sayJson, show } from '../context.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
 import { orLast } from '../wait/converge.ts';
@@ -21,10 +22,9 @@ const restart = async (context: Context, task: TaskInfo, timeoutMs: number): Pro
     return data.find(({ state }) => state === 'running') ?? data[0] ?? task;
   };
   for (let seen = task; ; seen = await orLast(look(), seen)) {
-    if (seen.state === 'running' && seen.containerId !== task.containerId) return seen;
+    if (hasRestarted(task, seen)) return seen;
     if (performance.now() - start >= timeoutMs) {
-      const message = `${task.name} has no new container yet: \`shoal why ${task.name}\` shows the reason; later tasks were not restarted`;
-      throw new CommandError({ code: 'TIMED_OUT', message });
+      throw new CommandError({ code: 'TIMED_OUT', message: notRestartedText(task) });
     }
     await sleep(POLL_MS);
   }
@@ -36,7 +36,7 @@ const restartAll = async (
   waitOptions: WaitOptions,
 ): Promise<number> => {
   const envelope = await context.call('GET /tasks', { query: { service: names.join() } });
-  const running = envelope.data.filter(({ state }) => state === 'running' || state === 'unhealthy');
+  const running = envelope.data.filter(isRestartable);
   if (running.length === 0) {
     const message = `no task of ${names.join(', ')} runs: \`shoal ps ${names.join(' ')}\` shows their states`;
     throw new CommandError({ code: 'NOT_RUNNING', message });

@@ -1,7 +1,7 @@
 /** `shoal services`: lists services. */
 import type { ServiceInfo } from '../../protocol/contract/api.ts';
+import { imageText } from '../../protocol/contract/image-name.ts';
 import { type Context, show } from '../context.ts';
-import { imageText } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';
 import type { CommandModule } from './command.ts';
 

@@ -2,7 +2,6 @@
 
 import { styleText } from 'node:util';
 import type { Envelope, Freshness } from '../../protocol/contract/api.ts';
-import { digestOf, withoutDigest } from '../../protocol/contract/image-name.ts';
 import { escaped, escapedInColour } from './harmless.ts';
 
 export interface Style {
@@ -117,16 +116,6 @@ export const savedLine = ({ kept, freshness }: Omit<Envelope<unknown>, 'data'>):
   if (of > 0) return `saved on ${others + 1} of ${of + 1} hosts${rest}`;
   const isAlone = freshness.hosts.every(({ name, state }) => name === freshness.host || state === 'left');
   return isAlone ? 'saved on this host' : 'saved on this host alone: no other host is alive';
-};
-
-/** Short name of an image: with its tag, or with the first letters of its digest if it has no tag. */
-export const imageText = (image: string): string =>
-  withoutDigest(image).replace(/(sha\d+:[0-9a-f]{12})[0-9a-f]+$/, '$1');
-
-/** `nginx:1.29 (869a757fa1ed)`: tag and digest, for lists in which one tag stands for several images. */
-export const pinnedText = (image: string): string => {
-  const digest = withoutDigest(image) === image ? undefined : digestOf(image)?.split(':')[1];
-  return imageText(image) + (digest === undefined ? '' : ` (${digest.slice(0, 12)})`);
 };
 
 export const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`;

@@ -126,8 +126,8 @@ export interface Routes
   'POST /services/:service/update': { query: Monitor; body: ServiceChange; out: DeployResult };
   /** Rolls a service back to version `to` of its history; by default to the version before the last change. */
   'POST /services/:service/rollback': { query: Monitor; body: { to?: number }; out: DeployResult };
-  /** Lists the versions of a service, newest first. The first one is the present version. */
-  'GET /services/:service/history': { out: VersionInfo[] };
+  /** Lists the versions of a service, newest first. The first one is the present version. `details` adds old and new values, and how a rollback would replace the tasks. */
+  'GET /services/:service/history': { query: { details?: boolean }; out: VersionInfo[] };
   /** Removes a service. `volumes` names the volumes that no service uses any more; their data stays. */
   'DELETE /services/:service': { out: { removed: string[]; volumes?: string[] } };
   /** Removes all services of a stack. The data of its volumes stays. */

@@ -84,3 +84,13 @@ function nameFault(name: string): string | null {
   }
   return `'${wrong}' is no name: use lowercase letters and digits, with '.', '_', '__' or '-' between them`;
 }
+
+/** Short name of an image: with its tag, or with the first letters of its digest if it has no tag. */
+export const imageText = (image: string): string =>
+  withoutDigest(image).replace(/(sha\d+:[0-9a-f]{12})[0-9a-f]+$/, '$1');
+
+/** `nginx:1.29 (869a757fa1ed)`: tag and digest, for lists in which one tag stands for several images. */
+export const pinnedText = (image: string): string => {
+  const digest = withoutDigest(image) === image ? undefined : digestOf(image)?.split(':')[1];
+  return imageText(image) + (digest === undefined ? '' : ` (${digest.slice(0, 12)})`);
+};

@@ -59,4 +59,33 @@ export interface VersionInfo {
   current: boolean;
   /** why the service rolled back from this version automatically; absent if it did not */
   failed?: string;
+  /** only on request */
+  details?: VersionDetails;
+}
+
+export interface VersionDetails {
+  /** from the version before to this one; empty for the oldest version that is kept */
+  differences: Difference[];
+  /** from the present version to this one, which is what a rollback would change */
+  fromNow: Difference[];
+  /** for the present version: how an update replaces the tasks; else how a rollback to this version does */
+  replacement: ReplacementInfo;
+}
+
+export interface ReplacementInfo {
+  /**
+   * why an old container ends before its successor starts: both would write the same data, they are runs of a job, `order` says so,
+   * or both need a port of the host; null: the successor starts first
+   */
+  stopsFirst: 'data' | 'job' | 'order' | 'port' | null;
+  /** tasks that are replaced at a time; null: all */
+  parallelism: number | null;
+  /** pause after each task */
+  delayMs: number;
+  /** `wait`: the update goes on if the task recovers */
+  onFailure: 'wait' | 'pause' | 'continue' | 'rollback';
+  /** named volumes and bind mounts that hold the tasks' data */
+  volumes: string[];
+  /** whether new containers get the files of volumes without a name; null: the tasks have no such volumes */
+  unnamed: 'kept' | 'empty' | null;
 }

@@ -150,7 +150,7 @@ export function keptVersions(table: Table, id: string): Made[] {
 }
 
 /** All versions, oldest first; the last one is the wanted one. */
-function versionsOf(state: State, id: string): Version[] {
+export function versionsOf(state: State, id: string): Version[] {
   const { table } = state;
   const made = madeOf(table, id);
   if (!made) return [];

@@ -38,7 +38,7 @@ export const allUnnamed = (state: State): Unnamed[] =>
   [...state.table.unnamedBySlot.keys()].flatMap((slot) => unnamedOf(state, slot));
 
 /** True if the service asks for new tasks beside the old ones, and nothing else rules that out. */
-const startsFirst = (service: Service): boolean =>
+export const startsFirst = (service: Service): boolean =>
   service.spec[configGroupOf(service)]?.Order === 'start-first' && !isExclusive(service);
 
 /** Lists the volumes that a new container of this generation takes over. An update that starts first leaves them to the old container. */

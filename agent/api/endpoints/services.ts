@@ -9,6 +9,7 @@ import { PULL_CHOICES } from '../../../protocol/contract/spec.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { isOneOff } from '../../../protocol/placement/one-off.ts';
 import { listServices, serviceDetail } from '../../../protocol/queries/services.ts';
+import { detailedHistory } from '../../../protocol/queries/versions.ts';
 import { findService, findStack, isFailure } from '../../../protocol/services/find.ts';
 import { historyOf } from '../../../protocol/services/history.ts';
 import type { Service } from '../../../protocol/services/read.ts';
@@ -97,7 +98,12 @@ export const services = {
       ...monitorIn(request.query),
     }),
   'GET /services/:service/history': async (request) => ({
-    data: read(request, (state) => historyOf(state, namedService(state, request.params['service'] ?? '').id)),
+    data: read(request, (state) => {
+      const service = namedService(state, request.params['service'] ?? '');
+      return request.query.get('details') === 'true'
+        ? detailedHistory(state, service, request.caller.right)
+        : historyOf(state, service.id);
+    }),
   }),
   'DELETE /services/:service': (request) =>
     command(request, { command: 'removeServices', services: [request.params['service'] ?? ''] }),

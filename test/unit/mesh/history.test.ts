@@ -4,6 +4,7 @@ import type { DeployResult } from '../../../protocol/contract/api.ts';
 import { PULL_POLICY_LABEL } from '../../../protocol/contract/labels.ts';
 import { IMAGE_LABEL, type ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { Command } from '../../../protocol/input.ts';
+import { detailedHistory } from '../../../protocol/queries/versions.ts';
 import { findService, isFailure } from '../../../protocol/services/find.ts';
 import { historyOf } from '../../../protocol/services/history.ts';
 import {
@@ -30,11 +31,13 @@ const order = (mesh: Mesh, host: number, what: Command): DeployResult[] => {
   return result?.ok ? [result.data as DeployResult | DeployResult[]].flat() : [];
 };
 
-const versions = (mesh: Mesh, host = 1) => {
+const serviceOn = (mesh: Mesh, host = 1) => {
   const service = findService(stateOf(hostOf(mesh, host)), 'web');
   if (isFailure(service)) throw new Error(service.message);
-  return historyOf(stateOf(hostOf(mesh, host)), service.id);
+  return service;
 };
+
+const versions = (mesh: Mesh, host = 1) => historyOf(stateOf(hostOf(mesh, host)), serviceOn(mesh, host).id);
 
 const rollback = (to?: number): Command => ({ command: 'rollback', service: 'web', ...(to && { to }) });
 
@@ -174,4 +177,23 @@ describe('a deploy', () => {
     ]);
     expect(names()).toEqual(['alone', 'o_a', 'o_c', 'p_a']);
   });
+});
+
+it('the details of versions have their differences, and how a rollback replaces the tasks', () => {
+  const mesh = readyMesh(1);
+  const Mounts = [{ Type: 'volume', Source: 'data', Target: '/data' }];
+  const first = { Image: 'web:1', Env: ['LEVEL=info', 'DB_PASSWORD=one'], Mounts };
+  const second = { Image: 'web:2', Env: ['LEVEL=debug', 'DB_PASSWORD=two'] };
+  const policies = { UpdateConfig: { Parallelism: 2 }, RollbackConfig: { Parallelism: 0 } };
+  for (const ContainerSpec of [first, second])
+    deploy(mesh, hostOf(mesh, 1), web('', { TaskTemplate: { ContainerSpec }, ...policies }));
+  const detailsFor = (right: 'admin' | 'read') =>
+    detailedHistory(stateOf(hostOf(mesh, 1)), serviceOn(mesh), right).map(({ details }) => details);
+  const [now, former] = detailsFor('admin');
+  expect(now).toMatchObject({ fromNow: [], replacement: { stopsFirst: null, parallelism: 2, volumes: [] } });
+  expect(now?.differences).toContainEqual({ key: 'environment LEVEL', before: 'info', after: 'debug' });
+  expect(former?.replacement).toMatchObject({ stopsFirst: 'data', parallelism: null, volumes: ['data'] });
+  expect(former?.fromNow).toContainEqual({ key: 'image', before: 'web:2', after: 'web:1' });
+  expect(JSON.stringify([now, former])).not.toMatch(/"(one|two)"/);
+  expect(JSON.stringify(detailsFor('read'))).not.toMatch(/info|debug/);
 });
