@@ -14,7 +14,7 @@ const TIMEOUTS = { testTimeout: 300_000, hookTimeout: 300_000, expect: { poll: {
  * Files that start first, so that short ones fill the end of a run. Vitest starts the largest files of each project
  * first, but these take longer than their size suggests.
  */
-const SLOW = /\/test\/(hosts\/|sim\/(seeds|rest|bank)\.|cli\/(demo|endings)\.|mesh\/streams\.|hostile\/)/;
+const SLOW = /\/test\/(hosts\/|console\/|sim\/(seeds|rest|bank)\.|cli\/(demo|endings)\.|mesh\/streams\.|hostile\/)/;
 
 class SlowestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
@@ -52,6 +52,7 @@ export default defineConfig({
       project('model', ['test/model/**/*.test.ts'], busy),
       project('dns', ['test/dns/**/*.test.ts'], waiting),
       project('cli', ['test/cli/**/*.test.ts'], waiting),
+      project('console', ['test/console/**/*.test.ts'], waiting),
       project('mesh', ['test/mesh/**/*.test.ts'], waiting),
       project('hostile', ['test/hostile/**/*.test.ts'], waiting),
       project('engine', ['test/engine/**/*.test.ts'], waiting),

@@ -79,7 +79,7 @@ const wayOf = ({ env }: Io, { host, socket }: GlobalOptions): Way => {
 };
 
 /** Returns the name that events give to this command. A name that no header can carry is left out. */
-const userOf = (env: Io['env']): string | null => {
+export const userOf = (env: Io['env']): string | null => {
   const name = env.SUDO_USER || env.USER || env.LOGNAME || '';
   return CALLER_NAME.test(name) ? name : null;
 };

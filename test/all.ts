@@ -6,6 +6,7 @@ import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { ensureChromium } from './console/chromium.ts';
 import { setUp } from './hosts/setup.ts';
 import { foldersIn, needsHosts, planOf, type Settings } from './plan.ts';
 import { listOf, type Outcome, ofFailures, outcomeOf, slowest, summary, sumOf } from './summary.ts';
@@ -75,6 +76,11 @@ async function prepareHosts(folders: readonly string[]): Promise<void> {
   if (!found.ok) say(`left out: tests on real Docker hosts (in ${needing.join(', ')}), because ${found.why}`);
 }
 
+async function prepareBrowser(folders: readonly string[]): Promise<void> {
+  const why = folders.some((name) => name.endsWith('console')) ? await ensureChromium(say) : undefined;
+  if (why !== undefined) say(`left out: tests in a browser, because ${why}`);
+}
+
 async function main(words: readonly string[]): Promise<number> {
   const plan = planOf(words, foldersIn(import.meta.dirname));
   if (typeof plan === 'string') {
@@ -82,6 +88,7 @@ async function main(words: readonly string[]): Promise<number> {
     return 2;
   }
   await prepareHosts(plan.runs.flat());
+  await prepareBrowser(plan.runs.flat());
   const width = Math.max(...plan.runs.map((folders) => folders.join(' ').length));
   const outcomes: Outcome[] = [];
   const lines: string[] = [];

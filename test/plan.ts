@@ -22,7 +22,7 @@ const FEWER_INPUTS = { LAW_RUNS: '50', FUZZ_RUNS: '5000' };
  */
 const RUNS = [
   [...QUICK, 'model', 'sim'],
-  ['hosts', 'cli', 'dns', 'mesh', 'engine', 'hostile'],
+  ['hosts', 'cli', 'console', 'dns', 'mesh', 'engine', 'hostile'],
 ];
 const LONG = 'long/';
 

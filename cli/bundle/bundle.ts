@@ -2,10 +2,11 @@
  * Joins the sources and the libraries that they use into a few CommonJS files. Node loads these in a fraction of the time
  * and memory that it needs for hundreds of modules.
  */
-import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { build, type Plugin } from 'rolldown';
 import { buildOf } from './build.ts';
+import { buildPage } from './page.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 
@@ -41,12 +42,19 @@ const LEFT_OUT = [
 
 /** Writes the bundle into `out`, and returns the paths of all modules in it. Throws if a source has a fault. */
 export async function bundle(out: string): Promise<string[]> {
-  const modules = await Promise.all(PROGRAMS.map((program) => bundleOne(program, out)));
+  const modules = await Promise.all([bundlePage(out), ...PROGRAMS.map((program) => bundleOne(program, out))]);
   for (const file of COPIED) cpSync(join(ROOT, file), join(out, file));
   const { name, version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
   const manifest = JSON.stringify({ name, version, build: buildOf(ROOT), type: 'commonjs' }, null, 2);
   writeFileSync(join(out, 'package.json'), `${manifest}\n`);
   return modules.flat();
+}
+
+async function bundlePage(out: string): Promise<string[]> {
+  const { files, modules } = await buildPage();
+  mkdirSync(join(out, 'cli/console'), { recursive: true });
+  writeFileSync(join(out, 'cli/console/page.json'), JSON.stringify(files));
+  return modules;
 }
 
 /** Code behind `import()` gets a file of its own, so that it takes no memory until it is needed. */
@@ -92,11 +100,14 @@ const movedPaths = (folder: string): Plugin => ({
   },
 });
 
+/** A bundle has the console's page ready, and so needs no bundler. */
+const PAGE_BUILDER = /\/cli\/bundle\/page\.ts$/;
+
 const leaveOut: Plugin = {
   name: 'leave-out',
   load: {
-    filter: { id: LEFT_OUT.map((name) => new RegExp(`/node_modules/${name}`)) },
-    handler: () => 'module.exports = null;',
+    filter: { id: [PAGE_BUILDER, ...LEFT_OUT.map((name) => new RegExp(`/node_modules/${name}`))] },
+    handler: (id) => (PAGE_BUILDER.test(id) ? 'export const buildPage = null;' : 'module.exports = null;'),
   },
 };
 

@@ -49,11 +49,12 @@ export const COMMANDS = {
   secret: { summary: 'store passwords and keys for services', load: () => import('./secret.ts') },
   login: { summary: 'let all hosts pull from a private registry', load: () => import('./login.ts') },
   logout: { summary: 'remove the login for a registry', load: () => import('./logout.ts') },
-  logs: {
+  console: {
     heading: 'Looking inside:',
-    summary: 'show the output of tasks',
-    load: () => import('./logs.ts'),
+    summary: 'see and change the mesh in a browser',
+    load: () => import('./console.ts'),
   },
+  logs: { summary: 'show the output of tasks', load: () => import('./logs.ts') },
   exec: { summary: 'run a command in a task, on whatever host it runs', load: () => import('./exec.ts') },
   run: {
     summary: 'run one command with the image and settings of a service',

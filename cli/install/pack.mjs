@@ -32,7 +32,8 @@ const PACKED_NODE = `${NODE}.v24`;
 
 /** parts of the project whose manuals and other files a host gets; their code is in the bundle */
 const SHIPPED = ['README.md', 'SECURITY.md', 'LICENSE', 'docs', 'agent', 'cli', 'protocol'];
-const NOT_SHIPPED = /^cli\/(demo|bundle|install\/(image\.sh|runtime))(\/|$)|\.(ts|mjs)$|tsconfig\.json$/;
+const NOT_SHIPPED =
+  /^cli\/(demo|bundle|console\/page|install\/(image\.sh|runtime))(\/|$)|\.(ts|mjs)$|tsconfig\.json$/;
 
 /** files that are never loaded at run time, mostly headers, maps and code for other platforms */
 const NOT_LOADED = [

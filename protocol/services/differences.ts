@@ -1,5 +1,6 @@
 /** Lists what differs between two specifications, with old and new values. */
 
+import { HIDDEN, looksSecret } from '../contract/passwords.ts';
 import type { Difference } from '../contract/results.ts';
 import { shorten } from '../contract/shorten.ts';
 import { IMAGE_LABEL, type ServiceSpec } from '../contract/spec.ts';
@@ -8,15 +9,6 @@ import { inWords } from './changes.ts';
 import { isObject } from './parts.ts';
 
 const MAX_VALUE = 200;
-
-/**
- * Values of variables, labels and options with such names may be secret. The list of differences may appear
- * in the log of a CI job.
- */
-const SECRET = /pass|pwd|secret|token|key|credential/i;
-/** Values that have a password in them: `--requirepass x`, `password=x`, `postgres://ann:x@db`. */
-const HAS_SECRET = /(pass(word|wd)?|pwd|secret|token|key)["']?[\s=:,]|:[^/:@\s]+@/i;
-const HIDDEN = '(hidden)';
 
 /** Returns no differences if a specification is absent: the service is then new or removed as a whole. */
 export function differencesOf(before: ServiceSpec | undefined, after: ServiceSpec | undefined): Difference[] {
@@ -60,6 +52,6 @@ function collect(leaves: Map<string, unknown>, part: object, path: string): void
 function textOf(key: string, value: unknown): string | null {
   if (value === undefined) return null;
   const text = typeof value === 'string' ? value : JSON.stringify(value);
-  if (SECRET.test(key) || (key !== 'image' && HAS_SECRET.test(text))) return HIDDEN;
+  if (key !== 'image' && looksSecret(key, text)) return HIDDEN;
   return shorten(text, MAX_VALUE);
 }

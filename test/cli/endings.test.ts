@@ -36,6 +36,8 @@ const LINES: Record<keyof typeof COMMANDS, string> = {
   secret: 'ls',
   login: '',
   logout: 'none.example',
+  // With an agent it would run until Ctrl-C. Port 80000 ends it, and test/long/console has its other endings.
+  console: '--port 80000',
   logs: 'test_web',
   exec: 'test_web.1 true',
   run: 'test_web echo done',

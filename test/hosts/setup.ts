@@ -41,17 +41,25 @@ export async function setUp(
 ): Promise<Availability> {
   const packages = missing({ ...NEEDED, ...more });
   if (obstacle() !== undefined || packages.length === 0) return available();
-  if (!has('apt-get'))
-    return { ok: false, why: `install ${packages.join(', ')}: only Debian's apt-get is known here` };
-  say(`installing ${packages.join(' ')} with apt-get for test hosts`);
+  const why = await install(say, packages, 'test hosts');
+  return why === undefined ? available() : { ok: false, why };
+}
+
+/** Installs Debian packages, and returns the reason if that fails. */
+export async function install(
+  say: (line: string) => void,
+  packages: readonly string[],
+  purpose: string,
+): Promise<string | undefined> {
+  if (!has('apt-get')) return `install ${packages.join(', ')}: only Debian's apt-get is known here`;
+  say(`installing ${packages.join(' ')} with apt-get for ${purpose}`);
   // Update first, since yesterday's package list may name files that are gone.
   const env = { DEBIAN_FRONTEND: 'noninteractive' };
   const updated = await run([...APT, 'update'], { env, timeoutMs: 300_000 });
-  const install = [...APT, 'install', '--yes', '--no-install-recommends', ...packages];
-  const installed = updated.code === 0 ? await run(install, { env, timeoutMs: 600_000 }) : updated;
-  if (installed.code === 0) return available();
-  const why = installed.stderr.trim().split('\n').at(-1) ?? '';
-  return { ok: false, why: `apt-get cannot install ${packages.join(' ')}: ${why}` };
+  const command = [...APT, 'install', '--yes', '--no-install-recommends', ...packages];
+  const installed = updated.code === 0 ? await run(command, { env, timeoutMs: 600_000 }) : updated;
+  if (installed.code === 0) return undefined;
+  return `apt-get cannot install ${packages.join(' ')}: ${installed.stderr.trim().split('\n').at(-1) ?? ''}`;
 }
 
 function obstacle(): string | undefined {

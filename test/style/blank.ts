@@ -28,11 +28,20 @@ function readCode(cursor: Cursor): Mode {
   const next = text[at + 1];
   if (char === '/' && next === '/') hide(cursor, endOf(text, '\n', at));
   else if (char === '/' && next === '*') hide(cursor, endOf(text, '*/', at + 2) + 2);
+  else if (isMarkup(cursor)) return keepCode(cursor, char);
   else if (char === "'" || char === '"') hideInside(cursor, endOfString(text, at, char));
   else if (char === '/' && REGEX_MAY_FOLLOW.test(tail(cursor))) hideInside(cursor, endOfRegex(text, at));
   else if (char === '`') return openTemplate(cursor);
   else return keepCode(cursor, char);
   return 'code';
+}
+
+/** True for the slashes of JSX tags, and for an apostrophe within a word of JSX text. */
+function isMarkup({ text, at }: Cursor): boolean {
+  if (text[at] === "'") return /\w/.test(text[at - 1] ?? '');
+  return (
+    text[at] === '/' && (text[at - 1] === '<' || /\}\s*\/>$/.test(text.slice(Math.max(0, at - 40), at + 2)))
+  );
 }
 
 /** Counts braces, to tell the end of `${}` from the end of a block inside it. */

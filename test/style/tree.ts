@@ -32,7 +32,7 @@ function addText(files: Map<string, string>, path: string, bytes: Buffer): void 
 /** The project's TypeScript files, or only those of one folder. */
 export const scripts = (tree: Tree, ...folders: string[]): [path: string, text: string][] =>
   [...tree].filter(
-    ([path]) => path.endsWith('.ts') && (folders.length === 0 || folders.includes(topOf(path))),
+    ([path]) => /\.tsx?$/.test(path) && (folders.length === 0 || folders.includes(topOf(path))),
   );
 
 export const topOf = (path: string): string => path.slice(0, Math.max(0, path.indexOf('/')));

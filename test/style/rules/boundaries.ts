@@ -24,11 +24,19 @@ const within =
   (path: string): boolean =>
     folders.includes(topOf(path));
 
+/** The console's page runs in a browser, and shares only its messages and routes with its server. */
+const PAGE = 'cli/console/page/';
+const PAGE_BORDER: Border = {
+  files: (path) => /^cli\/console\/(page\/|[^/]+$)/.test(path) || path.startsWith(CONTRACT),
+  packages: ['@preact/signals', '@xterm/addon-fit', '@xterm/xterm', 'preact', 'uplot'],
+  noNode: true,
+};
+
 const BORDERS: Record<string, Border> = {
   // The command line imports few packages, since libp2p and others would slow down its start.
   cli: {
     files: (path) => within('cli')(path) || path.startsWith(CONTRACT),
-    packages: ['commander', 'rolldown', 'tar-stream', 'yaml', 'zod'],
+    packages: ['commander', 'rolldown', 'tar-stream', 'ws', 'yaml', 'zod'],
   },
   agent: { files: (path) => within('agent', 'protocol')(path) || path === MANIFEST },
   sim: { files: (path) => within('sim', 'protocol')(path) || path === 'agent/loop/loop.ts', packages: [] },
@@ -47,6 +55,8 @@ export const boundaries: Rule = {
     plant('cli', 'agent', 'cli/client.ts', "import { turn } from '../agent/loop/loop.ts';"),
     plant('cli', 'protocol/agent.ts', 'cli/client.ts', "import type { step } from '../protocol/agent.ts';"),
     plant('cli', 'libp2p', 'cli/client.ts', "import { createLibp2p } from 'libp2p';"),
+    plant('the page', 'node:fs', `${PAGE}a.tsx`, "import 'node:fs';"),
+    plant('the page', 'cli', `${PAGE}a.tsx`, "import '../../commands/ps.ts';"),
     plant('agent', 'cli', 'agent/api.ts', "import { COMMANDS } from '../cli/commands/index.ts';"),
     plant('sim', 'agent/main.ts', 'sim/host.ts', "import '../agent/main.ts';"),
     plant('sim', 'libp2p', 'sim/host.ts', "const node = await import('libp2p');"),
@@ -89,11 +99,11 @@ function plant(folder: string, of: string, path: string, text: string): Rule['pl
 
 function judge(tree: Tree, source: Source, found: Import): string[] {
   const top = topOf(source.path);
-  const border = BORDERS[top];
+  const border = source.path.startsWith(PAGE) ? PAGE_BORDER : BORDERS[top];
   const at = `${source.path}:${found.line}`;
   if (!border) return [];
   if (found.target !== undefined) {
-    if (found.target.endsWith('.ts') && !tree.has(found.target))
+    if (/\.(tsx?|css)$/.test(found.target) && !tree.has(found.target))
       return [`${at}: ${found.target} does not exist`];
     return border.files(found.target) ? [] : [`${at}: ${top}/ may not import ${found.target}`];
   }

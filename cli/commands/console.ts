@@ -1,0 +1,58 @@
+/** `shoal console`: serves the web console on this machine until Ctrl-C. */
+import { InvalidArgumentError } from 'commander';
+import { checkOthers, chooseAgents, type Named } from '../console/server/choose.ts';
+import { serveConsole, USUAL_PORT } from '../console/server/serve.ts';
+import { type Context, sayJson, userOf } from '../context.ts';
+import type { CommandModule } from './command.ts';
+
+interface Options {
+  port?: number;
+  readOnly?: boolean;
+}
+
+function parsePort(text: string): number {
+  if (/^\d+$/.test(text) && Number(text) <= 65_535) return Number(text);
+  throw new InvalidArgumentError('give a number from 1 to 65535, or 0 for any free port');
+}
+
+async function serve(context: Context, named: Named, { port, readOnly = false }: Options): Promise<void> {
+  const { tell, io } = context;
+  const stop = new AbortController();
+  const caller = { name: userOf(io.env), right: readOnly ? 'read' : 'admin' } as const;
+  const choice = await chooseAgents(context, named, caller, stop.signal);
+  const { url, close } = await serveConsole({ ...choice, isReadOnly: readOnly, tell }, port);
+  const ended = new Promise<void>((resolve) => {
+    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => resolve());
+  });
+  if (context.json) sayJson(context, { url, host: choice.host, readOnly });
+  else context.say(url);
+  const rights = readOnly ? 'can read the mesh and its logs' : 'has the rights of root on every host';
+  tell(`Open this link in a browser on this machine. Anyone here who has it ${rights}.`);
+  tell(`The console uses ${choice.host}, and runs until Ctrl-C.`);
+  void checkOthers(choice, stop.signal).then((lines) => stop.signal.aborted || tell(lines.join('\n')));
+  await ended;
+  stop.abort();
+  close();
+}
+
+export const examples: CommandModule['examples'] = [
+  ['shoal console', 'use the agent of this host, or the hosts of the context'],
+  ['shoal console -H ssh://root@h1 -H ssh://root@h2', 'change to h2 if h1 fails'],
+  ['shoal console --read-only', 'refuse changes and shells'],
+];
+
+export const define: CommandModule['define'] = (command, act) => {
+  // Other commands take one agent. Here -H and --socket may be repeated, also after one before the command.
+  const { H, socket } = command.parent?.opts() ?? {};
+  const named: Named = { addresses: H ? [H] : [], sockets: socket ? [socket] : [] };
+  command.on('option:H', (address: string) => named.addresses.push(address));
+  command.on('option:socket', (path: string) => named.sockets.push(path));
+  command
+    .option(
+      '--port <port>',
+      `port on 127.0.0.1 (default: ${USUAL_PORT}, or any if that is in use)`,
+      parsePort,
+    )
+    .option('--read-only', 'refuse changes and shells, and hide the values of all variables')
+    .action((options: Options) => act((context) => serve(context, named, options)));
+};

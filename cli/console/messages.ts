@@ -1,0 +1,57 @@
+/** The messages between a tab and `shoal console`: JSON on one WebSocket, since a browser has only six connections for all tabs. */
+import type { ExecRequest } from '../../protocol/contract/api.ts';
+import type { Failure } from '../../protocol/contract/errors.ts';
+import type { StateLine } from '../../protocol/contract/state.ts';
+import type { CallRoute, StreamRoute } from './routes.ts';
+
+export const SOCKET_PATH = '/socket';
+/** A tab offers this subprotocol and, as a second one, its token. A browser can set no other header of a WebSocket. */
+export const SUBPROTOCOL = 'shoal-console';
+/** The close code for a wrong token. A page cannot read the status of a refused handshake. */
+export const WRONG_TOKEN = 4401;
+
+/** This sentence follows the reason when the answer to a change is lost. */
+export const IN_DOUBT = 'The change may or may not have been made: check that before you repeat it.';
+
+export interface Input {
+  params?: Record<string, string> | undefined;
+  query?: object | undefined;
+  body?: unknown;
+}
+
+/** A request, which the tab numbers. The server answers with any number of `line`, then one `end` or `error`. */
+export type Request =
+  | { type: 'call'; route: CallRoute; input: Input }
+  | { type: 'stream'; route: StreamRoute; input: Input }
+  | { type: 'shell'; request: ExecRequest }
+  | { type: 'power'; host: string; isOn: boolean };
+
+/** A message about a request that runs. The bytes of a shell are base64, in both directions. */
+export type Steering =
+  | { type: 'write'; bytes: string }
+  | { type: 'resize'; columns: number; rows: number }
+  | { type: 'close' };
+
+export type ToServer = { id: number } & (Request | Steering);
+
+export type ToPage =
+  | { type: 'link'; link: Link }
+  | { type: 'state'; line: StateLine }
+  | { type: 'line'; id: number; value: unknown }
+  | { type: 'end'; id: number; value?: unknown }
+  | { type: 'error'; id: number; error: Failure };
+
+/** The connection from a tab through the console to an agent. */
+export interface Link {
+  /** `connecting`: only before the first answer; `refused`: the tab has no valid token */
+  status: 'connecting' | 'up' | 'down' | 'refused';
+  /** the host that answers, or that answered last */
+  host: string | null;
+  /** Unix time of the last answer; null unless the link is down */
+  downSinceMs: number | null;
+  /** one line, if the link is down or refused */
+  reason: string | null;
+  isReadOnly: boolean;
+  /** hosts whose plug can be pulled, and whether each has power; null except under `npm start` */
+  plugs: Record<string, boolean> | null;
+}

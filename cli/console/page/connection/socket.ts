@@ -1,0 +1,141 @@
+/** The WebSocket of this tab. It connects again by itself, but never sends a request twice. */
+import { batch, computed, signal } from '@preact/signals';
+import type { Freshness } from '../../../../protocol/contract/api.ts';
+import type { Failure } from '../../../../protocol/contract/errors.ts';
+import { applyChange, type MeshState, type StateLine } from '../../../../protocol/contract/state.ts';
+import {
+  IN_DOUBT,
+  type Link,
+  type Request,
+  SOCKET_PATH,
+  type Steering,
+  SUBPROTOCOL,
+  type ToPage,
+  type ToServer,
+  WRONG_TOKEN,
+} from '../../messages.ts';
+import { storedToken } from './token.ts';
+
+const RETRY_MS = 1_000;
+/** The console reports a silent host sooner, so after this time the console itself is silent. */
+const SILENT_MS = 6_000;
+const ENDED = '`shoal console` does not answer: start it again, and open the link that it prints';
+const REFUSED = 'This tab has no valid token: open the link that `shoal console` has printed';
+
+/** The state of the mesh; null before the first snapshot. The last state stays while the link is down. */
+export const mesh = signal<MeshState | null>(null);
+export const freshness = signal<Freshness | null>(null);
+/** Unix time of the last line from an agent. */
+export const heardAtMs = signal<number | null>(null);
+
+const told = signal<Link>({
+  status: 'connecting',
+  host: null,
+  downSinceMs: null,
+  reason: null,
+  isReadOnly: true,
+  plugs: null,
+});
+const isSilent = signal(false);
+
+const downLink = (status: Link['status'], reason: string): Link => ({
+  ...told.peek(),
+  status,
+  reason,
+  downSinceMs: heardAtMs.peek() ?? told.peek().downSinceMs ?? Date.now(),
+});
+
+export const link = computed(() =>
+  told.value.status === 'up' && isSilent.value ? downLink('down', ENDED) : told.value,
+);
+
+export interface Receiver {
+  line?(value: unknown): void;
+  end(value: unknown): void;
+  fail(error: Error & Failure): void;
+}
+
+const running = new Map<number, Receiver & { isChange: boolean }>();
+/** Screens ask before the first answer has come. Their messages wait here. */
+const early: ToServer[] = [];
+let socket: WebSocket;
+let lastId = 0;
+let silence: number | undefined;
+
+const errorOf = ({ code, message }: Failure): Error & Failure => Object.assign(new Error(message), { code });
+
+function send(message: ToServer): void {
+  const { status, reason } = link.peek();
+  if (status === 'connecting') early.push(message);
+  else if (status === 'up' || message.type === 'close') {
+    if (socket.readyState === WebSocket.OPEN) socket.send(JSON.stringify(message));
+  } else if (message.type !== 'write' && message.type !== 'resize') {
+    // Power is the way back when no host is left.
+    if (message.type === 'power' && socket.readyState === WebSocket.OPEN)
+      socket.send(JSON.stringify(message));
+    else {
+      const error: Failure = { code: 'UNREACHABLE', message: `Nothing was sent. ${reason}` };
+      queueMicrotask(() => receive({ type: 'error', id: message.id, error }));
+    }
+  }
+}
+
+/** Sends a request, and returns the function that steers it. After `close` the receiver hears nothing more. */
+export function begin(request: Request, receiver: Receiver, isChange: boolean): (next: Steering) => void {
+  const id = ++lastId;
+  running.set(id, { ...receiver, isChange });
+  send({ id, ...request });
+  return (next) => {
+    if (running.has(id)) send({ id, ...next });
+    if (next.type === 'close') running.delete(id);
+  };
+}
+
+function takeState({ snapshot, change, freshness: fresh }: StateLine): void {
+  clearTimeout(silence);
+  silence = setTimeout(() => {
+    isSilent.value = true;
+  }, SILENT_MS);
+  batch(() => {
+    if (snapshot) mesh.value = snapshot;
+    else if (change && mesh.value) mesh.value = applyChange(mesh.value, change);
+    freshness.value = fresh;
+    heardAtMs.value = Date.now();
+    isSilent.value = false;
+  });
+}
+
+function takeLink(next: Link): void {
+  // A console that is still connecting is no news for a tab that has lost its link.
+  if (next.status === 'connecting' && told.peek().status !== 'connecting') return;
+  told.value = next;
+  if (next.status !== 'connecting') for (const message of early.splice(0)) send(message);
+}
+
+function receive(message: ToPage): void {
+  if (message.type === 'link') return takeLink(message.link);
+  if (message.type === 'state') return takeState(message.line);
+  const receiver = running.get(message.id);
+  if (message.type === 'line') return receiver?.line?.(message.value);
+  running.delete(message.id);
+  if (message.type === 'end') receiver?.end(message.value);
+  else receiver?.fail(errorOf(message.error));
+}
+
+function connect(): void {
+  socket = new WebSocket(`ws://${location.host}${SOCKET_PATH}`, [SUBPROTOCOL, storedToken()]);
+  socket.onmessage = ({ data }) => receive(JSON.parse(data));
+  socket.onclose = ({ code }) => {
+    const reason = code === WRONG_TOKEN ? REFUSED : ENDED;
+    const lost = [...running];
+    early.length = 0;
+    told.value = downLink(code === WRONG_TOKEN ? 'refused' : 'down', reason);
+    for (const [id, { isChange }] of lost) {
+      const message = isChange ? `${reason}. ${IN_DOUBT}` : reason;
+      receive({ type: 'error', id, error: { code: 'UNREACHABLE', message } });
+    }
+    setTimeout(connect, RETRY_MS);
+  };
+}
+
+connect();

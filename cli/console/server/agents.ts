@@ -1,0 +1,78 @@
+/** The agents that the console may use, and the check that each must pass first. */
+import type { Caller } from '../../../protocol/contract/rights.ts';
+import type { StateLine } from '../../../protocol/contract/state.ts';
+import { type Client, createClient } from '../../client/client.ts';
+import { asCaller, bySocket } from '../../client/way.ts';
+import { CommandError } from '../../failure.ts';
+import { readSshAddress } from '../../ssh/address.ts';
+import { bySsh } from '../../ssh/way.ts';
+
+/** Other hosts are tried meanwhile, so a slow one need not be given up early. */
+const CONNECT_SECONDS = 10;
+
+export interface Agent {
+  /** path of its socket, or `ssh://...` */
+  name: string;
+  /** Returns a client with connections of its own, which end with `over`. `ready` connects and sends nothing. */
+  connect(over: AbortSignal): Client & { ready(): Promise<void> };
+}
+
+/** Throws UsageError for a wrong ssh address. */
+export function agentAt(
+  kind: 'socket' | 'ssh',
+  place: string,
+  caller: Caller,
+  env: NodeJS.ProcessEnv,
+): Agent {
+  const address = kind === 'ssh' ? readSshAddress(place, '-H') : null;
+  return {
+    name: place,
+    connect(over) {
+      const way = asCaller(address ? bySsh(address, env, CONNECT_SECONDS) : bySocket(place), caller);
+      over.addEventListener('abort', way.close);
+      return { ...createClient(way), ready: way.ready };
+    },
+  };
+}
+
+export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+
+export const isUnknownRoute = (error: unknown): boolean =>
+  error instanceof CommandError && error.message.endsWith('there is no such endpoint');
+
+const unfit = (message: string): CommandError => new CommandError({ code: 'UNREACHABLE', message });
+
+/** Yields the state as this agent knows it. Throws one line if the agent is too old, or in another mesh than `wanted`. */
+export async function* stateOf(
+  agent: Agent,
+  client: Client,
+  wanted: string | null,
+  abandon: AbortSignal,
+): AsyncGenerator<{ mesh: string; line: StateLine }> {
+  const { mesh, host } = (await client.call('GET /ping', { abandon })).data;
+  if (mesh === null)
+    throw unfit(`${host} (${agent.name}) is in no mesh: run \`shoal init\` or \`shoal join\` there`);
+  if (wanted !== null && mesh !== wanted) throw unfit(`${host} (${agent.name}) is a member of another mesh`);
+  try {
+    for await (const line of client.operation('GET /state', { abandon })) yield { mesh, line };
+  } catch (error) {
+    if (!isUnknownRoute(error)) throw error;
+    throw unfit(`the agent of ${host} is too old for the console: upgrade it with \`shoal host upgrade\``);
+  }
+  throw unfit(`the agent of ${host} has closed the connection`);
+}
+
+/** Reads one snapshot and leaves. Throws like `stateOf`. */
+export async function probe(
+  agent: Agent,
+  wanted: string | null,
+  stop: AbortSignal,
+): Promise<{ mesh: string; line: StateLine }> {
+  const done = new AbortController();
+  const over = AbortSignal.any([done.signal, stop]);
+  try {
+    return (await stateOf(agent, agent.connect(over), wanted, over).next()).value;
+  } finally {
+    done.abort();
+  }
+}

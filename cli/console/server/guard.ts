@@ -1,0 +1,46 @@
+/** Keeps other web pages and other users of this machine away from the console, which has the rights of root on every host. */
+import { createHash, timingSafeEqual } from 'node:crypto';
+import type { IncomingMessage } from 'node:http';
+
+/** Any port will do, since `ssh -L` may forward another one. */
+const LOOPBACK = /^(127\.0\.0\.1|localhost)(:\d{1,5})?$/;
+
+/** Returns the reason to refuse a request, or null. A foreign `Host` is a name that its owner has pointed to 127.0.0.1. */
+export function refusalOf(
+  { headers: { host = '', origin } }: IncomingMessage,
+  isSocket: boolean,
+): string | null {
+  if (!LOOPBACK.test(host)) return 'the console answers only as 127.0.0.1 or localhost';
+  const isOwn = origin === `http://${host}` || (origin === undefined && !isSocket);
+  return isOwn ? null : 'the console answers only its own page';
+}
+
+const digestOf = (text: string): Buffer => createHash('sha256').update(text).digest();
+
+export function hasToken({ headers }: IncomingMessage, token: string): boolean {
+  const offered = headers['sec-websocket-protocol']?.split(',')[1]?.trim() ?? '';
+  return timingSafeEqual(digestOf(offered), digestOf(token));
+}
+
+/** `host` must have passed `refusalOf`. */
+export const headersFor = (host: string): Record<string, string> => ({
+  'content-security-policy': [
+    "default-src 'none'",
+    "script-src 'self'",
+    // xterm.js writes style elements and attributes. No style can load anything from elsewhere.
+    "style-src 'self' 'unsafe-inline'",
+    "img-src 'self' data:",
+    `connect-src ws://${host}`,
+    "base-uri 'none'",
+    "form-action 'none'",
+    "frame-ancestors 'none'",
+    // The browser then refuses every text as HTML, also from a library.
+    "require-trusted-types-for 'script'",
+    "trusted-types 'none'",
+  ].join('; '),
+  'cross-origin-opener-policy': 'same-origin',
+  'cross-origin-resource-policy': 'same-origin',
+  'referrer-policy': 'no-referrer',
+  'x-content-type-options': 'nosniff',
+  'cache-control': 'no-store',
+});

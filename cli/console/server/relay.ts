@@ -1,0 +1,79 @@
+/** Carries out one request of a tab. A change is sent once, and a lost answer is reported as such. */
+import type { Routes } from '../../../protocol/contract/api.ts';
+import { ROUTE_RIGHTS } from '../../../protocol/contract/rights.ts';
+import type { Client } from '../../client/client.ts';
+import { CommandError } from '../../failure.ts';
+import { IN_DOUBT, type Request } from '../messages.ts';
+import { isUnknownRoute, messageOf } from './agents.ts';
+import type { Serving } from './follow.ts';
+import { withoutPasswords } from './passwords.ts';
+import { type Channel, relayShell } from './shell.ts';
+import type { Settings, Uplink } from './uplink.ts';
+
+/** Measuring volumes takes minutes. A silent host ends its requests long before, by the change to another. */
+const DEADLINE_MS = 300_000;
+
+type ToAgent = Exclude<Request, { type: 'power' }>;
+
+const routeOf = (request: ToAgent): keyof Routes => (request.type === 'shell' ? 'POST /exec' : request.route);
+const isChange = (request: Request): boolean =>
+  request.type === 'power' || ROUTE_RIGHTS[routeOf(request)] !== 'read';
+
+/** Returns the value for the request's `end`. Throws CommandError. */
+export async function relay(
+  request: Request,
+  channel: Channel,
+  uplink: Uplink,
+  { isReadOnly, plugs }: Settings,
+): Promise<unknown> {
+  // The console refuses this itself, since an agent of 0.2 ignores the header that lowers a right.
+  if (isReadOnly && isChange(request))
+    throw new CommandError({
+      code: 'NOT_ALLOWED',
+      message: 'This console is read-only: start `shoal console` without --read-only to make changes.',
+    });
+  if (request.type !== 'power') return askAgent(request, channel, uplink.serving());
+  if (!plugs || !Object.hasOwn(plugs.list(), request.host))
+    throw new CommandError({ code: 'NOT_FOUND', message: 'Only the hosts of `npm start` have a plug.' });
+  return plugs.set(request.host, request.isOn).finally(() => uplink.announce());
+}
+
+async function askAgent(request: ToAgent, channel: Channel, serving: Serving): Promise<unknown> {
+  const over = AbortSignal.any([serving.lost, channel.closed]);
+  let isInDoubt = false;
+  try {
+    if (!isChange(request)) return await pass(request, channel, serving.client, over);
+    // A client repeats a request when a connection that it has used before breaks. So each change gets a new one.
+    const client = serving.agent.connect(over);
+    await client.ready();
+    over.throwIfAborted();
+    isInDoubt = request.type !== 'shell';
+    return await pass(request, channel, client, over);
+  } catch (error) {
+    throw explained(error, serving, isInDoubt);
+  }
+}
+
+async function pass(request: ToAgent, channel: Channel, client: Client, over: AbortSignal): Promise<unknown> {
+  if (request.type === 'shell') return relayShell(await client.exec(request.request), channel, over);
+  // The agent checks the input.
+  const input = { ...request.input, abandon: over, deadlineMs: DEADLINE_MS } as never;
+  if (request.type === 'call') return withoutPasswords(await client.call(request.route, input));
+  let hasResult = false;
+  for await (const line of client.operation(request.route, input)) {
+    hasResult ||= 'result' in line;
+    await channel.line(withoutPasswords(line));
+  }
+  if (isChange(request) && !hasResult) throw new Error('the agent has closed the connection');
+  return undefined;
+}
+
+function explained(error: unknown, { agent, lost }: Serving, isInDoubt: boolean): CommandError {
+  if (isUnknownRoute(error)) {
+    const message = `The agent at ${agent.name} is too old for this: upgrade it with \`shoal host upgrade\`.`;
+    return new CommandError({ code: 'NOT_FOUND', message });
+  }
+  if (error instanceof CommandError && !['UNREACHABLE', 'TIMED_OUT'].includes(error.code)) return error;
+  const reason = lost.aborted ? `The connection to ${agent.name} is lost` : messageOf(error);
+  return new CommandError({ code: 'UNREACHABLE', message: isInDoubt ? `${reason}. ${IN_DOUBT}` : reason });
+}

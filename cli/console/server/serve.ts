@@ -1,0 +1,79 @@
+/** Serves the page and its WebSockets on 127.0.0.1. */
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { WebSocketServer } from 'ws';
+import { CommandError } from '../../failure.ts';
+import { SOCKET_PATH, SUBPROTOCOL, WRONG_TOKEN } from '../messages.ts';
+import { OPEN_PATH, pageFiles, typeOf } from './files.ts';
+import { hasToken, headersFor, refusalOf } from './guard.ts';
+import { serveTab } from './tab.ts';
+import { createUplink, type Settings } from './uplink.ts';
+
+/** A fixed port keeps bookmarks valid from one run to the next. */
+export const USUAL_PORT = 7465;
+const MOST_MESSAGE_BYTES = 256 * 1024;
+
+export interface Served {
+  /** the link, with the token */
+  url: string;
+  close(): void;
+}
+
+/** Without `port` it takes the usual one, or any if that is in use. Throws CommandError if it cannot listen. */
+export async function serveConsole(settings: Settings, port?: number): Promise<Served> {
+  const files = await pageFiles();
+  const token = randomBytes(24).toString('base64url');
+  const uplink = createUplink(settings);
+  const sockets = new WebSocketServer({
+    noServer: true,
+    maxPayload: MOST_MESSAGE_BYTES,
+    handleProtocols: () => SUBPROTOCOL,
+  });
+  const server = createServer((request, response) => serveFile(files, request, response));
+  server.on('upgrade', (request, connection, head) => {
+    connection.on('error', () => {});
+    if (refusalOf(request, true) !== null || request.url !== SOCKET_PATH)
+      return void connection.end('HTTP/1.1 403 Forbidden\r\n\r\n', () => connection.destroy());
+    sockets.handleUpgrade(request, connection, head, (socket) => {
+      // ws closes the socket after an error; an unhandled event would end the process.
+      socket.on('error', () => {});
+      if (hasToken(request, token)) serveTab(socket, uplink, settings);
+      else socket.close(WRONG_TOKEN);
+    });
+  });
+  await (port === undefined
+    ? listen(server, USUAL_PORT).catch(() => listen(server, 0))
+    : listen(server, port));
+  return {
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}${OPEN_PATH}#${token}`,
+    close() {
+      for (const socket of sockets.clients) socket.terminate();
+      server.close().closeAllConnections();
+    },
+  };
+}
+
+async function listen(server: Server, port: number): Promise<void> {
+  try {
+    await once(server.listen(port, '127.0.0.1'), 'listening');
+  } catch (error) {
+    const why = Object(error).code === 'EADDRINUSE' ? 'is in use' : `cannot be used (${Object(error).code})`;
+    const message = `port ${port} of 127.0.0.1 ${why}: give another with --port`;
+    throw new CommandError({ code: 'BAD_REQUEST', message });
+  }
+}
+
+function serveFile(files: Map<string, string>, request: IncomingMessage, response: ServerResponse): void {
+  const refuse = (status: number, line: string): void =>
+    void response.writeHead(status, { 'content-type': 'text/plain' }).end(`${line}\n`);
+  const refusal = refusalOf(request, false);
+  if (refusal !== null) return refuse(403, refusal);
+  const [path = ''] = (request.url ?? '').split('?');
+  const text = files.get(path);
+  if (text === undefined || request.method !== 'GET') return refuse(404, 'the console has no such page');
+  response
+    .writeHead(200, { ...headersFor(request.headers.host ?? ''), 'content-type': typeOf(path) })
+    .end(text);
+}

@@ -1,0 +1,11 @@
+/** Recognises values that may be passwords. Plans, which may appear in the log of a CI job, and the console hide them. */
+
+/** Values of variables, labels and options with such names may be secret. */
+const SECRET = /pass|pwd|secret|token|key|credential/i;
+/** Values that have a password in them: `--requirepass x`, `password=x`, `postgres://ann:x@db`. */
+const HAS_SECRET = /(pass(word|wd)?|pwd|secret|token|key)["']?[\s=:,]|:[^/:@\s]+@/i;
+
+export const HIDDEN = '(hidden)';
+
+export const looksSecret = (name: string, value: string): boolean =>
+  SECRET.test(name) || HAS_SECRET.test(value);
