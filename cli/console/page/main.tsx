@@ -1,6 +1,8 @@
+/** Starts the console's page. */
+import './tokens.css';
+import './base.css';
+import './parts/parts.css';
 import { render } from 'preact';
-import { link } from './connection/index.ts';
+import { Frame } from './frame/frame.tsx';
 
-const App = () => <p>{link.value.host}</p>;
-
-render(<App />, document.getElementById('app')!);
+render(<Frame />, document.getElementById('app')!);

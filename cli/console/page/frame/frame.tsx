@@ -1,0 +1,97 @@
+/** The frame around every screen: navigation, search, and the age of the view. */
+import './frame.css';
+import type { ComponentType } from 'preact';
+import { useEffect, useErrorBoundary, useRef, useState } from 'preact/hooks';
+import { Empty, Failed, Loading, Page } from '../parts/index.ts';
+import { LinkNotice, ViewAge } from './link.tsx';
+import { address, links, type ScreenProps } from './links.ts';
+import { SCREENS } from './screens.ts';
+import { Search } from './search.tsx';
+import { hasView, isLive } from './view.ts';
+
+const NAVIGATION = [
+  { label: 'Map', href: links.map(), screens: ['', 'hosts'] },
+  { label: 'Services', href: links.stack(), screens: ['stacks', 'services', 'shell'] },
+  { label: 'Timeline', href: links.timeline(), screens: ['timeline'] },
+  { label: 'Logs', href: links.logs(), screens: ['logs'] },
+  { label: 'Volumes', href: links.volumes(), screens: ['volumes'] },
+  { label: 'Names', href: links.names(), screens: ['names'] },
+];
+
+const Logo = () => (
+  <svg viewBox="0 0 26 22" aria-hidden="true">
+    {['10 0', '0 7', '10 14'].map((at) => (
+      <path
+        key={at}
+        transform={`translate(${at})`}
+        d="M0 .8L3.6 3C7 -.9 12 -.9 15.5 4C12 8.9 7 8.9 3.6 5L0 7.2z"
+      />
+    ))}
+  </svg>
+);
+
+export function Frame() {
+  const { screen, name } = address.value;
+  const main = useRef<HTMLElement>(null);
+  const isFirst = useRef(true);
+  useEffect(() => {
+    // A new screen begins at its top, also for the keyboard and for screen readers.
+    if (!isFirst.current) main.current?.focus({ preventScroll: true });
+    isFirst.current = false;
+    scrollTo(0, 0);
+  }, [screen, name]);
+  return (
+    <div class={isLive.value ? 'frame' : 'frame is-stale'}>
+      <header class="top">
+        <div class="top-row">
+          <button type="button" class="skip button" onClick={() => main.current?.focus()}>
+            Skip to the content
+          </button>
+          <a class="brand" href={links.map()}>
+            <Logo />
+            shoal
+          </a>
+          <nav aria-label="Screens">
+            {NAVIGATION.map(({ label, href, screens }) => (
+              <a key={href} href={href} aria-current={screens.includes(screen) ? 'page' : undefined}>
+                {label}
+              </a>
+            ))}
+          </nav>
+          <Search />
+          <ViewAge />
+        </div>
+      </header>
+      <main ref={main} tabIndex={-1}>
+        <LinkNotice />
+        {hasView.value && <Screen key={`${screen}/${name}`} screen={screen} />}
+      </main>
+    </div>
+  );
+}
+
+/** Screens are shown only once the first snapshot is there. */
+function Screen({ screen }: { screen: string }) {
+  const [loaded, setLoaded] = useState<{ View?: ComponentType<ScreenProps>; error?: unknown }>({});
+  const [crash] = useErrorBoundary((error) => console.error(error));
+  const load = Object.hasOwn(SCREENS, screen) ? SCREENS[screen] : undefined;
+  useEffect(() => {
+    load?.().then(
+      (View) => setLoaded({ View }),
+      (error) => setLoaded({ error }),
+    );
+  }, [load]);
+  if (!load)
+    return (
+      <Page title="Not found">
+        <Empty title="The console has no such page">
+          <a class="button" href={links.map()}>
+            Go to the map
+          </a>
+        </Empty>
+      </Page>
+    );
+  if (crash || loaded.error) return <Failed error={crash ?? loaded.error} retry={() => location.reload()} />;
+  const { name, tab, query } = address.value;
+  return loaded.View ? <loaded.View name={name} tab={tab} query={query} /> : <Loading />;
+}

@@ -1,0 +1,73 @@
+/** Says how old the view is, which hosts are silent, and what happens while no host answers. */
+import { freshness, heardAtMs, link } from '../connection/index.ts';
+import { Age, duration, Empty, Loading, listed, Notice, now, Sentence, State } from '../parts/index.ts';
+import { hasView } from './view.ts';
+
+/** The console needs about this long to reach another host. Until then the page only says that it is changing. */
+const CHANGE_MS = 5000;
+
+const downMs = (): number => now.value - (heardAtMs.value ?? link.value.downSinceMs ?? now.value);
+
+export function ViewAge() {
+  const { status, host, isReadOnly } = link.value;
+  const silent = freshness.value?.silent ?? [];
+  if (status === 'connecting') return <div class="view-age" />;
+  if (status !== 'up')
+    return (
+      <div class="view-age">
+        {status === 'down' && hasView.value && downMs() < CHANGE_MS ? (
+          <State tone="busy">Changing host</State>
+        ) : (
+          <State tone="bad">Not connected</State>
+        )}
+        {hasView.value && <span class="muted">{duration(downMs())} old</span>}
+      </div>
+    );
+  return (
+    <div class="view-age">
+      {isReadOnly && <span class="muted">Read-only</span>}
+      {silent.length > 0 && (
+        <span title={listed(silent, 20)}>
+          <State tone="warn">{silent.length > 2 ? `${silent.length} hosts` : listed(silent)} silent</State>
+        </span>
+      )}
+      <span class="live" title={`The view comes from ${host}, and is at most 2 s old`}>
+        Live <span class="muted">from {host}</span>
+      </span>
+    </div>
+  );
+}
+
+export function LinkNotice() {
+  const { status, reason } = link.value;
+  const why = <Sentence text={reason ?? ''} />;
+  if (status === 'up' || status === 'connecting') return hasView.value ? null : <Loading />;
+  if (!hasView.value)
+    return (
+      <div class="card">
+        <h1 class="unseen">Not connected</h1>
+        <Empty
+          title={
+            status === 'refused'
+              ? 'The console has refused this tab'
+              : 'No host answers. This page tries again by itself.'
+          }
+        >
+          {why}
+        </Empty>
+      </div>
+    );
+  if (status === 'down' && downMs() < CHANGE_MS) return null;
+  return (
+    <Notice tone="bad">
+      <strong>
+        This view is from{' '}
+        <span aria-live="off">
+          <Age at={heardAtMs.value ?? 0} />
+        </span>
+        , and may be wrong by now.
+      </strong>{' '}
+      {why}
+    </Notice>
+  );
+}

@@ -1,0 +1,41 @@
+/** Buttons and labelled fields. */
+import type { ComponentChildren, ComponentProps } from 'preact';
+import { whyNoChange } from '../frame/view.ts';
+import { Icon, type IconName } from './icon.tsx';
+
+type ButtonProps = ComponentProps<'button'> & {
+  kind?: 'primary' | 'danger' | 'quiet' | undefined;
+  icon?: IconName;
+  /** The button changes the mesh, so it is disabled in a read-only console and without a host. */
+  changes?: boolean;
+};
+
+export function Button({ kind, icon, changes, children, ...rest }: ButtonProps) {
+  const refusal = changes ? whyNoChange.value : null;
+  return (
+    <button
+      type="button"
+      class={`button ${kind ?? ''}`}
+      {...rest}
+      {...(refusal ? { disabled: true, title: refusal } : {})}
+    >
+      {icon && <Icon name={icon} />}
+      {children}
+    </button>
+  );
+}
+
+interface FieldProps {
+  label: string;
+  hint?: ComponentChildren;
+  children: ComponentChildren;
+}
+
+export const Field = ({ label, hint, children }: FieldProps) => (
+  // biome-ignore lint/a11y/noLabelWithoutControl: the control is the child
+  <label class="field">
+    <span>{label}</span>
+    {children}
+    {hint && <small>{hint}</small>}
+  </label>
+);

@@ -1,0 +1,27 @@
+/** Commands: a line that can be copied, and commands within a sentence. */
+import { useState } from 'preact/hooks';
+import { Button } from './button.tsx';
+import { commandLine } from './words.ts';
+
+/** A list of words is quoted for the shell. A string is shown as it is. */
+export function Command({ words }: { words: string[] | string }) {
+  const line = typeof words === 'string' ? words : commandLine(words);
+  const [copied, setCopied] = useState('');
+  const copy = () => navigator.clipboard.writeText(line).then(() => setCopied(line));
+  return (
+    <div class="command">
+      <code>{line}</code>
+      <Button
+        kind="quiet"
+        icon={copied === line ? 'check' : 'copy'}
+        aria-label={copied === line ? 'Copied' : 'Copy the command'}
+        onClick={copy}
+      />
+    </div>
+  );
+}
+
+/** A sentence of the agent, which marks commands with backticks. */
+export const Sentence = ({ text }: { text: string }) => (
+  <>{text.split('`').map((part, at) => (at % 2 === 1 ? <code key={at}>{part}</code> : part))}</>
+);

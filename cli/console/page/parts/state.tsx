@@ -1,0 +1,38 @@
+/** States as an icon and a word, and notices. */
+import type { ComponentChildren } from 'preact';
+import type { HostInfo, ServiceInfo, TaskState } from '../../../../protocol/contract/api.ts';
+import { Icon } from './icon.tsx';
+import { hostTone, serviceTone, TASK_TONES, type Tone } from './tones.ts';
+
+interface Toned {
+  tone: Tone;
+  children: ComponentChildren;
+}
+
+export const State = ({ tone, children }: Toned) => (
+  <span class={`state tone-${tone}`}>
+    <Icon name={tone} />
+    {children}
+  </span>
+);
+
+export const TaskStatus = ({ state }: { state: TaskState }) => (
+  <State tone={TASK_TONES[state]}>{state}</State>
+);
+
+export function HostStatus({ host }: { host: HostInfo }) {
+  const [tone, word] = hostTone(host);
+  return <State tone={tone}>{word}</State>;
+}
+
+export function ServiceStatus({ service }: { service: ServiceInfo }) {
+  const [tone, word] = serviceTone(service);
+  return <State tone={tone}>{word}</State>;
+}
+
+export const Notice = ({ tone, children }: Toned) => (
+  <div class={`notice tone-${tone}`} role={tone === 'bad' ? 'alert' : 'status'}>
+    <Icon name={tone} />
+    <div>{children}</div>
+  </div>
+);

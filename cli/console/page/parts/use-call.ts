@@ -1,0 +1,50 @@
+/** Calls a route for a component. */
+import { useEffect, useState } from 'preact/hooks';
+import type { Routes } from '../../../../protocol/contract/api.ts';
+import { type CallRoute, call, type InputOf } from '../connection/index.ts';
+import { isLive } from '../frame/view.ts';
+
+interface Answer<T> {
+  data?: T | undefined;
+  error?: Error | undefined;
+}
+
+/**
+ * Calls again when `input` or `deps` change, and when the link returns. The last data stays meanwhile, unless `input` has
+ * changed. With null as `input` nothing is called.
+ */
+export function useCall<R extends CallRoute>(
+  route: R,
+  input: InputOf<R> | null,
+  deps: readonly unknown[] = [],
+): Answer<Routes[R]['out']> & { isLoading: boolean; reload: () => void } {
+  const asked = JSON.stringify([route, input]);
+  const [answer, setAnswer] = useState<Answer<Routes[R]['out']> & { asked?: string }>({});
+  const [isLoading, setLoading] = useState(input !== null);
+  const [round, setRound] = useState(0);
+  const { data, error } = answer.asked === asked ? answer : ({} as typeof answer);
+  useEffect(() => {
+    const isNeeded = input !== null && (isLive.value || data === undefined);
+    setLoading(isNeeded);
+    if (!isNeeded) return undefined;
+    let isWanted = true;
+    const take = (next: typeof answer) => {
+      if (!isWanted) return;
+      setAnswer({ ...next, asked });
+      setLoading(false);
+    };
+    call(route, input).then(
+      (envelope) => take({ data: envelope.data }),
+      (failure) => take({ error: failure }),
+    );
+    return () => {
+      isWanted = false;
+    };
+  }, [asked, round, isLive.value, ...deps]);
+  return {
+    data,
+    error,
+    isLoading: isLoading || (input !== null && answer.asked !== asked),
+    reload: () => setRound((last) => last + 1),
+  };
+}

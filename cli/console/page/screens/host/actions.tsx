@@ -1,0 +1,94 @@
+/** The buttons that drain, pause and activate a host, each with its confirmation. */
+import { useState } from 'preact/hooks';
+import type { HostInfo } from '../../../../../protocol/contract/api.ts';
+import { call, mesh } from '../../connection/index.ts';
+import { Button, Confirm, listed } from '../../parts/index.ts';
+import { drain, forgetDrain, isDraining } from './drain.tsx';
+
+interface Asked {
+  host: HostInfo;
+  onClose: () => void;
+}
+
+export function HostActions({ host }: { host: HostInfo }) {
+  const [asked, setAsked] = useState<HostInfo['availability'] | null>(null);
+  const onClose = () => setAsked(null);
+  const button = (to: HostInfo['availability'], label: string) => (
+    <Button
+      changes
+      kind={to === 'active' ? 'primary' : undefined}
+      disabled={isDraining(host.name)}
+      onClick={() => setAsked(to)}
+    >
+      {label}
+    </Button>
+  );
+  return (
+    <>
+      {host.availability === 'active' ? button('pause', 'Pause') : button('active', 'Activate')}
+      {(host.availability !== 'drain' || host.tasks > 0) && button('drain', 'Drain')}
+      {asked === 'drain' && <ConfirmDrain host={host} onClose={onClose} />}
+      {asked && asked !== 'drain' && <ConfirmAvailability host={host} to={asked} onClose={onClose} />}
+    </>
+  );
+}
+
+function ConfirmAvailability({ host: { name }, to, onClose }: Asked & { to: 'active' | 'pause' }) {
+  const verb = to === 'pause' ? 'Pause' : 'Activate';
+  const run = async () => {
+    await call('POST /hosts/:host/availability', { params: { host: name }, body: { availability: to } });
+    forgetDrain(name);
+  };
+  return (
+    <Confirm
+      title={`${verb} ${name}?`}
+      verb={verb}
+      command={['shoal', 'host', verb.toLowerCase(), name]}
+      run={run}
+      onClose={onClose}
+    >
+      <p>
+        {to === 'pause'
+          ? `${name} keeps its tasks and takes no new ones, until you activate it.`
+          : `${name} takes new tasks again. Tasks that run on other hosts stay there.`}
+      </p>
+    </Confirm>
+  );
+}
+
+function ConfirmDrain({ host: { id, name }, onClose }: Asked) {
+  const [withData, setWithData] = useState(false);
+  const volumes = mesh.value!.volumes.filter(
+    (volume) => volume.hostId === id && !volume.isRemote && volume.usedBy.length > 0,
+  );
+  return (
+    <Confirm
+      title={`Drain ${name}?`}
+      verb="Drain"
+      isDanger
+      isWide
+      command={['shoal', 'host', 'drain', name, ...(withData ? ['--with-data'] : [])]}
+      run={() => drain(name, withData)}
+      onClose={onClose}
+    >
+      <p>The tasks of {name} move to other hosts, and it takes no new ones until you activate it.</p>
+      {volumes.length > 0 && (
+        <label class="field">
+          <span class="row">
+            <input
+              type="checkbox"
+              checked={withData}
+              onChange={(event) => setWithData(event.currentTarget.checked)}
+            />
+            Move the data too: {listed(volumes.map((volume) => volume.name))}
+          </span>
+          <small>
+            {withData
+              ? 'Tasks with data stop while their files are copied, and then start on the new host.'
+              : `Otherwise the data stays on ${name}, and its tasks cannot move.`}
+          </small>
+        </label>
+      )}
+    </Confirm>
+  );
+}

@@ -1,0 +1,157 @@
+/** One host: its facts, load, tasks and observers. */
+import type { HostInfo, TaskInfo } from '../../../../../protocol/contract/api.ts';
+import { bytes } from '../../../../../protocol/contract/bytes.ts';
+import type { Keyed } from '../../../../../protocol/contract/state.ts';
+import { mesh } from '../../connection/index.ts';
+import {
+  Age,
+  type Column,
+  Empty,
+  Facts,
+  HostStatus,
+  links,
+  Notice,
+  Page,
+  type ScreenProps,
+  Section,
+  Sentence,
+  State,
+  Table,
+  TaskStatus,
+} from '../../parts/index.ts';
+import { byName } from '../map/layout.ts';
+import { HostActions } from './actions.tsx';
+import { DrainProgress } from './drain.tsx';
+import { cores, LastHeard, LoadBars } from './load.tsx';
+
+const CRUMBS = [{ label: 'Map', href: links.map() }];
+
+export function HostScreen({ name }: ScreenProps) {
+  const { hosts, tasks, troubles } = mesh.value!;
+  // A host that has left may have had the same name.
+  const named = hosts.filter((one) => one.name === name || one.id === name);
+  const host = named.find(({ state }) => state !== 'left') ?? named[0];
+  if (!host)
+    return (
+      <Page title={name || 'Hosts'} kind="Host" crumbs={CRUMBS}>
+        <Empty title="The mesh has no such host" command={['shoal', 'hosts']}>
+          The map shows all hosts.
+        </Empty>
+      </Page>
+    );
+  const isSilent = host.state !== 'alive';
+  const actions = (
+    <>
+      <a class="button" href={links.timeline({ host: host.name })}>
+        Events
+      </a>
+      <a class="button" href={links.map({ whatif: host.name })}>
+        What if
+      </a>
+      {host.state !== 'left' && <HostActions host={host} />}
+    </>
+  );
+  return (
+    <Page title={host.name} kind="Host" crumbs={CRUMBS} status={<HostStatus host={host} />} actions={actions}>
+      {troubles
+        .filter(({ subject }) => subject.type === 'host' && subject.name === host.name)
+        .map(({ key, severity, text, cause, done }) => (
+          <Notice key={key} tone={severity === 'critical' ? 'bad' : 'warn'}>
+            <strong>{text}</strong>{' '}
+            <Sentence text={['', cause, done].filter((part) => part !== null).join(' · ')} />
+          </Notice>
+        ))}
+      <DrainProgress host={host.name} />
+      <div class="columns">
+        <Section title="Load" note={isSilent ? 'as last reported' : 'a mark shows what tasks have reserved'}>
+          <LoadBars host={host} />
+        </Section>
+        <Section title="Facts">
+          <HostFacts host={host} />
+        </Section>
+      </div>
+      <Section title="Tasks">
+        <Table
+          label="Tasks"
+          rows={tasks.filter(({ hostId }) => hostId === host.id).sort(byName)}
+          keyOf={({ key }) => key}
+          columns={taskColumns(isSilent)}
+          empty={<Empty title={`No task runs on ${host.name}`}>{whyEmpty(host)}</Empty>}
+        />
+      </Section>
+      <Observers host={host} />
+    </Page>
+  );
+}
+
+function whyEmpty({ state, availability }: HostInfo): string {
+  if (state !== 'alive') return 'The host takes tasks again once its agent answers.';
+  return availability === 'active'
+    ? 'The host bids for every new task.'
+    : 'Activate the host to let it take tasks again.';
+}
+
+const HostFacts = ({ host }: { host: HostInfo }) => (
+  <Facts
+    facts={[
+      ['Address', host.address && `${host.address}:${host.port}`],
+      ['Engine', host.engine],
+      ['shoal', [host.version, host.build && `(${host.build})`].join(' ').trim()],
+      ['Availability', host.state !== 'alive' && host.availability],
+      ['Link', host.self ? 'This view comes from this host' : <LastHeard key="heard" host={host} />],
+      ['Round trip', host.state === 'alive' && host.rttMs !== null && `${host.rttMs} ms`],
+      ['Clock offset', host.state === 'alive' && host.clockOffsetMs !== null && `${host.clockOffsetMs} ms`],
+      [
+        'Labels',
+        Object.entries(host.labels)
+          .map(([key, value]) => `${key}=${value}`)
+          .join(', '),
+      ],
+    ]}
+  />
+);
+
+const reservedText = ({ reserved }: TaskInfo): string =>
+  [reserved?.nanoCpus && cores(reserved.nanoCpus), reserved?.memoryBytes && bytes(reserved.memoryBytes)]
+    .filter(Boolean)
+    .join(', ') || '–';
+
+const taskColumns = (isSilent: boolean): Column<Keyed<TaskInfo>>[] => [
+  { title: 'Task', cell: ({ name, service }) => <a href={links.service(service)}>{name}</a> },
+  {
+    title: 'State',
+    cell: ({ state, message }) => (
+      <>
+        {isSilent && state === 'running' ? (
+          <State tone="warn">not heard</State>
+        ) : (
+          <TaskStatus state={state} />
+        )}
+        <div class="muted">{message && <Sentence text={message} />}</div>
+      </>
+    ),
+  },
+  { title: 'Image', cell: ({ image }) => image, isMinor: true },
+  { title: 'Reserved', cell: reservedText, isMinor: true },
+  { title: 'Restarts', cell: ({ restarts }) => restarts ?? '–', isNumber: true, isMinor: true },
+  { title: 'Changed', cell: ({ since }) => since && <Age at={since} />, isNumber: true },
+];
+
+const Observers = ({ host }: { host: HostInfo }) => (
+  <Section title="Observers" note="these hosts decide together whether it has failed">
+    <Table
+      label="Observers"
+      rows={host.observers}
+      keyOf={(observer) => observer.host}
+      columns={[
+        { title: 'Host', cell: (observer) => <a href={links.host(observer.host)}>{observer.host}</a> },
+        { title: 'Says', cell: ({ says }) => says },
+      ]}
+      empty={
+        <Empty title="No other host observes this one" command={['shoal', 'host', 'add', 'USER@ADDRESS']}>
+          With a second host, tasks outlive the loss of this one.
+        </Empty>
+      }
+    />
+  </Section>
+);

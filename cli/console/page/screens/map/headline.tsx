@@ -1,0 +1,137 @@
+/** The top of the map: one sentence about the whole mesh, and below it the troubles. */
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import type { MeshState } from '../../../../../protocol/contract/state.ts';
+import type { Trouble } from '../../../../../protocol/contract/troubles.ts';
+import {
+  Button,
+  Command,
+  commandLine,
+  count,
+  duration,
+  Icon,
+  isLive,
+  links,
+  listed,
+  now,
+  Sentence,
+  TASK_TONES,
+  type Tone,
+} from '../../parts/index.ts';
+import type { Story } from './losses.ts';
+import { story } from './watch.ts';
+
+const MOST_TROUBLES = 3;
+
+interface Said {
+  tone: Tone;
+  title: ComponentChildren;
+  detail?: ComponentChildren;
+  command?: string;
+}
+
+const Since = ({ at }: { at: number }) => <span aria-hidden="true"> · {duration(now.value - at)}</span>;
+
+function ofStory({ hosts, startAt, tasks, waiting, took }: Story, isAllServed: boolean): Said {
+  const [lost, its] = [`${listed(hosts)} lost`, hosts.length === 1 ? 'its' : 'their'];
+  if (tasks === 0)
+    return { tone: 'warn', title: `${lost}, no task ran there`, detail: 'The services are not affected.' };
+  if (took)
+    return {
+      tone: isAllServed ? 'ok' : 'warn',
+      title: `${lost}, ${isAllServed ? 'everything' : `${its} tasks`} served again ${took}`,
+      detail: `Other hosts have taken over from ${listed(hosts)}, which ran ${count(tasks, 'task')}.`,
+    };
+  const stuck = waiting.filter(
+    ({ state, message }) => TASK_TONES[state] !== 'busy' && message && !message.includes('a moment ago'),
+  );
+  const names = listed((stuck.length > 0 ? stuck : waiting).map(({ name }) => name));
+  const first = stuck[0];
+  return {
+    tone: first ? 'bad' : 'busy',
+    title: first
+      ? `${lost}, ${names} ${stuck.length === 1 ? 'waits' : 'wait'}`
+      : `${lost}, ${count(waiting.length, 'task')} on the way`,
+    detail: (
+      <>
+        {first ? <Sentence text={`${first.name}: ${first.message}`} /> : names} · {tasks - waiting.length} of{' '}
+        {tasks} served again
+        <Since at={startAt} />
+      </>
+    ),
+    ...(first && { command: commandLine(['shoal', 'why', first.name]) }),
+  };
+}
+
+const LINKS = { host: links.host, service: links.service, domain: (name: string) => links.names({ name }) };
+
+const ofTrouble = ({ severity, subject, text, cause, done, command }: Trouble): Said => ({
+  tone: severity === 'critical' ? 'bad' : 'warn',
+  title: <a href={LINKS[subject.type]?.(subject.name)}>{text}</a>,
+  detail: <Sentence text={[cause, done].filter(Boolean).join(' · ')} />,
+  command,
+});
+
+function ofCalm({ hosts, services, tasks }: MeshState): Said {
+  const running = tasks.filter(({ state }) => state === 'running').length;
+  const open = tasks.filter(({ state }) => !['ok', 'idle'].includes(TASK_TONES[state]));
+  const stacks = new Set(services.flatMap(({ stack }) => stack ?? [])).size;
+  const alive = count(hosts.filter(({ state }) => state === 'alive').length, 'host');
+  if (services.length === 0)
+    return {
+      tone: 'idle',
+      title: `${alive}, and nothing runs yet`,
+      detail: 'Deploy a compose file, and its tasks appear here.',
+      command: 'shoal deploy -f compose.yaml shop',
+    };
+  const detail = `${count(running, 'task')} of ${count(services.length, 'service')}${stacks > 0 ? ` in ${count(stacks, 'stack')}` : ''}, on ${alive}`;
+  if (open.length > 0)
+    return { tone: 'busy', title: `${count(open.length, 'task')} not running yet`, detail };
+  return running === 0
+    ? { tone: 'idle', title: 'No task runs now', detail }
+    : { tone: 'ok', title: 'Everything is served', detail };
+}
+
+/** The story of a loss already tells of its hosts, and of the tasks that wait. */
+const isTold = ({ kind, subject }: Trouble, { hosts, waiting }: Story): boolean =>
+  subject.type === 'host'
+    ? hosts.includes(subject.name)
+    : ['tasks-missing', 'waits-for-data'].includes(kind) &&
+      waiting.some(({ service }) => service === subject.name);
+
+const Line = ({ tone, title, detail, command, isHead }: Said & { isHead?: boolean }) => (
+  <div class={`${isHead ? 'headline' : 'trouble'} tone-${tone}`}>
+    <Icon name={tone} />
+    <div>
+      <strong role={isHead ? 'status' : undefined}>{title}</strong>
+      <div class="muted">{detail}</div>
+    </div>
+    {command && <Command words={command} />}
+  </div>
+);
+
+export function Headline({ mesh }: { mesh: MeshState }) {
+  const [showsAll, setShowsAll] = useState(false);
+  const told = story.value;
+  const troubles = mesh.troubles
+    .filter((trouble) => !told || !isTold(trouble, told))
+    .sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'));
+  const isAllServed =
+    !troubles.some(({ severity, subject }) => severity === 'critical' && subject.type !== 'host') &&
+    mesh.tasks.every(({ state }) => ['ok', 'idle'].includes(TASK_TONES[state]));
+  const lines = [...(told ? [ofStory(told, isAllServed)] : []), ...troubles.map(ofTrouble)];
+  const [head = ofCalm(mesh), ...rest] = lines;
+  return (
+    <section class="troubles" aria-label="State of the mesh">
+      <Line {...head} {...(!isLive.value && { tone: 'idle', title: <>Last known: {head.title}</> })} isHead />
+      {(showsAll ? rest : rest.slice(0, MOST_TROUBLES)).map((line, at) => (
+        <Line key={at} {...line} />
+      ))}
+      {rest.length > MOST_TROUBLES && (
+        <Button kind="quiet" aria-expanded={showsAll} onClick={() => setShowsAll(!showsAll)}>
+          {showsAll ? 'Show fewer' : `Show ${rest.length - MOST_TROUBLES} more`}
+        </Button>
+      )}
+    </section>
+  );
+}

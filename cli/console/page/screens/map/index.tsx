@@ -1,0 +1,41 @@
+/** The map: hosts as boxes, tasks as tiles, troubles on top. */
+import './map.css';
+import { useEffect, useMemo, useRef } from 'preact/hooks';
+import { mesh } from '../../connection/index.ts';
+import type { ScreenProps } from '../../parts/index.ts';
+import { HostBox } from './box.tsx';
+import { keyOf, useFlights } from './flight.ts';
+import { Headline } from './headline.tsx';
+import { boxesOf } from './layout.ts';
+import { Stacks } from './stacks.tsx';
+import { losses } from './watch.ts';
+
+/** With more tasks than this, tiles are small squares without a name. */
+const MOST_NAMED = 160;
+
+export function MapScreen(_: ScreenProps) {
+  const state = mesh.value!;
+  const grid = useRef<HTMLElement>(null);
+  const boxes = useMemo(() => boxesOf(state, losses.value), [state, losses.value]);
+  const stacks = useMemo(
+    () => state.services.length > 0 && <Stacks services={state.services} />,
+    [state.services],
+  );
+  const isDense = state.tasks.length > MOST_NAMED;
+  useFlights(grid, boxes);
+  useEffect(() => {
+    document.title = 'Map · shoal';
+  }, []);
+  return (
+    <div class="page">
+      <h1 class="unseen">Map</h1>
+      <Headline mesh={state} />
+      <section ref={grid} class={isDense ? 'boxes is-dense' : 'boxes'} aria-label="Hosts">
+        {boxes.map((box) => (
+          <HostBox key={keyOf(box)} box={box} isDense={isDense} />
+        ))}
+      </section>
+      {stacks}
+    </div>
+  );
+}

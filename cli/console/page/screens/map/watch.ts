@@ -1,0 +1,18 @@
+/** The losses of hosts that this tab has seen, on whatever screen it was. */
+import { computed, effect, signal } from '@preact/signals';
+import { freshness, mesh } from '../../connection/index.ts';
+import { NO_WATCH, storyOf, watched } from './losses.ts';
+
+const watch = signal(NO_WATCH);
+
+effect(() => {
+  if (mesh.value && freshness.value)
+    watch.value = watched(watch.peek(), mesh.value, freshness.value, Date.now());
+});
+
+const NONE = NO_WATCH.losses;
+
+/** The list stays the same object while no host is lost, so that a beat of the stream draws nothing. */
+export const losses = computed(() => (watch.value.losses.length > 0 ? watch.value.losses : NONE));
+
+export const story = computed(() => storyOf(losses.value));
