@@ -197,6 +197,10 @@ export const EVENT_KINDS = {
     when: 'Two hosts changed one secret at once, and the earlier change is lost.',
     words: (it) => overwritten(`secret ${it.detail}`, it),
   },
+  'volume.moved': {
+    when: '`shoal volume move` or `shoal host drain --with-data` has moved a volume.',
+    words: (it) => `volume ${it.detail} was moved from ${it.from} to ${it.host}`,
+  },
   'network.created': {
     when: '`docker network create` or a restore has created a network.',
     words: (it) => `network ${it.detail} was created`,

@@ -105,7 +105,7 @@ type Order =
   /** `isThere`: the host has just answered that it has the volume */
   | { command: 'useVolume'; volume: string; host: string; isThere: boolean; isShared?: boolean }
   /** `host` has just got all files of these volumes, which were on this host */
-  | { command: 'moveVolumes'; moved: string[]; host: HostId }
+  | { command: 'moveVolumes'; moved: string[]; host: HostId; by?: HostId }
   /** without `host`: ends the wait for a lost volume */
   | { command: 'forgetVolume'; volume: string; host?: string | undefined }
   /** no host has this volume of a backup; `hostName`: the host that had it */

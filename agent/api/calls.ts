@@ -38,7 +38,7 @@ import type { Log } from '../system/log.ts';
 import type { Arrivals } from '../volume-data/arrivals.ts';
 import { serveVolumeData } from '../volume-data/call-data.ts';
 import { serveMoveVolume } from '../volume-data/call-move.ts';
-import type { MoveRequest } from '../volume-data/move.ts';
+import type { Asker, MoveRequest } from '../volume-data/move.ts';
 
 /** The context that call handlers work with. */
 export interface CallContext extends CheckupContext {
@@ -57,11 +57,17 @@ export interface CallContext extends CheckupContext {
   /** deletes a volume of this host; null: the volume is gone */
   removeVolume(volume: string): Promise<Failure | null>;
   /** moves a volume of this host to another host */
-  moveVolume(request: MoveRequest): Promise<ExecSession>;
+  moveVolume(request: MoveRequest, asker: Asker): Promise<ExecSession>;
   log: Log;
 }
 
-type Serve = (context: CallContext, request: unknown, stream: CallStream, caller: Caller) => Promise<void>;
+type Serve = (
+  context: CallContext,
+  request: unknown,
+  stream: CallStream,
+  caller: Caller,
+  from: HostId,
+) => Promise<void>;
 
 /** A worker has the right `read`, and an operator `admin`. `action` completes "a worker cannot …". */
 type Call = { needs: 'read'; serve: Serve } | { needs: 'admin'; action: string; serve: Serve };
@@ -117,8 +123,8 @@ export const CALLS: Record<string, Call> = {
   volumeData: forAdmins('read or write the volumes of other hosts', ({ engine }, request, stream) =>
     serveVolumeData(engine, request, stream),
   ),
-  moveVolume: forAdmins('move the volumes of other hosts', ({ moveVolume }, request, stream) =>
-    serveMoveVolume(moveVolume, request, stream),
+  moveVolume: forAdmins('move the volumes of other hosts', ({ moveVolume }, request, stream, caller, by) =>
+    serveMoveVolume((wanted) => moveVolume(wanted, { by, caller: caller.name }), request, stream),
   ),
   images: forAdmins('list or remove the images of other hosts', ({ images }, request, stream) =>
     serveImages(images, request, stream),
@@ -148,10 +154,16 @@ function admit(context: CallContext, from: HostId, request: unknown, stream: Cal
   const right = context.isOperator(from) ? 'admin' : 'read';
   if (call.needs === 'admin' && right !== 'admin')
     return refuse(stream, 'NOT_ALLOWED', `a host that joined as a worker cannot ${call.action}`);
-  return call.serve(context, request, stream, {
-    name: CALLER_NAME.test(caller ?? '') ? caller : null,
-    right,
-  });
+  return call.serve(
+    context,
+    request,
+    stream,
+    {
+      name: CALLER_NAME.test(caller ?? '') ? caller : null,
+      right,
+    },
+    from,
+  );
 }
 
 /** Answers one request stream of a peer. Never throws. */

@@ -165,10 +165,13 @@ function operate(
   request: Request,
   response: ServerResponse,
 ): Promise<void> {
-  const id = memberOf(request).operations.begin({
-    ...about,
-    run: async (...given) => envelopeOf(request, await run(...given)),
-  });
+  const id = memberOf(request).operations.begin(
+    {
+      ...about,
+      run: async (...given) => envelopeOf(request, await run(...given)),
+    },
+    request.caller.name,
+  );
   return streamOperation(request, response, id);
 }
 

@@ -40,6 +40,8 @@ export async function serveSession(begin: () => Promise<ExecSession>, stream: Ca
   } catch (error) {
     return refuse(stream, 'NOT_RUNNING', firstLineOf(error));
   }
+  // The caller may have left while the session began. A copy that stayed open would block its volume until the agent restarts.
+  if (stream.closed.aborted) return session.close();
   stream.closed.addEventListener('abort', () => session.close(), { once: true });
   await accept(stream);
   void takeInput(stream, session);

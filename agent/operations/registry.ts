@@ -1,5 +1,6 @@
 /** Keeps the operations that clients have begun on this agent, so that any client can list, follow and cancel them. */
 import { randomBytes } from 'node:crypto';
+import type { Failure } from '../../protocol/contract/errors.ts';
 import type { OperationInfo, OperationLine } from '../../protocol/contract/operations.ts';
 import { ApiError } from '../requests/handler.ts';
 import type { Log } from '../system/log.ts';
@@ -12,6 +13,8 @@ export interface Planned<T, Own = never> {
   isCancellable: boolean;
   /** `cancelled` aborts with an ApiError at a client's request, and when the agent closes. */
   run(report: Report<Own>, cancelled: AbortSignal, followers: Followers<Own>): Promise<T>;
+  /** Says why a result is no success; null if it is one. Callers that may only read see the message. */
+  shortfall?(result: T): Failure | null;
 }
 
 /** The clients that follow an operation now. */
@@ -23,7 +26,7 @@ export interface Followers<Own> {
 
 export interface Operations {
   /** Returns the id. */
-  begin(planned: Planned<object, object>): string;
+  begin(planned: Planned<object, object>, caller: string | null): string;
   list(): OperationInfo[];
   /**
    * Throws for an unknown id. The returned function writes the lines so far and then the new ones, until the operation ends or
@@ -62,7 +65,10 @@ export function openOperations(log: Log): Operations {
     );
   }
 
-  function begin({ title, isCancellable, run }: Planned<object, object>): string {
+  function begin(
+    { title, isCancellable, run, shortfall }: Planned<object, object>,
+    caller: string | null,
+  ): string {
     const [running, ended] = [true, false].map((is) =>
       [...entries.values()].filter((one) => isRunning(one) === is),
     );
@@ -73,19 +79,23 @@ export function openOperations(log: Log): Operations {
       );
     for (const { info } of ended!.slice(0, -MOST_ENDED)) entries.delete(info.id);
     const id = randomBytes(6).toString('hex');
+    const since = new Date().toISOString();
     const entry: Entry = {
-      info: { id, title, since: new Date().toISOString(), state: 'running', isCancellable, error: null },
+      info: { id, title, since, caller, state: 'running', isCancellable, error: null },
       ...{ cancel: new AbortController(), lines: [], progress: null, followers: new Set() },
     };
     entries.set(id, entry);
-    log('info', `began: ${title}`, { operation: id });
+    log('info', `began: ${title}`, { operation: id, ...(caller !== null && { caller }) });
     const followers: Followers<object> = {
       count: () => entry.followers.size,
       pass: async (line) => void (await Promise.all([...entry.followers].map((send) => send(line)))),
     };
     void runOperation<object, object>(
       (report) => run(report, entry.cancel.signal, followers),
-      async (line) => take(entry, line, log),
+      async (line) => {
+        const missed = 'result' in line && shortfall?.(line.result as object);
+        take(entry, missed ? { ...line, shortfall: missed } : line, log);
+      },
     );
     return id;
   }
@@ -121,13 +131,13 @@ function take(entry: Entry, written: object, log: Log): void {
   if ('progress' in line) entry.progress = line;
   else lines.push(line);
   if (lines.length > MOST_LINES) lines.shift();
-  if ('result' in line) {
-    entry.info = { ...info, state: 'done' };
-    log('info', `done: ${info.title}`, { operation: info.id });
-  } else if ('error' in line) {
-    const { error } = line;
+  const error = 'error' in line ? line.error : 'result' in line && line.shortfall;
+  if (error) {
     entry.info = { ...info, state: error.code === 'CANCELLED' ? 'cancelled' : 'failed', error };
     log('warn', `${entry.info.state}: ${info.title}: ${error.message}`, { operation: info.id });
+  } else if ('result' in line) {
+    entry.info = { ...info, state: 'done' };
+    log('info', `done: ${info.title}`, { operation: info.id });
   }
   if ('step' in line || !isRunning(entry)) entry.progress = null;
   for (const send of entry.followers) void send(line);

@@ -308,10 +308,10 @@ function openMesh(
     targetOf: (host, echoPort) => inbox.read?.((state) => targetOf(state, host, echoPort)) ?? null,
     restart: (slot) => restartHere(inbox.command, slot),
     removeVolume: (volume) => removeVolumeHere(sources.engine, inbox.command, volume),
-    async moveVolume(request) {
+    async moveVolume(request, asker) {
       const { read, command } = inbox;
       if (!read || !command) throw new Error('its agent is still starting: try again in a few seconds');
-      return moveVolume({ engine: sources.engine, mesh, loop: { read, command } }, request);
+      return moveVolume({ engine: sources.engine, mesh, loop: { read, command } }, request, asker);
     },
     log,
   };

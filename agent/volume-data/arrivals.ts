@@ -4,6 +4,7 @@
  */
 import { existsSync, readdirSync, readFileSync, realpathSync, rmdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isFolder } from '../../protocol/contract/folder.ts';
 import type { EngineEvent } from '../../protocol/engine.ts';
 import { type Engine, VolumeInUse } from '../engine/engine.ts';
@@ -34,6 +35,8 @@ interface Entry {
 type Note = (volume: string) => Promise<void>;
 
 const RETRY_MS = 1_000;
+/** timeout for the cleanup after a copy that has just been given up */
+const CLEANUP_MS = 5_000;
 
 export function withArrivals<E extends Engine>(engine: E, file: string, note: Note): E & Arrivals {
   const list = arrivalList(engine, file, note);
@@ -65,6 +68,8 @@ function arrivalList(engine: Engine, file: string, note: Note) {
   const entries = new Map<string, Entry>(readEntries(file));
   /** volumes that are being written or cleaned up now */
   const busy = new Set<string>();
+  /** copies under way; each resolves after its cleanup, with true if it is whole */
+  const ends = new Map<string, Promise<boolean>>();
   let isClosed = false;
 
   function store(volume: string, entry?: Entry): void {
@@ -93,7 +98,10 @@ function arrivalList(engine: Engine, file: string, note: Note) {
   }
 
   async function arrive(volume: string): Promise<Arrival> {
-    if (busy.has(volume) || entries.has(volume))
+    // Never follow a whole copy: its source may be about to give its own files up.
+    const end = ends.get(volume);
+    const isTaken = end && (await Promise.race([end, sleep(CLEANUP_MS, true, { ref: false })]));
+    if (isTaken || busy.has(volume) || entries.has(volume))
       throw new Error(`another copy into ${volume} has not ended yet: try again`);
     busy.add(volume);
     try {
@@ -102,7 +110,14 @@ function arrivalList(engine: Engine, file: string, note: Note) {
       const folder = await engine.volumeFolder(volume);
       const real = realpathSync(folder);
       store(volume, { stage, real });
-      return { folder, real, end: (isWhole) => tidy(volume, { stage: isWhole ? 'whole' : stage, real }) };
+      const { promise, resolve } = Promise.withResolvers<boolean>();
+      ends.set(volume, promise);
+      const finish = async (isWhole: boolean): Promise<void> => {
+        await tidy(volume, { stage: isWhole ? 'whole' : stage, real });
+        if (ends.get(volume) === promise) ends.delete(volume);
+        resolve(isWhole);
+      };
+      return { folder, real, end: finish };
     } catch (error) {
       await tidy(volume, entries.get(volume));
       throw error;

@@ -23,4 +23,5 @@ export const remoteMoveVolume = (
   stream: CallStream,
   request: MoveRequest,
   peer: Peer,
-): Promise<ExecSession> => remoteSession(stream, 'moveVolume', request, peer);
+  caller: string | null,
+): Promise<ExecSession> => remoteSession(stream, 'moveVolume', { ...request, caller }, peer);

@@ -28,16 +28,35 @@ export interface MoveRequest {
   to?: string | undefined;
 }
 
+/** The host that took the command, and the name that its client gave. */
+export interface Asker {
+  by: HostId;
+  caller: string | null;
+}
+
+/** The moves under way, by the signal that aborts when one is given up or ends. */
+const underWay = new Map<AbortSignal, readonly string[]>();
+
+/** A move that was given up holds its volumes until their tasks have stopped. */
+const isStillHeld = (volume: string): boolean =>
+  [...underWay].some(([over, volumes]) => over.aborted && volumes.includes(volume));
+
 const PROGRESS_MS = 500;
 const LOOK_MS = 50;
 const MOST_LOOKS = 1_200;
+const HELD_LOOKS = 300;
 
 /**
  * Moves a volume. The output reports the bytes copied so far, one number a line. The tasks stop first, so the copy has
  * what they write while they stop. If the move fails, the tasks start again on this host.
  */
-export async function moveVolume(mover: Mover, { volume, to }: MoveRequest): Promise<ExecSession> {
+export async function moveVolume(
+  mover: Mover,
+  { volume, to }: MoveRequest,
+  asker: Asker,
+): Promise<ExecSession> {
   const { engine, loop } = mover;
+  for (let looks = 0; looks < HELD_LOOKS && isStillHeld(volume); looks += 1) await sleep(LOOK_MS);
   const { host, name, plan } = loop.read((state) => {
     const found = to === undefined ? bestHostFor(state, volume) : findHost(state, to);
     if (isFailure(found)) throw new CallRefused(found.code, found.message);
@@ -61,7 +80,7 @@ export async function moveVolume(mover: Mover, { volume, to }: MoveRequest): Pro
     return session;
   }
 
-  const move = { host, name, ...plan };
+  const move = { host, name, asker, ...plan };
   async function* output(): AsyncIterable<ExecOutput> {
     for await (const copied of carryAll(mover, move, open, over))
       yield { stream: 'stdout', bytes: Buffer.from(`${copied}\n`) };
@@ -75,7 +94,7 @@ export async function moveVolume(mover: Mover, { volume, to }: MoveRequest): Pro
  */
 async function* carryAll(
   { engine, loop }: Mover,
-  { host, name, volumes, filled }: Move & { host: HostId; name: string },
+  { host, name, asker, volumes, filled }: Move & { host: HostId; name: string; asker: Asker },
   open: (volume: string) => Promise<ExecSession>,
   over: AbortController,
 ): AsyncIterable<number> {
@@ -84,6 +103,7 @@ async function* carryAll(
   const targets: ExecSession[] = [];
   let copied = 0;
   let toldAt = Date.now();
+  underWay.set(over.signal, volumes);
   try {
     for (const each of filled) targets.push(await open(each));
     const installed = Promise.all(targets.map((target) => expectDone(target, name)));
@@ -107,7 +127,7 @@ async function* carryAll(
     for (const target of targets) target.endInput();
     await installed;
     for (const freeze of freezes) await freeze.commit();
-    await decide(loop, { command: 'moveVolumes', moved: volumes, host });
+    await decide(loop, { command: 'moveVolumes', moved: volumes, host, ...asker });
     // Errors are ignored: without the spare mark, only a move back to this host would be refused.
     for (const each of filled)
       await engine
@@ -120,7 +140,7 @@ async function* carryAll(
     throw over.signal.reason ?? error;
   } finally {
     over.abort();
-    await release();
+    await release().finally(() => underWay.delete(over.signal));
   }
   yield copied;
 }

@@ -1,7 +1,7 @@
 /** `shoal restore FILE`: gives a backup to the agent, and shows what is back and what is still missing. */
 import { resolve } from 'node:path';
 import type { Envelope } from '../../protocol/contract/api.ts';
-import type { Restored, RestoreRequest } from '../../protocol/contract/restore.ts';
+import { isMissing, type Restored, type RestoreRequest } from '../../protocol/contract/restore.ts';
 import { type Context, sayJson, tellFreshness } from '../context.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
 import { showOperation } from '../output/operation.ts';
@@ -46,9 +46,6 @@ const textOf = (context: Context, results: readonly Restored[], dryRun: boolean)
     ? 'the backup holds no services and no settings of hosts'
     : table(['type', 'name', 'result', 'what'], rows, context.style);
 };
-
-const isMissing = ({ action, error, waits }: Restored): boolean =>
-  action === 'impossible' || error !== null || waits !== null;
 
 const ask = async (context: Context, body: RestoreRequest): Promise<Envelope<Restored[]>> => {
   try {

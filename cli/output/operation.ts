@@ -115,10 +115,13 @@ async function cancel(context: Context, operation: string | null): Promise<void>
   }
 }
 
+/** The agent is older than the route that was asked for. */
+export class AgentTooOld extends CommandError {}
+
 /** Explains an agent without the route and, if the operation has an `id` already, a broken connection. */
 export function explained(error: CommandError, id: string | null): CommandError {
   if (id === null && error.code === 'NOT_FOUND' && error.message.endsWith('there is no such endpoint'))
-    return new CommandError({
+    return new AgentTooOld({
       code: error.code,
       message:
         'the agent of this host is too old for this command: upgrade it with `shoal host upgrade`, or ask another host with -H',

@@ -1,10 +1,17 @@
 /** `shoal host drain`: asks the agent to drain a host, and shows what it does. */
 import type { Envelope, HostInfo } from '../../protocol/contract/api.ts';
-import { type Copied, type Drain, type Drained, leftText } from '../../protocol/contract/moves.ts';
+import {
+  type Copied,
+  type Drain,
+  type Drained,
+  leftText,
+  stayingLines,
+} from '../../protocol/contract/moves.ts';
 import { type Context, sayJson, show } from '../context.ts';
-import { EXIT } from '../failure.ts';
-import { showOperation } from '../output/operation.ts';
+import { CommandError, EXIT } from '../failure.ts';
+import { AgentTooOld, showOperation } from '../output/operation.ts';
 import { span } from '../output/output.ts';
+import { watchDrain } from './drain-watch.ts';
 import type { WaitOptions } from './settle.ts';
 
 /** Ctrl-C gives up the moves of data. Once the host is drained, it only ends the wait. */
@@ -15,20 +22,26 @@ export async function drain(
 ): Promise<number> {
   const body = { withData, timeoutMs: detach ? 0 : timeout };
   let drained: Envelope<HostInfo> | undefined;
-  const { data } = await showOperation<Drain, Copied | Drained>(
-    context,
-    context.operation('POST /hosts/:host/drain', { params: { host }, body }),
-    {
+  let since = 0;
+  const noteDrained = (answer: Envelope<HostInfo>): void => {
+    drained = answer;
+    since = performance.now();
+    if (!context.json || detach)
+      show(context, answer, ({ name }) => `${name} is drained: its tasks move to other hosts`);
+  };
+  let data: Drain | undefined;
+  try {
+    const lines = context.operation('POST /hosts/:host/drain', { params: { host }, body });
+    ({ data } = await showOperation<Drain, Copied | Drained>(context, lines, {
       cancels: () => withData && !drained,
-      onLine(line) {
-        if (!('drained' in line)) return;
-        drained = line.drained;
-        if (!context.json || detach)
-          show(context, drained, ({ name }) => `${name} is drained: its tasks move to other hosts`);
-      },
-    },
-  );
+      onLine: (line) => 'drained' in line && noteDrained(line.drained),
+    }));
+  } catch (error) {
+    if (error instanceof AgentTooOld && !withData) await drainByOldAgent(context, host, noteDrained);
+    else if (!(drained && error instanceof CommandError && error.code === 'UNREACHABLE')) throw error;
+  }
   if (detach) return EXIT.done;
+  data ??= await watchDrain(context, drained!.data, since, timeout);
   const { converged, tasks, waitedMs } = data;
   const { name } = data.host;
   if (context.json) sayJson(context, { ...drained, converged, tasks });
@@ -38,4 +51,18 @@ export async function drain(
     context.tell(`shoal: after ${span(waitedMs)} ${name}: ${leftText(data)}${more}`);
   }
   return converged ? EXIT.done : EXIT.failed;
+}
+
+/** An agent of 0.2 has no operations, and its host may have to be drained before its upgrade. */
+async function drainByOldAgent(
+  context: Context,
+  host: string,
+  noteDrained: (answer: Envelope<HostInfo>) => void,
+): Promise<void> {
+  const body = { availability: 'drain' } as const;
+  const answer = await context.call('POST /hosts/:host/availability', { params: { host }, body });
+  noteDrained(answer);
+  // The host is drained by now, so ignore a failure of this request.
+  const volumes = await context.call('GET /volumes', {}).catch(() => ({ data: [] }));
+  for (const line of stayingLines(volumes.data, answer.data)) context.tell(line);
 }

@@ -193,7 +193,7 @@ function executeOnVolume(
     case 'useVolume':
       return useVolume(state, command);
     case 'moveVolumes':
-      return moveVolumes(state, command.moved, command.host);
+      return moveVolumes(state, command.moved, command.host, command.by);
     case 'forgetVolume':
       return forgetVolume(state, command);
     case 'loseVolume':

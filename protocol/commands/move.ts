@@ -1,6 +1,8 @@
 /** Moves the home of volumes to a host that has just got a copy of their files. */
+
 import { type Failure, failure } from '../contract/errors.ts';
 import { isFolder } from '../contract/folder.ts';
+import { happened } from '../events.ts';
 import type { HostId } from '../identity.ts';
 import { hostName, hostState, liveHosts } from '../membership/view.ts';
 import { bareCandidate, candidatesOf, itemOf, reserve } from '../placement/candidates.ts';
@@ -123,11 +125,20 @@ function usersWith(state: State, volume: string): User[] {
 
 /**
  * The host with the data alone decides on the move, after its tasks have ended and the target has all files. So the home is always
- * a complete copy, even if the move is interrupted (rule D14).
+ * a complete copy, even if the move is interrupted (rule D14). `by`: the host that took the command.
  */
-export function moveVolumes(state: State, volumes: readonly string[], to: HostId): Failure | null {
+export function moveVolumes(
+  state: State,
+  volumes: readonly string[],
+  to: HostId,
+  by = state.self,
+): Failure | null {
   const stray = volumes.find((name) => homeOf(state, name) !== state.self);
   if (stray !== undefined) return failure('BAD_REQUEST', `the data of ${stray} was moved meanwhile`);
-  for (const name of volumes) writeHome(state, name, to, isCreated(state, name));
+  const from = hostName(state, state.self);
+  for (const name of volumes) {
+    writeHome(state, name, to, isCreated(state, name));
+    happened(state, { kind: 'volume.moved', host: to, from, detail: name, by, caller: state.out.caller });
+  }
   return null;
 }

@@ -1,6 +1,7 @@
 /** The operations that move tasks and their data away from a host. */
 
 import type { Envelope } from './api.ts';
+import { isFolder } from './folder.ts';
 import type { HostInfo } from './hosts.ts';
 import type { OperationLine } from './operations.ts';
 import type { TaskInfo } from './services.ts';
@@ -8,7 +9,7 @@ import type { VolumeInfo } from './volume-info.ts';
 
 export interface MoveRoutes {
   /**
-   * Drains a host, and waits up to `timeoutMs` (default: 60 s) until it runs nothing. `withData` first moves the volumes of its tasks,
+   * Drains a host, and waits up to `timeoutMs` (default: 60 s) until it runs nothing; 0 does not wait. `withData` first moves the volumes of its tasks,
    * and drains it only if all have moved. A cancel gives up the present move; once the host is drained, it only ends the wait.
    */
   'POST /hosts/:host/drain': {
@@ -43,11 +44,64 @@ export interface Drain extends Left {
 export interface Left {
   /** tasks that have not left the host */
   tasks: TaskInfo[];
-  /** running containers once no task is left, by the host's last report: some stop only after their tasks have moved */
-  containers: number;
+  /** running containers once no task is left, by the host's last report: some stop only after their tasks have moved; null: no report yet */
+  containers: number | null;
 }
 
 export const leftText = ({ tasks, containers }: Left): string =>
   tasks.length > 0
     ? `${tasks.length} to move, ${tasks.map(({ name }) => name).join(', ')}`
-    : `${containers} container${containers === 1 ? ' still stops' : 's still stop'}`;
+    : containers === null
+      ? 'its containers are not counted yet'
+      : `${containers} container${containers === 1 ? ' still stops' : 's still stop'}`;
+
+export const isEmpty = ({ tasks, containers }: Left): boolean => tasks.length === 0 && containers === 0;
+
+/** A report may be this much older than its arrival. */
+const REPORT_LAG_MS = 1_500;
+/** timeout for a new report, since not every host hears from every other */
+const REPORT_MS = 5_000;
+
+/**
+ * Returns null until a report has come that was made during the wait: an older one may lack containers that have just started, and an
+ * agent that has just started has none. A host that is down has no containers, since they cannot be listed.
+ */
+export function containersOn({ state, self, load }: HostInfo, waitedMs: number): number | null {
+  if (!['alive', 'unknown', 'suspect'].includes(state)) return 0;
+  if (load && (self || load.containers > 0 || load.ageMs + REPORT_LAG_MS <= waitedMs)) return load.containers;
+  return waitedMs < REPORT_MS ? null : 0;
+}
+
+export const leftLines = (left: Left, host: string): string[] => [
+  `${host}: ${leftText(left)}`,
+  ...left.tasks.map(
+    (task) => `  ${[task.name, task.host, task.state, task.message].filter((word) => word).join('  ')}`,
+  ),
+];
+
+/** Returns the volumes that bind tasks to this host. */
+export const usedOn = (volumes: readonly VolumeInfo[], host: string): VolumeInfo[] =>
+  volumes.filter(({ hostId, usedBy, isRemote }) => hostId === host && usedBy.length > 0 && !isRemote);
+
+/** Says for each of these volumes that has no name what its task loses on another host. */
+export const leftBehind = (volumes: readonly VolumeInfo[]): string[] =>
+  volumes.flatMap(({ name, host, unnamed }) =>
+    unnamed
+      ? `${unnamed.task} begins with an empty ${unnamed.path} if another host takes it: its files stay in volume ${name} on ${host}`
+      : [],
+  );
+
+/** Names the tasks that wait until the host is active again, and what would move them. */
+export function stayingLines(volumes: readonly VolumeInfo[], { id, name: host }: HostInfo): string[] {
+  const used = usedOn(volumes, id);
+  const staying = used.filter(({ unnamed }) => !unnamed);
+  const lines = staying.map(({ name, usedBy }) => {
+    const advice = isFolder(name)
+      ? 'a bind mount stays with its host, a named volume could move'
+      : `\`shoal volume move ${name} --to HOST\` moves it`;
+    return `${usedBy.join(', ')} stops, since its data is in ${name} on ${host}: ${advice}`;
+  });
+  if (staying.some(({ name }) => !isFolder(name)))
+    lines.push(`\`shoal host drain ${host} --with-data\` moves all of them`);
+  return [...leftBehind(used), ...lines];
+}

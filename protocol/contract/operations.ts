@@ -27,16 +27,22 @@ export interface OperationInfo {
   title: string;
   /** ISO date of its start */
   since: string;
+  /** name that its client gave */
+  caller: string | null;
+  /** `done`: it has reached its aim. An operation with a `shortfall` has `failed`. */
   state: 'running' | 'done' | 'failed' | 'cancelled';
   isCancellable: boolean;
   error: Failure | null;
 }
 
-/** A line in the answer of an operation. The first line has `operation`, the last `result` or `error`. A line comes at least every 5 s. */
+/**
+ * A line in the answer of an operation. The first line has `operation`, the last `result` or `error`. A line comes at least every 5 s.
+ * A result with `shortfall` is no success: a drain whose time was up, a restore that left something out, a command that did not end with 0.
+ */
 export type OperationLine<T> =
   | { operation: OperationInfo }
   | OperationNews
-  | { result: Envelope<T> }
+  | { result: Envelope<T>; shortfall?: Failure }
   | { error: Failure };
 
 /**

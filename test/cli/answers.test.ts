@@ -330,6 +330,23 @@ describe('an operation of the agent', () => {
     expect(await ask('host', 'drain', 'alpha')).toMatchObject({ code: 1, err: 'shoal: beta is down\n' });
   });
 
+  it('drain waits on when the agent restarts, and takes no silence for an empty host', async () => {
+    answerWith({ drained });
+    const looks = [refuse('UNREACHABLE', 'the agent is ending'), [task()], []];
+    agent.answers['GET /tasks'] = () => looks.shift()!;
+    agent.answers['GET /hosts'] = () => [host({ state: 'failed' })];
+    expect(await ask('host', 'drain', 'alpha')).toMatchObject({
+      code: 0,
+      out: expect.stringContaining('alpha runs nothing more'),
+    });
+    expect(looks).toEqual([]);
+    agent.answers['GET /tasks'] = () => refuse('UNREACHABLE', 'the agent is ending');
+    expect(await ask('host', 'drain', '--timeout', '1ms', 'alpha')).toMatchObject({
+      code: 1,
+      err: expect.stringContaining('alpha stays drained, but the agent no longer answers'),
+    });
+  });
+
   it('needs an agent that has its route', async () => {
     agent.answers['POST /volumes/:volume/move'] = ({ path }) =>
       refuse('NOT_FOUND', `POST ${path}: there is no such endpoint`);

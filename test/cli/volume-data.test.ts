@@ -1,5 +1,5 @@
 /** Saved volumes of two real agents: written back whole, on either host, or not at all. */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -159,6 +159,37 @@ it('any client can find a move, follow it and cancel it, on the host with the da
     );
   }
   expect(rowsOn(second)).toBe('saved');
+});
+
+it('a move can follow a cancelled one at once, and its event says who asked', async () => {
+  const client = createClient(first.socket);
+  const move = { params: { volume: 'shop_db' }, body: { to: 'first' } };
+  const cancelled = async (): Promise<void> => {
+    for await (const line of client.operation('POST /volumes/:volume/move', move)) {
+      if (!('operation' in line)) continue;
+      await until('files arrive', async () => arrivals() !== '[]');
+      await client.call('POST /operations/:operation/cancel', { params: { operation: line.operation.id } });
+    }
+  };
+  const arrivals = (): string => readFileSync(join(first.dir, 'data', 'arrivals.json'), 'utf8');
+  await expect(cancelled()).rejects.toMatchObject({ code: 'CANCELLED' });
+  rmSync(join(volumeFolder(second, 'shop_db'), 'big'));
+  const moved = await shoal(['volume', 'move', 'shop_db', '--to', 'first'], {
+    socket: first.socket,
+    env: { USER: 'ci' },
+  });
+  expect(moved).toMatchObject({ code: 0 });
+  expect(rowsOn(first)).toBe('saved');
+  expect((await on(first, 'events')).out).toContain(
+    'volume shop_db was moved from second to first, by an operator on first (ci)',
+  );
+});
+
+it('a drain whose time is up is listed as failed', async () => {
+  // The time is too short for a new report of the other host.
+  expect(await on(first, 'host', 'drain', 'second', '--timeout', '1ms')).toMatchObject({ code: 1 });
+  const { data } = await createClient(first.socket).call('GET /operations', {});
+  expect(data.at(-1)).toMatchObject({ title: 'drain second', state: 'failed', error: { code: 'TIMED_OUT' } });
 });
 
 it('names a volume that does not exist', async () => {

@@ -1,8 +1,8 @@
 /** The agent's wait for a drained host. */
 import { expect, it } from 'vitest';
 import { untilEmpty } from '../../agent/api/endpoints/drain.ts';
-import type { Left } from '../../protocol/contract/moves.ts';
-import { task } from '../cli/fake-agent.ts';
+import { containersOn, type Left } from '../../protocol/contract/moves.ts';
+import { host, task } from '../cli/fake-agent.ts';
 
 const never = new AbortController().signal;
 
@@ -21,6 +21,14 @@ it('a drain is done only when the containers of the host have ended', async () =
     { progress: ['alpha: 1 to move, shop_web.1', '  shop_web.1  alpha  running'] },
     { progress: ['alpha: 1 container still stops'] },
   ]);
+});
+
+it('a host is not taken for empty by a report from before the wait, or without one', () => {
+  const load = { cpuMille: 0, memoryMille: 0, containers: 0, ageMs: 400 };
+  expect(containersOn(host({ self: false, load }), 1_000)).toBeNull();
+  expect(containersOn(host({ self: false, load }), 2_000)).toBe(0);
+  expect(containersOn(host({ self: false, state: 'unknown', load: null }), 2_000)).toBeNull();
+  expect(containersOn(host({ self: false, state: 'failed', load: null }), 0)).toBe(0);
 });
 
 it('the wait ends at its timeout, and at a cancel', async () => {

@@ -9,15 +9,18 @@ function begun(isCancellable = true) {
   const operations = openOperations(() => undefined);
   const end = Promise.withResolvers<object>();
   let report: Report = () => undefined;
-  const id = operations.begin({
-    title: 'move data',
-    isCancellable,
-    run(given, cancelled) {
-      report = given;
-      void once(cancelled, 'abort').then(() => end.reject(cancelled.reason));
-      return end.promise;
+  const id = operations.begin(
+    {
+      title: 'move data',
+      isCancellable,
+      run(given, cancelled) {
+        report = given;
+        void once(cancelled, 'abort').then(() => end.reject(cancelled.reason));
+        return end.promise;
+      },
     },
-  });
+    null,
+  );
   function follow(write = async (): Promise<void> => undefined) {
     const [lines, gone] = [[] as object[], new AbortController()];
     const take = (line: object): Promise<void> => {
@@ -66,7 +69,7 @@ it('refuses to cancel an operation that cannot stop, or an unknown one', () => {
 it('forgets old operations that have ended, but none that runs', async () => {
   const { operations, id } = begun();
   for (let count = 0; count < 60; count += 1) {
-    operations.begin({ title: 'short', isCancellable: false, run: async () => ({}) });
+    operations.begin({ title: 'short', isCancellable: false, run: async () => ({}) }, null);
     await turn();
   }
   expect(operations.list()).toHaveLength(52);

@@ -1,14 +1,19 @@
 /** The operation that drains a host. A task with data can leave the host only together with that data. */
 
 import { z } from 'zod';
-import type { HostInfo, VolumeInfo } from '../../../protocol/contract/api.ts';
-import { isFolder } from '../../../protocol/contract/folder.ts';
+import type { HostInfo } from '../../../protocol/contract/api.ts';
+import { failure } from '../../../protocol/contract/errors.ts';
 import {
   type Copied,
+  containersOn,
   type Drain,
   type Drained,
+  isEmpty,
   type Left,
+  leftLines,
   leftText,
+  stayingLines,
+  usedOn,
 } from '../../../protocol/contract/moves.ts';
 import { DEFAULT_TIMEOUT_MS } from '../../../protocol/contract/waiting.ts';
 import type { HostId } from '../../../protocol/identity.ts';
@@ -22,7 +27,7 @@ import type { Planned } from '../../operations/registry.ts';
 import { readBody } from '../../requests/body.ts';
 import { type Answer, ApiError, command, envelopeOf, type Request, read } from '../../requests/handler.ts';
 import { namedHost } from './hosts.ts';
-import { carryVolume, leftBehind } from './move-volume.ts';
+import { carryVolume } from './move-volume.ts';
 import { listTasks } from './tasks.ts';
 
 const LOOK_MS = 250;
@@ -38,8 +43,12 @@ export function planDrain(request: Request): Planned<Answer<Drain>, Copied | Dra
   // Use the id from here on, since two hosts may share a name.
   const { id, name } = host;
   return {
-    title: `drain ${name}${withData ? ' with its data' : ''}`,
+    title: `${timeoutMs === 0 ? 'begin to ' : ''}drain ${name}${withData ? ' with its data' : ''}`,
     isCancellable: true,
+    shortfall: ({ data }) =>
+      data.converged || timeoutMs === 0
+        ? null
+        : failure('TIMED_OUT', `${name} is not empty yet: ${leftText(data)}`),
     async run(report, cancelled) {
       if (withData) await prefixed(`${name} was not drained`, moveData(request, id, report, cancelled));
       const answer = await command<HostInfo>(request, {
@@ -48,8 +57,8 @@ export function planDrain(request: Request): Planned<Answer<Drain>, Copied | Dra
         availability: 'drain',
       });
       report({ drained: envelopeOf(request, answer) });
-      for (const message of stayingLines(usedOn(request, id), name)) report({ message });
-      const look = (): Left => read(request, (state) => leftOn(state, id));
+      for (const message of stayingLines(read(request, listVolumes), host)) report({ message });
+      const look = (waitedMs: number): Left => read(request, (state) => leftOn(state, id, waitedMs));
       const end = await prefixed(
         `${name} stays drained`,
         untilEmpty(look, name, timeoutMs, report, cancelled),
@@ -67,11 +76,6 @@ const prefixed = <T>(outcome: string, part: Promise<T>): Promise<T> =>
       : error;
   });
 
-const usedOn = (request: Request, host: HostId): VolumeInfo[] =>
-  read(request, listVolumes).filter(
-    ({ hostId, usedBy, isRemote }) => hostId === host && usedBy.length > 0 && !isRemote,
-  );
-
 async function moveData(
   request: Request,
   host: HostId,
@@ -81,39 +85,23 @@ async function moveData(
   // Volumes of one task move together, so list the volumes again after each move.
   for (;;) {
     cancelled.throwIfAborted();
-    const next = usedOn(request, host).find(({ unnamed }) => !unnamed);
+    const next = usedOn(read(request, listVolumes), host).find(({ unnamed }) => !unnamed);
     if (!next) return;
     const moved = await carryVolume(request, { volume: next.name }, report, cancelled);
     report({ message: `moved ${next.name} to ${moved.host}, with ${next.usedBy.join(', ')}` });
   }
 }
 
-/** Names the tasks that wait until the host is active again, and what would move them. */
-function stayingLines(used: readonly VolumeInfo[], host: string): string[] {
-  const staying = used.filter(({ unnamed }) => !unnamed);
-  const lines = staying.map(({ name, usedBy }) => {
-    const advice = isFolder(name)
-      ? 'a bind mount stays with its host, a named volume could move'
-      : `\`shoal volume move ${name} --to HOST\` moves it`;
-    return `${usedBy.join(', ')} stops, since its data is in ${name} on ${host}: ${advice}`;
-  });
-  if (staying.some(({ name }) => !isFolder(name)))
-    lines.push(`\`shoal host drain ${host} --with-data\` moves all of them`);
-  return [...leftBehind(used), ...lines];
-}
-
-/** A host that is down or was removed has no containers, since they cannot be listed. */
-function leftOn(state: State, host: HostId): Left {
+function leftOn(state: State, host: HostId, waitedMs: number): Left {
   const tasks = listTasks(state, null, null, false).filter(
     (task) => task.hostId === host && task.state !== 'finished',
   );
   if (tasks.length > 0 || isFailure(findHost(state, host))) return { tasks, containers: 0 };
-  const info = hostInfo(state, host);
-  return { tasks, containers: info.state === 'alive' ? (info.load?.containers ?? 0) : 0 };
+  return { tasks, containers: containersOn(hostInfo(state, host), waitedMs) };
 }
 
 export async function untilEmpty(
-  look: () => Left,
+  look: (waitedMs: number) => Left,
   host: string,
   timeoutMs: number,
   report: Report,
@@ -121,14 +109,11 @@ export async function untilEmpty(
 ): Promise<Omit<Drain, 'host'>> {
   const start = performance.now();
   for (;;) {
-    const left = look();
-    const converged = left.tasks.length === 0 && left.containers === 0;
     const waitedMs = Math.round(performance.now() - start);
+    const left = look(waitedMs);
+    const converged = isEmpty(left);
     if (converged || waitedMs >= timeoutMs) return { ...left, converged, waitedMs };
-    const tasks = left.tasks.map(
-      (task) => `  ${[task.name, task.host, task.state, task.message].filter((word) => word).join('  ')}`,
-    );
-    report({ progress: [`${host}: ${leftText(left)}`, ...tasks] });
+    report({ progress: leftLines(left, host) });
     await delay(LOOK_MS, cancelled);
     cancelled.throwIfAborted();
   }

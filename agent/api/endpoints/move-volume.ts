@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import type { VolumeInfo } from '../../../protocol/contract/api.ts';
 import { bytes } from '../../../protocol/contract/bytes.ts';
-import type { Copied } from '../../../protocol/contract/moves.ts';
+import { type Copied, leftBehind } from '../../../protocol/contract/moves.ts';
 import { hostName } from '../../../protocol/membership/view.ts';
 import { listVolumes, volumeInfo } from '../../../protocol/queries/volumes.ts';
 import { isVolumeName } from '../../../protocol/records/volume.ts';
@@ -63,9 +63,10 @@ async function beginMove(request: Request, options: MoveRequest): Promise<ExecSe
     return { hostId: found, name: hostName(state, found) };
   });
   const place = { hostId, host: name, subject: options.volume, where: 'which has it' };
-  if (hostId !== member.identity.host)
-    return beginThere(member, place, (stream, peer) => remoteMoveVolume(stream, options, peer));
-  return moveVolume(member, options).catch((error) => {
+  const asker = { by: member.identity.host, caller: request.caller.name };
+  if (hostId !== asker.by)
+    return beginThere(member, place, (stream, peer) => remoteMoveVolume(stream, options, peer, asker.caller));
+  return moveVolume(member, options, asker).catch((error) => {
     throw new ApiError(error instanceof CallRefused ? error.code : 'NOT_RUNNING', firstLineOf(error));
   });
 }
@@ -120,14 +121,6 @@ async function untilCopied(
     report({ progress: [] });
   }
 }
-
-/** Says for each of these volumes that has no name what its task loses on another host. */
-export const leftBehind = (volumes: readonly VolumeInfo[]): string[] =>
-  volumes.flatMap(({ name, host, unnamed }) =>
-    unnamed
-      ? `${unnamed.task} begins with an empty ${unnamed.path} if another host takes it: its files stay in volume ${name} on ${host}`
-      : [],
-  );
 
 /** Says what the services of a volume leave behind when it moves. `all`: the volumes before the move. */
 export function leftByMove(all: readonly VolumeInfo[], volume: string): string[] {

@@ -1,6 +1,7 @@
 /** The operation that restores a backup: brings back what the mesh has lost or holds in an older state, and names what is still missing. */
 import type { Backup, HostInfo } from '../../../protocol/contract/api.ts';
-import type { Restored } from '../../../protocol/contract/restore.ts';
+import { failure } from '../../../protocol/contract/errors.ts';
+import { isMissing, type Restored } from '../../../protocol/contract/restore.ts';
 import type { Planned } from '../../operations/registry.ts';
 import { type Answer, ApiError, memberOf, type Request } from '../../requests/handler.ts';
 import type { OwnRoutes } from '../own-routes.ts';
@@ -45,6 +46,10 @@ export function beginRestore(request: Request, routes: OwnRoutes): Planned<Answe
   return {
     title: `${dryRun ? 'plan to ' : ''}restore the backup of ${backup.at}`,
     isCancellable: true,
+    shortfall({ data }) {
+      const missing = data.filter(isMissing).length;
+      return missing === 0 ? null : failure('NOT_RUNNING', `${missing} of ${data.length} not back yet`);
+    },
     async run(report, cancelled) {
       // Secrets can be compared only by their content, since a restored one has a new stamp.
       const { data: held } = await routes.call('GET /backup', { query: { keys: 'true' } });

@@ -1,6 +1,7 @@
 /** The operation that runs a one-off command: creates its service, passes on its output, and removes the service at the end. */
 import { randomInt } from 'node:crypto';
 import { z } from 'zod';
+import { failure } from '../../../protocol/contract/errors.ts';
 import type { RunNews, RunResult } from '../../../protocol/contract/run.ts';
 import { isOneOff } from '../../../protocol/placement/one-off.ts';
 import { delay } from '../../engine/pace.ts';
@@ -43,12 +44,16 @@ interface Run {
 /** The operation that will remove a one-off service, by the service's name. A later operation takes that duty over. */
 const keepers = new Map<string, AbortController>();
 
+const shortfall: NonNullable<PlannedRun['shortfall']> = ({ data: { exitCode } }) =>
+  exitCode === 0 ? null : failure('NOT_RUNNING', `the command ended with code ${exitCode}`);
+
 export function beginRun(request: Request, routes: OwnRoutes): PlannedRun {
   const wanted = readBody(runBody, request.body);
   const original = read(request, (state) => namedService(state, wanted.service));
   return {
     title: `run a command of ${original.name}`,
     isCancellable: true,
+    shortfall,
     async run(report, cancelled, followers) {
       const { data: service } = await routes.call('GET /services/:service', {
         params: { service: original.id },
@@ -80,6 +85,7 @@ export function resumeRun(request: Request, routes: OwnRoutes): PlannedRun {
   return {
     title: `wait for ${name}`,
     isCancellable: true,
+    shortfall,
     run(report, cancelled, followers) {
       const run = { routes, name, report, cancelled, followers };
       return keep(run, (stop) => awaitExit(run, stop));

@@ -147,6 +147,7 @@ const rights = (): Blocks => [
 const operations = (): Blocks => [
   `An operation is a long change that the agent carries out. Its route answers with one ${linkTo('OperationLine')} after the other, and the first has its id. ` +
     'A wrong request gets an error with its status; later errors are the last line. ' +
+    'It has succeeded only if its last line has `result` and no `shortfall`; the list then calls it `done`. ' +
     'A client that closes its connection cancels nothing, and any client of the same agent can follow the operation again.',
   'Each agent knows only the operations that were begun on it, and forgets them when it restarts. Its log has the outcome of each.',
   fenced(

@@ -1,4 +1,4 @@
-// `shoal run` and `shoal restore` as operations of the agent, on real hosts and beside a host of 0.2.
+// `shoal run`, `shoal restore` and `shoal host drain` as operations of the agent, on real hosts and beside a host of 0.2.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -9,6 +9,9 @@ import { available } from '../../hosts/setup.ts';
 import { prepareRelease, RELEASED_SHOAL, startReleasedAgent } from './released.ts';
 
 const STACK = `services: {web: {image: "${BUSYBOX_IMAGE}", command: [sleep, "1000"], stop_grace_period: 1s}}`;
+const ON_H2 = `image: "${BUSYBOX_IMAGE}", command: [sleep, "1000"], deploy: {placement: {constraints: [node.hostname==h2]}}`;
+const KEPT = `{services: {db: {${ON_H2}, stop_grace_period: 1s, volumes: ["db:/data"]}}, volumes: {db: {}}}`;
+const SLOW = `services: {web: {${ON_H2}, stop_grace_period: 15s}}`;
 
 const released = await prepareRelease();
 
@@ -33,6 +36,8 @@ describe.skipIf(!available().ok)('restore and run', () => {
   it('a slow reader gets all the output of another host, and the exit code', async () => {
     const ran = await type(1, "shoal run --host h2 web -- sh -c 'seq 50000; exit 3' | (sleep 15; wc -l)");
     expect(ran).toMatchObject({ code: 3, stdout: '50000\n', stderr: '' });
+    const list = `curl -s --unix-socket ${bed.host(1).shoalSocket} http://shoal/shoal/v1/operations`;
+    expect(JSON.parse(ok(await type(1, list))).data).toMatchObject([{ state: 'failed' }]);
   });
 
   it('the container of a killed client is removed', async () => {
@@ -81,4 +86,25 @@ describe.skipIf(!available().ok)('restore and run', () => {
       expect(ok(await type(1, 'shoal rm shop_web && shoal restore old.json'))).toMatch(/shop_web +created/);
     },
   );
+
+  it.skipIf(!released.ok)('an agent of 0.2 drains its host, and names the data that stays', async () => {
+    writeFileSync(join(bed.host(1).dir, 'kept.yml'), KEPT);
+    ok(await type(1, 'shoal deploy -f kept.yml kept'));
+    const drained = await type(2, 'shoal host drain h2');
+    expect(ok(drained)).toContain('h2 runs nothing more');
+    expect(drained.stderr).toContain('kept_db stops, since its data is in kept_db on h2');
+    expect(ok(await bed.docker(2, 'ps'))).not.toContain('kept_db');
+    ok(await type(2, 'shoal host activate h2'));
+  });
+
+  it("a drain's wait outlives the crash of the agent that was asked", async () => {
+    writeFileSync(join(bed.host(1).dir, 'slow.yml'), SLOW);
+    ok(await type(1, 'shoal deploy -f slow.yml slow'));
+    const drained = type(1, 'shoal host drain h2');
+    await expect.poll(async () => ok(await type(2, 'shoal hosts')), { timeout: HEAL_MS }).toContain('drain');
+    await bed.stopAgent(1, 'SIGKILL');
+    await bed.startAgent(1);
+    expect(ok(await drained)).toContain('h2 runs nothing more');
+    expect(ok(await bed.docker(2, 'ps'))).not.toContain('slow_web');
+  });
 });

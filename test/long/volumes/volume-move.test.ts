@@ -127,7 +127,7 @@ describe.skipIf(!ready.ok)('a database that moves between two hosts', () => {
       ok(await move(home, old));
       await runsOn(old);
       await db.grows(old, count + 5);
-      expect(await scene.cli(bed.host(old), 'host', 'drain', `h${old}`)).toMatchObject({
+      expect(await scene.cli(bed.host(old), 'host', 'drain', `h${old}`, '--with-data')).toMatchObject({
         code: 1,
         err: expect.stringContaining('too old for this command'),
       });
