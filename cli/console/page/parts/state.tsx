@@ -1,6 +1,8 @@
 /** States as an icon and a word, and notices. */
+import { computed } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import type { HostInfo, ServiceInfo, TaskState } from '../../../../protocol/contract/api.ts';
+import { mesh } from '../connection/index.ts';
 import { Icon } from './icon.tsx';
 import { hostTone, serviceTone, TASK_TONES, type Tone } from './tones.ts';
 
@@ -25,8 +27,19 @@ export function HostStatus({ host }: { host: HostInfo }) {
   return <State tone={tone}>{word}</State>;
 }
 
+export const tasksByService = computed(() =>
+  Map.groupBy(mesh.value?.tasks ?? [], ({ serviceId }) => serviceId),
+);
+
+export const silentHosts = computed(
+  () =>
+    new Set<string | null>(
+      mesh.value?.hosts.filter(({ state }) => state !== 'alive').map(({ name }) => name),
+    ),
+);
+
 export function ServiceStatus({ service }: { service: ServiceInfo }) {
-  const [tone, word] = serviceTone(service);
+  const [tone, word] = serviceTone(service, tasksByService.value.get(service.id) ?? [], silentHosts.value);
   return <State tone={tone}>{word}</State>;
 }
 

@@ -1,5 +1,11 @@
 /** Gives the states of tasks, hosts and services a tone and a word. */
-import type { HostInfo, HostState, ServiceInfo, TaskState } from '../../../../protocol/contract/api.ts';
+import type {
+  HostInfo,
+  HostState,
+  ServiceInfo,
+  TaskInfo,
+  TaskState,
+} from '../../../../protocol/contract/api.ts';
 
 export type Tone = 'ok' | 'busy' | 'warn' | 'bad' | 'idle';
 
@@ -33,21 +39,30 @@ export function hostTone({ state, availability, engine }: HostInfo): [Tone, stri
   return availability === 'active' ? HOSTS.alive : ['idle', availability === 'drain' ? 'drained' : 'paused'];
 }
 
-export function serviceTone({
-  running,
-  desired,
-  update,
-  wentBack,
-  mode,
-  message,
-}: ServiceInfo): [Tone, string] {
+/** `running` of a job counts its finished tasks too, so only the tasks tell whether it has ended. */
+function jobTone(desired: number, tasks: readonly TaskInfo[]): [Tone, string] {
+  const finished = tasks.filter(({ state, isFormer }) => state === 'finished' && !isFormer).length;
+  if (tasks.some(({ state, isFormer }) => state === 'failed' && !isFormer)) return ['bad', 'job has failed'];
+  if (finished >= desired) return ['idle', 'job has finished'];
+  const isAtWork = tasks.some(({ state }) => state === 'running' || TASK_TONES[state] === 'busy');
+  return [isAtWork ? 'busy' : 'warn', `job, ${finished}/${desired} finished`];
+}
+
+/** `tasks`: those of the service. `silent`: names of the hosts that are not heard, whose tasks may have ended. */
+export function serviceTone(
+  { running, desired, update, wentBack, mode }: ServiceInfo,
+  tasks: readonly TaskInfo[],
+  silent: ReadonlySet<string | null>,
+): [Tone, string] {
   const counts = `${running}/${desired}`;
   if (update === 'paused') return ['warn', `${counts}, update paused`];
-  if (mode.endsWith('-job'))
-    return message ? ['warn', 'job, not done'] : [running > 0 ? 'busy' : 'idle', 'job'];
   if (desired === 0) return ['idle', 'no tasks'];
+  const hasFinished = tasks.length > 0 && tasks.every(({ state }) => state === 'finished');
+  if (mode.endsWith('-job') || hasFinished) return jobTone(desired, tasks);
   if (running === 0) return ['bad', `${counts} running`];
   if (update === 'updating') return ['busy', `${counts}, updating`];
   if (wentBack) return ['warn', `${counts}, rolled back`];
+  const unsure = tasks.filter(({ state, host }) => state === 'running' && silent.has(host)).length;
+  if (unsure > 0) return ['warn', `${counts}, ${unsure} not heard`];
   return [running < desired ? 'warn' : 'ok', `${counts} running`];
 }
