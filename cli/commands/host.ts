@@ -1,4 +1,4 @@
-/** `shoal host add|upgrade|inspect|drain|activate|label|remove`: commands for single hosts. */
+/** `shoal host add|upgrade|inspect|drain|pause|activate|label|remove`: commands for single hosts. */
 import { type Command, Option } from 'commander';
 import { type Context, show } from '../context.ts';
 import { UsageError } from '../failure.ts';
@@ -14,12 +14,18 @@ const inspect = async (context: Context, host: string): Promise<void> => {
   show(context, await context.call('GET /hosts/:host', { params: { host } }), tree);
 };
 
-const activate = async (context: Context, host: string): Promise<void> => {
+const setAvailability = async (
+  context: Context,
+  host: string,
+  availability: 'active' | 'pause',
+): Promise<void> => {
   const answer = await context.call('POST /hosts/:host/availability', {
     params: { host },
-    body: { availability: 'active' },
+    body: { availability },
   });
-  show(context, answer, ({ name }) => `${name} takes tasks again`);
+  const said =
+    availability === 'active' ? 'takes tasks again' : 'is paused: it keeps its tasks and takes no new ones';
+  show(context, answer, ({ name }) => `${name} ${said}`);
 };
 
 const remove = async (context: Context, host: string): Promise<void> => {
@@ -132,8 +138,11 @@ export const define: CommandModule['define'] = (command, act) => {
     .action((name: string, waitOptions: WaitOptions & { withData?: boolean }) =>
       act((context) => drain(context, name, waitOptions)),
     );
-  onHost(command, 'activate', 'let a drained host take tasks again').action((name: string) =>
-    act((context) => activate(context, name)),
+  onHost(command, 'pause', 'let a host keep its tasks but take no new ones').action((name: string) =>
+    act((context) => setAvailability(context, name, 'pause')),
+  );
+  onHost(command, 'activate', 'let a drained or paused host take tasks again').action((name: string) =>
+    act((context) => setAvailability(context, name, 'active')),
   );
   defineLabel(command, act);
   onHost(command, 'remove', 'remove a dead or drained host from the mesh for good').action((name: string) =>

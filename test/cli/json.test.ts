@@ -38,6 +38,7 @@ const CONTRACT: [command: string, document: string, data: string][] = [
   ['scale -d test_web=1', 'data freshness kept', SERVICE],
   ['scale test_web=1', 'converged data freshness kept tasks', SERVICE],
   ['update -d test_web --env A=b', 'data freshness kept', 'changed id result service'],
+  ['host pause json', 'data freshness kept', HOST],
   ['host activate json', 'data freshness kept', HOST],
   ['events', 'at by caller cause detail from host hostId id kind seenBy service serviceId task text', ''],
   ['ps nothing', 'error', ''],
