@@ -1,12 +1,13 @@
 /** Says how old the view is, which hosts are silent, and what happens while no host answers. */
-import { freshness, heardAtMs, link } from '../connection/index.ts';
+import { freshness, link } from '../connection/index.ts';
 import { Age, duration, Empty, Loading, listed, Notice, now, Sentence, State } from '../parts/index.ts';
 import { hasView } from './view.ts';
 
 /** The console needs about this long to reach another host. Until then the page only says that it is changing. */
 const CHANGE_MS = 5000;
 
-const downMs = (): number => now.value - (heardAtMs.value ?? link.value.downSinceMs ?? now.value);
+const downSinceMs = (): number => link.value.downSinceMs ?? now.value;
+const downMs = (): number => now.value - downSinceMs();
 
 export function ViewAge() {
   const { status, host, isReadOnly } = link.value;
@@ -63,7 +64,7 @@ export function LinkNotice() {
       <strong>
         This view is from{' '}
         <span aria-live="off">
-          <Age at={heardAtMs.value ?? 0} />
+          <Age at={downSinceMs()} />
         </span>
         , and may be wrong by now.
       </strong>{' '}

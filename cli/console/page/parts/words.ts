@@ -23,10 +23,3 @@ export const commandLine = (words: readonly string[]): string =>
     .join(' ');
 
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
-
-/** Returns a class that sets `--hue`. A name has the same hue on every screen. */
-export function hueOf(name: string): string {
-  let hash = 0;
-  for (const character of name) hash = (hash * 31 + character.codePointAt(0)!) % 65_521;
-  return `hue-${hash % 8}`;
-}

@@ -1,4 +1,5 @@
 /** One host: its facts, load, tasks and observers. */
+import './host.css';
 import type { HostInfo, TaskInfo } from '../../../../../protocol/contract/api.ts';
 import { bytes } from '../../../../../protocol/contract/bytes.ts';
 import type { Keyed } from '../../../../../protocol/contract/state.ts';
@@ -62,14 +63,11 @@ export function HostScreen({ name }: ScreenProps) {
           </Notice>
         ))}
       <DrainProgress host={host.name} />
-      <div class="columns">
-        <Section title="Load" note={isSilent ? 'as last reported' : 'a mark shows what tasks have reserved'}>
+      <Section title="Load" note={isSilent ? 'as last reported' : 'a mark shows what tasks have reserved'}>
+        <div class="loads">
           <LoadBars host={host} />
-        </Section>
-        <Section title="Facts">
-          <HostFacts host={host} />
-        </Section>
-      </div>
+        </div>
+      </Section>
       <Section title="Tasks">
         <Table
           label="Tasks"
@@ -79,7 +77,12 @@ export function HostScreen({ name }: ScreenProps) {
           empty={<Empty title={`No task runs on ${host.name}`}>{whyEmpty(host)}</Empty>}
         />
       </Section>
-      <Observers host={host} />
+      <div class="columns">
+        <Section title="Facts">
+          <HostFacts host={host} />
+        </Section>
+        <Observers host={host} />
+      </div>
     </Page>
   );
 }

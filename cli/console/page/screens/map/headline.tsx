@@ -1,6 +1,7 @@
 /** The top of the map: one sentence about the whole mesh, and below it the troubles. */
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
+import type { TaskInfo } from '../../../../../protocol/contract/api.ts';
 import type { MeshState } from '../../../../../protocol/contract/state.ts';
 import type { Trouble } from '../../../../../protocol/contract/troubles.ts';
 import {
@@ -32,34 +33,54 @@ interface Said {
 
 const Since = ({ at }: { at: number }) => <span aria-hidden="true"> · {duration(now.value - at)}</span>;
 
-function ofStory({ hosts, startAt, tasks, waiting, took }: Story, isAllServed: boolean): Said {
+/** Returns why a task does not start; empty if it is on its way. The short pause after every loss is no obstacle. */
+const obstacleOf = ({ state, message }: TaskInfo): string =>
+  TASK_TONES[state] === 'busy'
+    ? ''
+    : (message ?? '')
+        .split('; ')
+        .filter((part) => !part.includes('lost a moment ago'))
+        .join('; ');
+
+const isAllServed = ({ services, troubles }: MeshState): boolean =>
+  services.every(({ mode, running, desired }) => mode.endsWith('-job') || running >= desired) &&
+  !troubles.some(({ severity, subject }) => severity === 'critical' && subject.type !== 'host');
+
+function ofStory({ hosts, startAt, tasks, waiting, took }: Story, mesh: MeshState): Said {
   const [lost, its] = [`${listed(hosts)} lost`, hosts.length === 1 ? 'its' : 'their'];
   if (tasks === 0)
     return { tone: 'warn', title: `${lost}, no task ran there`, detail: 'The services are not affected.' };
   if (took)
     return {
-      tone: isAllServed ? 'ok' : 'warn',
-      title: `${lost}, ${isAllServed ? 'everything' : `${its} tasks`} served again ${took}`,
-      detail: `Other hosts have taken over from ${listed(hosts)}, which ran ${count(tasks, 'task')}.`,
+      tone: isAllServed(mesh) ? 'ok' : 'warn',
+      title: `${lost}, ${isAllServed(mesh) ? 'everything' : `${its} tasks`} served again ${took}`,
+      detail: `${listed(hosts)} ran ${count(tasks, 'task')}. The other hosts have taken over.`,
     };
-  const stuck = waiting.filter(
-    ({ state, message }) => TASK_TONES[state] !== 'busy' && message && !message.includes('a moment ago'),
+  const served = `${tasks - waiting.length} of ${count(tasks, 'task')} served again`;
+  const stuck = waiting.filter(obstacleOf);
+  const [first] = stuck;
+  const names = listed((first ? stuck : waiting).map(({ name }) => name));
+  const detail = (text: string) => (
+    <>
+      <Sentence text={`${text} · ${served}`} />
+      <Since at={startAt} />
+    </>
   );
-  const names = listed((stuck.length > 0 ? stuck : waiting).map(({ name }) => name));
-  const first = stuck[0];
+  if (!first)
+    return {
+      tone: 'busy',
+      title: `${lost}, ${count(waiting.length, 'task')} on the way`,
+      detail: detail(names),
+    };
+  const isOne = stuck.length === 1;
+  const isData = stuck.every(({ service }) =>
+    mesh.troubles.some(({ kind, subject }) => kind === 'waits-for-data' && subject.name === service),
+  );
   return {
-    tone: first ? 'bad' : 'busy',
-    title: first
-      ? `${lost}, ${names} ${stuck.length === 1 ? 'waits' : 'wait'}`
-      : `${lost}, ${count(waiting.length, 'task')} on the way`,
-    detail: (
-      <>
-        {first ? <Sentence text={`${first.name}: ${first.message}`} /> : names} · {tasks - waiting.length} of{' '}
-        {tasks} served again
-        <Since at={startAt} />
-      </>
-    ),
-    ...(first && { command: commandLine(['shoal', 'why', first.name]) }),
+    tone: 'bad',
+    title: `${lost}, ${names} ${isOne ? 'waits' : 'wait'}${isData ? ` for ${isOne ? 'its' : 'their'} data` : ''}`,
+    detail: detail(`${first.name}: ${obstacleOf(first)}`),
+    command: commandLine(['shoal', 'why', first.name]),
   };
 }
 
@@ -74,9 +95,12 @@ const ofTrouble = ({ severity, subject, text, cause, done, command }: Trouble): 
 
 function ofCalm({ hosts, services, tasks }: MeshState): Said {
   const running = tasks.filter(({ state }) => state === 'running').length;
-  const open = tasks.filter(({ state }) => !['ok', 'idle'].includes(TASK_TONES[state]));
+  const heard = new Set(hosts.filter(({ state }) => state === 'alive').map(({ id }) => id));
+  const open = tasks.filter(
+    ({ state, hostId }) => TASK_TONES[state] !== 'idle' && !(state === 'running' && heard.has(hostId ?? '')),
+  );
   const stacks = new Set(services.flatMap(({ stack }) => stack ?? [])).size;
-  const alive = count(hosts.filter(({ state }) => state === 'alive').length, 'host');
+  const alive = count(heard.size, 'host');
   if (services.length === 0)
     return {
       tone: 'idle',
@@ -85,8 +109,7 @@ function ofCalm({ hosts, services, tasks }: MeshState): Said {
       command: 'shoal deploy -f compose.yaml shop',
     };
   const detail = `${count(running, 'task')} of ${count(services.length, 'service')}${stacks > 0 ? ` in ${count(stacks, 'stack')}` : ''}, on ${alive}`;
-  if (open.length > 0)
-    return { tone: 'busy', title: `${count(open.length, 'task')} not running yet`, detail };
+  if (open.length > 0) return { tone: 'busy', title: `Waiting for ${count(open.length, 'task')}`, detail };
   return running === 0
     ? { tone: 'idle', title: 'No task runs now', detail }
     : { tone: 'ok', title: 'Everything is served', detail };
@@ -101,7 +124,7 @@ const isTold = ({ kind, subject }: Trouble, { hosts, waiting }: Story): boolean 
 
 const Line = ({ tone, title, detail, command, isHead }: Said & { isHead?: boolean }) => (
   <div class={`${isHead ? 'headline' : 'trouble'} tone-${tone}`}>
-    <Icon name={tone} />
+    <Icon name={isHead && tone === 'ok' ? 'check' : tone} />
     <div>
       <strong role={isHead ? 'status' : undefined}>{title}</strong>
       <div class="muted">{detail}</div>
@@ -116,10 +139,7 @@ export function Headline({ mesh }: { mesh: MeshState }) {
   const troubles = mesh.troubles
     .filter((trouble) => !told || !isTold(trouble, told))
     .sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'));
-  const isAllServed =
-    !troubles.some(({ severity, subject }) => severity === 'critical' && subject.type !== 'host') &&
-    mesh.tasks.every(({ state }) => ['ok', 'idle'].includes(TASK_TONES[state]));
-  const lines = [...(told ? [ofStory(told, isAllServed)] : []), ...troubles.map(ofTrouble)];
+  const lines = [...(told ? [ofStory(told, mesh)] : []), ...troubles.map(ofTrouble)];
   const [head = ofCalm(mesh), ...rest] = lines;
   return (
     <section class="troubles" aria-label="State of the mesh">

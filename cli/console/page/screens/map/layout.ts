@@ -1,11 +1,13 @@
 /** Sorts the tasks into the boxes of their hosts. */
 import type { HostInfo, TaskInfo } from '../../../../../protocol/contract/api.ts';
 import type { Keyed, MeshState } from '../../../../../protocol/contract/state.ts';
+import { hueOf } from '../../parts/index.ts';
 import type { Loss } from './losses.ts';
 
 export interface Tile {
   task: TaskInfo;
   stack: string | null;
+  hue: string;
   /** the lost host from which the task has come */
   from?: string | undefined;
   /** The tile only marks where a task of a lost host was. The task is now on this host, or nowhere if null. */
@@ -25,8 +27,13 @@ export const byName = (a: { name: string }, b: { name: string }): number => comp
 
 /** A task of a lost host stays in that host's box until another host has started it. */
 export function boxesOf({ hosts, services, tasks }: MeshState, losses: Loss[]): Box[] {
-  const stacks = new Map(services.map(({ id, stack }) => [id, stack]));
-  const tileOf = (task: TaskInfo): Tile => ({ task, stack: stacks.get(task.serviceId) ?? null });
+  const stacks = new Map(services.map(({ id, stack }) => [id, { stack, hue: hueOf(stack ?? '') }]));
+  const tileOf = (task: TaskInfo): Tile => ({
+    task,
+    stack: null,
+    hue: 'hue-0',
+    ...stacks.get(task.serviceId),
+  });
   const origins = new Map(
     losses
       .toSorted((a, b) => a.startAt - b.startAt)

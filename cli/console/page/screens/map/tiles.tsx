@@ -1,6 +1,6 @@
 /** The tiles of one box. They are one stop of the Tab key, and the arrow keys move among them. */
 import { useMemo } from 'preact/hooks';
-import { hueOf, Icon, links, TASK_TONES, type Tone } from '../../parts/index.ts';
+import { Icon, links, TASK_TONES, type Tone } from '../../parts/index.ts';
 import type { Tile } from './layout.ts';
 
 interface TilesProps {
@@ -42,34 +42,36 @@ export function Tiles({ tiles, ...rest }: TilesProps) {
 }
 
 function lookOf({ task, wentTo }: Tile, isSilent: boolean): [Tone, string] {
-  if (wentTo !== undefined) return ['idle', wentTo === null ? 'lost' : `moved to ${wentTo}`];
+  if (wentTo !== undefined) return ['idle', wentTo === null ? 'lost' : `now on ${wentTo}`];
   if (isSilent && task.state === 'running') return ['warn', 'not heard'];
   return [TASK_TONES[task.state], task.state];
 }
 
 function TaskTile(props: Tile & Omit<TilesProps, 'tiles'> & { isFirst: boolean }) {
-  const { task, stack, from, wentTo, isSilent, isDense, isFirst } = props;
+  const { task, stack, hue, from, wentTo, isSilent, isDense, isFirst } = props;
   return useMemo(() => {
     const [tone, word] = lookOf(props, isSilent);
     const label = `${task.name}: ${word}${from ? `, from ${from}` : ''}`;
     const short = stack && task.name.startsWith(`${stack}_`) ? task.name.slice(stack.length + 1) : task.name;
     const marks = `${wentTo === undefined ? '' : 'is-gone'} ${from ? 'has-come' : ''}`;
+    const note = [stack, tone === 'ok' ? from && `from ${from}` : word].filter(Boolean).join(' · ');
     return (
       <li data-task={task.name}>
         <a
-          class={`tile tone-${tone} ${hueOf(stack ?? '')} ${marks}`}
+          class={`tile tone-${tone} ${hue} ${marks}`}
           href={links.service(task.service)}
           tabIndex={isFirst ? 0 : -1}
           title={task.message && wentTo === undefined ? `${label}\n${task.message}` : label}
-          aria-label={label}
+          aria-label={isDense ? label : undefined}
         >
           {!isDense && <strong>{short}</strong>}
-          {!isDense && <small>{tone !== 'ok' ? word : from ? `from ${from}` : (stack ?? word)}</small>}
+          {!isDense && <small>{note || word}</small>}
+          {!isDense && note && tone === 'ok' && <span class="unseen">{word}</span>}
           {wentTo === undefined && (!isDense || tone !== 'ok') && (
             <Icon name={tone === 'ok' ? 'check' : tone} />
           )}
         </a>
       </li>
     );
-  }, [task, stack, from, wentTo, isSilent, isDense, isFirst]);
+  }, [task, stack, hue, from, wentTo, isSilent, isDense, isFirst]);
 }

@@ -1,13 +1,15 @@
 /** The losses of hosts that this tab has seen, on whatever screen it was. */
 import { computed, effect, signal } from '@preact/signals';
-import { freshness, mesh } from '../../connection/index.ts';
+import { freshness, heardAtMs, mesh } from '../../connection/index.ts';
+import { isLive } from '../../parts/index.ts';
 import { NO_WATCH, storyOf, watched } from './losses.ts';
 
 const watch = signal(NO_WATCH);
 
 effect(() => {
-  if (mesh.value && freshness.value)
-    watch.value = watched(watch.peek(), mesh.value, freshness.value, Date.now());
+  // A tab that opens while no host answers gets an old state, which shows no sign of life.
+  if (isLive.value && mesh.value && freshness.value && heardAtMs.value)
+    watch.value = watched(watch.peek(), mesh.value, freshness.value, heardAtMs.value);
 });
 
 const NONE = NO_WATCH.losses;
