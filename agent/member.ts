@@ -2,6 +2,7 @@
 import type { ComposeHost } from './compose/open.ts';
 import type { Dns } from './dns/server.ts';
 import type { Domains } from './domains/open.ts';
+import type { History } from './history/open.ts';
 import type { Images } from './images/open.ts';
 import type { Transfers } from './images/transfers.ts';
 import type { Advertised } from './joining/advertised.ts';
@@ -21,6 +22,7 @@ export interface Member {
   engine: RetirableEngine & Arrivals;
   dns: Dns;
   events: EventRing;
+  history: History;
   /** null: other hosts reach containers by published ports only */
   network: Network | null;
   firewall: FirewallCheck;

@@ -26,6 +26,7 @@ import { replaceCompose } from '../compose/replace.ts';
 import { serveEntry, serveProxy } from '../domains/calls.ts';
 import type { Domains } from '../domains/open.ts';
 import type { Engine, ExecSession } from '../engine/engine.ts';
+import { serveHistory } from '../history/call.ts';
 import { serveImage } from '../images/call-image.ts';
 import { serveImages } from '../images/call-images.ts';
 import { servePlatforms } from '../images/call-platforms.ts';
@@ -85,6 +86,7 @@ export const CALLS: Record<string, Call> = {
   activity: forReaders((context, _request, stream) => serveActivity(started(context), stream)),
   ended: forReaders(({ endedOf }, request, stream) => serveEnded(endedOf, request, stream)),
   events: forReaders(({ events }, request, stream) => serveEvents(events, request, stream)),
+  history: forReaders((context, request, stream) => serveHistory(started(context).history, request, stream)),
   // Workers fetch images too, since they run tasks.
   image: forReaders(({ engine }, request, stream) => serveImage(engine, request, stream)),
   logs: forReaders(({ engine }, request, stream) => serveLogs(engine, request, stream)),

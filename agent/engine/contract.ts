@@ -3,6 +3,7 @@ import type { TagFinding } from '../../protocol/commands/pin.ts';
 import type { TagQuery } from '../../protocol/commands/tags.ts';
 import type { ContainerOptions, EngineEvent, EngineOp, Writer } from '../../protocol/engine.ts';
 import type { CopyOptions } from './copy.ts';
+import type { Counters } from './counters.ts';
 import type { Dial } from './docker/dial.ts';
 import type { WatchArrival } from './docker/pull.ts';
 import type { ExecOptions, ExecSession } from './exec.ts';
@@ -122,6 +123,8 @@ export interface Engine {
   usage(): Promise<Usage>;
   /** Load of each of our running containers, measured for a moment. Rejects with one line if the engine is down. */
   containerUsage(): Promise<ContainerUsage[]>;
+  /** The counters of these running containers, by id; cheap enough for every few seconds. Leaves out those that cannot be read. */
+  counters?(containers: readonly { id: string; name: string }[]): Promise<Map<string, Counters>>;
   /**
    * Lists the named volumes that exist, even if shoal did not create them. Measuring sizes may take minutes.
    * `keys` adds the volumes that have one of these keys in a Compose project. Rejects with one line if the engine is down.

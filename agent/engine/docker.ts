@@ -3,6 +3,7 @@ import type { Engine, EngineSetup } from './contract.ts';
 import { checkLogin } from './docker/check-login.ts';
 import { connectDocker, type DockerTarget } from './docker/connection.ts';
 import { dockerCopy } from './docker/copy.ts';
+import { dockerCounters } from './docker/counters.ts';
 import { dialDocker } from './docker/dial.ts';
 import type { DockerEvent } from './docker/events.ts';
 import { dockerExec } from './docker/exec.ts';
@@ -125,6 +126,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     layerChains: () => layerChains(connection, timing.callMs).catch(() => []),
     usage: usageReader(),
     containerUsage: () => dockerUsage(connection, observer),
+    counters: dockerCounters(connection, log),
     volumes: (names, isMeasured, keys) => listVolumes(connection, names, isMeasured, timing, keys),
     unnamedPaths: (image, options) =>
       pathsOfImage({ connection, owner, callMs: timing.callMs }, image, options),

@@ -14,7 +14,7 @@ import { dockerArch, processInfo } from './process/identity.ts';
 import { processLogs } from './process/logs.ts';
 import { portBook } from './process/ports.ts';
 import type { Supervised } from './process/supervise.ts';
-import { processUsage } from './process/usage.ts';
+import { processCounters, processUsage } from './process/usage.ts';
 import { listVolumes, removeVolume, volumeFolder } from './process/volumes.ts';
 import { reporter } from './reporter.ts';
 
@@ -115,6 +115,7 @@ export function openProcess(dir: string, { owner, log, timing }: EngineSetup): E
     },
     usage: usageReader(),
     containerUsage: () => processUsage(host),
+    counters: (containers) => processCounters(host, containers),
     volumes: async (names) => listVolumes(host.root, names),
     async removeVolume(name) {
       freezes.refuseUsed(name);

@@ -10,6 +10,7 @@ import type { State } from '../../protocol/state.ts';
 import { rotationOf } from '../../protocol/swarm/rotation.ts';
 import { LINK_LOCAL, removeLinkLocal } from '../dns/link-local.ts';
 import { socketPaths } from '../engine/docker/mesh-socket/paths.ts';
+import { forgetHistory } from '../history/open.ts';
 import type { EntryOptions, Host } from '../host.ts';
 import { resetAddress } from '../joining/advertised.ts';
 import { getIn, withdraw } from '../joining/get-in.ts';
@@ -308,5 +309,6 @@ function forget(dataDir: string): void {
   rmSync(identityPath(dataDir), { force: true });
   rmSync(join(dataDir, 'store'), { recursive: true, force: true });
   forgetEvents(dataDir);
+  forgetHistory(dataDir);
   resetAddress(dataDir);
 }

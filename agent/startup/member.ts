@@ -22,6 +22,8 @@ import { type Engine, localDocker, openEngine } from '../engine/engine.ts';
 import { loginsFrom, placesOf } from '../files/from-core.ts';
 import { withFiles } from '../files/with-files.ts';
 import { type Heartbeat, startHeartbeat } from '../heartbeat/index.ts';
+import { measurer } from '../history/measure.ts';
+import { openHistory } from '../history/open.ts';
 import { fetchImage } from '../images/fetch.ts';
 import { type Images, openImages } from '../images/open.ts';
 import { withTransfers } from '../images/transfers.ts';
@@ -223,16 +225,18 @@ async function openNetworks({ settings, identity, log, inbox, closers }: Parts, 
 
 function memberOf(
   parts: Parts,
-  running: Omit<Member, 'address' | 'compose' | 'operations' | 'work' | 'close'>,
+  running: Omit<Member, 'address' | 'compose' | 'history' | 'operations' | 'work' | 'close'>,
 ): Member {
   const { settings, address, closers, log } = parts;
-  const { loop, engine, dns, network } = running;
+  const { loop, engine, dns, network, events } = running;
   const compose = openCompose(settings, log);
-  const stops = [measureLoad(engine, loop, settings)];
+  const history = openHistory({ dataDir: settings.dataDir, measure: measurer(engine, loop), events, log });
+  const stops = [measureLoad(engine, loop, settings), history.close];
   const member: Member = {
     ...running,
     address,
     compose,
+    history,
     operations: openOperations(log),
     work: () => {
       parts.isWorking = true;

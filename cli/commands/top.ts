@@ -1,14 +1,16 @@
 /**
  * `shoal top [--once]`: shows the CPU and memory use of hosts and tasks, busiest first. A terminal is redrawn until q or
- * Ctrl-C.
+ * Ctrl-C. `--since` shows the past usage of hosts and services instead.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Envelope, UsageInfo } from '../../protocol/contract/api.ts';
 import { bytes } from '../../protocol/contract/bytes.ts';
 import { type Context, show } from '../context.ts';
+import { drawHistory } from '../output/history.ts';
 import { freshnessLine, mille, oneLine } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';
 import { enterRawMode } from '../process/raw-mode.ts';
+import { parseMoment } from '../text/moment.ts';
 import type { CommandModule } from './command.ts';
 
 const EVERY_MS = 2_000;
@@ -93,13 +95,23 @@ const watch = async (context: Context): Promise<void> => {
 export const examples: CommandModule['examples'] = [
   ['shoal top', 'refresh every 2 seconds; q quits'],
   ['shoal top --once --json', 'print once as JSON for programs'],
+  ['shoal top --since 1h', 'show means, peaks and restarts of the last hour'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
   command
     .option('--once', 'print once and exit (the default without a terminal)')
-    .action(({ once }: { once?: boolean }) =>
+    .option(
+      '--since <when>',
+      'show the usage since this time, such as 1h or 2026-01-31; hosts keep 35 days',
+      (text) => Math.round(parseMoment(text)),
+    )
+    .action(({ once, since }: { once?: boolean; since?: number }) =>
       act(async (context) => {
+        if (since !== undefined) {
+          const past = await context.call('GET /history', { query: { sinceMs: since } });
+          return show(context, past, (data) => drawHistory(data, context.style));
+        }
         if (context.io.stdout.isTTY && !once && !context.json) return watch(context);
         show(context, await context.call('GET /usage', {}), (data) => draw(data, context));
       }),

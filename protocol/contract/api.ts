@@ -10,6 +10,7 @@ import type { Backup, Located, LocateRequest, NetworkInput } from './backup.ts';
 import type { DomainRoutes } from './domains.ts';
 import type { Failure } from './errors.ts';
 import type { FileInput, StoredFile } from './files.ts';
+import type { HistoryRoutes } from './history.ts';
 import type { HostInfo, HostState, NetworkInfo } from './hosts.ts';
 import type { ImageRoutes } from './images.ts';
 import type { LocalFileRoutes } from './local-files.ts';
@@ -55,6 +56,7 @@ export const API_PREFIX = '/shoal/v1';
  */
 export interface Routes
   extends DomainRoutes,
+    HistoryRoutes,
     LocalFileRoutes,
     ImageRoutes,
     MoveRoutes,

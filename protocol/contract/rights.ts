@@ -101,6 +101,7 @@ export const ROUTE_RIGHTS = {
 
   'GET /events': 'read',
   'GET /usage': 'read',
+  'GET /history': 'read',
   'GET /network': 'read',
   'GET /entry': 'read',
   'GET /inspect/:name': 'read',

@@ -1,6 +1,7 @@
 /** `shoal top` without a terminal: prints once, busiest first, and names hosts that did not answer. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { UsageInfo } from '../../protocol/contract/api.ts';
+import type { HistoryInfo } from '../../protocol/contract/history.ts';
 import { type FakeAgent, startFakeAgent } from './fake-agent.ts';
 import { shoal } from './run.ts';
 
@@ -54,4 +55,33 @@ it("top --json prints the agent's whole answer", async () => {
   agent.answers['GET /usage'] = () => USAGE;
   const { out } = await shoal(['top', '--json'], { socket: agent.socket });
   expect(JSON.parse(out).data).toEqual(USAGE);
+});
+
+it('top --since prints means and peaks without the gaps, and says what is missing', async () => {
+  const usage = {
+    cpuMille: [100, null, 300],
+    memoryBytes: [MIB, null, 3 * MIB],
+    receivedBytesPerSecond: [1024, null, 1024],
+    sentBytesPerSecond: [null, null, null],
+    restarts: [1, null, 2],
+  };
+  const past: HistoryInfo = {
+    fromMs: 0,
+    stepMs: 60_000,
+    hosts: [{ host: 'gamma', hostId: 'gamma', seenBy: 'alpha', usage }],
+    services: [{ service: 'web', hosts: ['alpha'], usage }],
+    silent: USAGE.silent,
+    faults: [{ host: 'alpha', reason: 'its disk is full' }],
+  };
+  agent.answers['GET /history'] = () => past;
+  const { out } = await shoal(['top', '--since', '1h'], { socket: agent.socket });
+  expect(out.split('\n').slice(3, 8)).toEqual([
+    'SERVICE  CPU   PEAK  MEMORY   PEAK     NET IN     NET OUT  RESTARTS  MEASURED',
+    'web      20 %  30 %  2.0 MiB  3.0 MiB  1.0 KiB/s  -        3         2/3',
+    '',
+    'no figures from gamma: it has failed; the services lack its tasks, and its own line is what alpha saw',
+    'alpha: its disk is full',
+  ]);
+  const json = await shoal(['top', '--since', '1h', '--json'], { socket: agent.socket });
+  expect(JSON.parse(json.out).data).toEqual(past);
 });

@@ -16,6 +16,7 @@ import { entry } from './entry.ts';
 import { streamEvents } from './events.ts';
 import { beginExec } from './exec.ts';
 import { files } from './files.ts';
+import { history } from './history.ts';
 import { hosts } from './hosts.ts';
 import { beginImageData, images } from './images.ts';
 import { localFiles } from './local-files.ts';
@@ -41,6 +42,7 @@ export const HANDLERS = {
   ...tasks,
   ...names,
   ...usage,
+  ...history,
   ...network,
   ...volumes,
   ...images,

@@ -1,5 +1,7 @@
 /** Measures the load of our running containers over about one second. */
 import type { ContainerUsage } from '../contract.ts';
+import { type Counters, totalOf } from '../counters.ts';
+import type { MainProcess } from './cgroup.ts';
 import { type Connection, field } from './connection.ts';
 import type { Observer } from './observe.ts';
 
@@ -41,4 +43,16 @@ export function usageIn(stats: unknown): Omit<ContainerUsage, 'container'> {
     cpuMille: whole > 0 ? Math.max(0, Math.round((busy / whole) * cores * 1000)) : 0,
     memoryBytes: Math.max(0, used - cache),
   };
+}
+
+/** Reads the totals in Docker's stats. Null if the container has ended, since its stats are all 0. */
+export function countersIn(stats: unknown, { startedMs, hasOwnNetwork }: MainProcess): Counters | null {
+  const cpuNs = amount(stats, 'cpu_stats', 'cpu_usage', 'total_usage');
+  if (cpuNs === 0) return null;
+  const devices = Object.values(Object(hasOwnNetwork && field(stats, 'networks'))).map((device) => ({
+    receivedBytes: amount(device, 'rx_bytes'),
+    sentBytes: amount(device, 'tx_bytes'),
+  }));
+  const memoryBytes = amount(stats, 'memory_stats', 'usage') > 0 ? usageIn(stats).memoryBytes : null;
+  return { startedMs, cpuMs: cpuNs / 1e6, memoryBytes, ...totalOf(devices) };
 }

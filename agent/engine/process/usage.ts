@@ -1,6 +1,7 @@
 /** Measures the load of containers. A container is its process group, and /proc is read twice. */
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import type { ContainerUsage } from '../contract.ts';
+import { type Counters, readKernelFile } from '../counters.ts';
 import { delay } from '../pace.ts';
 import type { ProcessHost } from './host.ts';
 import { pageBytes } from './page-size.ts';
@@ -11,6 +12,8 @@ const TICK_MS = 10;
 
 interface GroupUse {
   ticks: number;
+  /** ticks of the children that have ended */
+  endedTicks: number;
   pages: number;
 }
 
@@ -38,19 +41,41 @@ export async function processUsage(host: ProcessHost): Promise<ContainerUsage[]>
   });
 }
 
+/** The processes share the host's network, so their traffic is unknown. */
+export async function processCounters(
+  host: ProcessHost,
+  containers: readonly { id: string; name: string }[],
+): Promise<Map<string, Counters>> {
+  const found = new Map<string, Counters>();
+  if (containers.length === 0) return found;
+  const [all, bytesOfPage] = [await groups(), await pageBytes()];
+  for (const { id, name } of containers) {
+    const stored = host.containers.get(name)?.stored;
+    const use = all.get(stored?.pid ?? 0);
+    if (!stored || !use) continue;
+    found.set(id, {
+      startedMs: stored.startedMs,
+      cpuMs: (use.ticks + use.endedTicks) * TICK_MS,
+      memoryBytes: use.pages * bytesOfPage,
+      receivedBytes: null,
+      sentBytes: null,
+    });
+  }
+  return found;
+}
+
 async function groups(): Promise<Map<number, GroupUse>> {
   const found = new Map<number, GroupUse>();
   const names = await readdir('/proc').catch(() => []);
-  const stats = names
-    .filter((name) => /^\d+$/.test(name))
-    .map((pid) => readFile(`/proc/${pid}/stat`, 'utf8').catch(() => ''));
-  for (const stat of await Promise.all(stats)) {
+  for (const pid of names.filter((name) => /^\d+$/.test(name))) {
+    const stat = readKernelFile(`/proc/${pid}/stat`);
     // The name may contain blanks and brackets, so count the fields from its end.
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
     const [group, user, system, pages] = [fields[2], fields[11], fields[12], fields[21]].map(Number);
     if (!group || user === undefined || system === undefined || pages === undefined) continue;
-    const held = found.get(group) ?? { ticks: 0, pages: 0 };
-    found.set(group, { ticks: held.ticks + user + system, pages: held.pages + pages });
+    const held = found.get(group) ?? { ticks: 0, endedTicks: 0, pages: 0 };
+    const endedTicks = held.endedTicks + Number(fields[13]) + Number(fields[14]);
+    found.set(group, { ticks: held.ticks + user + system, endedTicks, pages: held.pages + pages });
   }
   return found;
 }

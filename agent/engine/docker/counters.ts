@@ -1,0 +1,67 @@
+/** Reads the counters of running containers from their cgroups. Docker's stats cost far more CPU time, and are only the fallback. */
+import type { Engine } from '../contract.ts';
+import type { Counters } from '../counters.ts';
+import { type MainProcess, readCgroup } from './cgroup.ts';
+import type { Connection } from './connection.ts';
+import { countersIn } from './usage.ts';
+
+/** Timeout for each call. A container without an answer is left out. */
+const CALL_MS = 3_000;
+
+interface Inspected {
+  State: { Pid: number; StartedAt: string };
+  HostConfig: { NetworkMode?: string };
+}
+
+export function dockerCounters(
+  connection: Connection,
+  log: (line: string) => void,
+): NonNullable<Engine['counters']> {
+  /** by container id; `byStats`: the cgroup could not be read although the container ran */
+  let known = new Map<string, MainProcess & { byStats?: true }>();
+  let hasTold = false;
+
+  async function inspect(id: string): Promise<MainProcess> {
+    const { State, HostConfig } = await connection.call<Inspected>(
+      `show container ${id}`,
+      CALL_MS,
+      (docker) => docker.getContainer(id).inspect(),
+    );
+    const hasOwnNetwork = !/^(host$|container:)/.test(HostConfig.NetworkMode ?? '');
+    return { pid: State.Pid, startedMs: Date.parse(State.StartedAt) || 0, hasOwnNetwork };
+  }
+
+  async function byStats(id: string, main: MainProcess): Promise<Counters | null> {
+    const stats = await connection.call(`measure container ${id}`, CALL_MS, (docker) =>
+      docker.getContainer(id).stats({ stream: false, 'one-shot': true }),
+    );
+    const counters = countersIn(stats, main);
+    if (!counters) return null;
+    known.set(id, { ...main, byStats: true });
+    if (!hasTold) log("the containers' cgroups cannot be read here, so past usage comes from Docker's stats");
+    hasTold = true;
+    return counters;
+  }
+
+  async function read(id: string): Promise<Counters | null> {
+    const last = known.get(id);
+    const counters = last && (readCgroup(id, last) ?? (last.byStats && (await byStats(id, last))));
+    if (counters) return counters;
+    // The container is new, or has another main process since `docker restart`.
+    const main = await inspect(id);
+    known.set(id, main);
+    return main.pid === 0 ? null : (readCgroup(id, main) ?? byStats(id, main));
+  }
+
+  return async (containers) => {
+    const ids = new Set(containers.map(({ id }) => id));
+    known = new Map([...known].filter(([id]) => ids.has(id)));
+    const found = new Map<string, Counters>();
+    const add = async (id: string): Promise<void> => {
+      const counters = await read(id).catch(() => null);
+      if (counters) found.set(id, counters);
+    };
+    await Promise.all([...ids].map(add));
+    return found;
+  };
+}

@@ -1,0 +1,122 @@
+/** Writes and reads the file of past usage. Nothing of it stays in memory, so the file may be damaged or deleted at any time. */
+import {
+  type Column,
+  decodeColumns,
+  decodePoint,
+  encodeColumn,
+  encodePoint,
+  fitsName,
+  MOST_SERIES,
+  NAME_BYTES,
+  NAMES_BYTES,
+  offsetOf,
+  POINT_BYTES,
+  RINGS,
+  ROW_BYTES,
+} from './layout.ts';
+import { joined, type Point, pointOf, type Sample, TICK_MS } from './point.ts';
+import type { Range } from './range.ts';
+
+/** The part of a `FileHandle` that is used. */
+export interface File {
+  read(bytes: Buffer, offset: number, length: number, position: number): Promise<{ bytesRead: number }>;
+  write(bytes: Buffer, offset: number, length: number, position: number): Promise<unknown>;
+}
+
+const HOUR_TICKS = 3_600_000 / TICK_MS;
+const ROWS_AT_ONCE = 32;
+
+/** Bytes beyond the end of the file are 0. */
+async function fill(file: File, bytes: Buffer, position: number): Promise<Buffer> {
+  const { bytesRead } = await file.read(bytes, 0, bytes.length, position);
+  return bytes.fill(0, bytesRead);
+}
+
+/** One writer uses this buffer again and again, so that ticks leave no garbage. */
+export const scratchBytes = (): Buffer => Buffer.alloc(NAMES_BYTES);
+
+/** Adds one sample to each named series. Returns the names that found no room; earlier names get room first. */
+export async function writeTick(
+  file: File,
+  scratch: Buffer,
+  tick: number,
+  samples: ReadonlyMap<string, Sample>,
+): Promise<string[]> {
+  const hour = Math.floor(tick / HOUR_TICKS);
+  const columns = decodeColumns(await fill(file, scratch, 0));
+  const placed: [Column, Point][] = [];
+  const leftOut: string[] = [];
+  for (const [name, sample] of samples) {
+    const known = columns.get(name);
+    const index = known?.index ?? (fitsName(name) ? takeColumn(columns, samples, hour) : undefined);
+    if (index === undefined) {
+      leftOut.push(name);
+      continue;
+    }
+    const column = { name, index, usedHour: hour };
+    if (known?.usedHour !== hour) await file.write(encodeColumn(column), 0, NAME_BYTES, index * NAME_BYTES);
+    columns.set(name, column);
+    placed.push([column, pointOf(tick, sample)]);
+  }
+  const bytes = scratch.subarray(0, Math.max(0, ...placed.map(([{ index }]) => index + 1)) * POINT_BYTES);
+  for (const ring of RINGS) {
+    const row = { ring, step: Math.floor(tick / ring.ticks) };
+    await fill(file, bytes, offsetOf(row));
+    for (const [column, point] of placed)
+      encodePoint(bytes, column, row, joined(decodePoint(bytes, column, row), point));
+    await file.write(bytes, 0, bytes.length, offsetOf(row));
+  }
+  return leftOut;
+}
+
+/** Returns a free column, or frees the one that has been idle longest. A series that is being written keeps its column. */
+function takeColumn(
+  columns: Map<string, Column>,
+  busy: ReadonlyMap<string, unknown>,
+  hour: number,
+): number | undefined {
+  if (columns.size < MOST_SERIES) {
+    const taken = new Set([...columns.values()].map(({ index }) => index));
+    for (let index = 0; ; index++) if (!taken.has(index)) return index;
+  }
+  // An hour in the future comes from a wrong clock, and must not hold a column for ever.
+  const usedAt = ({ usedHour }: Column): number => (usedHour > hour ? 0 : usedHour);
+  const [idle] = [...columns.values()]
+    .filter(({ name }) => !busy.has(name))
+    .sort((a, b) => usedAt(a) - usedAt(b));
+  if (idle) columns.delete(idle.name);
+  return idle?.index;
+}
+
+/** Returns the points of the wanted series, one for each step of the range. Series without any point are left out. */
+export async function readRange(
+  file: File,
+  range: Range,
+  isWanted: (name: string) => boolean,
+): Promise<Map<string, (Point | null)[]>> {
+  const ring = RINGS[range.ring]!;
+  const columns = [...decodeColumns(await fill(file, scratchBytes(), 0)).values()].filter(({ name }) =>
+    isWanted(name),
+  );
+  const found = new Map<string, (Point | null)[]>();
+  if (columns.length === 0) return found;
+  const buffer = Buffer.alloc(ROWS_AT_ONCE * ROW_BYTES);
+  const end = range.lastStep + 1;
+  let step = Math.max(range.firstStep, range.lastStep - ring.steps);
+  while (step < end) {
+    const rows = Math.min(ROWS_AT_ONCE, end - step, ring.steps + 1 - (step % (ring.steps + 1)));
+    const bytes = await fill(file, buffer.subarray(0, rows * ROW_BYTES), offsetOf({ ring, step }));
+    for (let row = 0; row < rows; row++, step++) {
+      const at = Math.floor((step - range.firstStep) / range.stride);
+      const bytesOfRow = bytes.subarray(row * ROW_BYTES);
+      for (const column of columns) {
+        const point = decodePoint(bytesOfRow, column, { ring, step });
+        if (!point) continue;
+        const points = found.get(column.name) ?? Array<Point | null>(range.points).fill(null);
+        points[at] = joined(points[at], point);
+        found.set(column.name, points);
+      }
+    }
+  }
+  return found;
+}

@@ -1,0 +1,110 @@
+/**
+ * The layout of `DATA/usage.bin`: the names of all series, then three rings of rows. A row has one point of each series, so a tick
+ * changes only a few pages of the disk.
+ *
+ * Each name and point begins with a CRC-32. That of a point also covers its series and its time, which are not stored. So a damaged
+ * point, a point of the ring's last round and a point of the column's former series all read as gaps, and nothing is ever cleared.
+ */
+import { crc32 } from 'node:zlib';
+import { FIGURES, type Point } from './point.ts';
+
+export const MOST_SERIES = 170;
+export const NAME_BYTES = 256;
+export const NAMES_BYTES = MOST_SERIES * NAME_BYTES;
+export const POINT_BYTES = 28;
+export const ROW_BYTES = MOST_SERIES * POINT_BYTES;
+
+/** A ring keeps `steps` whole steps of `ticks` ticks each, and the step that has begun. */
+export interface Ring {
+  ticks: number;
+  steps: number;
+  firstRow: number;
+}
+
+/** 15 seconds for an hour, 5 minutes for two days, an hour for 35 days */
+export const RINGS: readonly Ring[] = [
+  { ticks: 1, steps: 240, firstRow: 0 },
+  { ticks: 20, steps: 576, firstRow: 241 },
+  { ticks: 240, steps: 840, firstRow: 818 },
+];
+
+/** A step of a ring, numbered from 1970. */
+export interface Row {
+  ring: Ring;
+  step: number;
+}
+
+export const offsetOf = ({ ring, step }: Row): number =>
+  NAMES_BYTES + (ring.firstRow + (step % (ring.steps + 1))) * ROW_BYTES;
+
+/** The place of a series in all rows. */
+export interface Column {
+  name: string;
+  index: number;
+  /** the hour since 1970 in which the series was last written */
+  usedHour: number;
+}
+
+/** Another layout needs another number here. Files of this layout then read as empty. */
+const FORMAT = 1;
+const CHECK_BYTES = 4;
+const NAME_AT = 9;
+
+export const fitsName = (name: string): boolean => Buffer.byteLength(name) <= NAME_BYTES - NAME_AT;
+
+export function encodeColumn({ name, usedHour }: Column): Buffer {
+  const bytes = Buffer.alloc(NAME_BYTES);
+  bytes.writeUInt32LE(usedHour, 4);
+  bytes[8] = bytes.write(name, NAME_AT);
+  bytes.writeUInt32LE(crc32(bytes.subarray(CHECK_BYTES), FORMAT));
+  return bytes;
+}
+
+/** Returns the columns by name. A damaged name frees its column. */
+export function decodeColumns(names: Buffer): Map<string, Column> {
+  const columns = new Map<string, Column>();
+  for (let index = 0; index < MOST_SERIES; index++) {
+    const at = index * NAME_BYTES;
+    const length = names[at + 8];
+    if (!length) continue;
+    if (names.readUInt32LE(at) !== crc32(names.subarray(at + CHECK_BYTES, at + NAME_BYTES), FORMAT)) continue;
+    const name = names.toString('utf8', at + NAME_AT, at + NAME_AT + length);
+    columns.set(name, { name, index, usedHour: names.readUInt32LE(at + 4) });
+  }
+  return columns;
+}
+
+const placeOf = (bytes: Buffer, { index }: Column): Buffer =>
+  bytes.subarray(index * POINT_BYTES, (index + 1) * POINT_BYTES);
+
+const checkOf = (place: Buffer, { name }: Column, { step }: Row): number =>
+  crc32(place.subarray(CHECK_BYTES), (crc32(name, FORMAT) + step) >>> 0);
+
+/** Writes a point into the bytes of its row. */
+export function encodePoint(bytes: Buffer, column: Column, row: Row, point: Point): void {
+  const place = placeOf(bytes, column);
+  const start = row.step * row.ring.ticks;
+  for (const at of FIGURES) {
+    place.writeFloatLE(point.means[at]!, 4 + 4 * at);
+    place[20 + at] = point.counts[at]!;
+  }
+  place.writeUInt16LE(Math.min(0xffff, point.restarts), 24);
+  place[26] = point.firstTick - start;
+  place[27] = point.lastTick - start;
+  place.writeUInt32LE(checkOf(place, column, row));
+}
+
+/** Null if the row has no intact point of this series and step. */
+export function decodePoint(bytes: Buffer, column: Column, row: Row): Point | null {
+  const place = placeOf(bytes, column);
+  const check = place.readUInt32LE();
+  if (check === 0 || check !== checkOf(place, column, row)) return null;
+  const start = row.step * row.ring.ticks;
+  return {
+    means: FIGURES.map((at) => place.readFloatLE(4 + 4 * at)),
+    counts: FIGURES.map((at) => place[20 + at]!),
+    restarts: place.readUInt16LE(24),
+    firstTick: start + place[26]!,
+    lastTick: start + place[27]!,
+  };
+}

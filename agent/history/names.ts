@@ -1,0 +1,6 @@
+/** The names of the series in a host's file. */
+
+export const OWN_HOST = 'host';
+export const SERVICE = 'service:';
+/** followed by the id of a host whose heartbeats this host gets */
+export const SEEN_HOST = 'seen:';

@@ -1,0 +1,50 @@
+/** The tables of `shoal top --since`: mean and peak usage of hosts and services, busiest first. */
+import { bytes } from '../../protocol/contract/bytes.ts';
+import { type HistoryInfo, percent, summaryOf, type UsageSeries } from '../../protocol/contract/history.ts';
+import { oneLine, type Style, span } from './output.ts';
+import { table } from './table.ts';
+
+const HEAD = ['cpu', 'peak', 'memory', 'peak', 'net in', 'net out', 'restarts', 'measured'];
+
+const rate = (count: number): string => `${bytes(count)}/s`;
+
+function cellsOf(usage: UsageSeries): string[] {
+  const [cpu, memory] = [summaryOf(usage.cpuMille), summaryOf(usage.memoryBytes)];
+  const rates = [usage.receivedBytesPerSecond, usage.sentBytesPerSecond].map(summaryOf);
+  const measured = usage.cpuMille.filter((value, at) => (value ?? usage.memoryBytes[at]) !== null).length;
+  return [
+    ...(cpu ? [cpu.mean, cpu.peak].map(percent) : ['', '']),
+    ...(memory ? [memory.mean, memory.peak].map(bytes) : ['', '']),
+    ...rates.map((summary) => (summary ? rate(summary.mean) : '')),
+    String(summaryOf(usage.restarts)?.sum ?? ''),
+    `${measured}/${usage.cpuMille.length}`,
+  ];
+}
+
+function tableOf(kind: string, rows: { name: string; usage: UsageSeries }[], style: Style): string {
+  const cpuOf = (usage: UsageSeries): number => summaryOf(usage.cpuMille)?.mean ?? -1;
+  const busiest = rows.toSorted((a, b) => cpuOf(b.usage) - cpuOf(a.usage) || (a.name < b.name ? -1 : 1));
+  const cells = busiest.map(({ name, usage }) => [name, ...cellsOf(usage)]);
+  return table([kind, ...HEAD], cells, style);
+}
+
+export function drawHistory(history: HistoryInfo, style: Style): string {
+  const hosts = history.hosts.map(({ host, usage }) => ({ name: host, usage }));
+  const services = history.services.map(({ service, usage }) => ({ name: service, usage }));
+  const silence = ({ host, reason }: HistoryInfo['silent'][number]): string => {
+    const by = history.hosts.find((one) => one.host === host)?.seenBy;
+    const seen = by ? `, and its own line is what ${by} saw` : '';
+    return `no figures from ${host}: ${oneLine(reason)}; the services lack its tasks${seen}`;
+  };
+  const from = new Date(history.fromMs).toISOString().replace(/\.\d+/, '');
+  const notes = [
+    ...history.silent.map((one) => style.bad(silence(one))),
+    ...history.faults.map(({ host, reason }) => style.bad(`${host}: ${oneLine(reason)}`)),
+    style.dim(`means since ${from}, in steps of ${span(history.stepMs)}; a peak is the highest step`),
+  ];
+  return [
+    tableOf('host', hosts, style),
+    services.length === 0 ? 'no service was measured in this time' : tableOf('service', services, style),
+    notes.join('\n'),
+  ].join('\n\n');
+}

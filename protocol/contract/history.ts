@@ -1,0 +1,49 @@
+/** The API of past usage. */
+
+export interface HistoryRoutes {
+  /**
+   * Returns the past usage of all hosts and services, or of one `service` or `host`; with both, of the service on that host.
+   * `sinceMs` is Unix time, by default an hour ago. `points` limits the number of steps: up to 1,000 (default 300) with `service` or
+   * `host`, otherwise up to 100 (default 60).
+   */
+  'GET /history': {
+    query: { service?: string; host?: string; sinceMs?: number; points?: number };
+    out: HistoryInfo;
+  };
+}
+
+export interface HistoryInfo {
+  /** Unix time at which the first step begins; at most 35 days ago */
+  fromMs: number;
+  stepMs: number;
+  /** `seenBy`: the host is silent, and this host has kept CPU and memory from its heartbeats */
+  hosts: { host: string; hostId: string; seenBy: string | null; usage: UsageSeries }[];
+  /** `usage` is the sum of the service's tasks on `hosts` */
+  services: { service: string; hosts: string[]; usage: UsageSeries }[];
+  /** hosts that did not answer within 4 s or whose agent is too old; the sums lack their tasks */
+  silent: { host: string; reason: string }[];
+  /** why a host does not keep all figures now, one line each */
+  faults: { host: string; reason: string }[];
+}
+
+/** One mean for each step, oldest first; null if nothing was measured. */
+export interface UsageSeries {
+  /** of a host: thousandths of all cores; of a service: thousandths of one core */
+  cpuMille: (number | null)[];
+  memoryBytes: (number | null)[];
+  receivedBytesPerSecond: (number | null)[];
+  sentBytesPerSecond: (number | null)[];
+  /** tasks that failed in the step and were tried again; a count, not a mean */
+  restarts: (number | null)[];
+}
+
+/** The mean, the highest value and the sum of the measured steps; null if there is none. */
+export function summaryOf(values: (number | null)[]): { mean: number; peak: number; sum: number } | null {
+  const known = values.filter((value) => value !== null);
+  if (known.length === 0) return null;
+  const sum = known.reduce((total, value) => total + value, 0);
+  return { mean: sum / known.length, peak: Math.max(...known), sum };
+}
+
+/** Writes thousandths as per cent, with a decimal for the small loads that most services have. */
+export const percent = (mille: number): string => `${(mille / 10).toFixed(mille < 99.5 ? 1 : 0)} %`;
