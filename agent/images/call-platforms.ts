@@ -6,11 +6,11 @@ import { firstLineOf } from '../system/error-text.ts';
 import type { Images } from './open.ts';
 import type { HostPlatforms } from './platforms.ts';
 
-const MOST = 500;
-const question = object({ images: list(text(500), MOST) });
+export const MOST_IMAGES = 500;
+const question = object({ images: list(text(500), MOST_IMAGES) });
 const answer = object({
-  copies: list(object({ image: text(500), platform: text(100), hasDigest: flag }), MOST),
-  emulated: list(text(100), MOST),
+  copies: list(object({ image: text(500), platform: text(100), hasDigest: flag }), MOST_IMAGES),
+  emulated: list(text(100), MOST_IMAGES),
 });
 
 export async function servePlatforms(

@@ -94,7 +94,7 @@ const REASONS: Readonly<Record<string, string>> = {
 
 const isQuestion = (route: string): boolean => route.startsWith('GET ');
 const isChange = (route: string): boolean =>
-  !isQuestion(route) && !/^POST \/deploy\/(plan|local-files)$/.test(route);
+  !isQuestion(route) && !/^POST \/(deploy\/(plan|local-files)|whatif)$/.test(route);
 
 const FORBIDDEN = ['EACCES', 'EPERM'];
 

@@ -63,6 +63,7 @@ export const COMMANDS = {
   cp: { summary: 'copy files between this machine and a task', load: () => import('./cp.ts') },
   events: { summary: 'show what happened in the mesh, and why', load: () => import('./events.ts') },
   why: { summary: 'explain where tasks run, or why they do not', load: () => import('./why.ts') },
+  whatif: { summary: 'show what the loss or the drain of hosts would do', load: () => import('./whatif.ts') },
   dns: { summary: "ask the mesh's DNS", load: () => import('./dns.ts') },
   doctor: { summary: 'check the network, ports and domains', load: () => import('./doctor.ts') },
   backup: {

@@ -31,6 +31,7 @@ import type {
 import type { PullChoice, ServiceChange, ServiceSpec } from './spec.ts';
 import type { EventGap, EventInfo, LogLine } from './streams.ts';
 import type { VolumeInfo } from './volume-info.ts';
+import type { WhatIfRoutes } from './whatif.ts';
 
 export type { Backup, BackupFile, BackupHost, BackupService, BackupVolume, NetworkInput } from './backup.ts';
 export type { HostInfo, HostState, NetworkInfo } from './hosts.ts';
@@ -62,6 +63,7 @@ export interface Routes
     MoveRoutes,
     OperationRoutes,
     RestoreRoutes,
+    WhatIfRoutes,
     RunRoutes {
   /** Returns the agent's version, host and mesh. Answers also before the host has joined a mesh. */
   'GET /ping': { out: Ping };

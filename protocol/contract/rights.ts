@@ -107,4 +107,5 @@ export const ROUTE_RIGHTS = {
   'GET /inspect/:name': 'read',
   'GET /targets/:names': 'read',
   'GET /why/:target': 'read',
+  'POST /whatif': 'read',
 } as const satisfies Record<keyof Routes, Right>;

@@ -27,13 +27,19 @@ const finishedOf = (state: State, service: Service, slot: Slot): ClaimEntry | un
     .filter(({ body }) => body.finished)
     .sort(compareClaims)[0];
 
+/** Returns the record of the slot's finished job, unless another host would have to run the job again. */
+export function lastingRecord(state: State, service: Service, slot: Slot): ClaimEntry | undefined {
+  const finished = finishedOf(state, service, slot);
+  return finished && !givesFiles(state, service) ? finished : undefined;
+}
+
 /**
  * Returns true if the job of this open slot has finished, so that nobody may bid for it. Takes over the job's
  * record if it is this host's turn.
  */
 export function keepFinished(state: State, service: Service, view: SlotView): boolean {
-  const finished = finishedOf(state, service, view.slot);
-  if (!finished || givesFiles(state, service)) return false;
+  const finished = lastingRecord(state, service, view.slot);
+  if (!finished) return false;
   // A drained host keeps its own record, which counts again once it is active.
   if (isDrained(state, state.self) || finished.row.origin === state.self) return true;
   const until = (state.openSlots.get(view.slot)?.since ?? state.now) + standbyMs(state);

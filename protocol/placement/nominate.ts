@@ -50,13 +50,29 @@ export function nominate(
   return slots.map((slot) => {
     // A slot of a global service belongs to one host.
     const possible = isGlobal(service.spec) ? (byHost.get(slotIndex(slot)) ?? []) : candidates;
-    const item = withFollowers(state, itemOf(service, slot));
-    if (hasReservations(item)) item.packing = packingOf(possible);
+    const item = itemAmong(state, possible, service, slot);
     const bidders = Math.max(allBidUpTo, rankBidders * factor(slot), hashBidders * factor(slot));
     const few = field && shortlist(field, item, bidders);
     const isOfOthers = few?.every(({ host }) => host !== state.self);
     return nominateSlot(state, few && isOfOthers ? few : possible, item, factor(slot));
   });
+}
+
+/** Places one slot among these hosts, and adds it to the load of the winner. The refusals are complete only without a winner. */
+export function nominateAmong(
+  state: State,
+  candidates: Candidate[],
+  service: Service,
+  slot: Slot,
+): Nomination {
+  const item = itemAmong(state, candidates, service, slot);
+  return nominateSlot(state, shortlist(createField(candidates), item, 1) ?? candidates, item, 1);
+}
+
+function itemAmong(state: State, candidates: readonly Candidate[], service: Service, slot: Slot): Item {
+  const item = withFollowers(state, itemOf(service, slot));
+  if (hasReservations(item)) item.packing = packingOf(candidates);
+  return item;
 }
 
 /** Adds the co-located tasks that must run on the same host as this task. */

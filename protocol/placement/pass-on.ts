@@ -9,6 +9,7 @@ import type { State } from '../state.ts';
 import { holdersOf, homeOf, writeHome } from '../volumes/home.ts';
 import { remoteVolumesOf, usersOf } from '../volumes/of-slot.ts';
 import { candidatesOf, dataElsewhere, itemOf } from './candidates.ts';
+import type { Candidate } from './constraints/filter.ts';
 import { firstRefusal } from './constraints/index.ts';
 import { scoreOf } from './score.ts';
 
@@ -28,11 +29,16 @@ const volumesHere = (state: State, service: Service): string[] =>
     (name) => homeOf(state, name) === state.self && holdersOf(state, name).length === 0,
   );
 
-export function passOnVolumes(state: State, service: Service, slot: Slot): void {
+export function passOnVolumes(
+  state: State,
+  service: Service,
+  slot: Slot,
+  hostsIn: (state: State) => Candidate[] = candidatesOf,
+): void {
   if (!mayPassOn(state, service)) return;
   const volumes = volumesHere(state, service);
   const item = itemOf(service, slot);
-  const candidates = candidatesOf(state).map((candidate) => ({
+  const candidates = hostsIn(state).map((candidate) => ({
     ...candidate,
     dataElsewhere: () => dataElsewhere(state, candidate.host, slot, volumes),
   }));

@@ -99,7 +99,7 @@ const expectHarmless = (answer: string): void => {
 
 it('one route that a reader may use is no GET or HEAD', () => {
   const open = [...needing('read', ROUTE_RIGHTS), ...needing('read', ROUTES)];
-  expect(open.filter((route) => !/^(GET|HEAD) /.test(route))).toEqual(['POST /images/fit']);
+  expect(open.filter((route) => !/^(GET|HEAD) /.test(route))).toEqual(['POST /images/fit', 'POST /whatif']);
 });
 
 describe("a reader of shoal's API", () => {

@@ -32,6 +32,7 @@ import { tasks } from './tasks.ts';
 import { usage } from './usage.ts';
 import { beginVolumeData } from './volume-data.ts';
 import { volumes } from './volumes.ts';
+import { whatif } from './whatif.ts';
 
 export const HANDLERS = {
   ...membership,
@@ -49,6 +50,7 @@ export const HANDLERS = {
   ...files,
   ...domains,
   ...entry,
+  ...whatif,
   ...operations,
 } satisfies Handlers;
 

@@ -21,7 +21,7 @@ const GROUPS: Record<string, string[]> = {
   'Configs, secrets and images': ['files', 'logins', 'images', 'image-data'],
   'Networks, DNS and domains': ['networks', 'dns', 'domains', 'unexpose', 'domain-settings'],
   Operations: ['operations'],
-  Diagnosis: ['events', 'usage', 'history', 'network', 'entry', 'inspect', 'targets', 'why'],
+  Diagnosis: ['events', 'usage', 'history', 'network', 'entry', 'inspect', 'targets', 'why', 'whatif'],
 };
 
 const ERRORS: Record<ErrorCode, string> = {

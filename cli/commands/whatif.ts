@@ -1,0 +1,31 @@
+/** `shoal whatif`: tells what the loss or the drain of hosts would do, and changes nothing. */
+import { show } from '../context.ts';
+import { EXIT, UsageError } from '../failure.ts';
+import { caseText, summaryText } from '../output/whatif.ts';
+import type { CommandModule } from './command.ts';
+
+export const examples: CommandModule['examples'] = [
+  ['shoal whatif', 'try the loss of each host; the exit code is 1 if a task would find no host'],
+  ['shoal whatif --lose h2', 'show where the tasks of h2 would run, and what would be dark'],
+  ['shoal whatif --drain h1 --lose h2,h3', 'lose two hosts while another one is drained'],
+];
+
+function addHosts(text: string, earlier: string[] = []): string[] {
+  const names = text.split(',');
+  if (names.includes('')) throw new UsageError(`'${text}' is no list of hosts: write h2 or h2,h3`);
+  return [...earlier, ...names];
+}
+
+export const define: CommandModule['define'] = (command, act) => {
+  command
+    .option('--lose <hosts...>', 'hosts that fail, by name or id (repeatable)', addHosts)
+    .option('--drain <hosts...>', 'hosts that are drained, without their data (repeatable)', addHosts)
+    .action(({ lose = [], drain = [] }: { lose?: string[]; drain?: string[] }) =>
+      act(async (context) => {
+        const envelope = await context.call('POST /whatif', { body: { lose, drain } });
+        const textOf = lose.length + drain.length > 0 ? caseText : summaryText;
+        show(context, envelope, (answer) => textOf(answer, context.style));
+        return envelope.data.fits ? 0 : EXIT.failed;
+      }),
+    );
+};

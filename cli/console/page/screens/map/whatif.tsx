@@ -1,0 +1,171 @@
+/** Shows what the loss or the drain of hosts would do: as a panel of the map, and in the confirmation of a drain. */
+import { useMemo, useState } from 'preact/hooks';
+import type { Dark, WhatIf, WhatIfCase, WhatIfTask } from '../../../../../protocol/contract/whatif.ts';
+import { HEADINGS, notesOf, supposing, verdictOf } from '../../../../../protocol/contract/whatif-words.ts';
+import { mesh } from '../../connection/index.ts';
+import {
+  Button,
+  Command,
+  Dialog,
+  Failed,
+  isLive,
+  Loading,
+  links,
+  Notice,
+  now,
+  Sentence,
+  State,
+  type Tone,
+  useCall,
+} from '../../parts/index.ts';
+import './whatif.css';
+
+interface Question {
+  lose?: string[];
+  drain?: string[];
+}
+
+const TONES: Record<WhatIfTask['outcome'], Tone> = {
+  'no-host': 'bad',
+  data: 'warn',
+  waits: 'warn',
+  moves: 'ok',
+  ends: 'idle',
+};
+const LOOK_EVERY_MS = 3_000;
+
+export function WhatIfPanel({ host, onClose }: { host: string; onClose: () => void }) {
+  const [kind, setKind] = useState<keyof Question>('lose');
+  const [more, setMore] = useState<string[]>([]);
+  const hosts = [host, ...more];
+  const others = (mesh.value?.hosts ?? [])
+    .filter(({ name, state }) => name !== host && state !== 'failed' && state !== 'left')
+    .map(({ name }) => name);
+  const toggle = (name: string) =>
+    setMore(more.includes(name) ? more.filter((one) => one !== name) : [...more, name]);
+  return (
+    <Dialog title={`What if ${host} were ${kind === 'lose' ? 'lost' : 'drained'}?`} onClose={onClose} isWide>
+      <div class="whatif-choices">
+        <div class="row">
+          <Button aria-pressed={kind === 'lose'} onClick={() => setKind('lose')}>
+            Lost
+          </Button>
+          <Button aria-pressed={kind === 'drain'} onClick={() => setKind('drain')}>
+            Drained
+          </Button>
+        </div>
+        {others.length > 0 && (
+          <fieldset class="row" aria-label="Further hosts">
+            <span class="muted">together with</span>
+            {others.map((name) => (
+              <Button key={name} aria-pressed={more.includes(name)} onClick={() => toggle(name)}>
+                {name}
+              </Button>
+            ))}
+          </fieldset>
+        )}
+      </div>
+      <WhatIfResult {...{ [kind]: hosts }} />
+      <div class="field">
+        <small>Nothing is changed. The same in a terminal</small>
+        <Command words={['shoal', 'whatif', `--${kind}`, hosts.join(',')]} />
+      </div>
+    </Dialog>
+  );
+}
+
+/** Asks again when tasks or hosts have changed, but not for each step of a long update. */
+export function WhatIfResult({ lose = [], drain = [] }: Question) {
+  const seen = useMemo(() => {
+    const { hosts = [], tasks = [] } = mesh.peek() ?? {};
+    return [
+      hosts.map(({ id, state, availability }) => id + state + availability).join(),
+      tasks.map(({ name, host, state }) => name + host + state).join(),
+    ];
+  }, [Math.floor(now.value / LOOK_EVERY_MS)]);
+  const { data, error, reload } = useCall('POST /whatif', { body: { lose, drain } }, seen);
+  if (error) return <Failed error={error} retry={reload} />;
+  const [one] = data?.cases ?? [];
+  return data && one ? <Answer answer={data} one={one} /> : <Loading />;
+}
+
+function toneOf({ fits, today, notes }: WhatIf, { tasks, dark, isTight }: WhatIfCase): Tone {
+  if (!fits) return 'bad';
+  const isTroubled = [...tasks, ...today.tasks].some(
+    ({ outcome, why }) => TONES[outcome] === 'warn' || (outcome === 'moves' && why),
+  );
+  return isTight || isTroubled || dark.length + today.dark.length + notes.length > 0 || !isLive.value
+    ? 'warn'
+    : 'ok';
+}
+
+function Answer({ answer, one }: { answer: WhatIf; one: WhatIfCase }) {
+  const notes = [...notesOf(one), ...answer.notes];
+  const groups = Object.entries(HEADINGS) as [WhatIfTask['outcome'], string][];
+  return (
+    <div class="whatif">
+      <Notice tone={toneOf(answer, one)}>
+        {supposing(one)}, {verdictOf(one, answer)}.{!isLive.value && ' This answer may be out of date.'}
+      </Notice>
+      {groups.map(([outcome, title]) => (
+        <Tasks
+          key={outcome}
+          title={title}
+          tone={TONES[outcome]}
+          tasks={one.tasks.filter((task) => task.outcome === outcome)}
+        />
+      ))}
+      <Darkness title="Would be dark" dark={one.dark} />
+      <Tasks title="Waiting already today" tone="warn" tasks={answer.today.tasks} />
+      <Darkness title="Dark already today" dark={answer.today.dark} />
+      {notes.length > 0 && (
+        <ul class="whatif-notes muted">
+          {notes.map((note) => (
+            <li key={note}>{note}</li>
+          ))}
+        </ul>
+      )}
+    </div>
+  );
+}
+
+const Tasks = ({ title, tone, tasks }: { title: string; tone: Tone; tasks: WhatIfTask[] }) =>
+  tasks.length === 0 ? null : (
+    <section aria-label={title}>
+      <h3>
+        <State tone={tone}>{title}</State>
+      </h3>
+      <ul>
+        {tasks.map(({ task, service, from, to, why }) => (
+          <li key={task}>
+            <a href={links.service(service)}>{task}</a>
+            <span>
+              {to && `${from ? `from ${from} ` : ''}to `}
+              {to && <strong>{to}</strong>}
+              {why && (to ? <State tone="warn">{why}</State> : <Sentence text={why} />)}
+            </span>
+          </li>
+        ))}
+      </ul>
+    </section>
+  );
+
+const Darkness = ({ title, dark }: { title: string; dark: Dark[] }) =>
+  dark.length === 0 ? null : (
+    <section aria-label={title}>
+      <h3>
+        <State tone={dark.every(({ isBrief }) => isBrief) ? 'warn' : 'bad'}>{title}</State>
+      </h3>
+      <ul>
+        {dark.map(({ kind, name, service, isBrief }) => (
+          <li key={kind + name + service}>
+            <a href={links.service(service)}>{name}</a>
+            <span>
+              {kind === 'service' ? kind : `${kind} of ${service}`},{' '}
+              {isBrief ? 'until its replacement runs' : 'stays dark'}
+            </span>
+          </li>
+        ))}
+      </ul>
+    </section>
+  );

@@ -1,0 +1,58 @@
+/** Finds the services, domains and published ports at which no task would answer. */
+import type { ClaimEntry } from '../claims/order.ts';
+import type { Dark } from '../contract/whatif.ts';
+import type { Domain } from '../domains/routes.ts';
+import { hasProxy } from '../membership/proxies.ts';
+import { hostState, isDrained, knownHosts } from '../membership/view.ts';
+import { desiredSlots } from '../placement/slots.ts';
+import { RUN } from '../records/claim.ts';
+import { entriesOf } from '../records/table.ts';
+import { isGlobal, isJob, portsOf, type Service } from '../services/read.ts';
+import { slotService } from '../slot.ts';
+import type { State } from '../state.ts';
+import { remoteVolumesOf } from '../volumes/of-slot.ts';
+import { type Fate, isRunning } from './tasks.ts';
+
+/** A task that is still starting counts, unless it has failed before. */
+const isServing = (trial: State, claim: ClaimEntry): boolean =>
+  isRunning(trial, claim) &&
+  !isDrained(trial, claim.row.origin) &&
+  (claim.body.run === RUN.healthy || !claim.body.lastFailure);
+
+/** Returns null if the service answers all the time, or is not meant to answer. */
+function outageOf(trial: State, service: Service, fates: readonly Fate[]): Pick<Dark, 'isBrief'> | null {
+  if (isJob(service.spec) || (!isGlobal(service.spec) && service.slots.length === 0)) return null;
+  const claims = desiredSlots(trial, service).flatMap((slot) => entriesOf(trial.table, 'claim', slot));
+  if (claims.some((claim) => isServing(trial, claim))) return null;
+  if (!fates.some(({ serves }) => serves)) return { isBrief: false };
+  // A drained host serves until the replacement does, unless both would write the same volume.
+  const isHandedOver =
+    remoteVolumesOf(service).length === 0 && fates.some(({ serves, isLeaving }) => serves && isLeaving);
+  return isHandedOver ? null : { isBrief: true };
+}
+
+export function darkIn(trial: State, domains: readonly Domain[], fates: readonly Fate[]): Dark[] {
+  const fatesOf = Map.groupBy(fates, ({ slot }) => slotService(slot));
+  const outages = new Map<Service, Pick<Dark, 'isBrief'>>();
+  for (const service of trial.services.values()) {
+    const outage = outageOf(trial, service, fatesOf.get(service.id) ?? []);
+    if (outage) outages.set(service, outage);
+  }
+  const ofServices = [...outages].flatMap(([{ name: service, spec }, outage]): Dark[] => [
+    { kind: 'service', name: service, service, ...outage },
+    ...portsOf(spec).flatMap(({ PublishedPort, Protocol = 'tcp' }): Dark[] =>
+      PublishedPort ? [{ kind: 'port', name: `${PublishedPort}/${Protocol}`, service, ...outage }] : [],
+    ),
+  ]);
+  const isProxied = knownHosts(trial).some(
+    (host) => !['failed', 'left'].includes(hostState(trial, host)) && hasProxy(trial, host),
+  );
+  const ofDomains = domains
+    .flatMap(({ routes }) => routes)
+    .flatMap(({ name, path, service, redirect }): Dark[] => {
+      const outage = isProxied ? redirect === null && outages.get(service) : { isBrief: false };
+
+      return outage ? [{ kind: 'domain', name: `${name}${path}`, service: service.name, ...outage }] : [];
+    });
+  return [...ofDomains, ...ofServices.sort((a, b) => (a.kind + a.name < b.kind + b.name ? -1 : 1))];
+}

@@ -1,0 +1,74 @@
+// Measures `whatif` with 100 hosts and 2,000 tasks, and how long the agent's other work has to wait meanwhile.
+import { expect, it } from 'vitest';
+import { inSlices } from '../../../agent/gather/whatif.ts';
+import type { WhatIf } from '../../../protocol/contract/whatif.ts';
+import { hostBody } from '../../../protocol/membership/view.ts';
+import { bidBody } from '../../../protocol/placement/auction.ts';
+import { nominate } from '../../../protocol/placement/nominate.ts';
+import { viewSlot } from '../../../protocol/placement/slots.ts';
+import { RUN } from '../../../protocol/records/claim.ts';
+import { readService } from '../../../protocol/services/read.ts';
+import { beginCommand, createService } from '../../../protocol/services/write.ts';
+import type { State } from '../../../protocol/state.ts';
+import { questionsOf, whatIf } from '../../../protocol/whatif/answer.ts';
+import type { Question } from '../../../protocol/whatif/trial.ts';
+import { createStandIns, write } from '../../bench/scale/stand-ins.ts';
+import { reserving, service } from '../../unit/whatif/compare.ts';
+
+/** Makes 200 services of ten tasks. Every second service has reservations. */
+function largeState(): State {
+  const standIns = createStandIns(100);
+  const { shared, byId } = standIns;
+  const services = Array.from({ length: 200 }, (_, at) => {
+    beginCommand(shared);
+    const made = readService(
+      shared.table,
+      createService(shared, service(`s${at}`, 10, reserving((at % 2) / 4))),
+    )!;
+    shared.services.set(made.id, made);
+    return made;
+  });
+  byId.get(shared.self)!.seq = shared.meta.seq;
+  for (const one of services)
+    for (const nomination of nominate(shared, one, [...one.slots], () => 1, true)) {
+      const host = byId.get(nomination.expected!)!;
+      const { boot, engineStart } = hostBody(shared, host.id)!;
+      const bid = bidBody(shared, one, viewSlot(shared, one, nomination.slot), nomination);
+      const claim = { ...bid, boot, engineStart, run: RUN.healthy, ran: true, note: '' };
+      write(standIns, host, ['claim', nomination.slot, one.generation], claim);
+    }
+  return shared;
+}
+
+const cpuMs = (): number => {
+  const { user, system } = process.threadCpuUsage();
+  return (user + system) / 1000;
+};
+
+/** Counts processor time, since other programs may share the machine. */
+async function measure(what: string, state: State, lose: string[], drain: string[] = []): Promise<WhatIf> {
+  const began = cpuMs();
+  let [turnAt, longestMs, turns] = [began, 0, 0];
+  const turn = (): void => {
+    [turnAt, longestMs, turns] = [cpuMs(), Math.max(longestMs, cpuMs() - turnAt), turns + 1];
+    next = setImmediate(turn);
+  };
+  let next = setImmediate(turn);
+  const answer = await inSlices(whatIf(state, questionsOf(state, lose, drain) as Question[], new Map()));
+  clearImmediate(next);
+  console.log(
+    `measured: ${what} ${Math.round(cpuMs() - began)} ms, longest pause ${Math.round(longestMs)} ms`,
+  );
+  expect(turns, 'other work runs in between').toBeGreaterThan(0);
+  return answer;
+}
+
+it('answers for 100 hosts with 2,000 tasks, and lets other work run', async () => {
+  const state = largeState();
+  const half = Array.from({ length: 50 }, (_, at) => `h${at + 1}`);
+  expect((await measure('one host', state, ['h1'])).fits).toBe(true);
+  const { cases } = await measure('each host', state, []);
+  expect(cases.flatMap(({ tasks }) => tasks)).toHaveLength(2_000);
+  expect((await measure('half of the hosts lost', state, half)).fits).toBe(true);
+  expect((await measure('half of the hosts drained', state, [], half)).fits).toBe(true);
+});
