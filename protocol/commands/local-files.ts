@@ -1,7 +1,9 @@
 /** Keeps a task from getting an empty folder in place of files that the machine of the command line has (rule D6). */
+
 import { type Failure, failure } from '../contract/errors.ts';
 import type { LocalFile } from '../contract/local-files.ts';
 import type { DeployResult } from '../contract/results.ts';
+import { shellWord } from '../contract/shell-word.ts';
 import type { HostId } from '../identity.ts';
 import type { Command } from '../input.ts';
 import { hostName } from '../membership/view.ts';
@@ -99,7 +101,7 @@ function atHome(use: Use): Failure | string | null {
   return refusal(
     use,
     host,
-    `copy it by \`tar -C ${quoted(path)} -cf - . | shoal volume restore ${quoted(path)} --host ${host}\`. To begin without the files of ${written}, ${create}run \`shoal volume use ${quoted(path)} ${host}\``,
+    `copy it by \`tar -C ${shellWord(path)} -cf - . | shoal volume restore ${shellWord(path)} --host ${host}\`. To begin without the files of ${written}, ${create}run \`shoal volume use ${shellWord(path)} ${host}\``,
   );
 }
 
@@ -136,9 +138,6 @@ const namesOf = ({ after }: Use, hosts: readonly HostId[]): string =>
     .map((host) => hostName(after, host))
     .sort()
     .join(', ');
-
-const quoted = (path: string): string =>
-  /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
 
 const inPlace = ({ service, file }: Use, where: string): string =>
   `${service.name} would get an empty folder in place of ${file.written} on ${where}`;

@@ -71,7 +71,7 @@ function noteCrashLoop(state: State, candidate: Candidate, entry: ClaimEntry): v
  * Returns true if a claim reserves capacity: from the moment when its host has won the slot until the task
  * has finished.
  */
-const takesRoom = (state: State, entry: ClaimEntry): boolean =>
+export const takesRoom = (state: State, entry: ClaimEntry): boolean =>
   entry.body.run >= RUN.started && !entry.body.finished && !isLost(state, entry);
 
 /** Describes a host without its tasks. */

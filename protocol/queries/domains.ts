@@ -32,7 +32,7 @@ export const listDomains = (state: State): KnownDomain[] =>
   domainsOf(state).map((one) => describe(state, one));
 
 function describe(state: State, domain: Domain): KnownDomain {
-  const { name, isPlain, routes, lost } = domain;
+  const { name, isPlain, routes } = domain;
   const certificate = isPlain ? null : certificateOf(state, name);
   const orderer = isOrdered(state, domain) ? ordererOf(state, name) : undefined;
   const order = orderOf(state, name);
@@ -50,21 +50,28 @@ function describe(state: State, domain: Domain): KnownDomain {
     order: order && isOrdered(state, domain) ? (isRefused ? 'refused' : 'open') : null,
     isStuck: !isPlain && (certificate ? certificate.notAfter < state.wall : !isExpected),
     faults: [
-      ...(isPlain ? [] : certificateFaults(state, name, certificate)),
-      ...(isOrdered(state, domain) ? orderFaults(state, name) : []),
+      ...tlsFaults(state, domain),
       ...routes.flatMap((route) => routeFaults(state, route)),
-      ...lost.map(
-        ({ service, path }) =>
-          `${service.name} gets no requests for ${name}${path}, since an older service has it: take it away from one of them`,
-      ),
+      ...lostRouteFaults(domain),
     ],
   };
 }
 
+export const tlsFaults = (state: State, domain: Domain): string[] => [
+  ...(domain.isPlain ? [] : certificateFaults(state, domain.name, certificateOf(state, domain.name))),
+  ...(isOrdered(state, domain) ? orderFaults(state, domain.name) : []),
+];
+
+export const lostRouteFaults = ({ name, lost }: Domain): string[] =>
+  lost.map(
+    ({ service, path }) =>
+      `${service.name} gets no requests for ${name}${path}, since an older service has it: take it away from one of them`,
+  );
+
 const tasksOf = (state: State, { service, port, redirect }: ServiceRoute): number =>
   redirect === null ? (backendOf(state, service.id, port)?.to.length ?? 0) : 0;
 
-function routeFaults(state: State, route: ServiceRoute): string[] {
+export function routeFaults(state: State, route: ServiceRoute): string[] {
   const { service, port, redirect } = route;
   if (redirect !== null || tasksOf(state, route) > 0) return [];
   return serviceInfo(state, service).running > 0 && !backendOf(state, service.id, port)?.isFlat
@@ -97,18 +104,23 @@ function orderFaults(state: State, name: string): string[] {
 /** The text may end with a link, so whatever follows must begin with a space. */
 export const faultText = ({ fault }: Order): string => fault?.whole ?? fault?.text ?? '';
 
+/** Returns null unless the domain's certificate has been overdue for a day. */
+export function overdueText(state: State, domain: Domain): string | null {
+  const { name } = domain;
+  const since = isOrdered(state, domain) ? overdueSince(state, name) : null;
+  if (since === null) return null;
+  const certificate = certificateOf(state, name);
+  return certificate
+    ? `the renewal of ${name} is overdue since ${minuteText(since)}, and ${endText(state.wall, certificate)}`
+    : `${name} has no certificate, and its order is overdue since ${minuteText(since)}`;
+}
+
 /** Lists the domains whose certificate has been overdue for a day. */
 export function renewalWarnings(state: State): string[] {
   if (!versions(state.table).some(({ kind }) => kind === 'certificate' || kind === 'order')) return [];
   const lines = domainsOf(state).flatMap((domain) => {
-    const { name } = domain;
-    const since = isOrdered(state, domain) ? overdueSince(state, name) : null;
-    if (since === null) return [];
-    const certificate = certificateOf(state, name);
-    const what = certificate
-      ? `the renewal of ${name} is overdue since ${minuteText(since)}, and ${endText(state.wall, certificate)}`
-      : `${name} has no certificate, and its order is overdue since ${minuteText(since)}`;
-    return `${what}: \`shoal domains\` says why it fails`;
+    const what = overdueText(state, domain);
+    return what === null ? [] : `${what}: \`shoal domains\` says why it fails`;
   });
   if (lines.length <= MOST_WARNINGS + 1) return lines;
   return [

@@ -3,6 +3,7 @@
 import { claimStatus } from '../claims/status.ts';
 
 import type { Freshness, HostInfo } from '../contract/api.ts';
+import type { Reserved } from '../contract/hosts.ts';
 import type { HostId } from '../identity.ts';
 import { clockOffset } from '../membership/clocks.ts';
 import { claimsOfHost, isEngineGone } from '../membership/endpoints.ts';
@@ -21,6 +22,7 @@ import {
   loadOf,
 } from '../membership/view.ts';
 import { NOTICES } from '../notices.ts';
+import { takesRoom } from '../placement/candidates.ts';
 import { RUN } from '../records/claim.ts';
 import type { HostBody } from '../records/host.ts';
 import type { State } from '../state.ts';
@@ -46,6 +48,7 @@ export function hostInfo(state: State, host: HostId): HostInfo {
     level: levelOf(state, host),
     nanoCpus: body?.nanoCpus ?? 0,
     memoryBytes: body?.memoryBytes ?? 0,
+    reserved: reservedOn(state, host),
     load: self
       ? { ...state.membership.load, ageMs: 0 }
       : peer?.load
@@ -68,6 +71,17 @@ function versionOf({ version: text, meets }: HostBody): Pick<HostInfo, 'version'
   if (text === '0.1.0') return { version: text, build: meets === undefined ? '0.1' : '0.2' };
   const [version = '', ...build] = text.split('+');
   return build.length === 0 ? { version } : { version, build: build.join('+') };
+}
+
+function reservedOn(state: State, host: HostId): Reserved {
+  const reserved = { nanoCpus: 0, memoryBytes: 0 };
+  for (const entry of claimsOfHost(state, host)) {
+    const { nanoCpus, memoryBytes } = entry.body;
+    if (nanoCpus + memoryBytes === 0 || !takesRoom(state, entry)) continue;
+    reserved.nanoCpus += nanoCpus;
+    reserved.memoryBytes += memoryBytes;
+  }
+  return reserved;
 }
 
 const rounded = (ms: number | null): number | null => (ms === null ? null : Math.round(ms * 10) / 10);
@@ -99,13 +113,19 @@ export const listHosts = (state: State): HostInfo[] =>
 /** Repair offers an ignored removal again at least once a minute, for as long as the other side is linked. */
 const DISPUTE_MS = 150_000;
 
-/** Lists the faults of this host, one line each. */
-export function ownTroubles(state: State): string[] {
+/** Lists the faults of this host's agent, one line each. */
+export function agentFaults(state: State): string[] {
   const troubles: string[] = [];
   const twin = twinText(state);
   if (twin) troubles.push(twin);
   if (state.now - state.gossip.disputedAt < DISPUTE_MS) troubles.push(NOTICES['removal-ignored'][1]);
   if (state.commands.readOnly) troubles.push(`store: ${state.commands.readOnly}; this host is read-only`);
+  return troubles;
+}
+
+/** Lists the faults of this host, one line each. */
+export function ownTroubles(state: State): string[] {
+  const troubles = agentFaults(state);
   if (state.local.engineDown !== '') troubles.push(`container engine: ${state.local.engineDown}`);
   else if (!state.local.isReady)
     troubles.push('this host has just started and is asking the others what runs where');

@@ -10,11 +10,12 @@ import { unmetEverywhere } from '../placement/constraints/expression.ts';
 import { missingEverywhere } from '../placement/constraints/requirements.ts';
 import { type Nomination, nominate } from '../placement/nominate.ts';
 import { awaitedInSlot } from '../placement/order.ts';
+import { wantedClaims } from '../placement/rollout-rows.ts';
 import { desiredSlots, type SlotView } from '../placement/slots.ts';
 import { taskName } from '../placement/task-name.ts';
 import { hasQueue } from '../placement/turns.ts';
 import { RUN } from '../records/claim.ts';
-import { concurrencyOf, type Service } from '../services/read.ts';
+import { concurrencyOf, reservationsOf, type Service } from '../services/read.ts';
 import { type Slot, slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
 import { isoText } from '../time.ts';
@@ -74,6 +75,8 @@ export function openTask(
     ports: [],
     address: null,
     exitCode: null,
+    reserved: reservationsOf(service.spec.TaskTemplate),
+    restarts: Math.max(0, ...wantedClaims(state, service, slot).map(({ body }) => body.attempts ?? 0)),
     message: whyOpen(state, service, view, forecast),
   };
 }

@@ -1,7 +1,7 @@
 /** Services as the API shows them. */
 
 import { reasonText } from '../claims/texts.ts';
-import type { ServiceDetail, ServiceInfo } from '../contract/api.ts';
+import type { ServiceDetail, ServiceInfo, TaskInfo } from '../contract/api.ts';
 import { digestOf, withoutDigest } from '../contract/image-name.ts';
 import { lostPort } from '../network/entries.ts';
 import { hasEndedBadly } from '../placement/awaited.ts';
@@ -9,9 +9,11 @@ import { formerInSlot } from '../placement/rollout-rows.ts';
 import { desiredSlots, lastResortIn, type SlotView, viewSlot } from '../placement/slots.ts';
 import { updatedBefore } from '../placement/standings.ts';
 import { RUN } from '../records/claim.ts';
+import { attachmentsOf } from '../services/attachments.ts';
 import { modeOf } from '../services/parts.ts';
 import { portsOf, releaseOf, type Service } from '../services/read.ts';
 import { watchTimesOf } from '../services/update-policy.ts';
+import type { Slot } from '../slot.ts';
 import type { State } from '../state.ts';
 import { isoText, type Millis } from '../time.ts';
 import { tasksOf, tasksOfSlot } from './tasks.ts';
@@ -24,6 +26,7 @@ export function serviceInfo(state: State, service: Service): ServiceInfo {
       (c) => c?.body.run === RUN.healthy && !hasEndedBadly(c.body),
     ),
   );
+  const update = updateInfo(state, service, views);
   return {
     id: service.id,
     name: service.name,
@@ -38,12 +41,41 @@ export function serviceInfo(state: State, service: Service): ServiceInfo {
     ),
     version: service.version,
     conflict: service.conflict,
-    ...updateInfo(state, service, views),
+    ...update,
     release: releaseOf(service),
     monitorMs: watchTimesOf(service, state.config.tunables).laterMs,
     isAwaited: isAwaitedJob(state, service),
+    networks: attachmentsOf(service.spec).map(({ network }) => network),
+    dependsOn: [...service.dependsOn],
+    updated: update.update === null ? null : updatedCount(service, views),
     message: troubleOf(state, service, views),
   };
+}
+
+const updatedCount = ({ next }: Service, views: readonly SlotView[]): number =>
+  next?.spec
+    ? 0
+    : views.filter(({ holder }) => holder?.body.run === RUN.healthy && !hasEndedBadly(holder.body)).length;
+
+/** A service with all that `shoal services` and `shoal ps` say about it. */
+export interface ServiceReport {
+  service: Service;
+  info: ServiceInfo;
+  tasks: TaskInfo[];
+  /** the wanted slots */
+  slots: ReadonlySet<Slot>;
+}
+
+export const serviceReport = (state: State, service: Service): ServiceReport => ({
+  service,
+  info: serviceInfo(state, service),
+  tasks: tasksOf(state, service),
+  slots: new Set(desiredSlots(state, service)),
+});
+
+export function lostPortText(state: State, service: Service): string | null {
+  const lost = lostPort(state, service.id);
+  return lost ? `port ${lost.port} belongs to ${state.services.get(lost.owner)?.name}, which is older` : null;
 }
 
 /** Returns true if another service waits for this one to complete, in its present or its next release. */
@@ -59,8 +91,8 @@ function isAwaitedJob({ order, services }: State, { ownName }: Service): boolean
 const MOST_LOOKED_AT = 3;
 
 function troubleOf(state: State, service: Service, views: SlotView[]): string | null {
-  const lost = lostPort(state, service.id);
-  if (lost) return `port ${lost.port} belongs to ${state.services.get(lost.owner)?.name}, which is older`;
+  const lost = lostPortText(state, service);
+  if (lost) return lost;
   const first = updatedBefore(state, service);
   if (first !== null) return reasonText(state, { kind: 'follows', service: first });
   const troubled = views

@@ -13,6 +13,7 @@ import { taskName } from '../placement/task-name.ts';
 import { isFailed } from '../reasons/reason.ts';
 import { type ClaimBody, RUN, takenPort } from '../records/claim.ts';
 import { entriesOf, entriesOfService } from '../records/table.ts';
+import { versionNumbers } from '../services/history.ts';
 import { isGlobal, type Service, sharedPortsOf } from '../services/read.ts';
 import { claimId, type Slot, slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
@@ -27,9 +28,14 @@ export function tasksOf(state: State, service: Service, all = false): TaskInfo[]
   const wanted = new Set(desired);
   const forecast = forecastAll(state, service);
   const images = differingImages(state, service);
+  const numbers = versionNumbers(state, service.id);
   const tasks = slotsWithTasks(state, service)
-    .flatMap((slot) => tasksOfSlot(state, service, slot, wanted.has(slot), all, forecast))
-    .map((task) => ({ ...task, message: task.message ?? (task.hostId && images.get(task.hostId)) ?? null }));
+    .flatMap((slot) => claimedTasks(state, service, slot, wanted.has(slot), all, forecast))
+    .map(({ info, claim }) => ({
+      ...info,
+      version: numbers.get(claim?.row.group ?? service.generation) ?? null,
+      message: info.message ?? (info.hostId && images.get(info.hostId)) ?? null,
+    }));
   const { progress } = updateInfo(
     state,
     service,
@@ -119,6 +125,8 @@ function taskInfo(state: State, service: Service, entry: ClaimEntry): TaskInfo {
     exitCode: body.finished ? (body.exitCode ?? -1) : null,
     isFormer: service.next?.spec !== undefined || !isWantedIn(state, service, row.id, row.group),
     hasHealthCheck: body.isChecked === true,
+    reserved: { nanoCpus: body.nanoCpus, memoryBytes: body.memoryBytes },
+    restarts: body.attempts ?? 0,
     message: whyLost(state, entry) ?? messageOf(state, body) ?? failedUpdate(state, service, entry),
   };
 }

@@ -210,6 +210,19 @@ export const alikeGenerations = (table: Table, id: string): readonly Generation[
 export const versionNumbered = (state: State, id: string, number: number): Made | null =>
   versionsOf(state, id).find((version) => version.number === number) ?? null;
 
+/** The number under which `historyOf` lists the version of each generation. */
+export function versionNumbers(state: State, id: string): Map<Generation, number> {
+  const versions = versionsOf(state, id);
+  const current = versions.at(-1)?.number ?? 0;
+  const isAgain = isWantedAgain(state.table, id);
+  return new Map(
+    versions.flatMap((version) => {
+      const number = isAgain(version) ? current : version.number;
+      return version.generations.map((generation) => [generation, number] as const);
+    }),
+  );
+}
+
 /** The service's specification with the containers of an earlier generation; null if that version is no longer kept. */
 export function specOf(
   table: Table,

@@ -1,0 +1,66 @@
+/** Lists what is wrong in the mesh now. To add a kind, write its file, and name it here and in `TroubleKind`. */
+import { byKey } from '../contract/state.ts';
+import type { Trouble } from '../contract/troubles.ts';
+import { domainsOf } from '../domains/routes.ts';
+import { hostName, hostState, knownHosts } from '../membership/view.ts';
+import { isOneOff } from '../placement/one-off.ts';
+import { type ServiceReport, serviceReport } from '../queries/services.ts';
+import type { State } from '../state.ts';
+import { certificate } from './certificate.ts';
+import { crashing } from './crashing.ts';
+import { diskFull } from './disk-full.ts';
+import { domainFault } from './domain-fault.ts';
+import { engineDown } from './engine-down.ts';
+import type { Check } from './finding.ts';
+import { hostFailed } from './host-failed.ts';
+import { hostFault } from './host-fault.ts';
+import { hostSilent } from './host-silent.ts';
+import { jobFailed } from './job-failed.ts';
+import { rolledBack } from './rolled-back.ts';
+import { serviceFault } from './service-fault.ts';
+import { tasksMissing } from './tasks-missing.ts';
+import { updateStopped } from './update-stopped.ts';
+import { waitsForData } from './waits-for-data.ts';
+
+/**
+ * Checks by topic, of which the first finding counts. The topic is part of the key, so a silent host that then fails stays one
+ * trouble.
+ */
+type Topics<Subject> = Record<string, Check<Subject>[]>;
+
+const OF_HOSTS = {
+  host: [hostFailed, hostSilent],
+  engine: [engineDown],
+  disk: [diskFull],
+  agent: [hostFault],
+};
+const OF_SERVICES = {
+  tasks: [waitsForData, jobFailed, crashing, tasksMissing],
+  update: [rolledBack, updateStopped],
+  service: [serviceFault],
+};
+const OF_DOMAINS = { certificate: [certificate], routes: [domainFault] };
+
+export function listTroubles(
+  state: State,
+  reports: readonly ServiceReport[] = [...state.services.values()].map((one) => serviceReport(state, one)),
+): Trouble[] {
+  const find = <T>(topics: Topics<T>, about: T, id: string, subject: Trouble['subject']): Trouble[] =>
+    Object.entries(topics).flatMap(([topic, checks]) => {
+      for (const check of checks) {
+        const found = check(state, about);
+        if (found) return { key: `${topic}:${id}`, subject, ...found };
+      }
+      return [];
+    });
+  return [
+    ...knownHosts(state)
+      .filter((host) => hostState(state, host) !== 'left')
+      .flatMap((host) => find(OF_HOSTS, host, host, { type: 'host', name: hostName(state, host) })),
+    // `shoal run` tells its caller how the command has ended.
+    ...reports
+      .filter(({ service }) => !isOneOff(service))
+      .flatMap((one) => find(OF_SERVICES, one, one.info.id, { type: 'service', name: one.info.name })),
+    ...domainsOf(state).flatMap((one) => find(OF_DOMAINS, one, one.name, { type: 'domain', name: one.name })),
+  ].sort(byKey);
+}

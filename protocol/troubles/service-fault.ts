@@ -1,0 +1,20 @@
+/** A service has lost its published port or its name to an older one. */
+import { lostPortText, type ServiceReport } from '../queries/services.ts';
+import { type Check, shoal } from './finding.ts';
+
+export const serviceFault: Check<ServiceReport> = (state, { service }) => {
+  const { name, ownName, conflict } = service;
+  const port = lostPortText(state, service);
+  if (port === null && conflict === null) return null;
+  return {
+    kind: 'service-fault',
+    severity: port === null ? 'warning' : 'critical',
+    text:
+      port === null
+        ? `two services have the name ${ownName}`
+        : `${name} is not reached at its published port`,
+    cause: port ?? 'both were created at once, or on two sides of a partition',
+    done: port === null ? `shoal calls the newer one ${name}` : null,
+    command: shoal('services'),
+  };
+};

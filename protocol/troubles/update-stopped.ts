@@ -1,0 +1,21 @@
+/** An update has paused, or cannot start a new task. */
+import type { ServiceReport } from '../queries/services.ts';
+import { type Check, runsText, severityOf, shoal, taskText } from './finding.ts';
+import { isHindered } from './late.ts';
+
+export const updateStopped: Check<ServiceReport> = (state, { service, info, tasks }) => {
+  if (info.update === null) return null;
+  const hindered = tasks.find(
+    (task) => !task.isFormer && task.message !== null && isHindered(state, service, task),
+  );
+  const isPaused = info.update === 'paused';
+  if (!isPaused && !hindered) return null;
+  return {
+    kind: 'update-stopped',
+    severity: severityOf(info),
+    text: `the update of ${info.name} ${isPaused ? 'has stopped' : 'is stuck'}`,
+    cause: (isPaused ? info.progress : null) ?? (hindered ? taskText(hindered) : info.message),
+    done: `shoal replaces no further task, and ${info.name} ${runsText(info)}`,
+    command: shoal('ps', info.name),
+  };
+};

@@ -1,0 +1,33 @@
+/** A task cannot run, since the host with its data is away or the data is lost. */
+import { isDrained, liveHosts } from '../membership/view.ts';
+import type { ServiceReport } from '../queries/services.ts';
+import { slotOf } from '../slot.ts';
+import { homesElsewhere } from '../volumes/home.ts';
+import { lostVolumesOf } from '../volumes/lost.ts';
+import { type Check, severityOf, shoal, taskText } from './finding.ts';
+import { missingTasks } from './late.ts';
+
+export const waitsForData: Check<ServiceReport> = (state, report) => {
+  const { service, info } = report;
+  const waiting = missingTasks(report).filter((task) => {
+    if (task.hostId !== null) return false;
+    const slot = slotOf(service.id, task.slot);
+    // No host has the empty id, so this lists all homes.
+    const homes = homesElsewhere(state, service, slot, '');
+    const isAway = homes.some((home) => !liveHosts(state).includes(home) || isDrained(state, home));
+    return isAway || lostVolumesOf(state, service, slot).length > 0;
+  });
+  const [first] = waiting;
+  if (!first) return null;
+  return {
+    kind: 'waits-for-data',
+    severity: severityOf(info),
+    text:
+      waiting.length === 1
+        ? `${first.name} waits for its data`
+        : `${waiting.length} tasks of ${info.name} wait for their data`,
+    cause: taskText(first),
+    done: 'shoal does not start it on another host, where its volume would be empty',
+    command: shoal('why', info.name),
+  };
+};

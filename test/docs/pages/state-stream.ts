@@ -1,0 +1,46 @@
+/** The section of the API's page that explains `GET /state`. */
+import { API_PREFIX } from '../../../protocol/contract/api.ts';
+import type { TroubleKind } from '../../../protocol/contract/troubles.ts';
+import { type Blocks, code, fenced, linkTo, table } from '../markdown.ts';
+
+const TROUBLES: Record<TroubleKind, string> = {
+  'host-failed': 'A host has failed.',
+  'host-silent': 'A host is suspected or not heard yet, or its agent is down or stalled.',
+  'host-fault': 'A host reports a fault, such as a store that it cannot write.',
+  'engine-down': 'The container engine of a host does not answer.',
+  'disk-full': 'A disk of a host is at least 90 % full.',
+  'tasks-missing':
+    'A service runs too few tasks. A task that starts without a failure has 60 s for each step before it counts.',
+  crashing: 'A service is in a crash loop on a host, or its restart policy has given up.',
+  'waits-for-data': 'The host with the volume of a task is away or drained, or the volume is lost.',
+  'job-failed': 'A job, or a service that is never restarted, has ended with an error.',
+  'service-fault': 'An older service has the name or the published port of this one.',
+  'update-stopped': 'An update has paused, or its new task fails or finds no host.',
+  'rolled-back': 'An update has failed and was rolled back. The next version ends this trouble.',
+  certificate:
+    'The order of a certificate fails or is overdue, or an own certificate is missing or expires within 14 days.',
+  'domain-fault': 'No task takes the requests for a domain, or two services ask for it.',
+};
+
+export const stateStream = (): Blocks => [
+  `A client that shows the mesh needs no polling. The first ${linkTo('StateLine')} has a snapshot of hosts, services, tasks, volumes, domains, configs, secrets and troubles. ` +
+    'Later lines have changes: for each list, remove the entries whose `key` is in `gone`, and add or replace those in `put`. ' +
+    'The stream has no specifications, and no content of configs or secrets.',
+  fenced(
+    'sh',
+    `curl -sN --unix-socket /run/shoal/shoal.sock http://shoal${API_PREFIX}/state |`,
+    `  jq -r '(.snapshot.troubles // .change.troubles.put // [])[] | "\\(.text): \\(.command)"'`,
+  ),
+  [
+    '* The agent looks for news every 40 ms, and less often if that would take over a fifth of its time. It computes once for all clients, and nothing without a client.',
+    '* Loads, and changes that come by time alone, follow every 1.5 s. A load must have moved by 2 %. Ages such as `heardMsAgo` and `rttMs` are those of the moment when the entry was sent: `freshness` has the present ones.',
+    '* A line comes every 1.5 s even without a change. After some seconds of silence, connect to another host and begin with its snapshot.',
+    '* A client that reads slowly gets several changes as one, so it may miss a short state. `GET /events` misses nothing.',
+  ].join('\n'),
+  `A ${linkTo('Trouble')} is something that is wrong now. Its \`key\` stays while its \`kind\` gets more exact, as from \`host-silent\` to \`host-failed\`. ` +
+    'Troubles come from what the answering host knows, without a test of the network: `shoal doctor` and `shoal domains` also try connections, proxies and public DNS.',
+  table(
+    ['kind', 'meaning'],
+    Object.entries(TROUBLES).map(([kind, about]) => [code(kind), about]),
+  ),
+];
