@@ -14,7 +14,7 @@ import { atRest, hostOf, readyMesh } from './scenario.ts';
 const asSent = <T>(value: T): T => JSON.parse(JSON.stringify(value));
 const snapshotOf = (state: State): MeshState => nextOverview(state, NO_OVERVIEW, 'exact').mesh;
 
-it.each([1, 2, 3, 4])('a snapshot with its changes equals a fresh snapshot in the random run %i', (seed) => {
+it.each([1, 2, 3])('a snapshot with its changes equals a fresh snapshot in the random run %i', (seed) => {
   let [overview, shown, changes] = [NO_OVERVIEW, NO_OVERVIEW.mesh, 0];
   play(seed, { hosts: 4, chaosMs: 40_000, commandEveryMs: 1_500 }, (mesh) => {
     const look = (): void => {

@@ -115,8 +115,8 @@ it('an engine that is down, a nearly full disk and a store that refuses are trou
   expect(awaited(mesh, 'engine-down').subject).toEqual({ type: 'host', name: 'h2' });
   startEngine(other.engine);
   awaitNone(mesh);
-  const disk = { usedMille: 920, isFull: false };
-  other.agent?.loop.post({ kind: 'load', load: { cpuMille: 0, memoryMille: 0, containers: 0, disk } });
+  const disks = [{ usedBytes: 92, freeBytes: 8 }];
+  other.agent?.loop.post({ kind: 'load', cpuMille: 0, memoryMille: 0, disks });
   expect(awaited(mesh, 'disk-full').text).toBe('the disk of h2 is 92 % full');
   own.disk.isFull = true;
   command(mesh, own, { command: 'setHostLabels', host: 'h1', set: { a: 'b' }, remove: [] });
