@@ -36,7 +36,12 @@ export interface Answer<T> {
 }
 
 /** Routes that stream their answer, without an envelope. */
-export const STREAMS = ['GET /services/:service/logs', 'GET /events', 'GET /operations/:operation'] as const;
+export const STREAMS = [
+  'GET /services/:service/logs',
+  'GET /events',
+  'GET /state',
+  'GET /operations/:operation',
+] as const;
 export const isStream = (route: string): route is (typeof STREAMS)[number] =>
   STREAMS.some((each) => each === route);
 /** Routes that run an operation (agent/operations/operation.ts), and stream its progress. */

@@ -29,6 +29,7 @@ import type {
   VolumeMoveRequest,
 } from './sessions.ts';
 import type { PullChoice, ServiceChange, ServiceSpec } from './spec.ts';
+import type { StateRoutes } from './state.ts';
 import type { EventGap, EventInfo, LogLine } from './streams.ts';
 import type { VolumeInfo } from './volume-info.ts';
 import type { WhatIfRoutes } from './whatif.ts';
@@ -64,6 +65,7 @@ export interface Routes
     OperationRoutes,
     RestoreRoutes,
     WhatIfRoutes,
+    StateRoutes,
     RunRoutes {
   /** Returns the agent's version, host and mesh. Answers also before the host has joined a mesh. */
   'GET /ping': { out: Ping };
@@ -331,7 +333,14 @@ export interface WhyInfo {
   holder: string | null;
   state: TaskState;
   message: string | null;
-  bids: { host: string; score: number; term: number; won: boolean }[];
+  /** `parts`: the terms that add up to the score, such as `spread` and `memory`; kept for the best three bids */
+  bids: {
+    host: string;
+    score: number;
+    term: number;
+    won: boolean;
+    parts?: { name: string; score: number }[];
+  }[];
   /** hosts that could not take the task, and the constraint that refused it */
   refused: { host: string; filter: string; reason: string }[];
   /** published loads from which hosts were ranked */

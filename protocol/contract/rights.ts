@@ -99,6 +99,7 @@ export const ROUTE_RIGHTS = {
   'GET /operations/:operation': 'admin',
   'POST /operations/:operation/cancel': 'admin',
 
+  'GET /state': 'read',
   'GET /events': 'read',
   'GET /usage': 'read',
   'GET /history': 'read',

@@ -12,10 +12,13 @@ import type { State } from '../state.ts';
 import { candidatesOf, itemOf, reserve } from './candidates.ts';
 import type { Candidate, Item } from './constraints/filter.ts';
 import { firstRefusal } from './constraints/index.ts';
-import { hasReservations, packingOf, scoreOf } from './score.ts';
+import { hasReservations, packingOf, scoreOf, shownParts } from './score.ts';
 import { byRank, createField, hashOfSlot, shortlist } from './shortlist.ts';
 import { spreadFactors } from './spread.ts';
 import { hostOfOthers } from './together.ts';
+
+/** The winner's claim keeps the parts of this many scores. */
+const EXPLAINED_BIDS = 3;
 
 export interface Nomination {
   slot: Slot;
@@ -24,8 +27,8 @@ export interface Nomination {
   bid: boolean;
   /** this host's score, lowered by the slots that this evaluation has already placed on it */
   score: number;
-  /** scores of all hosts that can take the slot, best first */
-  ranking: { host: HostId; score: number }[];
+  /** scores of all hosts that can take the slot, best first; if this host bids, the first ones have their parts */
+  ranking: { host: HostId; score: number; parts?: Record<string, number> }[];
   /** the host that wins by the published records; null: no host can take the slot */
   expected: HostId | null;
   /** only one host can take the slot, so no bid delay is needed */
@@ -101,6 +104,11 @@ function nominateSlot(state: State, candidates: Candidate[], item: Item, factor:
   const loads = Object.fromEntries(
     eligible.map(({ candidate: c }): [string, [number, number]] => [c.host, [c.cpuMille, c.tasks]]),
   );
+  const ranking = eligible.map(({ candidate, score }, at) =>
+    bid && at < EXPLAINED_BIDS
+      ? { host: candidate.host, score, parts: shownParts(candidate, item) }
+      : { host: candidate.host, score },
+  );
   const winner = eligible[0]?.candidate;
   if (winner) reserve(winner, item);
   const expected = winner?.host ?? null;
@@ -109,7 +117,7 @@ function nominateSlot(state: State, candidates: Candidate[], item: Item, factor:
     item,
     bid,
     score: own?.score ?? 0,
-    ranking: eligible.map(({ candidate, score }) => ({ host: candidate.host, score })),
+    ranking,
     expected,
     alone: eligible.length === 1,
     refused,

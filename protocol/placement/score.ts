@@ -20,8 +20,22 @@ const STOP_FIRST_FACTOR = 0.4;
 /** Lowers the score of a host if the task's followers run elsewhere and would have to move. */
 const MOVES_OTHERS_FACTOR = 0.2;
 
+/** The terms of a score by name, before the factors that lower it. */
+type Parts = Record<string, number>;
+
+const partsOf = (candidate: Candidate, item: Item): Parts =>
+  hasReservations(item) ? byReservations(candidate, item) : byLoad(candidate, item);
+
+/** Returns the terms in thousandths, for `why`. */
+export const shownParts = (candidate: Candidate, item: Item): Parts =>
+  Object.fromEntries(
+    Object.entries(partsOf(candidate, item)).map(([name, part]) => [name, Math.round(1000 * part)]),
+  );
+
 export function scoreOf(candidate: Candidate, item: Item): number {
-  const value = hasReservations(item) ? byReservations(candidate, item) : byLoad(candidate, item);
+  const parts = partsOf(candidate, item);
+  let value = 0;
+  for (const name in parts) value += parts[name]!;
   const stopFirst = item.ports.some((port) => candidate.ports.get(port)?.includes(item.slot));
   const movesOthers = item.near != null && item.near !== candidate.host;
   const fit =
@@ -33,38 +47,38 @@ export function scoreOf(candidate: Candidate, item: Item): number {
 
 export const hasReservations = ({ memoryBytes, nanoCpus }: Item): boolean => memoryBytes + nanoCpus > 0;
 
-function byLoad(candidate: Candidate, item: Item): number {
+function byLoad(candidate: Candidate, item: Item): Parts {
   const own = candidate.tasksOf.get(item.service) ?? 0;
   const memoryUsed = Math.max(
     candidate.memoryMille / 1000,
     share(candidate.usedMemoryBytes, candidate.memoryBytes),
   );
   const cpuUsed = Math.max(candidate.cpuMille / 1000, share(candidate.usedNanoCpus, candidate.nanoCpus));
-  return (
-    WEIGHT.spread / (1 + own) +
-    WEIGHT.tasks / (1 + candidate.tasks) +
-    WEIGHT.memory * coarse(1 - memoryUsed) +
-    WEIGHT.cpu * coarse(1 - cpuUsed)
-  );
+  return {
+    spread: WEIGHT.spread / (1 + own),
+    tasks: WEIGHT.tasks / (1 + candidate.tasks),
+    memory: WEIGHT.memory * coarse(1 - memoryUsed),
+    cpu: WEIGHT.cpu * coarse(1 - cpuUsed),
+  };
 }
 
 /**
  * Prefers the host with the least free capacity among the hosts that stay within the packing level. If no
  * host stays within it, the emptiest is best (rule C44).
  */
-function byReservations(candidate: Candidate, item: Item): number {
+function byReservations(candidate: Candidate, item: Item): Parts {
   const { spread, level: levelWeight, measured, tasks } = RESERVING_WEIGHT;
   const own = candidate.tasksOf.get(item.service) ?? 0;
   const [after, level] = [Math.min(1, reservedShare(candidate, item)), item.packing?.level ?? 0];
   // A tight fit counts less than one replica more, or all replicas would go to one host.
   const oneReplica = spread / (1 + own) - spread / (2 + own);
-  return (
-    spread / (1 + own) +
-    (item.packing && after <= level ? 0.9 * oneReplica * tightness(candidate, item, item.packing) : 0) +
-    levelWeight * (1 - Math.max(after, level)) +
-    measured * coarse(1 - Math.max(candidate.memoryMille, candidate.cpuMille) / 1000) +
-    tasks / (1 + candidate.tasks)
-  );
+  return {
+    spread: spread / (1 + own),
+    fit: item.packing && after <= level ? 0.9 * oneReplica * tightness(candidate, item, item.packing) : 0,
+    room: levelWeight * (1 - Math.max(after, level)),
+    load: measured * coarse(1 - Math.max(candidate.memoryMille, candidate.cpuMille) / 1000),
+    tasks: tasks / (1 + candidate.tasks),
+  };
 }
 
 /** Returns 1 if the task fills the host, and a third if the capacity of a whole mean host stays free. */

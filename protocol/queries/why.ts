@@ -94,12 +94,19 @@ function bidsOf(
 ): WhyInfo['bids'] {
   const kept = reasons?.bids ?? [];
   const live = current.map(({ row, body }) => ({ host: row.origin, score: body.score, term: body.term }));
-  const bids = kept.length > 0 ? kept : live;
-  return bids.map((bid) => ({
+  const bids: ClaimReasons['bids'] = kept.length > 0 ? kept : live;
+  return bids.map(({ parts, ...bid }) => ({
     ...bid,
     host: hostName(state, bid.host),
     won: bid.host === winner?.row.origin,
+    ...(parts && { parts: sharesOf(bid.score, parts) }),
   }));
+}
+
+/** Divides a score among its terms. A factor that has lowered the score, as for a full disk, lowers each term. */
+function sharesOf(score: number, parts: Record<string, number>): { name: string; score: number }[] {
+  const sum = Object.values(parts).reduce((all, part) => all + part, 0) || 1;
+  return Object.entries(parts).map(([name, part]) => ({ name, score: Math.round((score * part) / sum) }));
 }
 
 function loadsOf(

@@ -50,8 +50,23 @@ const port: Check<ClaimPort> = object({
 export const takenPort = ({ published, bound }: ClaimPort): number =>
   published || Number(bound?.slice(bound.lastIndexOf(':') + 1) ?? 0);
 
+interface Bid {
+  host: string;
+  score: number;
+  term: number;
+  /** the terms of the score by name, in thousandths, before the factors that lower it */
+  parts?: Record<string, number> | undefined;
+}
+
+const bid: Check<Bid> = object({
+  host: text(40),
+  score: integer(),
+  term: integer(),
+  parts: optional(dictionary(integer(0, 1000), 20)),
+});
+
 const why = object({
-  bids: list(object({ host: text(40), score: integer(), term: integer() }), 200),
+  bids: list(bid, 200),
   refused: list(object({ host: text(40), filter: text(40), reason: text(300) }), 200),
   loads: dictionary(pair(integer(0, 1000), integer(0, 1000)), 200),
   /** the host that gave the task to this one, without an auction (rule C41) */

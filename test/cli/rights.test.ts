@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type OutgoingHttpHeaders, request } from 'node:http';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { CALLS, type CallContext, serveCall } from '../../agent/api/calls.ts';
@@ -52,6 +53,15 @@ async function ask(
     data,
   );
   const [answer] = (await once(sent, 'response')) as [IncomingMessage];
+  // The stream of the state never ends, and its first line has all of it.
+  if (path?.endsWith('/state')) {
+    const [line] = await once(
+      createInterface(answer).on('error', () => undefined),
+      'line',
+    );
+    sent.destroy();
+    return `${answer.statusCode} ${line}`;
+  }
   return `${answer.statusCode} ${await text(answer)}`;
 }
 

@@ -28,6 +28,7 @@ import { network } from './network.ts';
 import { operations, streamOperation } from './operations.ts';
 import { beginReplaceCompose } from './replace-compose.ts';
 import { services } from './services.ts';
+import { streamState } from './state.ts';
 import { tasks } from './tasks.ts';
 import { usage } from './usage.ts';
 import { beginVolumeData } from './volume-data.ts';
@@ -58,6 +59,7 @@ export const HANDLERS = {
 export const STREAMED = {
   'GET /services/:service/logs': streamLogs,
   'GET /events': streamEvents,
+  'GET /state': streamState,
   'GET /operations/:operation': streamOperation,
 } satisfies Record<(typeof STREAMS)[number], unknown>;
 

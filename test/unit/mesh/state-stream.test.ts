@@ -5,6 +5,7 @@ import { applyChange, type MeshState, type StateLine } from '../../../protocol/c
 import { changeBetween } from '../../../protocol/overview/change.ts';
 import { NO_OVERVIEW, nextOverview } from '../../../protocol/overview/overview.ts';
 import { freshness } from '../../../protocol/queries/hosts.ts';
+import { whyService } from '../../../protocol/queries/why.ts';
 import type { State } from '../../../protocol/state.ts';
 import { commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { play } from '../../../sim/run/run.ts';
@@ -37,7 +38,11 @@ it('tasks tell their version and reservations, and services how far an update is
   const mesh = readyMesh(2);
   const host = hostOf(mesh, 1);
   const Resources = { Reservations: { MemoryBytes: 2 ** 27 } };
-  deploy(mesh, host, serviceSpec('web', 2, { TaskTemplate: { ContainerSpec: { Image: 'web:1' }, Resources } }));
+  deploy(
+    mesh,
+    host,
+    serviceSpec('web', 2, { TaskTemplate: { ContainerSpec: { Image: 'web:1' }, Resources } }),
+  );
   atRest(mesh, 5_000);
   commandOk(mesh, host, { command: 'update', service: 'web', change: { image: 'web:2' } });
   const [versions, steps] = [new Set<string>(), new Set<unknown>()];
@@ -52,6 +57,17 @@ it('tasks tell their version and reservations, and services how far an update is
   const { hosts, tasks } = snapshotOf(stateOf(host));
   expect(tasks.map(({ reserved }) => reserved?.memoryBytes)).toEqual([2 ** 27, 2 ** 27]);
   expect(hosts.reduce((sum, { reserved }) => sum + (reserved?.memoryBytes ?? 0), 0)).toBe(2 ** 28);
+});
+
+it('why divides the scores of the best bids into their parts, on every host', () => {
+  const mesh = readyMesh(4);
+  deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 1));
+  atRest(mesh, 5_000);
+  for (const state of mesh.hosts.map(stateOf)) {
+    const { bids } = whyService(state, [...state.services.values()][0]!, null)[0]!;
+    expect(bids.map(({ parts }) => parts?.length)).toEqual([4, 4, 4, undefined]);
+    expect(bids[0]?.parts).toContainEqual({ name: 'spread', score: 500_000 });
+  }
 });
 
 describe('the feed', () => {
@@ -93,7 +109,10 @@ describe('the feed', () => {
     const { connect, pass, scale, source } = feedOfMesh();
     const { lines, ended } = connect();
     await pass(5_000);
-    expect(lines.map((line) => Object.keys(line).join())).toEqual(['snapshot,freshness', ...Array(3).fill('freshness')]);
+    expect(lines.map((line) => Object.keys(line).join())).toEqual([
+      'snapshot,freshness',
+      ...Array(3).fill('freshness'),
+    ]);
     scale(2);
     await pass(60);
     expect(lines[4]?.change?.services?.put).toMatchObject([{ desired: 2 }]);

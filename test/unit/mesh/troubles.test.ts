@@ -6,7 +6,17 @@ import type { Trouble, TroubleKind } from '../../../protocol/contract/troubles.t
 import { listTroubles } from '../../../protocol/troubles/index.ts';
 import { startEngine, stopEngine } from '../../../sim/engine/engine.ts';
 import { boot, cutPower, killAgent } from '../../../sim/machine/host.ts';
-import { alive, command, commandOk, deploy, type Mesh, runFor, runUntilTrue, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
+import {
+  alive,
+  command,
+  commandOk,
+  deploy,
+  type Mesh,
+  runFor,
+  runUntilTrue,
+  serviceSpec,
+  stateOf,
+} from '../../../sim/mesh/mesh.ts';
 import { releaseMesh, service } from './releases.ts';
 import { atRest, hostOf, runningOn } from './scenario.ts';
 
@@ -35,7 +45,12 @@ function meshWith(...services: ServiceSpec[]): Mesh {
 it('a deploy with a migration and an update that go well are no trouble at any moment', () => {
   const mesh = meshWith();
   for (const tag of ['slow-3', 'slow-4']) {
-    deploy(mesh, hostOf(mesh, 1), service('migrate:ok-2'), service(`app:${tag}`, 3, 'migrate:service_completed_successfully'));
+    deploy(
+      mesh,
+      hostOf(mesh, 1),
+      service('migrate:ok-2'),
+      service(`app:${tag}`, 3, 'migrate:service_completed_successfully'),
+    );
     for (let ms = 0; ms < 40_000; ms += 100) {
       runFor(mesh, 100);
       expect(troubles(mesh)).toEqual([]);
@@ -45,7 +60,10 @@ it('a deploy with a migration and an update that go well are no trouble at any m
 
 it('a failed host says where its tasks are, and a task waits for its data until the host is back', () => {
   const Mounts = [{ Type: 'volume', Source: 'rows', Target: '/data' }];
-  const mesh = meshWith(withTask(service('db:1'), { ContainerSpec: { Image: 'db:1', Mounts } }), serviceSpec('web', 3));
+  const mesh = meshWith(
+    withTask(service('db:1'), { ContainerSpec: { Image: 'db:1', Mounts } }),
+    serviceSpec('web', 3),
+  );
   atRest(mesh, 10_000);
   const home = mesh.hosts.find((host) => runningOn(host).length === 2)!;
   cutPower(home);
@@ -84,19 +102,44 @@ const NOWHERE = { Placement: { Constraints: ['node.labels.disk==ssd'] } };
 
 it.each<[string, ServiceSpec, TroubleKind, string]>([
   ['a task that no host takes', withTask(service('app:1'), NOWHERE), 'tasks-missing', 'disk=ssd'],
-  ['a global service without a host', { ...withTask(service('app:1'), NOWHERE), Mode: { Global: {} } }, 'tasks-missing', 'constraints'],
+  [
+    'a global service without a host',
+    { ...withTask(service('app:1'), NOWHERE), Mode: { Global: {} } },
+    'tasks-missing',
+    'constraints',
+  ],
   ['a task that does not get healthy', service('app:slow-900'), 'tasks-missing', 'app.1'],
   ['a job that fails', service('migrate:fail-1'), 'job-failed', 'exited with code 1'],
-  ['a wildcard without a certificate', { ...service('app:1'), Labels: { [DOMAINS_LABEL]: '*.a.test:80' } }, 'certificate', 'wildcard'],
-  ['a domain without tasks', { ...service('app:1', 0), Labels: { [DOMAINS_LABEL]: 'http://a.test:80' } }, 'domain-fault', 'no task of app'],
+  [
+    'a wildcard without a certificate',
+    { ...service('app:1'), Labels: { [DOMAINS_LABEL]: '*.a.test:80' } },
+    'certificate',
+    'wildcard',
+  ],
+  [
+    'a domain without tasks',
+    { ...service('app:1', 0), Labels: { [DOMAINS_LABEL]: 'http://a.test:80' } },
+    'domain-fault',
+    'no task of app',
+  ],
 ])('%s is a critical trouble', (_, spec, kind, cause) => {
   const found = awaited(meshWith(spec), kind, 70_000);
   expect(found).toMatchObject({ severity: 'critical', cause: expect.stringContaining(cause) });
 });
 
 it.each<[string, ServiceSpec, TroubleKind, string]>([
-  ['pauses', { ...service('app:fail-1', 2), UpdateConfig: { FailureAction: 'pause' } }, 'update-stopped', 'says why'],
-  ['is rolled back', { ...service('app:fail-1', 2), UpdateConfig: { FailureAction: 'rollback' } }, 'rolled-back', 'says why'],
+  [
+    'pauses',
+    { ...service('app:fail-1', 2), UpdateConfig: { FailureAction: 'pause' } },
+    'update-stopped',
+    'says why',
+  ],
+  [
+    'is rolled back',
+    { ...service('app:fail-1', 2), UpdateConfig: { FailureAction: 'rollback' } },
+    'rolled-back',
+    'says why',
+  ],
   ['finds no host', withTask(service('app:2', 2), NOWHERE), 'update-stopped', 'disk=ssd'],
 ])('an update that %s is a trouble until the next deploy', (_, spec, kind, cause) => {
   const mesh = meshWith(service('app:1', 2));
