@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import type { Envelope, VolumeInfo } from '../../protocol/contract/api.ts';
 import { bytes } from '../../protocol/contract/bytes.ts';
 import { isFolder } from '../../protocol/contract/folder.ts';
+import { copyText } from '../../protocol/contract/volume-info.ts';
 import { type Context, sayJson, show } from '../context.ts';
 import { backupVolume, moveVolume, restoreVolume } from '../copy/volume.ts';
 import { CommandError, EXIT } from '../failure.ts';
@@ -17,28 +18,6 @@ import { tellResults } from './deploy.ts';
 const MEASURE_MS = 120_000;
 const REMOVE_MS = 60_000;
 
-type Copy = VolumeInfo['copies'][number];
-
-/**
- * Describes the state of one copy of a volume: missing, not the copy in use, without a task or service, or on a host that is not
- * alive.
- */
-const stateOf = (volume: VolumeInfo, copy: Copy): string => {
-  const { unnamed } = volume;
-  const parts = [
-    unnamed ? `${unnamed.isFormer ? 'former ' : ''}${unnamed.path} of ${unnamed.task}` : '',
-    copy.isMissing ? 'missing on its host' : '',
-    copy.isUsed ? '' : 'other copy',
-    volume.usedBy.length > 0 || unnamed?.isFormer
-      ? ''
-      : volume.services.length > 0
-        ? 'waits for its task'
-        : 'no service',
-    copy.state === 'alive' ? '' : `host ${copy.state}`,
-  ];
-  return parts.filter((part) => part !== '').join(', ');
-};
-
 const rowsOf = (volume: VolumeInfo, isMeasured: boolean, { style }: Context): Cell[][] => {
   const service = volume.services.join(', ');
   const lost = { text: 'lost: waits for `shoal volume restore`', paint: style.bad };
@@ -47,7 +26,7 @@ const rowsOf = (volume: VolumeInfo, isMeasured: boolean, { style }: Context): Ce
     return [[volume.name, volume.host ?? '', service, '', ...(isMeasured ? [''] : []), 'not created yet']];
   return volume.copies.map((copy) => {
     const size = copy.bytes === null ? '' : bytes(copy.bytes);
-    const text = stateOf(volume, copy);
+    const text = copyText(volume, copy);
     const state = copy.state === 'alive' && !copy.isMissing ? text : { text, paint: style.bad };
     return [volume.name, copy.host, service, since(copy.since), ...(isMeasured ? [size] : []), state];
   });

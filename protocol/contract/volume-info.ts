@@ -36,3 +36,25 @@ export interface VolumeInfo {
     bytes: number | null;
   }[];
 }
+
+export type VolumeCopy = VolumeInfo['copies'][number];
+
+/**
+ * Describes the state of one copy of a volume: missing, not the copy in use, without a task or service, or on a host that is not
+ * alive.
+ */
+export const copyText = (volume: VolumeInfo, copy: VolumeCopy): string => {
+  const { unnamed } = volume;
+  const parts = [
+    unnamed ? `${unnamed.isFormer ? 'former ' : ''}${unnamed.path} of ${unnamed.task}` : '',
+    copy.isMissing ? 'missing on its host' : '',
+    copy.isUsed ? '' : 'other copy',
+    volume.usedBy.length > 0 || unnamed?.isFormer
+      ? ''
+      : volume.services.length > 0
+        ? 'waits for its task'
+        : 'no service',
+    copy.state === 'alive' ? '' : `host ${copy.state}`,
+  ];
+  return parts.filter((part) => part !== '').join(', ');
+};

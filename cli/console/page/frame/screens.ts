@@ -6,4 +6,6 @@ import type { ScreenProps } from './links.ts';
 export const SCREENS: Record<string, () => Promise<ComponentType<ScreenProps>>> = {
   '': async () => MapScreen,
   hosts: async () => (await import('../screens/host/index.tsx')).HostScreen,
+  volumes: async () => (await import('../screens/volumes/index.tsx')).VolumesScreen,
+  names: async () => (await import('../screens/names/index.tsx')).NamesScreen,
 };

@@ -1,0 +1,125 @@
+/** The domains with their routes and certificates. Proxies and public DNS are asked only on request. */
+import { useState } from 'preact/hooks';
+import { type DomainInfo, faultLines } from '../../../../../protocol/contract/domains.ts';
+import type { KnownDomain } from '../../../../../protocol/contract/state.ts';
+import {
+  Age,
+  Button,
+  type Column,
+  count,
+  duration,
+  Empty,
+  Failed,
+  links,
+  Notice,
+  now,
+  Section,
+  Sentence,
+  State,
+  Table,
+  useCall,
+} from '../../parts/index.ts';
+
+interface Row {
+  domain: KnownDomain;
+  route: KnownDomain['routes'][number];
+  checked: DomainInfo | undefined;
+}
+
+function RouteState({ domain, route, checked }: Row) {
+  if (domain.isStuck) return <State tone="bad">no certificate</State>;
+  if (route.redirect === null && route.tasks === 0) return <State tone="bad">no task</State>;
+  if (checked?.state === 'failed') return <State tone="bad">failed</State>;
+  if (domain.faults.length > 0 || checked?.faults.length) return <State tone="warn">has a fault</State>;
+  if (!domain.isPlain && !domain.certificate) return <State tone="busy">waits for its certificate</State>;
+  if (!checked) return <State tone="idle">not checked</State>;
+  if (checked.state === 'waiting') return <State tone="busy">waits for proxies</State>;
+  return <State tone="ok">ready on {count(checked.hosts.length, 'host')}</State>;
+}
+
+function Certificate({ domain: { isPlain, certificate, orderedBy } }: Row) {
+  if (!certificate)
+    return (
+      <span class="muted">{isPlain ? 'plain HTTP' : orderedBy ? `${orderedBy} orders it` : 'none'}</span>
+    );
+  const { issuer, until, isOwn } = certificate;
+  const leftMs = Date.parse(until) - now.value;
+  return (
+    <>
+      <time dateTime={until} title={until}>
+        {leftMs > 0 ? `${duration(leftMs)} left` : 'expired'}
+      </time>
+      <span class="muted"> · {isOwn ? `your own, from ${issuer}` : issuer}</span>
+    </>
+  );
+}
+
+const COLUMNS: Column<Row>[] = [
+  { title: 'Domain', cell: ({ domain, route }) => <strong>{domain.name + route.path}</strong> },
+  {
+    title: 'Leads to',
+    cell: ({ route: { service, port, redirect, tasks } }) =>
+      redirect === null ? (
+        <>
+          <a href={links.service(service)}>{service}</a>
+          <span class="muted">
+            :{port} · {count(tasks, 'task')}
+          </span>
+        </>
+      ) : (
+        `redirect to ${redirect}`
+      ),
+  },
+  { title: 'State', cell: (row) => <RouteState {...row} /> },
+  { title: 'Certificate', isMinor: true, cell: (row) => <Certificate {...row} /> },
+];
+
+export function Domains({ domains }: { domains: KnownDomain[] }) {
+  const [checkedAt, setCheckedAt] = useState<number | null>(null);
+  const check = useCall('GET /domains', checkedAt === null ? null : {}, [checkedAt, JSON.stringify(domains)]);
+  const checked = new Map(check.data?.map((domain) => [domain.name, domain]));
+  const rows = domains.flatMap((domain) =>
+    domain.routes.toReversed().map((route) => ({ domain, route, checked: checked.get(domain.name) })),
+  );
+  const faults = faultLines(domains.map((domain) => checked.get(domain.name) ?? domain));
+  const notes = faultLines(domains.map(({ name }) => ({ name, faults: checked.get(name)?.notes ?? [] })));
+  const button = (
+    <Button disabled={check.isLoading} onClick={() => setCheckedAt(Date.now())}>
+      {check.isLoading ? 'Checking…' : 'Check proxies and DNS'}
+    </Button>
+  );
+  return (
+    <>
+      <Section
+        title="Domains"
+        note={
+          check.data &&
+          checkedAt !== null && (
+            <>
+              checked <Age at={checkedAt} />
+            </>
+          )
+        }
+        actions={domains.length > 0 && button}
+      >
+        <Table
+          label="Domains"
+          rows={rows}
+          keyOf={({ domain, route }) => domain.name + route.path}
+          columns={COLUMNS}
+          empty={
+            <Empty title="No domains" command={['shoal', 'expose', 'shop_web', 'shop.example.com']}>
+              Give a service a domain, and every host serves it with HTTPS:
+            </Empty>
+          }
+        />
+      </Section>
+      {check.error && <Failed error={check.error} retry={check.reload} />}
+      {[...faults, ...notes].map((line, at) => (
+        <Notice key={line} tone={at < faults.length ? 'warn' : 'idle'}>
+          <Sentence text={line} />
+        </Notice>
+      ))}
+    </>
+  );
+}

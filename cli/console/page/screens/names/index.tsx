@@ -1,0 +1,73 @@
+/** Domains, secrets and configs by name. The console never gets the content of a secret or config. */
+import { bytes } from '../../../../../protocol/contract/bytes.ts';
+import type { StoredFile } from '../../../../../protocol/contract/files.ts';
+import { mesh } from '../../connection/index.ts';
+import { Age, type Column, Empty, links, Page, type ScreenProps, Section, Table } from '../../parts/index.ts';
+import { OnlyNamed, ServiceLinks } from '../../parts/named.tsx';
+import { Domains } from './domains.tsx';
+
+const KINDS = {
+  secret: {
+    title: 'Secrets',
+    note: 'values are never shown',
+    command: ['shoal', 'secret', 'set', 'db_password'],
+  },
+  config: { title: 'Configs', note: '', command: ['shoal', 'config', 'set', 'nginx.conf', './nginx.conf'] },
+};
+
+const COLUMNS: Column<StoredFile>[] = [
+  { title: 'Name', cell: ({ name }) => <strong>{name}</strong> },
+  { title: 'Used by', cell: ({ services }) => <ServiceLinks names={services} /> },
+  {
+    title: 'From',
+    isMinor: true,
+    cell: ({ stack }) =>
+      stack === null ? <span class="muted">a command</span> : <a href={links.stack(stack)}>stack {stack}</a>,
+  },
+  { title: 'Changed', cell: ({ at }) => <Age at={at} /> },
+];
+
+/** The size of a secret would tell the length of a password to anybody who sees the screen. */
+const SIZE: Column<StoredFile> = {
+  title: 'Size',
+  isNumber: true,
+  isMinor: true,
+  cell: (file) => bytes(file.bytes),
+};
+
+function Files({ kind, files }: { kind: keyof typeof KINDS; files: StoredFile[] }) {
+  const { title, note, command } = KINDS[kind];
+  return (
+    <Section title={title} note={note}>
+      <Table
+        label={title}
+        rows={files}
+        keyOf={({ name }) => name}
+        columns={kind === 'config' ? [...COLUMNS, SIZE] : COLUMNS}
+        empty={
+          <Empty title={`No ${kind}s`} command={command}>
+            Name one in a compose file, or store one:
+          </Empty>
+        }
+      />
+    </Section>
+  );
+}
+
+export function NamesScreen({ query }: ScreenProps) {
+  const name = query.get('name');
+  const isShown = (one: { name: string }): boolean => name === null || one.name === name;
+  const domains = mesh.value?.domains.filter(isShown) ?? [];
+  const files = mesh.value?.files.filter(isShown) ?? [];
+  return (
+    <Page title="Domains, secrets and configs">
+      <OnlyNamed name={name} all={links.names()} />
+      {name !== null && domains.length + files.length === 0 && <Empty title="Nothing has this name" />}
+      {(name === null || domains.length > 0) && <Domains domains={domains} />}
+      {(['secret', 'config'] as const).map((kind) => {
+        const own = files.filter((file) => file.kind === kind);
+        return (name === null || own.length > 0) && <Files key={kind} kind={kind} files={own} />;
+      })}
+    </Page>
+  );
+}

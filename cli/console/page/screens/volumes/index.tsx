@@ -1,0 +1,165 @@
+/** The volumes: where their copies are, which services use them, and their sizes. */
+import { useState } from 'preact/hooks';
+import { bytes } from '../../../../../protocol/contract/bytes.ts';
+import { isFolder } from '../../../../../protocol/contract/folder.ts';
+import { copyText, type VolumeCopy, type VolumeInfo } from '../../../../../protocol/contract/volume-info.ts';
+import { mesh } from '../../connection/index.ts';
+import {
+  Age,
+  Button,
+  type Column,
+  count,
+  Empty,
+  Failed,
+  links,
+  Page,
+  type ScreenProps,
+  Section,
+  State,
+  Table,
+  useCall,
+} from '../../parts/index.ts';
+import { OnlyNamed, ServiceLinks } from '../../parts/named.tsx';
+import { MoveDialog, MoveNotices } from './move.tsx';
+import { moves } from './moves.ts';
+
+/** A volume without a copy has one row too. */
+interface Row {
+  volume: VolumeInfo;
+  copy?: VolumeCopy;
+  isFirst: boolean;
+}
+
+/** The copy in use comes first. `measured` adds what the hosts have answered. */
+function rowsOf(volume: VolumeInfo, measured: VolumeInfo | undefined): Row[] {
+  if (volume.copies.length === 0 || volume.lostOn !== undefined) return [{ volume, isFirst: true }];
+  return volume.copies
+    .toSorted((a, b) => Number(b.isUsed) - Number(a.isUsed))
+    .map((copy, at) => {
+      const found = measured?.copies.find(
+        ({ hostId, since }) => hostId === copy.hostId && since === copy.since,
+      );
+      return { volume, copy: { ...found, ...copy, bytes: found?.bytes ?? null }, isFirst: at === 0 };
+    });
+}
+
+function CopyState({ volume, copy }: Row) {
+  if (volume.lostOn !== undefined) return <State tone="bad">lost: waits for a restore</State>;
+  if (!copy) return <State tone="idle">not created yet</State>;
+  if (copy.isUsed && moves.value[volume.name]?.outcome === null) return <State tone="busy">moving</State>;
+  const isNeeded = copy.isUsed && volume.usedBy.length > 0;
+  const isAway = copy.state !== 'alive' || copy.isMissing;
+  const tone = isAway ? (isNeeded ? 'bad' : 'warn') : isNeeded ? 'ok' : 'idle';
+  return <State tone={tone}>{copyText(volume, copy) || 'in use'}</State>;
+}
+
+const canMove = ({ volume, copy }: Row): boolean =>
+  copy?.state === 'alive' && copy.hostId === volume.hostId && !volume.unnamed && !isFolder(volume.name);
+
+/** Docker names an anonymous volume by 64 digits. */
+const shownName = ({ name, unnamed }: VolumeInfo): string => (unnamed ? name.slice(0, 12) : name);
+
+const columnsOf = (hasSizes: boolean, move: (volume: string) => void): Column<Row>[] => [
+  {
+    title: 'Volume',
+    cell: ({ volume, isFirst }) =>
+      isFirst ? (
+        <strong title={volume.name}>{shownName(volume)}</strong>
+      ) : (
+        <span class="muted">{shownName(volume)}</span>
+      ),
+  },
+  {
+    title: 'Host',
+    cell: ({ volume, copy }) => {
+      const host = copy?.host ?? volume.host;
+      return host && <a href={links.host(host)}>{host}</a>;
+    },
+  },
+  { title: 'State', cell: (row) => <CopyState {...row} /> },
+  {
+    title: 'Services',
+    isMinor: true,
+    cell: ({ volume, isFirst }) => isFirst && <ServiceLinks names={volume.services} />,
+  },
+  { title: 'Since', isMinor: true, cell: ({ copy }) => copy && <Age at={copy.since} /> },
+  ...(hasSizes
+    ? [
+        {
+          title: 'Size',
+          isNumber: true,
+          cell: ({ copy }: Row) =>
+            copy?.bytes == null ? <span class="muted">unknown</span> : bytes(copy.bytes),
+        },
+      ]
+    : []),
+  {
+    title: '',
+    isNumber: true,
+    cell: (row) =>
+      canMove(row) && (
+        <Button
+          changes
+          aria-label={`Move ${row.volume.name}`}
+          disabled={moves.value[row.volume.name]?.outcome === null}
+          onClick={() => move(row.volume.name)}
+        >
+          Move
+        </Button>
+      ),
+  },
+];
+
+export function VolumesScreen({ query }: ScreenProps) {
+  const [measuredAt, setMeasuredAt] = useState<number | null>(null);
+  const [moved, setMoved] = useState<string | null>(null);
+  const sizes = useCall('GET /volumes', measuredAt === null ? null : { query: { sizes: true } }, [
+    measuredAt,
+  ]);
+  const name = query.get('name');
+  const all = mesh.value?.volumes ?? [];
+  const volumes = all.filter((volume) => name === null || volume.name === name);
+  const measured = new Map(sizes.data?.map((volume) => [volume.name, volume]));
+  const toMove = all.find((volume) => volume.name === moved);
+  const measure = (
+    <Button disabled={sizes.isLoading} onClick={() => setMeasuredAt(Date.now())}>
+      {sizes.isLoading ? 'Measuring…' : 'Measure sizes'}
+    </Button>
+  );
+  const note = sizes.data && !sizes.isLoading && measuredAt !== null && (
+    <>
+      , measured <Age at={measuredAt} />
+    </>
+  );
+  return (
+    <Page title="Volumes" actions={all.length > 0 && measure}>
+      <OnlyNamed name={name} all={links.volumes()} />
+      <MoveNotices />
+      {sizes.error && <Failed error={sizes.error} retry={sizes.reload} />}
+      <Section
+        title="Data on hosts"
+        note={
+          volumes.length > 0 && (
+            <>
+              {count(volumes.length, 'volume')}
+              {note}
+            </>
+          )
+        }
+      >
+        <Table
+          label="Copies of volumes"
+          rows={volumes.flatMap((volume) => rowsOf(volume, measured.get(volume.name)))}
+          keyOf={({ volume, copy }) => `${volume.name}/${copy?.hostId}`}
+          columns={columnsOf(sizes.data !== undefined, setMoved)}
+          empty={
+            <Empty title={name === null ? 'No service has a volume yet' : 'No volume has this name'}>
+              Name a volume in a compose file. Its tasks then stay on the host that has the data.
+            </Empty>
+          }
+        />
+      </Section>
+      {toMove && <MoveDialog volume={toMove} onClose={() => setMoved(null)} />}
+    </Page>
+  );
+}

@@ -1,0 +1,64 @@
+/** The screens of volumes, and of domains, secrets and configs. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, expect, it } from 'vitest';
+import type { VolumeInfo } from '../../../protocol/contract/api.ts';
+import { volumeFolder } from '../../cli/hosts.ts';
+import { type Bed, seriousFindings } from '../harness.ts';
+
+const PASSWORD = 'hush-hush';
+const MARKUP = '<img src=x>';
+const COMPOSE = `
+services:
+  db: { image: x, command: sleep 1000, volumes: ["rows:/data"] }
+  site:
+    image: x
+    command: sleep 1000
+    secrets: [password]
+    deploy: { replicas: 0, labels: { shoal.host: "http://store.test:80" } }
+volumes: { rows: {} }
+secrets: { password: { file: password.txt } }
+`;
+
+export function cases(bed: () => Bed): void {
+  beforeAll(async () => {
+    writeFileSync(join(bed().hosts[0]!.dir, 'password.txt'), PASSWORD);
+    await bed().deploy('store', COMPOSE, '--detach');
+  });
+
+  it('measures a volume, and moves it with its files after a confirmation', async () => {
+    const page = await bed().open('#/volumes?name=store_rows');
+    await page.getByRole('cell', { name: 'in use' }).waitFor();
+    const { host }: VolumeInfo = JSON.parse(
+      await bed().shoal('volume', 'inspect', 'store_rows', '--json'),
+    ).data;
+    const [from, to] = [
+      bed().hosts.find(({ name }) => name === host)!,
+      bed().hosts.findLast(({ name }) => name !== host)!,
+    ];
+    writeFileSync(join(volumeFolder(from, 'store_rows'), 'rows'), 'x'.repeat(50_000));
+    await page.getByRole('button', { name: 'Measure sizes' }).click();
+    await page.getByRole('cell', { name: /^\d\d(\.\d)? ki?B$/i }).waitFor();
+    await page.getByRole('button', { name: 'Move store_rows' }).click();
+    const dialog = page.getByRole('dialog');
+    await dialog.getByRole('combobox').selectOption(to.name);
+    await dialog.getByText(`shoal volume move store_rows --to ${to.name}`).waitFor();
+    expect(await dialog.textContent()).toContain('The tasks of store_db that use this volume stop');
+    await dialog.getByRole('button', { name: 'Move the volume' }).click();
+    await page.getByText(`Moved store_rows to ${to.name}.`).waitFor();
+    await page.getByRole('row').filter({ hasText: from.name }).getByText('other copy').waitFor();
+    expect(readFileSync(join(volumeFolder(to, 'store_rows'), 'rows'))).toHaveLength(50_000);
+    expect(await seriousFindings(page)).toEqual([]);
+  });
+
+  it('lists a domain with its fault and a secret without its value, and keeps markup as text', async () => {
+    const page = await bed().open('#/names');
+    await page.getByRole('row', { name: /store\.test.*store_site.*no task/ }).waitFor();
+    await page.getByRole('row', { name: /store_password.*store_site/ }).waitFor();
+    expect(await page.content()).not.toContain(PASSWORD);
+    expect(await seriousFindings(page)).toEqual([]);
+    await bed().open(`#/names?name=${encodeURIComponent(MARKUP)}`);
+    await page.getByText(MARKUP).waitFor();
+    await bed().shoal('rm', '--stack', 'store');
+  });
+}
