@@ -58,18 +58,14 @@ const COLUMNS: Column<Row>[] = [
   { title: 'Domain', cell: ({ domain, route }) => <strong>{domain.name + route.path}</strong> },
   {
     title: 'Leads to',
-    cell: ({ route: { service, port, redirect, tasks } }) =>
+    cell: ({ route: { service, port, redirect } }) =>
       redirect === null ? (
-        <>
-          <a href={links.service(service)}>{service}</a>
-          <span class="muted">
-            :{port} · {count(tasks, 'task')}
-          </span>
-        </>
+        <a href={links.service(service)}>{`${service}:${port}`}</a>
       ) : (
         `redirect to ${redirect}`
       ),
   },
+  { title: 'Tasks', isMinor: true, cell: ({ route }) => route.redirect === null && route.tasks },
   { title: 'State', cell: (row) => <RouteState {...row} /> },
   { title: 'Certificate', isMinor: true, cell: (row) => <Certificate {...row} /> },
 ];
