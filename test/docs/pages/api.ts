@@ -11,6 +11,7 @@ import {
 } from '../../../protocol/contract/rights.ts';
 import { declarationOf, type Route, routesOf, typesIn } from '../contract.ts';
 import { type Blocks, code, fenced, linkTo, plain, table } from '../markdown.ts';
+import { stateStream } from './state-stream.ts';
 
 /** Headings of the page, each with the first parts of its paths. */
 const GROUPS: Record<string, string[]> = {
@@ -20,6 +21,7 @@ const GROUPS: Record<string, string[]> = {
   Volumes: ['volumes', 'volume-data', 'volume-move'],
   'Configs, secrets and images': ['files', 'logins', 'images', 'image-data'],
   'Networks, DNS and domains': ['networks', 'dns', 'domains', 'unexpose', 'domain-settings'],
+  'The state as a stream': ['state'],
   Operations: ['operations'],
   Diagnosis: ['events', 'usage', 'history', 'network', 'entry', 'inspect', 'targets', 'why', 'whatif'],
 };
@@ -168,6 +170,7 @@ export function api(): Blocks {
     ...Object.keys(GROUPS).flatMap((heading) => [
       `## ${heading}`,
       ...(heading === 'Operations' ? operations() : []),
+      ...(heading === 'The state as a stream' ? stateStream() : []),
       ...(groups.get(heading) ?? []).flatMap(routeBlocks),
     ]),
     ...rights(),
