@@ -1,6 +1,7 @@
 /** `shoal events [-f]`: prints what happened in the mesh and why, as seen by all hosts that answer. */
 
 import type { EventGap, EventInfo } from '../../protocol/contract/api.ts';
+import { toneOfEvent } from '../../protocol/contract/event-tone.ts';
 import { type Context, writeTo } from '../context.ts';
 import { escaped } from '../output/harmless.ts';
 import { oneLine, type Style } from '../output/output.ts';
@@ -24,12 +25,10 @@ const isGap = (line: EventInfo | EventGap): line is EventGap => line.kind === 'g
 /** `service.rolled-back`, the longest kind so far. */
 const WIDEST = 19;
 
-/** kinds of events that need attention and are shown in red */
-const BAD = /\.(failed|suspect|stalled|agent-down|gone|quarantined|conflict|overwritten)$/;
-const GOOD = /\.(back|healthy|done|joined)$/;
-
-const paintOf = (kind: string, style: Style): ((text: string) => string) =>
-  BAD.test(kind) ? style.bad : GOOD.test(kind) ? style.good : (text) => text;
+const paintOf = (kind: string, style: Style): ((text: string) => string) => {
+  const tone = toneOfEvent(kind);
+  return tone ? style[tone] : (text) => text;
+};
 
 /** Formats an event for programs and files: full time, kind and text in one line. */
 const wholeLine = ({ at, kind, text }: EventInfo, style: Style): string =>

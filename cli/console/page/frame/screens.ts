@@ -8,4 +8,7 @@ export const SCREENS: Record<string, () => Promise<ComponentType<ScreenProps>>> 
   hosts: async () => (await import('../screens/host/index.tsx')).HostScreen,
   volumes: async () => (await import('../screens/volumes/index.tsx')).VolumesScreen,
   names: async () => (await import('../screens/names/index.tsx')).NamesScreen,
+  logs: async () => (await import('../screens/logs/index.tsx')).LogsScreen,
+  shell: async () => (await import('../screens/shell/index.tsx')).ShellScreen,
+  timeline: async () => (await import('../screens/timeline/index.tsx')).TimelineScreen,
 };

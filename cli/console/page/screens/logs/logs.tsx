@@ -1,0 +1,143 @@
+/** Merged logs with their search and controls, for the logs screen and for the page of a service. */
+import { useMemo, useState } from 'preact/hooks';
+import { freshness } from '../../connection/index.ts';
+import { Button, count, Empty, Failed, Loading, Notice } from '../../parts/index.ts';
+import { Choice, PauseButton, ReadingStatus, SearchField } from '../streams/controls.tsx';
+import type { Reading } from '../streams/keep-open.ts';
+import { PERIODS, periodMs } from '../streams/time.ts';
+import { type Kept, type Line, MOST_LINES } from './buffer.ts';
+import { Lines } from './lines.tsx';
+import { patternOf } from './plain.ts';
+import { FIRST_LINES, type LogFilter, useLogs } from './read.ts';
+import './logs.css';
+
+interface ViewProps {
+  /** names as `shoal logs` takes them, separated by commas */
+  of: string;
+  filter: LogFilter;
+  onFilter(filter: LogFilter): void;
+}
+
+/** Shows logs inside another screen, with a filter of their own. */
+export function Logs({ of }: Pick<ViewProps, 'of'>) {
+  const [filter, setFilter] = useState<LogFilter>({ search: '', since: '', isEnded: false, isDeep: false });
+  return <LogView of={of} filter={filter} onFilter={setFilter} />;
+}
+
+export function LogView({ of, filter, onFilter }: ViewProps) {
+  const { reading, ...latest } = useLogs(of, filter);
+  const { search, since, isEnded, isDeep } = filter;
+  const source = JSON.stringify([of, since, isEnded, isDeep && search]);
+  const [held, setHeld] = useState<(Kept & { source: string }) | null>(null);
+  if (held && held.source !== source) setHeld(null);
+  const isPaused = held !== null;
+  const kept = held ?? latest;
+  const pattern = useMemo(() => patternOf(search), [search]);
+  const lines = useMemo(
+    () => (pattern && !isDeep ? kept.lines.filter((line) => isFound(line, pattern)) : kept.lines),
+    [kept.lines, pattern, isDeep],
+  );
+  const pause = (): void => setHeld(held ?? { ...latest, source });
+  const waiting = totalOf(latest) - totalOf(kept);
+  return (
+    <div class="logs">
+      <Filters filter={filter} onFilter={onFilter} />
+      <Missing reading={reading} hasLines={kept.lines.length > 0} />
+      <div class="log-box">
+        {lines.length > 0 ? (
+          <Lines lines={lines} pattern={pattern} isPaused={isPaused} onPause={pause} />
+        ) : (
+          <div class="log-nothing">
+            <Nothing reading={reading} filter={filter} />
+          </div>
+        )}
+        <div class="log-foot">
+          <ReadingStatus reading={reading} isPaused={isPaused} />
+          <span class="log-count muted">
+            {summaryOf(kept, lines, filter)}
+            {waiting > 0 && ` · ${count(waiting, 'new line')}`}
+          </span>
+          {pattern && !isDeep && (
+            <Button onClick={() => onFilter({ ...filter, isDeep: true })}>Search older lines too</Button>
+          )}
+          {(reading.is !== 'ended' || waiting > 0) && (
+            <PauseButton isPaused={isPaused} onClick={isPaused ? () => setHeld(null) : pause} />
+          )}
+        </div>
+      </div>
+    </div>
+  );
+}
+
+const totalOf = ({ lines, dropped }: Kept): number => lines.length + dropped;
+
+/** Remarks of shoal pass every search, since they say that lines are missing. */
+const isFound = ({ stream, text }: Line, pattern: RegExp): boolean =>
+  stream === 'shoal' || pattern.test(text);
+
+function summaryOf(kept: Kept, shown: readonly Line[], { search, since, isDeep }: LogFilter): string {
+  const written = (lines: readonly Line[]): number => lines.filter(({ stream }) => stream !== 'shoal').length;
+  const all = count(written(kept.lines), isDeep ? 'matching line' : 'line');
+  const found = search === '' || isDeep ? all : `${written(shown)} of ${all}`;
+  if (kept.dropped > 0) return `${found} · ${count(kept.dropped, 'older line')} dropped`;
+  if (isDeep) return `${found} so far`;
+  const tail = periodMs(since) === null ? FIRST_LINES : MOST_LINES;
+  return kept.lines.length < tail ? found : `${found} · began with the last ${tail} of each task`;
+}
+
+const Filters = ({ filter, onFilter }: Omit<ViewProps, 'of'>) => (
+  <div class="filters">
+    <SearchField
+      label="Search the lines"
+      value={filter.search}
+      onChange={(search) => onFilter({ ...filter, search, isDeep: false })}
+    />
+    <Choice
+      label="Period"
+      value={filter.since}
+      options={[['', 'Latest lines'], ...PERIODS]}
+      onChange={(since) => onFilter({ ...filter, since })}
+    />
+    <Choice
+      label="Tasks"
+      value={filter.isEnded ? 'ended' : ''}
+      options={[
+        ['', 'All tasks'],
+        ['ended', 'Ended tasks'],
+      ]}
+      onChange={(tasks) => onFilter({ ...filter, isEnded: tasks === 'ended' })}
+    />
+  </div>
+);
+
+function Missing({ reading, hasLines }: { reading: Reading; hasLines: boolean }) {
+  if (reading.is === 'broken' && hasLines)
+    return (
+      <Notice tone="warn">New lines do not arrive: {reading.error.message}. The console tries again.</Notice>
+    );
+  const silent = freshness.value?.silent ?? [];
+  if (silent.length === 0) return null;
+  return (
+    <Notice tone="warn">
+      No answer from {silent.join(', ')}: lines that were written there may be missing.
+    </Notice>
+  );
+}
+
+function Nothing({ reading, filter }: { reading: Reading; filter: LogFilter }) {
+  if (reading.is === 'opening') return <Loading />;
+  if (reading.is === 'broken') return <Failed error={reading.error} />;
+  if (filter.search !== '')
+    return (
+      <Empty title="No line matches">
+        {filter.isDeep ? 'Matches appear here as the logs are read.' : 'Only the loaded lines were searched.'}
+      </Empty>
+    );
+  if (filter.isEnded)
+    return <Empty title="No output of ended tasks">Choose all tasks to see those that run.</Empty>;
+  return (
+    <Empty title="No output yet">
+      Lines appear here as soon as a task writes to its standard output or error.
+    </Empty>
+  );
+}
