@@ -14,8 +14,8 @@ const POINTS_OF_ALL = { usual: 60, most: 100 };
 export const history = {
   'GET /history': async (request) => {
     const member = memberOf(request);
-    const range = rangeIn(request);
     const [name, hostName] = [request.query.get('service'), request.query.get('host')];
+    const range = rangeIn(request, name === null && hostName === null ? POINTS_OF_ALL : POINTS_OF_ONE);
     const host = hostName === null ? undefined : read(request, (state) => findHost(state, hostName));
     if (isFailure(host)) throw new ApiError(host.code, host.message);
     const found = name === null ? undefined : read(request, (state) => findService(state, name));
@@ -27,9 +27,8 @@ export const history = {
   },
 } satisfies Partial<Handlers>;
 
-function rangeIn({ query }: Request) {
+function rangeIn({ query }: Request, { usual, most }: typeof POINTS_OF_ALL) {
   const now = Date.now();
-  const { usual, most } = query.has('service') || query.has('host') ? POINTS_OF_ONE : POINTS_OF_ALL;
   const points = wholeNumber(query, 'points') ?? usual;
   if (points < 1 || points > most) throw new ApiError('BAD_REQUEST', `points=${points}: give 1 to ${most}`);
   const sinceMs = wholeNumber(query, 'sinceMs') ?? now - HOUR_MS;
