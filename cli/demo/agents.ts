@@ -11,43 +11,41 @@ export const ROOT = dirname(dirname(import.meta.dirname));
 const START_MS = 30_000;
 const VIEW_MS = 30_000;
 
+export type OnEnd = (host: Host, killedBy: NodeJS.Signals | null) => void;
+
 /** Starts the agents and waits until they answer. Calls `onEnd` for each one that ends. */
-export const startAgents = async (
-  run: Run,
-  signal: AbortSignal,
-  onEnd: (host: Host, killedBy: NodeJS.Signals | null) => void,
-): Promise<void> => {
+export const startAgents = async (run: Run, signal: AbortSignal, onEnd: OnEnd): Promise<void> => {
   const ports = await freePorts(2 * NAMES.length);
-  // Start nothing once the run is being cleaned up.
-  signal.throwIfAborted();
-  const meshPorts = ports.slice(NAMES.length);
   run.hosts = NAMES.map((name, index) => ({
     name,
     dir: join(run.dir, name),
     socket: join(run.dir, `${name}.sock`),
     dnsPort: ports[index]!,
+    meshPort: ports[NAMES.length + index]!,
     agentPid: null,
     powered: true,
     id: null,
   }));
-  for (const [index, host] of run.hosts.entries())
-    startAgent(run, host, meshPorts[index]!, (killedBy) => onEnd(host, killedBy));
-  await Promise.all(run.hosts.map((host) => answers(host, signal)));
+  await Promise.all(run.hosts.map((host) => powerOn(run, host, signal, onEnd)));
 };
 
-const startAgent = (
-  run: Run,
-  host: Host,
-  meshPort: number,
-  onEnd: (killedBy: NodeJS.Signals | null) => void,
-): void => {
-  mkdirSync(host.dir, { mode: 0o700 });
+/** Starts the agent of a host, at first or after a power loss, and waits until it answers. */
+export const powerOn = async (run: Run, host: Host, signal: AbortSignal, onEnd: OnEnd): Promise<void> => {
+  // Start nothing once the run is being cleaned up.
+  signal.throwIfAborted();
+  host.powered = true;
+  startAgent(run, host, onEnd);
+  await answers(host, signal);
+};
+
+const startAgent = (run: Run, host: Host, onEnd: OnEnd): void => {
+  mkdirSync(host.dir, { mode: 0o700, recursive: true });
   const log = openSync(logOf(host), 'a');
   const flags = {
     'data-dir': host.dir,
     'run-dir': join(host.dir, 'run'),
     name: host.name,
-    listen: `127.0.0.1:${meshPort}`,
+    listen: `127.0.0.1:${host.meshPort}`,
     advertise: '127.0.0.1',
     engine: run.engine,
     socket: host.socket,
@@ -63,8 +61,8 @@ const startAgent = (
     stdio: ['ignore', log, log],
   });
   closeSync(log);
-  child.once('exit', (_code, signal) => onEnd(signal));
-  child.once('error', () => onEnd(null));
+  child.once('exit', (_code, signal) => host.agentPid === child.pid && onEnd(host, signal));
+  child.once('error', () => onEnd(host, null));
   host.agentPid = child.pid ?? null;
   noteRun(run);
 };

@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util';
 
 export const HELP = `Usage: npm start [-- flags]
 
-Starts three agents on this machine, each a host, deploys a sample service and stays until Ctrl-C.
+Starts three agents on this machine, each a host, deploys a sample service, prints the link of the console, and stays until Ctrl-C.
 
   --once        play a story instead: deploy, resolve, fetch, restart, lose a host, heal; fails if a step fails
   --engine URL  unix:///path/to/docker.sock, tcp://127.0.0.1:PORT, or process: for the built-in process engine

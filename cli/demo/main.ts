@@ -4,6 +4,7 @@ import { EXIT } from '../failure.ts';
 import { span } from '../output/output.ts';
 import { formMesh, lastWarnings, ROOT, startAgents } from './agents.ts';
 import { shoalOn } from './command.ts';
+import { serveDemoConsole } from './console.ts';
 import { chooseEngine, type Engine } from './engine.ts';
 import { type Flags, HELP, readFlags } from './flags.mjs';
 import { ensureImage, IMAGE } from './image.ts';
@@ -79,8 +80,9 @@ const play = async (
   // The process engine runs the server from the repository. In the image it lies where the compose file says.
   const variables: Record<string, string> = docker ? {} : { SHOAL_DEMO_DIR: join(ROOT, 'cli', 'demo') };
   await step('deploy', () => shoalOn(run, ['deploy', '-f', COMPOSE], variables));
-  if (flags.once) await tellStory(run, step, signal);
-  else await stay(run, variables, process.stdout, signal);
+  if (flags.once) return tellStory(run, step, signal);
+  const { url, close } = await serveDemoConsole(run, signal, tellEnd);
+  await stay(run, variables, url, process.stdout, signal).finally(close);
 };
 
 /** Removes what crashed runs have left. */

@@ -19,6 +19,8 @@ export interface Host {
   socket: string;
   /** port on 127.0.0.1 where the agent answers DNS */
   dnsPort: number;
+  /** port on 127.0.0.1 where the agent listens for other hosts */
+  meshPort: number;
   agentPid: number | null;
   /** false after a simulated power loss, so that the end of the agent is not reported */
   powered: boolean;

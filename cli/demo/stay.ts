@@ -11,6 +11,7 @@ const SERVE_MS = 30_000;
 export const stay = async (
   run: Run,
   variables: Record<string, string>,
+  link: string,
   out: Out & { once: (event: 'drain', listener: () => void) => unknown },
   signal: AbortSignal,
 ): Promise<void> => {
@@ -24,6 +25,7 @@ export const stay = async (
     await shoal([command], { stdout: out, stderr: out, env, cwd: process.cwd() });
   }
   out.write(`\n${playground(run, host, [url, counter], variables).join('\n')}\n`);
+  out.write(`\nOpen the console, and pull the plug of a host there:\n${link}\n\nCtrl-C removes all of it.\n`);
   await ended(signal);
 };
 
@@ -56,7 +58,7 @@ const playground = (
     ['Sockets', run.hosts.map(({ socket }) => socket).join(' ')],
     ['An agent', `kill -9 ${last?.agentPid}   (that of ${last?.name}; its tasks go on serving)`],
   ];
-  return [...rows.map(([label, text]) => `${label.padEnd(10)} ${text}`), '', 'Ctrl-C removes all of it.'];
+  return rows.map(([label, text]) => `${label.padEnd(10)} ${text}`);
 };
 
 /** Waits for the signal. The timer keeps the process alive even when no agent is left. */

@@ -7,6 +7,7 @@ import type { Bed } from '../hosts/bed.ts';
 import { prepareImages, raiseBed } from '../hosts/bed.ts';
 import { setUp } from '../hosts/setup.ts';
 import { apps } from './apps.ts';
+import { webConsole } from './console.ts';
 import { deploy } from './deploy.ts';
 import { DNS_TOOLS } from './dns/servers.ts';
 import { dns, dnsAlone } from './dns.ts';
@@ -39,6 +40,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   deploy: { run: deploy, hosts: 5 },
   stages: { run: stages, hosts: 5 },
   start: { run: start, hosts: 1 },
+  console: { run: webConsole, hosts: 3, tools: { chromium: 'chromium' } },
   loss: { run: loss, hosts: 5 },
   idle: { run: idle, hosts: 5 },
   soak: { run: soak, hosts: 3, isExtra: true, runs: 180 },

@@ -163,3 +163,7 @@ function actionsOn(
     },
   };
 }
+
+/** Waits until the page is live, and returns the host that it names. */
+export const servingHost = async (page: Page): Promise<string> =>
+  (await page.locator('.view-age .live').textContent())!.split(/\s/).at(-1)!;

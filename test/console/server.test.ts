@@ -1,0 +1,125 @@
+/** `shoal console` before scripted agents, which obey no header and fail at chosen moments. */
+import type { ServerResponse } from 'node:http';
+import { afterEach, expect, test } from 'vitest';
+import { IN_DOUBT } from '../../cli/console/messages.ts';
+import { CALLS, STREAMS } from '../../cli/console/routes.ts';
+import { ROUTE_RIGHTS } from '../../protocol/contract/rights.ts';
+import { STATE_LISTS } from '../../protocol/contract/state.ts';
+import { freshness, refuse, SILENCE, startFakeAgent, WRITTEN } from '../cli/fake-agent.ts';
+import { startConsole } from './harness.ts';
+import { readyTab } from './tab.ts';
+
+const undo: (() => unknown)[] = [];
+afterEach(async () => {
+  for (const step of undo.splice(0).reverse()) await step();
+});
+
+async function startAgent(host: string, mesh = 'm') {
+  const streams = new Set<ServerResponse>();
+  const line = (more = {}): string => `${JSON.stringify({ ...more, freshness: freshness({ host }) })}\n`;
+  const agent = await startFakeAgent({
+    'GET /ping': () => ({ host, mesh }),
+    'GET /state': (_, response) => {
+      streams.add(response.on('close', () => streams.delete(response)));
+      response.write(line({ snapshot: Object.fromEntries(STATE_LISTS.map((list) => [list, []])) }));
+      return WRITTEN;
+    },
+    'GET /tasks': () => [],
+  });
+  const beat = setInterval(() => streams.forEach((one) => void one.write(line())), 200);
+  undo.push(agent.close, () => clearInterval(beat));
+  const changes = () => agent.asked.filter(({ method }) => method !== 'GET').map(({ path }) => path);
+  return { ...agent, streams, changes, fallSilent: () => clearInterval(beat) };
+}
+
+async function serve(agents: { socket: string }[], ...flags: string[]) {
+  const served = await startConsole([...agents.flatMap(({ socket }) => ['--socket', socket]), ...flags]);
+  undo.push(served.close);
+  return served;
+}
+
+const params = { service: 'web', host: 'h', task: 'web.1', volume: 'v', operation: '1' };
+const SCALE = {
+  type: 'call',
+  route: 'POST /services/:service/scale',
+  input: { params, body: { replicas: 2 } },
+};
+const inDoubt = { type: 'error', error: { message: expect.stringContaining(IN_DOUBT) } };
+
+test('--read-only refuses each change, shell and plug before an agent hears of it', async () => {
+  const agent = await startAgent('a');
+  const tab = await readyTab((await serve([agent], '--read-only')).url);
+  const changes = [
+    ...CALLS.map((route) => ({ type: 'call', route, input: { params } })),
+    ...STREAMS.map((route) => ({ type: 'stream', route, input: { params } })),
+  ].filter(({ route }) => ROUTE_RIGHTS[route] === 'admin');
+  expect(changes.length).toBeGreaterThan(6);
+  const shell = { type: 'shell', request: { target: 'web.1', command: ['sh'] } };
+  for (const request of [...changes, shell, { type: 'power', host: 'a', isOn: false }])
+    expect(await tab.ask(request)).toMatchObject({ error: { code: 'NOT_ALLOWED' } });
+  expect(agent.changes()).toEqual([]);
+  expect(await tab.ask({ type: 'call', route: 'GET /tasks', input: {} })).toMatchObject({
+    value: { data: [] },
+  });
+  expect(tab.link()?.isReadOnly).toBe(true);
+});
+
+test.each(['dies', 'falls silent'])(
+  'a change whose host %s is in doubt, and is not repeated',
+  async (how) => {
+    const [first, second] = [await startAgent('a'), await startAgent('b')];
+    first.answers['POST /services/:service/scale'] = () => {
+      if (how === 'dies') void first.close();
+      else first.fallSilent();
+      return SILENCE;
+    };
+    const tab = await readyTab((await serve([first, second])).url);
+    expect(await tab.ask(SCALE)).toMatchObject(inDoubt);
+    await expect.poll(tab.link).toMatchObject({ status: 'up', host: 'b' });
+    expect(tab.heard).toContainEqual({ type: 'link', link: expect.objectContaining({ status: 'down' }) });
+    expect([first.changes(), second.changes()]).toEqual([['/services/web/scale'], []]);
+  },
+);
+
+test('an operation that ends without a result is not done; a refusal leaves no doubt', async () => {
+  const agent = await startAgent('a');
+  agent.answers['POST /hosts/:host/drain'] = (_, response) => response.end('{"step":"drain"}\n') && WRITTEN;
+  agent.answers['POST /services/:service/scale'] = () => refuse('STALE_VERSION', 'web has changed');
+  const tab = await readyTab((await serve([agent])).url);
+  const drain = { type: 'stream', route: 'POST /hosts/:host/drain', input: { params, body: {} } };
+  expect(await tab.ask(drain)).toMatchObject(inDoubt);
+  expect(await tab.ask(SCALE)).toMatchObject({
+    error: { code: 'STALE_VERSION', message: 'web has changed' },
+  });
+});
+
+test('tabs share one stream, and without a tab there is none', async () => {
+  const agent = await startAgent('a');
+  const { url, told } = await serve([agent]);
+  await expect.poll(told).toContain('no other host to change to');
+  await expect.poll(() => agent.streams.size).toBe(0);
+  const tabs = [await readyTab(url), await readyTab(url)];
+  expect(agent.streams.size).toBe(1);
+  expect(tabs[1]?.heard[0]).toMatchObject({ line: { snapshot: { hosts: [] } } });
+  for (const tab of tabs) tab.close();
+  await expect.poll(() => agent.streams.size).toBe(0);
+});
+
+test('an old agent, another mesh and a port in use each get their line', async () => {
+  const [old, good, foreign] = [
+    await startAgent('old'),
+    await startAgent('b'),
+    await startAgent('c', 'other'),
+  ];
+  old.answers['GET /state'] = () => refuse('NOT_FOUND', 'GET /shoal/v1/state: there is no such endpoint');
+  await expect(serve([old])).rejects.toThrow(/^shoal: the agent of old is too old .*host upgrade`\n$/);
+  const { url, told } = await serve([old, good, foreign]);
+  await expect.poll(told).toMatch(/uses b.*too old.*member of another mesh.*no other host/s);
+  await expect(serve([good], '--port', new URL(url).port)).rejects.toThrow(
+    'is in use: give another with --port',
+  );
+  const tab = await readyTab(url);
+  await good.close();
+  await expect.poll(() => JSON.stringify(tab.heard)).toContain('another mesh');
+  expect(foreign.streams.size).toBe(0);
+});

@@ -1,0 +1,46 @@
+/** `npm start` prints the console's link, and the buttons there cut and restore the power of hosts. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { createClient } from '../../../cli/client/client.ts';
+import { ensureChromium } from '../../console/chromium.ts';
+import { launchBrowser, openLink, servingHost } from '../../console/harness.ts';
+
+const why = await ensureChromium(console.log);
+
+test.skipIf(why)('the plug of the serving host is pulled, and the host comes back', async () => {
+  const demo = spawn(process.execPath, [
+    join(import.meta.dirname, '../../../cli/demo/main.ts'),
+    '--engine',
+    'process:',
+  ]);
+  const ended = once(demo, 'exit');
+  onTestFinished(async () => {
+    demo.kill('SIGINT');
+    expect(await ended).toEqual([0, null]);
+  });
+  let out = '';
+  for (const stream of [demo.stdout, demo.stderr])
+    stream.on('data', (chunk) => {
+      out += chunk;
+    });
+  await expect.poll(() => out, { timeout: 300_000 }).toContain('Ctrl-C removes all of it.');
+  const ping = () => createClient(/SHOAL_SOCKET=(\S+)/.exec(out)![1]!).call('GET /ping', {});
+  const browser = await launchBrowser();
+  onTestFinished(() => browser.close());
+  const page = await openLink(browser, /^http:\S+$/m.exec(out)![0]);
+  expect(await servingHost(page)).toBe('ant');
+
+  await page.getByRole('button', { name: 'Pull the plug: ant' }).click();
+  await expect.poll(() => servingHost(page)).not.toBe('ant');
+  await expect(ping()).rejects.toThrow('no agent answers');
+  await page.locator('[aria-label="ant"].is-lost').waitFor();
+  const serving = page.locator('.box:not(.is-lost) [data-task^="demo_web."] .tone-ok');
+  await expect.poll(() => serving.count()).toBe(3);
+
+  await page.getByRole('button', { name: 'Power on: ant' }).click();
+  await page.locator('[aria-label="ant"]:not(.is-lost)').waitFor();
+  expect((await ping()).data.host).toBe('ant');
+  expect(out).not.toContain('agent has ended');
+});
