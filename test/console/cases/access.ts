@@ -70,7 +70,7 @@ export function cases(bed: () => Bed): void {
   });
 
   test('passwords do not reach the browser', async () => {
-    await bed().deploy('vault', STACK, '--detach');
+    await bed().deploy('vault', STACK, '--detach', '--pull', 'never');
     await bed().shoal('update', 'vault_db', '--env-add', 'DB_PASSWORD=hunter5', '--detach');
     const tab = await readyTab(bed().console.url);
     for (const route of ['GET /services/:service', 'GET /services/:service/history'])

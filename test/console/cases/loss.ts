@@ -16,7 +16,7 @@ export function cases(bed: () => Bed): void {
 
   test('the host that serves the page is killed, then all but one, then the last', async () => {
     const { hosts, kill, deploy, open } = bed();
-    await deploy('last', STACK, '--detach');
+    await deploy('last', STACK, '--detach', '--pull', 'never');
     const page = await open('#/');
     const killed: string[] = [];
     while (killed.length < hosts.length - 1) {

@@ -66,17 +66,13 @@ const errorOf = ({ code, message }: Failure): Error & Failure => Object.assign(n
 
 function send(message: ToServer): void {
   const { status, reason } = link.peek();
+  const needsAgent = ['call', 'stream', 'shell'].includes(message.type);
   if (status === 'connecting') early.push(message);
-  else if (status === 'up' || message.type === 'close') {
-    if (socket.readyState === WebSocket.OPEN) socket.send(JSON.stringify(message));
-  } else if (message.type !== 'write' && message.type !== 'resize') {
-    // Power is the way back when no host is left.
-    if (message.type === 'power' && socket.readyState === WebSocket.OPEN)
-      socket.send(JSON.stringify(message));
-    else {
-      const error: Failure = { code: 'UNREACHABLE', message: `Nothing was sent. ${reason}` };
-      queueMicrotask(() => receive({ type: 'error', id: message.id, error }));
-    }
+  else if (socket.readyState === WebSocket.OPEN && (status === 'up' || !needsAgent))
+    socket.send(JSON.stringify(message));
+  else {
+    const error: Failure = { code: 'UNREACHABLE', message: `Nothing was sent: ${reason ?? ENDED}` };
+    queueMicrotask(() => receive({ type: 'error', id: message.id, error }));
   }
 }
 
@@ -108,6 +104,8 @@ function takeState({ snapshot, change, freshness: fresh }: StateLine): void {
 function takeLink(next: Link): void {
   // A console that is still connecting is no news for a tab that has lost its link.
   if (next.status === 'connecting' && told.peek().status !== 'connecting') return;
+  // A tab that opens while no host answers gets the last state, which is older than its arrival.
+  if (next.downSinceMs !== null && heardAtMs.peek() !== null) heardAtMs.value = next.downSinceMs;
   told.value = next;
   if (next.status !== 'connecting') for (const message of early.splice(0)) send(message);
 }
