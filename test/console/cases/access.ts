@@ -59,7 +59,7 @@ export function cases(bed: () => Bed): void {
       { type: 'call', route: 'GET /backup', input: { query: { keys: true } } },
       { type: 'stream', route: 'GET /backup', input: {} },
       { type: 'call', route: 'POST /invite', input: { body: {} } },
-      { type: 'call', route: 'GET /hosts/:host', input: { params: { host: '..' } } },
+      { type: 'call', route: 'GET /why/:target', input: { params: { target: '..' } } },
       { type: 'nonsense' },
     ])
       expect(await tab.ask(request)).toMatchObject({ error: { code: 'BAD_REQUEST' } });
