@@ -75,9 +75,9 @@ export interface VersionDetails {
 export interface ReplacementInfo {
   /**
    * why an old container ends before its successor starts: both would write the same data, they are runs of a job, `order` says so,
-   * or both need a port of the host; null: the successor starts first
+   * or both need a port of the host; empty: the successor starts first
    */
-  stopsFirst: 'data' | 'job' | 'order' | 'port' | null;
+  stopsFirst: ('data' | 'job' | 'order' | 'port')[];
   /** tasks that are replaced at a time; null: all */
   parallelism: number | null;
   /** pause after each task */

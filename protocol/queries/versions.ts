@@ -11,7 +11,7 @@ import type { Service } from '../services/read.ts';
 import { updatePolicyOf } from '../services/update-policy.ts';
 import type { State } from '../state.ts';
 import { sourcesOf } from '../volumes/of-slot.ts';
-import { replacementOf } from '../volumes/replacement.ts';
+import { needsHostPort, replacementOf } from '../volumes/replacement.ts';
 import { startsFirst, unnamedOf } from '../volumes/unnamed.ts';
 
 export function detailedHistory(state: State, service: Service, right: Right): VersionInfo[] {
@@ -62,8 +62,9 @@ function replacementInfo(service: Service, hasUnnamed: boolean): ReplacementInfo
 }
 
 function whyStopsFirst(service: Service, handsOver: boolean): ReplacementInfo['stopsFirst'] {
-  const { isStopFirst, needsData, awaitsEnd } = replacementOf(service, handsOver);
-  if (needsData) return 'data';
-  if (awaitsEnd) return isJob(service.spec) ? 'job' : 'order';
-  return isStopFirst ? 'port' : null;
+  const reasons: ReplacementInfo['stopsFirst'] = [];
+  if (replacementOf(service, handsOver).needsData) reasons.push('data');
+  if (updatePolicyOf(service).isStopFirst) reasons.push(isJob(service.spec) ? 'job' : 'order');
+  if (needsHostPort(service)) reasons.push('port');
+  return reasons;
 }

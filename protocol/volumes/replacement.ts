@@ -25,4 +25,7 @@ export function replacementOf(service: Service, handsOver = false): Replacement 
 
 /** True if two containers of one slot cannot run side by side, since both would write one volume or need one port of the host. */
 export const isExclusive = (service: Pick<Service, 'spec'>): boolean =>
-  writesVolumes(service) || hostPortsOf(service.spec).some((port) => (port.PublishedPort ?? 0) > 0);
+  writesVolumes(service) || needsHostPort(service);
+
+export const needsHostPort = ({ spec }: Pick<Service, 'spec'>): boolean =>
+  hostPortsOf(spec).some((port) => (port.PublishedPort ?? 0) > 0);

@@ -1,0 +1,33 @@
+/** Old and new values of settings, as `shoal deploy --dry-run` lists them. */
+import type { Difference } from '../../../../protocol/contract/api.ts';
+import { pinnedText } from '../../../../protocol/contract/image-name.ts';
+import { HIDDEN } from '../../../../protocol/contract/passwords.ts';
+import './actions.css';
+
+export function Differences({ differences }: { differences: readonly Difference[] }) {
+  if (differences.length === 0) return null;
+  return (
+    <dl class="differences">
+      {differences
+        .toSorted((a, b) => Number(b.key === 'image') - Number(a.key === 'image'))
+        .map(({ key, before, after }) => {
+          const shown = (value: string): string => (key === 'image' ? pinnedText(value) : value);
+          return (
+            <div key={key}>
+              <dt>{key}</dt>
+              <dd>
+                {before !== null && before !== after && <del>{shown(before)}</del>}
+                {after !== null && (
+                  <ins>
+                    {before === after
+                      ? `another value ${after === HIDDEN ? HIDDEN : '(too long to show)'}`
+                      : shown(after)}
+                  </ins>
+                )}
+              </dd>
+            </div>
+          );
+        })}
+    </dl>
+  );
+}

@@ -1,0 +1,173 @@
+/** Says what a change of a service will do: in which order, with what downtime, and to its data. */
+import type { ServiceInfo, TaskInfo } from '../../../../protocol/contract/api.ts';
+import type { ReplacementInfo } from '../../../../protocol/contract/results.ts';
+import { count, duration, listed } from '../parts/words.ts';
+
+export interface Effect {
+  subject: 'Order' | 'Downtime' | 'Data' | 'On failure' | 'Dependants';
+  text: string;
+  /** requests will fail, or files are left behind */
+  hurts?: boolean;
+}
+
+export const isJob = ({ mode }: ServiceInfo): boolean => mode.endsWith('-job');
+export const isGlobal = ({ mode }: ServiceInfo): boolean => mode.startsWith('global');
+
+const REASONS: Record<ReplacementInfo['stopsFirst'][number], string> = {
+  data: 'both would write the same data',
+  job: 'a job must not run twice at once',
+  order: 'the service asks for stop-first',
+  port: 'both need the same port of the host',
+};
+
+export const ON_FAILURE: Record<ReplacementInfo['onFailure'], string> = {
+  wait: 'The update waits at a task that fails, and goes on if that recovers.',
+  pause: 'The update stops at a task that fails. Tasks that it has not reached keep their version.',
+  continue: 'The update goes on, even if new tasks fail.',
+  rollback: 'The service returns to its present version by itself.',
+};
+
+export function orderText(
+  { stopsFirst: [reason], parallelism, delayMs }: ReplacementInfo,
+  tasks: number,
+): string {
+  const each = reason
+    ? `The old container stops before the new one starts, since ${REASONS[reason]}.`
+    : 'The new container starts first, and the old one stops once it is ready.';
+  if (tasks < 2) return each;
+  if (parallelism === null || parallelism >= tasks) return `All ${tasks} tasks at once. ${each}`;
+  const pause = delayMs >= 1000 ? `, with a pause of ${duration(delayMs)}` : '';
+  return `${parallelism === 1 ? 'One task' : `${parallelism} tasks`} at a time${pause}. ${each}`;
+}
+
+function downtime(service: ServiceInfo, tasks: readonly TaskInfo[], how: ReplacementInfo): Effect {
+  const { name, running } = service;
+  const subject = 'Downtime';
+  if (running === 0) return { subject, text: `No task of ${name} serves now.` };
+  const left = running - (how.parallelism ?? running);
+  if (how.stopsFirst.length > 0 && left <= 0) {
+    const isPort = how.stopsFirst.every((reason) => reason === 'port');
+    const text = `${isPort ? 'Likely' : 'Yes'}: ${name} does not answer until a new container is ready.`;
+    return { subject, text, hurts: true };
+  }
+  const checked = tasks.some(({ hasHealthCheck }) => hasHealthCheck);
+  const unchecked = 'Without a health check, new tasks get requests before they listen.';
+  if (how.stopsFirst.length === 0)
+    return { subject, text: checked ? 'None expected.' : `Possible. ${unchecked}` };
+  return { subject, text: `${left} of ${running} tasks serve meanwhile.${checked ? '' : ` ${unchecked}`}` };
+}
+
+const OUTSIDE = 'Files outside of volumes are lost with the old container.';
+
+function data({ volumes, unnamed }: ReplacementInfo): Effect {
+  const named = volumes.length > 0 ? `The data in ${listed(volumes)} stays. ` : '';
+  if (unnamed !== 'empty')
+    return {
+      subject: 'Data',
+      text: `${named}${unnamed ? 'Volumes without a name keep their files. ' : ''}${OUTSIDE}`,
+    };
+  const text = `${named}Volumes without a name begin empty, since the service asks for start-first. The former ones stay until they are pruned.`;
+  return { subject: 'Data', text, hurts: true };
+}
+
+function dependants({ name }: ServiceInfo, all: readonly ServiceInfo[]): Effect[] {
+  const names = all
+    .filter(({ dependsOn }) => dependsOn?.some(({ service, restart }) => restart && service === name))
+    .map((other) => other.name);
+  if (names.length === 0) return [];
+  return [{ subject: 'Dependants', text: `${listed(names)} will restart afterwards, as depends_on asks.` }];
+}
+
+export interface Subject {
+  service: ServiceInfo;
+  tasks: readonly TaskInfo[];
+  /** all services of the mesh */
+  all: readonly ServiceInfo[];
+}
+
+export function releaseEffects({ service, tasks, all }: Subject, how: ReplacementInfo): Effect[] {
+  const others = dependants(service, all);
+  if (service.desired === 0)
+    return [{ subject: 'Order', text: 'The service has no tasks. Later ones get this version.' }, ...others];
+  if (isJob(service)) {
+    const text = 'The job runs again from its beginning. A run that is under way is stopped first.';
+    return [{ subject: 'Order', text }, data(how), ...others];
+  }
+  return [
+    { subject: 'Order', text: orderText(how, service.desired) },
+    downtime(service, tasks, how),
+    data(how),
+    { subject: 'On failure', text: ON_FAILURE[how.onFailure] },
+    ...others,
+  ];
+}
+
+/** `now`: how the present version is replaced, which names the volumes that are mounted now. */
+export function rollbackEffects(subject: Subject, how: ReplacementInfo, now: ReplacementInfo): Effect[] {
+  const dropped = now.volumes.filter((volume) => !how.volumes.includes(volume));
+  const left =
+    dropped.length > 0 ? ` This version does not mount ${listed(dropped)}, whose data stays unused.` : '';
+  const hasData = how.volumes.length > 0 || how.unnamed === 'kept';
+  const unrestored = hasData
+    ? ' A rollback restores no data: the former version finds what the present one wrote.'
+    : '';
+  return releaseEffects(subject, how).map((effect) =>
+    effect.subject === 'Data'
+      ? { ...effect, text: `${effect.text}${unrestored}${left}`, hurts: effect.hurts === true || left !== '' }
+      : effect,
+  );
+}
+
+/** A restart takes one task at a time whatever `update_config` says, and always hands volumes over. */
+export function restartEffects(
+  { service, tasks }: Subject,
+  update: ReplacementInfo,
+  amount: number,
+): Effect[] {
+  const reasons = update.stopsFirst.filter((reason) => reason === 'data' || reason === 'port');
+  const stopsFirst = update.unnamed ? ['data' as const] : reasons;
+  const how: ReplacementInfo = {
+    ...update,
+    stopsFirst,
+    parallelism: 1,
+    delayMs: 0,
+    unnamed: update.unnamed && 'kept',
+  };
+  const stay = amount > 1 ? ' Keep this tab open until the last one has begun.' : '';
+  return [
+    { subject: 'Order', text: orderText(how, amount) + stay },
+    downtime(service, tasks, how),
+    data(how),
+  ];
+}
+
+export function scaleEffects(
+  { service }: Subject,
+  { volumes, unnamed }: ReplacementInfo,
+  replicas: number,
+): Effect[] {
+  const { name, desired } = service;
+  const hasData = volumes.length > 0 || unnamed !== null;
+  if (replicas > desired) {
+    const text = `${count(replicas - desired, 'new task')} will start on the best hosts. The others are left alone.`;
+    const empty =
+      'A new task begins with an empty volume of its own, unless it had one before or all share one.';
+    return [{ subject: 'Order', text }, ...(hasData ? [{ subject: 'Data' as const, text: empty }] : [])];
+  }
+  const ending =
+    desired - replicas === 1 ? `${name}.${desired}` : `${name}.${replicas + 1} to ${name}.${desired}`;
+  const down: Effect =
+    replicas === 0
+      ? {
+          subject: 'Downtime',
+          text: `Yes: ${name} does not answer until it is scaled up again.`,
+          hurts: true,
+        }
+      : { subject: 'Downtime', text: `${count(replicas, 'task')} will stay.` };
+  const kept = hasData ? 'Volumes stay, and tasks find them again when the service is scaled up. ' : '';
+  return [
+    { subject: 'Order', text: `${ending} will get no more requests, and then stop.` },
+    ...(isJob(service) ? [] : [down]),
+    { subject: 'Data', text: `${kept}Files outside of volumes are lost with the containers.` },
+  ];
+}

@@ -1,0 +1,50 @@
+/** Changes the image of a service. */
+import { useState } from 'preact/hooks';
+import { imageFault } from '../../../../protocol/contract/image-name.ts';
+import { call } from '../connection/index.ts';
+import { Confirm, Field } from '../parts/index.ts';
+import { type ActionProps, Effects, hurts, useChange } from './change.tsx';
+import { releaseEffects } from './effects.ts';
+import { followRelease } from './outcomes.ts';
+
+export function ChangeImage({ service, onClose }: ActionProps) {
+  const change = useChange(service);
+  const { id, name, version } = change.read;
+  const [text, setText] = useState(service.image);
+  const image = text.trim();
+  const fault = image === '' ? 'Write the name of an image, such as nginx:1.29.' : imageFault(image);
+  const effects = change.update && releaseEffects(change.subject, change.update);
+  const run = async () => {
+    const answer = await call('POST /services/:service/update', {
+      params: { service: id },
+      body: { image, version },
+    });
+    followRelease(`Update ${name} to ${image}`, answer);
+  };
+  return (
+    <Confirm
+      title={`Change the image of ${name}`}
+      verb="Update"
+      command={['shoal', 'update', name, '--image', image]}
+      run={run}
+      onClose={onClose}
+      isReady={!fault && effects !== undefined}
+      isDanger={hurts(effects)}
+    >
+      <Field
+        label="Image"
+        hint={fault ?? `Now ${change.read.image}. The next deploy of a compose file sets its own image.`}
+      >
+        <input
+          class="mono"
+          value={text}
+          spellcheck={false}
+          autocapitalize="off"
+          aria-invalid={fault !== null}
+          onInput={(event) => setText(event.currentTarget.value)}
+        />
+      </Field>
+      <Effects change={change} effects={effects} />
+    </Confirm>
+  );
+}

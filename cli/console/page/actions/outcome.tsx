@@ -1,0 +1,38 @@
+/** Tells how the latest change of a service goes, and how it has ended. */
+import { Age, Button, Notice, Sentence, type Tone } from '../parts/index.ts';
+import './actions.css';
+import { dismiss, type Outcome, outcomes } from './outcomes.ts';
+
+const STATES: Record<Outcome['state'], [Tone, string]> = {
+  waiting: ['busy', 'under way'],
+  done: ['ok', 'done'],
+  failed: ['bad', 'failed'],
+  late: ['warn', 'not done'],
+};
+
+export function OutcomeOf({ id }: { id: string }) {
+  const outcome = outcomes.value.get(id);
+  if (!outcome) return null;
+  const { title, state, lines, notes, at } = outcome;
+  const [tone, word] = STATES[state];
+  return (
+    <Notice tone={tone}>
+      <div class="outcome">
+        <div>
+          <strong>{`${title}: ${word}`}</strong>
+          {[...lines, ...notes.map((note) => `Note: ${note}`)].map((line) => (
+            <p key={line}>
+              <Sentence text={line} />
+            </p>
+          ))}
+        </div>
+        {state !== 'waiting' && (
+          <span class="outcome-end" aria-live="off">
+            <Age at={at} />
+            <Button kind="quiet" icon="close" aria-label="Dismiss" onClick={() => dismiss(id)} />
+          </span>
+        )}
+      </div>
+    </Notice>
+  );
+}

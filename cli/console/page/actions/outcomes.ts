@@ -1,0 +1,165 @@
+/** Follows each change to its end, by the rules of the command line. Following goes on while another screen is open. */
+import { signal } from '@preact/signals';
+import type { DeployResult, Envelope, ServiceInfo, TaskInfo } from '../../../../protocol/contract/api.ts';
+import { endNotes } from '../../../../protocol/contract/end-notes.ts';
+import { doneText, shortfallOf } from '../../../../protocol/contract/end-words.ts';
+import { hasRestarted, notRestartedText } from '../../../../protocol/contract/restarting.ts';
+import { savedLine } from '../../../../protocol/contract/saved-line.ts';
+import type { Standing, Wanted } from '../../../../protocol/contract/standing.ts';
+import { rowsOf } from '../../../../protocol/contract/wait-rows.ts';
+import {
+  createWait,
+  DEFAULT_TIMEOUT_MS,
+  type Look,
+  type WaitLimits,
+} from '../../../../protocol/contract/waiting.ts';
+import { call } from '../connection/index.ts';
+import { count, messageOf } from '../parts/index.ts';
+
+export interface Outcome {
+  /** the change, such as "Scale web to 5" */
+  title: string;
+  /** late: the wait is over, and the hosts still try */
+  state: 'waiting' | 'done' | 'failed' | 'late';
+  lines: string[];
+  /** remarks of the agent */
+  notes: string[];
+  at: number;
+}
+
+/** The latest change of each service in this tab, by the service's id. */
+export const outcomes = signal<ReadonlyMap<string, Outcome>>(new Map());
+
+const POLL_MS = 250;
+const pause = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, POLL_MS));
+
+export function dismiss(id: string): void {
+  outcomes.value = new Map([...outcomes.value].filter(([other]) => other !== id));
+}
+
+/** Shows a new change. The function updates it, and returns false once it was dismissed or a later change has taken its place. */
+function begin(id: string, title: string, notes: string[]) {
+  let shown: Outcome = { title, state: 'waiting', lines: [], notes, at: Date.now() };
+  outcomes.value = new Map(outcomes.value).set(id, shown);
+  return (state: Outcome['state'], lines: string[], more: string[] = []): boolean => {
+    if (outcomes.value.get(id) !== shown) return false;
+    shown = { title, state, lines, notes: [...notes, ...more], at: Date.now() };
+    outcomes.value = new Map(outcomes.value).set(id, shown);
+    return true;
+  };
+}
+
+/** A change that too few hosts have saved may be lost with its host, so that is noted. */
+function notesOf(answer: Envelope<{ notes?: string[] }>): string[] {
+  const { kept, data } = answer;
+  const isEverywhere = kept && kept.of > 0 ? kept.others >= kept.of : answer.freshness.silent.length === 0;
+  const saved = isEverywhere ? null : savedLine(answer);
+  return [...(data.notes ?? []), ...(saved ? [saved] : [])];
+}
+
+export function followRelease(title: string, answer: Envelope<DeployResult>): void {
+  const { result, id } = answer.data;
+  const notes = [
+    ...(result === 'unchanged' ? ['the service was like that already'] : []),
+    ...notesOf(answer),
+  ];
+  void follow(answer.data, begin(id, title, notes), {}, 0);
+}
+
+export function followScale(title: string, answer: Envelope<ServiceInfo & { notes?: string[] }>): void {
+  const { id, name, version } = answer.data;
+  const result: DeployResult = { id, service: name, result: 'updated', changed: ['Mode'] };
+  void follow(result, begin(id, title, notesOf(answer)), { monitorMs: 0 }, version);
+}
+
+type Show = ReturnType<typeof begin>;
+
+async function follow(result: DeployResult, show: Show, limits: WaitLimits, leastVersion: number) {
+  const wanted = await wantedOf(result);
+  if (typeof wanted === 'string')
+    return void show('late', [`The change was made, but its end is not known: ${wanted}`]);
+  const judge = createWait(wanted, limits);
+  for (; ; await pause()) {
+    const seen = await look(result.id, leastVersion);
+    const { standings, isOver } = judge(performance.now(), seen);
+    if (isOver) return showEnd(show, wanted, standings);
+    if (!show('waiting', standings.flatMap(waitLines))) return;
+  }
+}
+
+/** Asks again for a while, since the console may be changing to another host. Returns the last error if none answers. */
+async function wantedOf(result: DeployResult): Promise<Wanted[] | string> {
+  for (const end = performance.now() + DEFAULT_TIMEOUT_MS; ; await pause()) {
+    try {
+      const { data } = await call('GET /services/:service', { params: { service: result.id } });
+      return [{ result, spec: data.spec }];
+    } catch (error) {
+      if (performance.now() >= end) return messageOf(error);
+    }
+  }
+}
+
+/** Null: no host answers, or the answering one has not heard of the change yet, so that its tasks prove nothing. */
+async function look(id: string, leastVersion: number): Promise<Look | null> {
+  try {
+    const { data: service } = await call('GET /services/:service', { params: { service: id } });
+    const { data: tasks } = await call('GET /tasks', { query: { service: id, activity: true } });
+    return service.version < leastVersion ? null : { services: [service], tasks, ageOf };
+  } catch (error) {
+    return Object(error).code === 'NOT_FOUND' ? { services: [], tasks: [], ageOf } : null;
+  }
+}
+
+const ageOf = (time: string): number => Date.now() - Date.parse(time);
+
+const waitLines = (standing: Standing): string[] =>
+  rowsOf(standing).map(({ name, host, state, message, detail }, at) => {
+    const text = [state, message, detail].filter((part) => part).join(', ');
+    return at === 0 ? text : `${name}${host ? ` on ${host}` : ''}: ${text}`;
+  });
+
+function showEnd(show: Show, wanted: Wanted[], standings: Standing[]): void {
+  if (standings.every(({ isDone }) => isDone)) {
+    const isEmpty = standings.every(({ running }) => running === 0);
+    show('done', [isEmpty ? 'no task runs' : doneText(standings)], endNotes(wanted, standings));
+    return;
+  }
+  const { why, advice } = shortfallOf(standings);
+  show(standings.some(({ isLost }) => isLost) ? 'failed' : 'late', advice ? [why, advice] : [why]);
+}
+
+const restartTask = ({ name }: TaskInfo) => call('POST /tasks/:task/restart', { params: { task: name } });
+
+/** Restarts the tasks one after the other, as `shoal restart` does. Returns once the first has begun, or throws its refusal. */
+export async function restartTasks(title: string, tasks: readonly TaskInfo[]): Promise<void> {
+  const [first] = tasks;
+  if (!first) return;
+  await restartTask(first);
+  const show = begin(first.serviceId, title, []);
+  const warn = (event: Event): void => event.preventDefault();
+  addEventListener('beforeunload', warn);
+  void followRestarts(tasks, show).finally(() => removeEventListener('beforeunload', warn));
+}
+
+async function followRestarts(tasks: readonly TaskInfo[], show: Show): Promise<void> {
+  for (const [at, task] of tasks.entries()) {
+    const sofar = `${at} of ${count(tasks.length, 'task')} restarted`;
+    show('waiting', [`${sofar}, now ${task.name}`]);
+    try {
+      if (at > 0) await restartTask(task);
+    } catch (error) {
+      return void show('failed', [sofar, messageOf(error)]);
+    }
+    if (!(await getsNewContainer(task))) return void show('late', [sofar, notRestartedText(task)]);
+  }
+  show('done', [`${count(tasks.length, 'task')} restarted`]);
+}
+
+async function getsNewContainer(task: TaskInfo): Promise<boolean> {
+  for (const end = performance.now() + DEFAULT_TIMEOUT_MS; performance.now() < end; await pause()) {
+    const answer = await call('GET /tasks', { query: { service: task.name } }).catch(() => null);
+    const running = answer?.data.find(({ state }) => state === 'running');
+    if (running && hasRestarted(task, running)) return true;
+  }
+  return false;
+}

@@ -1,0 +1,67 @@
+/** Restarts the tasks of a service, or runs a job again. */
+import { isRestartable } from '../../../../protocol/contract/restarting.ts';
+import { call } from '../connection/index.ts';
+import { Confirm, Notice } from '../parts/index.ts';
+import { type ActionProps, Effects, hurts, useChange } from './change.tsx';
+import { releaseEffects, restartEffects } from './effects.ts';
+import { followRelease, restartTasks } from './outcomes.ts';
+
+/** `task`: the name of the only task to restart. */
+export function Restart({ service, task, onClose }: ActionProps & { task?: string | undefined }) {
+  const change = useChange(service);
+  const target = task ?? service.name;
+  const tasks = change.subject.tasks
+    .filter((one) => isRestartable(one) && (!task || one.name === task))
+    .sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
+  const effects =
+    change.update && tasks.length > 0
+      ? restartEffects(change.subject, change.update, tasks.length)
+      : undefined;
+  return (
+    <Confirm
+      title={`Restart ${target}`}
+      verb="Restart"
+      command={['shoal', 'restart', target]}
+      run={() => restartTasks(`Restart ${target}`, tasks)}
+      onClose={onClose}
+      isReady={effects !== undefined}
+      isDanger={hurts(effects)}
+    >
+      {tasks.length === 0 ? (
+        <Notice tone="warn">No task of {target} runs, so there is nothing to restart.</Notice>
+      ) : (
+        <p>
+          {tasks.length === 1 ? 'The task gets' : `Each of the ${tasks.length} tasks gets`} a new container of
+          the same version, on the same host.
+        </p>
+      )}
+      <Effects change={{ ...change, readAgain: null }} effects={effects} />
+    </Confirm>
+  );
+}
+
+export function RunAgain({ service, onClose }: ActionProps) {
+  const change = useChange(service);
+  const { id, name, version } = change.read;
+  const effects = change.update && releaseEffects(change.subject, change.update);
+  const run = async () => {
+    const answer = await call('POST /services/:service/update', {
+      params: { service: id },
+      body: { force: true, version },
+    });
+    followRelease(`Run ${name} again`, answer);
+  };
+  return (
+    <Confirm
+      title={`Run ${name} again`}
+      verb="Run again"
+      command={['shoal', 'update', '--force', name]}
+      run={run}
+      onClose={onClose}
+      isReady={effects !== undefined}
+      isDanger={hurts(effects)}
+    >
+      <Effects change={change} effects={effects} />
+    </Confirm>
+  );
+}

@@ -1,0 +1,66 @@
+/** Returns a service to any of its former versions. */
+import { useState } from 'preact/hooks';
+import { pinnedText } from '../../../../protocol/contract/image-name.ts';
+import { isImageGone } from '../../../../protocol/contract/images.ts';
+import { call } from '../connection/index.ts';
+import { Confirm, Field, Notice, useCall } from '../parts/index.ts';
+import { type ActionProps, Effects, hurts, useChange } from './change.tsx';
+import { Differences } from './differences.tsx';
+import { rollbackEffects } from './effects.ts';
+import { followRelease } from './outcomes.ts';
+
+/** `to`: the version that is chosen at first; by default the latest one that has not failed. */
+export function Rollback({ service, to, onClose }: ActionProps & { to?: number | undefined }) {
+  const change = useChange(service);
+  const { id, name, version } = change.read;
+  const [number, setNumber] = useState(to);
+  const former = change.history.data?.filter(({ current }) => !current) ?? [];
+  const chosen =
+    former.find((one) => one.number === number) ?? former.find(({ failed }) => !failed) ?? former[0];
+  const images = useCall('GET /images', chosen?.builtId ? {} : null);
+  const isGone = chosen && images.data && isImageGone(chosen, images.data);
+  const effects =
+    chosen?.details &&
+    change.update &&
+    rollbackEffects(change.subject, chosen.details.replacement, change.update);
+  const run = async () => {
+    const body = { to: chosen!.number, version };
+    followRelease(
+      `Roll ${name} back to version ${body.to}`,
+      await call('POST /services/:service/rollback', { params: { service: id }, body }),
+    );
+  };
+  return (
+    <Confirm
+      title={`Roll back ${name}`}
+      verb="Roll back"
+      command={['shoal', 'rollback', name, ...(chosen ? ['--to', String(chosen.number)] : [])]}
+      run={run}
+      onClose={onClose}
+      isReady={Boolean(effects) && !isGone && !(chosen?.builtId && images.isLoading)}
+      isDanger={hurts(effects)}
+    >
+      {change.history.data && !chosen && <Notice tone="idle">{name} has no former version.</Notice>}
+      {chosen && (
+        <Field label="Version">
+          <select value={chosen.number} onChange={(event) => setNumber(Number(event.currentTarget.value))}>
+            {former.map(({ number, image, failed }) => (
+              <option
+                key={number}
+                value={number}
+              >{`${number}: ${pinnedText(image)}${failed ? ' (failed)' : ''}`}</option>
+            ))}
+          </select>
+        </Field>
+      )}
+      {chosen?.failed && <Notice tone="warn">This version has failed before: {chosen.failed}</Notice>}
+      {isGone && (
+        <Notice tone="bad">
+          No host has the built image of this version. Choose another one, or build its sources again.
+        </Notice>
+      )}
+      {chosen?.details && <Differences differences={chosen.details.fromNow} />}
+      <Effects change={change} effects={effects} />
+    </Confirm>
+  );
+}

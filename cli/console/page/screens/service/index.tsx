@@ -1,0 +1,105 @@
+/** The screen of a service: its tabs, and the changes that it offers. */
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import type { ServiceInfo } from '../../../../../protocol/contract/api.ts';
+import { isGlobal, isJob } from '../../actions/effects.ts';
+import { ChangeImage } from '../../actions/image.tsx';
+import { OutcomeOf } from '../../actions/outcome.tsx';
+import { Restart, RunAgain } from '../../actions/restart.tsx';
+import { Rollback } from '../../actions/rollback.tsx';
+import { Scale } from '../../actions/scale.tsx';
+import { UsageCharts } from '../../charts/index.tsx';
+import { mesh } from '../../connection/index.ts';
+import { Button, Empty, links, Page, type ScreenProps, ServiceStatus } from '../../parts/index.ts';
+import { Logs } from '../logs/logs.tsx';
+import { Overview } from './overview.tsx';
+import { Placement } from './placement.tsx';
+import './service.css';
+import { Settings } from './settings.tsx';
+import { Versions } from './versions.tsx';
+
+const TABS = {
+  '': 'Overview',
+  logs: 'Logs',
+  usage: 'Usage',
+  versions: 'Versions',
+  placement: 'Placement',
+  settings: 'Settings',
+};
+
+type Action =
+  | { kind: 'scale' | 'image' | 'again' }
+  | { kind: 'restart'; task?: string }
+  | { kind: 'rollback'; to?: number };
+
+export function ServiceScreen({ name, ...rest }: ScreenProps) {
+  const service = mesh.value?.services.find((one) => one.name === name || one.id === name);
+  if (service) return <Service key={service.id} service={service} {...rest} />;
+  return (
+    <Page title={name} kind="Service" crumbs={[{ label: 'Services', href: links.stack('') }]}>
+      <Empty title="There is no such service" command={['shoal', 'services']}>
+        The service may have been removed. The <a href={links.timeline({ service: name })}>timeline</a> tells
+        what has happened.
+      </Empty>
+    </Page>
+  );
+}
+
+function Service({ service, tab: asked, query }: Omit<ScreenProps, 'name'> & { service: ServiceInfo }) {
+  const [action, setAction] = useState<Action | null>(null);
+  const { id, name, stack } = service;
+  const tab = Object.hasOwn(TABS, asked) ? (asked as keyof typeof TABS) : '';
+  const content: Record<keyof typeof TABS, () => ComponentChildren> = {
+    '': () => <Overview service={service} onRestart={(task) => setAction({ kind: 'restart', task })} />,
+    logs: () => <Logs of={name} />,
+    usage: () => <UsageCharts service={name} />,
+    versions: () => <Versions service={service} onRollback={(to) => setAction({ kind: 'rollback', to })} />,
+    placement: () => <Placement service={service} task={query.get('task') ?? ''} />,
+    settings: () => <Settings service={service} />,
+  };
+  return (
+    <Page
+      title={name}
+      kind="Service"
+      crumbs={[
+        { label: 'Services', href: links.stack('') },
+        ...(stack ? [{ label: stack, href: links.stack(stack) }] : []),
+      ]}
+      status={<ServiceStatus service={service} />}
+      actions={<Buttons service={service} begin={setAction} />}
+      tabs={Object.entries(TABS).map(([key, label]) => ({
+        label,
+        href: links.service(name, key),
+        isCurrent: key === tab,
+      }))}
+      fills={tab === 'logs'}
+    >
+      <OutcomeOf id={id} />
+      {content[tab]()}
+      {action && <ActionDialog action={action} service={service} onClose={() => setAction(null)} />}
+    </Page>
+  );
+}
+
+function Buttons({ service, begin }: { service: ServiceInfo; begin: (action: Action) => void }) {
+  const button = (kind: Action['kind'], label: string) => (
+    <Button changes onClick={() => begin({ kind })}>
+      {label}
+    </Button>
+  );
+  return (
+    <>
+      {!isGlobal(service) && button('scale', 'Scale')}
+      {isJob(service) ? button('again', 'Run again') : button('restart', 'Restart')}
+      {button('rollback', 'Roll back')}
+      {button('image', 'Change image')}
+    </>
+  );
+}
+
+function ActionDialog({ action, ...props }: { action: Action; service: ServiceInfo; onClose: () => void }) {
+  if (action.kind === 'restart') return <Restart {...props} task={action.task} />;
+  if (action.kind === 'rollback') return <Rollback {...props} to={action.to} />;
+  const Dialog = { scale: Scale, image: ChangeImage, again: RunAgain }[action.kind];
+  return <Dialog {...props} />;
+}

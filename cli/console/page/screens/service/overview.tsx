@@ -1,0 +1,122 @@
+/** The first tab of a service: its troubles, update, tasks, and what it is connected to. */
+import { Fragment } from 'preact';
+import type { ServiceInfo, VolumeInfo } from '../../../../../protocol/contract/api.ts';
+import { pinnedText } from '../../../../../protocol/contract/image-name.ts';
+import { mesh } from '../../connection/index.ts';
+import { Facts, links, Section, State, Table } from '../../parts/index.ts';
+import { Tasks } from './tasks.tsx';
+import { TroublesOf, Update } from './troubles.tsx';
+
+const MODES: Record<ServiceInfo['mode'], string> = {
+  replicated: 'replicated',
+  global: 'global: one task on each host',
+  'replicated-job': 'job: its tasks run to their end',
+  'global-job': 'global job: one run on each host',
+};
+
+const linked = (names: readonly string[], href: (name: string) => string) =>
+  names.length > 0 &&
+  names.map((name, at) => (
+    <Fragment key={name}>
+      {at > 0 && ', '}
+      <a href={href(name)}>{name}</a>
+    </Fragment>
+  ));
+
+export function Overview({
+  service,
+  onRestart,
+}: {
+  service: ServiceInfo;
+  onRestart: (task: string) => void;
+}) {
+  const { name, image, digest, mode, ports, networks = [], dependsOn = [] } = service;
+  const { domains = [], services = [] } = mesh.value ?? {};
+  const served = domains.filter(({ routes }) => routes.some((route) => route.service === name));
+  const dependants = services.filter((other) => other.dependsOn?.some((one) => one.service === name));
+  return (
+    <>
+      <TroublesOf services={[service]} />
+      <Update service={service} title="Update" />
+      <Tasks services={[service]} onRestart={onRestart} />
+      <div class="columns">
+        <Section title="About" actions={<a href={links.timeline({ service: name })}>Timeline</a>}>
+          <Facts
+            facts={[
+              [
+                'Image',
+                <code key="image">
+                  {pinnedText(digest && !image.includes('@') ? `${image}@${digest}` : image)}
+                </code>,
+              ],
+              ['Mode', MODES[mode]],
+              ['Ports', ports.join(', ')],
+              [
+                'Domains',
+                linked(
+                  served.map((one) => one.name),
+                  (one) => links.names({ name: one }),
+                ),
+              ],
+              ['Networks', networks.join(', ')],
+              [
+                'Depends on',
+                linked(
+                  dependsOn.map((one) => one.service),
+                  links.service,
+                ),
+              ],
+              [
+                'Needed by',
+                linked(
+                  dependants.map((one) => one.name),
+                  links.service,
+                ),
+              ],
+            ]}
+          />
+        </Section>
+        <VolumesOf services={[service]} />
+      </div>
+    </>
+  );
+}
+
+function VolumeState({ volume: { lostOn, copies, usedBy } }: { volume: VolumeInfo }) {
+  const used = copies.find(({ isUsed }) => isUsed);
+  if (lostOn !== undefined || used?.isMissing) return <State tone="bad">lost</State>;
+  if (used?.state === 'failed' || used?.state === 'left') return <State tone="bad">its host is gone</State>;
+  if (used && used.state !== 'alive') return <State tone="warn">its host is silent</State>;
+  return usedBy.length > 0 ? <State tone="ok">in use</State> : <State tone="idle">unused</State>;
+}
+
+export function VolumesOf({ services }: { services: readonly ServiceInfo[] }) {
+  const names = new Set(services.map(({ name }) => name));
+  const volumes =
+    mesh.value?.volumes.filter((volume) => volume.services.some((name) => names.has(name))) ?? [];
+  if (volumes.length === 0) return null;
+  return (
+    <Section title="Volumes" note="Tasks run where their data is">
+      <Table
+        label="Volumes"
+        rows={volumes}
+        keyOf={({ key }) => key}
+        columns={[
+          {
+            title: 'Volume',
+            cell: ({ name, unnamed }) => (
+              <a class="service-text" href={links.volumes({ name })}>
+                {unnamed ? `${unnamed.path} of ${unnamed.task}` : name}
+              </a>
+            ),
+          },
+          {
+            title: 'Host',
+            cell: ({ host, copies }) => linked(host ? [host] : copies.map((copy) => copy.host), links.host),
+          },
+          { title: 'State', cell: (volume) => <VolumeState volume={volume} /> },
+        ]}
+      />
+    </Section>
+  );
+}

@@ -1,0 +1,117 @@
+/** The specification of a service. The console's server has hidden the values that look like passwords. */
+import type { ServiceInfo } from '../../../../../protocol/contract/api.ts';
+import { bytes } from '../../../../../protocol/contract/bytes.ts';
+import { HIDDEN } from '../../../../../protocol/contract/passwords.ts';
+import type { ResourceAmount, ServiceSpec } from '../../../../../protocol/contract/spec.ts';
+import { useVersions } from '../../actions/change.tsx';
+import { isJob, ON_FAILURE, orderText } from '../../actions/effects.ts';
+import { Age, commandLine, Facts, Failed, Loading, Section, useCall } from '../../parts/index.ts';
+
+type Pair = [name: string, value: string];
+
+export function Settings({ service }: { service: ServiceInfo }) {
+  const { id, version, wentBack, desired } = service;
+  const { data, error, reload } = useCall('GET /services/:service', { params: { service: id } }, [
+    version,
+    wentBack,
+  ]);
+  const update = useVersions(service).data?.[0]?.details?.replacement;
+  if (error) return <Failed error={error} retry={reload} />;
+  if (!data) return <Loading />;
+  const { spec } = data;
+  const { ContainerSpec: container, Resources, RestartPolicy, Placement } = spec.TaskTemplate;
+  const variables = (container.Env ?? []).map((variable): Pair => {
+    const [name = '', ...value] = variable.split('=');
+    return [name, value.join('=')];
+  });
+  return (
+    <>
+      <div class="columns">
+        <Section title="Container">
+          <Facts
+            facts={[
+              ['Image', code(container.Image)],
+              ['Entrypoint', code(words(container.Command))],
+              ['Command', code(words(container.Args))],
+              ['Directory', code(container.Dir)],
+              ['User', code(container.User)],
+              ['Health check', code(words(container.Healthcheck?.Test)) ?? 'as the image says'],
+              ['Limits', amountText(Resources?.Limits) || 'none'],
+              ['Reserved', amountText(Resources?.Reservations)],
+            ]}
+          />
+        </Section>
+        <Section title="Running">
+          <Facts
+            facts={[
+              ['Restart', RestartPolicy?.Condition ?? (isJob(service) ? 'on-failure' : 'any')],
+              ['Constraints', code(Placement?.Constraints?.join(', ')) ?? 'none'],
+              ['Updates', update && orderText(update, desired)],
+              ['On failure', update && ON_FAILURE[update.onFailure]],
+              ['Created', <Age key="created" at={data.createdAt} />],
+              ['Changed', <Age key="changed" at={data.updatedAt} />],
+            ]}
+          />
+        </Section>
+      </div>
+      <Pairs title="Environment" note="Values that look like passwords are hidden" pairs={variables} />
+      <Pairs title="Mounts" pairs={mountsOf(spec)} />
+      <Pairs title="Labels" pairs={Object.entries(spec.Labels ?? {})} />
+      <Pairs title="Container labels" pairs={Object.entries(container.Labels ?? {})} />
+      <details class="whole-spec">
+        <summary>The whole specification</summary>
+        <pre>{JSON.stringify(spec, null, 2)}</pre>
+      </details>
+    </>
+  );
+}
+
+const code = (text: string | undefined) => (text ? <code>{text}</code> : null);
+
+const words = (list: string[] | undefined): string | undefined =>
+  list?.[0] === HIDDEN ? HIDDEN : commandLine(list ?? []);
+
+const amountText = ({ NanoCPUs, MemoryBytes, Pids }: ResourceAmount = {}): string =>
+  [
+    NanoCPUs && `${NanoCPUs / 1e9} CPU`,
+    MemoryBytes && `${bytes(MemoryBytes)} memory`,
+    Pids && `${Pids} processes`,
+  ]
+    .filter((part) => part)
+    .join(', ');
+
+/** Lists volumes, bind mounts, configs and secrets by their paths in the container. */
+function mountsOf({ TaskTemplate: { ContainerSpec } }: ServiceSpec): Pair[] {
+  const listAt = (key: string) => {
+    const list = ContainerSpec[key];
+    return Array.isArray(list) ? list.map(Object) : [];
+  };
+  const mounts = listAt('Mounts').map(
+    ({ Type = 'volume', Source = '', Target, ReadOnly }): Pair => [
+      Target,
+      `${Type} ${Source}${ReadOnly ? ' (read-only)' : ''}`,
+    ],
+  );
+  const files = ['Config', 'Secret'].flatMap((kind) =>
+    listAt(`${kind}s`).map(
+      (use): Pair => [use.File?.Name ?? '', `${kind.toLowerCase()} ${use[`${kind}Name`]}`],
+    ),
+  );
+  return [...mounts, ...files];
+}
+
+function Pairs({ title, note, pairs }: { title: string; note?: string; pairs: Pair[] }) {
+  if (pairs.length === 0) return null;
+  return (
+    <Section title={title} note={note}>
+      <dl class="pairs">
+        {pairs.map(([name, value]) => (
+          <div key={name}>
+            <dt>{name}</dt>
+            <dd>{value}</dd>
+          </div>
+        ))}
+      </dl>
+    </Section>
+  );
+}

@@ -1,0 +1,173 @@
+/** The tasks of one service or of a stack. */
+import { useState } from 'preact/hooks';
+import type { ServiceInfo, TaskInfo } from '../../../../../protocol/contract/api.ts';
+import { isRestartable } from '../../../../../protocol/contract/restarting.ts';
+import { isGlobal } from '../../actions/effects.ts';
+import { mesh } from '../../connection/index.ts';
+import {
+  Age,
+  Button,
+  type Column,
+  Empty,
+  Failed,
+  links,
+  Section,
+  Sentence,
+  State,
+  Table,
+  TaskStatus,
+  useCall,
+} from '../../parts/index.ts';
+import { silentHosts } from '../../parts/state.tsx';
+
+/** A longer list shows only this many rows at first, with the tasks that do not run before the others. */
+const FIRST_ROWS = 50;
+
+const { compare } = new Intl.Collator('en', { numeric: true });
+export const byName = (a: { name: string }, b: { name: string }): number => compare(a.name, b.name);
+const isWell = ({ state }: TaskInfo): number => Number(state === 'running' || state === 'finished');
+
+interface TasksProps {
+  services: readonly ServiceInfo[];
+  onRestart?: (task: string) => void;
+}
+
+export function Tasks({ services, onRestart }: TasksProps) {
+  const [hasEnded, setHasEnded] = useState(false);
+  const [isWhole, setWhole] = useState(false);
+  const ids = new Set(services.map(({ id }) => id));
+  const live = mesh.value?.tasks.filter(({ serviceId }) => ids.has(serviceId)) ?? [];
+  const query = { service: [...ids].join(), all: true };
+  const all = useCall('GET /tasks', hasEnded ? { query } : null, [
+    hasEnded && live.map(({ key, state }) => key + state).join(),
+  ]);
+  const tasks: TaskInfo[] = ((hasEnded && all.data) || live).toSorted(byName);
+  const isCut = !isWhole && tasks.length > FIRST_ROWS;
+  const shown = isCut ? tasks.toSorted((a, b) => isWell(a) - isWell(b)).slice(0, FIRST_ROWS) : tasks;
+  const hasAddresses = shown.some(({ address, ports }) => address || ports.length > 0);
+  const toggle = (
+    <label class="row muted">
+      <input type="checkbox" checked={hasEnded} onChange={() => setHasEnded(!hasEnded)} />
+      Show ended tasks
+    </label>
+  );
+  return (
+    <Section title="Tasks" actions={toggle}>
+      {hasEnded && all.error ? (
+        <Failed error={all.error} retry={all.reload} />
+      ) : (
+        <Table
+          label="Tasks"
+          rows={shown}
+          keyOf={(task) => `${task.name} ${task.hostId} ${task.containerId ?? task.since}`}
+          columns={columnsOf(services, onRestart).filter(({ title }) => hasAddresses || title !== 'Address')}
+          empty={<NoTasks services={services} />}
+        />
+      )}
+      {isCut && <Button onClick={() => setWhole(true)}>Show all {tasks.length} tasks</Button>}
+    </Section>
+  );
+}
+
+function NoTasks({ services: [first] }: Pick<TasksProps, 'services'>) {
+  if (!first) return null;
+  return isGlobal(first) ? (
+    <Empty title="No tasks" command={['shoal', 'hosts']}>
+      No active host meets the constraints of {first.name}.
+    </Empty>
+  ) : (
+    <Empty title="No tasks" command={['shoal', 'scale', `${first.name}=1`]}>
+      {first.name} is scaled to 0.
+    </Empty>
+  );
+}
+
+function columnsOf(services: readonly ServiceInfo[], onRestart: TasksProps['onRestart']): Column<TaskInfo>[] {
+  // The agent repeats the progress of an update at one task, and the page shows it above the table.
+  const said = new Set(services.map(({ progress }) => progress));
+  const silent = silentHosts.value;
+  return [
+    {
+      title: 'Task',
+      cell: ({ name, service }) => (
+        <a
+          class="service-text"
+          href={links.service(service, 'placement', { task: name })}
+          title="Why it runs there"
+        >
+          {name}
+        </a>
+      ),
+    },
+    {
+      title: 'Host',
+      cell: ({ host }) => (host ? <a href={links.host(host)}>{host}</a> : <span class="muted">none</span>),
+    },
+    {
+      title: 'State',
+      cell: ({ state, message, host }) => (
+        <>
+          {state === 'running' && silent.has(host) ? (
+            <State tone="warn">was running, its host is silent</State>
+          ) : (
+            <TaskStatus state={state} />
+          )}
+          {message && !said.has(message) && (
+            <p class="task-message">
+              <Sentence text={message} />
+            </p>
+          )}
+        </>
+      ),
+    },
+    {
+      title: 'Since',
+      isMinor: true,
+      cell: ({ since }) => <span class="muted one-line">{since && <Age at={since} />}</span>,
+    },
+    {
+      title: 'Version',
+      isMinor: true,
+      cell: ({ version, isFormer, image }) => (
+        <span class="one-line" title={image}>
+          {version} {isFormer && <span class="muted">former</span>}
+        </span>
+      ),
+    },
+    {
+      title: 'Restarts',
+      isMinor: true,
+      cell: ({ restarts }) => restarts || <span class="muted">{restarts}</span>,
+    },
+    {
+      title: 'Address',
+      isMinor: true,
+      cell: ({ address, ports }) => (
+        <code class="muted">{[address, ...ports].filter((part) => part).join(', ')}</code>
+      ),
+    },
+    { title: '', cell: (task) => <TaskActions task={task} onRestart={onRestart} /> },
+  ];
+}
+
+const TaskActions = ({ task, onRestart }: Pick<TasksProps, 'onRestart'> & { task: TaskInfo }) => (
+  <div class="task-actions">
+    <a
+      class="button quiet"
+      href={links.logs({ of: task.name, ended: !isRestartable(task) && 1 })}
+      aria-label={`Logs of ${task.name}`}
+    >
+      Logs
+    </a>
+    {isRestartable(task) && (
+      <a class="button quiet" href={links.shell(task.name)} aria-label={`Shell in ${task.name}`}>
+        Shell
+      </a>
+    )}
+    {isRestartable(task) && onRestart && (
+      <Button kind="quiet" changes aria-label={`Restart ${task.name}`} onClick={() => onRestart(task.name)}>
+        Restart
+      </Button>
+    )}
+  </div>
+);

@@ -1,0 +1,60 @@
+/** What is wrong with some services now, and the updates that are under way. */
+import type { ServiceInfo } from '../../../../../protocol/contract/api.ts';
+import { mesh } from '../../connection/index.ts';
+import { Bar, Command, Notice, Section, Sentence, State } from '../../parts/index.ts';
+
+export function TroublesOf({ services }: { services: readonly ServiceInfo[] }) {
+  const names = new Set(services.map(({ name }) => name));
+  // `Update` tells of an update that has stopped.
+  const troubles = mesh.value?.troubles.filter(
+    ({ kind, subject }) => kind !== 'update-stopped' && subject.type === 'service' && names.has(subject.name),
+  );
+  return (
+    <>
+      {troubles?.map(({ key, severity, text, cause, done, command }) => (
+        <Notice key={key} tone={severity === 'critical' ? 'bad' : 'warn'}>
+          <div class="service-trouble">
+            <div>
+              <strong>{text}</strong>
+              {[cause, done].map(
+                (line) =>
+                  line && (
+                    <p key={line}>
+                      <Sentence text={line} />
+                    </p>
+                  ),
+              )}
+            </div>
+            <Command words={command} />
+          </div>
+        </Notice>
+      ))}
+    </>
+  );
+}
+
+export function Update({ service, title }: { service: ServiceInfo; title: string }) {
+  const { update, progress, desired, wentBack, image } = service;
+  if (!update) return null;
+  const updated = service.updated ?? 0;
+  const [tone, word] =
+    update === 'paused'
+      ? (['warn', 'paused'] as const)
+      : (['busy', wentBack ? 'rolling back' : 'under way'] as const);
+  return (
+    <Section title={title}>
+      <div class="row">
+        <State tone={tone}>{word}</State>
+        {progress && <span class="service-text">{progress}</span>}
+      </div>
+      {update === 'paused' && (
+        <p class="muted">
+          Tasks that the update has not reached keep their version. Roll back, or deploy a release that works.
+        </p>
+      )}
+      <div class="plain-bars">
+        <Bar label={image} share={updated / desired} text={`${updated} of ${desired} on this version`} />
+      </div>
+    </Section>
+  );
+}

@@ -1,0 +1,66 @@
+/** The versions of a service, each with what it changed. */
+import type { ServiceInfo, VersionInfo } from '../../../../../protocol/contract/api.ts';
+import { pinnedText } from '../../../../../protocol/contract/image-name.ts';
+import { useVersions } from '../../actions/change.tsx';
+import { Differences } from '../../actions/differences.tsx';
+import { mesh } from '../../connection/index.ts';
+import { Age, Button, count, Failed, Loading, Section, State } from '../../parts/index.ts';
+
+interface VersionsProps {
+  service: ServiceInfo;
+  onRollback: (to: number) => void;
+}
+
+export function Versions({ service, onRollback }: VersionsProps) {
+  const { data, error, reload } = useVersions(service);
+  if (error) return <Failed error={error} retry={reload} />;
+  if (!data) return <Loading />;
+  return (
+    <Section title="Versions" note="The last ten are kept. Scaling makes no new version">
+      <ol class="versions">
+        {data.map((version) => (
+          <Version key={version.number} version={version} service={service} onRollback={onRollback} />
+        ))}
+      </ol>
+    </Section>
+  );
+}
+
+function Version({ version, service, onRollback }: VersionsProps & { version: VersionInfo }) {
+  const { number, at, by, image, changes, current, failed, details } = version;
+  const running = mesh.value?.tasks.filter(
+    (task) => task.serviceId === service.id && task.version === number && task.state === 'running',
+  );
+  const differences = details?.differences ?? [];
+  return (
+    <li>
+      <div class="version-head">
+        <div class="row">
+          <h3>Version {number}</h3>
+          {current && <span class="version-current">current</span>}
+          {failed !== undefined && <State tone="bad">failed</State>}
+        </div>
+        <code class="service-text">{pinnedText(image)}</code>
+        <span class="muted">
+          {at && <Age at={at} />}
+          {by && ` on ${by}`}
+          {running?.length ? ` · ${count(running.length, 'running task')}` : ''}
+        </span>
+      </div>
+      <div class="version-body">
+        {failed && <p class="service-text">{failed}</p>}
+        <Differences differences={differences} />
+        {differences.length === 0 && (
+          <p class="muted">
+            {changes.join('; ') || (number === 1 ? 'The first version' : 'No former version to compare with')}
+          </p>
+        )}
+      </div>
+      {!current && (
+        <Button changes aria-label={`Roll back to version ${number}`} onClick={() => onRollback(number)}>
+          Roll back
+        </Button>
+      )}
+    </li>
+  );
+}

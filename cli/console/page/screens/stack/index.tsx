@@ -1,0 +1,155 @@
+/** The list of all stacks and services, and the screen of one stack. */
+import type { ServiceInfo } from '../../../../../protocol/contract/api.ts';
+import { imageText } from '../../../../../protocol/contract/image-name.ts';
+import { OutcomeOf } from '../../actions/outcome.tsx';
+import { mesh } from '../../connection/index.ts';
+import {
+  count,
+  Empty,
+  links,
+  listed,
+  Page,
+  type ScreenProps,
+  Section,
+  Sentence,
+  ServiceStatus,
+  Table,
+} from '../../parts/index.ts';
+import { tasksByService } from '../../parts/state.tsx';
+import { VolumesOf } from '../service/overview.tsx';
+import '../service/service.css';
+import { byName, Tasks } from '../service/tasks.tsx';
+import { TroublesOf, Update } from '../service/troubles.tsx';
+import './stack.css';
+
+export function StackScreen({ name }: ScreenProps) {
+  const all = mesh.value?.services.toSorted(byName) ?? [];
+  return name ? (
+    <Stack name={name} services={all.filter(({ stack }) => stack === name)} />
+  ) : (
+    <Stacks services={all} />
+  );
+}
+
+function Stacks({ services }: { services: ServiceInfo[] }) {
+  const stacks = [...Map.groupBy(services, ({ stack }) => stack)].sort(
+    ([a], [b]) => Number(a === null) - Number(b === null),
+  );
+  return (
+    <Page
+      title="Services"
+      status={services.length > 0 && <span class="muted">{count(services.length, 'service')}</span>}
+    >
+      {services.length === 0 && (
+        <Empty title="No services yet" command={['shoal', 'deploy']}>
+          Deploy a compose file from its folder, and its services appear here.
+        </Empty>
+      )}
+      {stacks.map(([stack, members]) => (
+        <Section
+          key={stack ?? ''}
+          title={stack ?? 'Without a stack'}
+          note={count(members.length, 'service')}
+          actions={
+            stack && (
+              <a href={links.stack(stack)} aria-label={`Open stack ${stack}`}>
+                Open stack
+              </a>
+            )
+          }
+        >
+          <Services label={`Services ${stack ? `of ${stack}` : 'without a stack'}`} services={members} />
+        </Section>
+      ))}
+    </Page>
+  );
+}
+
+function Stack({ name, services }: { name: string; services: ServiceInfo[] }) {
+  const head = { title: name, kind: 'Stack', crumbs: [{ label: 'Services', href: links.stack('') }] };
+  if (services.length === 0)
+    return (
+      <Page {...head}>
+        <Empty title="There is no such stack" command={['shoal', 'stacks']}>
+          A stack exists for as long as it has a service.
+        </Empty>
+      </Page>
+    );
+  return (
+    <Page
+      {...head}
+      actions={
+        <a class="button" href={links.logs({ of: `stack:${name}` })}>
+          Logs
+        </a>
+      }
+    >
+      {services.map(({ id }) => (
+        <OutcomeOf key={id} id={id} />
+      ))}
+      <TroublesOf services={services} />
+      {services.map((service) => (
+        <Update key={service.id} service={service} title={`Update of ${service.name}`} />
+      ))}
+      <Section title="Services">
+        <Services label="Services" services={services} />
+      </Section>
+      <Tasks key={name} services={services} />
+      <VolumesOf services={services} />
+    </Page>
+  );
+}
+
+function Services({ label, services }: { label: string; services: ServiceInfo[] }) {
+  const tasks = tasksByService.value;
+  const hostsOf = (id: string): string[] =>
+    [
+      ...new Set(tasks.get(id)?.flatMap(({ host, state }) => (host && state === 'running' ? host : []))),
+    ].sort();
+  return (
+    <div class="table services">
+      <Table
+        label={label}
+        rows={services}
+        keyOf={({ id }) => id}
+        columns={[
+          {
+            title: 'Service',
+            cell: ({ name, mode }) => (
+              <>
+                <a class="service-text" href={links.service(name)}>
+                  {name}
+                </a>{' '}
+                {mode.startsWith('global') && <span class="service-mode">global</span>}
+              </>
+            ),
+          },
+          {
+            title: 'State',
+            cell: (service) => (
+              <>
+                <ServiceStatus service={service} />
+                {(service.progress ?? service.message) && (
+                  <p class="task-message">
+                    <Sentence text={service.progress ?? service.message ?? ''} />
+                  </p>
+                )}
+              </>
+            ),
+          },
+          {
+            title: 'Image',
+            isMinor: true,
+            cell: ({ image }) => <code class="service-text">{imageText(image)}</code>,
+          },
+          { title: 'Hosts', isMinor: true, cell: ({ id }) => listed(hostsOf(id)) },
+          {
+            title: 'Ports',
+            isMinor: true,
+            cell: ({ ports }) => <code class="muted">{ports.join(', ')}</code>,
+          },
+        ]}
+      />
+    </div>
+  );
+}

@@ -1,0 +1,93 @@
+/** The screens of stacks and services, and the changes that they offer. test/long/console/changes.test.ts has the failures. */
+import { beforeAll, expect, test } from 'vitest';
+import { confirm, endOf, openDialog } from '../changes.ts';
+import { type Bed, seriousFindings } from '../harness.ts';
+
+const MARKUP = '<img src=x onerror=alert(1)>';
+
+const SHOP = `
+services:
+  web:
+    image: web:1
+    pull_policy: never
+    command: [sleep, "600"]
+    stop_grace_period: 1s
+    environment: { DB_PASSWORD: hunter2, "<b>MOTTO</b>": "${MARKUP}" }
+    deploy:
+      labels: { "<i>note</i>": "${MARKUP}" }
+      placement: { constraints: [node.hostname != h3, "node.labels.zone != <b>x</b>"] }
+      update_config: { monitor: 100ms, order: stop-first }
+      rollback_config: { monitor: 100ms, order: stop-first }
+`;
+
+export function cases(bed: () => Bed): void {
+  beforeAll(() => bed().deploy('store', SHOP));
+  screens(bed);
+  changes(bed);
+}
+
+function screens(bed: () => Bed): void {
+  test('the list leads to a stack, its service and the bids for its task', async () => {
+    const page = await bed().open('#/stacks');
+    await page.getByRole('link', { name: 'Open stack store' }).click();
+    await page.getByRole('table', { name: 'Tasks' }).getByText('running').waitFor();
+    expect(await seriousFindings(page)).toEqual([]);
+    await page.getByRole('link', { name: 'store_web.1', exact: true }).click();
+    await page.getByText(/^h[12] won$/).waitFor();
+    await page.getByText('h3 refused').waitFor();
+    expect(await seriousFindings(page)).toEqual([]);
+  });
+
+  test('settings hide passwords, and markup stays text', async () => {
+    const page = await bed().open('#/services/store_web/settings');
+    await page.getByRole('region', { name: 'Environment' }).getByText('(hidden)').waitFor();
+    const text = await page.locator('main').textContent();
+    for (const markup of [MARKUP, '<b>MOTTO</b>', '<i>note</i>', '<b>x</b>']) expect(text).toContain(markup);
+    expect(await page.locator('main :is(img, b, i)').count()).toBe(0);
+    expect(await page.content()).not.toContain('hunter2');
+    expect(await seriousFindings(page)).toEqual([]);
+  });
+}
+
+function changes(bed: () => Bed): void {
+  const inspect = async () => JSON.parse(await bed().shoal('inspect', '--json', 'store_web')).data.object;
+
+  test('a restart gives the task a new container', async () => {
+    const [before] = (await inspect()).tasks;
+    const page = await bed().open('#/services/store_web');
+    expect(await openDialog(page, 'Restart store_web.1', 'Downtime')).toContain('shoal restart store_web.1');
+    expect(await seriousFindings(page)).toEqual([]);
+    await confirm(page, 'Restart');
+    expect(await endOf(page)).toMatch(/: done1 task restarted/);
+    expect((await inspect()).tasks[0].containerId).not.toBe(before.containerId);
+  });
+
+  test('a new image warns of downtime, and a rollback takes it back', async () => {
+    const page = await bed().open('#/services/store_web/versions');
+    expect(await openDialog(page, 'Change image', 'Downtime')).toContain('Yes: store_web does not answer');
+    await page.getByLabel('Image', { exact: false }).and(page.locator('input')).fill('web:2');
+    await page.getByText('shoal update store_web --image web:2').waitFor();
+    await confirm(page, 'Update');
+    expect(await endOf(page)).toMatch(/: done1 task runs/);
+    await page.locator('main ins', { hasText: 'web:2' }).waitFor();
+    expect(await seriousFindings(page)).toEqual([]);
+    const said = await openDialog(page, 'Roll back to version 1', 'Downtime');
+    expect(said).toContain('shoal rollback store_web --to 1');
+    await confirm(page, 'Roll back');
+    expect(await endOf(page)).toMatch(/back to version 1: done/);
+    expect((await inspect()).tasks).toMatchObject([{ image: 'web:1', state: 'running' }]);
+  });
+
+  test('scaling is refused after a change by another client, and works once the service is read again', async () => {
+    const page = await bed().open('#/services/store_web');
+    await openDialog(page, 'Scale', 'Replicas');
+    await page.getByLabel('Replicas').fill('3');
+    await bed().shoal('scale', '-d', 'store_web=2');
+    await page.getByRole('dialog').getByRole('button', { name: 'Scale' }).click();
+    await page.getByText('store_web is no longer at version').waitFor();
+    expect((await inspect()).desired).toBe(2);
+    await page.getByRole('button', { name: 'Read it again' }).click();
+    await confirm(page, 'Scale');
+    expect(await endOf(page)).toMatch(/Scale store_web to 3: doneall 3 tasks run/);
+  });
+}

@@ -1,0 +1,140 @@
+/** Changes that fail, and services that are no plain replicas, in Chromium against three real agents. */
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { confirm, endOf, openDialog } from '../../console/changes.ts';
+import { ensureChromium } from '../../console/chromium.ts';
+import { type Bed, raiseConsole, seriousFindings } from '../../console/harness.ts';
+
+const why = await ensureChromium(console.log);
+let bed: Bed;
+
+/** Tasks that start while this file exists fail. */
+const broken = (): string => join(bed.hosts[0]!.dir, 'broken');
+
+function deploy(stack: string, settings: object, more: object = {}, script = 'exec sleep 600') {
+  const command = ['sh', '-c', `test -e ${broken()} && exit 3; ${script}`];
+  const app = {
+    image: 'app:1',
+    pull_policy: 'never',
+    command,
+    stop_grace_period: '1s',
+    deploy: settings,
+    ...more,
+  };
+  return bed.deploy(stack, JSON.stringify({ services: { app }, volumes: { data: {} } }));
+}
+
+async function changeImage(service: string) {
+  const page = await bed.open(`#/services/${service}`);
+  await openDialog(page, 'Change image', 'Downtime');
+  await page.getByRole('dialog').getByRole('textbox').fill('app:2');
+  await confirm(page, 'Update');
+  return page;
+}
+
+describe.skipIf(why)('the screen of a service', () => {
+  beforeAll(async () => {
+    bed = await raiseConsole();
+  });
+  afterEach(() => {
+    rmSync(broken(), { force: true });
+    expect(bed.faults.splice(0)).toEqual([]);
+  });
+  afterAll(() => bed?.close());
+  failures();
+  kinds();
+  losses();
+});
+
+function failures(): void {
+  test.each([
+    ['rollback', 'went back to the version before'],
+    ['pause', 'the update has stopped'],
+  ])('tells that a release has failed, with failure_action: %s', async (action, said) => {
+    await deploy(action, { update_config: { monitor: '2s', failure_action: action } });
+    writeFileSync(broken(), '');
+    const page = await changeImage(`${action}_app`);
+    const end = await endOf(page);
+    expect(end).toContain('to app:2: failed');
+    expect(end).toContain(said);
+    expect(await seriousFindings(page)).toEqual([]);
+  });
+
+  test('does not call a release done that another one has replaced', async () => {
+    await deploy('race', { update_config: { monitor: '5s' } });
+    const page = await changeImage('race_app');
+    await bed.shoal('update', '-d', 'race_app', '--image', 'app:3');
+    expect(await endOf(page)).toMatch(/to app:2: failed[\s\S]*another command has changed it/);
+  });
+
+  test('refuses a wrong image name in the dialog', async () => {
+    const page = await bed.open('#/services/race_app');
+    await openDialog(page, 'Change image', 'Downtime');
+    await page.getByRole('dialog').getByRole('textbox').fill("<b>it's</b>");
+    await page.getByText(String.raw`--image '<b>it'\''s</b>'`).waitFor();
+    expect(await page.getByRole('button', { name: 'Update', exact: true }).isDisabled()).toBe(true);
+  });
+}
+
+function kinds(): void {
+  test('runs a job again, and tells of a run that fails', async () => {
+    await deploy('job', { mode: 'replicated-job', restart_policy: { condition: 'none' } }, {}, 'exit 0');
+    const page = await bed.open('#/services/job_app');
+    await page.getByRole('table', { name: 'Tasks' }).getByText('finished').first().waitFor();
+    expect(await openDialog(page, 'Run again', 'Order')).toContain('shoal update --force job_app');
+    await confirm(page, 'Run again');
+    expect(await endOf(page)).toMatch(/again: done1 task has finished/);
+    writeFileSync(broken(), '');
+    await openDialog(page, 'Run again', 'Order');
+    await confirm(page, 'Run again');
+    expect(await endOf(page)).toContain('again: failed');
+  });
+
+  test('offers no scaling of a global service, and restarts all its tasks', async () => {
+    await deploy('all', { mode: 'global', update_config: { monitor: '100ms' } });
+    const page = await bed.open('#/services/all_app');
+    expect(await openDialog(page, 'Restart', 'Downtime')).toContain('One task at a time');
+    expect(await page.getByRole('button', { name: 'Scale' }).count()).toBe(0);
+    await confirm(page, 'Restart');
+    expect(await endOf(page)).toMatch(/done3 tasks restarted/);
+  });
+
+  test("warns of downtime for a service with data, and shows the agent's notes", async () => {
+    const placement = { constraints: ['node.hostname == h3'] };
+    await deploy('db', { placement, update_config: { monitor: '100ms' } }, { volumes: ['data:/data'] });
+    const page = await bed.open('#/services/db_app');
+    const said = await openDialog(page, 'Restart', 'Downtime');
+    expect(said).toContain('Yes: db_app does not answer');
+    expect(said).toContain('The data in db_data stays');
+    await page.keyboard.press('Escape');
+    await openDialog(page, 'Scale', 'Replicas');
+    await page.getByLabel('Replicas').fill('2');
+    await confirm(page, 'Scale');
+    expect(await endOf(page)).toContain('Note: db_app: each replica has a volume of its own');
+  });
+}
+
+function losses(): void {
+  test('says which data a task waits for', async () => {
+    await bed.kill('h3');
+    const page = await bed.open('#/services/db_app');
+    await page.getByText('was running, its host is silent').first().waitFor();
+    // The machine still refuses connections, so the others wait a minute for its agent.
+    await page.getByText('its host is gone').first().waitFor({ timeout: 150_000 });
+    await page
+      .getByRole('table', { name: 'Tasks' })
+      .getByText(/db_data/)
+      .first()
+      .waitFor();
+    expect(await seriousFindings(page)).toEqual([]);
+  }, 240_000);
+
+  test('follows an update to its end while the host of the console dies', async () => {
+    const placement = { constraints: ['node.hostname == h2'] };
+    await deploy('far', { placement, update_config: { monitor: '3s' } });
+    const page = await changeImage('far_app');
+    await bed.kill('h1');
+    expect(await endOf(page)).toMatch(/to app:2: done/);
+  });
+}
