@@ -81,7 +81,7 @@ type Order =
   | { command: 'editHost'; host: HostId; spec: NodeSpec; version: number }
   /** `rotated`: the roles whose invites are revoked */
   | { command: 'editCluster'; labels: Record<string, string>; rotated: Role[]; version: number }
-  | { command: 'scale'; service: string; replicas: number; volumes?: VolumeFindings }
+  | { command: 'scale'; service: string; replicas: number; version?: number; volumes?: VolumeFindings }
   | {
       command: 'update';
       service: string;
@@ -92,7 +92,7 @@ type Order =
       volumes?: VolumeFindings;
     }
   /** `to`: number of a former version; absent: the one before the last change */
-  | { command: 'rollback'; service: string; to?: number; monitorMs?: Millis }
+  | { command: 'rollback'; service: string; to?: number; version?: number; monitorMs?: Millis }
   /** replace the container of a task on this host */
   | { command: 'restartTask'; slot: Slot }
   | { command: 'removeServices'; services: string[] }

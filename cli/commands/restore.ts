@@ -2,10 +2,10 @@
 import { resolve } from 'node:path';
 import type { Envelope } from '../../protocol/contract/api.ts';
 import { isMissing, type Restored, type RestoreRequest } from '../../protocol/contract/restore.ts';
+import { savedLine } from '../../protocol/contract/saved-line.ts';
 import { type Context, sayJson, tellFreshness } from '../context.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
 import { showOperation } from '../output/operation.ts';
-import { savedLine } from '../output/output.ts';
 import { table } from '../output/table.ts';
 import type { CommandModule } from './command.ts';
 

@@ -10,6 +10,7 @@ export const CALLS = [
   'GET /volumes',
   'GET /volumes/:volume',
   'GET /domains',
+  'GET /images',
   'GET /usage',
   'GET /history',
   'GET /network',

@@ -1,7 +1,7 @@
-/** Texts for people: colours, trees, units, and the lines that say how fresh an answer is and where a change was saved. */
+/** Texts for people: colours, trees, units, and the line that says how fresh an answer is. */
 
 import { styleText } from 'node:util';
-import type { Envelope, Freshness } from '../../protocol/contract/api.ts';
+import type { Freshness } from '../../protocol/contract/api.ts';
 import { escaped, escapedInColour } from './harmless.ts';
 
 export interface Style {
@@ -106,16 +106,6 @@ export const freshnessLine = (freshness: Freshness): string => {
   if (silent.size > 0)
     parts.push(`no answer from ${[...silent].map((name) => silence(name, freshness)).join(', ')}`);
   return parts.join('; ');
-};
-
-/** `saved on 4 of 5 hosts`; null: nothing was written. */
-export const savedLine = ({ kept, freshness }: Omit<Envelope<unknown>, 'data'>): string | null => {
-  if (!kept || kept.unchanged) return null;
-  const { others, of } = kept;
-  const rest = others < of ? '; the others get it in the background' : '';
-  if (of > 0) return `saved on ${others + 1} of ${of + 1} hosts${rest}`;
-  const isAlone = freshness.hosts.every(({ name, state }) => name === freshness.host || state === 'left');
-  return isAlone ? 'saved on this host' : 'saved on this host alone: no other host is alive';
 };
 
 export const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`;

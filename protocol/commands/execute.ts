@@ -48,7 +48,7 @@ import { completeResults } from './renewal.ts';
 import { restartTask } from './restart.ts';
 import { loseVolume, restoreSuccessions } from './restore.ts';
 import { refuseTags } from './tags.ts';
-import { rollbackService, scalingRefusal, updateService } from './update.ts';
+import { rollbackService, scalingRefusal, staleRefusal, updateService } from './update.ts';
 import { forgetVolume, freeRemoteVolumes, useVolume } from './volumes.ts';
 
 export function onCommand(state: State, request: RequestId, command: Command): void {
@@ -137,7 +137,7 @@ function execute(state: State, command: Command): unknown | Failure {
     case 'update':
       return restartAfterUpdate(state, refuseTags(state, command) ?? updateService(state, command));
     case 'rollback':
-      return restartAfterUpdate(state, rollbackService(state, command.service, command.to));
+      return restartAfterUpdate(state, rollbackService(state, command));
     case 'restartTask':
       return restartTask(state, command.slot);
     case 'removeServices':
@@ -215,11 +215,11 @@ function sayGoodbye(state: State): null {
 
 function scale(
   state: State,
-  { service: name, replicas, volumes }: Extract<Command, { command: 'scale' }>,
+  { service: name, replicas, version, volumes }: Extract<Command, { command: 'scale' }>,
 ): unknown | Failure {
   const service = findService(state, name);
   if (isFailure(service)) return service;
-  const refusal = scalingRefusal(service);
+  const refusal = staleRefusal(service, version) ?? scalingRefusal(service);
   if (refusal) return refusal;
   const mode = scaledTo(service.spec, replicas);
   const spec: ServiceSpec = { ...service.spec, Mode: mode };

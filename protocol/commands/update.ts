@@ -28,14 +28,8 @@ export function updateService(
 ): DeployResult | Failure {
   const service = findService(state, name);
   if (isFailure(service)) return service;
-  if (change.version !== undefined && change.version !== service.version) {
-    const now = `it is ${service.version} now`;
-    return failure(
-      'STALE_VERSION',
-      `${service.name} is no longer at version ${change.version}, ${now}: read it again, then change it`,
-    );
-  }
-  const refusal = change.replicas === undefined ? null : scalingRefusal(service);
+  const refusal =
+    staleRefusal(service, change.version) ?? (change.replicas === undefined ? null : scalingRefusal(service));
   if (refusal) return refusal;
   const spec = changedSpec(service.spec, change);
   const fault = change.image === undefined ? null : checkImage(spec);
@@ -54,6 +48,15 @@ export function updateService(
 const withNotes = (result: DeployResult | Failure, notes: string[]): DeployResult | Failure =>
   isFailure(result) ? result : { ...result, notes };
 
+/** Refuses a change by a client that has read another version than the present one (rule R4). */
+export const staleRefusal = ({ name, version }: Service, read: number | undefined): Failure | null =>
+  read === undefined || read === version
+    ? null
+    : failure(
+        'STALE_VERSION',
+        `${name} is no longer at version ${read}, it is ${version} now: read it again, then change it`,
+      );
+
 export const scalingRefusal = (service: Service): Failure | null =>
   isGlobal(service.spec)
     ? failure('BAD_REQUEST', `${service.name} runs once on every host (mode global): it cannot be scaled`)
@@ -63,9 +66,14 @@ export const scalingRefusal = (service: Service): Failure | null =>
  * Returns a service to the version before its last change, or to version `to` of its history. A second rollback undoes the
  * first one, which is then the last change.
  */
-export function rollbackService(state: State, name: string, to?: number): DeployResult | Failure {
+export function rollbackService(
+  state: State,
+  { service: name, to, version }: Extract<Command, { command: 'rollback' }>,
+): DeployResult | Failure {
   const service = findService(state, name);
   if (isFailure(service)) return service;
+  const stale = staleRefusal(service, version);
+  if (stale) return stale;
   // The last change is the release that still waits.
   if (to === undefined && dropRelease(state, service))
     return {

@@ -126,12 +126,19 @@ export interface Routes
   'GET /services': { query: { stack?: string }; out: ServiceInfo[] };
   /** Returns one service with its specification and tasks, by name or id. */
   'GET /services/:service': { out: ServiceDetail };
-  /** Sets the number of replicas. `notes` are remarks for the operator, as after a deploy. */
-  'POST /services/:service/scale': { body: { replicas: number }; out: ServiceInfo & { notes?: string[] } };
+  /** Sets the number of replicas. `notes` are remarks for the operator, as after a deploy. With `version`, the change is refused if the service has changed since the client read that version. */
+  'POST /services/:service/scale': {
+    body: { replicas: number; version?: number };
+    out: ServiceInfo & { notes?: string[] };
+  };
   /** Changes the image, environment or replicas of a service. */
   'POST /services/:service/update': { query: Monitor; body: ServiceChange; out: DeployResult };
-  /** Rolls a service back to version `to` of its history; by default to the version before the last change. */
-  'POST /services/:service/rollback': { query: Monitor; body: { to?: number }; out: DeployResult };
+  /** Rolls a service back to version `to` of its history; by default to the version before the last change. `version` is that of `GET /services`, as for scaling. */
+  'POST /services/:service/rollback': {
+    query: Monitor;
+    body: { to?: number; version?: number };
+    out: DeployResult;
+  };
   /** Lists the versions of a service, newest first. The first one is the present version. `details` adds old and new values, and how a rollback would replace the tasks. */
   'GET /services/:service/history': { query: { details?: boolean }; out: VersionInfo[] };
   /** Removes a service. `volumes` names the volumes that no service uses any more; their data stays. */

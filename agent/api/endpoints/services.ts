@@ -34,6 +34,7 @@ import {
 } from '../../requests/handler.ts';
 import { monitorIn } from '../../requests/query.ts';
 
+const version = z.number().int().optional();
 const updateBody = z.strictObject({
   image: z.string().min(1).optional(),
   pull: z.enum(PULL_CHOICES).optional(),
@@ -41,10 +42,10 @@ const updateBody = z.strictObject({
   envRemove: z.array(z.string()).optional(),
   replicas: z.number().int().min(0).optional(),
   force: z.boolean().optional(),
-  version: z.number().int().optional(),
+  version,
 });
-const rollbackBody = z.strictObject({ to: z.number().int().min(1).optional() });
-const scaleBody = z.strictObject({ replicas: z.number().int().min(0) });
+const rollbackBody = z.strictObject({ to: z.number().int().min(1).optional(), version });
+const scaleBody = z.strictObject({ replicas: z.number().int().min(0), version });
 
 export const services = {
   'POST /deploy': async (request) => {

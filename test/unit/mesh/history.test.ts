@@ -179,6 +179,23 @@ describe('a deploy', () => {
   });
 });
 
+it.each([
+  { command: 'scale', service: 'web', replicas: 5 },
+  { command: 'rollback', service: 'web' },
+] as const)('$command is refused if the service has changed since the client read it', (change) => {
+  const mesh = readyMesh(1);
+  deploy(mesh, hostOf(mesh, 1), web('web:1'));
+  const read = serviceOn(mesh).version;
+  deploy(mesh, hostOf(mesh, 1), web('web:2'));
+  const { version } = serviceOn(mesh);
+  const refused = command(mesh, hostOf(mesh, 1), { ...change, version: read });
+  runFor(mesh, 1_000);
+  expect(JSON.stringify(refused.result)).toContain('STALE_VERSION');
+  expect(serviceOn(mesh).version).toBe(version);
+  commandOk(mesh, hostOf(mesh, 1), { ...change, version });
+  expect(serviceOn(mesh).version).not.toBe(version);
+});
+
 it('the details of versions have their differences, and how a rollback replaces the tasks', () => {
   const mesh = readyMesh(1);
   const Mounts = [{ Type: 'volume', Source: 'data', Target: '/data' }];

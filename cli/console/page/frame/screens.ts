@@ -6,6 +6,8 @@ import type { ScreenProps } from './links.ts';
 export const SCREENS: Record<string, () => Promise<ComponentType<ScreenProps>>> = {
   '': async () => MapScreen,
   hosts: async () => (await import('../screens/host/index.tsx')).HostScreen,
+  stacks: async () => (await import('../screens/stack/index.tsx')).StackScreen,
+  services: async () => (await import('../screens/service/index.tsx')).ServiceScreen,
   volumes: async () => (await import('../screens/volumes/index.tsx')).VolumesScreen,
   names: async () => (await import('../screens/names/index.tsx')).NamesScreen,
   logs: async () => (await import('../screens/logs/index.tsx')).LogsScreen,
