@@ -1,10 +1,9 @@
 /** The frame around every screen: navigation, search, and the age of the view. */
 import './frame.css';
-import type { ComponentType } from 'preact';
-import { useEffect, useErrorBoundary, useRef, useState } from 'preact/hooks';
-import { Empty, Failed, Loading, Page } from '../parts/index.ts';
+import { useEffect, useErrorBoundary, useRef } from 'preact/hooks';
+import { Empty, Failed, OnDemand, Page } from '../parts/index.ts';
 import { LinkNotice, ViewAge } from './link.tsx';
-import { address, links, type ScreenProps } from './links.ts';
+import { address, links } from './links.ts';
 import { SCREENS } from './screens.ts';
 import { Search } from './search.tsx';
 import { hasView, isLive } from './view.ts';
@@ -72,15 +71,8 @@ export function Frame() {
 
 /** Screens are shown only once the first snapshot is there. */
 function Screen({ screen }: { screen: string }) {
-  const [loaded, setLoaded] = useState<{ View?: ComponentType<ScreenProps>; error?: unknown }>({});
   const [crash] = useErrorBoundary((error) => console.error(error));
   const load = Object.hasOwn(SCREENS, screen) ? SCREENS[screen] : undefined;
-  useEffect(() => {
-    load?.().then(
-      (View) => setLoaded({ View }),
-      (error) => setLoaded({ error }),
-    );
-  }, [load]);
   if (!load)
     return (
       <Page title="Not found">
@@ -91,7 +83,7 @@ function Screen({ screen }: { screen: string }) {
         </Empty>
       </Page>
     );
-  if (crash || loaded.error) return <Failed error={crash ?? loaded.error} retry={() => location.reload()} />;
+  if (crash) return <Failed error={crash} retry={() => location.reload()} />;
   const { name, tab, query } = address.value;
-  return loaded.View ? <loaded.View name={name} tab={tab} query={query} /> : <Loading />;
+  return <OnDemand load={load} props={{ name, tab, query }} />;
 }

@@ -1,13 +1,7 @@
 /** Says how old the view is, which hosts are silent, and what happens while no host answers. */
 import { freshness, link } from '../connection/index.ts';
 import { Age, duration, Empty, Loading, listed, Notice, now, Sentence, State } from '../parts/index.ts';
-import { hasView } from './view.ts';
-
-/** The console needs about this long to reach another host. Until then the page only says that it is changing. */
-const CHANGE_MS = 5000;
-
-const downSinceMs = (): number => link.value.downSinceMs ?? now.value;
-const downMs = (): number => now.value - downSinceMs();
+import { downSinceMs, hasView, isChangingHost } from './view.ts';
 
 export function ViewAge() {
   const { status, host, isReadOnly } = link.value;
@@ -16,12 +10,12 @@ export function ViewAge() {
   if (status !== 'up')
     return (
       <div class="view-age">
-        {status === 'down' && hasView.value && downMs() < CHANGE_MS ? (
+        {isChangingHost.value ? (
           <State tone="busy">Changing host</State>
         ) : (
           <State tone="bad">Not connected</State>
         )}
-        {hasView.value && <span class="muted">{duration(downMs())} old</span>}
+        {hasView.value && <span class="muted">{duration(now.value - downSinceMs.value)} old</span>}
       </div>
     );
   return (
@@ -58,13 +52,13 @@ export function LinkNotice() {
         </Empty>
       </div>
     );
-  if (status === 'down' && downMs() < CHANGE_MS) return null;
+  if (isChangingHost.value) return null;
   return (
     <Notice tone="bad">
       <strong>
         This view is from{' '}
         <span aria-live="off">
-          <Age at={downSinceMs()} />
+          <Age at={downSinceMs.value} />
         </span>
         , and may be wrong by now.
       </strong>{' '}

@@ -10,6 +10,7 @@ export { Confirm, Dialog } from './dialog.tsx';
 export { Empty, Failed, Loading } from './empty.tsx';
 export { hueOf } from './hue.ts';
 export { Icon } from './icon.tsx';
+export { OnDemand } from './on-demand.tsx';
 export { Page, Section } from './page.tsx';
 export { HostStatus, Notice, ServiceStatus, State, TaskStatus } from './state.tsx';
 export { type Column, Facts, Table } from './table.tsx';

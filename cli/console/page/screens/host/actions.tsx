@@ -1,8 +1,10 @@
 /** The buttons that drain, pause and activate a host, each with its confirmation. */
 import { useState } from 'preact/hooks';
 import type { HostInfo } from '../../../../../protocol/contract/api.ts';
+import { usedOn } from '../../../../../protocol/contract/moves.ts';
 import { call, mesh } from '../../connection/index.ts';
 import { Button, Confirm, listed } from '../../parts/index.ts';
+import { WhatIfResult } from '../map/whatif.tsx';
 import { drain, forgetDrain, isDraining } from './drain.tsx';
 
 interface Asked {
@@ -58,9 +60,7 @@ function ConfirmAvailability({ host: { name }, to, onClose }: Asked & { to: 'act
 
 function ConfirmDrain({ host: { id, name }, onClose }: Asked) {
   const [withData, setWithData] = useState(false);
-  const volumes = mesh.value!.volumes.filter(
-    (volume) => volume.hostId === id && !volume.isRemote && volume.usedBy.length > 0,
-  );
+  const volumes = usedOn(mesh.value!.volumes, id);
   return (
     <Confirm
       title={`Drain ${name}?`}
@@ -85,10 +85,11 @@ function ConfirmDrain({ host: { id, name }, onClose }: Asked) {
           <small>
             {withData
               ? 'Tasks with data stop while their files are copied, and then start on the new host.'
-              : `Otherwise the data stays on ${name}, and its tasks cannot move.`}
+              : `Otherwise the data stays on ${name}.`}
           </small>
         </label>
       )}
+      {!withData && <WhatIfResult drain={[name]} />}
     </Confirm>
   );
 }

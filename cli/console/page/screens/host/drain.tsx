@@ -1,7 +1,6 @@
 /** Follows a drain that this tab has begun. The agent carries it on if the tab is closed. */
 import { signal } from '@preact/signals';
 import { bytes } from '../../../../../protocol/contract/bytes.ts';
-import { leftText } from '../../../../../protocol/contract/moves.ts';
 import type { OperationInfo } from '../../../../../protocol/contract/operations.ts';
 import { call, stream } from '../../connection/index.ts';
 import { Button, messageOf, Notice, Sentence, type Tone } from '../../parts/index.ts';
@@ -58,12 +57,8 @@ export const drain = (host: string, withData: boolean): Promise<void> =>
           else if ('progress' in line) update(host, { now: line.progress });
           else if ('error' in line) finish('bad', line.error.message);
           else if (!('result' in line)) tell(Object.values(line).join(' '));
-          else if (line.result.data.converged) finish('ok', `${host} runs nothing more`);
-          else
-            finish(
-              'warn',
-              `${host} is drained, but was not empty after a minute: ${leftText(line.result.data)}`,
-            );
+          else if (line.shortfall) finish('warn', line.shortfall.message);
+          else finish('ok', `${host} runs nothing more`);
         },
         end(error) {
           if (isDraining(host)) finish('bad', error?.message ?? 'The drain has ended without a result');

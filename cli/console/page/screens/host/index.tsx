@@ -3,6 +3,7 @@ import './host.css';
 import type { HostInfo, TaskInfo } from '../../../../../protocol/contract/api.ts';
 import { bytes } from '../../../../../protocol/contract/bytes.ts';
 import type { Keyed } from '../../../../../protocol/contract/state.ts';
+import { UsageCharts } from '../../charts/index.tsx';
 import { mesh } from '../../connection/index.ts';
 import {
   Age,
@@ -76,6 +77,9 @@ export function HostScreen({ name }: ScreenProps) {
           columns={taskColumns(isSilent)}
           empty={<Empty title={`No task runs on ${host.name}`}>{whyEmpty(host)}</Empty>}
         />
+      </Section>
+      <Section title="Past usage">
+        <UsageCharts host={host.name} />
       </Section>
       <div class="columns">
         <Section title="Facts">

@@ -4,6 +4,8 @@ import { useState } from 'preact/hooks';
 import type { TaskInfo } from '../../../../../protocol/contract/api.ts';
 import type { MeshState } from '../../../../../protocol/contract/state.ts';
 import type { Trouble } from '../../../../../protocol/contract/troubles.ts';
+import { link } from '../../connection/index.ts';
+import { isChangingHost } from '../../frame/view.ts';
 import {
   Button,
   Command,
@@ -115,6 +117,14 @@ function ofCalm({ hosts, services, tasks }: MeshState): Said {
     : { tone: 'ok', title: 'Everything is served', detail };
 }
 
+const ofOldView = ({ title }: Said): Said => ({
+  tone: isChangingHost.value ? 'busy' : 'idle',
+  title: isChangingHost.value
+    ? `${link.value.host} does not answer, looking for another host`
+    : 'Not connected',
+  detail: <>Last known: {title}</>,
+});
+
 /** The story of a loss already tells of its hosts, and of the tasks that wait. */
 const isTold = ({ kind, subject }: Trouble, { hosts, waiting }: Story): boolean =>
   subject.type === 'host'
@@ -143,7 +153,7 @@ export function Headline({ mesh }: { mesh: MeshState }) {
   const [head = ofCalm(mesh), ...rest] = lines;
   return (
     <section class="troubles" aria-label="State of the mesh">
-      <Line {...head} {...(!isLive.value && { tone: 'idle', title: <>Last known: {head.title}</> })} isHead />
+      <Line {...(isLive.value ? head : ofOldView(head))} isHead />
       {(showsAll ? rest : rest.slice(0, MOST_TROUBLES)).map((line, at) => (
         <Line key={at} {...line} />
       ))}

@@ -2,7 +2,7 @@
 import './map.css';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { mesh } from '../../connection/index.ts';
-import type { ScreenProps } from '../../parts/index.ts';
+import { links, OnDemand, replaceAddress, type ScreenProps } from '../../parts/index.ts';
 import { HostBox } from './box.tsx';
 import { keyOf, useFlights } from './flight.ts';
 import { Headline } from './headline.tsx';
@@ -13,7 +13,11 @@ import { losses } from './watch.ts';
 /** With more tasks than this, tiles are small squares without a name. */
 const MOST_NAMED = 160;
 
-export function MapScreen(_: ScreenProps) {
+const loadWhatIf = async () => (await import('./whatif.tsx')).WhatIfPanel;
+const closeWhatIf = () => replaceAddress(links.map());
+
+export function MapScreen({ query }: ScreenProps) {
+  const asked = query.get('whatif');
   const state = mesh.value!;
   const grid = useRef<HTMLElement>(null);
   const boxes = useMemo(() => boxesOf(state, losses.value), [state, losses.value]);
@@ -36,6 +40,7 @@ export function MapScreen(_: ScreenProps) {
         ))}
       </section>
       {stacks}
+      {asked && <OnDemand key={asked} load={loadWhatIf} props={{ host: asked, onClose: closeWhatIf }} />}
     </div>
   );
 }

@@ -1,0 +1,54 @@
+/** The map shows tasks on their hosts, the search jumps to names, and the screen of a host pauses, drains and activates it. */
+import { expect, test } from 'vitest';
+import { type Bed, seriousFindings } from '../harness.ts';
+
+const MARKUP = '<img src=x onerror=alert(1)>';
+const STACK = `services:
+  web:
+    image: x
+    command: [sleep, '600']
+    stop_grace_period: 1s
+    deploy: {placement: {constraints: [node.labels.atlas == yes]}}
+`;
+
+export function cases(bed: () => Bed): void {
+  test('the map shows a task without a host, and then in the box of its host', async () => {
+    await bed().deploy('atlas', STACK, '--detach', '--pull', 'never');
+    const page = await bed().open('#/');
+    const tile = (box: string, state: string) =>
+      page.getByRole('article', { name: box, exact: true }).getByTitle(`atlas_web.1: ${state}`);
+    await tile('Without a host', 'pending').waitFor();
+    expect(await page.locator('.headline').textContent()).not.toContain('Everything is served');
+    await bed().shoal('host', 'label', 'h3', 'atlas=yes', `note=${MARKUP}`);
+    await tile('h3', 'running').waitFor();
+    expect(await seriousFindings(page)).toEqual([]);
+  });
+
+  test('the search jumps to a host by keyboard, whose label stays text', async () => {
+    const { page } = bed();
+    await page.keyboard.press('Control+k');
+    await page.keyboard.type('h3');
+    await page.keyboard.press('Enter');
+    await page.getByText(`note=${MARKUP}`).waitFor();
+    expect(new URL(page.url()).hash).toBe('#/hosts/h3');
+    expect(await seriousFindings(page)).toEqual([]);
+  });
+
+  test('a host is paused, drained and activated, each after a confirmation', async () => {
+    const { page, shoal } = bed();
+    await shoal('host', 'label', 'h2', 'atlas=yes');
+    for (const [verb, shown] of [
+      ['Pause', 'paused'],
+      ['Drain', 'h3 runs nothing more'],
+      ['Activate', 'alive'],
+    ] as const) {
+      await page.getByRole('button', { name: verb }).click();
+      const dialog = page.getByRole('dialog');
+      await dialog.getByText(`shoal host ${verb.toLowerCase()} h3`).waitFor();
+      await dialog.getByRole('button', { name: verb }).click();
+      await page.getByText(shown, { exact: true }).waitFor();
+    }
+    expect(await shoal('ps', 'atlas_web')).toMatch(/atlas_web\.1 +h2 +running/);
+    await shoal('rm', 'atlas_web');
+  });
+}
