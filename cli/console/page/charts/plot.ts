@@ -12,6 +12,8 @@ export interface Drawing {
 }
 
 const HEIGHT = 150;
+/** opacity of the area below a line, appended to a colour of six hex digits */
+const SHADE = '1f';
 const DAY_MS = 86_400_000;
 
 /** Draws into the element until the returned function is called. Follows its width and the colour scheme. */
@@ -42,11 +44,12 @@ function optionsOf(element: HTMLElement, { figure, onPoint }: Drawing): UPlot.Op
         paths: UPlot.paths.bars!({ size: [1, 12, 3] }),
       };
     const points = { show: true, size: 4, width: 0, fill: stroke, filter: alone };
+    const fill = (): string => `${stroke()}${SHADE}`;
     return {
       stroke,
       width: 1.5,
       points,
-      ...(at === 0 ? { fill: token('--accent-soft') } : { dash: [4, 3] }),
+      ...(at === 0 ? { fill } : { width: 1 }),
     };
   };
   return {
@@ -58,7 +61,7 @@ function optionsOf(element: HTMLElement, { figure, onPoint }: Drawing): UPlot.Op
     cursor: { y: false, drag: { x: false, y: false }, points: { show: false }, sync: { key: 'usage' } },
     scales: { y: { range: (_chart, _least, most) => [0, Math.max(figure.least, (most ?? 0) * 1.1)] } },
     axes: [
-      { ...axis, size: 24, space: 80, grid: { show: false }, values: timeLabels },
+      { ...axis, size: 28, gap: 9, space: 80, grid: { show: false }, values: timeLabels },
       {
         ...axis,
         size: 68,
