@@ -3,7 +3,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ensureChromium } from '../../console/chromium.ts';
 import { launchBrowser, openLink, type RunningConsole, startConsole } from '../../console/harness.ts';
-import { type Bed, ok } from '../../hosts/bed.ts';
+import type { Bed } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { WEB_IMAGE } from '../../hosts/images.ts';
 import { cli, deploy, mesh } from '../../hosts/scenario.ts';
@@ -17,7 +17,8 @@ describe.skipIf(!available().ok || (await ensureChromium(console.log)))('the map
   let served: RunningConsole;
   let browser: Browser;
   let page: Page;
-  const set = async (verb: string, host: string) => ok(await cli(bed.host(1), 'host', verb, host));
+  const set = async (verb: string, host: string) =>
+    expect(await cli(bed.host(1), 'host', verb, host)).toMatchObject({ code: 0 });
   const hostsOf = async (service: string) => (await running(bed, service)).map(({ host }) => host);
   const headline = async () => (await page.locator('.headline').textContent()) ?? '';
 
@@ -45,7 +46,7 @@ describe.skipIf(!available().ok || (await ensureChromium(console.log)))('the map
     await page.getByRole('dialog').getByRole('button', { name: 'Drain' }).click();
     await page.getByText('h3 runs nothing more').waitFor();
     console.log(await page.locator('.notice').allTextContents());
-    expect(await hostsOf('store_db')).toEqual([2]);
+    await expect.poll(() => hostsOf('store_db')).toEqual([2]);
   });
 
   it("says that everything is served again once it is, after the loss of the console's own host", async () => {

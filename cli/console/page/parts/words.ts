@@ -1,4 +1,5 @@
 /** Writes durations, counts, lists and commands for people. */
+import { shellWord } from '../../../../protocol/contract/shell-word.ts';
 
 export function duration(ms: number): string {
   const seconds = Math.max(0, Math.floor(ms / 1000));
@@ -17,9 +18,6 @@ export function listed(names: readonly string[], most = 3): string {
   return parts.length < 2 ? parts.join('') : `${parts.slice(0, -1).join(', ')} and ${parts.at(-1)}`;
 }
 
-export const commandLine = (words: readonly string[]): string =>
-  words
-    .map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`))
-    .join(' ');
+export const commandLine = (words: readonly string[]): string => words.map(shellWord).join(' ');
 
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
