@@ -69,7 +69,9 @@ export function nominateAmong(
   slot: Slot,
 ): Nomination {
   const item = itemAmong(state, candidates, service, slot);
-  return nominateSlot(state, shortlist(createField(candidates), item, 1) ?? candidates, item, 1);
+  // One slot shares its scores with no other, so the slots of the hosts need not be listed.
+  const field = createField(candidates, new Set([slot]));
+  return nominateSlot(state, shortlist(field, item, 1) ?? candidates, item, 1);
 }
 
 function itemAmong(state: State, candidates: readonly Candidate[], service: Service, slot: Slot): Item {

@@ -33,10 +33,13 @@ interface Field {
   readonly scoredAt: number[];
 }
 
-export const createField = (candidates: readonly Candidate[]): Field => ({
+export const createField = (
+  candidates: readonly Candidate[],
+  held = new Set(candidates.flatMap(({ slots }) => [...slots])),
+): Field => ({
   candidates,
   hosts: candidates.map(({ host }) => host),
-  held: new Set(candidates.flatMap(({ slots }) => [...slots])),
+  held,
   scores: candidates.map(() => 0),
   scoredAt: candidates.map(() => -1),
 });

@@ -44,6 +44,7 @@ const LINES: Record<keyof typeof COMMANDS, string> = {
   cp: 'test_web.1:/etc/passwd DIR/copied',
   events: '',
   why: 'test_web',
+  whatif: '--lose endings',
   dns: 'web',
   doctor: '',
   backup: 'DIR/mesh.json',

@@ -42,7 +42,7 @@ export function placesIn(mesh: Mesh): Record<string, string> {
   const state = stateOf(alive(mesh)[0]!);
   const tasks = [...state.services.values()].flatMap((service) => tasksOf(state, service));
   return Object.fromEntries(
-    tasks.flatMap(({ name, host, state: is }) => (is === 'running' ? [[name, host]] : [])),
+    tasks.flatMap(({ name, host, state: is }) => (is === 'running' && host ? [[name, host]] : [])),
   );
 }
 
