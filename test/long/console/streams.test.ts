@@ -18,7 +18,7 @@ const ONCE = `services:
     image: x
     command: [sh, -c, 'echo needle; seq 900']
     deploy: {restart_policy: {condition: none}}`;
-const FLOOD = 'for i in 1 2 3 4 5 6 7 8 9 10; do sleep 1; seq 10000; done; echo over; sleep 600';
+const FLOOD = 'for i in 1 2 3 4; do sleep 1; seq 10000; done; echo over; sleep 600';
 
 describe.skipIf(why)('streams in the console', () => {
   let bed: Bed;
@@ -36,9 +36,12 @@ describe.skipIf(why)('streams in the console', () => {
   };
 
   test('a flood leaves a bounded number of lines, and scrolling up pauses', async () => {
-    await bed.deploy('loud', `services:${service('flood', 'h1', FLOOD)}`, '--detach');
     const page = await bed.open('#/logs?of=stack:loud&since=1h');
-    await expect.poll(async () => (await logTexts(page)).at(-1)).toBe('over');
+    await page.getByRole('alert').getByText(/loud/).waitFor();
+    await bed.deploy('loud', `services:${service('flood', 'h1', FLOOD)}`, '--detach');
+    await expect
+      .poll(async () => (await logTexts(page)).at(-1), { timeout: 240_000, interval: 1_000 })
+      .toBe('over');
     await page.getByText(/^10,?000 lines · [\d,]+ older lines dropped/).waitFor();
     expect(await logTexts(page)).toHaveLength(400);
     await page.getByRole('log').press('Home');

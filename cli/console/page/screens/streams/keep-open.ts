@@ -7,6 +7,8 @@ const LONGEST_PAUSE_MS = 4_000;
 const STEADY_MS = 1_500;
 /** The screen is drawn at most this often, however fast lines arrive. */
 const DRAW_MS = 120;
+/** In a flood each line delays the next drawing by 2 ms, up to this limit. Otherwise drawing leaves no time to read. */
+const SLOWEST_DRAW_MS = 1_000;
 
 export type Reading = { is: 'opening' | 'open' | 'ended' } | { is: 'broken'; error: Error };
 
@@ -20,6 +22,8 @@ interface Reader<T> {
 export function keepOpen<T>({ open, line, draw }: Reader<T>): () => void {
   let reading: Reading = { is: 'opening' };
   let pauseMs = FIRST_PAUSE_MS;
+  let drawMs = DRAW_MS;
+  let undrawn = 0;
   let close = (): void => undefined;
   let next: ReturnType<typeof setTimeout> | undefined;
   let drawing: ReturnType<typeof setTimeout> | undefined;
@@ -28,8 +32,10 @@ export function keepOpen<T>({ open, line, draw }: Reader<T>): () => void {
     reading = now;
     drawing ??= setTimeout(() => {
       drawing = undefined;
+      drawMs = Math.min(DRAW_MS + 2 * undrawn, SLOWEST_DRAW_MS);
+      undrawn = 0;
       draw(reading);
-    }, DRAW_MS);
+    }, drawMs);
   }
 
   function works(): void {
@@ -46,6 +52,7 @@ export function keepOpen<T>({ open, line, draw }: Reader<T>): () => void {
 
   function take(value: T): void {
     line(value);
+    undrawn += 1;
     works();
   }
 
