@@ -2,18 +2,14 @@
 import type { Routes } from '../../protocol/contract/api.ts';
 
 export const CALLS = [
-  'GET /hosts/:host',
   'GET /services/:service',
   'GET /services/:service/history',
   'GET /tasks',
   'GET /why/:target',
   'GET /volumes',
-  'GET /volumes/:volume',
   'GET /domains',
   'GET /images',
-  'GET /usage',
   'GET /history',
-  'GET /network',
   'POST /whatif',
   'POST /hosts/:host/availability',
   'POST /services/:service/scale',
@@ -21,7 +17,7 @@ export const CALLS = [
   'POST /services/:service/rollback',
   'POST /tasks/:task/restart',
   'POST /operations/:operation/cancel',
-] as const;
+] as const satisfies (keyof Routes)[];
 
 /** Routes that answer in lines. Those that change something are operations, which end with a `result`. */
 export const STREAMS = [
@@ -29,7 +25,7 @@ export const STREAMS = [
   'GET /events',
   'POST /hosts/:host/drain',
   'POST /volumes/:volume/move',
-] as const;
+] as const satisfies (keyof Routes)[];
 
-export type CallRoute = Extract<keyof Routes, (typeof CALLS)[number]>;
-export type StreamRoute = Extract<keyof Routes, (typeof STREAMS)[number]>;
+export type CallRoute = (typeof CALLS)[number];
+export type StreamRoute = (typeof STREAMS)[number];
