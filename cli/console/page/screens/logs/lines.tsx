@@ -1,6 +1,6 @@
 /** Draws log lines. The view stays at the newest line until the reader scrolls up. */
-import { Component, type ComponentChildren } from 'preact';
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { ComponentChildren } from 'preact';
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { Button, hueOf } from '../../parts/index.ts';
 import { dayOf, isSameDay, timeOfDay } from '../streams/time.ts';
 import type { Line } from './buffer.ts';
@@ -19,31 +19,28 @@ interface RowProps {
 const marked = (text: string, pattern: RegExp | null): ComponentChildren =>
   pattern ? text.split(pattern).map((part, at) => (at % 2 ? <mark key={at}>{part}</mark> : part)) : text;
 
-class Row extends Component<RowProps> {
-  override shouldComponentUpdate({ pattern, beginsDay }: RowProps): boolean {
-    return pattern !== this.props.pattern || beginsDay !== this.props.beginsDay;
-  }
-
-  override render({ line: { at, task, host, stream, text }, pattern, beginsDay }: RowProps) {
-    return (
-      <>
-        {beginsDay && <div class="log-day">{dayOf(at)}</div>}
-        <div class={`log-line ${stream}`}>
-          <time dateTime={at} title={at}>
-            {timeOfDay(at)}
-          </time>
-          <span class={`log-source ${hueOf(task)}`} title={`${task} on ${host}`}>
-            {task} <span class="muted">{host}</span>
-          </span>
-          <span class="log-text">
-            {stream !== 'stdout' && <span class="log-stream">{stream}</span>}
-            {marked(text, pattern)}
-          </span>
-        </div>
-      </>
-    );
-  }
+function rowOf({ line: { at, task, host, stream, text }, pattern, beginsDay }: RowProps) {
+  return (
+    <>
+      {beginsDay && <div class="log-day">{dayOf(at)}</div>}
+      <div class={`log-line ${stream}`}>
+        <time dateTime={at} title={at}>
+          {timeOfDay(at)}
+        </time>
+        <span class={`log-source ${hueOf(task)}`} title={`${task} on ${host}`}>
+          {task} <span class="muted">{host}</span>
+        </span>
+        <span class="log-text">
+          {stream !== 'stdout' && <span class="log-stream">{stream}</span>}
+          {marked(text, pattern)}
+        </span>
+      </div>
+    </>
+  );
 }
+
+/** Preact skips a row that returns the same element again. */
+const Row = (props: RowProps) => useMemo(() => rowOf(props), [props.line, props.pattern, props.beginsDay]);
 
 interface LinesProps {
   lines: readonly Line[];
