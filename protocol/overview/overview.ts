@@ -26,7 +26,7 @@ interface Described {
   marks: Marks | null;
 }
 
-export interface Overview {
+interface Overview {
   readonly mesh: MeshState;
   readonly marks: Marks;
   readonly services: ReadonlyMap<string, Described>;

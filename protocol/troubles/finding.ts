@@ -4,7 +4,7 @@ import { shellWord } from '../contract/shell-word.ts';
 import type { Trouble } from '../contract/troubles.ts';
 import type { State } from '../state.ts';
 
-export type Finding = Omit<Trouble, 'key' | 'subject'>;
+type Finding = Omit<Trouble, 'key' | 'subject'>;
 
 /** Returns null if the subject does not have this kind of trouble. */
 export type Check<Subject> = (state: State, subject: Subject) => Finding | null;

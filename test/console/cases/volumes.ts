@@ -38,7 +38,8 @@ export function cases(bed: () => Bed): void {
     ];
     writeFileSync(join(volumeFolder(from, 'store_rows'), 'rows'), 'x'.repeat(50_000));
     await page.getByRole('button', { name: 'Measure sizes' }).click();
-    await page.getByRole('cell', { name: /^\d\d(\.\d)? ki?B$/i }).waitFor();
+    // The process engine measures nothing.
+    await page.getByRole('cell', { name: 'unknown' }).waitFor();
     await page.getByRole('button', { name: 'Move store_rows' }).click();
     const dialog = page.getByRole('dialog');
     await dialog.getByRole('combobox').selectOption(to.name);
