@@ -19,11 +19,17 @@ export function Dialog({ title, onClose, isWide, children }: DialogProps) {
   useLayoutEffect(() => {
     const [dialog, opener] = [element.current!, document.activeElement];
     dialog.showModal();
-    dialog.querySelector<HTMLElement>('input, select, textarea')?.focus();
+    (dialog.querySelector<HTMLElement>('input, select, textarea') ?? dialog).focus();
     return () => queueMicrotask(() => opener instanceof HTMLElement && opener.focus());
   }, []);
   return (
-    <dialog ref={element} class={isWide ? 'dialog is-wide' : 'dialog'} aria-label={title} onClose={onClose}>
+    <dialog
+      ref={element}
+      tabIndex={-1}
+      class={isWide ? 'dialog is-wide' : 'dialog'}
+      aria-label={title}
+      onClose={onClose}
+    >
       <header>
         <h2>{title}</h2>
         <Button kind="quiet" icon="close" aria-label="Close" onClick={onClose} />
