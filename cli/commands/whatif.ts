@@ -10,6 +10,9 @@ export const examples: CommandModule['examples'] = [
   ['shoal whatif --drain h1 --lose h2,h3', 'lose two hosts while another one is drained'],
 ];
 
+/** The loss of each of a hundred hosts takes long on a busy host. */
+const DEADLINE_MS = 300_000;
+
 function addHosts(text: string, earlier: string[] = []): string[] {
   const names = text.split(',');
   if (names.includes('')) throw new UsageError(`'${text}' is no list of hosts: write h2 or h2,h3`);
@@ -22,7 +25,10 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('--drain <hosts...>', 'hosts that are drained, without their data (repeatable)', addHosts)
     .action(({ lose = [], drain = [] }: { lose?: string[]; drain?: string[] }) =>
       act(async (context) => {
-        const envelope = await context.call('POST /whatif', { body: { lose, drain } });
+        const envelope = await context.call('POST /whatif', {
+          body: { lose, drain },
+          deadlineMs: DEADLINE_MS,
+        });
         const textOf = lose.length + drain.length > 0 ? caseText : summaryText;
         show(context, envelope, (answer) => textOf(answer, context.style));
         return envelope.data.fits ? 0 : EXIT.failed;

@@ -107,6 +107,7 @@ function Answer({ answer, one }: { answer: WhatIf; one: WhatIfCase }) {
       <Notice tone={toneOf(answer, one)}>
         {supposing(one)}, {verdictOf(one, answer)}.{!isLive.value && ' This answer may be out of date.'}
       </Notice>
+      <Darkness title="Would be dark" dark={one.dark} />
       {groups.map(([outcome, title]) => (
         <Tasks
           key={outcome}
@@ -115,7 +116,6 @@ function Answer({ answer, one }: { answer: WhatIf; one: WhatIfCase }) {
           tasks={one.tasks.filter((task) => task.outcome === outcome)}
         />
       ))}
-      <Darkness title="Would be dark" dark={one.dark} />
       <Tasks title="Waiting already today" tone="warn" tasks={answer.today.tasks} />
       <Darkness title="Dark already today" dark={answer.today.dark} />
       {notes.length > 0 && (
