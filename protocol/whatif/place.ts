@@ -75,7 +75,7 @@ export function* place(trial: State, copies: ImageCopies, vacancies: readonly Va
   }
 }
 
-export const isPlaced = ({ nomination }: Vacancy): boolean => nomination?.expected != null;
+const isPlaced = ({ nomination }: Vacancy): boolean => nomination?.expected != null;
 
 /** Returns true if other tasks, data or an older container have a say in where the task runs. */
 const isTied = ({ groups, table }: State, { service, view }: Vacancy): boolean =>
