@@ -12,8 +12,8 @@ const section = (title: string, head: string[], rows: Cell[][], style: Style): s
 const having = (tasks: readonly WhatIfTask[], outcome: Outcome): WhatIfTask[] =>
   tasks.filter((task) => task.outcome === outcome);
 
-const darkRow = ({ kind, name, service, isBrief }: Dark): string[] => [
-  `${kind} ${name}`,
+const darkRow = ({ type, name, service, isBrief }: Dark): string[] => [
+  `${type} ${name}`,
   service,
   isBrief ? 'until its replacement runs' : 'stays dark',
 ];

@@ -49,7 +49,7 @@ export interface WhatIfTask {
 
 /** A service, domain or published port at which no task would answer. */
 export interface Dark {
-  kind: 'service' | 'domain' | 'port';
+  type: 'service' | 'domain' | 'port';
   /** such as `shop_web`, `example.com/api` or `8080/tcp` */
   name: string;
   service: string;

@@ -100,7 +100,7 @@ function* tryCase(mesh: Mesh, question: Question, now: Today): Steps<WhatIfCase>
   return caseOf(mesh, question, now, usual);
 }
 
-const darkKey = ({ kind, name, service, isBrief }: Dark): string => `${kind} ${name} ${service} ${isBrief}`;
+const darkKey = ({ type, name, service, isBrief }: Dark): string => `${type} ${name} ${service} ${isBrief}`;
 
 function caseOf(mesh: Mesh, question: Question, now: Today, then: Tried): WhatIfCase {
   const namesOf = (hosts: readonly HostId[]): string[] => hosts.map((host) => hostName(mesh.snapshot, host));
@@ -156,7 +156,7 @@ function hostNotes({ snapshot, domains }: Mesh, { lose, drain }: Question, trial
 /** A task does not stop when its dependency does, but its clients may get errors. */
 function dependantNotes(trial: State, dark: readonly Dark[]): string[] {
   const down = new Set(
-    dark.flatMap(({ kind, name, isBrief }) => (kind === 'service' && !isBrief ? name : [])),
+    dark.flatMap(({ type, name, isBrief }) => (type === 'service' && !isBrief ? name : [])),
   );
   return [...trial.services.values()].flatMap(({ name, dependsOn }) => {
     const missing = dependsOn.flatMap(({ service }) => (down.has(service) ? service : []));

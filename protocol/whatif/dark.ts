@@ -39,9 +39,9 @@ export function darkIn(trial: State, domains: readonly Domain[], fates: readonly
     if (outage) outages.set(service, outage);
   }
   const ofServices = [...outages].flatMap(([{ name: service, spec }, outage]): Dark[] => [
-    { kind: 'service', name: service, service, ...outage },
+    { type: 'service', name: service, service, ...outage },
     ...portsOf(spec).flatMap(({ PublishedPort, Protocol = 'tcp' }): Dark[] =>
-      PublishedPort ? [{ kind: 'port', name: `${PublishedPort}/${Protocol}`, service, ...outage }] : [],
+      PublishedPort ? [{ type: 'port', name: `${PublishedPort}/${Protocol}`, service, ...outage }] : [],
     ),
   ]);
   const isProxied = knownHosts(trial).some(
@@ -52,7 +52,7 @@ export function darkIn(trial: State, domains: readonly Domain[], fates: readonly
     .flatMap(({ name, path, service, redirect }): Dark[] => {
       const outage = isProxied ? redirect === null && outages.get(service) : { isBrief: false };
 
-      return outage ? [{ kind: 'domain', name: `${name}${path}`, service: service.name, ...outage }] : [];
+      return outage ? [{ type: 'domain', name: `${name}${path}`, service: service.name, ...outage }] : [];
     });
-  return [...ofDomains, ...ofServices.sort((a, b) => (a.kind + a.name < b.kind + b.name ? -1 : 1))];
+  return [...ofDomains, ...ofServices.sort((a, b) => (a.type + a.name < b.type + b.name ? -1 : 1))];
 }

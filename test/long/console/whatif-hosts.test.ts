@@ -64,7 +64,7 @@ describe.skipIf(!available().ok)('whatif on three hosts', () => {
     const [{ tasks, dark }] = (JSON.parse(out).data as WhatIf).cases as [WhatIf['cases'][0]];
     expect(code).toBe(1);
     expect(await runningTasks(), 'the question changes nothing').toEqual(before);
-    expect(dark).toContainEqual({ kind: 'port', name: '5432/tcp', service: 'shop_db', isBrief: false });
+    expect(dark).toContainEqual({ type: 'port', name: '5432/tcp', service: 'shop_db', isBrief: false });
     const staying = tasks.filter(({ why }) => why?.includes('it stays where it is'));
     const gone = tasks.filter((task) => task.to === null && !staying.includes(task)).map(({ task }) => task);
     const foreseen = before.filter((name) => !gone.includes(name));

@@ -157,11 +157,11 @@ const Darkness = ({ title, dark }: { title: string; dark: Dark[] }) =>
         <State tone={dark.every(({ isBrief }) => isBrief) ? 'warn' : 'bad'}>{title}</State>
       </h3>
       <ul>
-        {dark.map(({ kind, name, service, isBrief }) => (
-          <li key={kind + name + service}>
+        {dark.map(({ type, name, service, isBrief }) => (
+          <li key={type + name + service}>
             <a href={links.service(service)}>{name}</a>
             <span>
-              {kind === 'service' ? kind : `${kind} of ${service}`},{' '}
+              {type === 'service' ? type : `${type} of ${service}`},{' '}
               {isBrief ? 'until its replacement runs' : 'stays dark'}
             </span>
           </li>
