@@ -26,7 +26,8 @@ describe.skipIf(why || !available().ok)('a service with a volume without a name'
   let served: RunningConsole;
   let browser: Browser;
   let page: Page;
-  const inTask = async (script: string) => (await cli(bed.host(1), 'exec', 'shop_db.1', 'sh', '-c', script)).out;
+  const inTask = async (script: string) =>
+    (await cli(bed.host(1), 'exec', 'shop_db.1', 'sh', '-c', script)).out;
 
   beforeAll(async () => {
     bed = await mesh('changes', 1);
@@ -55,7 +56,9 @@ describe.skipIf(why || !available().ok)('a service with a volume without a name'
     ['own:bad', /own:bad: failed.*went back to the version before/],
   ])('keeps its files in an update to %s', async (image, end) => {
     const said = await openDialog(page, 'Change image', 'Downtime');
-    expect(said).toMatch(/Yes: shop_db does not answer.*without a name keep their files.*returns to its present/);
+    expect(said).toMatch(
+      /Yes: shop_db does not answer.*without a name keep their files.*returns to its present/,
+    );
     await page.getByRole('dialog').getByRole('textbox').fill(image);
     await confirm(page, 'Update');
     expect(await endOf(page)).toMatch(end);

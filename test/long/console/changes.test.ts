@@ -121,7 +121,11 @@ function losses(): void {
     const page = await bed.open('#/services/db_app');
     await page.getByText('was running, its host is silent').first().waitFor();
     // The machine still refuses connections, so the others wait a minute for its agent.
-    await page.getByText('its host is gone').first().waitFor({ timeout: 150_000 });
+    await page
+      .getByRole('table', { name: 'Volumes' })
+      .getByText('host failed')
+      .first()
+      .waitFor({ timeout: 150_000 });
     await page
       .getByRole('table', { name: 'Tasks' })
       .getByText(/db_data/)

@@ -1,6 +1,6 @@
 /** Changes the image of a service. */
 import { useState } from 'preact/hooks';
-import { imageFault } from '../../../../protocol/contract/image-name.ts';
+import { imageFault, withoutDigest } from '../../../../protocol/contract/image-name.ts';
 import { call } from '../connection/index.ts';
 import { Confirm, Field } from '../parts/index.ts';
 import { type ActionProps, Effects, hurts, useChange } from './change.tsx';
@@ -13,7 +13,13 @@ export function ChangeImage({ service, onClose }: ActionProps) {
   const [text, setText] = useState(service.image);
   const image = text.trim();
   const fault = image === '' ? 'Write the name of an image, such as nginx:1.29.' : imageFault(image);
-  const effects = change.update && releaseEffects(change.subject, change.update);
+  // An update that leads back to a former version follows `rollback_config`.
+  const former = change.history.data?.find(
+    ({ details, ...one }) =>
+      withoutDigest(one.image) === image && details?.fromNow.map(({ key }) => key).join() === 'image',
+  );
+  const how = former?.details?.replacement ?? change.update;
+  const effects = how && releaseEffects(change.subject, how);
   const run = async () => {
     const answer = await call('POST /services/:service/update', {
       params: { service: id },

@@ -2,6 +2,7 @@
 import { Fragment } from 'preact';
 import type { ServiceInfo, VolumeInfo } from '../../../../../protocol/contract/api.ts';
 import { pinnedText } from '../../../../../protocol/contract/image-name.ts';
+import { copyText } from '../../../../../protocol/contract/volume-info.ts';
 import { mesh } from '../../connection/index.ts';
 import { Facts, links, Section, State, Table } from '../../parts/index.ts';
 import { Tasks } from './tasks.tsx';
@@ -82,12 +83,12 @@ export function Overview({
   );
 }
 
-function VolumeState({ volume: { lostOn, copies, usedBy } }: { volume: VolumeInfo }) {
-  const used = copies.find(({ isUsed }) => isUsed);
-  if (lostOn !== undefined || used?.isMissing) return <State tone="bad">lost</State>;
-  if (used?.state === 'failed' || used?.state === 'left') return <State tone="bad">its host is gone</State>;
-  if (used && used.state !== 'alive') return <State tone="warn">its host is silent</State>;
-  return usedBy.length > 0 ? <State tone="ok">in use</State> : <State tone="idle">unused</State>;
+function VolumeState({ volume }: { volume: VolumeInfo }) {
+  if (volume.lostOn !== undefined) return <State tone="bad">lost: waits for a restore</State>;
+  const used = volume.copies.filter(({ isUsed }) => isUsed);
+  const away = used.find(({ state, isMissing }) => state !== 'alive' || isMissing);
+  if (away) return <State tone="bad">{copyText(volume, away)}</State>;
+  return volume.usedBy.length > 0 ? <State tone="ok">in use</State> : <State tone="idle">unused</State>;
 }
 
 export function VolumesOf({ services }: { services: readonly ServiceInfo[] }) {

@@ -5,6 +5,7 @@ import { HIDDEN } from '../../../../../protocol/contract/passwords.ts';
 import type { ResourceAmount, ServiceSpec } from '../../../../../protocol/contract/spec.ts';
 import { useVersions } from '../../actions/change.tsx';
 import { isJob, ON_FAILURE, orderText } from '../../actions/effects.ts';
+import { link } from '../../connection/index.ts';
 import { Age, commandLine, Facts, Failed, Loading, Section, useCall } from '../../parts/index.ts';
 
 type Pair = [name: string, value: string];
@@ -54,7 +55,15 @@ export function Settings({ service }: { service: ServiceInfo }) {
           />
         </Section>
       </div>
-      <Pairs title="Environment" note="Values that look like passwords are hidden" pairs={variables} />
+      <Pairs
+        title="Environment"
+        note={
+          link.value.isReadOnly
+            ? 'A read-only console shows no values'
+            : 'Values that look like passwords are hidden'
+        }
+        pairs={variables}
+      />
       <Pairs title="Mounts" pairs={mountsOf(spec)} />
       <Pairs title="Labels" pairs={Object.entries(spec.Labels ?? {})} />
       <Pairs title="Container labels" pairs={Object.entries(container.Labels ?? {})} />
