@@ -10,7 +10,7 @@ import { Rollback } from '../../actions/rollback.tsx';
 import { Scale } from '../../actions/scale.tsx';
 import { UsageCharts } from '../../charts/index.tsx';
 import { mesh } from '../../connection/index.ts';
-import { Button, Empty, links, Page, type ScreenProps, ServiceStatus } from '../../parts/index.ts';
+import { Button, Empty, links, Page, type ScreenProps, Section, ServiceStatus } from '../../parts/index.ts';
 import { Logs } from '../logs/logs.tsx';
 import { Overview } from './overview.tsx';
 import { Placement } from './placement.tsx';
@@ -52,7 +52,11 @@ function Service({ service, tab: asked, query }: Omit<ScreenProps, 'name'> & { s
   const content: Record<keyof typeof TABS, () => ComponentChildren> = {
     '': () => <Overview service={service} onRestart={(task) => setAction({ kind: 'restart', task })} />,
     logs: () => <Logs of={name} />,
-    usage: () => <UsageCharts service={name} />,
+    usage: () => (
+      <Section title="Past usage">
+        <UsageCharts service={name} />
+      </Section>
+    ),
     versions: () => <Versions service={service} onRollback={(to) => setAction({ kind: 'rollback', to })} />,
     placement: () => <Placement service={service} task={query.get('task') ?? ''} />,
     settings: () => <Settings service={service} />,

@@ -40,8 +40,8 @@ export function Placement({ service, task }: { service: ServiceInfo; task: strin
     <>
       <div class="placement-head">
         <p class="muted">
-          Hosts that can take a task bid for it, and the highest score wins. The figures are those of the
-          placement.
+          Hosts that can take a task bid for it, and the highest score wins. The scores are those of that
+          moment.
         </p>
         <select
           aria-label="Task"
@@ -115,11 +115,11 @@ function Bid({ bid, load }: { bid: WhyInfo['bids'][number]; load: WhyInfo['loads
   const { host, score, won, parts = [] } = bid;
   const had =
     load?.load && `had ${count(load.tasks, 'task')} and ${Math.round(load.load.cpuMille / 10)} % CPU`;
-  const details = [...parts.map((part) => `${part.name} ${share(part.score)}`), had].filter((text) => text);
+  const terms = parts.map((part) => `${part.name}\u00a0${share(part.score)}`).join(' + ');
   return (
     <div class={won ? 'plain-bars bid' : 'plain-bars bid is-lost'}>
       <Bar label={`${host} ${won ? 'won' : 'was outbid'}`} share={score / BEST_SCORE} text={share(score)} />
-      <p class="muted bid-detail">{details.join(' · ')}</p>
+      <p class="muted bid-detail">{terms || had}</p>
     </div>
   );
 }
