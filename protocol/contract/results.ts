@@ -63,7 +63,7 @@ export interface VersionInfo {
   details?: VersionDetails;
 }
 
-export interface VersionDetails {
+interface VersionDetails {
   /** from the version before to this one; empty for the oldest version that is kept */
   differences: Difference[];
   /** from the present version to this one, which is what a rollback would change */

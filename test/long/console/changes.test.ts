@@ -128,7 +128,7 @@ function losses(): void {
     await bed.shoal('update', '-d', '--force', 'db_app');
     await page
       .getByRole('table', { name: 'Tasks' })
-      .getByText(/db_data/)
+      .getByText('waits for h3, which has its data')
       .first()
       .waitFor();
     expect(await seriousFindings(page)).toEqual([]);

@@ -13,10 +13,9 @@ import {
   Section,
   Sentence,
   State,
-  TaskStatus,
   useCall,
 } from '../../parts/index.ts';
-import { byName } from './tasks.tsx';
+import { byName, TaskStatusOn } from './tasks.tsx';
 
 /** A service with more tasks is explained one task at a time, since each explanation costs the agent an auction. */
 const MOST_AT_ONCE = 12;
@@ -74,7 +73,11 @@ function Why({ why }: { why: WhyInfo }) {
     .map(({ host }) => host)
     .filter((host) => ![...bids, ...refused].some((one) => one.host === host));
   return (
-    <Section title={task} note={holder && `on ${holder}`} actions={<TaskStatus state={state} />}>
+    <Section
+      title={task}
+      note={holder && `on ${holder}`}
+      actions={<TaskStatusOn state={state} host={holder} />}
+    >
       {message && (
         <p class="service-text">
           <Sentence text={message} />

@@ -27,6 +27,14 @@ const { compare } = new Intl.Collator('en', { numeric: true });
 export const byName = (a: { name: string }, b: { name: string }): number => compare(a.name, b.name);
 const isWell = ({ state }: TaskInfo): number => Number(state === 'running' || state === 'finished');
 
+/** The mesh counts a task as running while only the agent of its host is down, but nothing confirms that. */
+export const TaskStatusOn = ({ state, host }: Pick<TaskInfo, 'state' | 'host'>) =>
+  state === 'running' && silentHosts.value.has(host) ? (
+    <State tone="warn">was running, its host is silent</State>
+  ) : (
+    <TaskStatus state={state} />
+  );
+
 interface TasksProps {
   services: readonly ServiceInfo[];
   onRestart?: (task: string) => void;
@@ -85,7 +93,6 @@ function NoTasks({ services: [first] }: Pick<TasksProps, 'services'>) {
 function columnsOf(services: readonly ServiceInfo[], onRestart: TasksProps['onRestart']): Column<TaskInfo>[] {
   // The agent repeats the progress of an update at one task, and the page shows it above the table.
   const said = new Set(services.map(({ progress }) => progress));
-  const silent = silentHosts.value;
   return [
     {
       title: 'Task',
@@ -107,11 +114,7 @@ function columnsOf(services: readonly ServiceInfo[], onRestart: TasksProps['onRe
       title: 'State',
       cell: ({ state, message, host }) => (
         <>
-          {state === 'running' && silent.has(host) ? (
-            <State tone="warn">was running, its host is silent</State>
-          ) : (
-            <TaskStatus state={state} />
-          )}
+          <TaskStatusOn state={state} host={host} />
           {message && !said.has(message) && (
             <p class="task-message">
               <Sentence text={message} />
