@@ -1,5 +1,5 @@
 /**
- * `npm run screenshots`: takes the pictures in docs/images/ from a real mesh of three agents with the process engine.
+ * `npm run screenshots`: takes the pictures in docs/images/ from three real Docker hosts, which need root.
  * Run it on an idle machine, since the pictures show its load and how long it takes to heal.
  * With a folder as argument it writes there instead: whole pages, wide and narrow, light and dark, to judge a change of the look.
  */
@@ -8,20 +8,23 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
+import { endAll } from '../cli/hosts.ts';
 import { ensureChromium } from '../console/chromium.ts';
-import { type Bed, raiseConsole } from '../console/harness.ts';
-import { install } from '../hosts/setup.ts';
+import { launchBrowser, openLink, startConsole } from '../console/harness.ts';
+import { type Bed, ok } from '../hosts/bed.ts';
+import { WEB_IMAGE } from '../hosts/images.ts';
+import { deploy, mesh } from '../hosts/scenario.ts';
+import { available, install } from '../hosts/setup.ts';
 import { ROOT } from '../style/tree.ts';
 
 const [review] = process.argv.slice(2);
 const FOLDER = review ?? join(ROOT, 'docs/images');
 const PNGQUANT = '/usr/bin/pngquant';
 
-/** Every service runs the sample server of `npm start`. */
+/** Every image is another name for the web server of the tests. */
 const service = (image: string, replicas: number, more: object = {}, host?: string) => ({
   image,
-  command: [process.execPath, join(ROOT, 'cli/demo/server.mjs')],
-  ports: [{ target: 8080, mode: 'host' }],
+  entrypoint: ['sh', '-c', 'echo "$$SHOAL_TASK on $$SHOAL_HOST listens on port 80"; exec /serve'],
   stop_grace_period: '1s',
   deploy: {
     replicas,
@@ -31,25 +34,25 @@ const service = (image: string, replicas: number, more: object = {}, host?: stri
   ...more,
 });
 
-const shop = (version: string): string =>
-  JSON.stringify({
-    services: {
-      web: service('shop/web:2.0', 3),
-      api: service(`shop/api:${version}`, 3, {
-        environment: { DB_PASSWORD: 'example', RELEASE: version },
-        secrets: ['api_key'],
-      }),
-      worker: service('shop/worker:1.4', 3),
-      db: service('shop/db:17', 1, { volumes: ['data:/data'] }, 'h1'),
-    },
-    volumes: { data: {} },
-    secrets: { api_key: { file: join(ROOT, 'LICENSE') } },
-  });
+const shop = (version: string) => ({
+  services: {
+    web: service('shop/web:2.0', 3, { ports: ['8080:80'] }),
+    api: service(`shop/api:${version}`, 3, { environment: { RELEASE: version }, secrets: ['api_key'] }),
+    db: service('shop/db:17', 1, { volumes: ['data:/data'] }, 'h1'),
+  },
+  volumes: { data: {} },
+  secrets: { api_key: { file: join(ROOT, 'LICENSE') } },
+});
 
-const OTHERS = {
-  blog: { web: service('blog/web:5.2', 3), search: service('blog/search:1.1', 1, {}, 'h3') },
-  status: { probe: service('status/probe:0.9', 3) },
-};
+const DEPLOYS = [
+  ['shop', shop('1.4')],
+  [
+    'blog',
+    { services: { web: service('blog/web:5.2', 3), search: service('blog/search:1.1', 1, {}, 'h3') } },
+  ],
+  ['status', { services: { probe: service('status/probe:0.9', 3) } }],
+  ['shop', shop('1.5')],
+] as const;
 
 /** name, address, and a selector that shows that the screen is complete */
 const SCREENS = [
@@ -67,7 +70,7 @@ async function shoot(page: Page, name: string): Promise<void> {
   for (const width of review ? [1440, 390] : [1280])
     for (const colorScheme of review ? (['light', 'dark'] as const) : (['light'] as const)) {
       const path = join(FOLDER, review ? `${name}-${width}-${colorScheme}.png` : `console-${name}.png`);
-      await page.setViewportSize({ width, height: 800 });
+      await page.setViewportSize({ width, height: 820 });
       await page.emulateMedia({ colorScheme });
       await sleep(review ? 500 : 1500);
       await page.screenshot({ path, fullPage: Boolean(review) });
@@ -77,30 +80,53 @@ async function shoot(page: Page, name: string): Promise<void> {
     }
 }
 
-async function shootAll({ deploy, open, kill }: Bed): Promise<void> {
-  await deploy('shop', shop('1.4'), '--pull', 'never');
-  for (const [stack, services] of Object.entries(OTHERS))
-    await deploy(stack, JSON.stringify({ services }), '--pull', 'never');
-  await deploy('shop', shop('1.5'), '--pull', 'never');
-  for (const [name, address, selector] of SCREENS) {
-    const page = await open(address);
+async function deployAll(bed: Bed): Promise<void> {
+  const images = new Set(
+    DEPLOYS.flatMap(([, { services }]) => Object.values(services).map(({ image }) => image)),
+  );
+  for (const image of images)
+    await Promise.all([1, 2, 3].map(async (index) => ok(await bed.docker(index, 'tag', WEB_IMAGE, image))));
+  for (const [stack, compose] of DEPLOYS)
+    await deploy(bed, 1, stack, JSON.stringify(compose), '--pull', 'never', '--monitor', '1s');
+}
+
+async function shootAll(bed: Bed, page: Page): Promise<void> {
+  const open = async (address: string, selector: string): Promise<void> => {
+    await page.goto(new URL(`/${address}`, page.url()).href);
+    await page.reload();
     await page.locator(selector).first().waitFor();
-    if (name === 'shell')
-      await page.keyboard.type('env | grep -E "SHOAL_(TASK|HOST)=|RELEASE"\n', { delay: 50 });
+  };
+  for (const [name, address, selector] of SCREENS) {
+    await open(address, selector);
+    if (name === 'shell') {
+      await page.getByText('connected', { exact: true }).waitFor();
+      await page.keyboard.type('ls /run/secrets\nwget -qO- http://web\n', { delay: 50 });
+    }
     await shoot(page, name);
   }
-  const page = await open('#/');
-  await page.getByText('Everything is served').waitFor();
-  await kill('h2');
+  await open('#/', 'text=Everything is served');
+  await bed.kill(2);
   await page.getByText('h2 lost, everything served again').waitFor();
   await shoot(page, 'map');
-  await shoot(await open('#/timeline'), 'timeline');
+  await open('#/timeline', 'table');
+  await shoot(page, 'timeline');
 }
 
 const lacks =
   (await ensureChromium(console.log)) ??
   (existsSync(PNGQUANT) ? undefined : await install(console.log, ['pngquant', 'fonts-inter'], 'screenshots'));
 if (lacks) throw new Error(lacks);
+if (!available().ok) throw new Error('real hosts cannot be raised: run `npm test` as root once');
 mkdirSync(FOLDER, { recursive: true });
-const bed = await raiseConsole();
-await shootAll(bed).finally(bed.close);
+const bed = await mesh('screens', 3);
+const undo = [endAll, () => bed.down()];
+try {
+  await deployAll(bed);
+  const served = await startConsole(['--socket', bed.host(1).shoalSocket]);
+  undo.unshift(served.close);
+  const browser = await launchBrowser();
+  undo.unshift(() => browser.close());
+  await shootAll(bed, await openLink(browser, served.url));
+} finally {
+  for (const step of undo) await step();
+}
