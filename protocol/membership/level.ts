@@ -12,6 +12,7 @@ import { hostBody, hostName, hostState, knownHosts } from './view.ts';
 const FEATURES = {
   /** rule C27 */
   orderedReleases: { level: 1, title: 'keeping the order of depends_on in updates' },
+  encryption: { level: 2, title: 'encrypting the traffic between containers' },
 } satisfies Record<string, { level: number; title: string }>;
 type Feature = keyof typeof FEATURES;
 
