@@ -22,6 +22,7 @@ import { republishOwn } from './membership/self.ts';
 import { publishZone } from './naming/publish.ts';
 import { guestsOf } from './network/guests.ts';
 import { keepLease } from './network/lease.ts';
+import { noteEncryption } from './network/news.ts';
 import { publishNetwork } from './network/plan.ts';
 import { noteAbsence } from './objects/files/absence.ts';
 import { endUnneeded } from './objects/files/needed.ts';
@@ -132,6 +133,7 @@ function judgeHosts(state: State): void {
   // Do this each time, since connections of a removed host end, and its last heartbeats come, after its removal.
   forgetRemoved(state);
   refreshView(state);
+  noteEncryption(state);
 }
 
 function settleRound(state: State, touched: Set<string>): void {
