@@ -1,6 +1,6 @@
 /**
  * `shoal restart NAME...`: gives each task a new container, one after the other. The old container serves until the new
- * one is ready.
+ * one is ready, unless the two must not run side by side.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TaskInfo } from '../../protocol/contract/api.ts';

@@ -1,4 +1,4 @@
-/** Replaces the container of one task of this host. The old container serves until the new one does. */
+/** Replaces the container of one task of this host. `gates/make-way.ts` decides whether the old one stops first. */
 
 import { ownClaim } from '../claims/write.ts';
 import { type Failure, failure } from '../contract/errors.ts';

@@ -1,6 +1,7 @@
 /**
  * Stops containers that use a resource which a new container needs exclusively: a host port, or the volumes
- * of its slot. All other containers run on until their successor serves.
+ * of its slot. With `stop-first`, a restart also stops the task's own former container. All other containers run on until
+ * their successor serves.
  */
 
 import type { Work } from '../../claims/work.ts';
@@ -24,7 +25,7 @@ import { type Gate, waitFor } from './gate.ts';
 
 /** Waits while the containers that block the new one are being stopped. */
 export const makeWay: Gate = (state, { service, work, plan }) => {
-  const writes = replacementOf(service, handsOver(state, work.slot, state.self)).needsData;
+  const { needsData: writes, awaitsEnd } = replacementOf(service, handsOver(state, work.slot, state.self));
   if (writes && stopStarting(state, work)) return waitFor('its other container to end');
   const wanted = new Set(
     plan()
@@ -38,17 +39,21 @@ export const makeWay: Gate = (state, { service, work, plan }) => {
   const usesData = (seen: ObservedContainer): boolean =>
     seen.name !== work.container &&
     ((writes && slotOfContainer(seen) === work.slot) || unnamedIn(seen).some((one) => inherited.has(one)));
+  // Both containers of a restart have one claim, so `stop-first.ts` does not see the former one.
+  const isFormer = ({ name, claim }: ObservedContainer): boolean =>
+    awaitsEnd && name !== work.container && claim === claimId(work.slot, work.generation);
   const blocking = [...state.local.containers.values()].filter(
-    (seen) => seen.state === 'running' && (usesPort(seen) || usesData(seen)),
+    (seen) => seen.state === 'running' && (usesPort(seen) || usesData(seen) || isFormer(seen)),
   );
   if (blocking.length === 0) return 'go';
   work.inherited = blocking
     .filter(usesData)
     .flatMap((seen) => [...writtenBy(state, service, seen), ...unnamedIn(seen)]);
   stopBlocking(state, work, blocking, writes ? 'data-needed' : 'port-needed');
-  return waitFor(
-    `the end of ${blocking.map(({ name }) => name).join(', ')}, whose ${writes ? 'volumes' : 'port'} it needs`,
-  );
+  const why = blocking.every(isFormer)
+    ? 'as stop-first asks'
+    : `whose ${writes ? 'volumes' : 'port'} it needs`;
+  return waitFor(`the end of ${blocking.map(({ name }) => name).join(', ')}, ${why}`);
 };
 
 function writtenBy(state: State, service: Service, { claim }: ObservedContainer): string[] {

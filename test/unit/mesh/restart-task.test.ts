@@ -28,6 +28,27 @@ it.each([0, 8080])('a restart replaces only the container of that task (host por
   expect(refused.result).toMatchObject({ ok: false, failure: { code: 'NOT_RUNNING' } });
 });
 
+it.each([
+  ['stop-first', 1],
+  ['start-first', 2],
+] as const)('a restart with the order %s runs at most %i containers of the task', (Order, expected) => {
+  const mesh = readyMesh(1);
+  const host = hostOf(mesh, 1);
+  deploy(mesh, host, serviceSpec('web', 1, { UpdateConfig: { Order } }));
+  atRest(mesh, 20_000);
+  const before = idsOf(mesh);
+  command(mesh, host, { command: 'restartTask', slot: running(host.engine)[0]!.claim.split('|')[0]! });
+  let most = 0;
+  for (let ms = 0; ms < 10_000; ms += 10) {
+    runFor(mesh, 10);
+    most = Math.max(most, running(host.engine).length);
+  }
+  atRest(mesh, 20_000);
+  expect(most).toBe(expected);
+  expect(idsOf(mesh)).toHaveLength(1);
+  expect(idsOf(mesh)).not.toEqual(before);
+});
+
 it('a restart is refused for an old task whose new version cannot start', () => {
   const mesh = readyMesh(3, { image: (name) => ({ missing: name === 'web:2' }) });
   deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 3));

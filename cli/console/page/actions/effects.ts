@@ -124,8 +124,7 @@ export function restartEffects(
   update: ReplacementInfo,
   amount: number,
 ): Effect[] {
-  const reasons = update.stopsFirst.filter((reason) => reason === 'data' || reason === 'port');
-  const stopsFirst = update.unnamed ? ['data' as const] : reasons;
+  const stopsFirst = update.unnamed ? ['data' as const] : update.stopsFirst;
   const how: ReplacementInfo = {
     ...update,
     stopsFirst,
