@@ -52,6 +52,8 @@ export function hear(state: State, input: Heard): void {
       return onProbed(state, input.probe, input.outcome);
     case 'network':
       return onNetwork(state, input);
+    case 'proxy':
+      return takeProxy(state, input.fails);
     case 'load':
       state.local.usage = {
         cpuMille: input.cpuMille,
@@ -63,6 +65,11 @@ export function hear(state: State, input: Heard): void {
     default:
       assertNever(input);
   }
+}
+
+function takeProxy(state: State, fails: boolean): void {
+  state.local.proxyFails = fails;
+  if (state.commands.readOnly === null) publishHost(state);
 }
 
 /** A read-only host writes its record when its core starts again. */

@@ -143,6 +143,7 @@ export type Event =
   | { kind: 'engine'; event: EngineEvent }
   /** `up`: the network to which containers can be attached; `failure`: why there is none */
   | { kind: 'network'; up: HostNetwork | null; failure: string | null }
+  | { kind: 'proxy'; fails: boolean }
   | { kind: 'load'; cpuMille: number; memoryMille: number; disks?: DiskSpace[] }
   | { kind: 'command'; request: RequestId; command: Command }
   /**

@@ -42,7 +42,7 @@ export function openDomains(
     watchArrival: images.watch,
     folder: resolve(dataDir, 'proxy'),
   };
-  const proxy = openProxy(loop.read, place, identity.mesh, log);
+  const proxy = openProxy(loop, place, identity.mesh, log);
   const hosts = (): HostId[] =>
     loop.read((state) => liveHosts(state).filter((host) => hasProxy(state, host)));
   const proxies = () =>

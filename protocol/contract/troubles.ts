@@ -6,6 +6,8 @@ export type TroubleKind =
   | 'host-fault'
   | 'engine-down'
   | 'disk-full'
+  | 'proxy-fault'
+  | 'overlay-fault'
   | 'tasks-missing'
   | 'crashing'
   | 'waits-for-data'

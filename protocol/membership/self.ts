@@ -62,6 +62,7 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     level: state.facts.level,
     lacks: lacksOf(state),
     shut: state.network.up?.blocked?.slice(0, 50).map((line) => line.slice(0, 300)),
+    proxyFails: state.local.proxyFails || undefined,
     ipv6: state.network.up ? state.network.up.hasIpv6 : held?.ipv6,
   };
 }

@@ -49,6 +49,8 @@ interface Rebalancing {
 export interface LocalState {
   engine: EngineInfo | null;
   engineDown: string;
+  /** true while the proxy of this host does not run as planned */
+  proxyFails: boolean;
   /** an inventory has arrived since the engine came up: no other containers run */
   hasInventory: boolean;
   containers: Map<string, ObservedContainer>;
@@ -82,6 +84,7 @@ export interface LocalState {
 export const createLocal = (): LocalState => ({
   engine: null,
   engineDown: '',
+  proxyFails: false,
   hasInventory: false,
   containers: new Map(),
   fetching: new Set(),

@@ -66,6 +66,8 @@ const parse = object({
   lacks: optional(list(requirement, MAX_LACKS)),
   /** one line for each port of a service that this host cannot open, since another program has it (rule E1) */
   shut: optional(list(text(300), 50)),
+  /** true while the proxy of this host does not run as planned; the reason may change with each try, so it is left out */
+  proxyFails: optional(flag),
   /** true if this host has an IPv6 address that clients can reach */
   ipv6: optional(flag),
 });

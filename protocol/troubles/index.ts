@@ -16,6 +16,8 @@ import { hostFailed } from './host-failed.ts';
 import { hostFault } from './host-fault.ts';
 import { hostSilent } from './host-silent.ts';
 import { jobFailed } from './job-failed.ts';
+import { overlayFault } from './overlay-fault.ts';
+import { proxyFault } from './proxy-fault.ts';
 import { rolledBack } from './rolled-back.ts';
 import { serviceFault } from './service-fault.ts';
 import { tasksMissing } from './tasks-missing.ts';
@@ -33,6 +35,8 @@ const OF_HOSTS = {
   engine: [engineDown],
   disk: [diskFull],
   agent: [hostFault],
+  proxy: [proxyFault],
+  overlay: [overlayFault],
 };
 const OF_SERVICES = {
   tasks: [waitsForData, jobFailed, crashing, tasksMissing],

@@ -1,6 +1,6 @@
 /** The map says that a lost host's tasks are served again only when they are, and measures from its last sign of life. */
 import { expect, test } from 'vitest';
-import { NO_WATCH, storyOf, watched } from '../../cli/console/page/screens/map/losses.ts';
+import { isAllServed, NO_WATCH, storyOf, watched } from '../../cli/console/page/screens/map/losses.ts';
 import type { HostState, TaskInfo } from '../../protocol/contract/api.ts';
 import { freshnessOf, hostOf, meshOf, taskOf } from '../console/made-up.ts';
 
@@ -109,4 +109,12 @@ test('two losses at once are one story, which ends with the last task', () => {
   const lines = [at(0, 'alive', 'h2', 'h3'), at(3000, 'failed', 'h1', null)];
   expect(told(...lines)).toBe('h2,h3 waits: web.2');
   expect(told(...lines, at(5000, 'failed', 'h1', 'h1'))).toBe('h2,h3 after 5.0 s');
+});
+
+test.each([
+  ['alive', true],
+  ['agent-down', false],
+] as const)('with a task on a host that is %s, everything is served: %s', (state, expected) => {
+  const hosts = [hostOf('h1'), hostOf('h2', { state: 'failed' }), hostOf('h3', { state })];
+  expect(isAllServed(meshOf(hosts, [taskOf('web.1', 'h1'), taskOf('db.1', 'h3')]))).toBe(expected);
 });

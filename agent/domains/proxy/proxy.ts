@@ -55,7 +55,7 @@ interface Keeper {
 }
 
 /** `place`: null if this host has no Docker engine of its own. */
-export function openProxy(read: Loop['read'], place: Place | null, mesh: string, log: Log): HostProxy {
+export function openProxy({ read, post }: Loop, place: Place | null, mesh: string, log: Log): HostProxy {
   const keeper: Keeper | null = place && {
     place,
     mesh,
@@ -79,6 +79,8 @@ export function openProxy(read: Loop['read'], place: Place | null, mesh: string,
       if (oneLineOf(error) !== fault) log('warn', `proxy for domains: ${oneLineOf(error)}`);
       fault = oneLineOf(error);
     }
+    const fails = fault !== null;
+    if (read(({ local }) => local.proxyFails) !== fails) post({ kind: 'proxy', fails });
   };
   let often: NodeJS.Timeout | undefined;
   const look = (): void => {

@@ -58,6 +58,9 @@ export function cases(bed: () => Bed): void {
     await page.getByRole('row', { name: /store_password.*store_site/ }).waitFor();
     expect(await page.content()).not.toContain(PASSWORD);
     expect(await seriousFindings(page)).toEqual([]);
+    // The process engine cannot run a proxy.
+    await bed().open('#/');
+    await page.getByText('the proxy of h2 has a fault').waitFor();
     await bed().open(`#/names?name=${encodeURIComponent(MARKUP)}`);
     await page.getByText(MARKUP).waitFor();
     await bed().shoal('rm', '--stack', 'store');

@@ -9,6 +9,9 @@ const TROUBLES: Record<TroubleKind, string> = {
   'host-fault': 'A host reports a fault, such as a store that it cannot write.',
   'engine-down': 'The container engine of a host does not answer.',
   'disk-full': 'A disk of a host is at least 90 % full.',
+  'proxy-fault': 'The proxy of a host does not run as planned. Agents of 0.2 do not report this.',
+  'overlay-fault':
+    'The answering host has no overlay network, or does not reach the containers of another host over it. It tries each path once a minute.',
   'tasks-missing':
     'A service runs too few tasks. A task that starts without a failure has 60 s for each step before it counts.',
   crashing: 'A service is in a crash loop on a host, or its restart policy has given up.',
@@ -38,7 +41,7 @@ export const stateStream = (): Blocks => [
     '* A client that reads slowly gets several changes as one, so it may miss a short state. `GET /events` misses nothing.',
   ].join('\n'),
   `A ${linkTo('Trouble')} is something that is wrong now. Its \`key\` stays while its \`kind\` gets more exact, as from \`host-silent\` to \`host-failed\`. ` +
-    'Troubles come from what the answering host knows, without a test of the network: `shoal doctor` and `shoal domains` also try connections, proxies and public DNS.',
+    'Troubles come from what the answering host knows, and no request is sent to your applications. `shoal doctor` and `shoal domains` also try all paths, published ports and public DNS.',
   table(
     ['kind', 'meaning'],
     Object.entries(TROUBLES).map(([kind, about]) => [code(kind), about]),

@@ -1,5 +1,6 @@
 /** Each way in which a mesh breaks is a trouble with its cause, and the trouble ends with it. */
 import { expect, it } from 'vitest';
+import { parseRange } from '../../../protocol/addresses/range.ts';
 import { DOMAINS_LABEL } from '../../../protocol/contract/labels.ts';
 import type { ServiceSpec, TaskTemplate } from '../../../protocol/contract/spec.ts';
 import type { Trouble, TroubleKind } from '../../../protocol/contract/troubles.ts';
@@ -18,7 +19,7 @@ import {
   stateOf,
 } from '../../../sim/mesh/mesh.ts';
 import { releaseMesh, service } from './releases.ts';
-import { atRest, hostOf, runningOn } from './scenario.ts';
+import { atRest, hostOf, readyMesh, runningOn } from './scenario.ts';
 
 const troubles = (mesh: Mesh): Trouble[] => listTroubles(stateOf(alive(mesh)[0]!));
 const told = (mesh: Mesh) => (): string => JSON.stringify(troubles(mesh));
@@ -56,6 +57,29 @@ it('a deploy with a migration and an update that go well are no trouble at any m
       expect(troubles(mesh)).toEqual([]);
     }
   }
+});
+
+it('a proxy that fails on another host is a trouble until it runs', () => {
+  const mesh = meshWith();
+  const { loop } = hostOf(mesh, 2).agent!;
+  loop.post({ kind: 'proxy', fails: true });
+  expect(awaited(mesh, 'proxy-fault')).toMatchObject({ subject: { name: 'h2' }, command: 'shoal domains' });
+  loop.post({ kind: 'proxy', fails: false });
+  awaitNone(mesh);
+});
+
+it('a blocked path of the overlay network is a trouble, and so is a missing network', () => {
+  const mesh = readyMesh(3, { range: parseRange('10.208.0.0/21')! });
+  const own = hostOf(mesh, 1);
+  const up = stateOf(own).network.up!;
+  const report = (now: typeof up | null, failure: string | null) =>
+    own.agent!.loop.post({ kind: 'network', up: now, failure });
+  report({ ...up, lost: [hostOf(mesh, 3).net.block!] }, null);
+  expect(awaited(mesh, 'overlay-fault').text).toBe('h1 does not reach the containers of h3');
+  report(up, null);
+  awaitNone(mesh);
+  report(null, 'nft is missing');
+  expect(awaited(mesh, 'overlay-fault')).toMatchObject({ cause: 'nft is missing' });
 });
 
 it('a failed host says where its tasks are, and a task waits for its data until the host is back', () => {

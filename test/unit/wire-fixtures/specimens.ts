@@ -156,6 +156,7 @@ function host(): Bodies['host'] {
     engineLabels: undefined,
     lacks: undefined,
     shut: undefined,
+    proxyFails: undefined,
     ipv6: undefined,
   };
 }

@@ -21,7 +21,7 @@ import {
   TASK_TONES,
   type Tone,
 } from '../../parts/index.ts';
-import type { Story } from './losses.ts';
+import { isAllServed, type Story } from './losses.ts';
 import { story } from './watch.ts';
 
 const MOST_TROUBLES = 3;
@@ -43,10 +43,6 @@ const obstacleOf = ({ state, message }: TaskInfo): string =>
         .split('; ')
         .filter((part) => !part.includes('lost a moment ago'))
         .join('; ');
-
-const isAllServed = ({ services, troubles }: MeshState): boolean =>
-  services.every(({ mode, running, desired }) => mode.endsWith('-job') || running >= desired) &&
-  !troubles.some(({ severity, subject }) => severity === 'critical' && subject.type !== 'host');
 
 function ofStory({ hosts, startAt, tasks, waiting, took }: Story, mesh: MeshState): Said {
   const [lost, its] = [`${listed(hosts)} lost`, hosts.length === 1 ? 'its' : 'their'];
@@ -149,7 +145,9 @@ export function Headline({ mesh }: { mesh: MeshState }) {
   const troubles = mesh.troubles
     .filter((trouble) => !told || !isTold(trouble, told))
     .sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'));
-  const lines = [...(told ? [ofStory(told, mesh)] : []), ...troubles.map(ofTrouble)];
+  const lines = troubles.map(ofTrouble);
+  // A loss that is healed must not stand above a trouble of now.
+  if (told) lines.splice(told.took && !isAllServed(mesh) ? lines.length : 0, 0, ofStory(told, mesh));
   const [head = ofCalm(mesh), ...rest] = lines;
   return (
     <section class="troubles" aria-label="State of the mesh">

@@ -105,6 +105,16 @@ function waitingOf({ had }: Loss, mesh: MeshState): TaskInfo[] {
   });
 }
 
+/** A task of a silent host counts as running in the mesh, but may have ended. */
+export function isAllServed({ hosts, services, tasks, troubles }: MeshState): boolean {
+  const alive = new Set(hosts.filter(({ state }) => state === 'alive').map(({ id }) => id));
+  return (
+    services.every(({ mode, running, desired }) => mode.endsWith('-job') || running >= desired) &&
+    tasks.every(({ state, hostId }) => state !== 'running' || alive.has(hostId ?? '')) &&
+    !troubles.some(({ severity, kind }) => severity === 'critical' && kind !== 'host-failed')
+  );
+}
+
 export interface Story {
   hosts: string[];
   startAt: number;

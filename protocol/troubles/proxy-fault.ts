@@ -1,0 +1,18 @@
+/** The proxy of a host does not run, or not with the wanted configuration. */
+import type { HostId } from '../identity.ts';
+import { isEngineGone } from '../membership/endpoints.ts';
+import { hostBody, hostName, hostState } from '../membership/view.ts';
+import { type Check, shoal } from './finding.ts';
+
+export const proxyFault: Check<HostId> = (state, host) => {
+  if (!hostBody(state, host)?.proxyFails) return null;
+  if (hostState(state, host) !== 'alive' || isEngineGone(state, host)) return null;
+  return {
+    kind: 'proxy-fault',
+    severity: 'critical',
+    text: `the proxy of ${hostName(state, host)} has a fault`,
+    cause: null,
+    done: 'shoal keeps trying; until then this host may not serve domains',
+    command: shoal('domains'),
+  };
+};
