@@ -9,6 +9,7 @@ import { unheardText } from '../../../protocol/membership/unheard.ts';
 import { hostName, hostState, knownHosts } from '../../../protocol/membership/view.ts';
 import { leasesOf } from '../../../protocol/network/lease.ts';
 import { unencryptedText } from '../../../protocol/network/unencrypted.ts';
+import { exposureLines } from '../../../protocol/objects/exposed.ts';
 import type { State } from '../../../protocol/state.ts';
 import { remoteCheckup } from '../../calls/checkup.ts';
 import { peerOf, reach } from '../../calls/reach.ts';
@@ -101,6 +102,7 @@ function infoOf(state: State, parts: Part[]): NetworkInfo {
       reached.map((one) => pairOf(hostName(state, host), hostName(state, one.host), one)),
     ),
     advice: [
+      ...exposureLines(state),
       unheardText(state),
       discoveryText(state),
       unencryptedText(state),
