@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { FILE_KINDS, type FileKind, type StoredFile } from '../../../protocol/contract/files.ts';
-import { exposureLines } from '../../../protocol/objects/exposed.ts';
+import { exposureLines } from '../../../protocol/queries/exposed.ts';
 import { listFiles } from '../../../protocol/queries/files.ts';
 import { swarmFiles } from '../../../protocol/swarm/files.ts';
 import type { LoginCheck, RegistryLogin } from '../../engine/contract.ts';

@@ -9,7 +9,7 @@ import { unheardText } from '../../../protocol/membership/unheard.ts';
 import { hostName, hostState, knownHosts } from '../../../protocol/membership/view.ts';
 import { leasesOf } from '../../../protocol/network/lease.ts';
 import { unencryptedText } from '../../../protocol/network/unencrypted.ts';
-import { exposureLines } from '../../../protocol/objects/exposed.ts';
+import { exposureLines } from '../../../protocol/queries/exposed.ts';
 import type { State } from '../../../protocol/state.ts';
 import { remoteCheckup } from '../../calls/checkup.ts';
 import { peerOf, reach } from '../../calls/reach.ts';

@@ -6,7 +6,7 @@ import type { FileKind } from '../../../protocol/contract/files.ts';
 import { ONLY, type Order, storing } from '../../../protocol/domains/documents.ts';
 import { dueNames, mayReplaceAccount } from '../../../protocol/domains/orders.ts';
 import { hostState } from '../../../protocol/membership/view.ts';
-import { exposureLines } from '../../../protocol/objects/exposed.ts';
+import { exposureLines } from '../../../protocol/queries/exposed.ts';
 import { listFiles } from '../../../protocol/queries/files.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import {
