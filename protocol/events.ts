@@ -57,6 +57,10 @@ export const EVENT_KINDS = {
     when: '`shoal host remove` has removed a host for good.',
     words: (it) => `${it.host} was removed from the mesh`,
   },
+  'host.changes-dropped': {
+    when: 'A host had changes by a removed host that the removing host did not know. They count no more.',
+    words: (it) => `changes by ${it.host} were dropped: the host that removed it did not know them`,
+  },
   'host.drained': {
     when: 'The availability of a host was set to `drain`.',
     words: (it) => `${it.host} is drained: its tasks move away`,

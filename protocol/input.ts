@@ -101,7 +101,7 @@ type Order =
   | { command: 'unexpose'; routes: Route[] }
   | { command: 'setAvailability'; host: string; availability: Availability }
   | { command: 'setHostLabels'; host: string; set: Record<string, string>; remove: string[] }
-  | { command: 'removeHost'; host: string }
+  | { command: 'removeHost'; host: string; others?: string[]; force?: boolean }
   /** `isThere`: the host has just answered that it has the volume */
   | { command: 'useVolume'; volume: string; host: string; isThere: boolean; isShared?: boolean }
   /** `host` has just got all files of these volumes, which were on this host */

@@ -7,7 +7,9 @@ import { advanceReleases } from './commands/release.ts';
 import { releaseAside, retryOrphans } from './gossip/apply.ts';
 import { collectTombstones } from './gossip/collect.ts';
 import { leaveIfKeyTaken, leaveWhenRemoved } from './gossip/farewell.ts';
-import { forgetRemoved, startDueRepairs } from './gossip/repair.ts';
+import { forgetRemoved } from './gossip/removed.ts';
+import { startDueRepairs } from './gossip/repair.ts';
+import { obeyRevocations, revokeRemoved } from './gossip/revoke.ts';
 import { spread } from './gossip/spread.ts';
 import { invariant } from './invariants.ts';
 import { diskLoad } from './load.ts';
@@ -278,6 +280,7 @@ export function tick(state: State): void {
   state.out.mustPersist = state.out.put.size > 0 || state.out.remove.size > 0;
   releaseAside(state);
   retryOrphans(state);
+  obeyRevocations(state);
   judgeHosts(state);
   refute(state);
   continueHostProbes(state);
@@ -315,6 +318,7 @@ function review(state: State): void {
   retryRivals(state);
   lookAgain(state);
   keepCopies(state);
+  revokeRemoved(state);
   shareKeys(state);
   noteAbsence(state);
   endQuarantines(state);

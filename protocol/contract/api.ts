@@ -90,8 +90,14 @@ export interface Routes
   'POST /hosts/:host/availability': { body: { availability: 'active' | 'pause' | 'drain' }; out: HostInfo };
   /** Sets and removes labels of a host. */
   'POST /hosts/:host/labels': { body: { set?: Record<string, string>; remove?: string[] }; out: HostInfo };
-  /** Removes a host from the mesh for good. `secrets` names the secrets that the host could read. */
-  'DELETE /hosts/:host': { out: { removed: string; secrets?: string[]; notes?: string[] } };
+  /**
+   * Removes a host for good and revokes its key. `others`: more hosts, separated by commas. `force`: also a live host, or while
+   * another operator host is missing. `secrets` names the secrets that the hosts could read.
+   */
+  'DELETE /hosts/:host': {
+    query: { others?: string; force?: boolean };
+    out: { removed: string; hosts?: string[]; secrets?: string[]; notes?: string[] };
+  };
   /**
    * Creates or updates services, and answers before their tasks run. `prune` removes the stack's other
    * services. `files` has the content of configs and secrets, which are removed with their services. `exact`

@@ -4,6 +4,7 @@ import { claimStatus } from '../claims/status.ts';
 
 import type { Freshness, HostInfo } from '../contract/api.ts';
 import type { Reserved } from '../contract/hosts.ts';
+import { disputeTexts } from '../gossip/removed.ts';
 import type { HostId } from '../identity.ts';
 import { clockOffset } from '../membership/clocks.ts';
 import { claimsOfHost, isEngineGone } from '../membership/endpoints.ts';
@@ -21,7 +22,6 @@ import {
   listedAddress,
   loadOf,
 } from '../membership/view.ts';
-import { NOTICES } from '../notices.ts';
 import { takesRoom } from '../placement/candidates.ts';
 import { RUN } from '../records/claim.ts';
 import type { HostBody } from '../records/host.ts';
@@ -110,15 +110,12 @@ export const listHosts = (state: State): HostInfo[] =>
     .map((host) => hostInfo(state, host))
     .sort((a, b) => (a.name === b.name ? (a.id < b.id ? -1 : 1) : a.name < b.name ? -1 : 1));
 
-/** Repair offers an ignored removal again at least once a minute, for as long as the other side is linked. */
-const DISPUTE_MS = 150_000;
-
 /** Lists the faults of this host's agent, one line each. */
 export function agentFaults(state: State): string[] {
   const troubles: string[] = [];
   const twin = twinText(state);
   if (twin) troubles.push(twin);
-  if (state.now - state.gossip.disputedAt < DISPUTE_MS) troubles.push(NOTICES['removal-ignored'][1]);
+  troubles.push(...disputeTexts(state));
   if (state.commands.readOnly) troubles.push(`store: ${state.commands.readOnly}; this host is read-only`);
   return troubles;
 }
