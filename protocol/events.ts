@@ -213,6 +213,14 @@ export const EVENT_KINDS = {
     when: '`docker network rm` has removed a network.',
     words: (it) => `network ${it.detail} was removed`,
   },
+  'encryption.on': {
+    when: '`shoal network encrypt on`, `shoal init --encrypt` or a restore has turned encryption on. The hosts then change over.',
+    words: () => 'encryption between hosts was turned on',
+  },
+  'encryption.off': {
+    when: '`shoal network encrypt off` or a restore has turned encryption off.',
+    words: () => 'encryption between hosts was turned off',
+  },
   'network.conflict': {
     when: 'Two hosts created one network at once, with different settings.',
     words: (it) =>

@@ -13,6 +13,7 @@ export const COMMANDS = {
   leave: { summary: 'take this host out of its mesh', isOfOneHost: true, load: () => import('./leave.ts') },
   hosts: { summary: 'list the hosts of the mesh', load: () => import('./hosts.ts') },
   host: { summary: 'add, upgrade, inspect, drain, label or remove hosts', load: () => import('./host.ts') },
+  network: { summary: 'list the networks, or encrypt their traffic', load: () => import('./network.ts') },
   context: {
     summary: 'list or choose the meshes that this machine remembers',
     isHere: true,

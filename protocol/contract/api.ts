@@ -8,6 +8,7 @@ import type { HostId, MeshId } from '../identity.ts';
 import type { Load } from '../load.ts';
 import type { Backup, Located, LocateRequest, NetworkInput } from './backup.ts';
 import type { DomainRoutes } from './domains.ts';
+import type { NetworkRoutes } from './encryption.ts';
 import type { Failure } from './errors.ts';
 import type { FileInput, StoredFile } from './files.ts';
 import type { HistoryRoutes } from './history.ts';
@@ -62,6 +63,7 @@ export interface Routes
     LocalFileRoutes,
     ImageRoutes,
     MoveRoutes,
+    NetworkRoutes,
     OperationRoutes,
     RestoreRoutes,
     WhatIfRoutes,
@@ -69,8 +71,8 @@ export interface Routes
     RunRoutes {
   /** Returns the agent's version, host and mesh. Answers also before the host has joined a mesh. */
   'GET /ping': { out: Ping };
-  /** Makes this host the first of a new mesh. `publicAddress` is that of a NAT router which forwards to this host. */
-  'POST /init': { body: { publicAddress?: string }; out: Membership };
+  /** Makes this host the first of a new mesh. `publicAddress` is that of a NAT router which forwards to this host. With `encrypt` the overlay network is encrypted, or no mesh is made. */
+  'POST /init': { body: { publicAddress?: string; encrypt?: boolean }; out: Membership };
   /** Joins the mesh of an invite, which takes up to three minutes. `force` joins although live members are not reached. */
   'POST /join': { body: { invite: string; publicAddress?: string; force?: boolean }; out: Membership };
   /** Makes an invite for another host. `uses` is recorded, but not enforced. */

@@ -82,7 +82,10 @@ export const ROUTE_RIGHTS = {
   'POST /images/:image/built': 'admin',
   'POST /image-data': 'admin',
 
+  'GET /networks': 'read',
   'POST /networks': 'admin',
+  'GET /networks/encryption': 'read',
+  'POST /networks/encryption': 'admin',
   'POST /objects': 'admin',
   'GET /dns': 'read',
   'GET /dns/:name': 'read',

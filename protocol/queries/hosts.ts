@@ -1,7 +1,6 @@
 /** Hosts as the API shows them, and how fresh this host's knowledge is. */
 
 import { claimStatus } from '../claims/status.ts';
-
 import type { Freshness, HostInfo } from '../contract/api.ts';
 import type { Reserved } from '../contract/hosts.ts';
 import { disputeTexts } from '../gossip/removed.ts';
@@ -22,17 +21,20 @@ import {
   listedAddress,
   loadOf,
 } from '../membership/view.ts';
+import { hostEncryption } from '../network/changeover.ts';
 import { takesRoom } from '../placement/candidates.ts';
 import { RUN } from '../records/claim.ts';
 import type { HostBody } from '../records/host.ts';
 import type { State } from '../state.ts';
 import { renewalWarnings } from './domains.ts';
+import { encryptionWarnings } from './encryption.ts';
 
 export function hostInfo(state: State, host: HostId): HostInfo {
   const body = hostBody(state, host);
   const peer = state.membership.peers.get(host);
   const at = listedAddress(state, host);
   const self = host === state.self;
+  const encryption = hostEncryption(state, host);
   return {
     id: host,
     name: hostName(state, host),
@@ -59,6 +61,7 @@ export function hostInfo(state: State, host: HostId): HostInfo {
     ).length,
     clockOffsetMs: rounded(peer ? clockOffset(state, peer) : null),
     rttMs: rounded(peer?.rttMs ?? null),
+    ...(encryption.traffic !== 'plain' && hostState(state, host) !== 'left' && { encryption }),
     observers: observersOfHost(state, host),
   };
 }
@@ -165,6 +168,7 @@ export function freshness(state: State): Freshness {
       ...ownTroubles(state),
       ...[state.self, ...others].flatMap((host) => troublesOf(state, host)),
       ...renewalWarnings(state),
+      ...encryptionWarnings(state),
     ],
   };
 }

@@ -2,6 +2,7 @@
  * Collects all endpoint groups. To add an endpoint, write its row in protocol/contract/api.ts and its handler in a
  * group here.
  */
+
 import type { ExecSession } from '../../engine/engine.ts';
 import type { Planned } from '../../operations/registry.ts';
 import type { Answer, Handlers, OPERATIONS, Request, STREAMS, UPGRADES } from '../../requests/handler.ts';
@@ -12,6 +13,7 @@ import { backup } from './backup.ts';
 import { beginCopy } from './copy.ts';
 import { domains } from './domains.ts';
 import { planDrain } from './drain.ts';
+import { encryption } from './encryption.ts';
 import { entry } from './entry.ts';
 import { streamEvents } from './events.ts';
 import { beginExec } from './exec.ts';
@@ -46,6 +48,7 @@ export const HANDLERS = {
   ...usage,
   ...history,
   ...network,
+  ...encryption,
   ...volumes,
   ...images,
   ...files,
