@@ -2,9 +2,11 @@
 
 /** device that carries packets to other hosts */
 export const TUNNEL = 'shoalvx';
+/** device that encrypts the tunnel's packets; it exists only in an encrypted network */
+export const WIREGUARD = 'shoalwg';
 /** Docker's bridge; the second one is used while containers move to other addresses */
 export const BRIDGES = ['shoal0', 'shoal1'] as const;
-export const DEVICES: readonly string[] = [...BRIDGES, TUNNEL];
+export const DEVICES: readonly string[] = [...BRIDGES, TUNNEL, WIREGUARD];
 /** Beginning of the link's name by which the firewall is checked. Docker's own names continue in lower case after `veth`. */
 export const PROBE_LINK = 'vethS';
 
