@@ -15,6 +15,7 @@ export const endsOf = (peers: readonly NetworkPeer[]): string[] =>
  * Makes the sets and chains. `links`: devices of the plain routes that still exist during a changeover.
  *
  * A tunnel that is bound to the agent's address would send from that address, which no peer's WireGuard takes. So the source is always set.
+ * That spoils the UDP checksum where the inner one is offloaded, so the receiver clears it: WireGuard has checked the packet already.
  *
  * Packets for a host without a route, such as one that has failed, would leave by the default route. The last chain runs after masquerading,
  * so every packet that still has an address of the mesh is one of them. It also lowers TCP's segment size, since a client outside may get no ICMP (rule X4).
@@ -31,7 +32,7 @@ export function encryptedOf(plan: NetworkPlan, links: readonly string[]): string
   ${setOf('encrypted', changed)}
   chain decrypted {
     type filter hook prerouting priority -302; policy accept;
-    iifname "${WIREGUARD}" ip daddr ${own} udp dport ${TUNNEL_PORT} accept
+    iifname "${WIREGUARD}" ip daddr ${own} udp dport ${TUNNEL_PORT} udp checksum set 0 accept
     iifname "${WIREGUARD}" drop
     udp dport ${TUNNEL_PORT} ip saddr @ends drop
     udp dport ${TUNNEL_PORT} ip saddr @encrypted drop
