@@ -61,6 +61,14 @@ export const EVENT_KINDS = {
     when: 'A host had changes by a removed host that the removing host did not know. They count no more.',
     words: (it) => `changes by ${it.host} were dropped: the host that removed it did not know them`,
   },
+  'invite.made': {
+    when: 'A host has made an invite, or a join token for a Docker client.',
+    words: (it) => `the invite ${it.detail} was made`,
+  },
+  'invite.removed': {
+    when: '`shoal invite rm` or `shoal host remove` has ended an invite.',
+    words: (it) => `the invite ${it.detail} was removed`,
+  },
   'host.drained': {
     when: 'The availability of a host was set to `drain`.',
     words: (it) => `${it.host} is drained: its tasks move away`,

@@ -2,6 +2,7 @@
 
 import type { Edit } from './commands/edit-service.ts';
 import type { GuestChange } from './commands/guests.ts';
+import type { InviteOrder } from './commands/invites.ts';
 import type { TagFindings } from './commands/pin.ts';
 import type { PlatformFindings } from './commands/platforms.ts';
 import type { NetworkInput } from './contract/backup.ts';
@@ -78,6 +79,7 @@ type Order =
   | { command: 'removeObject'; type: string; name: string }
   /** a plain container of this host joins or leaves attachable networks */
   | ({ command: 'setGuest' } & GuestChange)
+  | InviteOrder
   | { command: 'editHost'; host: HostId; spec: NodeSpec; version: number }
   /** `rotated`: the roles whose invites are revoked */
   | { command: 'editCluster'; labels: Record<string, string>; rotated: Role[]; version: number }
@@ -121,8 +123,8 @@ type Order =
    * V18)
    */
   | { command: 'goodbye' }
-  /** `force`: leave even if no other host is alive */
-  | { command: 'leave'; force?: boolean };
+  /** `force`: leave even if no other host is alive. `withdrawn`: this host's join has failed */
+  | { command: 'leave'; force?: boolean; withdrawn?: boolean };
 
 export type Input = { now: Millis; wall: Millis } & Event;
 

@@ -35,6 +35,7 @@ import { setGuest } from './guests.ts';
 import { recordHandovers } from './handovers.ts';
 import { chooseHomes } from './homes.ts';
 import { editHost, labelHost, onHost } from './host-settings.ts';
+import { executeOnInvites } from './invites.ts';
 import { leave } from './leave.ts';
 import { moveVolumes } from './move.ts';
 import { createNetwork, removeNetwork } from './networks.ts';
@@ -161,6 +162,9 @@ function execute(state: State, command: Command): unknown | Failure {
       return editHost(state, command);
     case 'editCluster':
       return editCluster(state, command);
+    case 'recordInvite':
+    case 'removeInvites':
+      return executeOnInvites(state, command);
     case 'expose':
       return expose(state, command.service, command.routes);
     case 'unexpose':
@@ -176,7 +180,7 @@ function execute(state: State, command: Command): unknown | Failure {
     case 'goodbye':
       return sayGoodbye(state);
     case 'leave':
-      return leave(state, command.force ?? false);
+      return leave(state, command);
     default:
       return executeOnVolume(state, command);
   }

@@ -4,6 +4,7 @@ import { type Failure, failure } from '../contract/errors.ts';
 import { revoke } from '../gossip/revoke.ts';
 import type { HostId } from '../identity.ts';
 import type { Command } from '../input.ts';
+import { endInviteOf } from '../invites/records.ts';
 import { hostsWithout } from '../membership/level.ts';
 import { hostName, hostState, knownHosts, liveHosts } from '../membership/view.ts';
 import { isOperator, secretsOf } from '../objects/readers.ts';
@@ -47,6 +48,8 @@ function removeOne(state: State, host: HostId): string[] {
         `${name} may still write ${volume}: once it has stopped, \`shoal volume use ${volume} HOST\` lets another host take over`,
     ),
   ];
+  const invite = endInviteOf(state, host);
+  if (invite !== null) notes.push(`the invite ${invite}, by which ${name} joined, admits no more hosts`);
   revoke(state, host);
   // The host's own record goes, so this row keeps its name for messages about its volumes.
   writeAt(state, 'node', host, 'removed', { ...removalOf(state.table, host), value: name });

@@ -14,6 +14,7 @@ import type { FileInput, StoredFile } from './files.ts';
 import type { HistoryRoutes } from './history.ts';
 import type { HostInfo, HostState, NetworkInfo } from './hosts.ts';
 import type { ImageRoutes } from './images.ts';
+import type { InviteRoutes } from './invites.ts';
 import type { LocalFileRoutes } from './local-files.ts';
 import type { MoveRoutes } from './moves.ts';
 import type { DnsAnswer, DnsPlaces } from './names.ts';
@@ -62,6 +63,7 @@ export interface Routes
     HistoryRoutes,
     LocalFileRoutes,
     ImageRoutes,
+    InviteRoutes,
     MoveRoutes,
     NetworkRoutes,
     OperationRoutes,
@@ -75,11 +77,6 @@ export interface Routes
   'POST /init': { body: { publicAddress?: string; encrypt?: boolean }; out: Membership };
   /** Joins the mesh of an invite, which takes up to three minutes. `force` joins although live members are not reached. */
   'POST /join': { body: { invite: string; publicAddress?: string; force?: boolean }; out: Membership };
-  /** Makes an invite for another host. `uses` is recorded, but not enforced. */
-  'POST /invite': {
-    body: { role?: 'operator' | 'worker'; expiresMs?: number; uses?: number };
-    out: { invite: string };
-  };
   /** Takes this host out of its mesh. `keep` lets its containers run on; `force` lets the last host leave. */
   'POST /leave': { body: { keep?: boolean; force?: boolean }; out: { left: true } };
   /** Returns the state of the mesh, without the files of volumes. `keys` adds this host's private keys, secrets and logins. */

@@ -24,6 +24,8 @@ export const ROUTE_RIGHTS = {
   'POST /init': 'admin',
   'POST /join': 'admin',
   'POST /invite': 'admin',
+  'GET /invites': 'read',
+  'POST /invites/remove': 'admin',
   'POST /leave': 'admin',
   // Even without keys, a backup has the contents of configs and the values of variables.
   'GET /backup': 'admin',

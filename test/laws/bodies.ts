@@ -167,6 +167,7 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
       nanoCpus: few,
       version: word,
       left: fc.boolean(),
+      withdrawn: fc.option(fc.boolean(), { nil: undefined }),
       away: fc.option(fc.boolean(), { nil: undefined }),
     }),
     follow: risingIncarnation,

@@ -21,6 +21,7 @@ import { files } from './files.ts';
 import { history } from './history.ts';
 import { hosts } from './hosts.ts';
 import { beginImageData, images } from './images.ts';
+import { invites } from './invites.ts';
 import { localFiles } from './local-files.ts';
 import { streamLogs } from './logs.ts';
 import { membership } from './membership.ts';
@@ -39,6 +40,7 @@ import { whatif } from './whatif.ts';
 
 export const HANDLERS = {
   ...membership,
+  ...invites,
   ...backup,
   ...hosts,
   ...services,

@@ -4,6 +4,7 @@ import { blockText, rangeText } from '../../../protocol/addresses/range.ts';
 import type { NetworkInfo } from '../../../protocol/contract/api.ts';
 import { slowText, WIREGUARD_PORT } from '../../../protocol/contract/encryption.ts';
 import type { HostId } from '../../../protocol/identity.ts';
+import { overuseTexts } from '../../../protocol/invites/list.ts';
 import { discoveryText } from '../../../protocol/membership/discovery.ts';
 import { levelAdvice } from '../../../protocol/membership/level.ts';
 import { unheardText } from '../../../protocol/membership/unheard.ts';
@@ -115,6 +116,7 @@ function infoOf(state: State, parts: Part[]): NetworkInfo {
       discoveryText(state),
       unencryptedText(state),
       slowHostsText(state),
+      ...overuseTexts(state),
       ...levelAdvice(state),
       ...parts.map((part) => slowPathText(state, part)),
     ].filter((text) => text !== null),
