@@ -1,7 +1,7 @@
 /** Restarts the tasks of a service, or runs a job again. */
 import { isRestartable } from '../../../../protocol/contract/restarting.ts';
 import { call } from '../connection/index.ts';
-import { Confirm, Notice } from '../parts/index.ts';
+import { byName, Confirm, Notice } from '../parts/index.ts';
 import { type ActionProps, Effects, hurts, useChange } from './change.tsx';
 import { releaseEffects, restartEffects } from './effects.ts';
 import { followRelease, restartTasks } from './outcomes.ts';
@@ -12,7 +12,7 @@ export function Restart({ service, task, onClose }: ActionProps & { task?: strin
   const target = task ?? service.name;
   const tasks = change.subject.tasks
     .filter((one) => isRestartable(one) && (!task || one.name === task))
-    .sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
+    .sort(byName);
   const effects =
     change.update && tasks.length > 0
       ? restartEffects(change.subject, change.update, tasks.length)

@@ -16,4 +16,4 @@ export { HostStatus, Notice, ServiceStatus, State, TaskStatus } from './state.ts
 export { type Column, Facts, Table } from './table.tsx';
 export { hostTone, serviceTone, TASK_TONES, type Tone } from './tones.ts';
 export { useCall } from './use-call.ts';
-export { commandLine, count, duration, listed, messageOf } from './words.ts';
+export { byName, commandLine, compareNames, count, duration, listed, messageOf } from './words.ts';

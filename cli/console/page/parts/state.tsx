@@ -1,7 +1,7 @@
 /** States as an icon and a word, and notices. */
 import { computed } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
-import type { HostInfo, ServiceInfo, TaskState } from '../../../../protocol/contract/api.ts';
+import type { HostInfo, ServiceInfo, TaskInfo } from '../../../../protocol/contract/api.ts';
 import { mesh } from '../connection/index.ts';
 import { Icon } from './icon.tsx';
 import { hostTone, serviceTone, TASK_TONES, type Tone } from './tones.ts';
@@ -18,9 +18,13 @@ export const State = ({ tone, children }: Toned) => (
   </span>
 );
 
-export const TaskStatus = ({ state }: { state: TaskState }) => (
-  <State tone={TASK_TONES[state]}>{state}</State>
-);
+/** The mesh counts a task as running while only the agent of its host is down, but nothing confirms that. */
+export const TaskStatus = ({ state, host }: Pick<TaskInfo, 'state' | 'host'>) =>
+  state === 'running' && silentHosts.value.has(host) ? (
+    <State tone="warn">was running, its host is silent</State>
+  ) : (
+    <State tone={TASK_TONES[state]}>{state}</State>
+  );
 
 export function HostStatus({ host }: { host: HostInfo }) {
   const [tone, word] = hostTone(host);
@@ -31,7 +35,7 @@ export const tasksByService = computed(() =>
   Map.groupBy(mesh.value?.tasks ?? [], ({ serviceId }) => serviceId),
 );
 
-export const silentHosts = computed(
+const silentHosts = computed(
   () =>
     new Set<string | null>(
       mesh.value?.hosts.filter(({ state }) => state !== 'alive').map(({ name }) => name),

@@ -1,4 +1,4 @@
-/** Writes durations, counts, lists and commands for people. */
+/** Writes durations, counts, lists and commands for people, and sorts names. */
 import { shellWord } from '../../../../protocol/contract/shell-word.ts';
 
 export function duration(ms: number): string {
@@ -17,6 +17,11 @@ export function listed(names: readonly string[], most = 3): string {
     names.length > most ? [...names.slice(0, most - 1), `${names.length - most + 1} more`] : names;
   return parts.length < 2 ? parts.join('') : `${parts.slice(0, -1).join(', ')} and ${parts.at(-1)}`;
 }
+
+/** Puts h2 before h10. */
+export const { compare: compareNames } = new Intl.Collator('en', { numeric: true });
+
+export const byName = (a: { name: string }, b: { name: string }): number => compareNames(a.name, b.name);
 
 export const commandLine = (words: readonly string[]): string => words.map(shellWord).join(' ');
 

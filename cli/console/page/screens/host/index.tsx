@@ -7,6 +7,7 @@ import { UsageCharts } from '../../charts/index.tsx';
 import { mesh } from '../../connection/index.ts';
 import {
   Age,
+  byName,
   type Column,
   Empty,
   Facts,
@@ -17,11 +18,9 @@ import {
   type ScreenProps,
   Section,
   Sentence,
-  State,
   Table,
   TaskStatus,
 } from '../../parts/index.ts';
-import { byName } from '../map/layout.ts';
 import { HostActions } from './actions.tsx';
 import { DrainProgress } from './drain.tsx';
 import { cores, LastHeard, LoadBars } from './load.tsx';
@@ -74,7 +73,7 @@ export function HostScreen({ name }: ScreenProps) {
           label="Tasks"
           rows={tasks.filter(({ hostId }) => hostId === host.id).sort(byName)}
           keyOf={({ key }) => key}
-          columns={taskColumns(isSilent)}
+          columns={TASK_COLUMNS}
           empty={<Empty title={`No task runs on ${host.name}`}>{whyEmpty(host)}</Empty>}
         />
       </Section>
@@ -123,17 +122,13 @@ const reservedText = ({ reserved }: TaskInfo): string =>
     .filter(Boolean)
     .join(', ') || '–';
 
-const taskColumns = (isSilent: boolean): Column<Keyed<TaskInfo>>[] => [
+const TASK_COLUMNS: Column<Keyed<TaskInfo>>[] = [
   { title: 'Task', cell: ({ name, service }) => <a href={links.service(service)}>{name}</a> },
   {
     title: 'State',
-    cell: ({ state, message }) => (
+    cell: ({ state, host, message }) => (
       <>
-        {isSilent && state === 'running' ? (
-          <State tone="warn">not heard</State>
-        ) : (
-          <TaskStatus state={state} />
-        )}
+        <TaskStatus state={state} host={host} />
         <div class="muted">{message && <Sentence text={message} />}</div>
       </>
     ),

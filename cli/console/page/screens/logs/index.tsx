@@ -3,6 +3,7 @@ import { useMemo } from 'preact/hooks';
 import type { MeshState } from '../../../../../protocol/contract/state.ts';
 import { mesh } from '../../connection/index.ts';
 import {
+  compareNames,
   Empty,
   Facts,
   go,
@@ -21,8 +22,7 @@ interface Group {
   names: string[];
 }
 
-const sorted = (names: string[]): string[] =>
-  [...new Set(names)].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+const sorted = (names: string[]): string[] => [...new Set(names)].sort(compareNames);
 
 const groupsOf = ({ services, hosts }: MeshState): Group[] => [
   { title: 'Stacks', names: sorted(services.flatMap(({ stack }) => (stack ? `stack:${stack}` : []))) },

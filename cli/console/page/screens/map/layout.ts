@@ -1,7 +1,7 @@
 /** Sorts the tasks into the boxes of their hosts. */
 import type { HostInfo, TaskInfo } from '../../../../../protocol/contract/api.ts';
 import type { Keyed, MeshState } from '../../../../../protocol/contract/state.ts';
-import { hueOf } from '../../parts/index.ts';
+import { byName, hueOf } from '../../parts/index.ts';
 import type { Loss } from './losses.ts';
 
 export interface Tile {
@@ -20,10 +20,6 @@ export interface Box {
   tiles: Tile[];
   isLost: boolean;
 }
-
-const { compare } = new Intl.Collator('en', { numeric: true });
-
-export const byName = (a: { name: string }, b: { name: string }): number => compare(a.name, b.name);
 
 /** A task of a lost host stays in that host's box until another host has started it. */
 export function boxesOf({ hosts, services, tasks }: MeshState, losses: Loss[]): Box[] {

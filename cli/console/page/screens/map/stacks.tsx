@@ -1,7 +1,6 @@
 /** The stacks and their services, below the hosts. They are also the key to the colours of the tiles. */
 import type { ServiceInfo } from '../../../../../protocol/contract/api.ts';
-import { count, hueOf, links, Section, ServiceStatus } from '../../parts/index.ts';
-import { byName } from './layout.ts';
+import { byName, count, hueOf, links, Section, ServiceStatus } from '../../parts/index.ts';
 
 export function Stacks({ services }: { services: ServiceInfo[] }) {
   const stacks = [...Map.groupBy(services.toSorted(byName), ({ stack }) => stack ?? '')];

@@ -3,6 +3,7 @@ import type { ServiceInfo, WhyInfo } from '../../../../../protocol/contract/api.
 import { mesh } from '../../connection/index.ts';
 import {
   Bar,
+  byName,
   count,
   Empty,
   Failed,
@@ -13,9 +14,9 @@ import {
   Section,
   Sentence,
   State,
+  TaskStatus,
   useCall,
 } from '../../parts/index.ts';
-import { byName, TaskStatusOn } from './tasks.tsx';
 
 /** A service with more tasks is explained one task at a time, since each explanation costs the agent an auction. */
 const MOST_AT_ONCE = 12;
@@ -76,7 +77,7 @@ function Why({ why }: { why: WhyInfo }) {
     <Section
       title={task}
       note={holder && `on ${holder}`}
-      actions={<TaskStatusOn state={state} host={holder} />}
+      actions={<TaskStatus state={state} host={holder} />}
     >
       {message && (
         <p class="service-text">

@@ -7,33 +7,22 @@ import { mesh } from '../../connection/index.ts';
 import {
   Age,
   Button,
+  byName,
   type Column,
   Empty,
   Failed,
   links,
   Section,
   Sentence,
-  State,
   Table,
   TaskStatus,
   useCall,
 } from '../../parts/index.ts';
-import { silentHosts } from '../../parts/state.tsx';
 
 /** A longer list shows only this many rows at first, with the tasks that do not run before the others. */
 const FIRST_ROWS = 50;
 
-const { compare } = new Intl.Collator('en', { numeric: true });
-export const byName = (a: { name: string }, b: { name: string }): number => compare(a.name, b.name);
 const isWell = ({ state }: TaskInfo): number => Number(state === 'running' || state === 'finished');
-
-/** The mesh counts a task as running while only the agent of its host is down, but nothing confirms that. */
-export const TaskStatusOn = ({ state, host }: Pick<TaskInfo, 'state' | 'host'>) =>
-  state === 'running' && silentHosts.value.has(host) ? (
-    <State tone="warn">was running, its host is silent</State>
-  ) : (
-    <TaskStatus state={state} />
-  );
 
 interface TasksProps {
   services: readonly ServiceInfo[];
@@ -114,7 +103,7 @@ function columnsOf(services: readonly ServiceInfo[], onRestart: TasksProps['onRe
       title: 'State',
       cell: ({ state, message, host }) => (
         <>
-          <TaskStatusOn state={state} host={host} />
+          <TaskStatus state={state} host={host} />
           {message && !said.has(message) && (
             <p class="task-message">
               <Sentence text={message} />

@@ -4,6 +4,7 @@ import { imageText } from '../../../../../protocol/contract/image-name.ts';
 import { OutcomeOf } from '../../actions/outcome.tsx';
 import { mesh } from '../../connection/index.ts';
 import {
+  byName,
   count,
   Empty,
   links,
@@ -18,7 +19,7 @@ import {
 import { tasksByService } from '../../parts/state.tsx';
 import { VolumesOf } from '../service/overview.tsx';
 import '../service/service.css';
-import { byName, Tasks } from '../service/tasks.tsx';
+import { Tasks } from '../service/tasks.tsx';
 import { TroublesOf, Update } from '../service/troubles.tsx';
 import './stack.css';
 

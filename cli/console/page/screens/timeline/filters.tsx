@@ -1,7 +1,7 @@
 /** The filters of the timeline, which its address holds. */
 import type { EventInfo } from '../../../../../protocol/contract/api.ts';
 import { mesh } from '../../connection/index.ts';
-import { links, replaceAddress } from '../../parts/index.ts';
+import { compareNames, links, replaceAddress } from '../../parts/index.ts';
 import { Choice, SearchField } from '../streams/controls.tsx';
 import { PERIODS, periodMs } from '../streams/time.ts';
 import { markOf } from './layout.ts';
@@ -38,7 +38,7 @@ export const passes = (event: EventInfo, { q, host, service, kind }: EventFilter
 
 function optionsOf(all: string, names: (string | null)[]): [string, string][] {
   const known = [...new Set(names)].filter((name) => name !== null);
-  known.sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+  known.sort(compareNames);
   return [['', all], ...known.map((name): [string, string] => [name, name])];
 }
 

@@ -2,7 +2,7 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { EventInfo } from '../../../../../protocol/contract/api.ts';
 import { mesh } from '../../connection/index.ts';
-import { count, links } from '../../parts/index.ts';
+import { compareNames, count, links } from '../../parts/index.ts';
 import { dayOf, timeOfDay } from '../streams/time.ts';
 import { type Axis, axisOf, type Column, columnsOf, laneOf, MARKS, outagesOf, type Span } from './layout.ts';
 
@@ -61,7 +61,7 @@ export function Lanes({ all, shown, nowMs, picked, onPick }: LanesProps) {
   );
   const [allBy, shownBy] = [Map.groupBy(all, laneOf), Map.groupBy(shown, laneOf)];
   const names = [...new Set(['', ...hosts.keys(), ...allBy.keys()])];
-  names.sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+  names.sort(compareNames);
   const isAway = (lane: string): boolean => !['alive', 'unknown'].includes(hosts.get(lane) ?? 'alive');
   return (
     <div class="lanes">
