@@ -64,7 +64,7 @@ export interface NetworkInput {
   labels: Record<string, string>;
   isInternal: boolean;
   isAttachable: boolean;
-  /** driver options; only `encrypted` has an effect */
+  /** driver options, which are only shown */
   options?: Record<string, string>;
 }
 

@@ -6,8 +6,6 @@ export type TroubleKind =
   | 'host-fault'
   | 'engine-down'
   | 'disk-full'
-  | 'cut-off'
-  | 'unencrypted'
   | 'proxy-fault'
   | 'overlay-fault'
   | 'tasks-missing'

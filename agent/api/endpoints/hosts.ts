@@ -28,12 +28,7 @@ export const hosts = {
     return command(request, { command: 'setHostLabels', host: request.params['host'] ?? '', set, remove });
   },
   'DELETE /hosts/:host': (request) =>
-    command(request, {
-      command: 'removeHost',
-      host: request.params['host'] ?? '',
-      others: request.query.get('others')?.split(',') ?? [],
-      force: request.query.get('force') === 'true',
-    }),
+    command(request, { command: 'removeHost', host: request.params['host'] ?? '' }),
 } satisfies Partial<Handlers>;
 
 export function namedHost(state: State, name: string): string {

@@ -104,7 +104,8 @@ const networkSpec = object({
   CheckDuplicate: optional(flag),
 });
 
-const ONE_KIND = 'all networks of the mesh share one IPv4 range (`shoal agent --network-range`)';
+const ONE_KIND =
+  'all networks of the mesh share one IPv4 range (`shoal agent --network-range`) and are not encrypted';
 
 /** Refuses any subnet except the mesh's own range, which a client may have read and sent back. */
 function checkSubnets(request: DockerRequest, pools: { Subnet?: string | undefined }[]): void {
@@ -136,8 +137,8 @@ function mtuWarning(request: DockerRequest, given: string | undefined): string {
 async function create(request: DockerRequest): Promise<Reply | undefined> {
   const { Driver, Scope, Options, EnableIPv4 } = await bodyOf(request, NETWORK_KEYS);
   if (Driver !== 'overlay' && Scope !== 'swarm') return passToEngine(request);
-  // Refuse these options here: their values may be empty or false and still have a meaning.
-  const others = Object.keys(Object(Options)).filter((key) => key !== MTU_OPTION && key !== 'encrypted');
+  // Refuse these options here: their values are empty or false but still have a meaning, as with `--opt encrypted`.
+  const others = Object.keys(Object(Options)).filter((key) => key !== MTU_OPTION);
   const [unapplied] = EnableIPv4 === false ? ['EnableIPv4=false'] : others.map((key) => `Options.${key}`);
   if (unapplied) throw new DockerError(400, `${unapplied} is not supported: ${ONE_KIND}`);
   const {
@@ -146,12 +147,10 @@ async function create(request: DockerRequest): Promise<Reply | undefined> {
     Internal = false,
     Attachable = false,
     IPAM,
-    Options: given,
+    Options: options,
   } = await checkedBody(request, NETWORK_KEYS, networkSpec, ONE_KIND);
-  // `--opt encrypted` sends an empty value, which the checked body may leave out.
-  const { encrypted } = Object(Options);
-  const options = { ...given, ...(typeof encrypted === 'string' && { encrypted }) };
-  const Warning = mtuWarning(request, given?.[MTU_OPTION]);
+  const mtu = options?.[MTU_OPTION];
+  const Warning = mtuWarning(request, mtu);
   checkSubnets(request, IPAM?.Config ?? []);
   const taken = new DockerError(409, `network with name ${name} already exists`);
   if (await isLocal(request, name)) throw taken;
@@ -160,7 +159,7 @@ async function create(request: DockerRequest): Promise<Reply | undefined> {
     labels: Labels,
     isInternal: Internal,
     isAttachable: Attachable,
-    ...(Object.keys(options).length > 0 && { options }),
+    ...(mtu !== undefined && { options }),
   };
   await order(request, { command: 'createNetwork', network });
   if (look(request, (state) => isNetworkOutdone(state, network))) throw taken;

@@ -60,13 +60,12 @@ export const NODES: DockerRoutes = {
   }),
   'DELETE /nodes/:id': forAdmins(async (request) => {
     const { ID, Status } = namedNode(request);
-    const force = flagOf(request, 'force');
-    if (Status.State !== 'down' && !force)
+    if (Status.State === 'ready' || (Status.State !== 'down' && !flagOf(request, 'force')))
       throw new DockerError(
         400,
-        `node ${ID} is not down and can't be removed: run \`docker swarm leave\` on it, or add --force`,
+        `node ${ID} is not down and can't be removed: run \`docker swarm leave\` on it, or stop its agent and add --force`,
       );
-    await order(request, { command: 'removeHost', host: ID, force });
+    await order(request, { command: 'removeHost', host: ID });
     return {};
   }),
 };

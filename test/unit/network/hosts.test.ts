@@ -62,7 +62,6 @@ async function opened(...flags: string[]) {
   const settings = readSettings(flags, {})!;
   const flat = await openFlatNetwork({
     settings,
-    sealingSeed: new Uint8Array(32),
     changes,
     log,
     hadOne: false,
@@ -136,7 +135,6 @@ describe('an engine', () => {
       docker: { url: socketPath, socketPath },
       underlay,
       changes,
-      wireGuard: { keys: { secret: '', key: '' }, runDir: dir },
       log: () => undefined,
       report,
     };

@@ -33,10 +33,7 @@ export function HostBox({ box, isDense }: { box: Box; isDense: boolean }) {
       <div class="box-load">{isSilent ? <LastHeard host={host} /> : <LoadBars host={host} isBrief />}</div>
       {tiles.length > 0 ? content : <p class="tiles-none">No tasks</p>}
       <footer>
-        <span>
-          {host.address}
-          {host.encryption?.traffic === 'encrypted' && ' · encrypted'}
-        </span>
+        <span>{host.address}</span>
         {!isLost && (
           <Button
             kind="quiet"
