@@ -1,14 +1,13 @@
 /** Finds the versions that no absent host can know of (rule O3). */
-import { hostState, knownHosts } from '../../membership/view.ts';
+import { hostState, viewOf } from '../../membership/view.ts';
 import type { State } from '../../state.ts';
 import { stampedAt } from '../../time.ts';
 import { headerOf } from '../headers.ts';
 
 /** Notes when a host last came or went. Called once a second. */
 export function noteAbsence(state: State): void {
-  const hosts = knownHosts(state)
-    .filter((host) => hostState(state, host) !== 'alive')
-    .map((host) => `${host} ${hostState(state, host)}`)
+  const hosts = viewOf(state)
+    .notAlive.map((host) => `${host} ${hostState(state, host)}`)
     .join();
   if (hosts !== state.absence?.hosts) state.absence = { hosts, since: state.meta.hlc };
 }
