@@ -281,7 +281,7 @@ export function happened(state: State, happening: Happening): void {
   const who = by === null ? null : hostName(state, by);
   const words = EVENT_KINDS[kind].words({ ...subject, detail: happening.change ?? subject.detail });
   const why = words.endsWith('.') ? ` (${cause})` : `: ${cause}`;
-  // Of two reports of one event, readers keep the longer text. So the caller's name is added, and replaces nothing.
+  // Readers keep the longer text when two hosts report one event, so the caller's name is appended to the text.
   const asked = who === null ? '' : `, by an operator on ${who}${caller === null ? '' : ` (${caller})`}`;
   const text = `${words}${cause ? why : ''}${asked}`;
   const id = shared?.id ?? `${state.self}/${stamp}`;
