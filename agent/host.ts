@@ -1,6 +1,8 @@
 /** This host's agent as the API sees it: a member of a mesh, or waiting to become one. */
+
 import type { Range } from '../protocol/addresses/range.ts';
 import type { Membership, Ping } from '../protocol/contract/api.ts';
+import type { InviteNote } from '../protocol/objects/types/invite.ts';
 import type { Member } from './member.ts';
 import type { KeyFiles } from './trust/keys.ts';
 
@@ -23,11 +25,12 @@ export interface Host {
   /** `networkRange` overrides the range in the settings */
   init(networkRange?: Range, options?: EntryOptions): Promise<Membership>;
   join(invite: string, options?: EntryOptions): Promise<Membership>;
+  /** `note` is for the command `recordInvite` */
   invite(options: {
     role?: 'operator' | 'worker' | undefined;
     expiresMs?: number | undefined;
     uses?: number | undefined;
-  }): string;
+  }): { text: string; note: InviteNote };
   /** the files that contain this host's identity */
   keyFiles(): KeyFiles;
   /**

@@ -12,8 +12,9 @@ import { failure } from './contract/errors.ts';
 import type { Effect, Meta } from './effect.ts';
 import { tellRows } from './events/rows.ts';
 import { tellWritten } from './events/tell.ts';
-import { isOperators, learnStoredMembers } from './gossip/apply.ts';
+import { learnStoredMembers } from './gossip/apply.ts';
 import { confirmStored } from './gossip/confirm.ts';
+import { obeyStoredRevocations } from './gossip/revoke.ts';
 import { flood, isFloodTimer } from './gossip/spread.ts';
 import { createGossip } from './gossip/state.ts';
 import { hear } from './hear.ts';
@@ -34,6 +35,7 @@ import { createRandom } from './random.ts';
 import { stepReadOnly } from './read-only.ts';
 import { onEngineEvent } from './reconcile/engine-events.ts';
 import { createLocal } from './reconcile/local.ts';
+import { isOperators } from './records/index.ts';
 import { mergeRow } from './records/merge.ts';
 import type { Row } from './records/row.ts';
 import { createTable, idsOf, ownerBody } from './records/table.ts';
@@ -187,6 +189,7 @@ function onStart(state: State): void {
   state.membership.incarnation = nextIncarnation(state);
   publishSelf(state);
   learnStoredMembers(state, idsOf(state.table, 'member'));
+  obeyStoredRevocations(state);
   noteStoredHosts(state, state.local.rebalancing.arrivals);
   planTick(state);
 }

@@ -57,6 +57,18 @@ export const EVENT_KINDS = {
     when: '`shoal host remove` has removed a host for good.',
     words: (it) => `${it.host} was removed from the mesh`,
   },
+  'host.changes-dropped': {
+    when: 'A host had changes by a removed host that the removing host did not know. They count no more.',
+    words: (it) => `changes by ${it.host} were dropped: the host that removed it did not know them`,
+  },
+  'invite.made': {
+    when: 'A host has made an invite, or a join token for a Docker client.',
+    words: (it) => `the invite ${it.detail} was made`,
+  },
+  'invite.removed': {
+    when: '`shoal invite rm` or `shoal host remove` has ended an invite.',
+    words: (it) => `the invite ${it.detail} was removed`,
+  },
   'host.drained': {
     when: 'The availability of a host was set to `drain`.',
     words: (it) => `${it.host} is drained: its tasks move away`,
@@ -208,6 +220,14 @@ export const EVENT_KINDS = {
   'network.removed': {
     when: '`docker network rm` has removed a network.',
     words: (it) => `network ${it.detail} was removed`,
+  },
+  'encryption.on': {
+    when: '`shoal network encrypt on`, `shoal init --encrypt` or a restore has turned encryption on. The hosts then change over.',
+    words: () => 'encryption between hosts was turned on',
+  },
+  'encryption.off': {
+    when: '`shoal network encrypt off` or a restore has turned encryption off.',
+    words: () => 'encryption between hosts was turned off',
   },
   'network.conflict': {
     when: 'Two hosts created one network at once, with different settings.',

@@ -5,6 +5,7 @@ import { tellRows } from './events/rows.ts';
 import { applyRows } from './gossip/apply.ts';
 import { noteStored } from './gossip/bid-delay.ts';
 import { mayRepair } from './gossip/limits.ts';
+import { tellRemoved } from './gossip/removed.ts';
 import {
   answerBuckets,
   answerHeld,
@@ -23,6 +24,7 @@ import { hearAnnouncement, noteLinkedAt } from './membership/discovery.ts';
 import { onEndpointProbed } from './membership/endpoints.ts';
 import { answerPing, onHeartbeat, onPong } from './membership/news.ts';
 import { answeredProbe } from './membership/probe.ts';
+import { isRevoked } from './membership/revoked.ts';
 import { publishHost } from './membership/self.ts';
 import type { Message } from './message.ts';
 import { onNetwork } from './network/news.ts';
@@ -95,6 +97,7 @@ function onProbed(state: State, probe: number, outcome: ProbeOutcome): void {
  * join takes one round trip, not a heartbeat interval.
  */
 function onPeerUp(state: State, { host, address, port }: Extract<Event, { kind: 'peerUp' }>): void {
+  if (isRevoked(state, host)) return tellRemoved(state, host);
   if (address && port) noteLinkedAt(state, host, { address, port });
   const linked = state.gossip.peers.get(host);
   if (linked) {
@@ -107,6 +110,9 @@ function onPeerUp(state: State, { host, address, port }: Extract<Event, { kind: 
 }
 
 function onMessage(state: State, from: HostId, message: Message): void {
+  // Rows are judged by their own signatures, and those of a revoked host may show a dispute.
+  if (message.type !== 'rows' && isRevoked(state, from))
+    return mayRepair(state, from) ? tellRemoved(state, from) : undefined;
   switch (message.type) {
     case 'rows':
       return onRows(state, from, message.how, message.rows);

@@ -2,6 +2,7 @@
 
 import type { Edit } from './commands/edit-service.ts';
 import type { GuestChange } from './commands/guests.ts';
+import type { InviteOrder } from './commands/invites.ts';
 import type { TagFindings } from './commands/pin.ts';
 import type { PlatformFindings } from './commands/platforms.ts';
 import type { NetworkInput } from './contract/backup.ts';
@@ -78,6 +79,7 @@ type Order =
   | { command: 'removeObject'; type: string; name: string }
   /** a plain container of this host joins or leaves attachable networks */
   | ({ command: 'setGuest' } & GuestChange)
+  | InviteOrder
   | { command: 'editHost'; host: HostId; spec: NodeSpec; version: number }
   /** `rotated`: the roles whose invites are revoked */
   | { command: 'editCluster'; labels: Record<string, string>; rotated: Role[]; version: number }
@@ -101,7 +103,7 @@ type Order =
   | { command: 'unexpose'; routes: Route[] }
   | { command: 'setAvailability'; host: string; availability: Availability }
   | { command: 'setHostLabels'; host: string; set: Record<string, string>; remove: string[] }
-  | { command: 'removeHost'; host: string }
+  | { command: 'removeHost'; host: string; others?: string[]; force?: boolean }
   /** `isThere`: the host has just answered that it has the volume */
   | { command: 'useVolume'; volume: string; host: string; isThere: boolean; isShared?: boolean }
   /** `host` has just got all files of these volumes, which were on this host */
@@ -121,8 +123,8 @@ type Order =
    * V18)
    */
   | { command: 'goodbye' }
-  /** `force`: leave even if no other host is alive */
-  | { command: 'leave'; force?: boolean };
+  /** `force`: leave even if no other host is alive. `withdrawn`: this host's join has failed */
+  | { command: 'leave'; force?: boolean; withdrawn?: boolean };
 
 export type Input = { now: Millis; wall: Millis } & Event;
 

@@ -7,7 +7,9 @@ import { advanceReleases } from './commands/release.ts';
 import { releaseAside, retryOrphans } from './gossip/apply.ts';
 import { collectTombstones } from './gossip/collect.ts';
 import { leaveIfKeyTaken, leaveWhenRemoved } from './gossip/farewell.ts';
-import { forgetRemoved, startDueRepairs } from './gossip/repair.ts';
+import { forgetRemoved } from './gossip/removed.ts';
+import { startDueRepairs } from './gossip/repair.ts';
+import { obeyRevocations, revokeRemoved } from './gossip/revoke.ts';
 import { spread } from './gossip/spread.ts';
 import { invariant } from './invariants.ts';
 import { diskLoad } from './load.ts';
@@ -22,6 +24,7 @@ import { republishOwn } from './membership/self.ts';
 import { publishZone } from './naming/publish.ts';
 import { guestsOf } from './network/guests.ts';
 import { keepLease } from './network/lease.ts';
+import { noteEncryption } from './network/news.ts';
 import { publishNetwork } from './network/plan.ts';
 import { noteAbsence } from './objects/files/absence.ts';
 import { endUnneeded } from './objects/files/needed.ts';
@@ -132,6 +135,7 @@ function judgeHosts(state: State): void {
   // Do this each time, since connections of a removed host end, and its last heartbeats come, after its removal.
   forgetRemoved(state);
   refreshView(state);
+  noteEncryption(state);
 }
 
 function settleRound(state: State, touched: Set<string>): void {
@@ -276,6 +280,7 @@ export function tick(state: State): void {
   state.out.mustPersist = state.out.put.size > 0 || state.out.remove.size > 0;
   releaseAside(state);
   retryOrphans(state);
+  obeyRevocations(state);
   judgeHosts(state);
   refute(state);
   continueHostProbes(state);
@@ -313,6 +318,7 @@ function review(state: State): void {
   retryRivals(state);
   lookAgain(state);
   keepCopies(state);
+  revokeRemoved(state);
   shareKeys(state);
   noteAbsence(state);
   endQuarantines(state);

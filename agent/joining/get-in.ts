@@ -1,5 +1,7 @@
 /** Takes a host with a new identity into its mesh, and out again if that fails. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { ownLimit, surplusText } from '../../protocol/invites/list.ts';
 import type { Member } from '../member.ts';
 import { saveIdentity } from '../trust/keys.ts';
 import { checkMembers } from './check.ts';
@@ -10,6 +12,8 @@ import { JOIN_MS } from './patience.ts';
 const WITHDRAW_MS = 5_000;
 /** Time for that record to reach the neighbours before the links close. */
 const FAREWELL_MS = 500;
+/** Time for the certificates of hosts that join through other members at the same moment to arrive. */
+const RIVALS_MS = 1_000;
 
 /** Returns lines on members that were not reached. Throws one line if this host cannot work in the mesh. */
 export async function getIn(
@@ -23,6 +27,9 @@ export async function getIn(
   // The members know this host now. If its agent ends during the check, it must come back as the same host.
   saveIdentity(dataDir, member.identity);
   const { fault, notes } = await checkMembers(member, deadline);
+  if (member.loop.read(ownLimit) !== undefined) await sleep(RIVALS_MS);
+  const surplus = member.loop.read(surplusText);
+  if (surplus !== null) throw new Error(surplus);
   if (fault === null) return notes;
   if (force) return [fault, ...notes];
   throw new Error(`${fault}; \`shoal join --force\` joins anyway`);
@@ -31,7 +38,9 @@ export async function getIn(
 /** Tells the members that know this host that it has left. Otherwise they would list it as failed for ever. */
 export async function withdraw({ loop }: Member): Promise<void> {
   if (loop.read((state) => state.gossip.peers.size === 0)) return;
-  const told = new Promise((resolve) => loop.command({ command: 'leave', force: true }, resolve));
+  const told = new Promise((resolve) =>
+    loop.command({ command: 'leave', force: true, withdrawn: true }, resolve),
+  );
   await Promise.race([told, sleep(WITHDRAW_MS)]);
   await sleep(FAREWELL_MS);
 }

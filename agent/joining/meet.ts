@@ -1,6 +1,8 @@
 /** The first step of a join: dials the addresses of an invite until a member has sent its list of members. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Address, HostId } from '../../protocol/identity.ts';
+import { INVITE_REFUSED } from '../../protocol/invites/judge.ts';
 import { isStarting } from '../../protocol/membership/unproven.ts';
 import { knownHosts } from '../../protocol/membership/view.ts';
 import type { Member } from '../member.ts';
@@ -109,6 +111,9 @@ async function dial(member: Joining, door: Door): Promise<boolean> {
     note(door, BUSY, false);
     return true;
   } catch (error) {
+    const [, reason] = textOf(error).split(`refused this host: ${INVITE_REFUSED}`);
+    if (reason !== undefined)
+      throw new Error(`${door.address}:${door.port} refused this host: ${INVITE_REFUSED}${reason}`);
     if (isSlow(startedAt)) note(door, BUSY, true);
     else Object.assign(door, { fault: textOf(error), isBusy: false });
     return knowsMember(member, []);

@@ -11,11 +11,12 @@ import { connectDocker, type DockerTarget } from '../engine/docker/connection.ts
 import { localDocker } from '../engine/engine.ts';
 import type { Settings } from '../settings.ts';
 import { hasLegacyTables } from '../system/firewall-openings.ts';
-import { BRIDGES, ECHO_PORTS, TUNNEL, TUNNEL_PORT } from '../system/link-names.ts';
+import { BRIDGES, ECHO_PORTS, TUNNEL, TUNNEL_PORT, WIREGUARD, WIREGUARD_PORT } from '../system/link-names.ts';
 import type { Log } from '../system/log.ts';
 import { lineToOpen, type Passage } from './blocked-by.ts';
 import { type BridgeAddress, findBridge } from './bridge-address.ts';
 import { missingChains, usesIptables } from './docker-chains.ts';
+import { usesWireGuard } from './encrypted-rules.ts';
 import { askFromContainer } from './from-container.ts';
 import type { Network } from './network.ts';
 import type { RuleChanges } from './rule-changes.ts';
@@ -160,7 +161,7 @@ async function blockedFaults({ resolver, network, port }: Options): Promise<stri
   else if (isCutOff) {
     const line = await lineToOpen(inputOf(resolver, plan, port));
     // Without a line to open this host's firewall, the fault may be at the other end.
-    if (line !== '') found.push(`${WHAT.tunnel}; let it pass: ${line}`);
+    if (line !== '') found.push(`${WHAT.tunnel(plan)}; let it pass: ${line}`);
   }
   if (isOut) found.push(`${WHAT.ways}; ${await opened(forwardOf(bridge))}`);
   return found;
@@ -172,9 +173,14 @@ async function answering(resolvers: string[]): Promise<string[]> {
   return resolvers.filter((_, at) => heard[at]);
 }
 
+/** With encryption, the tunnel's own packets still pass the firewall, after WireGuard has decrypted them. */
+const tunnelPorts = (plan: NetworkPlan | null): number[] =>
+  plan && usesWireGuard(plan) ? [TUNNEL_PORT, WIREGUARD_PORT] : [TUNNEL_PORT];
+
 const WHAT = {
   questions: 'the firewall of this host blocks DNS questions of containers, so they find no names',
-  tunnel: `containers of other hosts cannot be reached, perhaps because of this host's firewall: it must allow UDP ${TUNNEL_PORT} and the packets inside that tunnel`,
+  tunnel: (plan: NetworkPlan | null) =>
+    `containers of other hosts cannot be reached, perhaps because of this host's firewall: it must allow UDP ${tunnelPorts(plan).join(' and ')} and the packets inside that tunnel`,
   ways: 'the firewall of this host blocks packets from its containers to those of other hosts',
 };
 
@@ -187,11 +193,12 @@ function inputOf(resolver: string, plan: NetworkPlan | null, port: number): Pass
   if (!plan) return { hook: 'input', nft: [names], firewalld: ['--zone=docker --add-interface=docker0'] };
   const ports = `{ 53, ${port}, ${ECHO_PORTS.first}-${ECHO_PORTS.last} }`;
   const inside = `ip saddr ${plan.range} ip daddr ${plan.range} meta l4proto { tcp, udp } th dport ${ports}`;
-  const firewalld = [TUNNEL, BRIDGES[0]].map((device) => `--zone=docker --add-interface=${device}`);
+  const devices = [TUNNEL, BRIDGES[0], ...(usesWireGuard(plan) ? [WIREGUARD] : [])];
+  const firewalld = devices.map((device) => `--zone=docker --add-interface=${device}`);
   return {
     hook: 'input',
-    nft: [names, inside, `udp dport ${TUNNEL_PORT}`],
-    firewalld: [...firewalld, `--add-port=${TUNNEL_PORT}/udp`],
+    nft: [names, inside, ...tunnelPorts(plan).map((udp) => `udp dport ${udp}`)],
+    firewalld: [...firewalld, ...tunnelPorts(plan).map((udp) => `--add-port=${udp}/udp`)],
   };
 }
 

@@ -7,6 +7,7 @@ import { addressIn, blockText } from '../../protocol/addresses/range.ts';
 import { METRICS_PORT } from '../../protocol/contract/names.ts';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
 import { BRIDGES, DEVICES, PORT_MARK, quoted, TABLE, TUNNEL, TUNNEL_PORT } from '../system/link-names.ts';
+import { encryptedOf, endsOf } from './encrypted-rules.ts';
 import { directLinks } from './links.ts';
 import { BLOCK, blockSetOf, byResident, emptied, setOf } from './nft-text.ts';
 import { clientPorts, routedRepliesOf, strayReplies, TO_SERVICES, translatedOf } from './translated.ts';
@@ -18,10 +19,7 @@ export const NO_RULES = emptied('ip', TABLE) + emptied('bridge', TABLE);
 export const rulesOf = (plan: NetworkPlan, links = directLinks(plan), mac = ''): string => `
 ${NO_RULES}
 table ip ${TABLE} {
-  ${setOf(
-    'hosts',
-    plan.peers.map(({ address }) => address),
-  )}
+  ${setOf('hosts', [...plan.peers.map(({ address }) => address), ...endsOf(plan.peers)])}
   ${setOf(
     'resolvers',
     plan.peers.map(({ block }) => addressIn(block, 1)),
@@ -33,6 +31,7 @@ table ip ${TABLE} {
   ${blocksOf(plan)}
   ${circlesOf(plan)}
   ${translatedOf(plan)}
+  ${encryptedOf(plan, links)}
   chain arriving {
     type filter hook prerouting priority -301; policy accept;
     ${byWrongDevice} drop

@@ -3,14 +3,22 @@ import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
 import { openNames } from '../dns/link-local.ts';
-import { bringLegacyOpenings, bringOpenings, MARK, openingsOf } from '../system/firewall-openings.ts';
+import {
+  bringLegacyOpenings,
+  bringOpenings,
+  MARK,
+  openingsOf,
+  WIREGUARD_OPENING,
+} from '../system/firewall-openings.ts';
 import type { Log } from '../system/log.ts';
+import { usesWireGuard } from './encrypted-rules.ts';
 import { directLinks, programLinks } from './links.ts';
 import type { RuleChanges } from './rule-changes.ts';
 import { openTables } from './tables.ts';
 import { type Touched, watchTouches } from './touched.ts';
 import type { Underlay } from './underlay.ts';
 import { openReflector } from './ways-back.ts';
+import type { WireGuard } from './wireguard.ts';
 
 export interface Kernel {
   /** true if everything is programmed except the list of containers, which changes all the time */
@@ -43,7 +51,13 @@ function keyOf({ circles: _circles, residents: _residents, ...rest }: NetworkPla
 }
 
 /** `again`: asks for another call of `programRules`. */
-export function openKernel(underlay: Underlay, changes: RuleChanges, log: Log, again: () => void): Kernel {
+export function openKernel(
+  underlay: Underlay,
+  changes: RuleChanges,
+  wireGuard: WireGuard,
+  log: Log,
+  again: () => void,
+): Kernel {
   const touches = watchTouches(changes, underlay);
   const tables = openTables(again);
   const reflect = openReflector();
@@ -85,9 +99,11 @@ export function openKernel(underlay: Underlay, changes: RuleChanges, log: Log, a
       if (isCleared) await openNames();
       const servesMetrics = plan.metricsReaders !== undefined;
       const openings = openingsOf(plan.range, underlay.listen.port, servesMetrics, directLinks(plan));
+      if (usesWireGuard(plan)) openings.push(WIREGUARD_OPENING);
       if (isCleared || touched.rules) await bringOpenings(MARK, openings, isCleared);
       else await bringLegacyOpenings(MARK, openings);
       await forward();
+      await wireGuard.program(plan, touched.links);
       const hasNewTunnel = (isNew || touched.links) && (await programLinks(plan, underlay, isNew));
       if (hasNewTunnel) {
         await tables.rewire(plan.block);

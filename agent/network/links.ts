@@ -120,7 +120,8 @@ export function linksOf(plan: NetworkPlan, subnets = ownSubnets()): Links {
     if (elsewhere.includes(peer.block)) continue;
     const end = addressIn(peer.block, 0);
     links.neighbours.push(`${end} lladdr ${peer.mac}`);
-    links.forwarding.push(`${peer.mac} dst ${peer.address}`);
+    // Without WireGuard's route to that end the tunnel would lead into itself, and the kernel drops the packet (rule X3).
+    links.forwarding.push(`${peer.mac} dst ${peer.encryption?.sends ? end : peer.address}`);
     const link = linkTo(peer, subnets);
     const via = link ? `via ${peer.address} dev ${link}` : `via ${end} dev ${TUNNEL} onlink`;
     const mtu = link ? peer.mtu : peer.mtu - TUNNEL_BYTES;
@@ -199,6 +200,6 @@ function changes(
   ];
 }
 
-async function batch(tool: 'ip' | 'bridge', lines: string[]): Promise<void> {
+export async function batch(tool: 'ip' | 'bridge', lines: string[]): Promise<void> {
   if (lines.length > 0) await run(tool, ['-batch', '-'], `${lines.join('\n')}\n`);
 }

@@ -4,11 +4,11 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Block, blockText } from '../../protocol/addresses/range.ts';
-import type { NetworkPeer, NetworkPlan } from '../../protocol/network/plan.ts';
+import { type NetworkPeer, type NetworkPlan, WIREGUARD_BYTES } from '../../protocol/network/plan.ts';
 import type { HostNetwork } from '../../protocol/network/state.ts';
 import { CallFailed, connectDocker, type DockerTarget } from '../engine/docker/connection.ts';
 import { bringOpenings, MARK } from '../system/firewall-openings.ts';
-import { TUNNEL, TUNNEL_BYTES, TUNNEL_PORT } from '../system/link-names.ts';
+import { TUNNEL, TUNNEL_BYTES, TUNNEL_PORT, WIREGUARD_PORT } from '../system/link-names.ts';
 import type { Log } from '../system/log.ts';
 import { everySeconds } from '../system/periodic.ts';
 import { ensureBridge, removeBridges } from './bridge.ts';
@@ -21,6 +21,8 @@ import type { RuleChanges } from './rule-changes.ts';
 import { removeTables } from './tables.ts';
 import type { Touched } from './touched.ts';
 import type { Underlay } from './underlay.ts';
+import { openWireGuard, type WireGuardOptions } from './wireguard.ts';
+import { removeDevice } from './wireguard-device.ts';
 
 /** The documentation promises repair within five seconds. */
 const LOOK_EVERY_S = 4;
@@ -33,6 +35,17 @@ const PATH_NEWS: Record<PathNews, string> = {
   routed: 'can be reached by published ports only: this host has another route to those addresses',
 };
 
+const ENCRYPTED_PATH_NEWS: Record<PathNews, string> = {
+  reached: PATH_NEWS.reached,
+  blocked: `cannot be reached: allow UDP ${WIREGUARD_PORT} between the hosts, and install WireGuard on both`,
+  routed: 'cannot be reached: this host has another route to those addresses',
+};
+
+function logPath(log: Log, { block, address, encryption }: NetworkPeer, news: PathNews): void {
+  const text = (encryption?.sends ? ENCRYPTED_PATH_NEWS : PATH_NEWS)[news];
+  log(news === 'reached' ? 'info' : 'warn', `containers of ${address} at ${blockText(block)} ${text}`);
+}
+
 export interface Network {
   /** replaces the last plan; never throws */
   program(plan: NetworkPlan): void;
@@ -40,7 +53,7 @@ export interface Network {
   look(): void;
   /**
    * the present state; `lost`: blocks of hosts whose containers cannot be reached; `blocked`: one line for each port of a service that
-   * does not work here; `hindrance`: why the fast path is off
+   * does not work here, and for WireGuard if it does not; `hindrance`: why the fast path is off
    */
   status(): {
     plan: NetworkPlan | null;
@@ -59,6 +72,7 @@ export interface NetworkOptions {
   docker: DockerTarget;
   underlay: Underlay;
   changes: RuleChanges;
+  wireGuard: WireGuardOptions;
   log: Log;
   /** tells the core that containers can be attached, or in one line why they never can */
   report(up: HostNetwork | null, failure: string | null): void;
@@ -88,7 +102,8 @@ function partsOf(whole: NetworkPlan, { taken }: Underlay): Parts {
   return { whole, withPorts, now, routed: whole.peers.filter(isElsewhere) };
 }
 
-export function openNetwork({ docker, underlay, changes, log, report }: NetworkOptions): Network {
+export function openNetwork(options: NetworkOptions): Network {
+  const { docker, underlay, changes, log, report } = options;
   const connection = connectDocker(docker);
   let plan: Parts | null = null;
   let bridge: Bridge | null = null;
@@ -102,18 +117,19 @@ export function openNetwork({ docker, underlay, changes, log, report }: NetworkO
   /** true once the network closes; the core may still send plans */
   let isOver = false;
 
-  const paths = watchPaths(({ block, address }, news) => {
-    const where = `containers of ${address} at ${blockText(block)}`;
-    log(news === 'reached' ? 'info' : 'warn', `${where} ${PATH_NEWS[news]}`);
+  const paths = watchPaths((peer, news) => {
+    logPath(log, peer, news);
     tell();
   });
-  const kernel = openKernel(underlay, changes, log, () => next());
+  const wireGuard = openWireGuard(options.wireGuard, underlay, log, () => look());
+  const kernel = openKernel(underlay, changes, wireGuard, log, () => next());
   const ports = openPorts(connection, log, () => next());
   const tell = (): void => {
     if (!bridge) return;
     const blocked = ports.faults();
     const up: HostNetwork = {
       ...bridge,
+      ...wireGuard.news(),
       mtu: underlay.mtu(),
       lost: paths.lost(),
       ...(blocked.length > 0 && { blocked }),
@@ -127,7 +143,8 @@ export function openNetwork({ docker, underlay, changes, log, report }: NetworkO
   const succeed = (found: Bridge, { peers }: NetworkPlan, routed: NetworkPeer[]): void => {
     if (trouble !== '') log('info', 'the overlay network works again');
     trouble = '';
-    bridge = found;
+    const encryptedTo = peers.flatMap(({ block, encryption }) => (encryption?.sends ? block : []));
+    bridge = { ...found, encryptedTo };
     paths.follow(peers, routed);
     tell();
   };
@@ -142,10 +159,11 @@ export function openNetwork({ docker, underlay, changes, log, report }: NetworkO
   };
 
   /** Asks Docker only when its networks may have changed, or when it did not answer last time. */
-  const bridgeFor = async (block: Block, { links }: Touched): Promise<Bridge> => {
+  const bridgeFor = async ({ block, isEncrypted }: NetworkPlan, { links }: Touched): Promise<Bridge> => {
     if (isBridgeSure && bridge?.block === block && bridge.former.length === 0 && !links) return bridge;
     isBridgeSure = false;
-    const found = await ensureBridge(connection, block, underlay.mtu() - TUNNEL_BYTES);
+    const mtu = underlay.mtu() - TUNNEL_BYTES - (isEncrypted ? WIREGUARD_BYTES : 0);
+    const found = await ensureBridge(connection, block, mtu);
     isBridgeSure = true;
     return found;
   };
@@ -160,7 +178,7 @@ export function openNetwork({ docker, underlay, changes, log, report }: NetworkO
       }
       isDue = false;
       const touched = kernel.touched();
-      const ensured = bridgeFor(now.block, touched);
+      const ensured = bridgeFor(now, touched);
       // Go on while Docker is away: its containers may run on, and other hosts come and go.
       await (told === '' ? ensured : ensured.catch(() => undefined));
       const isRenewed = await kernel.lookOver(now, touched);
@@ -192,6 +210,7 @@ export function openNetwork({ docker, underlay, changes, log, report }: NetworkO
     plan = null;
     await work;
     paths.close();
+    wireGuard.close();
     ports.close();
   };
   return {
@@ -209,13 +228,14 @@ export function openNetwork({ docker, underlay, changes, log, report }: NetworkO
       plan: plan?.whole ?? null,
       trouble,
       lost: paths.lost(),
-      blocked: ports.faults(),
+      blocked: [...wireGuard.faults(), ...ports.faults()],
       hindrance: kernel.hindrance(),
     }),
     remove: async () => {
       await stop();
       await removePorts();
       await removeLinks();
+      await removeDevice();
       if (await removeBridges(connection)) {
         await removeTables();
         await bringOpenings(MARK, []);

@@ -16,6 +16,7 @@ import { checkTools } from '../system/tools.ts';
 import { type Network, openNetwork } from './network.ts';
 import { type RuleChanges, watchRuleChanges } from './rule-changes.ts';
 import { readMtu, readRoutedSubnets, type Underlay } from './underlay.ts';
+import { keysOf } from './wireguard-config.ts';
 
 /** Name that one agent of a machine claims for the overlay network: rules and devices of two would be the same. */
 const CLAIM = 'shoal-flat-network';
@@ -28,6 +29,8 @@ export interface FlatNetwork {
 
 export interface FlatNetworkOptions {
   settings: Settings;
+  /** private half of this host's sealing key */
+  sealingSeed: Uint8Array;
   changes: RuleChanges;
   log: Log;
   /** true: this host has had one, and its remains are removed if there should be none */
@@ -105,7 +108,7 @@ async function open(options: FlatNetworkOptions, path: 'vxlan' | 'host-gw'): Pro
 const mtuOf = (settings: Settings): number => settings.mtu ?? readMtu(settings.advertise);
 
 const driverOf = (
-  { settings, changes, log, report }: Omit<FlatNetworkOptions, 'hadOne' | 'name'>,
+  { settings, sealingSeed, changes, log, report }: Omit<FlatNetworkOptions, 'hadOne' | 'name'>,
   docker: DockerTarget,
   taken: Underlay['taken'],
 ): Network =>
@@ -118,6 +121,7 @@ const driverOf = (
       taken,
     },
     changes,
+    wireGuard: { keys: keysOf(sealingSeed), runDir: settings.runDir },
     log,
     report,
   });
@@ -132,7 +136,9 @@ export async function takeLeftoversAway(settings: Settings, log: Log): Promise<v
   const changes = watchRuleChanges();
   try {
     await checkTools();
-    const network = driverOf({ settings, changes, log, report: () => undefined }, docker, []);
+    // This driver gets no plan, so its key is never used.
+    const sealingSeed = new Uint8Array(32);
+    const network = driverOf({ settings, sealingSeed, changes, log, report: () => undefined }, docker, []);
     await network.remove();
     await network.close();
   } catch (error) {

@@ -33,6 +33,8 @@ export interface Answer<T> {
   data: T;
   kept?: Kept;
   notInFile?: string[];
+  /** warnings of this route, beside those that every answer has */
+  warnings?: string[];
 }
 
 /** Routes that stream their answer, without an envelope. */
@@ -82,11 +84,14 @@ export function memberOf(request: Pick<Request, 'host'>): Member {
 }
 
 /** Adds to an answer how fresh it is. */
-export function envelopeOf<T>({ host }: Pick<Request, 'host'>, answer: Answer<T>): Envelope<T> {
+export function envelopeOf<T>(
+  { host }: Pick<Request, 'host'>,
+  { warnings: own = [], ...answer }: Answer<T>,
+): Envelope<T> {
   const { name, member } = host;
   if (!member) return { ...answer, freshness: { host: name, hosts: [], silent: [], warnings: [] } };
   const { warnings, ...fresh } = member.loop.read(freshness);
-  return { ...answer, freshness: { ...fresh, warnings: [...warnings, ...member.firewall.known()] } };
+  return { ...answer, freshness: { ...fresh, warnings: [...warnings, ...member.firewall.known(), ...own] } };
 }
 
 export const read = <T>(request: Pick<Request, 'host'>, query: (state: State) => T): T =>

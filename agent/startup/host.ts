@@ -4,6 +4,7 @@ import { existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Membership } from '../../protocol/contract/api.ts';
 import { failure } from '../../protocol/contract/errors.ts';
+import { noteOf } from '../../protocol/invites/uses.ts';
 import { meshLevel } from '../../protocol/membership/level.ts';
 import { addressOf, hostState, knownHosts } from '../../protocol/membership/view.ts';
 import type { State } from '../../protocol/state.ts';
@@ -25,7 +26,7 @@ import type { Log } from '../system/log.ts';
 import { BUILD, VERSION } from '../system/version.ts';
 import { hasIdentity, type Identity, identityPath, loadIdentity, readKeyFiles } from '../trust/keys.ts';
 import { initMesh, joinMesh, makeInvite } from '../trust/membership-files.ts';
-import { createNodeCrypto } from '../trust/node-crypto.ts';
+import { createNodeCrypto, sha256 } from '../trust/node-crypto.ts';
 import { startMember } from './member.ts';
 
 const OTHERS_IN_INVITE = 3;
@@ -171,25 +172,11 @@ export async function createHost(settings: Settings, log: Log): Promise<Host> {
       meshLevel: member?.loop.read(meshLevel),
       ready: member?.loop.read((state) => state.local.isReady) ?? false,
     }),
-    init: async (range, options) => {
-      let rootKey: string | undefined;
-      try {
-        const made = await become(
-          () => {
-            const { identity, rootKeyPath } = refusing(() => initMesh(settings.dataDir, Date.now()));
-            rootKey = rootKeyPath;
-            return { identity, addresses: [] };
-          },
-          { ...options, range },
-        );
-        log('info', 'move the root key to a safe place: hosts do not need it to run', { path: rootKey });
-        return made;
-      } catch (error) {
-        // Delete the root key of a failed `init`: an operator might mistake it for the key of another mesh.
-        if (rootKey !== undefined) rmSync(rootKey, { force: true });
-        throw error;
-      }
-    },
+    init: (range, options) =>
+      become(() => ({ identity: refusing(() => initMesh(settings.dataDir, Date.now())), addresses: [] }), {
+        ...options,
+        range,
+      }),
     join: (invite, options = {}) =>
       become(() => refusing(() => joinMesh(settings.dataDir, invite, Date.now())), options),
     invite: ({ role = 'operator', expiresMs = INVITE_MS, uses }) => {
@@ -204,7 +191,10 @@ export async function createHost(settings: Settings, log: Log): Promise<Host> {
         wall: Date.now(),
         ...(uses === undefined ? {} : { uses }),
       };
-      return refusing(() => makeInvite(identity, createNodeCrypto(identity.signing.seed), options)).text;
+      const { text, certificate } = refusing(() =>
+        makeInvite(identity, createNodeCrypto(identity.signing.seed), options),
+      );
+      return { text, note: noteOf(certificate, sha256) };
     },
     keyFiles: () => {
       if (!member) throw new ApiError('NOT_A_MEMBER', 'this host is not a member of a mesh');

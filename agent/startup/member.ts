@@ -197,6 +197,7 @@ async function openNetworks({ settings, identity, log, inbox, closers }: Parts, 
   const changes = watchRuleChanges();
   closers.push(async () => changes.close());
   const flat = await openFlatNetwork({
+    sealingSeed: identity.sealing.seed,
     settings,
     changes,
     log,

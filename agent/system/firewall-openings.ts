@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { METRICS_PORT } from '../../protocol/contract/names.ts';
-import { ECHO_PORTS, PORT_MARKS, TUNNEL, TUNNEL_PORT } from './link-names.ts';
+import { ECHO_PORTS, PORT_MARKS, TUNNEL, TUNNEL_PORT, WIREGUARD_PORT } from './link-names.ts';
 import { run, type Tool } from './tools.ts';
 
 export interface Opening {
@@ -52,6 +52,13 @@ export const openingsOf = (
   // The tunnel's rule comes first, since nearly all packets are its own. Our own firewall has checked who sent them.
   { table: 'filter', chain: 'INPUT', match: `-p udp -m udp --dport ${TUNNEL_PORT}` },
 ];
+
+/** Lets in WireGuard's packets from any address: it answers only those of its peers, wherever a NAT router has put them. */
+export const WIREGUARD_OPENING: Opening = {
+  table: 'filter',
+  chain: 'INPUT',
+  match: `-p udp -m udp --dport ${WIREGUARD_PORT}`,
+};
 
 /** Lists the openings that let containers anywhere on this host ask it for names. */
 export const openingsOfNames = (address: string): Opening[] =>

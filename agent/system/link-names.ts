@@ -2,9 +2,11 @@
 
 /** device that carries packets to other hosts */
 export const TUNNEL = 'shoalvx';
+/** device that encrypts the tunnel's packets; it exists only in an encrypted network */
+export const WIREGUARD = 'shoalwg';
 /** Docker's bridge; the second one is used while containers move to other addresses */
 export const BRIDGES = ['shoal0', 'shoal1'] as const;
-export const DEVICES: readonly string[] = [...BRIDGES, TUNNEL];
+export const DEVICES: readonly string[] = [...BRIDGES, TUNNEL, WIREGUARD];
 /** Beginning of the link's name by which the firewall is checked. Docker's own names continue in lower case after `veth`. */
 export const PROBE_LINK = 'vethS';
 
@@ -17,6 +19,8 @@ export const TUNNEL_PORT = 7948;
 export const TUNNEL_ID = 7948;
 /** TCP ports for large packets of a network check, only inside the tunnel; each running check has one */
 export const ECHO_PORTS = { first: 7948, last: 7957 };
+/** UDP port of WireGuard, which carries the tunnel's packets when the network is encrypted */
+export const WIREGUARD_PORT = 7949;
 /** bytes that the tunnel adds to a packet */
 export const TUNNEL_BYTES = 50;
 /** protocol number that marks our routes */

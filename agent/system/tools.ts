@@ -1,5 +1,6 @@
 /** Runs the programs that configure the kernel. They get whole lists on standard input, and no shell is used. */
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
 
 /** Each program with the name of its package in Debian and its relatives. */
 const PACKAGES = {
@@ -13,6 +14,8 @@ const PACKAGES = {
   conntrack: 'conntrack',
   nsenter: 'util-linux',
   'firewall-cmd': 'firewalld',
+  wg: 'wireguard-tools',
+  'wireguard-go': 'wireguard-go',
 } as const;
 
 export type Tool = keyof typeof PACKAGES;
@@ -20,10 +23,10 @@ export type Tool = keyof typeof PACKAGES;
 const DEADLINE_MS = 10_000;
 
 /** Returns the program's output. Rejects with one line when it is missing, fails or hangs. */
-export function run(tool: Tool, args: string[], input = ''): Promise<string> {
+export function run(tool: Tool, args: string[], input = '', options: SpawnOptions = {}): Promise<string> {
   const { promise, resolve, reject } = Promise.withResolvers<string>();
   // The streams are missing when this process has no free descriptors.
-  const child: ChildProcess = spawn(tool, args, { timeout: DEADLINE_MS, killSignal: 'SIGKILL' });
+  const child: ChildProcess = spawn(tool, args, { ...options, timeout: DEADLINE_MS, killSignal: 'SIGKILL' });
   child.on('error', (error) => reject(new Error(whyNot(tool, error))));
   const printed: Record<'out' | 'err', string> = { out: '', err: '' };
   child.stdout?.setEncoding('utf8').on('data', (text: string) => {
@@ -43,6 +46,9 @@ export function run(tool: Tool, args: string[], input = ''): Promise<string> {
   child.stdin?.on('error', () => undefined).end(input);
   return promise;
 }
+
+export const isInstalled = (tool: Tool): boolean =>
+  (process.env['PATH'] ?? '').split(':').some((folder) => existsSync(`${folder}/${tool}`));
 
 function whyNot(tool: Tool, error: Error): string {
   const isMissing = 'code' in error && error.code === 'ENOENT';

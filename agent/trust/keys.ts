@@ -60,36 +60,19 @@ export function saveIdentity(dataDir: string, identity: Identity): void {
   writePrivateFile(identityPath(dataDir), `${text}\n`);
 }
 
-/**
- * Writes the mesh's root key, once, at `init`. The file name contains the mesh's id, so that a later mesh of this
- * host cannot overwrite it.
- */
-export function saveRootKey(dataDir: string, mesh: MeshId, seed: Uint8Array): string {
-  const path = rootKeyPath(dataDir, mesh);
-  const note = [
-    `# Root key of the shoal mesh ${mesh} (Ed25519 private key, base64url).`,
-    '# The agent does not need it. Move it to a safe place off this host: whoever holds it can admit hosts,',
-    '# and it decides when two operators revoke each other.',
-  ];
-  writePrivateFile(path, `${note.join('\n')}\n${toText(seed)}\n`);
-  return path;
-}
-
-/** Texts of the identity file, and of the root key's file if it is still beside it. */
+/** Texts of the identity file, and of the root key's file if a version before 0.3 has left one beside it. */
 export interface KeyFiles {
   identity: string;
   root: string | null;
 }
 
 export function readKeyFiles(dataDir: string, mesh: MeshId): KeyFiles {
-  const root = rootKeyPath(dataDir, mesh);
+  const root = join(dataDir, `root-${mesh}.key`);
   return {
     identity: readFileSync(identityPath(dataDir), 'utf8'),
     root: existsSync(root) ? readFileSync(root, 'utf8') : null,
   };
 }
-
-const rootKeyPath = (dataDir: string, mesh: MeshId): string => join(dataDir, `root-${mesh}.key`);
 
 /**
  * Writes a file of mode 0600 atomically, even across a power cut: writes a temporary file, syncs and renames it,

@@ -11,7 +11,7 @@ import {
 } from '../../protocol/trust/certificate.ts';
 import { type Crypto, keyId } from '../../protocol/trust/crypto.ts';
 import { formatInvite, parseInvite } from '../../protocol/trust/invite.ts';
-import { hasIdentity, type Identity, loadIdentity, saveIdentity, saveRootKey } from './keys.ts';
+import { hasIdentity, type Identity, loadIdentity, saveIdentity } from './keys.ts';
 import {
   createVerifier,
   generateKeys,
@@ -28,17 +28,19 @@ const DAY_MS = 86_400_000;
  */
 const HOST_LIFETIME_MS = 20 * 365 * DAY_MS;
 
-/** Makes the root key, this host's keys and its operator certificate. Throws one line if the host is already a member. */
-export function initMesh(dataDir: string, wall: number): { identity: Identity; rootKeyPath: string } {
+/**
+ * Makes this host's keys and its operator certificate. The root key signs only that, and is never stored (rule T11). Throws one
+ * line if the host is already a member.
+ */
+export function initMesh(dataDir: string, wall: number): Identity {
   refuseMember(dataDir);
   const root = generateKeys('ed25519');
   const mesh = keyId(root.publicKey, sha256);
   const keys = hostKeys();
   const certificate = hostCertificate({ mesh, keys, role: 'operator', issuer: root, notBefore: wall });
-  const rootKeyPath = saveRootKey(dataDir, mesh, root.seed);
   const identity = identityOf(mesh, keys, [certificate]);
   saveIdentity(dataDir, identity);
-  return { identity, rootKeyPath };
+  return identity;
 }
 
 /**

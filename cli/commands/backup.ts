@@ -65,7 +65,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .argument('[file]', 'the file to write; - is standard output')
     .option(
       '--keys',
-      "include secrets and this host's private keys, and the mesh's root key if it is still here",
+      "include secrets and this host's private keys, and the root key of an older mesh if it is here",
     )
     .action((file: string | undefined, { keys = false }: { keys?: boolean }) =>
       act((context) => backup(context, file, keys)),

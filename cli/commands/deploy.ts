@@ -1,5 +1,7 @@
 /** `shoal deploy [-f FILE]... [STACK]`: translates compose files, deploys their services, and waits until they run. */
+
 import type { DeployResult } from '../../protocol/contract/api.ts';
+import { ENCRYPTED_LABEL } from '../../protocol/contract/labels.ts';
 import type { PullChoice, ServiceSpec } from '../../protocol/contract/spec.ts';
 import { wantedOf } from '../../protocol/contract/standing.ts';
 import { pullOption } from '../arguments/pull-option.ts';
@@ -15,6 +17,7 @@ import { listUnnamed, tellUnnamed } from '../deploy/unnamed-notes.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
 import { oneLine } from '../output/output.ts';
 import { table } from '../output/table.ts';
+import { readEncryption } from '../wait/encryption.ts';
 import { monitorQuery, type ReleaseOptions, settle, withReleaseOptions } from '../wait/settle.ts';
 import { type CommandModule, collect } from './command.ts';
 
@@ -94,9 +97,18 @@ const withBuilt = async (
   return buildImages(context, services, builds, dryRun ? 'dry' : mode);
 };
 
+/** An older agent would store such a network, and send its packets in the clear. */
+const checkEncryption = async (context: Context, services: readonly ServiceSpec[]): Promise<void> => {
+  const [networks] = services.flatMap(({ Labels }) => Labels?.[ENCRYPTED_LABEL] ?? []);
+  if (networks === undefined || (await readEncryption(context))) return;
+  const message = `network ${networks} asks for encryption, which this agent cannot give: run \`shoal host upgrade --all\` first`;
+  throw new CommandError({ code: 'NOT_ALLOWED', message });
+};
+
 const deploy = async (context: Context, stackName: string | undefined, options: Options): Promise<number> => {
   const { stack, services: written, files, builds, binds, notes } = await load(context, stackName, options);
   tellNotes(context, notes);
+  await checkEncryption(context, written);
   const given = withClientProxies(context, stack, written);
   const { prune, pull } = options;
   const rest = { stack, ...(files.length > 0 && { files }), ...(prune && { prune }) };

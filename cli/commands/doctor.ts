@@ -1,9 +1,11 @@
 /** `shoal doctor [--network]`: checks that hosts and containers reach each other and that ports and domains answer. */
+
 import type { Envelope, Freshness, NetworkInfo } from '../../protocol/contract/api.ts';
 import type { EntryInfo } from '../../protocol/contract/domains.ts';
 import { type Context, show } from '../context.ts';
 import { CommandError, EXIT } from '../failure.ts';
 import { count, oneLine } from '../output/output.ts';
+import { encryptionLines } from '../output/pairs.ts';
 import { type Cell, table } from '../output/table.ts';
 import type { CommandModule } from './command.ts';
 
@@ -46,6 +48,7 @@ const describe = (info: NetworkInfo, freshness: Freshness, context: Context): st
       style,
     ),
     '',
+    ...encryptionLines(info, style),
   ];
   if (pairs.length > 0)
     lines.push(

@@ -28,11 +28,16 @@ const setAvailability = async (
   show(context, answer, ({ name }) => `${name} ${said}`);
 };
 
-const remove = async (context: Context, host: string): Promise<void> => {
-  const answer = await context.call('DELETE /hosts/:host', { params: { host } });
-  show(context, answer, ({ removed }) => `removed host ${removed}`);
+const remove = async (context: Context, [host = '', ...others]: string[], force: boolean): Promise<void> => {
+  const query = { ...(others.length > 0 && { others: others.join(',') }), ...(force && { force }) };
+  const answer = await context.call('DELETE /hosts/:host', { params: { host }, query });
+  const { removed, hosts = [removed], secrets = [] } = answer.data;
+  show(context, answer, () => hosts.map((name) => `removed host ${name}`).join('\n'));
+  if (answer.data.hosts === undefined && others.length > 0)
+    throw new UsageError(
+      `this agent is older, and has removed only ${removed}: repeat the command for each other host`,
+    );
   if (!context.json) tellResults(context, [answer.data]);
-  const { removed, secrets = [] } = answer.data;
   if (secrets.length > 0 && !context.json)
     context.tell(
       `note: ${removed} could read ${secrets.join(', ')}: change them if others may have its disk`,
@@ -124,6 +129,7 @@ export const examples: CommandModule['examples'] = [
   ['shoal host drain h2', 'move its tasks to other hosts, before maintenance'],
   ['shoal host label h2 disk=ssd', 'set a label for constraints such as node.labels.disk == ssd'],
   ['shoal host remove h4', 'remove a dead host for good'],
+  ['shoal host remove h4 --force', 'put a live host out, and revoke its key'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
@@ -145,7 +151,12 @@ export const define: CommandModule['define'] = (command, act) => {
     act((context) => setAvailability(context, name, 'active')),
   );
   defineLabel(command, act);
-  onHost(command, 'remove', 'remove a dead or drained host from the mesh for good').action((name: string) =>
-    act((context) => remove(context, name)),
-  );
+  command
+    .command('remove')
+    .description('remove hosts from the mesh for good, and revoke their keys')
+    .argument('<hosts...>', 'names or ids of the hosts')
+    .option('--force', 'also remove a live host, or while another operator host does not answer')
+    .action((names: string[], { force = false }: { force?: boolean }) =>
+      act((context) => remove(context, names, force)),
+    );
 };

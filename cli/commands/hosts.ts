@@ -36,13 +36,14 @@ const clockOf = (host: HostInfo, all: readonly HostInfo[]): string => {
   return `clock ${span(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}`;
 };
 
-const stateOf = ({ state, availability, engine, load }: HostInfo, clock: string): string => {
+const stateOf = ({ state, availability, engine, load, encryption }: HostInfo, clock: string): string => {
   const parts = [
     state,
     availability === 'drain' ? 'drained' : '',
     availability === 'pause' ? 'paused' : '',
     engine === 'gone' ? 'no engine' : '',
     load?.disk?.isFull ? 'disk full' : '',
+    encryption?.traffic === 'cut-off' ? 'cannot encrypt' : '',
     clock,
   ];
   return parts.filter((part) => part !== '').join(', ');
@@ -54,7 +55,12 @@ const heard = ({ self, heardMsAgo }: HostInfo): string =>
 const row = (host: HostInfo, all: readonly HostInfo[], { style }: Context): Cell[] => {
   const { load, nanoCpus, memoryBytes, address, port } = host;
   const clock = clockOf(host, all);
-  const isWell = host.state === 'alive' && host.engine !== 'gone' && !load?.disk?.isFull && clock === '';
+  const isWell =
+    host.state === 'alive' &&
+    host.engine !== 'gone' &&
+    !load?.disk?.isFull &&
+    clock === '' &&
+    host.encryption?.traffic !== 'cut-off';
   return [
     nameOf(host, all),
     { text: stateOf(host, clock), paint: isWell ? style.good : style.bad },

@@ -9,10 +9,14 @@ export const COMMANDS = {
     load: () => import('./init.ts'),
   },
   join: { summary: 'join a mesh by an invite', isOfOneHost: true, load: () => import('./join.ts') },
-  invite: { summary: 'print an invite for another host', load: () => import('./invite.ts') },
+  invite: {
+    summary: 'print an invite for another host, or list or remove invites',
+    load: () => import('./invite.ts'),
+  },
   leave: { summary: 'take this host out of its mesh', isOfOneHost: true, load: () => import('./leave.ts') },
   hosts: { summary: 'list the hosts of the mesh', load: () => import('./hosts.ts') },
   host: { summary: 'add, upgrade, inspect, drain, label or remove hosts', load: () => import('./host.ts') },
+  network: { summary: 'list the networks, or encrypt their traffic', load: () => import('./network.ts') },
   context: {
     summary: 'list or choose the meshes that this machine remembers',
     isHere: true,

@@ -1,6 +1,12 @@
-/** `shoal invite`: prints only the invite on standard output, so that scripts can pass it on. */
+/** `shoal invite`: prints only the invite on standard output, so that scripts can pass it on. Also `ls` and `rm`. */
+
+import { text as readText } from 'node:stream/consumers';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { sayJson, tellFreshness } from '../context.ts';
+import type { InviteInfo } from '../../protocol/contract/invites.ts';
+import { type Context, sayJson, show, tellFreshness } from '../context.ts';
+import { UsageError } from '../failure.ts';
+import { oneLine, span } from '../output/output.ts';
+import { table } from '../output/table.ts';
 import { parseMillis } from '../text/duration.ts';
 import type { CommandModule } from './command.ts';
 
@@ -25,21 +31,68 @@ const addOptions = (command: Command): Command =>
   command
     .addOption(new Option('--role <role>', 'what the new host may do').choices(['operator', 'worker']))
     .option('--expires <duration>', 'how long the invite is valid, such as 24h', parseExpiry)
-    .option('--uses <number>', 'how many hosts may use it (not enforced yet)', parseUses);
+    .option('--uses <number>', 'how many hosts may join by it; by default any number', parseUses);
+
+const tellNotes = (context: Context, notes: string[] = []): void => {
+  for (const note of notes) context.tell(`warning: ${oneLine(note)}`);
+};
+
+const HEAD = ['id', 'role', 'made on', 'expires', 'used', 'hosts'];
+
+const rowOf = ({ id, role, by, expiresAt, uses, hosts, isToken }: InviteInfo): string[] => [
+  id,
+  isToken ? `${role} (join token)` : role,
+  by,
+  `in ${span(Math.max(0, expiresAt - Date.now()))}`,
+  uses === null ? `${hosts.length}` : `${hosts.length} of ${uses}`,
+  hosts.join(', '),
+];
+
+const list = async (context: Context): Promise<void> =>
+  show(context, await context.call('GET /invites', {}), (all) =>
+    all.length === 0 ? 'no invites' : table(HEAD, all.map(rowOf), context.style),
+  );
+
+async function remove(context: Context, given: string[]): Promise<void> {
+  const { stdin } = context.io;
+  const piped = given.includes('-') && stdin ? (await readText(stdin)).trim() : '';
+  const invites = given.map((one) => (one === '-' ? piped : one));
+  if (invites.includes(''))
+    throw new UsageError('an invite is empty: give an id of `shoal invite ls`, or the whole text');
+  const envelope = await context.call('POST /invites/remove', { body: { invites } });
+  show(context, envelope, ({ removed }) => `removed ${removed.join(', ')}; hosts that have joined stay`);
+  tellNotes(context, envelope.data.notes);
+}
 
 export const examples: CommandModule['examples'] = [
   ['shoal invite', 'invite one more host; valid for a day'],
   ['shoal invite --role worker --expires 7d', 'invite a host that cannot change anything in the mesh'],
+  ['shoal invite --uses 1 --expires 10m', 'invite exactly one host'],
+  ['shoal invite ls', 'list the invites, and the hosts that have joined by them'],
+  ['shoal invite rm 3kq8x0v2m7ha', 'end an invite that has leaked'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
   addOptions(command).action(({ role, expires, uses }: Options) =>
     act(async (context) => {
       const envelope = await context.call('POST /invite', { body: { role, expiresMs: expires, uses } });
+      tellNotes(context, envelope.data.notes);
       if (context.json) return sayJson(context, envelope);
       context.say(envelope.data.invite);
       context.tell('start the agent on the new host, then run there: shoal join INVITE');
       tellFreshness(context, envelope.freshness);
     }),
   );
+  command
+    .command('ls')
+    .description('list the invites that have neither expired nor been removed')
+    .action(() => act(list));
+  command
+    .command('rm')
+    .description('end invites; hosts that have joined by them stay')
+    .argument(
+      '<invite...>',
+      'an id of `shoal invite ls`, the whole text of an invite, or - for standard input',
+    )
+    .action((given: string[]) => act((context) => remove(context, given)));
 };

@@ -2,6 +2,7 @@
 import { buffer } from 'node:stream/consumers';
 import { type Context, show } from '../context.ts';
 import { UsageError } from '../failure.ts';
+import { tellIfExposed } from '../files/commands.ts';
 import { expiryWarning } from '../files/login-expiry.ts';
 import { ask, askHidden } from '../files/read.ts';
 import type { CommandModule } from './command.ts';
@@ -36,6 +37,7 @@ const login = async (context: Context, registry: string, options: Options): Prom
   const envelope = await context.call('POST /logins', { body });
   const { unchecked } = envelope.data;
   if (unchecked !== null) context.tell(`note: the login is stored unchecked, since ${unchecked}`);
+  tellIfExposed(context, envelope.data);
   const warning = expiryWarning(registry, username, password);
   if (warning) context.tell(`warning: ${warning}`);
   show(context, envelope, () => `all hosts pull from ${registry} as ${username}`);

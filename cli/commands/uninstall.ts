@@ -14,7 +14,7 @@ const INSTALLER = fileURLToPath(new URL('../install/install.sh', import.meta.url
 /** folder in which the installer puts shoal */
 const INSTALLED = '/opt/shoal/';
 
-/** Asks for confirmation, since uninstalling also deletes the state and perhaps the only copy of the root key. */
+/** Asks for confirmation, since uninstalling also deletes the state and this host's keys. */
 const isWanted = (context: Context, keep: boolean): Promise<boolean> => {
   const containers = keep ? 'run on, but resolve no names' : 'are stopped';
   const question =

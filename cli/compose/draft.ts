@@ -88,6 +88,8 @@ export interface MountDraft {
 export interface NetworkDraft {
   /** plain containers may join this network */
   attachable?: boolean;
+  /** the network may exist only while the mesh encrypts */
+  encrypted?: boolean;
   /** containers on this network cannot reach addresses outside of the mesh */
   internal?: boolean;
   /** shared by all stacks that use this name */

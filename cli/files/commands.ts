@@ -8,7 +8,7 @@ import { settleAll } from '../commands/update.ts';
 import { type Context, show } from '../context.ts';
 import { CommandError, EXIT } from '../failure.ts';
 import { since } from '../output/output.ts';
-import { table } from '../output/table.ts';
+import { type Cell, table } from '../output/table.ts';
 import { monitorQuery, type ReleaseOptions, withReleaseOptions } from '../wait/settle.ts';
 import { readContent } from './read.ts';
 import { meantName, tellIfDeclared } from './short-name.ts';
@@ -18,6 +18,13 @@ type SetOptions = ReleaseOptions & { standalone?: boolean };
 
 /** Advice for empty input. A command that fails before a pipe writes nothing, and all services would get an empty file. */
 const EMPTY = 'nothing was changed; look whether the command before the pipe has failed';
+
+export const tellIfExposed = (context: Context, { exposedTo }: StoredFile): void => {
+  if (exposedTo)
+    context.tell(
+      `warning: this is the value that ${exposedTo.join(', ')} could read before the removal: choose a new one`,
+    );
+};
 
 const set = async (
   context: Context,
@@ -37,6 +44,7 @@ const set = async (
   if (kind === 'secret' && (file ?? '-') === '-' && /^[^\n]+\n$/.test(content.toString('latin1')))
     context.tell(`note: ${name} ends with a line break, since the input does; \`printf %s\` writes none`);
   tellIfDeclared(context, envelope.data);
+  tellIfExposed(context, envelope.data);
   const { updated } = envelope.data;
   const isOver = waitOptions.detach === true || updated.length === 0;
   if (!context.json || isOver)
@@ -50,14 +58,14 @@ const set = async (
 
 export const listFiles = async (context: Context, kind: StoredFile['kind'], none: string): Promise<void> => {
   const envelope = await context.call('GET /files/:kind', { params: { kind } });
+  const hasExposed = envelope.data.some(({ exposedTo }) => exposedTo);
+  const head = [kind, 'size', 'changed', 'services', ...(hasExposed ? ['exposed to'] : [])];
+  const row = (file: StoredFile): Cell[] => [
+    ...[file.name, bytes(file.bytes), since(file.at), file.services.join(', ')],
+    ...(hasExposed ? [{ text: file.exposedTo?.join(', ') ?? '', paint: context.style.bad }] : []),
+  ];
   show(context, envelope, (files) =>
-    files.length === 0
-      ? none
-      : table(
-          [kind, 'size', 'changed', 'services'],
-          files.map((file) => [file.name, bytes(file.bytes), since(file.at), file.services.join(', ')]),
-          context.style,
-        ),
+    files.length === 0 ? none : table(head, files.map(row), context.style),
   );
 };
 

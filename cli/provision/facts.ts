@@ -20,6 +20,8 @@ export interface Facts {
   docker: string;
   dockerRoot: string;
   hasSystemd: boolean;
+  /** the kernel has WireGuard, built in or as a module */
+  hasKernelWireGuard: boolean;
   /** `ufw` or `firewalld` if one is on */
   firewall: string;
   addresses: string[];
@@ -38,7 +40,7 @@ export interface Facts {
   agent: Ping | null;
 }
 
-const PROGRAMS = 'tar gzip ip nft iptables dockerd apt-get dnf yum zypper pacman';
+const PROGRAMS = 'tar gzip ip nft iptables wg wireguard-go dockerd apt-get dnf yum zypper pacman';
 const PROCESSORS: Readonly<Record<string, Processor>> = { 'Linux x86_64': 'x64', 'Linux aarch64': 'arm64' };
 
 /** Loads the agent's settings. The socket is always named, so that no context of root's applies. */
@@ -55,6 +57,7 @@ echo "glibc=$(getconf GNU_LIBC_VERSION)"
 echo programs=$(for name in ${PROGRAMS}; do command -v $name >/dev/null && echo $name; done)
 echo docker=$(timeout 30 docker -H unix:///var/run/docker.sock info --format '{{.ServerVersion}} {{.DockerRootDir}}' | grep '^[0-9]')
 [ ! -d /run/systemd/system ] || echo systemd=yes
+if [ -d /sys/module/wireguard ] || modprobe -nq wireguard; then echo wireguard=yes; fi
 if LC_ALL=C ufw status | grep -q '^Status: active'; then echo firewall=ufw; fi
 if firewall-cmd --state >/dev/null; then echo firewall=firewalld; fi
 echo addresses=$(ip -o -4 address | awk '{ sub("/.*", "", $4); print $4 }')
@@ -90,6 +93,7 @@ export async function readFacts(shell: Shell): Promise<Facts> {
     docker,
     dockerRoot,
     hasSystemd: values.has('systemd'),
+    hasKernelWireGuard: values.has('wireguard'),
     firewall: text('firewall'),
     addresses: list('addresses'),
     listener: text('listener'),

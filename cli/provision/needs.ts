@@ -67,7 +67,20 @@ function dockerPackage(manager: string, [system = '', ...relatives]: string[]): 
   return system !== 'amzn' && relatives.includes('fedora') ? 'docker-ce' : 'docker';
 }
 
-export function lackOf(facts: Facts, flags: readonly string[]): Lack | null {
+/** apt would install another kernel beside wireguard-tools on a host whose own is not Debian's. */
+const installing = (manager: string, names: readonly string[]): string[] =>
+  (manager === 'apt-get'
+    ? [names.filter((name) => !isOfWireGuard(name)), names.filter(isOfWireGuard)]
+    : [names]
+  ).flatMap((some, at) =>
+    some.length === 0
+      ? []
+      : `${INSTALL[manager]} ${at > 0 ? '--no-install-recommends ' : ''}${some.join(' ')}`,
+  );
+
+const isOfWireGuard = (name: string): boolean => name.startsWith('wireguard-');
+
+export function lackOf(facts: Facts, flags: readonly string[], encrypts = false): Lack | null {
   const has = (program: string): boolean => facts.programs.includes(program);
   const manager = Object.keys(INSTALL).find(has) ?? '';
   const isDockerOff = !facts.docker && !isSet('--engine', flags, facts);
@@ -78,17 +91,19 @@ export function lackOf(facts: Facts, flags: readonly string[]): Lack | null {
     iptables: 'iptables',
     tar: 'tar',
     gzip: 'gzip',
+    ...(encrypts && { wg: 'wireguard-tools' }),
+    ...(encrypts && !facts.hasKernelWireGuard && { 'wireguard-go': 'wireguard-go' }),
   };
   const missing = Object.keys(packages).filter((program) => !has(program));
   if (missing.length === 0 && !isDockerOff) return null;
-  const names = missing.map((program) => packages[program]);
+  const names = missing.map((program) => packages[program] ?? program);
   const what = [
     missing.length > 0 && `has no ${missing.join(', ').replace('dockerd', 'Docker')}`,
     isDockerOff && has('dockerd') && 'has a Docker that does not answer',
   ];
   const steps = [
     names.includes('docker-ce') && DOCKER_REPOSITORY,
-    names.length > 0 && `${INSTALL[manager]} ${names.join(' ')}`,
+    ...installing(manager, names),
     isDockerOff && (facts.hasSystemd ? 'systemctl enable --now docker' : 'service docker start'),
   ];
   return {

@@ -5,6 +5,7 @@ import { type Failure, failure } from '../contract/errors.ts';
 import { type ServiceSpec, STACK_LABEL } from '../contract/spec.ts';
 import { makesVersion } from '../contract/standing.ts';
 import type { Command } from '../input.ts';
+import { encryptedOf } from '../network/needs-encryption.ts';
 import { isOneOff } from '../placement/one-off.ts';
 import { isStopped } from '../placement/rollout-rows.ts';
 import { viewsOf } from '../placement/watch.ts';
@@ -32,6 +33,7 @@ import { silenceNotes, type VolumeFindings } from '../volumes/search.ts';
 import { noteShares } from '../volumes/strangers.ts';
 import { sameValue } from '../wire/same.ts';
 import { addressNotes, giveAddresses, takenBlocks } from './addresses.ts';
+import { refuseUnencrypted } from './encryption.ts';
 import { refuseNames, routeNotes, withExposed } from './expose.ts';
 import { chooseVersions } from './files.ts';
 import { withoutDeclared } from './networks.ts';
@@ -91,7 +93,8 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
       refusePorts(state, specs, stack, prune) ??
       refuseProcessors(state, checked, command.platforms) ??
       refuseNames(state, specs, prune ? stack : null));
-  if (fault) return fault;
+  const refusal = fault ?? refuseUnencrypted(state, [...new Set(specs.flatMap(encryptedOf))]);
+  if (refusal) return refusal;
   const byHand = exact ? [] : setByHandNotes(state, files, prepared.ids, specs);
   prepared.write();
   const ended = prune ? removeOthers(state, stack, checked) : [];

@@ -7,20 +7,16 @@ import type { Command, RequestId } from '../input.ts';
 import { invariant } from '../invariants.ts';
 import { clockOffsets } from '../membership/clocks.ts';
 import { publishHost } from '../membership/self.ts';
-import { hostName, hostState } from '../membership/view.ts';
-import { secretsOf } from '../objects/readers.ts';
-import { takeOverFinished } from '../placement/finished.ts';
+import { hostName } from '../membership/view.ts';
 import { serviceInfo } from '../queries/services.ts';
 import { volumesLeftBy, volumesOutside } from '../queries/volumes.ts';
-import { removalOf } from '../records/node.ts';
 import { writeAt } from '../records/write.ts';
 import { checkStored } from '../services/check.ts';
-import { findHost, findService, findStack, isFailure } from '../services/find.ts';
+import { findService, findStack, isFailure } from '../services/find.ts';
 import { readService, type Service, scaledTo } from '../services/read.ts';
 import { beginCommand, removeService, writeMode } from '../services/write.ts';
 import { emit, type State } from '../state.ts';
 import { hlcTick, hlcWall } from '../time.ts';
-import { lostHomeNotes } from '../volumes/advice.ts';
 import { noteArrived } from '../volumes/arrived.ts';
 import { giveUpCopy, noteGone } from '../volumes/home.ts';
 import { replicaNotes } from '../volumes/replicas.ts';
@@ -39,17 +35,19 @@ import { setGuest } from './guests.ts';
 import { recordHandovers } from './handovers.ts';
 import { chooseHomes } from './homes.ts';
 import { editHost, labelHost, onHost } from './host-settings.ts';
+import { executeOnInvites } from './invites.ts';
 import { leave } from './leave.ts';
 import { moveVolumes } from './move.ts';
 import { createNetwork, removeNetwork } from './networks.ts';
 import { putObject, removeObject } from './objects.ts';
 import { refuseOtherFolder } from './other-folder.ts';
+import { removeHosts } from './remove-host.ts';
 import { completeResults } from './renewal.ts';
 import { restartTask } from './restart.ts';
 import { loseVolume, restoreSuccessions } from './restore.ts';
 import { refuseTags } from './tags.ts';
 import { rollbackService, scalingRefusal, staleRefusal, updateService } from './update.ts';
-import { forgetVolume, freeRemoteVolumes, useVolume } from './volumes.ts';
+import { forgetVolume, useVolume } from './volumes.ts';
 
 export function onCommand(state: State, request: RequestId, command: Command): void {
   const before = state.meta.seq;
@@ -164,6 +162,9 @@ function execute(state: State, command: Command): unknown | Failure {
       return editHost(state, command);
     case 'editCluster':
       return editCluster(state, command);
+    case 'recordInvite':
+    case 'removeInvites':
+      return executeOnInvites(state, command);
     case 'expose':
       return expose(state, command.service, command.routes);
     case 'unexpose':
@@ -175,11 +176,11 @@ function execute(state: State, command: Command): unknown | Failure {
     case 'setHostLabels':
       return labelHost(state, command.host, command.set, command.remove);
     case 'removeHost':
-      return removeHost(state, command.host);
+      return removeHosts(state, command);
     case 'goodbye':
       return sayGoodbye(state);
     case 'leave':
-      return leave(state, command.force ?? false);
+      return leave(state, command);
     default:
       return executeOnVolume(state, command);
   }
@@ -262,28 +263,4 @@ function remove(
     volumes,
     ...(outside.length > 0 && { outside }),
   };
-}
-
-/** Removes a dead host, whose rows become void everywhere (rule T2). A live host must leave by itself. */
-function removeHost(
-  state: State,
-  name: string,
-): { removed: string; secrets: string[]; notes?: string[] } | Failure {
-  const host = findHost(state, name);
-  if (isFailure(host)) return host;
-  const removed = hostName(state, host);
-  if (host === state.self) return failure('BAD_REQUEST', `${removed} is this host: use \`shoal leave\` here`);
-  if (['alive', 'suspect'].includes(hostState(state, host))) {
-    return failure(
-      'BAD_REQUEST',
-      `host ${removed} is alive: run \`shoal leave\` on it, or stop its agent first`,
-    );
-  }
-  const secrets = secretsOf(state, host);
-  takeOverFinished(state, host);
-  freeRemoteVolumes(state, host);
-  const notes = lostHomeNotes(state, host);
-  // The host's own record goes, so this row keeps its name for messages about its volumes.
-  writeAt(state, 'node', host, 'removed', { ...removalOf(state.table, host), value: removed });
-  return { removed, secrets, ...(notes.length > 0 && { notes }) };
 }

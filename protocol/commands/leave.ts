@@ -1,12 +1,17 @@
 /** Takes this host out of its mesh. The last live host needs `force`, since the mesh ends with it. */
+
 import { type Failure, failure } from '../contract/errors.ts';
+import type { Command } from '../input.ts';
 import { hostBody, hostName, hostState, knownHosts, liveHosts } from '../membership/view.ts';
 import { writeRow } from '../records/write.ts';
 import type { State } from '../state.ts';
 
 const MAX_NAMED = 3;
 
-export function leave(state: State, force: boolean): { left: true } | Failure {
+export function leave(
+  state: State,
+  { force, withdrawn }: Extract<Command, { command: 'leave' }>,
+): { left: true } | Failure {
   const body = hostBody(state, state.self);
   if (!body) return failure('NOT_A_MEMBER', 'this host is not a member of a mesh');
   const loss = force ? null : lossOf(state);
@@ -16,7 +21,7 @@ export function leave(state: State, force: boolean): { left: true } | Failure {
       `${body.name} ${loss}; \`shoal backup\` keeps a copy, \`shoal leave --force\` leaves anyway`,
     );
   }
-  writeRow(state, 'host', state.self, 'self', { ...body, left: true });
+  writeRow(state, 'host', state.self, 'self', { ...body, left: true, withdrawn });
   return { left: true };
 }
 

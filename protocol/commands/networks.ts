@@ -1,6 +1,7 @@
 /** Makes and removes networks. */
 
 import type { NetworkInput } from '../contract/backup.ts';
+import { asksForEncryption } from '../contract/encryption.ts';
 import { type Failure, failure } from '../contract/errors.ts';
 import { ATTACHABLE_LABEL } from '../contract/labels.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
@@ -11,6 +12,7 @@ import { attachableOf } from '../services/attachments.ts';
 import type { State } from '../state.ts';
 import { BUILT_IN, meshNetworksOf } from '../swarm/networks.ts';
 import { inUse, missing } from '../swarm/objects.ts';
+import { refuseUnencrypted } from './encryption.ts';
 
 /** Services may be on the network already, as when `docker stack deploy` follows `shoal deploy`. */
 export function createNetwork(state: State, wanted: NetworkInput): Failure | null {
@@ -19,7 +21,8 @@ export function createNetwork(state: State, wanted: NetworkInput): Failure | nul
     return failure('BAD_REQUEST', `network name '${name}': ${network.names.advice}`);
   if ([...BUILT_IN, 'none'].includes(name) || read(state, network, name))
     return failure('NAME_TAKEN', `network with name ${name} already exists`);
-  const refusal = put(state, network, name, wanted);
+  const asking = asksForEncryption(wanted.options?.['encrypted']) ? [name] : [];
+  const refusal = refuseUnencrypted(state, asking) ?? put(state, network, name, wanted);
   if (refusal) return refusal;
   happened(state, { kind: 'network.created', detail: name, host: null, by: state.self });
   return null;

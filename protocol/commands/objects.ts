@@ -1,21 +1,25 @@
-/** Stores and removes objects of the types that need no checks besides those of their declaration. */
+/** Stores and removes objects of the types that need no checks besides those of their declaration, and the setting for encryption. */
+
 import { type Failure, failure } from '../contract/errors.ts';
 import type { Command } from '../input.ts';
 import { typeNamed } from '../objects/index.ts';
 import { list, put, remove } from '../objects/store.ts';
 import type { ObjectType } from '../objects/type.ts';
+import { encryption } from '../objects/types/encryption.ts';
 import { isFailure, notFound } from '../services/find.ts';
 import type { State } from '../state.ts';
+import { setEncryption } from './encryption.ts';
 
 /** Services depend on files and networks, and Docker's clients on the version of the settings, so these have their own commands. */
 function findType(word: string): ObjectType | Failure {
   const type = typeNamed(word);
   if (!type) return failure('BAD_REQUEST', `this agent knows no objects of type '${word}': upgrade it`);
-  const isPlain = type.format === undefined || type.format === 'document';
+  const isPlain = type !== encryption && (type.format === undefined || type.format === 'document');
   return isPlain ? type : failure('BAD_REQUEST', `a ${word} has commands of its own: see \`shoal help\``);
 }
 
 export function putObject(state: State, command: Extract<Command, { command: 'putObject' }>): Failure | null {
+  if (command.type === encryption.type) return setEncryption(state, command.name, command.value);
   const type = findType(command.type);
   return isFailure(type) ? type : put(state, type, command.name, command.value);
 }

@@ -77,9 +77,14 @@ export function forgetVolume(
  * off, so other hosts may write them (rule D7).
  */
 export function freeRemoteVolumes(state: State, lost: HostId): void {
-  for (const name of idsOf(state.table, 'volume').map(volumeOfId))
-    if (homeOf(state, name) === lost && isRemoteVolume(state, name)) writeHome(state, name, null, false);
+  for (const name of remoteVolumesAt(state, lost)) writeHome(state, name, null, false);
 }
+
+/** Lists the volumes on file servers that only this host may write. */
+export const remoteVolumesAt = (state: State, host: HostId): string[] =>
+  idsOf(state.table, 'volume')
+    .map(volumeOfId)
+    .filter((name) => homeOf(state, name) === host && isRemoteVolume(state, name));
 
 /** Hosts that have a copy, including removed hosts. */
 const holders = (state: State, volume: string): HostId[] => {

@@ -8,11 +8,13 @@ import type { HostId, MeshId } from '../identity.ts';
 import type { Load } from '../load.ts';
 import type { Backup, Located, LocateRequest, NetworkInput } from './backup.ts';
 import type { DomainRoutes } from './domains.ts';
+import type { NetworkRoutes } from './encryption.ts';
 import type { Failure } from './errors.ts';
 import type { FileInput, StoredFile } from './files.ts';
 import type { HistoryRoutes } from './history.ts';
 import type { HostInfo, HostState, NetworkInfo } from './hosts.ts';
 import type { ImageRoutes } from './images.ts';
+import type { InviteRoutes } from './invites.ts';
 import type { LocalFileRoutes } from './local-files.ts';
 import type { MoveRoutes } from './moves.ts';
 import type { DnsAnswer, DnsPlaces } from './names.ts';
@@ -61,7 +63,9 @@ export interface Routes
     HistoryRoutes,
     LocalFileRoutes,
     ImageRoutes,
+    InviteRoutes,
     MoveRoutes,
+    NetworkRoutes,
     OperationRoutes,
     RestoreRoutes,
     WhatIfRoutes,
@@ -69,15 +73,10 @@ export interface Routes
     RunRoutes {
   /** Returns the agent's version, host and mesh. Answers also before the host has joined a mesh. */
   'GET /ping': { out: Ping };
-  /** Makes this host the first of a new mesh. `publicAddress` is that of a NAT router which forwards to this host. */
-  'POST /init': { body: { publicAddress?: string }; out: Membership };
+  /** Makes this host the first of a new mesh. `publicAddress` is that of a NAT router which forwards to this host. With `encrypt` the overlay network is encrypted, or no mesh is made. */
+  'POST /init': { body: { publicAddress?: string; encrypt?: boolean }; out: Membership };
   /** Joins the mesh of an invite, which takes up to three minutes. `force` joins although live members are not reached. */
   'POST /join': { body: { invite: string; publicAddress?: string; force?: boolean }; out: Membership };
-  /** Makes an invite for another host. `uses` is recorded, but not enforced. */
-  'POST /invite': {
-    body: { role?: 'operator' | 'worker'; expiresMs?: number; uses?: number };
-    out: { invite: string };
-  };
   /** Takes this host out of its mesh. `keep` lets its containers run on; `force` lets the last host leave. */
   'POST /leave': { body: { keep?: boolean; force?: boolean }; out: { left: true } };
   /** Returns the state of the mesh, without the files of volumes. `keys` adds this host's private keys, secrets and logins. */
@@ -90,8 +89,14 @@ export interface Routes
   'POST /hosts/:host/availability': { body: { availability: 'active' | 'pause' | 'drain' }; out: HostInfo };
   /** Sets and removes labels of a host. */
   'POST /hosts/:host/labels': { body: { set?: Record<string, string>; remove?: string[] }; out: HostInfo };
-  /** Removes a host from the mesh for good. `secrets` names the secrets that the host could read. */
-  'DELETE /hosts/:host': { out: { removed: string; secrets?: string[]; notes?: string[] } };
+  /**
+   * Removes a host for good and revokes its key. `others`: more hosts, separated by commas. `force`: also a live host, or while
+   * another operator host is missing. `secrets` names the secrets that the hosts could read.
+   */
+  'DELETE /hosts/:host': {
+    query: { others?: string; force?: boolean };
+    out: { removed: string; hosts?: string[]; secrets?: string[]; notes?: string[] };
+  };
   /**
    * Creates or updates services, and answers before their tasks run. `prune` removes the stack's other
    * services. `files` has the content of configs and secrets, which are removed with their services. `exact`

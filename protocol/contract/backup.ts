@@ -64,7 +64,7 @@ export interface NetworkInput {
   labels: Record<string, string>;
   isInternal: boolean;
   isAttachable: boolean;
-  /** driver options, which are only shown */
+  /** driver options; only `encrypted` has an effect */
   options?: Record<string, string>;
 }
 

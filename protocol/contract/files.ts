@@ -59,6 +59,8 @@ export interface StoredFile {
   bytes: number;
   /** services that use it; a rollback may have returned some to an older version */
   services: string[];
+  /** removed hosts that could read the content; absent: none */
+  exposedTo?: string[];
 }
 
 /** Names a file in a list of files of all kinds. */

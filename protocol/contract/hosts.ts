@@ -1,6 +1,8 @@
 /** Answers about hosts, and about the network between them. */
+
 import type { HostId } from '../identity.ts';
 import type { Load } from '../load.ts';
+import type { HostEncryption } from './encryption.ts';
 
 export type HostState = 'alive' | 'unknown' | 'suspect' | 'stalled' | 'agent-down' | 'failed' | 'left';
 
@@ -33,6 +35,8 @@ export interface HostInfo {
   tasks: number;
   clockOffsetMs: number | null;
   rttMs: number | null;
+  /** absent while the host's traffic is plain */
+  encryption?: HostEncryption;
   /** observers of the host and how they judge it, in words */
   observers: { host: string; says: string }[];
 }
@@ -48,6 +52,8 @@ export interface NetworkInfo {
     path: 'vxlan' | 'host-gw' | null;
     /** addresses of its containers */
     addresses: string | null;
+    /** absent: the host cannot encrypt */
+    wireGuard?: 'kernel' | 'wireguard-go';
     /** faults and how to fix them, one line each */
     faults: string[];
   }[];
@@ -57,6 +63,8 @@ export interface NetworkInfo {
     underlayMs: number | null;
     /** null also if one of the two hosts is not on the overlay network */
     overlayMs: number | null;
+    /** absent: plain. `down`: no packets pass WireGuard, and none are sent without it. `cut-off`: one of the two cannot encrypt */
+    encryption?: 'encrypted' | 'changing' | 'down' | 'cut-off';
     fault: string | null;
   }[];
   /** possible future faults, one line each */

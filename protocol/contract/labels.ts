@@ -45,6 +45,8 @@ export const EXTERNAL_LABEL = 'shoal.external'; // Not in the mounts: that would
 export const CHOSEN_PORTS_LABEL = 'shoal.chosen-ports';
 /** `attachable`: those of its networks that plain containers may join, separated by commas */
 export const ATTACHABLE_LABEL = 'shoal.attachable';
+/** `driver_opts: {encrypted: ...}`: those of its networks that need encryption, separated by commas */
+export const ENCRYPTED_LABEL = 'shoal.encrypted';
 /** the routes of `shoal expose`; a deploy keeps them */
 export const EXPOSED_LABEL = 'shoal.exposed';
 /** marks the one-off service of `shoal run`, and names the original service */

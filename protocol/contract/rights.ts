@@ -24,6 +24,8 @@ export const ROUTE_RIGHTS = {
   'POST /init': 'admin',
   'POST /join': 'admin',
   'POST /invite': 'admin',
+  'GET /invites': 'read',
+  'POST /invites/remove': 'admin',
   'POST /leave': 'admin',
   // Even without keys, a backup has the contents of configs and the values of variables.
   'GET /backup': 'admin',
@@ -82,7 +84,10 @@ export const ROUTE_RIGHTS = {
   'POST /images/:image/built': 'admin',
   'POST /image-data': 'admin',
 
+  'GET /networks': 'read',
   'POST /networks': 'admin',
+  'GET /networks/encryption': 'read',
+  'POST /networks/encryption': 'admin',
   'POST /objects': 'admin',
   'GET /dns': 'read',
   'GET /dns/:name': 'read',

@@ -6,6 +6,8 @@ export type TroubleKind =
   | 'host-fault'
   | 'engine-down'
   | 'disk-full'
+  | 'cut-off'
+  | 'unencrypted'
   | 'proxy-fault'
   | 'overlay-fault'
   | 'tasks-missing'

@@ -6,6 +6,7 @@ import type { HostId } from '../identity.ts';
 import { knowsDomains } from '../membership/proxies.ts';
 import { responsibleFor } from '../membership/responsible.ts';
 import { hostState, isEverybodyHeard, knownHosts } from '../membership/view.ts';
+import { isExposed } from '../objects/exposed.ts';
 import { isHere } from '../objects/files/content.ts';
 import { newestOf, type Version, versions } from '../objects/files/versions.ts';
 import { hasKey } from '../objects/keys.ts';
@@ -69,12 +70,19 @@ export function ordererOf(state: State, name: string): HostId | undefined {
 export const isOrdered = (state: State, { name, isPlain }: Domain): boolean =>
   !isPlain && !isWildcard(name) && certificateOf(state, name)?.authority !== null;
 
+/** True if a removed host has the key (rule S2). The staging CA replaces no certificate that browsers accept. */
+const isToBeReplaced = (state: State, name: string, { authority }: Certificate): boolean =>
+  authority === settingsOf(state).authority && isExposed(state, 'certificate', name);
+
 /** Unix time of the next request to the CA for this name. */
 export function dueAt(state: State, name: string): Millis {
   const certificate = certificateOf(state, name);
   const order = orderOf(state, name);
   const isContinued = order !== null && order.url !== null;
-  const isKept = certificate !== null && certificate.serial !== order?.replaces;
+  const isKept =
+    certificate !== null &&
+    certificate.serial !== order?.replaces &&
+    !isToBeReplaced(state, name, certificate);
   const pause = order ? Math.min(pauseAfter(order, isCut(state)), longestPause(certificate)) : 0;
   return Math.max(
     isKept ? renewalAt(state, certificate, isCut(state) && !isContinued) : 0,
@@ -156,6 +164,10 @@ export function dueNames(state: State): string[] {
     .sort((a, b) => a.at - b.at)
     .map(({ name }) => name);
 }
+
+/** True on the one host that is to replace an account whose key a removed host has (rule S2). */
+export const mayReplaceAccount = (state: State): boolean =>
+  isExposed(state, 'account', ONLY) && mayAct(state) && responsibleFor(null, orderers(state)) === state.self;
 
 /** True on the one host that tidies up, and only while it hears all operator hosts. */
 const tidiesUp = (state: State): boolean =>

@@ -21,6 +21,7 @@ import { type Hlc, hlcFromWall, stampText } from '../time.ts';
 import { decodeChain } from '../trust/certificate.ts';
 import { SHARES_GROUP } from '../volumes/strangers.ts';
 import { SUCCEEDS_GROUP } from '../volumes/writers.ts';
+import { tellInvite } from './invites.ts';
 import { groupName, serviceName } from './names.ts';
 import { tellOverwritten } from './overwritten.ts';
 
@@ -43,6 +44,7 @@ export function tellRows(state: State, rows: Row[]): void {
   for (const row of rows) {
     if (row.kind === 'node') tellNode(state, row);
     else if (row.kind === 'member') tellMember(state, row.id);
+    else if (isServiceRow(row)) tellInvite(state, row);
     tellOverwritten(state, row);
   }
 }

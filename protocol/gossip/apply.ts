@@ -5,11 +5,12 @@
 
 import type { HostId } from '../identity.ts';
 import { agreedWall } from '../membership/clocks.ts';
+import { isUnlistedRow, isVoidChain } from '../membership/revoked.ts';
 import { hearOwnHost } from '../membership/twin.ts';
 import { noteChanged } from '../membership/view.ts';
 import { notice } from '../notices.ts';
 import { noteChange, queuePersist, queueRemove } from '../records/changed.ts';
-import { isKind, KINDS } from '../records/index.ts';
+import { endsWithEpoch, isOperators, KINDS } from '../records/index.ts';
 import { chainOf } from '../records/member.ts';
 import { compareRows, mergeRow, setAside, takeAside } from '../records/merge.ts';
 import { isRemoval } from '../records/node.ts';
@@ -22,28 +23,33 @@ import { type MemberIdentity, memberFromChain } from '../trust/members.ts';
 import { decode } from '../wire/codec.ts';
 import { bytes, object } from '../wire/shape.ts';
 import { isWithinLimits, noteForged, payForRow } from './limits.ts';
+import { isIgnorantRemoval, noteDispute } from './removed.ts';
+import { inOrderOfTrust, isRevocation, makeWayFor, obeyRevocations } from './revoke.ts';
 import { rowBytes } from './spread.ts';
 
 /**
  * Merges rows from a peer and returns the rows that were new here. Member rows go first, since their
- * certificates verify the other rows.
+ * certificates verify the other rows. Revocations follow, since they decide which of the others count.
  */
 export function applyRows(state: State, from: HostId, rows: Row[]): Row[] {
   const fresh: Row[] = [];
-  const ordered = [...rows].sort((a, b) => Number(b.kind === 'member') - Number(a.kind === 'member'));
-  for (const row of ordered) if (applyRow(state, row, from)) fresh.push(row);
+  for (const row of inOrderOfTrust(rows)) {
+    if (row.kind !== 'member' && !isRevocation(row)) obeyRevocations(state);
+    if (applyRow(state, row, from)) fresh.push(row);
+  }
+  obeyRevocations(state);
   if (fresh.some((row) => row.kind === 'member')) fresh.push(...retryOrphans(state));
-  return fresh;
+  return fresh.filter((row) => !state.gossip.voided.has(row.origin));
 }
 
 function applyRow(state: State, row: Row, from: HostId): boolean {
   const held = state.table.rows.get(rowKey(row));
   if (held && sameBytes(held.sig, row.sig)) return false;
   if (!isWithinLimits(state, row, from)) return false;
-  if (row.kind === 'member' && !learnMember(state, row)) {
-    noteForged(state, from);
-    return refuse(state, row, 'certificate does not hold');
-  }
+  const isRevoked =
+    isUnlistedRow(state, row) || (state.gossip.voided.has(row.origin) && row.kind !== 'member');
+  if (isRevoked && !isRemoval(row)) return refuse(state, row, 'its key is revoked');
+  if (row.kind === 'member' && !learnMember(state, row, from)) return false;
   const member = state.gossip.members.get(row.origin);
   if (!member) return keepOrphan(state, row);
   if (!mayWriteKind(member, row)) return refuse(state, row, 'needs an operator');
@@ -52,6 +58,12 @@ function applyRow(state: State, row: Row, from: HostId): boolean {
     noteForged(state, from);
     return refuse(state, row, 'bad signature');
   }
+  if (isRevoked || isIgnorantRemoval(state, row)) {
+    noteDispute(state, row);
+    return false;
+  }
+  // This host obeys the row of its removal. Until then it must not pass on the revocation of its own key.
+  if (isRevocation(row) && row.id === state.self) return false;
   payForRow(state, row);
   if (row.origin === state.self) return mergeOwnRow(state, row);
   if (isOperators(row) && isAhead(state, row)) return holdAside(state, row);
@@ -66,6 +78,7 @@ const isAhead = (state: State, row: Row): boolean =>
   hlcWall(row.hlc) > agreedWall(state) + state.config.tunables.maxClockSkewMs;
 
 function join(state: State, row: Row): boolean {
+  makeWayFor(state, row);
   const result = mergeRow(state.table, row);
   if (result.outcome === 'refused') return refuse(state, row, result.why);
   if (result.outcome === 'known') return false;
@@ -76,17 +89,13 @@ function join(state: State, row: Row): boolean {
   if (row.kind === 'watermark') logEndedServices(state, result.dropped);
   if (row.hlc > state.meta.hlc && !isAhead(state, row)) state.meta.hlc = row.hlc;
   if (result.outcome === 'void') {
-    if (isRemoval(row) && row.id === state.self) noteDispute(state, row.origin);
+    noteDispute(state, row);
     return false;
   }
+  if (isRevocation(row)) state.gossip.hasNewRevocation = true;
   queuePersist(state, row);
   noteChange(state, row);
   return true;
-}
-
-function noteDispute(state: State, by: HostId): void {
-  state.gossip.disputedAt = state.now;
-  notice(state, 'removal-ignored', { by });
 }
 
 /**
@@ -138,24 +147,28 @@ function isFinishedJob(row: Row): boolean {
   }
 }
 
-const endsWithEpoch = (row: Row): boolean =>
-  isKind(row.kind) && KINDS[row.kind].writer === 'owner' && !KINDS[row.kind].outlivesOrigin;
-
-export const isOperators = (row: Row): boolean => isKind(row.kind) && KINDS[row.kind].writer === 'operator';
-
 const mayWriteKind = (member: MemberIdentity, row: Row): boolean =>
   member.role === 'operator' || !isOperators(row);
 
 const memberShape = object({ chain: bytes(1, 32 * 1024) });
 
-function learnMember(state: State, row: Row): boolean {
+function learnMember(state: State, row: Row, from: HostId): boolean {
+  const chain = chainIn(row);
+  const member = chain && memberFromChain(chain, row.origin, state.identity.mesh, state.crypto, state.wall);
+  if (!member) {
+    noteForged(state, from);
+    return refuse(state, row, 'certificate does not hold');
+  }
+  if (isVoidChain(state, chain)) return refuse(state, row, 'a revoked key has admitted its host');
+  noteMember(state, member);
+  return true;
+}
+
+function chainIn(row: Row): Uint8Array | undefined {
   try {
-    const { chain } = memberShape(decode(row.body), '');
-    const member = memberFromChain(chain, row.origin, state.identity.mesh, state.crypto, state.wall);
-    if (member) noteMember(state, member);
-    return member !== null;
+    return memberShape(decode(row.body), '').chain;
   } catch {
-    return false;
+    return undefined;
   }
 }
 
@@ -170,6 +183,7 @@ export function learnStoredMembers(state: State, hosts: HostId[]): void {
 
 function noteMember(state: State, member: MemberIdentity): void {
   state.gossip.members.set(member.host, member);
+  state.gossip.voided.delete(member.host);
   noteChanged(state, member.host);
 }
 
@@ -195,7 +209,7 @@ export function retryOrphans(state: State): Row[] {
     state.gossip.orphanBytes -= rowBytes(row);
   }
   // The sender of these rows is no longer known. The origin is not charged for them before its signature is checked.
-  return ready.filter((row) => applyRow(state, row, ''));
+  return applyRows(state, '', ready);
 }
 
 function holdAside(state: State, row: Row): false {

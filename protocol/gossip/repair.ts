@@ -9,10 +9,10 @@
 import type { HostId } from '../identity.ts';
 import { pingIfFailed } from '../membership/accuse.ts';
 import type { Fingerprint, Message } from '../message.ts';
-import { removedHosts } from '../records/merge.ts';
 import { type Row, type RowKey, rowKey } from '../records/row.ts';
 import { BUCKETS, bucketOf, type Digest, isSameDigest, rowFingerprint } from '../records/table.ts';
 import { emit, type State } from '../state.ts';
+import { inOrderOfTrust } from './revoke.ts';
 import { inParts } from './spread.ts';
 import type { PeerGossip } from './state.ts';
 
@@ -68,17 +68,6 @@ export function startRepair(state: State, host: HostId): void {
   peer.pauseMs = Math.min(MAX_PAUSE_MS, Math.max(repairPauseMs, peer.pauseMs * 2));
   peer.nextRepairAt = state.now + peer.pauseMs;
   emit(state, { kind: 'send', to: host, message: { type: 'buckets', buckets: state.table.buckets.slice() } });
-}
-
-/**
- * Forgets what was heard of removed hosts; otherwise they would count as silent for ever. Floods no longer reach them,
- * so a removed host that is still connected learns of its removal by repair.
- */
-export function forgetRemoved(state: State): void {
-  for (const host of removedHosts(state.table)) {
-    state.membership.near.delete(host);
-    if (state.membership.peers.delete(host)) startRepair(state, host);
-  }
 }
 
 /**
@@ -154,7 +143,7 @@ export function noteRepaired(state: State, from: HostId, fresh: Row[]): void {
 const FLOOD_LIMIT = 200;
 
 function sendRows(state: State, to: HostId, rows: Row[]): void {
-  for (const part of inParts(rows, state.config.tunables.batchBytes)) {
+  for (const part of inParts(inOrderOfTrust(rows), state.config.tunables.batchBytes)) {
     emit(state, { kind: 'send', to, message: { type: 'rows', how: 'repair', rows: part } });
   }
 }

@@ -31,8 +31,12 @@ export interface GossipState {
   hasPast: boolean;
   /** when tombstones are collected next */
   nextCollectAt: Millis;
-  /** when this host last ignored its removal by a removed host (rule T7) */
-  disputedAt: Millis;
+  /** members whose removal this host does not obey, with its writer and when it was last heard (rule T7) */
+  disputes: Map<HostId, { by: HostId; at: Millis }>;
+  /** former members that a revoked key had admitted, each with the inviters in its chain (rule T8) */
+  voided: Map<HostId, HostId[]>;
+  /** true until the rows held have been compared with all revocations */
+  hasNewRevocation: boolean;
   counters: GossipCounters;
 }
 
@@ -70,6 +74,8 @@ export const createGossip = (): GossipState => ({
   synced: false,
   hasPast: false,
   nextCollectAt: 0,
-  disputedAt: Number.NEGATIVE_INFINITY,
+  disputes: new Map(),
+  voided: new Map(),
+  hasNewRevocation: false,
   counters: { refused: 0, badSignature: 0, aside: 0, repaired: 0, overLimit: 0 },
 });

@@ -12,6 +12,9 @@ import { hostBody, hostName, hostState, knownHosts } from './view.ts';
 const FEATURES = {
   /** rule C27 */
   orderedReleases: { level: 1, title: 'keeping the order of depends_on in updates' },
+  encryption: { level: 2, title: 'encrypting the traffic between containers' },
+  /** rule T8 */
+  revocation: { level: 2, title: 'revoking the key of a removed host' },
 } satisfies Record<string, { level: number; title: string }>;
 type Feature = keyof typeof FEATURES;
 

@@ -54,6 +54,7 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     // `left` lasts only as long as the agent process that began to leave. An agent that stopped halfway is a
     // member again after its restart, since nobody got an answer to `leave`.
     left: held?.left === true && held.nonce === nonceOf(state),
+    withdrawn: held?.nonce === nonceOf(state) ? held.withdrawn : undefined,
     away: state.membership.isAway || undefined,
     nonce: nonceOf(state),
     twin: state.membership.twin.heard,

@@ -14,9 +14,10 @@ const ADDRESSES_MAX = 4_096;
 
 /**
  * The place of a client, which decides how it reaches a task (rule N2): outside, in a container on Docker's own
- * networks, in one on the overlay network, or this host itself, which reaches both.
+ * networks, in one on the overlay network, or this host itself, which reaches both. `apart`: in a container on the overlay network that shares
+ * no network with the service.
  */
-export const FROM = { outside: 0, bridge: 1, flat: 2, host: 3 } as const;
+export const FROM = { outside: 0, bridge: 1, flat: 2, host: 3, apart: 4 } as const;
 export type Standpoint = (typeof FROM)[keyof typeof FROM];
 
 /**
@@ -106,10 +107,10 @@ function standpointOf(zone: Zone, plain: string): Standpoint {
   return around.length > 0 ? FROM.bridge : FROM.outside;
 }
 
-/** Returns the client's place for this service. A container on other networks than the service counts as outside. */
+/** Returns the client's place for this service. */
 export const standpointBefore = (client: Client, subject: Subject): Standpoint =>
   client.from === FROM.flat && 'entry' in subject && !sharesNetwork(client, subject.entry)
-    ? FROM.outside
+    ? FROM.apart
     : client.from;
 
 export function relationTo(client: Client, subject: Subject): Relation {

@@ -18,12 +18,17 @@ export interface Endpoint {
 
 /** Docker separates its networks: containers on the overlay network do not reach those on other networks of their host. */
 function endpointOf(zone: Zone, task: ZoneTask, from: Standpoint): Endpoint {
-  const distance = from === FROM.outside ? DISTANCE.elsewhere : distanceTo(zone, task.host);
+  const isFar = from === FROM.outside || from === FROM.apart;
+  const distance = isFar ? DISTANCE.elsewhere : distanceTo(zone, task.host);
   const isDirect = task.flat ? isOpen(zone, task, from) : isNextDoor(zone, task, from);
   if (isDirect && task.containerAddress !== undefined)
     return { address: task.containerAddress, distance, portOf: (port) => port.target };
-  return { address: task.hostAddress, distance, portOf: (port) => port.published };
+  const address = isKeptInside(task, from) ? (zone.hosts.get(zone.self)?.address ?? '') : task.hostAddress;
+  return { address, distance, portOf: (port) => port.published };
 }
+
+const isKeptInside = (task: ZoneTask, from: Standpoint): boolean =>
+  task.overlayOnly !== undefined && from !== FROM.outside;
 
 /** Hosts with the same value of this label are near each other, as in one room or site. */
 const ZONE_LABEL = 'zone';
@@ -41,8 +46,11 @@ const isNextDoor = (zone: Zone, task: ZoneTask, from: Standpoint): boolean =>
   (from === FROM.bridge || from === FROM.host) && task.host === zone.self;
 
 /** True if the client cannot reach the task: not its container, and no published port. */
-const isBlocked = (zone: Zone, task: ZoneTask, from: Standpoint): boolean =>
-  task.flat === true && !isOpen(zone, task, from) && task.ports.every(({ published }) => published === 0);
+function isBlocked(zone: Zone, task: ZoneTask, from: Standpoint): boolean {
+  if (task.flat && isOpen(zone, task, from)) return false;
+  if (isKeptInside(task, from)) return task.overlayOnly === 'direct';
+  return task.flat === true && task.ports.every(({ published }) => published === 0);
+}
 
 /**
  * Collects what `pick` returns for every task that may be in an answer. Suspect tasks are left out while others

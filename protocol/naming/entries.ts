@@ -37,6 +37,7 @@ export function backendsIn(state: State, { spec }: Service, zone: ZoneService): 
       if (isOnHostNetwork(spec)) return endpoint(task.hostAddress, port);
       const isReached = (isHostFlat && task.flat) || task.host === state.self;
       if (isReached && task.containerAddress) return endpoint(task.containerAddress, port);
+      if (task.overlayOnly) return [];
       const open = task.ports.find(({ protocol, target }) => protocol === 'tcp' && target === port);
       return open?.published ? endpoint(task.hostAddress, open.published) : [];
     };

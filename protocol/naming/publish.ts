@@ -18,16 +18,17 @@ import {
 import { startingHere } from '../network/address.ts';
 import { noteBackends } from '../network/backends.ts';
 import { aliasesOf, networksOf } from '../network/circles.ts';
+import { isEncrypted } from '../network/encrypted.ts';
 import { beginEntries, noteEntries } from '../network/entries.ts';
 import { guestsOf } from '../network/guests.ts';
-import { isFlat, isNetworkAwaited, leasedBlocks, leasesOf } from '../network/lease.ts';
+import { blockOf, isFlat, isNetworkAwaited, leasedBlocks, leasesOf } from '../network/lease.ts';
 import { noteTranslation } from '../network/translations.ts';
 import { isDesired, publishedClaim, startingClaim } from '../placement/slots.ts';
 import { RUN } from '../records/claim.ts';
 import { entriesOfService } from '../records/table.ts';
 import { SERVICE_ADDRESSES } from '../services/needs.ts';
 import { dnsOf, isLoopback } from '../services/options/dns.ts';
-import { hasNoNetwork } from '../services/options/network-mode.ts';
+import { hasNoNetwork, hasOtherNetwork } from '../services/options/network-mode.ts';
 import { isGlobal, portsOf, type Service, shortName } from '../services/read.ts';
 import { type Slot, slotIndex, slotService, splitClaimId } from '../slot.ts';
 import { type ListKind, revised } from '../sorted-list.ts';
@@ -212,12 +213,25 @@ function zoneTask(state: State, service: Service, claim: ClaimEntry): ZoneTask {
     suspect: hostState(state, host) === 'suspect' || isLastResort(state, claim),
   };
   const { address } = claim.body;
+  if (host !== state.self && isEncrypted(state) && !hasOtherNetwork(service.spec))
+    task.overlayOnly = isFlat(state, host, address) && hasOwnPorts(state, service) ? 'ingress' : 'direct';
   if (!address) return task;
   if (isFlat(state, host, address)) {
     const isLost = state.network.up?.lost.includes(blockWith(address) ?? -1);
-    return { ...task, containerAddress: address, flat: true, ...(isLost && { lost: true }) };
+    // With encryption no other way is left, so the task is only the last choice (rule X3).
+    const doubt = task.overlayOnly ? { suspect: true } : { lost: true as const };
+    return { ...task, containerAddress: address, flat: true, ...(isLost && doubt) };
   }
   return { ...task, containerAddress: address, suspect: task.suspect || isStranded(state, address) };
+}
+
+/** True if the service publishes ports, and this host opens all of them itself. */
+function hasOwnPorts(state: State, { spec }: Service): boolean {
+  const ports = portsOf(spec);
+  const isOpened = blockOf(state, state.self) !== undefined;
+  return (
+    isOpened && ports.some((port) => port.PublishedPort) && ports.every((port) => port.PublishMode !== 'host')
+  );
 }
 
 /** True for an address in a block that its host has lost. The container will get another one. */

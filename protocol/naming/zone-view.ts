@@ -15,6 +15,11 @@ export interface ZoneTask {
   flat?: true;
   /** this host cannot reach the address, so it counts as if it were not flat */
   lost?: true;
+  /**
+   * The task runs on another host of an encrypted mesh, so clients on this host never get that host's address (rule X3). `ingress`: this
+   * host's own published ports lead to the service. `direct`: only the container's address does.
+   */
+  overlayOnly?: 'ingress' | 'direct';
   ports: ZonePort[];
   /** left out of answers while other tasks remain (rule V4) */
   suspect: boolean;

@@ -20,6 +20,8 @@ import { hash32 } from '../random.ts';
 import { entriesOf, idsOf } from '../records/table.ts';
 import { writeRow } from '../records/write.ts';
 import { log, type State } from '../state.ts';
+import { sameValue } from '../wire/same.ts';
+import { encryptionFields } from './plain-with.ts';
 import { type Lease, type Leases, NEVER_FULL, type NetworkConfig } from './state.ts';
 
 /**
@@ -98,10 +100,12 @@ export function keepLease(state: State): void {
 const isAskingItsWay = ({ gossip, membership, now, config }: State): boolean =>
   gossip.peers.size === 0 && now - membership.startedAt < config.tunables.resumeAloneMs;
 
-/** Updates the lease if the agent was started with another path, or the MTU of its network has changed. */
+/** Updates the lease if the agent was started with another path, or the MTU of its network or its encryption has changed. */
 function keepPath(state: State, own: Lease, config: NetworkConfig): void {
   const [path, mtu] = [config.path, state.network.up?.mtu ?? config.mtu];
-  if (own.path !== path || own.mtu !== mtu) writeLease(state, { ...own, path, mtu });
+  const { wireGuard, plainWith } = encryptionFields(state, leasesOf(state), own);
+  const isSame = sameValue(own.wireGuard, wireGuard) && sameValue(own.plainWith, plainWith);
+  if (own.path !== path || own.mtu !== mtu || !isSame) writeLease(state, { ...own, path, mtu });
 }
 
 function claimBlock(state: State, config: NetworkConfig): void {
@@ -124,7 +128,9 @@ function claimBlock(state: State, config: NetworkConfig): void {
 }
 
 function writeLease(state: State, { host, ...body }: Lease): void {
-  writeRow(state, 'lease', host, 'block', body);
+  const leases = leasesOf(state);
+  const fields = encryptionFields(state, leases, leases.of.get(host));
+  writeRow(state, 'lease', host, 'block', { ...body, ...fields });
 }
 
 function freeBlock(state: State, config: NetworkConfig, range: Range): Block | undefined {

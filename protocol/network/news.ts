@@ -2,12 +2,22 @@
 import type { Event } from '../input.ts';
 import { publishHost } from '../membership/self.ts';
 import { hostBody } from '../membership/view.ts';
+import { noteAllServices } from '../records/changed.ts';
 import type { State } from '../state.ts';
+import { isEncrypted } from './encrypted.ts';
 import type { HostNetwork } from './state.ts';
 
 /** Compares with the host's record, which may be from before a restart of the agent. */
 const hasOtherIpv6 = (state: State, up: HostNetwork | null): boolean =>
   up !== null && up.hasIpv6 !== hostBody(state, state.self)?.ipv6;
+
+/** Has all names derived again when encryption is turned on or off (rule X3). */
+export function noteEncryption(state: State): void {
+  const { network } = state;
+  if (network.wasEncrypted === isEncrypted(state)) return;
+  network.wasEncrypted = !network.wasEncrypted;
+  noteAllServices(state);
+}
 
 export function onNetwork(state: State, { up, failure }: Event & { kind: 'network' }): void {
   const { network, dirty } = state;
@@ -17,6 +27,7 @@ export function onNetwork(state: State, { up, failure }: Event & { kind: 'networ
     state.membership.isViewOld = true;
   }
   if ((up?.former ?? []).join() !== (network.up?.former ?? []).join()) network.planned = null;
+  if ((up?.greeted ?? []).join() !== (network.up?.greeted ?? []).join()) network.planned = null;
   const hasNews =
     (up?.blocked ?? []).join() !== (network.up?.blocked ?? []).join() || hasOtherIpv6(state, up);
   network.up = up;

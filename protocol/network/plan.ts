@@ -9,12 +9,13 @@ import type { LeaseBody } from '../records/lease.ts';
 import { emit, type State } from '../state.ts';
 import { type LocalBackend, localBackends } from './backends.ts';
 import { type Circle, drawCircles, type Placed, placeService, type Resident } from './circles.ts';
+import { type Encryption, encryptionWith } from './encryption.ts';
 import { type Entry, entriesHere } from './entries.ts';
 import { placeGuest } from './guests.ts';
 import { blockOf, isFlat, leasedBlocks, leasesOf } from './lease.ts';
 import { type Translation, translationsFor } from './translations.ts';
 
-/** The plan for the kernel. It becomes part of commands, so its text is made from numbers and never copied from another host. */
+/** The plan for the kernel. It becomes part of commands, so its text is made from numbers and checked keys, and never copied from another host. */
 export interface NetworkPlan {
   range: string;
   /** the mesh's blocks, which contain no other addresses */
@@ -23,6 +24,8 @@ export interface NetworkPlan {
   /** hardware address of this host's end of the tunnels */
   mac: string;
   peers: NetworkPeer[];
+  /** present while this host has encryption turned on */
+  isEncrypted?: true;
   circles: Circle[];
   /** this host's own containers */
   residents: Resident[];
@@ -45,9 +48,14 @@ export interface NetworkPeer {
   address: string;
   port: number;
   path: LeaseBody['path'];
-  /** largest packet that the networks of both hosts carry */
+  /** largest packet that the networks of both hosts carry, inside WireGuard if this host sends through it */
   mtu: number;
+  /** absent: neither host has encryption turned on */
+  encryption?: Encryption;
 }
+
+/** Bytes that WireGuard adds to a packet over IPv4 (rule X4). */
+export const WIREGUARD_BYTES = 60;
 
 /** Sends a new plan if anything has changed. `touched`: services whose tasks may have moved. */
 export function publishNetwork(state: State, touched: Iterable<string>): void {
@@ -119,6 +127,7 @@ function networkPlan(state: State): NetworkPlan | null {
   const readers = [...placed.values()].filter((one) => one.readsMetrics);
   return {
     ...{ range: rangeText(range), leased, block, mac: macOf(state.self), peers },
+    ...(own.plainWith && { isEncrypted: true }),
     ...drawn,
     ...ports,
     ...(ports.entries && { translations: translationsFor(state, block) }),
@@ -159,9 +168,12 @@ function peerPlan(state: State, host: HostId, own: LeaseBody): NetworkPeer[] {
   const address = parseIpv4(at?.address ?? '');
   if (block === undefined || !theirs || !at || address === undefined) return [];
   if (['failed', 'left'].includes(hostState(state, host))) return [];
-  const path = own.path === theirs.path ? own.path : 'vxlan';
-  const mtu = Math.min(own.mtu, theirs.mtu);
-  return [{ block, mac: macOf(host), address: ipv4Bytes(address).join('.'), port: at.port, path, mtu }];
+  const encryption = encryptionWith(state, own, theirs);
+  // Plain routes would pass WireGuard by (rule X3).
+  const path = own.path === theirs.path && !encryption?.sends ? own.path : 'vxlan';
+  const mtu = Math.min(own.mtu, theirs.mtu) - (encryption?.sends ? WIREGUARD_BYTES : 0);
+  const place = { block, mac: macOf(host), address: ipv4Bytes(address).join('.'), port: at.port };
+  return [{ ...place, path, mtu, ...(encryption && { encryption }) }];
 }
 
 /**

@@ -4,7 +4,7 @@ import type { Block, Range } from '../addresses/range.ts';
 import type { Subnet } from '../addresses/subnet.ts';
 import type { HostId } from '../identity.ts';
 import type { View } from '../membership/state.ts';
-import type { LeaseBody } from '../records/lease.ts';
+import type { LeaseBody, WireGuardEnd } from '../records/lease.ts';
 import type { Millis } from '../time.ts';
 import type { Backend } from './backends.ts';
 import type { Leaving, Placed } from './circles.ts';
@@ -34,6 +34,12 @@ export interface HostNetwork {
   hasIpv6?: true;
   /** present MTU of the host's own network; absent: that of the start */
   mtu?: number;
+  /** absent: this host cannot encrypt */
+  wireGuard?: WireGuardEnd;
+  /** blocks of the hosts with which WireGuard has made a handshake */
+  greeted?: Block[];
+  /** blocks of the hosts to which the kernel sends only through WireGuard */
+  encryptedTo?: Block[];
 }
 
 export interface Lease extends LeaseBody {
@@ -73,6 +79,8 @@ export interface NetworkState {
   backends: Map<string, Backend[]>;
   /** where the addresses of services lead, by service */
   translations: Map<string, Translation>;
+  /** the mesh's setting when names were last derived from it */
+  wasEncrypted: boolean;
   /** what the last plan was derived from, and its text */
   planned: { view: View; changes: number } | null;
   told: string;
@@ -94,6 +102,7 @@ export const createNetwork = (): NetworkState => ({
   entries: null,
   backends: new Map(),
   translations: new Map(),
+  wasEncrypted: false,
   planned: null,
   told: '',
 });

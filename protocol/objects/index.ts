@@ -6,6 +6,7 @@ import { certificate } from './types/certificate.ts';
 import { challenge } from './types/challenge.ts';
 import { config } from './types/config.ts';
 import { domainSettings } from './types/domain-settings.ts';
+import { encryption } from './types/encryption.ts';
 import { login } from './types/login.ts';
 import { meshSetting } from './types/mesh-setting.ts';
 import { network } from './types/network.ts';
@@ -27,6 +28,7 @@ export const FILE_TYPES = {
 // biome-ignore format: one line for each type
 export const TYPES: ObjectType[] = [
   ...Object.values(FILE_TYPES),
+  encryption,
   meshSetting,
   network,
 ];

@@ -5,6 +5,7 @@
 import type { HostId } from '../identity.ts';
 import { knownHosts } from '../membership/view.ts';
 import type { Entry } from '../records/kind.ts';
+import { isRemovedHost } from '../records/merge.ts';
 import { KEYS_GROUP } from '../records/object.ts';
 import type { ServiceBody } from '../records/service.ts';
 import { entriesOf } from '../records/table.ts';
@@ -16,6 +17,9 @@ import { bytes, dictionary } from '../wire/shape.ts';
 
 /** A row fits the keys of this many hosts. */
 const MOST_HOSTS = 600;
+/** Replaces the key of a removed host, to record that the host could read the content (rule S2). */
+const MARK = new Uint8Array(1);
+const MOST_MARKS = 20;
 const shape = dictionary(bytes(1, 100), MOST_HOSTS);
 
 interface Locked {
@@ -52,7 +56,15 @@ export const newKey = ({ crypto }: State, id: string, content: Uint8Array): Uint
 
 /** True if the host has a key of this version. All hosts read the same rows. */
 export const hasKey = (state: State, id: string, host: HostId): boolean =>
-  lockedKeys(state, id).some(({ boxes }) => Object.hasOwn(boxes, host));
+  lockedKeys(state, id).some(
+    ({ boxes }) => Object.hasOwn(boxes, host) && boxes[host]?.length !== MARK.length,
+  );
+
+/** Returns the removed hosts that had a key of this version. */
+export const removedReaders = (state: State, id: string): HostId[] =>
+  lockedKeys(state, id)
+    .flatMap(({ boxes }) => Object.keys(boxes))
+    .filter((host) => isRemovedHost(state.table, host));
 
 /** The key with which this host can read the version; null if it has none. */
 export function openKey(state: State, id: string): Uint8Array | null {
@@ -65,11 +77,18 @@ export function openKey(state: State, id: string): Uint8Array | null {
   return null;
 }
 
-/** Encrypts the key for more hosts, and drops the keys of hosts that operators have removed. */
-export function writeKeys(state: State, id: string, key: Uint8Array, hosts: readonly HostId[]): void {
+/** Encrypts the key for more hosts. `exposedTo`: the removed hosts that know the content. */
+export function writeKeys(
+  state: State,
+  id: string,
+  key: Uint8Array,
+  hosts: readonly HostId[],
+  exposedTo: readonly HostId[] = removedReaders(state, id),
+): void {
   const own = lockedKeys(state, id).find(({ by }) => by === state.self)?.boxes ?? {};
   const known = new Set(knownHosts(state));
   const boxes = Object.fromEntries(Object.entries(own).filter(([host]) => known.has(host)));
+  for (const host of [...new Set(exposedTo)].sort().slice(0, MOST_MARKS)) boxes[host] = MARK;
   for (const host of hosts) {
     const lock = lockOf(state, id, state.self, host, host);
     if (lock) boxes[host] = state.crypto.encrypt(lock, 0, key);

@@ -1,6 +1,7 @@
 /** Describes configs, secrets and logins for operators, never with their content. */
 import type { FileKind, StoredFile } from '../contract/files.ts';
 import { usesOf } from '../files/uses.ts';
+import { exposedTo } from '../objects/exposed.ts';
 import { declaringStack, type Version, versions } from '../objects/files/versions.ts';
 import type { State } from '../state.ts';
 import { hlcWall, isoText, LAST_DATE_MS, stampedAt } from '../time.ts';
@@ -29,4 +30,8 @@ export const fileInfo = (state: State, { id, kind, name, stack, bytes }: Version
     )
     .map((service) => service.name)
     .sort(),
+  ...exposure(exposedTo(state, kind, name)),
 });
+
+const exposure = (hosts: string[]): Pick<StoredFile, 'exposedTo'> =>
+  hosts.length > 0 ? { exposedTo: hosts } : {};

@@ -1,9 +1,9 @@
 /** Hosts as the API shows them, and how fresh this host's knowledge is. */
 
 import { claimStatus } from '../claims/status.ts';
-
 import type { Freshness, HostInfo } from '../contract/api.ts';
 import type { Reserved } from '../contract/hosts.ts';
+import { disputeTexts } from '../gossip/removed.ts';
 import type { HostId } from '../identity.ts';
 import { clockOffset } from '../membership/clocks.ts';
 import { claimsOfHost, isEngineGone } from '../membership/endpoints.ts';
@@ -21,18 +21,20 @@ import {
   listedAddress,
   loadOf,
 } from '../membership/view.ts';
-import { NOTICES } from '../notices.ts';
+import { hostEncryption } from '../network/changeover.ts';
 import { takesRoom } from '../placement/candidates.ts';
 import { RUN } from '../records/claim.ts';
 import type { HostBody } from '../records/host.ts';
 import type { State } from '../state.ts';
 import { renewalWarnings } from './domains.ts';
+import { encryptionWarnings } from './encryption.ts';
 
 export function hostInfo(state: State, host: HostId): HostInfo {
   const body = hostBody(state, host);
   const peer = state.membership.peers.get(host);
   const at = listedAddress(state, host);
   const self = host === state.self;
+  const encryption = hostEncryption(state, host);
   return {
     id: host,
     name: hostName(state, host),
@@ -59,6 +61,7 @@ export function hostInfo(state: State, host: HostId): HostInfo {
     ).length,
     clockOffsetMs: rounded(peer ? clockOffset(state, peer) : null),
     rttMs: rounded(peer?.rttMs ?? null),
+    ...(encryption.traffic !== 'plain' && hostState(state, host) !== 'left' && { encryption }),
     observers: observersOfHost(state, host),
   };
 }
@@ -110,15 +113,12 @@ export const listHosts = (state: State): HostInfo[] =>
     .map((host) => hostInfo(state, host))
     .sort((a, b) => (a.name === b.name ? (a.id < b.id ? -1 : 1) : a.name < b.name ? -1 : 1));
 
-/** Repair offers an ignored removal again at least once a minute, for as long as the other side is linked. */
-const DISPUTE_MS = 150_000;
-
 /** Lists the faults of this host's agent, one line each. */
 export function agentFaults(state: State): string[] {
   const troubles: string[] = [];
   const twin = twinText(state);
   if (twin) troubles.push(twin);
-  if (state.now - state.gossip.disputedAt < DISPUTE_MS) troubles.push(NOTICES['removal-ignored'][1]);
+  troubles.push(...disputeTexts(state));
   if (state.commands.readOnly) troubles.push(`store: ${state.commands.readOnly}; this host is read-only`);
   return troubles;
 }
@@ -168,6 +168,7 @@ export function freshness(state: State): Freshness {
       ...ownTroubles(state),
       ...[state.self, ...others].flatMap((host) => troublesOf(state, host)),
       ...renewalWarnings(state),
+      ...encryptionWarnings(state),
     ],
   };
 }

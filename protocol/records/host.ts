@@ -44,6 +44,8 @@ const parse = object({
   nanoCpus: integer(),
   version: text(40),
   left: flag,
+  /** true if the host has left because its join failed: that does not use up its invite (rule T10) */
+  withdrawn: optional(flag),
   /** true if the agent was stopped in good order: its containers run on and count as before (rule V18) */
   away: optional(flag),
   /**

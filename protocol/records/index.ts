@@ -9,7 +9,9 @@ import { type LeaseBody, lease } from './lease.ts';
 import { type MemberBody, member } from './member.ts';
 import { type NodeBody, node } from './node.ts';
 import { type ProbeBody, probe } from './probe.ts';
+import { type RevocationBody, revocation } from './revocation.ts';
 import { type RolloutBody, rollout } from './rollout.ts';
+import type { Row } from './row.ts';
 import { type ServiceBody, service } from './service.ts';
 import { type VolumeBody, volume } from './volume.ts';
 import { type WatermarkBody, watermark } from './watermark.ts';
@@ -24,6 +26,7 @@ export interface Bodies {
   member: MemberBody;
   node: NodeBody;
   probe: ProbeBody;
+  revocation: RevocationBody;
   rollout: RolloutBody;
   service: ServiceBody;
   volume: VolumeBody;
@@ -42,6 +45,7 @@ export const KINDS: { [K in Kind]: RecordKind<Bodies[K]> } = {
   member,
   node,
   probe,
+  revocation,
   rollout,
   service,
   volume,
@@ -54,3 +58,9 @@ export const isKind = (name: string): name is Kind => Object.hasOwn(KINDS, name)
  * True if rows of this kind are stored on disk. Rows of unknown kinds, from later versions, are stored too.
  */
 export const isOnDisk = (kind: string): boolean => !isKind(kind) || KINDS[kind].retention === 'disk';
+
+export const isOperators = ({ kind }: Row): boolean => isKind(kind) && KINDS[kind].writer === 'operator';
+
+/** True for the rows of a host about itself that end when it takes a new epoch. */
+export const endsWithEpoch = ({ kind }: Row): boolean =>
+  isKind(kind) && KINDS[kind].writer === 'owner' && !KINDS[kind].outlivesOrigin;

@@ -35,6 +35,19 @@ const guest = object({
 });
 export type GuestBody = ReturnType<typeof guest>;
 
+/** Checks a public key in the form that `wg` takes, since it becomes part of other hosts' configuration. */
+const publicKey: Check<string> = (value, path) => {
+  if (typeof value === 'string' && /^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/.test(value)) return value;
+  throw new ShapeError(`${path}: expected 32 bytes in base64`);
+};
+
+/** A host's end of WireGuard. `isKernel` false: it runs `wireguard-go`. */
+const wireGuard = object({ key: publicKey, isKernel: flag });
+export type WireGuardEnd = ReturnType<typeof wireGuard>;
+
+/** Most hosts that a lease lists as plain. The others are sent encrypted packets without waiting for a handshake. */
+export const MOST_PLAIN = 1_000;
+
 const parse = object({
   block,
   /** the mesh's range, as in its oldest lease (rule L2) */
@@ -53,8 +66,14 @@ const parse = object({
   /** MTU of the host's own network */
   mtu: integer(576, 65_535),
   guests: optional(list(guest, 253)),
+  /** absent: the host cannot encrypt */
+  wireGuard: optional(wireGuard),
+  /** blocks of the hosts that this one may still send plain packets to; absent: all, since encryption is off (rule X2) */
+  plainWith: optional(list(block, MOST_PLAIN)),
 });
-export type LeaseBody = Omit<ReturnType<typeof parse>, 'guests'> & { guests?: GuestBody[] | undefined };
+type Parsed = ReturnType<typeof parse>;
+type Optional = 'guests' | 'wireGuard' | 'plainWith';
+export type LeaseBody = Omit<Parsed, Optional> & Partial<Pick<Parsed, Optional>>;
 
 export const lease: RecordKind<LeaseBody> = {
   writer: 'owner',

@@ -6,6 +6,7 @@ import {
   CREATE_LABEL,
   DEFAULT_PORT_LABEL,
   DEPENDS_ON_LABEL,
+  ENCRYPTED_LABEL,
   EXTERNAL_LABEL,
   LABEL_PREFIX,
   MESH_SOCKET_LABEL,
@@ -137,6 +138,7 @@ function modeChanges(before: ServiceSpec, after: ServiceSpec): string[] {
 const LABELS: Record<string, string> = {
   [ATTACHABLE_LABEL]: 'attachable networks',
   [CHOSEN_PORTS_LABEL]: 'chosen ports',
+  [ENCRYPTED_LABEL]: 'encrypted networks',
   [PULL_POLICY_LABEL]: 'pull policy',
   [DEPENDS_ON_LABEL]: 'start order',
   [DEFAULT_PORT_LABEL]: 'exposed port',

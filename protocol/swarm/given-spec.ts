@@ -2,6 +2,7 @@
 import { type Failure, failure } from '../contract/errors.ts';
 import {
   DEFAULT_PORT_LABEL,
+  ENCRYPTED_LABEL,
   EXTERNAL_LABEL,
   INTERNAL_OPTION,
   NETWORK_LABEL,
@@ -135,7 +136,7 @@ export function editedSpec(state: State, held: ServiceSpec, given: ServiceSpec, 
 }
 
 /** Labels for compose keys that `docker stack deploy` does not send. Without them replicas get other volumes, and domains another port. */
-const UNSAID = [EXTERNAL_LABEL, DEFAULT_PORT_LABEL, SELINUX_LABEL];
+const UNSAID = [EXTERNAL_LABEL, DEFAULT_PORT_LABEL, SELINUX_LABEL, ENCRYPTED_LABEL];
 
 function withUnsaidLabels(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
   const isOfFile = given.Labels?.[IMAGE_LABEL] !== undefined && given.TaskTemplate['Runtime'] === undefined;

@@ -7,6 +7,7 @@ import { rangeText } from '../addresses/range.ts';
 import type { NetworkInput } from '../contract/backup.ts';
 import type { Failure } from '../contract/errors.ts';
 import { networksOf } from '../network/circles.ts';
+import { encryptedOf } from '../network/needs-encryption.ts';
 import { list } from '../objects/store.ts';
 import { network as declared } from '../objects/types/network.ts';
 import { attachableOf, attachmentsOf } from '../services/attachments.ts';
@@ -53,10 +54,12 @@ export function swarmNetworks(state: State): SwarmNetwork[] {
   };
   for (const { id, value } of list(state, declared)) if (value) add(value, hlcWall(stampedAt(id)));
   const attachable = new Set([...state.services.values()].flatMap(({ spec }) => attachableOf(spec)));
+  const encrypted = new Set([...state.services.values()].flatMap(({ spec }) => encryptedOf(spec)));
   for (const service of [...state.services.values()].sort((a, b) => a.createdAt - b.createdAt))
     for (const name of meshNetworksOf(service)) {
       const isInternal = attachmentsOf(service.spec).some((one) => one.network === name && one.isInternal);
-      add({ name, isInternal, isAttachable: attachable.has(name) }, service.createdAt);
+      const options: Labels = encrypted.has(name) ? { encrypted: '' } : {};
+      add({ name, isInternal, isAttachable: attachable.has(name), options }, service.createdAt);
     }
   return [...found.values()];
 }

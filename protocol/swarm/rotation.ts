@@ -24,7 +24,7 @@ export const rotate = (state: State, role: Role): void =>
 export const inviteSerial = (rotation: Hlc, random: string): string => `${rotation}-${random}`;
 
 /** Invites of older versions name no rotation. */
-const rotationIn = ({ serial }: Certificate): Hlc => Number(/^(\d+)-/.exec(serial)?.[1] ?? 0);
+export const rotationIn = ({ serial }: Certificate): Hlc => Number(/^(\d+)-/.exec(serial)?.[1] ?? 0);
 
 /**
  * True if a revoked invite has signed a host that is not a member. The whole chain counts, since the holder

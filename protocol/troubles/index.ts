@@ -1,4 +1,5 @@
 /** Lists what is wrong in the mesh now. To add a kind, write its file, and name it here and in `TroubleKind`. */
+
 import { byKey } from '../contract/state.ts';
 import type { Trouble } from '../contract/troubles.ts';
 import { domainsOf } from '../domains/routes.ts';
@@ -21,6 +22,7 @@ import { proxyFault } from './proxy-fault.ts';
 import { rolledBack } from './rolled-back.ts';
 import { serviceFault } from './service-fault.ts';
 import { tasksMissing } from './tasks-missing.ts';
+import { hostUnencrypted, serviceUnencrypted } from './unencrypted.ts';
 import { updateStopped } from './update-stopped.ts';
 import { waitsForData } from './waits-for-data.ts';
 
@@ -34,6 +36,7 @@ const OF_HOSTS = {
   host: [hostFailed, hostSilent],
   engine: [engineDown],
   disk: [diskFull],
+  encryption: [hostUnencrypted],
   agent: [hostFault],
   proxy: [proxyFault],
   overlay: [overlayFault],
@@ -42,6 +45,7 @@ const OF_SERVICES = {
   tasks: [waitsForData, jobFailed, crashing, tasksMissing],
   update: [rolledBack, updateStopped],
   service: [serviceFault],
+  encryption: [serviceUnencrypted],
 };
 const OF_DOMAINS = { certificate: [certificate], routes: [domainFault] };
 

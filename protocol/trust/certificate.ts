@@ -51,6 +51,7 @@ type ChainVerdict =
  * make a host verify.
  */
 export const MAX_CHAIN = 16;
+export const MOST_USES = 1_000_000;
 /** A new certificate is accepted if the clocks of the two hosts differ by up to this much. */
 export const CLOCK_SLACK_MS = 5 * 60_000;
 
@@ -108,7 +109,7 @@ const READERS = {
   serial: text(64),
   notBefore: instant,
   notAfter: instant,
-  uses: optional(integer(1, 1_000_000)),
+  uses: optional(integer(1, MOST_USES)),
   signature: bytes(64, 64),
 } as const;
 
@@ -139,7 +140,7 @@ const readCertificate: Check<Certificate> = (value, path) => {
 /**
  * Tells whether the chain proves that its leaf is a member of `mesh` at `wall` (Unix ms). Only the leaf must
  * be valid now. Each issuer must have been valid when it signed, so hosts stay members after their invite has
- * expired. `swarm/rotation.ts` knows which invites were revoked.
+ * expired. `invites/judge.ts` decides whether an invite still admits a new host.
  */
 export function verifyChain(
   chain: Certificate[],

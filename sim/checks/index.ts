@@ -52,6 +52,7 @@ import { reservationsFit } from './anytime-reservations-fit.ts';
 import { restoredWaits } from './anytime-restored-waits.ts';
 import { resumeWaits } from './anytime-resume-waits.ts';
 import { returnHasRecord } from './anytime-return-has-record.ts';
+import { revokedWritesNothing } from './anytime-revoked-writes-nothing.ts';
 import { rolloutKeepsReplicas } from './anytime-rollout-keeps-replicas.ts';
 import { runsOncePerHost } from './anytime-runs-once-per-host.ts';
 import { scaleChangesModeOnly } from './anytime-scale-changes-mode-only.ts';
@@ -123,6 +124,7 @@ export const CHECKS: Check[] = [
   placementAdmitted,
   queuesBounded,
   removedLeaves,
+  revokedWritesNothing,
   removedStaysRemoved,
   onlyRemovedCollected,
   reservationsFit,

@@ -7,8 +7,10 @@ import type { PairMac } from '../../protocol/heartbeat/types.ts';
 import type { HostId, MeshId } from '../../protocol/identity.ts';
 import { hash32 } from '../../protocol/random.ts';
 import {
+  type Certificate,
   type CertificateBody,
   encodeChain,
+  type Role,
   sameBytes,
   signCertificate,
 } from '../../protocol/trust/certificate.ts';
@@ -85,9 +87,16 @@ export const MESH: MeshId = keyId(ROOT.publicKey, hash);
 
 export const hostIdOf = (name: string): HostId => keyId(keyOf(name), hash);
 
-/** A chain of certificates, root -> invite -> host, as a joined host has it. Valid around `wall`. */
-export function chainOf(name: string, role: 'operator' | 'worker', wall: number): Uint8Array {
-  const invite = createCrypto('invite of the simulated mesh');
+/**
+ * A chain of certificates, root -> invite -> host, as a joined host has it. Valid around `wall`. `inviters`: the host that signed
+ * the invite, the host that had invited that one, and so on.
+ */
+export const chainOf = (name: string, role: Role, wall: number, inviters: string[] = []): Uint8Array =>
+  encodeChain(certificatesOf(name, role, wall, inviters));
+
+function certificatesOf(name: string, role: Role, wall: number, [by, ...earlier]: string[]): Certificate[] {
+  const invite = createCrypto(`invite of ${by ?? 'the simulated mesh'}`);
+  const inviter = by === undefined ? ROOT : createCrypto(by);
   const common = {
     version: 1,
     mesh: MESH,
@@ -99,7 +108,7 @@ export function chainOf(name: string, role: 'operator' | 'worker', wall: number)
     kind: 'invite',
     subject: invite.publicKey,
     role: 'operator',
-    issuer: ROOT.publicKey,
+    issuer: inviter.publicKey,
     serial: 'invite',
   };
   const forHost: CertificateBody = {
@@ -111,7 +120,11 @@ export function chainOf(name: string, role: 'operator' | 'worker', wall: number)
     issuer: invite.publicKey,
     serial: name,
   };
-  return encodeChain([signCertificate(forHost, invite.sign), signCertificate(forInvite, ROOT.sign)]);
+  return [
+    signCertificate(forHost, invite.sign),
+    signCertificate(forInvite, inviter.sign),
+    ...(by === undefined ? [] : certificatesOf(by, 'operator', wall, earlier)),
+  ];
 }
 
 const DAY_MS = 24 * 3_600_000;

@@ -6,7 +6,9 @@
 import { type Block, blockWith } from '../../protocol/addresses/range.ts';
 import type { HostId } from '../../protocol/identity.ts';
 import type { Event } from '../../protocol/input.ts';
+import type { Encryption } from '../../protocol/network/encryption.ts';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
+import type { HostNetwork } from '../../protocol/network/state.ts';
 import type { Row, RowKey } from '../../protocol/records/row.ts';
 import type { Millis } from '../../protocol/time.ts';
 import { type EngineModel, running } from '../engine/engine.ts';
@@ -24,9 +26,13 @@ export interface HostNet {
   lost: Block[];
   /** MTU of the host's own network, once a test has changed it */
   mtu?: number;
+  /** `blocked`: no handshake succeeds; null: the host lacks WireGuard's programs */
+  wireGuard: 'works' | 'blocked' | null;
+  /** the last plan */
+  plan?: NetworkPlan;
 }
 
-export const createHostNet = (): HostNet => ({ block: null, unleased: [], lost: [] });
+export const createHostNet = (): HostNet => ({ block: null, unleased: [], lost: [], wireGuard: null });
 
 /** The parts of a host that this file needs. */
 interface Machine {
@@ -40,13 +46,30 @@ interface Machine {
 /** Runs a function later in the agent that asked. */
 type Later = (ms: Millis, run: () => void) => void;
 
-export function programNet(machine: Machine, later: Later, { block, entries, backends }: NetworkPlan): void {
+export function programNet(machine: Machine, later: Later, plan: NetworkPlan): void {
+  const { block, entries, backends } = plan;
   const { net, disk, id, agent } = machine;
   if (agent) agent.process.ports = { entries, backends };
   if (!disk.rows.has(`lease/${id}/block/${id}`)) net.unleased.push(block);
   const isNew = net.block !== block;
   net.block = block;
+  net.plan = plan;
   later(isNew ? MAKE_MS : 0, () => report(machine, later, block, null));
+}
+
+/** A handshake succeeds with every peer that has a key, unless this host's port is blocked. */
+function wireGuardOf({ id, net: { wireGuard, plan } }: Machine): Partial<HostNetwork> {
+  const blocks = (isMeant: (encryption: Encryption) => boolean): Block[] =>
+    (plan?.peers ?? []).flatMap(({ block, encryption }) => (encryption && isMeant(encryption) ? block : []));
+  const key = `${id
+    .replace(/[^a-z0-9]/gi, '')
+    .padEnd(42, 'A')
+    .slice(0, 42)}A=`;
+  return {
+    ...(wireGuard && { wireGuard: { key, isKernel: true } }),
+    greeted: blocks((peer) => wireGuard === 'works' && peer.key !== null),
+    encryptedTo: blocks((peer) => peer.sends),
+  };
 }
 
 /** Polls the blocks in use, as the agent's driver does, and reports changes. */
@@ -60,7 +83,14 @@ function report(machine: Machine, later: Later, block: Block, reported: string |
   if (news !== reported)
     agent?.loop.post({
       kind: 'network',
-      up: { name: 'shoal', block, former, lost: net.lost, ...(net.mtu && { mtu: net.mtu }) },
+      up: {
+        name: 'shoal',
+        block,
+        former,
+        lost: net.lost,
+        ...(net.mtu && { mtu: net.mtu }),
+        ...wireGuardOf(machine),
+      },
       failure: null,
     });
   if (former.length > 0) later(LOOK_EVERY_MS, () => report(machine, later, block, news));

@@ -81,6 +81,10 @@ export interface Host {
   slowMs: Millis;
   /** the agent is of the previous version (see older.ts) */
   isOlder: boolean;
+  /** names of the hosts in its chain of certificates, its own inviter first */
+  inviters: string[];
+  /** replaces the chain that `inviters` would give */
+  chain?: Uint8Array;
   /** the host has left or was removed: it is never started again */
   isGone: boolean;
   /** the host was connected to a member once, so its agent knows an address to dial */
@@ -118,6 +122,8 @@ export interface HostOptions {
   image?: (name: string) => Partial<ImageModel>;
   memoryBytes?: number;
   isOlder?: boolean;
+  inviters?: string[];
+  chain?: Uint8Array;
 }
 
 export function createHost(world: World, wire: Wire, options: HostOptions): Host {
@@ -162,6 +168,8 @@ export function createHost(world: World, wire: Wire, options: HostOptions): Host
     driftsSince: 0,
     slowMs: 0,
     isOlder,
+    inviters: options.inviters ?? [],
+    chain: options.chain,
     isGone: false,
     hasJoined: false,
     random: streamOf(world, `host ${name}`),
@@ -182,7 +190,7 @@ export function startAgent(host: Host): void {
     self: host.id,
     mesh: MESH,
     role: host.role,
-    chain: chainOf(host.name, host.role, TRUE_WALL_MS),
+    chain: host.chain ?? chainOf(host.name, host.role, TRUE_WALL_MS, host.inviters),
   };
   const seed = hash32(`${world.seed} ${host.name} ${host.starts}`);
   const restored = { identity, facts: factsOf(host), rows, meta, seed };

@@ -79,7 +79,8 @@ export function createMesh(options: MeshOptions): Mesh {
   return mesh;
 }
 
-export function addHost(mesh: Mesh): Host {
+/** Adds a host. Without `inviter`, the root key has signed its invite. `chain` replaces its certificates. */
+export function addHost(mesh: Mesh, inviter?: Host, chain?: Uint8Array): Host {
   const { options } = mesh;
   const index = mesh.hosts.length + 1;
   const { image, labels, memoryBytes, range, older = [], workers = [] } = options;
@@ -91,8 +92,10 @@ export function addHost(mesh: Mesh): Host {
     name: `h${index}`,
     address: `10.0.0.${index}`,
     isOlder,
+    inviters: inviter ? [inviter.name, ...inviter.inviters] : [],
     role: workers.includes(`h${index}`) ? 'worker' : 'operator',
     config,
+    ...(chain && { chain }),
     ...(image && { image }),
     ...(labels && { labels: labels(index) }),
     ...(memoryBytes && { memoryBytes }),

@@ -18,6 +18,8 @@ const NEWER: Record<string, (state: State) => void> = {
   volume: () => undefined,
   /** only hosts with an overlay network write leases, and the previous version has none (see mesh.ts) */
   lease: () => undefined,
+  /** only hosts of level 2 revoke keys (see protocol/gossip/revoke.ts) */
+  revocation: () => undefined,
   /** an older host holds no readable watermark, so none ends a service there */
   watermark: () => undefined,
 };

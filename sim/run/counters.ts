@@ -54,6 +54,7 @@ const BY_LOOK = [
   'rows missing from a store',
   'host left',
   'host removed',
+  'live host removed',
   'host joined later',
   'all moved at once',
   'older version upgraded',

@@ -136,6 +136,7 @@ function forgetLost(mesh: Mesh, core: Host[]): void {
       const held = rows.get(key);
       return held !== undefined && compareRows(held, row) >= 0;
     };
+    if (revokersOf(mesh, row.origin).some(({ disk }) => !isIn(disk.rows))) mesh.acknowledged.delete(key);
     if (there.some(({ disk }) => isIn(disk.rows))) continue;
     const isExcused =
       away.some(({ disk }) => isIn(disk.rows) || isRemovedIn(disk.rows, row)) ||
@@ -143,6 +144,10 @@ function forgetLost(mesh: Mesh, core: Host[]): void {
     if (isExcused) mesh.acknowledged.delete(key);
   }
 }
+
+/** Returns the hosts that have revoked this key. A row that they lacked then is void (rule T8). */
+const revokersOf = ({ hosts }: Mesh, key: string): Host[] =>
+  hosts.filter(({ id, disk }) => disk.rows.has(`revocation/${key}/${id}.0/${id}`));
 
 /**
  * True if the service's removal is on this disk. The row itself is then gone from it, and the news of the

@@ -12,6 +12,7 @@ import { deploy } from './deploy.ts';
 import { DNS_TOOLS } from './dns/servers.ts';
 import { dns, dnsAlone } from './dns.ts';
 import { dockerApi } from './docker-api.ts';
+import { encrypt } from './encrypt.ts';
 import { entry } from './entry.ts';
 import { createFigures, type Figures } from './figures.ts';
 import { idle } from './idle.ts';
@@ -45,6 +46,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   idle: { run: idle, hosts: 5 },
   soak: { run: soak, hosts: 3, isExtra: true, runs: 180 },
   network: { run: network, hosts: 5, tools: NETWORK_TOOLS },
+  encrypt: { run: encrypt, hosts: 4, tools: NETWORK_TOOLS },
   apps: { run: apps, hosts: 3, runs: 1, tools: NETWORK_TOOLS, images: SHOP_APPS },
   'docker-api': { run: dockerApi, hosts: 3 },
   entry: {

@@ -17,14 +17,14 @@ import { shoalWith, specOf } from './peers/shoal.ts';
 import { createService, swarm } from './peers/swarm.ts';
 
 const SIZES = [1, 10, 30];
-const FLAT = 'shoal';
+export const FLAT = 'shoal';
 const OVERLAY = 'benchnet';
-const BY_HAND = 'byhand';
+export const BY_HAND = 'byhand';
 
 export async function network(bed: Bed, runs: number, figures: Figures): Promise<void> {
   const [ours, theirs] = [partOf(bed, 1, 2), partOf(bed, 3, 4)];
   await besideFlat(ours, 'host-gw', async () => {
-    await routeByHand(theirs);
+    await routeByHand(theirs, 1_450, ({ address }) => ['via', address]);
     await compare(figures, runs, ['hostgw', ours, FLAT], ['routing', theirs, BY_HAND]);
     await removeByHand(theirs);
   });
@@ -39,7 +39,7 @@ export async function network(bed: Bed, runs: number, figures: Figures): Promise
 }
 
 /** Returns a bed of only these hosts. `host(1)` is the first of them; all else goes by a host's own index. */
-function partOf(bed: Bed, ...indexes: number[]): Bed {
+export function partOf(bed: Bed, ...indexes: number[]): Bed {
   const hosts = indexes.map((index) => bed.host(index));
   return { ...bed, hosts: () => hosts, host: (nth) => hosts[nth - 1]! };
 }
@@ -56,7 +56,7 @@ async function joinOthers(bed: Bed, members: Bed): Promise<void> {
 
 type Side = [figure: string, bed: Bed, network: string];
 
-async function compare(figures: Figures, runs: number, ours: Side, theirs: Side): Promise<void> {
+export async function compare(figures: Figures, runs: number, ours: Side, theirs: Side): Promise<void> {
   const [own, peer] = [await routeOf(ours), await routeOf(theirs)];
   const closers = [await serve(own), await serve(peer)];
   await takeTurns(figures, runs, own, peer);
@@ -94,7 +94,11 @@ async function deploys(bed: Bed, figures: Figures, round: number): Promise<void>
 }
 
 /** Runs `run` with a container of the overlay network on each host. */
-async function besideFlat(bed: Bed, path: 'vxlan' | 'host-gw', run: () => Promise<void>): Promise<void> {
+export async function besideFlat(
+  bed: Bed,
+  path: 'vxlan' | 'host-gw',
+  run: () => Promise<void>,
+): Promise<void> {
   const peer = shoalWith('--network', path);
   await peer.up(bed);
   const services = [{ ...specOf('ends', 1), Mode: { Global: {} } }];
@@ -107,15 +111,16 @@ async function besideFlat(bed: Bed, path: 'vxlan' | 'host-gw', run: () => Promis
   await peer.down(bed);
 }
 
-/** Sets up plain routing by hand: a bridge on each host, and a route to that of the other. */
-async function routeByHand(bed: Bed): Promise<void> {
+export const subnetOf = (host: Host): string => `10.99.${host.index}.0/24`;
+
+/** Sets up plain routing by hand: a bridge on each host, and a route to that of the other, which ends with the words of `wayTo`. */
+export async function routeByHand(bed: Bed, mtu: number, wayTo: (other: Host) => string[]): Promise<void> {
   const hosts = [bed.host(1), bed.host(2)] as const;
-  const subnet = (host: Host): string => `10.99.${host.index}.0/24`;
   for (const [host, other] of [hosts, hosts.toReversed() as [Host, Host]] as const) {
     const { index } = host;
-    const options = ['--subnet', subnet(host), '--opt', 'com.docker.network.driver.mtu=1450'];
+    const options = ['--subnet', subnetOf(host), '--opt', `com.docker.network.driver.mtu=${mtu}`];
     ok(await bed.docker(index, 'network', 'create', ...options, '--opt', NO_MASQUERADE, BY_HAND));
-    ok(await bed.exec(index, ['ip', 'route', 'replace', subnet(other), 'via', other.address]));
+    ok(await bed.exec(index, ['ip', 'route', 'replace', subnetOf(other), ...wayTo(other)]));
     ok(await bed.exec(index, ['iptables', '-I', 'DOCKER-USER', '-s', '10.99.0.0/16', '-j', 'ACCEPT']));
     const container = ['--name', BY_HAND, '--network', BY_HAND, HTTPD.image, ...HTTPD.command];
     ok(await bed.docker(index, 'run', '-d', ...container));

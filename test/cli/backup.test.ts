@@ -72,11 +72,12 @@ describe('a backup', () => {
     expect(readFileSync(file, 'utf8')).not.toContain('signing');
     const { code, err } = await on(first, 'backup', '--keys', `${file}.keys`);
     expect(code).toBe(0);
-    expect(err).toContain('the file holds the private keys of first and the root key of the mesh');
+    expect(err).toContain('the file holds the private keys of first');
+    expect(err).not.toContain('root key');
     expect(statSync(`${file}.keys`).mode & 0o777).toBe(0o600);
     const { backup } = JSON.parse(readFileSync(`${file}.keys`, 'utf8'));
     expect(backup.keys.identity).toBe(readFileSync(join(first.dir, 'data', 'identity.json'), 'utf8'));
-    expect(backup.keys.root).toContain('Root key of the shoal mesh');
+    expect(backup.keys.root).toBeNull();
   });
 
   it('can go to standard output', async () => {

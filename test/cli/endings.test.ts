@@ -14,6 +14,7 @@ const LINES: Record<keyof typeof COMMANDS, string> = {
   leave: '',
   hosts: '',
   host: 'inspect endings',
+  network: 'ls',
   context: 'ls',
   deploy: '-d -f DIR/web.yml test',
   stacks: '',

@@ -1,6 +1,8 @@
 /** `host add` and `host upgrade` without a host: wrong input, and how they judge machines. `npm test long upgrade` has real ones. */
+
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
+import { publicAddressOf } from '../../cli/provision/encrypt.ts';
 import type { Facts } from '../../cli/provision/facts.ts';
 import { mergeFlags, natAddress } from '../../cli/provision/flags.ts';
 import { checkMachine, checkNeighbours, firewallAdvice, lackOf } from '../../cli/provision/needs.ts';
@@ -19,6 +21,7 @@ const facts = (over: Partial<Facts>): Facts => ({
   ...{ programs: [...TOOLS, 'dockerd', 'apt-get'], docker: '28.5.2', dockerRoot: '/var/lib/docker' },
   ...{
     hasSystemd: true,
+    hasKernelWireGuard: true,
     firewall: '',
     addresses: ['127.0.0.1', '10.0.0.5'],
     listener: '',
@@ -61,6 +64,20 @@ describe('a machine', () => {
     ['dnf', ['rocky', 'rhel', 'centos', 'fedora'], /docker-ce\.repo && dnf install -y docker-ce &&/],
   ])('without Docker gets a fix by %s on %j', (manager, systems, fix) => {
     expect(lackOf(facts({ docker: '', programs: [...TOOLS, manager], systems }), [])?.fix).toMatch(fix);
+  });
+
+  it('that must encrypt needs wg, and wireguard-go only without the module', () => {
+    expect(lackOf(facts({}), [], true)?.fix).toMatch(/-y --no-install-recommends wireguard-tools$/);
+    expect(lackOf(facts({ hasKernelWireGuard: false }), [], true)?.what).toBe('has no wg, wireguard-go');
+    expect(lackOf(facts({ programs: [...TOOLS, 'wg'] }), [], true)).toBeNull();
+  });
+
+  it('is public by an address of its own or of its NAT, unless it advertises a private one', () => {
+    const open = facts({ addresses: ['127.0.0.1', '10.0.0.5', '203.0.113.7'] });
+    expect(publicAddressOf(facts({}), [])).toBeUndefined();
+    expect(publicAddressOf(facts({}), [], '203.0.113.9')).toBe('203.0.113.9');
+    expect(publicAddressOf(open, [])).toBe('203.0.113.7');
+    expect(publicAddressOf(open, ['--advertise', '10.0.0.5'])).toBeUndefined();
   });
 
   it('whose Docker is off only needs it started', () => {

@@ -13,7 +13,7 @@ afterAll(endAll);
 
 /** An invite to a mesh without any running member. */
 const inviteToNobody = (dir: string): string => {
-  const { identity } = initMesh(dir, Date.now());
+  const identity = initMesh(dir, Date.now());
   const options = {
     role: 'operator' as const,
     lifetimeMs: 60_000,

@@ -105,7 +105,7 @@ async function ip(lines: string[], initPid?: number): Promise<void> {
   await must([...inside, 'ip', '-batch', '-'], { input: `${lines.join('\n')}\n` });
 }
 
-function bridgeOf(subnet: number): string {
+export function bridgeOf(subnet: number): string {
   return `shoal${subnet}`;
 }
 

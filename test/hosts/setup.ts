@@ -15,6 +15,9 @@ const NEEDED: Readonly<Record<string, string>> = {
   ethtool: 'ethtool',
   dig: 'bind9-dnsutils',
   'musl-gcc': 'musl-tools',
+  tcpdump: 'tcpdump',
+  wg: 'wireguard-tools',
+  'wireguard-go': 'wireguard-go',
 };
 /** Test files run side by side, and apt-get fails while another one works. */
 const APT = ['flock', '/run/shoal-test-apt.lock', 'apt-get'];

@@ -1,18 +1,20 @@
 // examples/shop on three hosts, with real nginx, Python, PostgreSQL and Redis. `npm test long apps` has the whole story.
 import { expect, it, onTestFinished } from 'vitest';
-import { startCustomers } from './apps/customers.ts';
+import { failuresOf, startCustomers } from './apps/customers.ts';
 import { copyExample } from './apps/examples.ts';
 import { hostsWithoutData, lostOrders, proxiesOf, release, SHOP_APPS, untilAllReached } from './apps/shop.ts';
 import { breakMigration, crashAfter, failuresBesideCrashes } from './apps/shop-faults.ts';
 import { running } from './containers.ts';
+import { tell } from './mesh.ts';
 import { mesh } from './scenario.ts';
 import { available } from './setup.ts';
+import { countOnWire } from './wire.ts';
 
 const ready = available();
 if (!ready.ok) console.warn(`left out: the shop on real hosts, because ${ready.why}`);
 
 it.skipIf(!ready.ok)(
-  'the shop outlasts bad releases, fails no order in an update, and serves again after the loss of a host',
+  'the shop outlasts bad releases, fails no order in an update or while encryption is turned on and off, and serves again after the loss of a host',
   async () => {
     const bed = await mesh('e2e-shop', 3, { apps: SHOP_APPS });
     onTestFinished(() => bed.down());
@@ -49,6 +51,16 @@ it.skipIf(!ready.ok)(
     expect(await failuresBesideCrashes(bed.host(1), inUpdate)).toEqual([]);
     expect([inUpdate[0]?.receipt?.version, inUpdate.at(-1)?.receipt?.version]).toEqual(['1', '2']);
     expect(await proxiesOf(bed)).toEqual(proxies);
+
+    const ordersOnWire = () =>
+      countOnWire(bed, 'POST /orders', () => customers.during(async () => undefined));
+    const inChangeover = await customers.during(async () => {
+      await tell(bed.host(1), 'network', 'encrypt', 'on');
+      expect(await ordersOnWire()).toBe(0);
+      await tell(bed.host(1), 'network', 'encrypt', 'off');
+      expect(await ordersOnWire()).toBeGreaterThan(0);
+    });
+    expect(failuresOf(inChangeover)).toEqual([]);
 
     const replicas = await running(bed, 'shop_app');
     const lost = (await hostsWithoutData(bed)).find(({ index }) =>

@@ -167,6 +167,7 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
       nanoCpus: few,
       version: word,
       left: fc.boolean(),
+      withdrawn: fc.option(fc.boolean(), { nil: undefined }),
       away: fc.option(fc.boolean(), { nil: undefined }),
     }),
     follow: risingIncarnation,
@@ -198,6 +199,14 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
       ),
     body: fc.record({ incarnation: few, dead: fc.boolean(), reached: fc.constantFrom(true, undefined) }),
     follow: risingIncarnation,
+  },
+  revocation: {
+    place: (origin) => fc.constant(['gone', `${origin}.0`]),
+    body: fc.record({
+      pieces: fc.constant(1),
+      at: fc.constant(undefined),
+      kept: fc.uint8Array({ minLength: 16, maxLength: 16 }),
+    }),
   },
   rollout: {
     place: () => service.map((id) => [id, 'update']),

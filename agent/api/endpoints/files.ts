@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { FILE_KINDS, type FileKind, type StoredFile } from '../../../protocol/contract/files.ts';
+import { exposureLines } from '../../../protocol/queries/exposed.ts';
 import { listFiles } from '../../../protocol/queries/files.ts';
 import { swarmFiles } from '../../../protocol/swarm/files.ts';
 import type { LoginCheck, RegistryLogin } from '../../engine/contract.ts';
@@ -38,7 +39,10 @@ function kindIn({ params }: Request): FileKind {
 export const files = {
   'GET /files/:kind': async (request) => {
     const kind = kindIn(request);
-    return { data: read(request, (state) => listFiles(state, kind)) };
+    return read(request, (state) => ({
+      data: listFiles(state, kind),
+      warnings: kind === 'secret' ? exposureLines(state) : [],
+    }));
   },
   'POST /files': (request) => {
     const { stack = null, ...file } = readBody(setBody, request.body);

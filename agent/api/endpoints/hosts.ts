@@ -28,7 +28,12 @@ export const hosts = {
     return command(request, { command: 'setHostLabels', host: request.params['host'] ?? '', set, remove });
   },
   'DELETE /hosts/:host': (request) =>
-    command(request, { command: 'removeHost', host: request.params['host'] ?? '' }),
+    command(request, {
+      command: 'removeHost',
+      host: request.params['host'] ?? '',
+      others: request.query.get('others')?.split(',') ?? [],
+      force: request.query.get('force') === 'true',
+    }),
 } satisfies Partial<Handlers>;
 
 export function namedHost(state: State, name: string): string {

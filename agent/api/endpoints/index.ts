@@ -2,6 +2,7 @@
  * Collects all endpoint groups. To add an endpoint, write its row in protocol/contract/api.ts and its handler in a
  * group here.
  */
+
 import type { ExecSession } from '../../engine/engine.ts';
 import type { Planned } from '../../operations/registry.ts';
 import type { Answer, Handlers, OPERATIONS, Request, STREAMS, UPGRADES } from '../../requests/handler.ts';
@@ -12,6 +13,7 @@ import { backup } from './backup.ts';
 import { beginCopy } from './copy.ts';
 import { domains } from './domains.ts';
 import { planDrain } from './drain.ts';
+import { encryption } from './encryption.ts';
 import { entry } from './entry.ts';
 import { streamEvents } from './events.ts';
 import { beginExec } from './exec.ts';
@@ -19,6 +21,7 @@ import { files } from './files.ts';
 import { history } from './history.ts';
 import { hosts } from './hosts.ts';
 import { beginImageData, images } from './images.ts';
+import { invites } from './invites.ts';
 import { localFiles } from './local-files.ts';
 import { streamLogs } from './logs.ts';
 import { membership } from './membership.ts';
@@ -37,6 +40,7 @@ import { whatif } from './whatif.ts';
 
 export const HANDLERS = {
   ...membership,
+  ...invites,
   ...backup,
   ...hosts,
   ...services,
@@ -46,6 +50,7 @@ export const HANDLERS = {
   ...usage,
   ...history,
   ...network,
+  ...encryption,
   ...volumes,
   ...images,
   ...files,

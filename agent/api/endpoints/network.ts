@@ -2,13 +2,19 @@
 
 import { blockText, rangeText } from '../../../protocol/addresses/range.ts';
 import type { NetworkInfo } from '../../../protocol/contract/api.ts';
+import { slowText, WIREGUARD_PORT } from '../../../protocol/contract/encryption.ts';
 import type { HostId } from '../../../protocol/identity.ts';
+import { overuseTexts } from '../../../protocol/invites/list.ts';
 import { discoveryText } from '../../../protocol/membership/discovery.ts';
 import { levelAdvice } from '../../../protocol/membership/level.ts';
 import { unheardText } from '../../../protocol/membership/unheard.ts';
 import { hostName, hostState, knownHosts } from '../../../protocol/membership/view.ts';
+import { changeoverOf, hostEncryption, unableText } from '../../../protocol/network/changeover.ts';
 import { leasesOf } from '../../../protocol/network/lease.ts';
+import { networksNeedingEncryption } from '../../../protocol/network/needs-encryption.ts';
 import { unencryptedText } from '../../../protocol/network/unencrypted.ts';
+import { unmetText } from '../../../protocol/queries/encryption.ts';
+import { exposureLines } from '../../../protocol/queries/exposed.ts';
 import type { State } from '../../../protocol/state.ts';
 import { remoteCheckup } from '../../calls/checkup.ts';
 import { peerOf, reach } from '../../calls/reach.ts';
@@ -88,22 +94,29 @@ function infoOf(state: State, parts: Part[]): NetworkInfo {
       const lease = of.get(host);
       const holder = lease && holders.get(lease.block);
       const conflict = `${lease && blockText(lease.block)} also belongs to ${holder && hostName(state, holder.host)}: this host will take another block by itself`;
+      const { wireGuard } = hostEncryption(state, host);
       return {
         host: hostName(state, host),
         hostId: host,
         state: hostState(state, host),
         path: checkup?.echo ? (lease?.path ?? null) : null,
         addresses: lease ? blockText(lease.block) : null,
-        faults: lease && holder !== lease ? [...faults, conflict] : faults,
+        ...(wireGuard && { wireGuard }),
+        faults: [
+          ...faults,
+          ...(lease && holder !== lease ? [conflict] : []),
+          ...encryptionFaults(state, host),
+        ],
       };
     }),
-    pairs: parts.flatMap(({ host, reached }) =>
-      reached.map((one) => pairOf(hostName(state, host), hostName(state, one.host), one)),
-    ),
+    pairs: parts.flatMap(({ host, reached }) => reached.map((one) => pairOf(state, host, one))),
     advice: [
+      ...exposureLines(state),
       unheardText(state),
       discoveryText(state),
       unencryptedText(state),
+      slowHostsText(state),
+      ...overuseTexts(state),
       ...levelAdvice(state),
       ...parts.map((part) => slowPathText(state, part)),
     ].filter((text) => text !== null),
@@ -115,17 +128,50 @@ const slowPathText = (state: State, { host, checkup }: Part): string | null =>
     ? `the fast path is off on ${hostName(state, host)}, so packets between containers are slower: ${checkup.hindrance}`
     : null;
 
-function pairOf(
-  from: string,
-  to: string,
-  { underlayMicros, overlay }: Reached,
-): NetworkInfo['pairs'][number] {
+function encryptionFaults(state: State, host: HostId): string[] {
+  if (hostEncryption(state, host).traffic === 'cut-off')
+    return [`its containers are cut off from the encrypted network, since ${unableText(state, [host])}`];
+  const unmet = host === state.self ? unmetText(state, networksNeedingEncryption(state)) : null;
+  return unmet === null ? [] : [unmet];
+}
+
+function slowHostsText(state: State): string | null {
+  const { isOn, members } = changeoverOf(state);
+  const slow = members.filter((host) => hostEncryption(state, host).wireGuard === 'wireguard-go');
+  return isOn && slow.length > 0 ? slowText(slow.map((host) => hostName(state, host)).sort()) : null;
+}
+
+type Pair = NetworkInfo['pairs'][number];
+
+function encryptionOf(state: State, from: HostId, { host, overlay }: Reached): Pair['encryption'] {
+  const { isOn, unable, open } = changeoverOf(state);
+  if (isOn && (unable.includes(from) || unable.includes(host))) return 'cut-off';
+  if (open.get(from)?.includes(host)) return 'changing';
+  if (!isOn) return undefined;
+  return overlay && 'fault' in overlay && overlay.fault === 'closed' ? 'down' : 'encrypted';
+}
+
+function encryptionFault(state: State, to: string, encryption: Pair['encryption']): string | null {
+  const fix = `allow UDP ${WIREGUARD_PORT} between the hosts`;
+  if (encryption === 'cut-off')
+    return `containers of ${to} cannot be reached, since one of the two hosts cannot encrypt`;
+  if (encryption === 'down') return `containers of ${to} cannot be reached through WireGuard: ${fix}`;
+  return encryption === 'changing' && changeoverOf(state).isOn
+    ? `traffic is not encrypted yet: ${fix}`
+    : null;
+}
+
+function pairOf(state: State, from: HostId, reached: Reached): Pair {
+  const { underlayMicros, overlay } = reached;
+  const [to, isReached] = [hostName(state, reached.host), underlayMicros !== null];
+  const encryption = encryptionOf(state, from, reached);
   return {
-    from,
+    from: hostName(state, from),
     to,
     underlayMs: underlayMicros === null ? null : underlayMicros / 1000,
     overlayMs: overlay && 'micros' in overlay ? overlay.micros / 1000 : null,
-    fault: faultOf(to, underlayMicros !== null, overlay),
+    ...(encryption && { encryption }),
+    fault: (isReached && encryptionFault(state, to, encryption)) || faultOf(to, isReached, overlay),
   };
 }
 

@@ -1,10 +1,12 @@
 /** Makes the changes of a restore, by the same requests that operators send. */
+
 import type { Envelope } from '../../../protocol/contract/api.ts';
 import { lostAdvice } from '../../../protocol/contract/lost-advice.ts';
 import { firstLineOf } from '../../system/error-text.ts';
 import type { OwnRoutes } from '../own-routes.ts';
 import type { Change } from './change.ts';
 import { availabilityIn, labelsToSet } from './difference.ts';
+import { HELD_BACK, isSetting, restoreEncryption } from './encryption.ts';
 import type { StoredBackup } from './request.ts';
 import { type SavedVolume, savedVolumes, volumeOf, withSharers } from './volumes.ts';
 
@@ -109,7 +111,12 @@ export async function carryOut(
       kept = done.kept ?? kept;
       return { ...done.change, error: null };
     }
+    if (isSetting(change)) {
+      kept = (await restoreEncryption(routes, stored, change, dryRun)) ?? kept;
+      return { ...change, error: null };
+    }
     if (change.type === 'service') {
+      if (results.some((one) => isSetting(one) && one.error !== null)) return { ...change, error: HELD_BACK };
       const specs = withSharers(stored, change.at, changes);
       const [missing] = specs.flatMap((spec) => volumeOf(spec, failed.keys()) ?? []);
       if (missing !== undefined) return { ...change, error: `its data: ${failed.get(missing)}` };

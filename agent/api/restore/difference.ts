@@ -12,7 +12,7 @@ import { leftAside, savedVolumes, volumeChange, volumeOf } from './volumes.ts';
 
 /**
  * Volumes come first: a service that is created before the host of its data is known would begin with an empty volume.
- * Then come the files and networks that services need.
+ * Then come the files, settings and networks that services need.
  */
 export const differences = (
   stored: StoredBackup,
@@ -32,7 +32,7 @@ export const differences = (
   const files = (stored.files ?? []).map((_, at) => fileChange(stored, at, held, policy));
   const networks = (stored.networks ?? []).map((_, at) => networkChange(stored, at, held));
   const objects = (stored.objects ?? []).map((_, at) => objectChange(stored, at, held, policy));
-  return [...volumes, ...files, ...networks, ...objects, ...services, ...hosts];
+  return [...volumes, ...files, ...objects, ...networks, ...services, ...hosts];
 };
 
 const serviceChange = (

@@ -104,8 +104,7 @@ const networkSpec = object({
   CheckDuplicate: optional(flag),
 });
 
-const ONE_KIND =
-  'all networks of the mesh share one IPv4 range (`shoal agent --network-range`) and are not encrypted';
+const ONE_KIND = 'all networks of the mesh share one IPv4 range (`shoal agent --network-range`)';
 
 /** Refuses any subnet except the mesh's own range, which a client may have read and sent back. */
 function checkSubnets(request: DockerRequest, pools: { Subnet?: string | undefined }[]): void {
@@ -137,8 +136,8 @@ function mtuWarning(request: DockerRequest, given: string | undefined): string {
 async function create(request: DockerRequest): Promise<Reply | undefined> {
   const { Driver, Scope, Options, EnableIPv4 } = await bodyOf(request, NETWORK_KEYS);
   if (Driver !== 'overlay' && Scope !== 'swarm') return passToEngine(request);
-  // Refuse these options here: their values are empty or false but still have a meaning, as with `--opt encrypted`.
-  const others = Object.keys(Object(Options)).filter((key) => key !== MTU_OPTION);
+  // Refuse these options here: their values may be empty or false and still have a meaning.
+  const others = Object.keys(Object(Options)).filter((key) => key !== MTU_OPTION && key !== 'encrypted');
   const [unapplied] = EnableIPv4 === false ? ['EnableIPv4=false'] : others.map((key) => `Options.${key}`);
   if (unapplied) throw new DockerError(400, `${unapplied} is not supported: ${ONE_KIND}`);
   const {
@@ -147,10 +146,12 @@ async function create(request: DockerRequest): Promise<Reply | undefined> {
     Internal = false,
     Attachable = false,
     IPAM,
-    Options: options,
+    Options: given,
   } = await checkedBody(request, NETWORK_KEYS, networkSpec, ONE_KIND);
-  const mtu = options?.[MTU_OPTION];
-  const Warning = mtuWarning(request, mtu);
+  // `--opt encrypted` sends an empty value, which the checked body may leave out.
+  const { encrypted } = Object(Options);
+  const options = { ...given, ...(typeof encrypted === 'string' && { encrypted }) };
+  const Warning = mtuWarning(request, given?.[MTU_OPTION]);
   checkSubnets(request, IPAM?.Config ?? []);
   const taken = new DockerError(409, `network with name ${name} already exists`);
   if (await isLocal(request, name)) throw taken;
@@ -159,7 +160,7 @@ async function create(request: DockerRequest): Promise<Reply | undefined> {
     labels: Labels,
     isInternal: Internal,
     isAttachable: Attachable,
-    ...(mtu !== undefined && { options }),
+    ...(Object.keys(options).length > 0 && { options }),
   };
   await order(request, { command: 'createNetwork', network });
   if (look(request, (state) => isNetworkOutdone(state, network))) throw taken;

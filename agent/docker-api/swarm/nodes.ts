@@ -60,12 +60,13 @@ export const NODES: DockerRoutes = {
   }),
   'DELETE /nodes/:id': forAdmins(async (request) => {
     const { ID, Status } = namedNode(request);
-    if (Status.State === 'ready' || (Status.State !== 'down' && !flagOf(request, 'force')))
+    const force = flagOf(request, 'force');
+    if (Status.State !== 'down' && !force)
       throw new DockerError(
         400,
-        `node ${ID} is not down and can't be removed: run \`docker swarm leave\` on it, or stop its agent and add --force`,
+        `node ${ID} is not down and can't be removed: run \`docker swarm leave\` on it, or add --force`,
       );
-    await order(request, { command: 'removeHost', host: ID });
+    await order(request, { command: 'removeHost', host: ID, force });
     return {};
   }),
 };

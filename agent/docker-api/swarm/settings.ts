@@ -1,6 +1,7 @@
 /** The routes that read and change the swarm itself: its settings and its join tokens. */
 
 import { LABEL_PREFIX } from '../../../protocol/contract/labels.ts';
+import { isEnded } from '../../../protocol/invites/records.ts';
 import { labelsCheck } from '../../../protocol/objects/types/shapes.ts';
 import { labelGroup } from '../../../protocol/records/label.ts';
 import { MAX_LABEL_LENGTH } from '../../../protocol/records/node.ts';
@@ -9,9 +10,9 @@ import { MAX_NAME } from '../../../protocol/records/row.ts';
 import { SWARM_KEYS } from '../../../protocol/swarm/api-keys.ts';
 import { type ClusterSpec, clusterLabels, swarmCluster } from '../../../protocol/swarm/cluster.ts';
 import { type Labels, STALE } from '../../../protocol/swarm/objects.ts';
-import { rotationOf } from '../../../protocol/swarm/rotation.ts';
 import type { Role } from '../../../protocol/trust/certificate.ts';
 import { type Check, integer, object, optional, ShapeError, text } from '../../../protocol/wire/shape.ts';
+import type { Host } from '../../host.ts';
 import type { Member } from '../../member.ts';
 import { TUNNEL_PORT } from '../../system/link-names.ts';
 import {
@@ -104,25 +105,30 @@ async function update(request: DockerRequest): Promise<Reply> {
  * hours.
  */
 const TOKEN_MS = 60 * 60_000;
-const tokens = new WeakMap<Member, Partial<Record<Role, { at: number; rotation: number; text: string }>>>();
+const tokens = new WeakMap<Member, Partial<Record<Role, { at: number } & ReturnType<Host['invite']>>>>();
 
-function joinToken(request: DockerRequest, role: Role): string {
+async function joinToken(request: DockerRequest, role: Role): Promise<string> {
   const member = swarmMember(request);
   // Containers get no token: socket proxies allow every GET, and rotating a leaked token does not remove a host
   // that has joined.
   if (request.isMounted || request.caller.right !== 'admin') return '';
-  const rotation = look(request, (state) => rotationOf(state, role));
   const held = tokens.get(member)?.[role];
-  if (held?.rotation === rotation && Math.abs(Date.now() - held.at) < TOKEN_MS) return held.text;
-  const made = { at: Date.now(), rotation, text: request.host.invite({ role }) };
+  const isFresh = held && Math.abs(Date.now() - held.at) < TOKEN_MS;
+  if (isFresh && !look(request, (state) => isEnded(state, held.note))) return held.text;
+  const made = { at: Date.now(), ...request.host.invite({ role }) };
   tokens.set(member, { ...tokens.get(member), [role]: made });
+  // Reading the swarm must work with a full disk or a wrong clock too. Members judge a token without its record.
+  await order(request, { command: 'recordInvite', invite: { ...made.note, isToken: true } }).catch(() => {});
   return made.text;
 }
 
 export const SETTINGS: DockerRoutes = {
-  'GET /swarm': forReaders((request) => {
-    const JoinTokens = { Worker: joinToken(request, 'worker'), Manager: joinToken(request, 'operator') };
-    return { body: { ...clusterOf(request), JoinTokens } };
+  'GET /swarm': forReaders(async (request) => {
+    const [Worker, Manager] = await Promise.all([
+      joinToken(request, 'worker'),
+      joinToken(request, 'operator'),
+    ]);
+    return { body: { ...clusterOf(request), JoinTokens: { Worker, Manager } } };
   }),
   'POST /swarm/update': forAdmins(update),
   'GET /swarm/unlockkey': forAdmins((request) => {

@@ -13,14 +13,17 @@ import {
 import {
   dueNames,
   mayPinImage,
+  mayReplaceAccount,
   ordererOf,
   orderOf,
   spentDocuments,
 } from '../../../protocol/domains/orders.ts';
 import type { CommandResult, Kept } from '../../../protocol/effect.ts';
 import type { Command } from '../../../protocol/input.ts';
+import { isExposed } from '../../../protocol/objects/exposed.ts';
 import { MOST_FAULT } from '../../../protocol/objects/types/order.ts';
 import { faultText } from '../../../protocol/queries/domains.ts';
+import type { State } from '../../../protocol/state.ts';
 import type { Loop } from '../../loop/loop.ts';
 import { oneLine, oneLineOf, textOf } from '../../system/error-text.ts';
 import type { Log } from '../../system/log.ts';
@@ -77,6 +80,8 @@ export function keepOrdering(orderer: Orderer): void {
 async function doWhatIsDue(orderer: Orderer): Promise<void> {
   const [spent] = orderer.loop.read(spentDocuments);
   if (spent) await carryOut(orderer, { command: 'removeFile', kind: spent.kind, name: spent.name });
+  // Proxies answer every challenge of the account, so its key alone would get certificates for all domains.
+  if (orderer.loop.read(mayReplaceAccount)) await accountKeyOf(orderer);
   const [name] = orderer.loop.read(dueNames);
   if (name !== undefined) await orderFor(orderer, name);
 }
@@ -108,10 +113,10 @@ async function storeSafely(orderer: Orderer, write: (at: number) => Command): Pr
   throw new Error('no other host has confirmed that it stores the order');
 }
 
-/** Returns the key of the mesh's account, which is made with the first order. */
+/** Returns the key of the mesh's account, which is made with the first order, and again if a removed host has it. */
 async function accountKeyOf(orderer: Orderer): Promise<string> {
   const { read } = orderer.loop;
-  const held = read((state) => readDocument(state, 'account'));
+  const held = read((state) => (isExposed(state, 'account', ONLY) ? null : readDocument(state, 'account')));
   const key = held?.key ?? newKey();
   if (!held) await storeSafely(orderer, (at) => storing('account', ONLY, { key, at }));
   const thumbprint = thumbprintOf(key);
@@ -135,16 +140,22 @@ async function areProxiesReady(
   }
 }
 
-export const newOrder = (authority: string): Order => ({
+const newOrder = (authority: string): Order => ({
   ...{ authority, account: '', key: newKey(), url: null, tries: 0, refusals: 0, breaks: 0, at: 0 },
   ...{ limitedUntil: 0, fault: null, failingSince: undefined, replaces: undefined },
 });
 
+/** Returns the open order, or a new one. An order whose key a removed host has gets a new key, and keeps its pauses. */
+export function nextOrder(state: State, name: string): Order {
+  const held = orderOf(state, name);
+  if (!held) return newOrder(settingsOf(state).authority);
+  return isExposed(state, 'order', name) ? { ...held, key: newKey(), url: null } : held;
+}
+
 /** Returns the order with one more try. Only the account that made an order can continue it. */
-function begun(held: Order | null, authority: string, account: string): Order {
-  const order = held ?? newOrder(authority);
-  const url = held?.account === account ? held.url : null;
-  return { ...order, authority, account, url, tries: order.tries + 1, fault: null };
+function begun(order: Order, account: string): Order {
+  const url = order.account === account ? order.url : null;
+  return { ...order, account, url, tries: order.tries + 1, fault: null };
 }
 
 /** Keeps the CA's whole message, which may have the only link that unblocks an account. */
@@ -168,8 +179,9 @@ async function orderFor(orderer: Orderer, name: string): Promise<void> {
   const account = thumbprintOf(accountKey);
   if (!(await areProxiesReady(orderer, name, account))) return;
   const settings = loop.read(settingsOf);
-  const held = (): Order | null => loop.read((state) => orderOf(state, name));
-  let order = begun(held(), settings.authority, account);
+  const held = (): Order | null =>
+    loop.read((state) => (isExposed(state, 'order', name) ? null : orderOf(state, name)));
+  let order = loop.read((state) => begun(nextOrder(state, name), account));
   const store = (next: Order): Promise<void> => {
     order = next;
     return storeSafely(orderer, (at) => storing('order', name, { ...next, at }));

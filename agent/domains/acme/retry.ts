@@ -8,13 +8,13 @@ import { knowsTrustedProxies } from '../../../protocol/membership/proxies.ts';
 import { hostName } from '../../../protocol/membership/view.ts';
 import { faultText, minuteText } from '../../../protocol/queries/domains.ts';
 import type { State } from '../../../protocol/state.ts';
-import { newOrder } from './orderer.ts';
+import { nextOrder } from './orderer.ts';
 
 /** Returns an order that is due at once, or the reason why the domain gets none. */
 export function askedOrder(state: State, name: string): Order | Failure {
   const why = whyNotOrdered(state, name);
   if (why !== null) return failure('BAD_REQUEST', why);
-  const order = orderOf(state, name) ?? newOrder(settingsOf(state).authority);
+  const order = nextOrder(state, name);
   if (order.limitedUntil > state.wall)
     return failure(
       'BUSY',

@@ -9,6 +9,7 @@ import {
   CREATE_LABEL,
   DEFAULT_PORT_LABEL,
   DEPENDS_ON_LABEL,
+  ENCRYPTED_LABEL,
   EXTERNAL_LABEL,
   INTERNAL_OPTION,
   METRICS_LABEL,
@@ -253,8 +254,11 @@ export const convertService = (
   const wanted = networksOf(draft, networks);
   const external = externalVolumes(stack, draft, volumes);
   const port = exposedPort(draft);
-  const open = new Map([...(wanted ?? [])].filter(([key]) => networks?.get(key)?.attachable));
-  const attachable = attachments(stack, open, networks).map(({ Target }) => Target);
+  const networksWith = (setting: 'attachable' | 'encrypted', label: string): [string, string][] => {
+    const meant = new Map([...(wanted ?? [])].filter(([key]) => networks?.get(key)?.[setting]));
+    const names = attachments(stack, meant, networks).map(({ Target }) => Target);
+    return names.length > 0 ? [[label, names.join(',')]] : [];
+  };
   const settings: [string, string][] = [
     ...(draft.pullPolicy && draft.pullPolicy !== 'build'
       ? [[PULL_POLICY_LABEL, draft.pullPolicy] as [string, string]]
@@ -269,7 +273,8 @@ export const convertService = (
       : [[REBALANCE_LABEL, String(draft.rebalance)] as [string, string]]),
     ...(port === undefined ? [] : [[DEFAULT_PORT_LABEL, String(port)] as [string, string]]),
     ...selinuxLabel(draft),
-    ...(attachable.length > 0 ? [[ATTACHABLE_LABEL, attachable.join(',')] as [string, string]] : []),
+    ...networksWith('attachable', ATTACHABLE_LABEL),
+    ...networksWith('encrypted', ENCRYPTED_LABEL),
     ...(external.length > 0 ? [[EXTERNAL_LABEL, external.join(',')] as [string, string]] : []),
   ];
   return {

@@ -1,16 +1,19 @@
 /** Reads `networks` of a service and of the file. They say which services reach each other. */
+import { asksForEncryption } from '../../../protocol/contract/encryption.ts';
 import type { NetworkDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import {
   expected,
   isNull,
   readFlag,
+  readLabels,
   readList,
   readText,
   type Scope,
   withDefinition,
   within,
 } from '../read/values.ts';
+import { note } from '../report.ts';
 import { readExternal } from './external.ts';
 import { field, honoured, type Key, type Keys, needless, noEffect, readKeys } from './key.ts';
 
@@ -55,12 +58,19 @@ export const SERVICE_NETWORKS: Key<ServiceDraft> = field('networks', readAttachm
 
 const isNo = (text: string): boolean => /^(|false)$/i.test(text);
 
+const readEncrypted = (value: Value, scope: Scope): boolean | undefined => {
+  const options = readLabels(value, scope) ?? new Map<string, string>();
+  if ([...options.keys()].some((key) => key !== 'encrypted'))
+    note(scope.report, value.at, scope.key, 'no effect here: only the option encrypted has one');
+  return options.has('encrypted') ? asksForEncryption(options.get('encrypted')) : undefined;
+};
+
 export const NETWORK_KEYS: Keys<NetworkDraft> = {
   attachable: field('attachable', readFlag),
   driver: noEffect('every network of the mesh spans all hosts', (text) =>
     /^(|default|bridge|overlay)$/.test(text),
   ),
-  driver_opts: noEffect('all networks are of one kind, and not encrypted between hosts'),
+  driver_opts: field('encrypted', readEncrypted),
   enable_ipv4: needless('containers have IPv4 addresses'),
   enable_ipv6: noEffect('containers have IPv4 addresses alone', isNo),
   external: readExternal,

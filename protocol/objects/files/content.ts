@@ -1,15 +1,17 @@
 /** Writes the content of a version in pieces, and joins them again. The pieces of secrets are encrypted. */
 
 import type { FileKind } from '../../contract/files.ts';
+import type { HostId } from '../../identity.ts';
 import { FILE_GROUPS } from '../../records/object.ts';
 import { latest } from '../../records/table.ts';
 import { writeAt } from '../../records/write.ts';
 import type { State } from '../../state.ts';
+import { sameValue } from '../../wire/same.ts';
 import { FILE_TYPES } from '../index.ts';
-import { newKey, openKey, writeKeys } from '../keys.ts';
+import { newKey, openKey, removedReaders, writeKeys } from '../keys.ts';
 import { readersOf } from '../readers.ts';
 import { passDetailsOn } from './details.ts';
-import { declaringStack, newestOf, PIECE_BYTES, readVersion, type Version } from './versions.ts';
+import { declaringStack, newestOf, PIECE_BYTES, readVersion, type Version, versionsOf } from './versions.ts';
 
 export interface Content {
   kind: FileKind;
@@ -31,16 +33,24 @@ export function writeVersion(
     writeAt(state, 'service', id, group, { writes: 1, value });
   const key = isSecret({ kind }) ? newKey(state, id, bytes) : null;
   const before = newestOf(state.table, kind, name);
+  const exposedTo = key ? removedReadersOfEqual(state, kind, name, bytes) : [];
   if (before) passDetailsOn(state, before.id, id);
   const formerStack = stack === null ? declaringStack(state.table, kind, name) : undefined;
   const about = { kind, name, stack, bytes: bytes.length, pieces, isFolder };
   write(FILE_GROUPS.about, { ...about, ...(formerStack !== undefined && { formerStack }) });
-  if (key) writeKeys(state, id, key, readersOf(state, FILE_TYPES[kind], id));
+  if (key) writeKeys(state, id, key, readersOf(state, FILE_TYPES[kind], id), exposedTo);
   for (let at = 0; at < pieces; at++) {
     const piece = bytes.slice(at * PIECE_BYTES, (at + 1) * PIECE_BYTES);
     write(FILE_GROUPS.piece + at, key ? state.crypto.encrypt(key, at, piece) : piece);
   }
 }
+
+/** Returns the removed hosts that know this content from an earlier version, as when a deploy brings back a file's old value. */
+const removedReadersOfEqual = (state: State, kind: FileKind, name: string, bytes: Uint8Array): HostId[] =>
+  versionsOf(state.table, kind, name).flatMap(({ id }) => {
+    const hosts = removedReaders(state, id);
+    return hosts.length > 0 && sameValue(readContent(state, id)?.bytes, bytes) ? hosts : [];
+  });
 
 /** The content, or null if this host lacks a piece or the key. */
 export function readContent(state: State, id: string): { bytes: Uint8Array; isFolder: boolean } | null {

@@ -15,7 +15,18 @@ import { stateStream } from './state-stream.ts';
 
 /** Headings of the page, each with the first parts of its paths. */
 const GROUPS: Record<string, string[]> = {
-  'Mesh and hosts': ['ping', 'init', 'join', 'invite', 'leave', 'backup', 'restore', 'objects', 'hosts'],
+  'Mesh and hosts': [
+    'ping',
+    'init',
+    'join',
+    'invite',
+    'invites',
+    'leave',
+    'backup',
+    'restore',
+    'objects',
+    'hosts',
+  ],
   'Services and stacks': ['deploy', 'services', 'stacks'],
   Tasks: ['tasks', 'run', 'exec', 'copy'],
   Volumes: ['volumes', 'volume-data', 'volume-move'],

@@ -76,7 +76,10 @@ export const REMARKS: Record<string, Record<string, string>> = {
   },
   'Services: ports and networks': { 'networks.NAME.aliases': ALIASES },
   'Services: mounts': { 'volumes[].volume.subpath': 'Needs Docker 26.' },
-  Networks: { external: see('Connect two stacks', 'networks.md#connect-two-stacks') },
+  Networks: {
+    driver_opts: `Only \`encrypted\`. ${see('Encryption', 'encryption.md#encrypted-networks')}`,
+    external: see('Connect two stacks', 'networks.md#connect-two-stacks'),
+  },
   Volumes: {
     driver: DRIVERS,
     driver_opts: DRIVERS,

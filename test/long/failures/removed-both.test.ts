@@ -19,7 +19,7 @@ describe.skipIf(!available().ok)('hosts that have removed each other', () => {
 
   const remove = (by: number, name: string): Promise<boolean> =>
     until(`h${by} removes ${name}`, scene.HEAL_MS, async () => {
-      return (await scene.cli(bed.host(by), 'host', 'remove', name)).code === 0;
+      return (await scene.cli(bed.host(by), 'host', 'remove', name, '--force')).code === 0;
     });
 
   it('keep their containers when they meet, until one side joins the other', async () => {

@@ -1,6 +1,7 @@
 /** Proves that checks of single decisions can fail, each with a decision that it must report. */
 
 import type { ContainerPlan } from '../../../protocol/engine.ts';
+import { revoke } from '../../../protocol/gossip/revoke.ts';
 import { OPEN } from '../../../protocol/membership/state.ts';
 import { type ClaimBody, RUN } from '../../../protocol/records/claim.ts';
 import type { Entry } from '../../../protocol/records/kind.ts';
@@ -267,6 +268,14 @@ export const HOLDINGS: Record<string, Proof> = {
       table.removedHosts = new Set([hostOf(mesh, 2).id]);
     },
     says: /h2 is still in the mesh/,
+  },
+  'a revoked key writes nothing new': {
+    before: (mesh) => revoke(stateOf(hostOf(mesh, 1)), hostOf(mesh, 2).id),
+    doctor: (mesh) => {
+      const row = { ...claimOf(mesh, 2).row, kind: 'late', sig: new Uint8Array(64) };
+      insertEntry(stateOf(hostOf(mesh, 1)).table, rowKey(row), { row, body: {} });
+    },
+    says: /h1 took late/,
   },
   'no host leaves the mesh without a cause': {
     doctor: (mesh) => void mesh.retired.set(hostOf(mesh, 2), []),

@@ -23,8 +23,8 @@ describe('a note tells what differs', () => {
       'ipam: no effect here: addresses come from the range of the mesh',
     ],
     [
-      'driver_opts: {encrypted: "true"}',
-      'driver_opts: no effect here: all networks are of one kind, and not encrypted between hosts',
+      'driver_opts: {encrypted: "true", parent: eth0}',
+      'driver_opts: no effect here: only the option encrypted has one',
     ],
   ])('%s of a network', (key, note) => {
     expect(notesOf(`${withKeys()}networks: {back: {${key}}}`)).toEqual([`4: networks.back.${note}`]);

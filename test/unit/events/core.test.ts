@@ -112,7 +112,7 @@ describe("an operator's change", () => {
 
   it("that removes a host is reported with the host's name", () => {
     const { cores, hosts } = mesh('a', 'b', 'c');
-    give(cores, hosts[0]!, { command: 'removeHost', host: 'c' });
+    give(cores, hosts[0]!, { command: 'removeHost', host: 'c', force: true });
     mergeAll(cores, hosts.slice(0, 2));
     for (const host of hosts.slice(0, 2)) {
       const texts = told(host, 'host.removed').map(({ text }) => text);

@@ -340,4 +340,19 @@ describe('on the overlay network a name leads to the container itself, at its ow
     expect(answer(9, lost)).toBe('NOERROR 10.0.0.2 10.208.1.2');
     expect(answer(10, blocked)).toBe('NOERROR 10.208.1.2');
   });
+
+  test("with encryption, never to another host's published port (rule X3)", () => {
+    const answers = (serial: number, overlayOnly: 'ingress' | 'direct'): string[] => {
+      applyDelta(flat, {
+        serial,
+        services: [['20', service('20', 'app', 'shop', [{ ...there, overlayOnly }])]],
+      });
+      return [CONTAINER, '172.17.0.9', STRANGER].map((client) =>
+        brief(flat, `app.shop.${DOMAIN}`, 'A', { client }),
+      );
+    };
+    const [direct, published] = [`NOERROR ${there.containerAddress}`, 'NOERROR 10.0.0.2'];
+    expect(answers(11, 'ingress')).toEqual([direct, 'NOERROR 10.0.0.1', published]);
+    expect(answers(12, 'direct')).toEqual([direct, expect.not.stringContaining('10.'), published]);
+  });
 });

@@ -62,6 +62,7 @@ async function opened(...flags: string[]) {
   const settings = readSettings(flags, {})!;
   const flat = await openFlatNetwork({
     settings,
+    sealingSeed: new Uint8Array(32),
     changes,
     log,
     hadOne: false,
@@ -135,6 +136,7 @@ describe('an engine', () => {
       docker: { url: socketPath, socketPath },
       underlay,
       changes,
+      wireGuard: { keys: { secret: '', key: '' }, runDir: dir },
       log: () => undefined,
       report,
     };

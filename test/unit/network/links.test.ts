@@ -80,7 +80,7 @@ describe('firewall rules', () => {
   });
 
   it('accept packets without the tunnel only from links on which hosts send them so', () => {
-    const ours = '"shoal0", "shoal1", "shoalvx"';
+    const ours = '"shoal0", "shoal1", "shoalvx", "shoalwg"';
     const wide = { device: 'eth1', subnet: parseSubnet('172.20.0.1/16')! };
     const links = (path: NetworkPeer['path']) => directLinks(planWith([peer({ path })]), [wide, ...LAN]);
     expect(rulesOf(planWith([]), links('vxlan'))).toContain(

@@ -21,20 +21,20 @@ afterEach(() => {
 
 function meshWithInvite(role: Role = 'operator') {
   const dataDir = folder();
-  const { identity, rootKeyPath } = initMesh(dataDir, WALL);
+  const identity = initMesh(dataDir, WALL);
   const node = createNodeCrypto(identity.signing.seed);
   const options = { role, lifetimeMs: HOUR_MS, uses: 3, addresses: ['10.0.0.1:7946'], wall: WALL };
-  return { dataDir, identity, rootKeyPath, node, ...makeInvite(identity, node, options) };
+  return { dataDir, identity, node, ...makeInvite(identity, node, options) };
 }
 
-test('`init` makes an operator host whose files only root can read', () => {
-  const { dataDir, identity, rootKeyPath } = meshWithInvite();
+test('`init` makes an operator host whose files only root can read, and stores no root key', () => {
+  const { dataDir, identity } = meshWithInvite();
   expect(verifyChain(identity.chain, identity.mesh, crypto, WALL)).toMatchObject({
     ok: true,
     role: 'operator',
   });
   for (const file of readdirSync(dataDir)) expect(statSync(join(dataDir, file)).mode & 0o777).toBe(0o600);
-  expect(readFileSync(rootKeyPath, 'utf8')).toMatch(/^# Root key of the shoal mesh/);
+  expect(readdirSync(dataDir)).toEqual(['identity.json']);
   expect(loadIdentity(dataDir)).toEqual(identity);
 });
 

@@ -148,6 +148,7 @@ function host(): Bodies['host'] {
     version: '0.1.0',
     left: false,
     away: undefined,
+    withdrawn: undefined,
     nonce: '0f1e2d3c',
     twin: undefined,
     starts: undefined,

@@ -33,7 +33,10 @@ export function HostBox({ box, isDense }: { box: Box; isDense: boolean }) {
       <div class="box-load">{isSilent ? <LastHeard host={host} /> : <LoadBars host={host} isBrief />}</div>
       {tiles.length > 0 ? content : <p class="tiles-none">No tasks</p>}
       <footer>
-        <span>{host.address}</span>
+        <span>
+          {host.address}
+          {host.encryption?.traffic === 'encrypted' && ' · encrypted'}
+        </span>
         {!isLost && (
           <Button
             kind="quiet"

@@ -2,7 +2,17 @@
 import { bytes } from '../../../../../protocol/contract/bytes.ts';
 import type { StoredFile } from '../../../../../protocol/contract/files.ts';
 import { mesh } from '../../connection/index.ts';
-import { Age, type Column, Empty, links, Page, type ScreenProps, Section, Table } from '../../parts/index.ts';
+import {
+  Age,
+  type Column,
+  Empty,
+  links,
+  Page,
+  type ScreenProps,
+  Section,
+  State,
+  Table,
+} from '../../parts/index.ts';
 import { OnlyNamed, ServiceLinks } from '../../parts/named.tsx';
 import { Domains } from './domains.tsx';
 
@@ -35,15 +45,24 @@ const SIZE: Column<StoredFile> = {
   cell: (file) => bytes(file.bytes),
 };
 
+const EXPOSED: Column<StoredFile> = {
+  title: 'Exposed',
+  cell: ({ exposedTo }) =>
+    exposedTo && (
+      <State tone="bad">{`the removed ${exposedTo.join(', ')} could read it: set a new value`}</State>
+    ),
+};
+
 function Files({ kind, files }: { kind: keyof typeof KINDS; files: StoredFile[] }) {
   const { title, note, command } = KINDS[kind];
+  const exposed = files.some(({ exposedTo }) => exposedTo) ? [EXPOSED] : [];
   return (
     <Section title={title} note={note}>
       <Table
         label={title}
         rows={files}
         keyOf={({ name }) => name}
-        columns={kind === 'config' ? [...COLUMNS, SIZE] : COLUMNS}
+        columns={kind === 'config' ? [...COLUMNS, SIZE] : [...COLUMNS, ...exposed]}
         empty={
           <Empty title={`No ${kind}s`} command={command}>
             Name one in a compose file, or store one:

@@ -1,0 +1,58 @@
+/** Waits until the hosts follow the setting for encryption, and tells what is encrypted. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Envelope } from '../../protocol/contract/api.ts';
+import { type EncryptionInfo, mixedText, slowText } from '../../protocol/contract/encryption.ts';
+import type { Context } from '../context.ts';
+import { CommandError } from '../failure.ts';
+import { count, oneLine } from '../output/output.ts';
+import { detachable } from './detachable.ts';
+
+const LOOK_MS = 250;
+
+/** Null: the agent is of a version that cannot encrypt. */
+export const readEncryption = (context: Context): Promise<EncryptionInfo | null> =>
+  context.call('GET /networks/encryption', {}).then(
+    ({ data }) => data,
+    (error) => (error instanceof CommandError && error.code === 'NOT_FOUND' ? null : Promise.reject(error)),
+  );
+
+/** Waiting does not help pairs with a failed host. */
+const isMoving = ({ pairs, hosts }: EncryptionInfo): boolean =>
+  pairs.some(({ isAway }) => !isAway) || hosts.some(({ traffic }) => traffic === 'cut-off');
+
+export const awaitChangeover = (context: Context, timeoutMs: number): Promise<Envelope<EncryptionInfo>> =>
+  detachable(
+    context,
+    async (progress) => {
+      for (const end = performance.now() + timeoutMs; ; await sleep(LOOK_MS)) {
+        const envelope = await context.call('GET /networks/encryption', {});
+        if (!isMoving(envelope.data) || performance.now() > end) return envelope;
+        progress.show([`waiting for ${count(envelope.data.openPairs, 'pair')} of hosts`]);
+      }
+    },
+    'shoal network ls',
+  );
+
+/** Says "encrypted" only if all pairs are. */
+export function trafficText({ isOn, traffic, hosts }: EncryptionInfo): string {
+  if (traffic === 'mixed') return `encryption is ${isOn ? 'on' : 'off'}, but not all hosts have changed over`;
+  const between =
+    hosts.length > 1 ? `between the containers of all ${hosts.length} hosts` : 'to hosts that join';
+  return `traffic ${between} is ${traffic === 'encrypted' ? 'encrypted' : 'not encrypted'}`;
+}
+
+export function tellSlowHosts(context: Context, { isOn, hosts }: EncryptionInfo): void {
+  const slow = hosts.filter(({ wireGuard }) => wireGuard === 'wireguard-go').map(({ host }) => host);
+  if (isOn && slow.length > 0) context.tell(`note: ${oneLine(slowText(slow))}`);
+}
+
+/** Returns true if the hosts follow the setting `isOn`. Otherwise it prints why not. */
+export function tellShortfall(context: Context, info: EncryptionInfo, isOn: boolean): boolean {
+  if (info.isOn !== isOn)
+    context.tell(
+      `shoal: encryption was turned ${info.isOn ? 'on' : 'off'} meanwhile: \`shoal events\` says where`,
+    );
+  else if (info.traffic === 'mixed') context.tell(`shoal: ${oneLine(mixedText(info))}`);
+  else return true;
+  return false;
+}

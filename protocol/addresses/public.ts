@@ -1,0 +1,7 @@
+/** Tells addresses whose packets may cross the internet. */
+import { blockWith, isPrivate } from './range.ts';
+
+export function isPublic(address: string): boolean {
+  const first = blockWith(address);
+  return first !== undefined && !isPrivate({ first, bits: 24 }) && !/^(?:127|169\.254)\./.test(address);
+}

@@ -1,0 +1,56 @@
+/** Turns encryption between hosts on or off, and refuses networks that ask for it while the mesh cannot give it. */
+import { fewOf, mixedText } from '../contract/encryption.ts';
+import { type Failure, failure } from '../contract/errors.ts';
+import { happened } from '../events.ts';
+import { isStarting } from '../membership/unproven.ts';
+import { changeoverOf, obstacleOf } from '../network/changeover.ts';
+import { isEncrypted } from '../network/encrypted.ts';
+import { networksNeedingEncryption } from '../network/needs-encryption.ts';
+import { put } from '../objects/store.ts';
+import { encryption } from '../objects/types/encryption.ts';
+import { encryptionInfo, unmetText } from '../queries/encryption.ts';
+import type { State } from '../state.ts';
+
+/** `value` may come from a backup, so `put` checks its shape. */
+export function setEncryption(state: State, name: string, value: unknown): Failure | null {
+  const wasOn = isEncrypted(state);
+  const { isOn } = Object(value);
+  const refusal =
+    (isOn === true ? refuseOn(state) : wasOn ? refuseOff(state) : null) ??
+    put<unknown>(state, encryption, name, value);
+  if (!refusal && isOn !== wasOn)
+    happened(state, { kind: isOn ? 'encryption.on' : 'encryption.off', host: null, by: state.self });
+  return refusal;
+}
+
+function refuseOn(state: State): Failure | null {
+  // `shoal init --encrypt` gives the command before the network starts, and has looked for WireGuard itself.
+  if (changeoverOf(state).members.length === 1 && state.config.network && isStarting(state, state.self))
+    return null;
+  const obstacle = obstacleOf(state);
+  return obstacle === null ? null : failure('NOT_ALLOWED', obstacle);
+}
+
+function refuseOff(state: State): Failure | null {
+  const networks = networksNeedingEncryption(state);
+  if (networks.length === 0) return null;
+  return failure(
+    'BUSY',
+    `encryption stays on for the option \`encrypted\` of ${fewOf(networks)}: deploy again without that option, or remove such a network with \`docker network rm\``,
+  );
+}
+
+/** Refuses networks with the option `encrypted` unless their traffic would be. Those that exist already wait for no pair. */
+export function refuseUnencrypted(state: State, networks: readonly string[]): Failure | null {
+  if (networks.length === 0) return null;
+  const unmet = unmetText(state, networks);
+  if (unmet !== null) return failure('NOT_ALLOWED', `${unmet} first`);
+  const present = networksNeedingEncryption(state);
+  const added = networks.filter((name) => !present.includes(name));
+  const info = encryptionInfo(state);
+  if (added.length === 0 || info.pairs.every(({ isAway }) => isAway)) return null;
+  return failure(
+    'BUSY',
+    `the option \`encrypted\` of ${fewOf(added)} would not hold, since ${mixedText(info)}`,
+  );
+}

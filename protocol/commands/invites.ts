@@ -1,0 +1,32 @@
+/** Records and removes invites (rule T10). */
+import type { Failure } from '../contract/errors.ts';
+import { knownInvites, listInvites } from '../invites/list.ts';
+import { endInvite, recordInvite } from '../invites/records.ts';
+import { refuseBelowLevel } from '../membership/level.ts';
+import type { InviteNote } from '../objects/types/invite.ts';
+import { notFound } from '../services/find.ts';
+import type { State } from '../state.ts';
+
+/** An invite to remove is given by its id, or by what its text says: older versions have recorded none. */
+export type InviteOrder =
+  | { command: 'recordInvite'; invite: InviteNote }
+  | { command: 'removeInvites'; invites: (string | InviteNote)[] };
+
+export function executeOnInvites(state: State, order: InviteOrder): object | Failure {
+  const older = refuseBelowLevel(state, 'revocation');
+  const notes = older && {
+    notes: [`older hosts admit by any invite, however old or used: ${older.message}`],
+  };
+  if (order.command === 'recordInvite') return recordInvite(state, order.invite) ?? { ...notes };
+  const known = new Map(knownInvites(state).map(({ invite }) => [invite.id, invite]));
+  const ended = new Map<string, InviteNote>();
+  for (const given of order.invites) {
+    const invite = typeof given === 'string' ? known.get(given) : given;
+    if (!invite) return notFound('invite', String(given), listedIds(state));
+    ended.set(invite.id, invite);
+  }
+  for (const invite of ended.values()) endInvite(state, invite);
+  return { removed: [...ended.keys()], ...notes };
+}
+
+const listedIds = (state: State): string[] => listInvites(state).map(({ id }) => id);

@@ -1,0 +1,116 @@
+/** Removes hosts for good, and revokes their keys (rules T2, T8). */
+
+import { type Failure, failure } from '../contract/errors.ts';
+import { revoke } from '../gossip/revoke.ts';
+import type { HostId } from '../identity.ts';
+import type { Command } from '../input.ts';
+import { endInviteOf } from '../invites/records.ts';
+import { hostsWithout } from '../membership/level.ts';
+import { hostName, hostState, knownHosts, liveHosts } from '../membership/view.ts';
+import { isOperator, secretsOf } from '../objects/readers.ts';
+import { takeOverFinished } from '../placement/finished.ts';
+import { removalOf } from '../records/node.ts';
+import { writeAt } from '../records/write.ts';
+import { findHost, isFailure } from '../services/find.ts';
+import type { State } from '../state.ts';
+import { lostHomeNotes } from '../volumes/advice.ts';
+import { freeRemoteVolumes, remoteVolumesAt } from './volumes.ts';
+
+export function removeHosts(
+  state: State,
+  { host: first, others = [], force = false }: Extract<Command, { command: 'removeHost' }>,
+): { removed: string; hosts: string[]; secrets: string[]; notes?: string[] } | Failure {
+  const hosts: HostId[] = [];
+  for (const name of [first, ...others]) {
+    const host = findHost(state, name);
+    if (isFailure(host)) return host;
+    if (!hosts.includes(host)) hosts.push(host);
+  }
+  const refusal = refuseAlways(state, hosts) ?? (force ? null : refuseUnforced(state, hosts));
+  if (refusal) return refusal;
+  const names = hosts.map((host) => hostName(state, host));
+  const secrets = [...new Set(hosts.flatMap((host) => secretsOf(state, host)))].sort();
+  const notes = [...missingNotes(state, hosts), ...olderNotes(state, hosts)];
+  for (const host of hosts) notes.push(...removeOne(state, host));
+  return { removed: names.join(', '), hosts: names, secrets, ...(notes.length > 0 && { notes }) };
+}
+
+/** Returns the notes about the host's volumes. */
+function removeOne(state: State, host: HostId): string[] {
+  const name = hostName(state, host);
+  takeOverFinished(state, host);
+  // A live host may still write its volumes on file servers (rule D7).
+  if (!isLive(state, host)) freeRemoteVolumes(state, host);
+  const notes = [
+    ...lostHomeNotes(state, host),
+    ...remoteVolumesAt(state, host).map(
+      (volume) =>
+        `${name} may still write ${volume}: once it has stopped, \`shoal volume use ${volume} HOST\` lets another host take over`,
+    ),
+  ];
+  const invite = endInviteOf(state, host);
+  if (invite !== null) notes.push(`the invite ${invite}, by which ${name} joined, admits no more hosts`);
+  revoke(state, host);
+  // The host's own record goes, so this row keeps its name for messages about its volumes.
+  writeAt(state, 'node', host, 'removed', { ...removalOf(state.table, host), value: name });
+  return notes;
+}
+
+const isLive = (state: State, host: HostId): boolean => liveHosts(state).includes(host);
+
+const namesOf = (state: State, hosts: HostId[]): string[] =>
+  hosts.map((host) => hostName(state, host)).sort();
+
+function refuseAlways(state: State, hosts: HostId[]): Failure | null {
+  const self = hostName(state, state.self);
+  if (hosts.includes(state.self))
+    return failure('BAD_REQUEST', `${self} is this host: use \`shoal leave\` here`);
+  const isAlone = liveHosts(state).every((host) => host === state.self || hosts.includes(host));
+  if (state.gossip.synced || isAlone) return null;
+  return failure(
+    'BAD_REQUEST',
+    `${self} has just started and may not know all that was deployed: try again in a few seconds, or on another host`,
+  );
+}
+
+function refuseUnforced(state: State, hosts: HostId[]): Failure | null {
+  const live = hosts.find((host) => isLive(state, host));
+  if (live !== undefined)
+    return failure(
+      'BAD_REQUEST',
+      `host ${hostName(state, live)} is alive: run \`shoal leave\` on it, or add --force to put it out`,
+    );
+  const missing = missingBeside(state, hosts);
+  if (missing.length === 0) return null;
+  const all = [...namesOf(state, hosts), ...missing].join(' ');
+  return failure(
+    'BAD_REQUEST',
+    `${unheardText(state, hosts, missing)} would be lost: wait for ${missing.join(', ')}, run \`shoal host remove ${all}\` if all are gone, or add --force`,
+  );
+}
+
+/** Names the silent operator hosts, which may hold commands of `hosts` that this host lacks. */
+function missingBeside(state: State, hosts: HostId[]): string[] {
+  if (!hosts.some((host) => isOperator(state, host))) return [];
+  const missing = knownHosts(state)
+    .filter((host) => !hosts.includes(host) && isOperator(state, host))
+    .filter((host) => !isLive(state, host) && hostState(state, host) !== 'left');
+  return namesOf(state, missing);
+}
+
+const unheardText = (state: State, hosts: HostId[], missing: string[]): string =>
+  `${missing.join(', ')} ${missing.length > 1 ? 'do' : 'does'} not answer, and changes by ${namesOf(state, hosts).join(', ')} that are known only there`;
+
+function missingNotes(state: State, hosts: HostId[]): string[] {
+  const missing = missingBeside(state, hosts);
+  return missing.length === 0 ? [] : [`${unheardText(state, hosts, missing)} will be dropped`];
+}
+
+function olderNotes(state: State, hosts: HostId[]): string[] {
+  const older = hostsWithout(state, 'revocation').filter((host) => !hosts.includes(host));
+  const removed = namesOf(state, hosts).join(', ');
+  return namesOf(state, older).map(
+    (name) =>
+      `${name} runs an older version that obeys no revocation, and still trusts ${removed}: run \`shoal host upgrade ${name}\``,
+  );
+}

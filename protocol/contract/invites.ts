@@ -1,0 +1,28 @@
+/** The routes for invites. */
+
+export interface InviteInfo {
+  id: string;
+  role: 'operator' | 'worker';
+  /** name of the host that made it */
+  by: string;
+  /** Unix ms */
+  expiresAt: number;
+  /** how many hosts it may admit; null: any number */
+  uses: number | null;
+  /** names of the hosts that it has admitted, also of those that have left since */
+  hosts: string[];
+  /** true for a join token of Docker's API */
+  isToken: boolean;
+}
+
+export interface InviteRoutes {
+  /** Makes an invite for another host. `notes` names members of older versions, which do not enforce its limits. */
+  'POST /invite': {
+    body: { role?: 'operator' | 'worker'; expiresMs?: number; uses?: number };
+    out: { invite: string; notes?: string[] };
+  };
+  /** Lists the invites that have neither expired nor been removed. One of an older version shows once it has admitted a host. */
+  'GET /invites': { out: InviteInfo[] };
+  /** Ends invites, each given by its id or its whole text, and returns their ids. Hosts that they have admitted stay. */
+  'POST /invites/remove': { body: { invites: string[] }; out: { removed: string[]; notes?: string[] } };
+}

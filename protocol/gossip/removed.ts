@@ -1,0 +1,111 @@
+/** Deals with removed hosts that still run: they are told of their removal, and may dispute it (rules T2, T7). */
+
+import type { LinkTarget } from '../effect.ts';
+import type { HostId } from '../identity.ts';
+import { admissionsOf, isRevoked, revokedInviter } from '../membership/revoked.ts';
+import { hostName, isKnownHost } from '../membership/view.ts';
+import { notice } from '../notices.ts';
+import { chainOf } from '../records/member.ts';
+import { removedHosts } from '../records/merge.ts';
+import { isRemoval, type NodeBody, node } from '../records/node.ts';
+import type { Row } from '../records/row.ts';
+import { entriesOf, entriesOfOrigin, entryOf, idsOf } from '../records/table.ts';
+import { emit, type State } from '../state.ts';
+import { hlcWall } from '../time.ts';
+import { decode } from '../wire/codec.ts';
+import { inParts } from './spread.ts';
+
+/** The other side is heard about once a minute, for as long as it runs. */
+const DISPUTE_MS = 150_000;
+/** A removed host is looked for this long, since it may be the other side of a partition. */
+const SOUGHT_MS = 7 * 24 * 3_600_000;
+
+/**
+ * Returns all that a revoked host may still be sent: its removal, or the revocation of the host that admitted it, and the
+ * certificates that verify these rows.
+ */
+export function removalNotice(state: State, host: HostId): Row[] {
+  const { table, gossip } = state;
+  const inviters = gossip.voided.get(host) ?? admissionsOf(state, chainOf(table, host)).map(({ by }) => by);
+  const removals = entriesOf(table, 'node', host).filter(({ row }) => isRemoval(row));
+  const told = removals.length > 0 ? removals : inviters.flatMap((by) => entriesOf(table, 'revocation', by));
+  const writers = new Set(told.map(({ row }) => row.origin));
+  const certificates = [...writers].flatMap((writer) => entriesOf(table, 'member', writer));
+  return [...certificates, ...told].map(({ row }) => row);
+}
+
+export function tellRemoved(state: State, to: HostId): void {
+  for (const rows of inParts(removalNotice(state, to), state.config.tunables.batchBytes))
+    emit(state, { kind: 'send', to, message: { type: 'rows', how: 'repair', rows } });
+}
+
+/** Forgets what was heard of revoked hosts, or they would count as silent for ever. A connected one is told why. */
+export function forgetRemoved(state: State): void {
+  for (const host of [...removedHosts(state.table), ...state.gossip.voided.keys()]) {
+    state.membership.near.delete(host);
+    state.membership.peers.delete(host);
+    if (state.gossip.peers.delete(host)) tellRemoved(state, host);
+  }
+}
+
+/** Returns the hosts that this host has lately removed. Two sides that have removed each other would otherwise never meet. */
+export const removedTargets = (state: State): LinkTarget[] =>
+  idsOf(state.table, 'revocation').flatMap((host) => {
+    const own = entryOf(state.table, 'revocation', host, `${state.self}.0`, state.self);
+    const publicKey = state.gossip.members.get(host)?.publicKey;
+    if (!own?.body.at || !publicKey || state.wall - hlcWall(own.row.hlc) > SOUGHT_MS) return [];
+    return { host, publicKey, ...own.body.at };
+  });
+
+/** True if the row removes this host, and its writer did not know of a removal by this host (rule T7). */
+export function isIgnorantRemoval(state: State, row: Row): boolean {
+  if (!isRemoval(row) || row.id !== state.self) return false;
+  const { upheld } = bodyOf(row);
+  return entriesOfOrigin(state.table, state.self).some(
+    (own) => isRemoval(own.row) && upheld?.includes(own.row.id) === false,
+  );
+}
+
+/** The merge refuses a body that cannot be read. */
+function bodyOf(row: Row): NodeBody {
+  try {
+    return node.parse(decode(row.body), '');
+  } catch {
+    return {};
+  }
+}
+
+/** Notes that this host does not obey a genuine removal of a member. */
+export function noteDispute(state: State, row: Row): void {
+  if (!isRemoval(row) || !isKnownHost(state, row.id)) return;
+  const isNew = !disputes(state).some(({ removed }) => removed === row.id);
+  state.gossip.disputes.set(row.id, { by: row.origin, at: state.now });
+  if (isNew) notice(state, 'removal-ignored', { by: row.origin, removed: row.id });
+}
+
+/** Returns the removals of members that this host has lately heard of and does not obey. */
+export const disputes = (state: State): { by: HostId; removed: HostId }[] =>
+  [...state.gossip.disputes]
+    .filter(([removed, { at }]) => state.now - at < DISPUTE_MS && !isRevoked(state, removed))
+    .map(([removed, { by }]) => ({ by, removed }));
+
+/** Tells each dispute and the way out, one line each. */
+export function disputeTexts(state: State): string[] {
+  const name = (host: HostId): string => (host === state.self ? 'this host' : hostName(state, host));
+  const texts = [...Map.groupBy(disputes(state), ({ by }) => by)].map(([by, list]) => {
+    const removed = list.map((dispute) => name(dispute.removed)).sort();
+    const why = isRevoked(state, by) ? 'was removed itself' : 'did not know of a removal by this host';
+    return (
+      `${name(by)} has removed ${removed.join(', ')}, which is not obeyed here, since ${name(by)} ${why}: ` +
+      `while ${name(by)} runs there are two meshes, and each runs every service. ` +
+      'Choose one side, and run `shoal leave --force` and `shoal join INVITE` on the hosts of the other'
+    );
+  });
+  const inviter = revokedInviter(state);
+  if (inviter === undefined) return texts;
+  return [
+    ...texts,
+    `this host was admitted through ${name(inviter)}, which was removed by a host that did not know of that: ` +
+      'the other hosts refuse this one, so there are two meshes. Run `shoal leave --force` here, and `shoal join` with a new invite',
+  ];
+}

@@ -1,0 +1,34 @@
+/** Derives what this host's lease says of encryption: its public key, and the hosts that it may still send plain packets to (rules X1, X2). */
+import type { Block } from '../addresses/range.ts';
+import type { HostId } from '../identity.ts';
+import { hostState } from '../membership/view.ts';
+import { type LeaseBody, MOST_PLAIN } from '../records/lease.ts';
+import type { State } from '../state.ts';
+import { isEncrypted } from './encrypted.ts';
+import type { Lease, Leases } from './state.ts';
+
+export const allowsPlain = (from: LeaseBody, to: LeaseBody): boolean =>
+  from.plainWith?.includes(to.block) ?? true;
+
+/** Returns the fields that this host's lease should have now. `own`: its present lease, if any. */
+export function encryptionFields(
+  state: State,
+  { holders }: Leases,
+  own: LeaseBody | undefined,
+): Pick<LeaseBody, 'wireGuard' | 'plainWith'> {
+  const { up } = state.network;
+  const wireGuard = up ? up.wireGuard : own?.wireGuard;
+  if (!isEncrypted(state)) return { wireGuard, plainWith: undefined };
+  // A new host has no connections to keep.
+  if (!own?.settled) return { wireGuard, plainWith: [] };
+  const isWaitedFor = (block: Block): boolean => {
+    const host = holders.get(block)?.host;
+    return host !== undefined && isPresent(state, host) && !up?.encryptedTo?.includes(block);
+  };
+  const plain = (lease: Lease): Block[] => (lease.settled && allowsPlain(lease, own) ? [lease.block] : []);
+  const before = own.plainWith ?? [...holders.values()].flatMap(plain).slice(0, MOST_PLAIN);
+  return { wireGuard, plainWith: before.filter(isWaitedFor) };
+}
+
+const isPresent = (state: State, host: HostId): boolean =>
+  host !== state.self && !['failed', 'left'].includes(hostState(state, host));

@@ -1,0 +1,30 @@
+/** Tells operators what removed hosts could read (rule S2). */
+import type { FileKind } from '../contract/files.ts';
+import { shellWord } from '../contract/shell-word.ts';
+import { readDocument } from '../domains/documents.ts';
+import { exposedTo } from '../objects/exposed.ts';
+import { versions } from '../objects/files/versions.ts';
+import type { State } from '../state.ts';
+
+/** Returns one line for each exposed secret, login and certificate, with the way to replace it. */
+export const exposureLines = (state: State): string[] =>
+  (['secret', 'login', 'certificate'] as const).flatMap((kind) => {
+    const names = new Set(versions(state.table).flatMap((one) => (one.kind === kind ? one.name : [])));
+    return [...names].sort().flatMap((name) => {
+      const hosts = exposedTo(state, kind, name);
+      const who = `the removed ${hosts.length === 1 ? 'host' : 'hosts'} ${hosts.join(', ')}`;
+      return hosts.length === 0 ? [] : `${who} could read ${adviceFor(state, kind, name)}`;
+    });
+  });
+
+function adviceFor(state: State, kind: FileKind, name: string): string {
+  const word = shellWord(name);
+  if (kind === 'secret') return `the secret ${name}: give it a new value with \`shoal secret set ${word}\``;
+  if (kind === 'login')
+    return `the login for ${name}: change its password or token, and run \`shoal login ${word}\``;
+  const remedy =
+    readDocument(state, 'certificate', name)?.authority === null
+      ? `store one with a new key by \`shoal domains cert ${word} CHAIN KEY\``
+      : 'shoal orders a new one while a service has the domain, see `shoal domains`';
+  return `the key of the certificate of ${name}: ${remedy}`;
+}
