@@ -1,11 +1,13 @@
+import type { HostId } from '../../protocol/identity.ts';
 import { REMOVED } from '../../protocol/records/service.ts';
-import { hasEntry, idsOf, type Table } from '../../protocol/records/table.ts';
+import { entriesOf, hasEntry, idsOf, latest, type Table } from '../../protocol/records/table.ts';
 import type { State } from '../../protocol/state.ts';
 import { type Check, remembering } from './check.ts';
 import { begun } from './truth.ts';
 
 interface Seen {
-  gone: Set<string>;
+  /** removed services and hosts; a service has the writer of its tombstone */
+  gone: Map<string, HostId | null>;
   /** sum of the table's change counters at the last search */
   at: number;
 }
@@ -19,22 +21,27 @@ export const removedStaysRemoved: Check = {
   source: 'rules R3, R7, W1',
   look: (mesh, memory) =>
     begun(mesh).flatMap(({ host, state }) => {
-      const seen = recall(memory).get(state) ?? { gone: new Set(), at: -1 };
+      const seen = recall(memory).get(state) ?? { gone: new Map(), at: -1 };
       recall(memory).set(state, seen);
       const { gone } = seen;
       // Both counters only rise, so their sum changes with either.
       const at = state.table.servicesChangedAt + state.table.hostChanges;
       if (seen.at !== at) noteGone(state.table, gone);
       seen.at = at;
-      return [...gone]
+      // A revocation may void a tombstone (rule T8).
+      for (const [id, by] of gone)
+        if (by !== null && entriesOf(state.table, 'revocation', by).length > 0) gone.delete(id);
+      return [...gone.keys()]
         .filter((id) => state.services.has(id) || state.table.hosts.has(id))
         .map((id) => `${host.name} knows ${id} again, which was removed`);
     }),
 };
 
-function noteGone(table: Table, gone: Set<string>): void {
-  for (const id of idsOf(table, 'service'))
-    if (!gone.has(id) && hasEntry(table, 'service', id, REMOVED)) gone.add(id);
+function noteGone(table: Table, gone: Seen['gone']): void {
+  for (const id of idsOf(table, 'service')) {
+    const tombstone = gone.has(id) ? undefined : latest(table, 'service', id, REMOVED);
+    if (tombstone) gone.set(id, tombstone.row.origin);
+  }
   for (const id of idsOf(table, 'node'))
-    if (!gone.has(id) && hasEntry(table, 'node', id, 'removed')) gone.add(id);
+    if (!gone.has(id) && hasEntry(table, 'node', id, 'removed')) gone.set(id, null);
 }

@@ -20,8 +20,6 @@ export interface SimEvent {
 export interface Args {
   host?: string;
   other?: string;
-  /** the host to remove has power */
-  isLive?: boolean;
   /** each list of hosts is one side of a partition */
   groups?: string[][];
   ms?: Millis;

@@ -1,6 +1,7 @@
 /** Ends the faults: repairs a core of hosts and leaves the other hosts broken for good (see rest.ts). */
 
 import { hostBody } from '../../protocol/membership/view.ts';
+import { endsWithEpoch } from '../../protocol/records/index.ts';
 import { compareRows } from '../../protocol/records/merge.ts';
 import type { Row, RowKey } from '../../protocol/records/row.ts';
 import { REMOVED } from '../../protocol/records/service.ts';
@@ -49,7 +50,7 @@ export function healCore(mesh: Mesh, rest: string[]): void {
   }
   endLoneTwins(mesh, core);
   for (const host of core) if (!host.hasJoined && host !== core[0]) join(mesh, host);
-  for (const host of core) if (host.isOlder && isStranded(core, host)) renew(host);
+  for (const host of core) if (host.isOlder && (isStranded(core, host) || mayHoldVoid(mesh))) renew(host);
   forgetLost(mesh, core);
 }
 
@@ -144,6 +145,15 @@ function forgetLost(mesh: Mesh, core: Host[]): void {
     if (isExcused) mesh.acknowledged.delete(key);
   }
 }
+
+/** True if a revoked key has signed rows that its revoker lacks. An older host keeps such rows until it is upgraded (rule T9). */
+const mayHoldVoid = (mesh: Mesh): boolean =>
+  mesh.hosts
+    .flatMap(({ disk }) => [...disk.rows])
+    .filter(([, row]) => row.kind === 'member' || !endsWithEpoch(row))
+    .some(([key, { origin, seq }]) =>
+      revokersOf(mesh, origin).some(({ disk }) => disk.rows.get(key)?.seq !== seq),
+    );
 
 /** Returns the hosts that have revoked this key. A row that they lacked then is void (rule T8). */
 const revokersOf = ({ hosts }: Mesh, key: string): Host[] =>

@@ -16,7 +16,7 @@ import { leave } from './leave.ts';
 import { moveVolume } from './move-volume.ts';
 import { redeploy } from './redeploy.ts';
 import { remove } from './remove.ts';
-import { removeHost } from './remove-host.ts';
+import { removeHost, revokeHost } from './remove-host.ts';
 import { removeStack } from './remove-stack.ts';
 import { rollback } from './rollback.ts';
 import { scale } from './scale.ts';
@@ -48,5 +48,6 @@ export const OPERATIONS: Record<string, Action> = {
   'deploy-ports': deployPorts,
   'deploy-order': deployOrder,
   rollback,
+  'revoke-host': revokeHost,
   ...ON_STORES,
 };

@@ -1,7 +1,4 @@
-/**
- * An operator removes a host for good: one without power through a host that sees it as down, or else a live one by force.
- * Another operator then deploys on the live one.
- */
+/** An operator removes a host for good. */
 
 import { liveHosts } from '../../protocol/membership/view.ts';
 import { nextBelow } from '../../protocol/random.ts';
@@ -10,40 +7,55 @@ import { rowKey } from '../../protocol/records/row.ts';
 import type { Host } from '../machine/host.ts';
 import { command, hostNamed, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { countRare } from '../run/counters.ts';
-import { type Action, pick } from '../run/event.ts';
+import { type Action, type Args, pick } from '../run/event.ts';
 import { deploy } from './deploy.ts';
 import { mayLoseOne, mayShrink, members } from './members.ts';
 
 const LATE_DEPLOY_MS = 1_000;
 
+/** Removes a host without power, through another host that sees it as down. */
 export const removeHost: Action = {
   draw: (mesh, random) => {
     const down = members(mesh).filter((host) => !host.hasPower);
     const up = members(mesh).filter((host) => host.agent);
+    if (down.length === 0 || up.length < 2 || !mayLoseOne(mesh)) return [];
+    const args = { host: pick(random, up).name, other: pick(random, down).name };
+    return [{ afterMs: 0, what: 'remove-host', args }];
+  },
+  act: (mesh, args) => remove(mesh, args, false),
+};
+
+/** Removes a live host by force. Another operator then deploys on that host. */
+export const revokeHost: Action = {
+  draw: (mesh, random) => {
+    const up = members(mesh).filter((host) => host.agent);
     if (up.length < 2 || !mayLoseOne(mesh)) return [];
     const by = pick(random, up);
-    const other = pick(random, down.length > 0 ? down : up.filter((host) => host !== by)).name;
-    const args = { host: by.name, other };
-    if (down.length > 0) return [{ afterMs: 0, what: 'remove-host', args }];
+    const other = pick(
+      random,
+      up.filter((host) => host !== by),
+    ).name;
     const afterMs = nextBelow(random, LATE_DEPLOY_MS);
     const late = deploy
       .draw(mesh, random)
       .map((event) => ({ ...event, afterMs, args: { ...event.args, host: other } }));
-    return [{ afterMs: 0, what: 'remove-host', args: { ...args, isLive: true } }, ...late];
+    return [{ afterMs: 0, what: 'revoke-host', args: { host: by.name, other } }, ...late];
   },
-  act: (mesh, { host: name = '', other: which = '', isLive = false }) => {
-    const [host, other] = [hostNamed(mesh, name), hostNamed(mesh, which)];
-    if (!host?.agent || !other || other.hasPower !== isLive || other.isGone) return `${which}: not now`;
-    if (!mayShrink(mesh) || missesRemoval(mesh, host)) return `${which}: not now`;
-    const force = isLive || !liveHosts(stateOf(host)).includes(other.id);
-    command(mesh, host, { command: 'removeHost', host: which, force }, (result) => {
-      if (!result.ok) return;
-      // If the removed host comes back, it hears of this and leaves.
-      countRare(mesh.world, isLive ? 'live host removed' : 'host removed');
-    });
-    return `${name}: ${which}`;
-  },
+  act: (mesh, args) => remove(mesh, args, true),
 };
+
+function remove(mesh: Mesh, { host: name = '', other: which = '' }: Args, isLive: boolean): string {
+  const [host, other] = [hostNamed(mesh, name), hostNamed(mesh, which)];
+  if (!host?.agent || !other || other.hasPower !== isLive || other.isGone) return `${which}: not now`;
+  if (!mayShrink(mesh) || missesRemoval(mesh, host)) return `${which}: not now`;
+  const force = isLive || !liveHosts(stateOf(host)).includes(other.id);
+  command(mesh, host, { command: 'removeHost', host: which, force }, (result) => {
+    if (!result.ok) return;
+    // If the removed host comes back, it hears of this and leaves.
+    countRare(mesh.world, isLive ? 'live host removed' : 'host removed');
+  });
+  return `${name}: ${which}`;
+}
 
 /** A removal in ignorance of another may begin a dispute, which only an operator ends. Named scenarios play those. */
 function missesRemoval(mesh: Mesh, by: Host): boolean {
