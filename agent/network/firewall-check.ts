@@ -4,6 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { addressIn, type Block } from '../../protocol/addresses/range.ts';
+import { WIREGUARD_PORT } from '../../protocol/contract/encryption.ts';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
 import { answersAtAll } from '../dns/ask.ts';
 import { chainsGoneText } from '../engine/docker/chains-gone.ts';
@@ -11,7 +12,7 @@ import { connectDocker, type DockerTarget } from '../engine/docker/connection.ts
 import { localDocker } from '../engine/engine.ts';
 import type { Settings } from '../settings.ts';
 import { hasLegacyTables } from '../system/firewall-openings.ts';
-import { BRIDGES, ECHO_PORTS, TUNNEL, TUNNEL_PORT, WIREGUARD, WIREGUARD_PORT } from '../system/link-names.ts';
+import { BRIDGES, ECHO_PORTS, TUNNEL, TUNNEL_PORT, WIREGUARD } from '../system/link-names.ts';
 import type { Log } from '../system/log.ts';
 import { lineToOpen, type Passage } from './blocked-by.ts';
 import { type BridgeAddress, findBridge } from './bridge-address.ts';

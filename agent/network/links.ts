@@ -122,7 +122,7 @@ export function linksOf(plan: NetworkPlan, subnets = ownSubnets()): Links {
     links.neighbours.push(`${end} lladdr ${peer.mac}`);
     // Without WireGuard's route to that end the tunnel would lead into itself, and the kernel drops the packet (rule X3).
     links.forwarding.push(`${peer.mac} dst ${peer.encryption?.sends ? end : peer.address}`);
-    const link = linkTo(peer, subnets);
+    const link = peer.encryption?.sends ? undefined : linkTo(peer, subnets);
     const via = link ? `via ${peer.address} dev ${link}` : `via ${end} dev ${TUNNEL} onlink`;
     const mtu = link ? peer.mtu : peer.mtu - TUNNEL_BYTES;
     links.routes.push(`${blockText(peer.block)} ${via} src ${gateway} mtu ${mtu}`);

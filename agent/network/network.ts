@@ -4,11 +4,12 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Block, blockText } from '../../protocol/addresses/range.ts';
+import { WIREGUARD_PORT } from '../../protocol/contract/encryption.ts';
 import { type NetworkPeer, type NetworkPlan, WIREGUARD_BYTES } from '../../protocol/network/plan.ts';
 import type { HostNetwork } from '../../protocol/network/state.ts';
 import { CallFailed, connectDocker, type DockerTarget } from '../engine/docker/connection.ts';
 import { bringOpenings, MARK } from '../system/firewall-openings.ts';
-import { TUNNEL, TUNNEL_BYTES, TUNNEL_PORT, WIREGUARD_PORT } from '../system/link-names.ts';
+import { TUNNEL, TUNNEL_BYTES, TUNNEL_PORT } from '../system/link-names.ts';
 import type { Log } from '../system/log.ts';
 import { everySeconds } from '../system/periodic.ts';
 import { ensureBridge, removeBridges } from './bridge.ts';
@@ -51,6 +52,8 @@ export interface Network {
   program(plan: NetworkPlan): void;
   /** checks at once, after something that may have undone the plan */
   look(): void;
+  /** true if this host has WireGuard's programs now */
+  canEncrypt(): Promise<boolean>;
   /**
    * the present state; `lost`: blocks of hosts whose containers cannot be reached; `blocked`: one line for each port of a service that
    * does not work here, and for WireGuard if it does not; `hindrance`: why the fast path is off
@@ -224,6 +227,7 @@ export function openNetwork(options: NetworkOptions): Network {
       isBridgeSure = false;
       look();
     },
+    canEncrypt: wireGuard.isInstalled,
     status: () => ({
       plan: plan?.whole ?? null,
       trouble,

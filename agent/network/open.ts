@@ -45,6 +45,7 @@ const absent = (why: string): FlatNetwork => ({
   network: {
     program: () => undefined,
     look: () => undefined,
+    canEncrypt: async () => false,
     status: () => ({
       plan: null,
       trouble: `no overlay network: ${why}`,

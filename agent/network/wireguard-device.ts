@@ -14,13 +14,13 @@ export type Driver = 'kernel' | 'wireguard-go';
 
 /** Returns a function that finds what can make the device, and null while a program is missing. The kernel is asked once. */
 export function driverFinder(): () => Promise<Driver | null> {
-  let isInKernel: boolean | undefined;
+  let isInKernel: Promise<boolean> | undefined;
   let found: Driver | null = null;
   return async () => {
     if (found || !isInstalled('wg')) return found;
     // The device of an earlier agent stays what it is.
-    isInKernel ??= hasDevice() ? !existsSync(`${FOLDER}/tun_flags`) : await tryKernel();
-    if (isInKernel) found = 'kernel';
+    isInKernel ??= hasDevice() ? Promise.resolve(!existsSync(`${FOLDER}/tun_flags`)) : tryKernel();
+    if (await isInKernel) found = 'kernel';
     else if (isInstalled('wireguard-go') && existsSync('/dev/net/tun')) found = 'wireguard-go';
     return found;
   };

@@ -2,10 +2,11 @@
 import { rm, writeFile } from 'node:fs/promises';
 import { z } from 'zod';
 import { addressIn, type Block } from '../../protocol/addresses/range.ts';
+import { WIREGUARD_PORT } from '../../protocol/contract/encryption.ts';
 import { type NetworkPlan, WIREGUARD_BYTES } from '../../protocol/network/plan.ts';
 import type { HostNetwork } from '../../protocol/network/state.ts';
 import { textOf } from '../system/error-text.ts';
-import { ROUTE_PROTOCOL, WIREGUARD, WIREGUARD_PORT } from '../system/link-names.ts';
+import { ROUTE_PROTOCOL, WIREGUARD } from '../system/link-names.ts';
 import type { Log } from '../system/log.ts';
 import { run } from '../system/tools.ts';
 import { usesWireGuard } from './encrypted-rules.ts';
@@ -38,6 +39,7 @@ export interface WireGuardOptions {
 export interface WireGuard {
   /** Brings the device to the plan. Never throws: the tunnel must lead to WireGuard even when that is down (rule X3). */
   program(plan: NetworkPlan, isTouched: boolean): Promise<void>;
+  isInstalled(): Promise<boolean>;
   news(): Pick<HostNetwork, 'wireGuard' | 'greeted'>;
   /** one line if this host cannot encrypt although it should */
   faults(): string[];
@@ -100,6 +102,7 @@ export function openWireGuard(
         trouble = line;
       }
     },
+    isInstalled: async () => (await findDriver()) !== null,
     news: () => ({
       ...(driver && { wireGuard: { key: options.keys.key, isKernel: driver === 'kernel' } }),
       ...(greeted.length > 0 && { greeted }),

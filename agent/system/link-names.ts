@@ -19,8 +19,6 @@ export const TUNNEL_PORT = 7948;
 export const TUNNEL_ID = 7948;
 /** TCP ports for large packets of a network check, only inside the tunnel; each running check has one */
 export const ECHO_PORTS = { first: 7948, last: 7957 };
-/** UDP port of WireGuard, which carries the tunnel's packets when the network is encrypted */
-export const WIREGUARD_PORT = 7949;
 /** bytes that the tunnel adds to a packet */
 export const TUNNEL_BYTES = 50;
 /** protocol number that marks our routes */

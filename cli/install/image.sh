@@ -51,14 +51,14 @@ done
 # Add the network tools that the overlay network needs. Those of busybox can do too little.
 mkdir -p "$root/usr/sbin"
 add_tool() {
-  path=$(PATH=$PATH:/usr/sbin:/sbin command -v "$1") || fail "this machine has no $1: install the packages iproute2, nftables, iptables and ethtool"
+  path=$(PATH=$PATH:/usr/sbin:/sbin command -v "$1") || fail "this machine has no $1: install the packages iproute2, nftables, iptables, ethtool and wireguard-tools"
   cp -L "$path" "$root/usr/sbin/$1"
   ldd "$path" | grep -o '/[^ ]*' | while read -r library; do
     mkdir -p "$root${library%/*}"
     [ -e "$root$library" ] || cp -L "$library" "$root$library"
   done
 }
-for tool in ip bridge nft xtables-nft-multi xtables-legacy-multi ethtool; do add_tool "$tool"; done
+for tool in ip bridge nft xtables-nft-multi xtables-legacy-multi ethtool wg; do add_tool "$tool"; done
 for flavour in nft legacy; do ln -s "xtables-$flavour-multi" "$root/usr/sbin/iptables-$flavour"; done
 ln -s xtables-nft-multi "$root/usr/sbin/iptables"
 extensions=$(dirname "$(find /usr/lib* -name libxt_comment.so 2>/dev/null | head -n 1)")

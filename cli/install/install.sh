@@ -324,7 +324,8 @@ leave_mesh() {
 # Removes the overlay network, in case the agent could not do so when it left.
 remove_network() {
   ip address delete 169.254.20.10/32 dev lo 2>/dev/null || true
-  ip link delete shoalvx 2>/dev/null || true
+  # A wireguard-go ends with its device.
+  for device in shoalvx shoalwg; do ip link delete "$device" 2>/dev/null || true; done
   ip route flush proto 250 2>/dev/null || true
   stays=
   for network in $(docker network ls --format '{{.Name}}' --filter label=shoal.network 2>/dev/null); do

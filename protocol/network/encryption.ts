@@ -19,7 +19,7 @@ export interface Encryption {
 }
 
 /** `changing`: one of the two hosts may still send plain packets, or one has not yet turned encryption off. */
-export type PairEncryption = 'plain' | 'changing' | 'encrypted';
+type PairEncryption = 'plain' | 'changing' | 'encrypted';
 
 const encrypts = (lease: LeaseBody): boolean => lease.plainWith !== undefined;
 

@@ -22,8 +22,9 @@ export function encryptionFields(
   // A new host has no connections to keep.
   if (!own?.settled) return { wireGuard, plainWith: [] };
   const isWaitedFor = (block: Block): boolean => {
-    const host = holders.get(block)?.host;
-    return host !== undefined && isPresent(state, host) && !up?.encryptedTo?.includes(block);
+    const peer = holders.get(block);
+    // A host without a key would never make a handshake.
+    return peer?.wireGuard !== undefined && isPresent(state, peer.host) && !up?.encryptedTo?.includes(block);
   };
   const plain = (lease: Lease): Block[] => (lease.settled && allowsPlain(lease, own) ? [lease.block] : []);
   const before = own.plainWith ?? [...holders.values()].flatMap(plain).slice(0, MOST_PLAIN);

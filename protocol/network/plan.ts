@@ -169,8 +169,8 @@ function peerPlan(state: State, host: HostId, own: LeaseBody): NetworkPeer[] {
   if (block === undefined || !theirs || !at || address === undefined) return [];
   if (['failed', 'left'].includes(hostState(state, host))) return [];
   const encryption = encryptionWith(state, own, theirs);
-  // Plain routes would pass WireGuard by (rule X3).
-  const path = own.path === theirs.path && !encryption?.sends ? own.path : 'vxlan';
+  // Plain routes would pass WireGuard by (rule X3). They count until the peer has stopped using them too.
+  const path = own.path === theirs.path && encryption?.takesPlain !== false ? own.path : 'vxlan';
   const mtu = Math.min(own.mtu, theirs.mtu) - (encryption?.sends ? WIREGUARD_BYTES : 0);
   const place = { block, mac: macOf(host), address: ipv4Bytes(address).join('.'), port: at.port };
   return [{ ...place, path, mtu, ...(encryption && { encryption }) }];

@@ -25,6 +25,17 @@ describe('routes', () => {
     expect(route).toContain('dev shoalvx');
   });
 
+  it('lead into WireGuard once this host sends encrypted, while plain routes still bring packets in (rule X2)', () => {
+    const changing = (sends: boolean) =>
+      planWith([peer({ encryption: { key: null, sends, takesPlain: true } })]);
+    expect(linksOf(changing(false), LAN)).toEqual(linksOf(planWith([peer({})]), LAN));
+    expect(linksOf(changing(true), LAN)).toMatchObject({
+      forwarding: ['02:00:00:00:00:02 dst 10.208.2.0'],
+      routes: [expect.stringContaining('dev shoalvx')],
+    });
+    expect(directLinks(changing(true), LAN)).toEqual(['eth0']);
+  });
+
   it('avoid blocks to which the host already has a more specific route', () => {
     const peers = [peer({}), peer({ block: blockAt('10.208.3.0') })];
     const routes = ['10.0.0.0/8', '10.208.2.128/25', '192.168.0.0/24'].map((text) => parseSubnet(text)!);
