@@ -65,7 +65,8 @@ async function serveIn(task: Placed): Promise<void> {
 }
 
 async function talk(from: Placed, to: Placed): Promise<string> {
-  const file = join(bed.host(1).dir, `${from.address}-${to.address}`);
+  // A container may get the same address after a power loss, while the former talker still writes its file.
+  const file = join(bed.host(1).dir, `${from.address}-${to.address}-${Date.now()}`);
   await startIn(from, to.address, MARK, file);
   return file;
 }
