@@ -11,6 +11,8 @@ export interface EntryOptions {
   publicAddress?: string | undefined;
   /** true: join although the check of the members fails */
   force?: boolean | undefined;
+  /** true: the new mesh encrypts its overlay network */
+  encrypt?: boolean | undefined;
   range?: Range | undefined;
 }
 

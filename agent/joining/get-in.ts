@@ -5,6 +5,7 @@ import { ownLimit, surplusText } from '../../protocol/invites/list.ts';
 import type { Member } from '../member.ts';
 import { saveIdentity } from '../trust/keys.ts';
 import { checkMembers } from './check.ts';
+import { cutOffText } from './encryption.ts';
 import { meetMembers } from './meet.ts';
 import { JOIN_MS } from './patience.ts';
 
@@ -26,7 +27,8 @@ export async function getIn(
   await meetMembers(member, addresses, deadline);
   // The members know this host now. If its agent ends during the check, it must come back as the same host.
   saveIdentity(dataDir, member.identity);
-  const { fault, notes } = await checkMembers(member, deadline);
+  const { fault: unreached, notes } = await checkMembers(member, deadline);
+  const fault = [unreached, await cutOffText(member)].filter(Boolean).join('; ') || null;
   if (member.loop.read(ownLimit) !== undefined) await sleep(RIVALS_MS);
   const surplus = member.loop.read(surplusText);
   if (surplus !== null) throw new Error(surplus);

@@ -14,6 +14,7 @@ import { socketPaths } from '../engine/docker/mesh-socket/paths.ts';
 import { forgetHistory } from '../history/open.ts';
 import type { EntryOptions, Host } from '../host.ts';
 import { resetAddress } from '../joining/advertised.ts';
+import { beginEncrypted } from '../joining/encryption.ts';
 import { getIn, withdraw } from '../joining/get-in.ts';
 import { forgetEvents } from '../loop/events.ts';
 import { stopOwnContainers } from '../loop/retire.ts';
@@ -112,7 +113,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host> {
   async function enter(
     identity: Identity,
     addresses: string[],
-    { publicAddress, force = false, range }: EntryOptions,
+    { publicAddress, force = false, encrypt, range }: EntryOptions,
   ): Promise<Pick<Membership, 'address' | 'notes'>> {
     let started: Member | undefined;
     let notes: string[] = [];
@@ -126,6 +127,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host> {
       );
       notice = null;
       if (addresses.length > 0) notes = await getIn(started, addresses, settings.dataDir, force);
+      if (encrypt) await beginEncrypted(started);
       started.work();
     } catch (error) {
       if (started) await withdraw(started);

@@ -1,6 +1,6 @@
 /** Runs the programs that configure the kernel. They get whole lists on standard input, and no shell is used. */
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { statSync } from 'node:fs';
 
 /** Each program with the name of its package in Debian and its relatives. */
 const PACKAGES = {
@@ -48,7 +48,9 @@ export function run(tool: Tool, args: string[], input = '', options: SpawnOption
 }
 
 export const isInstalled = (tool: Tool): boolean =>
-  (process.env['PATH'] ?? '').split(':').some((folder) => existsSync(`${folder}/${tool}`));
+  (process.env['PATH'] ?? '')
+    .split(':')
+    .some((folder) => statSync(`${folder}/${tool}`, { throwIfNoEntry: false })?.isFile());
 
 function whyNot(tool: Tool, error: Error): string {
   const isMissing = 'code' in error && error.code === 'ENOENT';

@@ -105,6 +105,8 @@ const defineAdd = (command: Command, act: Act): void => {
     .option('--advertise <address>', 'address at which the other hosts reach it')
     .addOption(new Option('--role <role>', 'what the new host may do').choices(['operator', 'worker']))
     .option('--new-mesh', 'make a new mesh instead of joining the one in use')
+    .option('--encrypt', 'encrypt the network of a new mesh (default: if the host has a public address)')
+    .option('--no-encrypt', 'leave the network of a new mesh unencrypted')
     .action((address: string, flags: string[], options: AddOptions) =>
       act(async (context) => (await import('../provision/add.ts')).addHost(context, address, flags, options)),
     );

@@ -1,21 +1,44 @@
 /** `shoal init`: makes this host the first of a new mesh. */
 
+import { DEFAULT_TIMEOUT_MS } from '../../protocol/contract/waiting.ts';
 import { publicAddressOption } from '../arguments/public-address.ts';
 import { awaitAgent } from '../client/await-agent.ts';
-import { show } from '../context.ts';
+import { type Context, show } from '../context.ts';
+import { EXIT } from '../failure.ts';
+import { awaitChangeover, tellShortfall, tellSlowHosts } from '../wait/encryption.ts';
 import type { CommandModule } from './command.ts';
 
 export const examples: CommandModule['examples'] = [
   ['shoal init', 'run this on the first host; the others join'],
+  ['shoal init --encrypt', 'also encrypt all traffic between containers of different hosts'],
 ];
 
-export const define: CommandModule['define'] = (command, act) => {
-  command.addOption(publicAddressOption()).action(({ publicAddress }: { publicAddress?: string }) =>
-    act(async (context) => {
-      await awaitAgent(context);
-      const envelope = await context.call('POST /init', { body: { publicAddress } });
-      show(context, envelope, ({ mesh, host }) => `${host} is the first host of the mesh ${mesh}`);
-      if (!context.json) context.tell('to add a host: `shoal invite` prints the line to run there');
-    }),
+interface Options {
+  publicAddress?: string;
+  encrypt?: boolean;
+}
+
+async function init(context: Context, { publicAddress, encrypt }: Options): Promise<number> {
+  await awaitAgent(context);
+  const envelope = await context.call('POST /init', { body: { publicAddress, encrypt } });
+  const later = encrypt ? await awaitChangeover(context, DEFAULT_TIMEOUT_MS) : null;
+  const info = later?.data;
+  const network = info?.traffic === 'encrypted' ? ', whose network is encrypted' : '';
+  const { freshness } = later ?? envelope;
+  show(
+    context,
+    { ...envelope, freshness },
+    ({ mesh, host }) => `${host} is the first host of the mesh ${mesh}${network}`,
   );
+  if (info && !tellShortfall(context, info, true)) return EXIT.failed;
+  if (info) tellSlowHosts(context, info);
+  if (!context.json) context.tell('to add a host: `shoal invite` prints the line to run there');
+  return EXIT.done;
+}
+
+export const define: CommandModule['define'] = (command, act) => {
+  command
+    .addOption(publicAddressOption())
+    .option('--encrypt', 'encrypt the traffic between containers of different hosts with WireGuard')
+    .action((options: Options) => act((context) => init(context, options)));
 };

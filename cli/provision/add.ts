@@ -1,11 +1,15 @@
 /** `shoal host add`: brings a machine from SSH and sudo to a member of the mesh. Each step is left out if it is done already. */
+
 import type { HostInfo, Ping } from '../../protocol/contract/api.ts';
+import { WIREGUARD_PORT } from '../../protocol/contract/encryption.ts';
 import { type Context, sayJson } from '../context.ts';
 import { readContexts, rememberHost } from '../contexts/store.ts';
 import { CommandError, EXIT } from '../failure.ts';
 import type { Package, Processor } from '../install/archive.ts';
 import { count, oneLine } from '../output/output.ts';
 import { versionText } from '../process/own-version.ts';
+import { readEncryption } from '../wait/encryption.ts';
+import { encryptionAt, publicAddressOf } from './encrypt.ts';
 import { dataOf, type Facts, readFacts, runWithAgent } from './facts.ts';
 import {
   addressesOf,
@@ -27,6 +31,8 @@ import { quote, reasonOf } from './shell.ts';
 export interface AddOptions extends JobOptions, FlagOptions {
   installPackages?: boolean;
   newMesh?: boolean;
+  /** undefined: a new mesh encrypts if the host has a public address */
+  encrypt?: boolean;
   role?: 'operator' | 'worker';
 }
 
@@ -37,6 +43,8 @@ interface Addition extends Reached {
   options: AddOptions;
   /** flags of the command line for the agent */
   given: string[];
+  /** why the host needs WireGuard, as the end of a sentence; absent: it does not */
+  encrypts?: string | undefined;
   /** the steps that were needed */
   changes: ('packages' | 'installed' | 'started' | 'created' | 'joined' | 'group')[];
 }
@@ -48,18 +56,20 @@ async function supply(host: Addition): Promise<void> {
   const flags = mergeFlags(host.facts.flags, host.given);
   if (!host.facts.isInstalled) checkMachine(shell.name, host.facts);
   if (!host.facts.agent?.mesh) checkNeighbours(shell.name, host.facts, flags);
-  const lack = lackOf(host.facts, flags);
+  const lack = lackOf(host.facts, flags, host.encrypts !== undefined);
   if (!lack) return;
-  const { what, fix } = lack;
+  const isForWireGuard = lack.what !== lackOf(host.facts, flags)?.what;
+  const { fix } = lack;
+  const what = isForWireGuard ? `${lack.what} (WireGuard is needed ${host.encrypts})` : lack.what;
   if (fix === null) throw refusal(`${shell.name} ${what}: install that there, and run this again`);
   if (!options.installPackages)
     throw refusal(`${shell.name} ${what}: add --install-packages, or run there: sudo sh -c ${quote(fix)}`);
   context.tell(`${shell.name} ${what}: running ${fix}`);
   const ran = await shell.run(fix);
   if (ran.code !== 0) throw refusal(`${shell.name} ${what}, and the fix has failed: ${reasonOf(ran)}`);
-  host.changes.push('packages');
+  if (!host.changes.includes('packages')) host.changes.push('packages');
   host.facts = await readFacts(shell);
-  const left = lackOf(host.facts, flags);
+  const left = lackOf(host.facts, flags, host.encrypts !== undefined);
   if (left) throw refusal(`${shell.name} still ${left.what} after \`${fix}\``);
   checkNeighbours(shell.name, host.facts, flags);
 }
@@ -99,10 +109,32 @@ function flagsFor({ facts, given }: Addition): readonly string[] | null {
   return flags === facts.flags ? null : flags;
 }
 
-/** A host behind NAT cannot know its public address. Returns the option that tells it the one that ssh has used. */
-async function natOption({ context, shell, facts }: Addition): Promise<string> {
-  if (!shell.address || isSet('--advertise', facts.flags, facts)) return '';
-  const outer = natAddress(await addressesOf(shell.address, context.io.env), facts);
+/** A host behind NAT cannot know its public address. Returns the one that ssh has used. */
+async function outerAddress({ context, shell, facts }: Addition): Promise<string | undefined> {
+  if (!shell.address || isSet('--advertise', facts.flags, facts)) return undefined;
+  return natAddress(await addressesOf(shell.address, context.io.env), facts);
+}
+
+/** Returns why the host must encrypt. The flags decide only for a new mesh, so one that contradicts the mesh is refused. */
+async function whyEncrypt(host: Addition, mesh: Mesh | null): Promise<string | undefined> {
+  const { context, facts, options, given, shell } = host;
+  if (mesh || facts.agent?.mesh) {
+    const info = mesh ? await readEncryption(context) : await encryptionAt(shell);
+    const isOn = info?.isOn ?? false;
+    if (options.encrypt === !isOn)
+      throw refusal(
+        `the mesh's encryption is ${isOn ? 'on' : 'off'}: leave out the flag, or run \`shoal network encrypt ${isOn ? 'off' : 'on'}\` first`,
+      );
+    return isOn ? "since the mesh's network is encrypted" : undefined;
+  }
+  if (options.encrypt !== undefined) return options.encrypt ? 'for --encrypt' : undefined;
+  const address = publicAddressOf(facts, mergeFlags(facts.flags, given), await outerAddress(host));
+  return address && `for the public address ${address}, unless you give --no-encrypt`;
+}
+
+async function natOption(host: Addition): Promise<string> {
+  const { context, shell } = host;
+  const outer = await outerAddress(host);
   if (outer) context.tell(`${shell.name} is behind NAT: hosts outside its network will use ${outer}`);
   return outer ? ` --public-address ${outer}` : '';
 }
@@ -161,7 +193,8 @@ async function enter(host: Addition, mesh: Mesh | null): Promise<void> {
   const { context, shell, options } = host;
   const body = { role: options.role, expiresMs: INVITE_MS };
   const invite = mesh && (await context.call('POST /invite', { body })).data.invite;
-  const command = `shoal ${invite ? 'join -' : 'init'} --json${await natOption(host)}`;
+  const init = host.encrypts === undefined ? 'init' : 'init --encrypt';
+  const command = `shoal ${invite ? 'join -' : init} --json${await natOption(host)}`;
   if (invite) context.tell(`${shell.name}: joining`);
   const ran = await runWithAgent(shell, command, invite ?? '');
   if (ran.code !== 0) {
@@ -213,6 +246,8 @@ function tellNotes(host: Addition, agent: Ping, others: readonly HostInfo[]): vo
     );
   if (!facts.hasSystemd && facts.isInstalled && changes.length > 0)
     context.tell(`warning: ${agent.host} has no systemd, so its agent will not start after a reboot`);
+  if (changes.includes('created') && host.encrypts !== undefined)
+    context.tell(`note: encryption is on: firewalls between the hosts must let UDP ${WIREGUARD_PORT} pass`);
   if (changes.includes('created'))
     context.tell(
       `note: move the mesh's root key, root-${agent.mesh}.key in the data folder of ${agent.host}, to a safe place`,
@@ -293,7 +328,13 @@ export function addHost(
     if (!mesh && options.role === 'worker' && !host.facts.agent?.mesh)
       throw refusal('the first host of a mesh is an operator: leave out --role');
     checkName(host, mesh);
+    host.encrypts = await whyEncrypt(host, mesh);
     await supply(host);
+    // Only a host with `ip` tells its addresses.
+    if (host.changes.includes('packages') && host.encrypts === undefined) {
+      host.encrypts = await whyEncrypt(host, mesh);
+      await supply(host);
+    }
     await setUpAgent(host, packages);
     if (!host.facts.agent?.mesh) await enter(host, mesh);
     const { agent } = host.facts;

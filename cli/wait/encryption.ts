@@ -36,9 +36,10 @@ export const awaitChangeover = (context: Context, timeoutMs: number): Promise<En
 /** Says "encrypted" only if all pairs are. */
 export function trafficText({ isOn, traffic, hosts }: EncryptionInfo): string {
   if (traffic === 'mixed') return `encryption is ${isOn ? 'on' : 'off'}, but not all hosts have changed over`;
+  if (traffic === 'plain') return 'traffic between hosts is not encrypted';
   const between =
     hosts.length > 1 ? `between the containers of all ${hosts.length} hosts` : 'to hosts that join';
-  return `traffic ${between} is ${traffic === 'encrypted' ? 'encrypted' : 'not encrypted'}`;
+  return `traffic ${between} is encrypted`;
 }
 
 export function tellSlowHosts(context: Context, { isOn, hosts }: EncryptionInfo): void {

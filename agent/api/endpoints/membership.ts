@@ -3,8 +3,9 @@ import { z } from 'zod';
 import { readBody } from '../../requests/body.ts';
 import { command, type Handlers } from '../../requests/handler.ts';
 
-const initBody = z.strictObject({ publicAddress: z.ipv4().optional() });
-const joinBody = initBody.extend({ invite: z.string(), force: z.boolean().optional() });
+const entryBody = z.strictObject({ publicAddress: z.ipv4().optional() });
+const initBody = entryBody.extend({ encrypt: z.boolean().optional() });
+const joinBody = entryBody.extend({ invite: z.string(), force: z.boolean().optional() });
 const leaveBody = z.strictObject({ keep: z.boolean().optional(), force: z.boolean().optional() });
 
 export const membership = {

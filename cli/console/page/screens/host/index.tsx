@@ -97,11 +97,25 @@ function whyEmpty({ state, availability }: HostInfo): string {
     : 'Activate the host to let it take tasks again.';
 }
 
+const TRAFFIC = {
+  encrypted: 'encrypted',
+  mixed: 'changing over',
+  plain: 'not encrypted',
+  'cut-off': 'cut off, since the host cannot encrypt',
+};
+
+function encryptionText({ encryption }: HostInfo): string {
+  const { traffic = 'plain', wireGuard } = encryption ?? {};
+  const by = wireGuard === 'kernel' ? " (the kernel's WireGuard)" : wireGuard ? ` (${wireGuard})` : '';
+  return TRAFFIC[traffic] + by;
+}
+
 const HostFacts = ({ host }: { host: HostInfo }) => (
   <Facts
     facts={[
       ['Address', host.address && `${host.address}:${host.port}`],
       ['Engine', host.engine],
+      ['Overlay network', encryptionText(host)],
       ['shoal', [host.version, host.build && `(${host.build})`].join(' ').trim()],
       ['Availability', host.state !== 'alive' && host.availability],
       ['Link', host.self ? 'This view comes from this host' : <LastHeard key="heard" host={host} />],
