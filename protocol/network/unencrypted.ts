@@ -1,6 +1,7 @@
 /** Warns of an overlay network whose packets may cross the internet, while encryption is off. */
-import { isPublic } from '../addresses/public.ts';
+
 import { ENCRYPT_COMMAND } from '../contract/encryption.ts';
+import { isPublic } from '../contract/public-address.ts';
 import { addressOf, hostName, liveHosts } from '../membership/view.ts';
 import type { State } from '../state.ts';
 import { isEncrypted } from './encrypted.ts';

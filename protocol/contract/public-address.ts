@@ -1,5 +1,5 @@
 /** Tells addresses whose packets may cross the internet. */
-import { blockWith, isPrivate } from './range.ts';
+import { blockWith, isPrivate } from '../addresses/range.ts';
 
 export function isPublic(address: string): boolean {
   const first = blockWith(address);
