@@ -42,7 +42,7 @@ function removeThird(): void {
   runFor(mesh, 1_000);
   cutPower(h3);
   runUntilTrue(mesh, 30_000, () => hostState(stateOf(h1), h3.id) === 'failed');
-  commandOk(mesh, h1, { command: 'removeHost', host: 'h3' });
+  commandOk(mesh, h1, { command: 'removeHost', host: 'h3', force: true });
   runFor(mesh, 2_000);
 }
 
