@@ -28,7 +28,8 @@ export interface Admission {
   mesh: MeshId;
   chain: Certificate[];
   crypto: Pick<Crypto, 'verify' | 'hash'>;
-  revoked: (chain: Certificate[]) => boolean;
+  /** returns why a valid chain is refused, or null */
+  refuse: (chain: Certificate[]) => string | null;
   /** true: this host has flooded us and is refused for a while */
   shunned: (host: HostId) => boolean;
   /** Unix ms */
@@ -102,8 +103,8 @@ function judge(admission: Admission, guest: Guest, encoded: Uint8Array): ReturnT
     return { refused: 'it shows an invite instead of a certificate: join with the invite first' };
   if (!sameBytes(verdict.subject, publicKey)) return { refused: 'its certificate belongs to another key' };
   if (admission.shunned(verdict.host)) return { refused: 'it sent this host too many messages a moment ago' };
-  if (admission.revoked(guest.chain)) return { refused: 'its invite was revoked: ask for a new one' };
-  return { host: verdict.host };
+  const refused = admission.refuse(guest.chain);
+  return refused === null ? { host: verdict.host } : { refused };
 }
 
 /**

@@ -10,6 +10,8 @@ import type { Crypto } from '../../protocol/trust/crypto.ts';
 import { everySeconds } from '../system/periodic.ts';
 import { remoteEnd, toMultiaddr } from './address.ts';
 import { type Admission, answerGreeting, welcome } from './admission.ts';
+import { boundUnread, countedCall } from './call-streams.ts';
+import { type Cutoff, checkNewLink, endRevoked, ofMember, type Standing } from './cutoff.ts';
 import {
   createDialler,
   type Dialler,
@@ -22,7 +24,7 @@ import {
   type Target,
 } from './dialler.ts';
 import { createFloodLimit } from './flood-limit.ts';
-import { type CallStream, createCallStream, type ReadLimits, readFrames } from './frame-stream.ts';
+import { type CallStream, readFrames } from './frame-stream.ts';
 import {
   attach,
   carriesFlood,
@@ -77,6 +79,8 @@ export interface Mesh {
   know(targets: readonly Target[]): void;
   /** Dials a member whose id is not known yet. Rejects with one line. */
   dial(address: string, port: number): Promise<HostId>;
+  /** Connects to a host that is not a member, if it has that address. Never throws. */
+  visit(target: Target): void;
   /**
    * Sends a message of up to 1 MiB, at most once, and in order within one connection. Never throws: messages that
    * cannot be delivered are logged.
@@ -103,8 +107,10 @@ export interface MeshOptions {
   /** port 0: the system chooses */
   listen: Address;
   events: MeshEvents;
-  /** true if a peer's certificate chain contains a revoked invite */
-  revoked?: (chain: Certificate[]) => boolean;
+  /** returns why the handshake refuses a valid chain, or null */
+  refuse?: (chain: Certificate[]) => string | null;
+  /** asked for each call, and for all connections once a second and when the members change */
+  standing?: (chain: Certificate[]) => Standing;
   /** Unix ms */
   wall?: () => number;
   /** idle timeout of on-demand links */
@@ -118,18 +124,15 @@ const IDLE_MS = 30_000;
 const SEED_MS = 5_000;
 const OPEN_STREAM_MS = 10_000;
 const MAX_CALLS_PER_LINK = 256;
-/** unread bytes of all calls that one member has opened here */
-const MAX_UNREAD_BYTES = 32 * 1024 * 1024;
 /** Time for which a host that sent far too much is refused. */
 const SHUNNED_MS = 60_000;
-/** Small messages of a call are coalesced up to this size. */
-const JOINED_BYTES = 16 * 1024;
 
 interface Parts {
   options: MeshOptions;
   log: (line: string) => void;
   table: LinkTable;
   admission: Admission;
+  cutoff: Cutoff;
   gossip: Gossip;
   dialler: Dialler;
   outbox: Outbox;
@@ -148,6 +151,7 @@ export function createMesh(options: MeshOptions): Mesh {
     setLinks: (targets) => setLinks(parts, targets),
     know: (targets) => setKnown(parts.dialler, targets),
     dial: (address, port) => dialSeed(parts, address, port),
+    visit: (target) => void parts.dialler.connect(target, AbortSignal.timeout(SEED_MS)).catch(() => {}),
     send: (host, bytes) => post(parts.outbox, host, bytes),
     broadcast: (bytes) => {
       flood(parts.gossip, bytes).catch((error) =>
@@ -173,7 +177,8 @@ function assemble(options: MeshOptions): Parts {
     replaced: (old, link) => linkReplaced(parts, old, link),
     down: (link) => linkDown(parts, link),
   });
-  const gossip = createGossip((connection) => linkOf(table, connection));
+  const cutoff: Cutoff = { table, standing: options.standing ?? (() => 'member'), short: new WeakSet() };
+  const gossip = createGossip(async (connection) => ofMember(cutoff, await linkOf(table, connection)));
   const connect = (target: Target, signal: AbortSignal): Promise<Connection> =>
     dialNode(parts, toMultiaddr(target.address, target.port, target.publicKey), signal);
   const dialler = createDialler({ table, ownHost, connect, log });
@@ -185,7 +190,7 @@ function assemble(options: MeshOptions): Parts {
     mesh: options.mesh,
     chain: options.chain,
     crypto: options.crypto,
-    revoked: options.revoked ?? (() => false),
+    refuse: options.refuse ?? (() => null),
     shunned: (host) => performance.now() < (parts.shunned.get(host) ?? 0),
     budgets: new Map(),
     wall: options.wall ?? Date.now,
@@ -196,6 +201,7 @@ function assemble(options: MeshOptions): Parts {
     log,
     table,
     admission,
+    cutoff,
     gossip,
     dialler,
     outbox,
@@ -256,6 +262,7 @@ async function close(parts: Parts): Promise<void> {
 
 function setLinks(parts: Parts, targets: readonly Target[]): void {
   const { added, removed } = setNeighbours(parts.dialler, targets);
+  endRevoked(parts.cutoff);
   for (const host of removed) {
     const link = activeLink(parts.table, host);
     if (link) detach(parts.gossip, link);
@@ -271,7 +278,8 @@ function linkUp(parts: Parts, link: Link): void {
   tellUp(parts, link);
 }
 
-function tellUp({ options }: Parts, link: Link): void {
+function tellUp({ options, cutoff }: Parts, link: Link): void {
+  if (!checkNewLink(cutoff, link)) return;
   const { address, port } = remoteEnd(link.connection);
   options.events.peerUp(link.host, { chain: link.chain, address, port, inbound: link.inbound });
 }
@@ -293,8 +301,9 @@ function linkDown(parts: Parts, link: Link): void {
   if (!parts.closed) parts.options.events.peerDown(link.host);
 }
 
-/** Repairs the flood, and closes idle on-demand links. */
+/** Repairs the flood, and closes revoked links and idle on-demand links. */
 function mend(parts: Parts): void {
+  endRevoked(parts.cutoff);
   mendFlood(parts.gossip);
   const now = performance.now();
   for (const link of parts.table.active.values()) {
@@ -337,7 +346,7 @@ function seedFault(error: unknown, signal: AbortSignal): string {
 }
 
 async function receiveFrames(parts: Parts, stream: Stream, connection: Connection): Promise<void> {
-  const link = await admitted(parts, stream, connection);
+  const link = await admitted(stream, linkOf(parts.table, connection));
   if (!link) return;
   const receive = (message: Uint8Array): Promise<void> | undefined => {
     link.usedAt = performance.now();
@@ -347,14 +356,15 @@ async function receiveFrames(parts: Parts, stream: Stream, connection: Connectio
 }
 
 async function receiveCall(parts: Parts, stream: Stream, connection: Connection): Promise<void> {
-  const link = await admitted(parts, stream, connection);
+  const ofCaller = linkOf(parts.table, connection).then((link) => ofMember(parts.cutoff, link));
+  const link = await admitted(stream, ofCaller);
   if (link) parts.options.events.call(link.host, countedCall(link, stream, boundUnread(link, stream)));
 }
 
 /** Returns the link behind a stream. If the connection belongs to no member, the stream is closed and the result is undefined. */
-async function admitted(parts: Parts, stream: Stream, connection: Connection): Promise<Link | undefined> {
+async function admitted(stream: Stream, link: Promise<Link>): Promise<Link | undefined> {
   try {
-    return await linkOf(parts.table, connection);
+    return await link;
   } catch (error) {
     stream.abort(error instanceof Error ? error : new Error(String(error)));
     return undefined;
@@ -364,37 +374,7 @@ async function admitted(parts: Parts, stream: Stream, connection: Connection): P
 async function openCall(parts: Parts, host: HostId, signal: AbortSignal): Promise<CallStream> {
   const within = AbortSignal.any([signal, AbortSignal.timeout(OPEN_STREAM_MS)]);
   const { link, stream } = await openStreamTo(parts.dialler, host, CALL_PROTOCOL, within);
-  const call = countedCall(link, stream);
+  const call = countedCall(ofMember(parts.cutoff, link), stream);
   signal.addEventListener('abort', () => call.abort('cancelled'), { once: true });
   return call;
-}
-
-function countedCall(link: Link, stream: Stream, limits: ReadLimits = {}): CallStream {
-  link.calls += 1;
-  stream.addEventListener('close', () => {
-    link.calls -= 1;
-    link.usedAt = performance.now();
-  });
-  return createCallStream(stream, limits, JOINED_BYTES);
-}
-
-/**
- * Limits the unread bytes of all calls that a member has opened. Calls that this host opened do not count: the logs
- * of a hundred tasks may all wait for one slow reader.
- */
-function boundUnread(link: Link, stream: Stream): ReadLimits {
-  let unread = 0;
-  let isOver = false;
-  stream.addEventListener('close', () => {
-    link.unread -= unread;
-    isOver = true;
-  });
-  return {
-    onUnread(change) {
-      if (isOver) return;
-      unread += change;
-      link.unread += change;
-      if (link.unread > MAX_UNREAD_BYTES) stream.abort(new Error('too much is unread'));
-    },
-  };
 }

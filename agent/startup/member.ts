@@ -5,7 +5,6 @@ import { defaultConfig } from '../../protocol/config.ts';
 import { decodeMessage } from '../../protocol/gossip/validate.ts';
 import type { Event } from '../../protocol/input.ts';
 import { endedContainers } from '../../protocol/queries/ended.ts';
-import { restsOnEndedInvite } from '../../protocol/swarm/rotation.ts';
 import type { HostCrypto } from '../../protocol/trust/sealing.ts';
 import { type CallContext, serveCall } from '../api/calls.ts';
 import { restartHere } from '../calls/restart.ts';
@@ -36,6 +35,7 @@ import { retirable } from '../loop/retire.ts';
 import { type Held, openStore } from '../loop/store.ts';
 import { traced } from '../loop/trace.ts';
 import type { Member } from '../member.ts';
+import { gateOf, keepVisitingRemoved } from '../mesh/gate.ts';
 import { createMesh, type Mesh } from '../mesh/mesh.ts';
 import { type Multicast, openMulticast } from '../mesh/multicast.ts';
 import { createSeeds } from '../mesh/seeds.ts';
@@ -232,7 +232,7 @@ function memberOf(
   const { loop, engine, dns, network, events } = running;
   const compose = openCompose(settings, log);
   const history = openHistory({ dataDir: settings.dataDir, measure: measurer(engine, loop), events, log });
-  const stops = [measureLoad(engine, loop, settings), history.close];
+  const stops = [measureLoad(engine, loop, settings), history.close, keepVisitingRemoved(running.mesh, loop)];
   const member: Member = {
     ...running,
     address,
@@ -334,7 +334,7 @@ function openMesh(
     chain: identity.chain,
     crypto,
     listen: settings.listen,
-    revoked: (chain) => inbox.read?.((state) => restsOnEndedInvite(state, chain)) ?? true,
+    ...gateOf(inbox),
     events: {
       peerUp: (host, { address, port, inbound }) => {
         inbox.post({ kind: 'peerUp', host, address, ...(!inbound && { port }) });

@@ -4,6 +4,8 @@ export type TroubleKind =
   | 'host-failed'
   | 'host-silent'
   | 'host-fault'
+  | 'dispute'
+  | 'revocation-ignored'
   | 'engine-down'
   | 'disk-full'
   | 'cut-off'

@@ -14,7 +14,7 @@ const FEATURES = {
   orderedReleases: { level: 1, title: 'keeping the order of depends_on in updates' },
   encryption: { level: 2, title: 'encrypting the traffic between containers' },
   /** rule T8 */
-  revocation: { level: 2, title: 'revoking the key of a removed host' },
+  revocation: { level: 2, title: 'older hosts obey no revocation: putting a removed host out' },
 } satisfies Record<string, { level: number; title: string }>;
 type Feature = keyof typeof FEATURES;
 
@@ -56,9 +56,9 @@ export function refuseBelowLevel(state: State, feature: Feature): Failure | null
   );
 }
 
-/** Returns one line for each feature that the mesh's level is too low for. */
-export const levelAdvice = (state: State): string[] =>
-  (Object.keys(FEATURES) as Feature[]).flatMap((feature) => refuseBelowLevel(state, feature)?.message ?? []);
+/** Returns one line for each of the features that the mesh's level is too low for. */
+export const levelAdvice = (state: State, features = Object.keys(FEATURES) as Feature[]): string[] =>
+  features.flatMap((feature) => refuseBelowLevel(state, feature)?.message ?? []);
 
 const namesOf = (state: State, hosts: HostId[]): string[] =>
   hosts.map((host) => hostName(state, host)).sort();

@@ -19,6 +19,7 @@ import { hostSilent } from './host-silent.ts';
 import { jobFailed } from './job-failed.ts';
 import { overlayFault } from './overlay-fault.ts';
 import { proxyFault } from './proxy-fault.ts';
+import { dispute, revocationIgnored } from './revocation.ts';
 import { rolledBack } from './rolled-back.ts';
 import { serviceFault } from './service-fault.ts';
 import { tasksMissing } from './tasks-missing.ts';
@@ -37,7 +38,8 @@ const OF_HOSTS = {
   engine: [engineDown],
   disk: [diskFull],
   encryption: [hostUnencrypted],
-  agent: [hostFault],
+  agent: [dispute, hostFault],
+  revocation: [revocationIgnored],
   proxy: [proxyFault],
   overlay: [overlayFault],
 };

@@ -1,6 +1,12 @@
 /** Starts nodes of several meshes in this process on 127.0.0.1, each with a record of what it received. */
 import { connect, createServer, type Socket } from 'node:net';
-import { type CallStream, createMesh, type Mesh, type Target } from '../../agent/mesh/mesh.ts';
+import {
+  type CallStream,
+  createMesh,
+  type Mesh,
+  type MeshOptions,
+  type Target,
+} from '../../agent/mesh/mesh.ts';
 import { sha256 } from '../../agent/trust/node-crypto.ts';
 import type { Certificate } from '../../protocol/trust/certificate.ts';
 import { keyId } from '../../protocol/trust/crypto.ts';
@@ -49,7 +55,8 @@ export interface NodeOptions {
   /** sent instead of the party's own chain */
   chain?: Certificate[];
   port?: number;
-  revoked?: (chain: Certificate[]) => boolean;
+  refuse?: MeshOptions['refuse'];
+  standing?: MeshOptions['standing'];
   idleMs?: number;
 }
 
@@ -65,7 +72,8 @@ export async function startNode(root: Root, options: NodeOptions = {}): Promise<
     chain: options.chain ?? party.chain,
     crypto,
     listen: { address: '127.0.0.1', port: options.port ?? 0 },
-    ...(options.revoked && { revoked: options.revoked }),
+    ...(options.refuse && { refuse: options.refuse }),
+    ...(options.standing && { standing: options.standing }),
     ...(options.idleMs !== undefined && { idleMs: options.idleMs }),
     log: (line) => seen.log.push(line),
     events: {

@@ -1,5 +1,6 @@
 /** Endpoints for hosts: state, availability, labels, removal. */
 import { z } from 'zod';
+import { levelAdvice } from '../../../protocol/membership/level.ts';
 import { hostInfo, listHosts } from '../../../protocol/queries/hosts.ts';
 import { findHost, isFailure } from '../../../protocol/services/find.ts';
 import type { State } from '../../../protocol/state.ts';
@@ -13,7 +14,8 @@ const labelsBody = z.strictObject({
 });
 
 export const hosts = {
-  'GET /hosts': async (request) => ({ data: read(request, listHosts) }),
+  'GET /hosts': async (request) =>
+    read(request, (state) => ({ data: listHosts(state), warnings: levelAdvice(state, ['revocation']) })),
   'GET /hosts/:host': async (request) => ({
     data: read(request, (state) => hostInfo(state, namedHost(state, request.params['host'] ?? ''))),
   }),

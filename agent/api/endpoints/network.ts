@@ -3,6 +3,7 @@
 import { blockText, rangeText } from '../../../protocol/addresses/range.ts';
 import type { NetworkInfo } from '../../../protocol/contract/api.ts';
 import { slowText, WIREGUARD_PORT } from '../../../protocol/contract/encryption.ts';
+import { disputeTexts } from '../../../protocol/gossip/removed.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { overuseTexts } from '../../../protocol/invites/list.ts';
 import { discoveryText } from '../../../protocol/membership/discovery.ts';
@@ -49,6 +50,7 @@ async function examine(member: Member): Promise<NetworkInfo> {
       parts.flatMap(({ host, checkup }) => targetOf(state, host, checkup?.echo?.port ?? null) ?? []),
     );
     await Promise.all(parts.map((part) => tryAll(part, targets)));
+    parts.find(({ host }) => host === member.identity.host)?.faults.push(...member.loop.read(disputeTexts));
     return member.loop.read((state) => infoOf(state, parts));
   } finally {
     for (const { checkup } of parts) checkup?.close();

@@ -7,6 +7,8 @@ const TROUBLES: Record<TroubleKind, string> = {
   'host-failed': 'A host has failed.',
   'host-silent': 'A host is suspected or not heard yet, or its agent is down or stalled.',
   'host-fault': 'A host reports a fault, such as a store that it cannot write.',
+  dispute: 'The answering host has heard of a removal that it does not obey, so there are two meshes.',
+  'revocation-ignored': 'A host was removed, and this one is too old to obey revocations.',
   'engine-down': 'The container engine of a host does not answer.',
   'disk-full': 'A disk of a host is at least 90 % full.',
   'proxy-fault': 'The proxy of a host does not run as planned. Agents of 0.2 do not report this.',
