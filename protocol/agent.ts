@@ -20,7 +20,7 @@ import { createGossip } from './gossip/state.ts';
 import { hear } from './hear.ts';
 import type { HostId } from './identity.ts';
 import type { Input } from './input.ts';
-import { LEVEL } from './membership/level.ts';
+import { LEVEL, obeys } from './membership/level.ts';
 import { noteStall } from './membership/news.ts';
 import { nextIncarnation, publishSelf } from './membership/self.ts';
 import { createMembership } from './membership/state.ts';
@@ -35,6 +35,7 @@ import { createRandom } from './random.ts';
 import { stepReadOnly } from './read-only.ts';
 import { onEngineEvent } from './reconcile/engine-events.ts';
 import { createLocal } from './reconcile/local.ts';
+import { confirmWorkers } from './reconcile/upgrade.ts';
 import { isOperators } from './records/index.ts';
 import { mergeRow } from './records/merge.ts';
 import type { Row } from './records/row.ts';
@@ -187,9 +188,11 @@ function onStart(state: State): void {
   state.membership.startedAt = state.now;
   state.gossip.hasPast = ownerBody(state.table, 'host', state.self, 'self') !== undefined;
   state.membership.incarnation = nextIncarnation(state);
+  const isUpgraded = state.gossip.hasPast && !obeys(state, state.self, 'confirmedWorkers');
   publishSelf(state);
   learnStoredMembers(state, idsOf(state.table, 'member'));
   obeyStoredRevocations(state);
+  if (isUpgraded) confirmWorkers(state);
   noteStoredHosts(state, state.local.rebalancing.arrivals);
   planTick(state);
 }

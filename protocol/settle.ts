@@ -46,6 +46,7 @@ import { settleUnnamed } from './reconcile/record-unnamed.ts';
 import { rejoin } from './reconcile/rejoin.ts';
 import { driveRollout } from './reconcile/rollout.ts';
 import { adoptUnclaimed, sweepContainers } from './reconcile/sweep.ts';
+import { confirmBesideOlder } from './reconcile/upgrade.ts';
 import { advanceWorks } from './reconcile/work.ts';
 import { groupSlots } from './services/groups.ts';
 import { isUnchanged, liveServices, readService, type Service } from './services/read.ts';
@@ -319,6 +320,7 @@ function review(state: State): void {
   lookAgain(state);
   keepCopies(state);
   revokeRemoved(state);
+  confirmBesideOlder(state);
   shareKeys(state);
   noteAbsence(state);
   endQuarantines(state);

@@ -64,9 +64,12 @@ const label = async (
     throw new UsageError('there is no label to change: write KEY=VALUE or --rm KEY');
   const body = { set: parseLabels(texts), remove: removed };
   const answer = await context.call('POST /hosts/:host/labels', { params: { host }, body });
-  show(context, answer, ({ name, labels }) => {
-    const list = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
-    return `labels of ${name}: ${list.length === 0 ? 'none' : list.join(', ')}`;
+  show(context, answer, ({ name, labels, confirmed = {} }) => {
+    const list = (pairs: object): string =>
+      Object.entries(pairs)
+        .map((pair) => pair.join('='))
+        .join(', ');
+    return `labels of ${name}: ${list(labels) || 'none'}${list(confirmed) && `; confirmed: ${list(confirmed)}`}`;
   });
 };
 

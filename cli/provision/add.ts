@@ -9,6 +9,7 @@ import type { Package, Processor } from '../install/archive.ts';
 import { count, oneLine } from '../output/output.ts';
 import { versionText } from '../process/own-version.ts';
 import { readEncryption } from '../wait/encryption.ts';
+import { confirmWorker } from './confirm.ts';
 import { encryptionAt, publicAddressOf } from './encrypt.ts';
 import { dataOf, type Facts, readFacts, runWithAgent } from './facts.ts';
 import {
@@ -46,7 +47,7 @@ interface Addition extends Reached {
   /** why the host needs WireGuard, as the end of a sentence; absent: it does not */
   encrypts?: string | undefined;
   /** the steps that were needed */
-  changes: ('packages' | 'installed' | 'started' | 'created' | 'joined' | 'group')[];
+  changes: ('packages' | 'installed' | 'started' | 'created' | 'joined' | 'group' | 'confirmed')[];
 }
 
 const INVITE_MS = 15 * 60_000;
@@ -339,6 +340,9 @@ export function addHost(
     if (!host.facts.agent?.mesh) await enter(host, mesh);
     const { agent } = host.facts;
     if (!agent?.mesh) throw refusal(`the agent of ${address.name} does not answer: run this again`);
+    const hasJoined = host.changes.includes('joined');
+    if (mesh && options.role === 'worker' && (await confirmWorker(context, agent, given, hasJoined)))
+      host.changes.push('confirmed');
     // A worker takes no changes, so later commands must not go there.
     const isWay = options.role !== 'worker' && (await admitUser(host));
     return report(host, agent, mesh, isWay ? remember(context, agent.mesh, urlOf(address)) : null);

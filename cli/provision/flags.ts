@@ -31,6 +31,12 @@ function pairsOf(flags: readonly string[]): string[][] {
 export const flagValue = (flag: string, flags: readonly string[]): string | undefined =>
   pairsOf(flags).findLast(([name]) => name === flag)?.[1];
 
+export const labelsIn = (flags: readonly string[]): [key: string, value: string][] =>
+  pairsOf(flags).flatMap(([name, label = '']): [string, string][] => {
+    const equals = label.indexOf('=');
+    return name === '--label' && equals > 0 ? [[label.slice(0, equals), label.slice(equals + 1)]] : [];
+  });
+
 /** True if the flag is among `flags` or the host's variables. A config file may set any flag. */
 export const isSet = (flag: string, flags: readonly string[], { variables }: Facts): boolean =>
   [flag, '--config'].some((name) => variables.includes(name) || flagValue(name, flags) !== undefined);

@@ -1,11 +1,16 @@
 /**
- * Returns warnings for a deploy: no host meets a service's constraints, its update cannot be
+ * Returns warnings for a deploy: no host meets a service's constraints, a worker gets no secret, its update cannot be
  * `start-first`, engines leave out one of its options, or its ports answer no IPv6 clients.
  */
 import type { ServiceSpec } from '../contract/spec.ts';
-import { knownHosts, liveHosts } from '../membership/view.ts';
+import { usesOf } from '../files/uses.ts';
+import { hostName, knownHosts, liveHosts } from '../membership/view.ts';
+import { hasKey } from '../objects/keys.ts';
+import { isOperator } from '../objects/readers.ts';
 import { bareCandidate } from '../placement/candidates.ts';
 import { unmetConstraint, unmetEverywhere } from '../placement/constraints/expression.ts';
+import { confirmAdvice, unconfirmed } from '../services/constraints/confirmed.ts';
+import { isGlobal } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { isExclusive } from '../volumes/replacement.ts';
 import { droppedOptionNotes } from './dropped-options.ts';
@@ -13,6 +18,7 @@ import { ipv6Notes } from './ports.ts';
 
 export const placementNotes = (state: State, spec: ServiceSpec): string[] => [
   ...constraintNotes(state, spec),
+  ...workerNotes(state, spec),
   ...orderNotes(spec),
   ...droppedOptionNotes(state, spec),
   ...ipv6Notes(state, spec),
@@ -28,6 +34,31 @@ function constraintNotes(state: State, { Name, TaskTemplate }: ServiceSpec): str
   const isAll = hosts.length === knownHosts(state).length;
   const why = reason === null ? undefined : unmetEverywhere({ constraints }, reason, isAll);
   return [`${Name}: ${why ?? 'no host meets all its constraints'}, so its tasks wait`];
+}
+
+/** A deploy names at most this many workers for each service. `shoal why` names all. */
+const MOST_WORKERS = 3;
+
+/** Names the workers that meet the constraints only by their own word, and so get no secret (rule S3). */
+function workerNotes(state: State, spec: ServiceSpec): string[] {
+  const constraints = spec.TaskTemplate.Placement?.Constraints ?? [];
+  const secrets = usesOf(spec).filter(({ kind }) => kind === 'secret');
+  if (constraints.length === 0 || secrets.length === 0) return [];
+  const hosts = liveHosts(state).filter(
+    (host) => unmetConstraint(bareCandidate(state, host), constraints) === null,
+  );
+  // Until roles are labelled, every worker meets `node.role==manager`. Such a service is meant for the operator hosts.
+  const hasManager = !isGlobal(spec) && hosts.some((host) => isOperator(state, host));
+  const notes = hosts.flatMap((host) => {
+    const secret = !isOperator(state, host) && secrets.find(({ id }) => !hasKey(state, id, host));
+    const missing = (secret && unconfirmed(state, host, constraints)) || [];
+    if (!secret || missing.every(({ subject }) => hasManager && subject === 'node.role')) return [];
+    return `${spec.Name}: the worker ${hostName(state, host)} gets no key for secret ${secret.name}, since ${confirmAdvice(state, host, missing)}`;
+  });
+  const rest = notes.length - MOST_WORKERS;
+  return rest > 0
+    ? [...notes.slice(0, MOST_WORKERS), `${spec.Name}: the same holds for ${rest} more`]
+    : notes;
 }
 
 const orderNotes = (spec: ServiceSpec): string[] =>

@@ -21,6 +21,8 @@ export interface HostInfo {
   self: boolean;
   heardMsAgo: number | null;
   labels: Record<string, string>;
+  /** only of a worker: the attributes, such as `node.hostname`, that count for secrets besides the labels of `shoal host label` */
+  confirmed?: Record<string, string> | undefined;
   engine: string;
   version: string;
   /** commit of the agent, as in `Ping`; `0.1` or `0.2` for the two releases that print 0.1.0; absent if unknown */

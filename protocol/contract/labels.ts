@@ -9,6 +9,8 @@
 export const LABEL_PREFIX = 'shoal.';
 /** Begins the labels of the mesh that revoke the invites of a role (rule T6). */
 export const ROTATED_PREFIX = 'shoal.rotated.';
+/** Begins the labels by which operators confirm an attribute of a worker, such as `node.hostname` (rule S3). */
+export const CONFIRMED_PREFIX = 'shoal.confirmed.';
 
 // ## Set by users on services
 
@@ -87,7 +89,7 @@ export const SAME_HOST_LABEL = 'shoal.same-host';
 export const SHARED_LABEL = 'shoal.shared';
 /** driver option of a network attachment, for `internal: true` */
 export const INTERNAL_OPTION = 'shoal.internal';
-/** label of a host, for `docker node demote` and `promote` */
+/** label of a host: with `worker` it does not meet `node.role==manager`; its rights stay */
 export const ROLE_LABEL = 'shoal.role';
 /** label of a host, for the name that a Docker client has given to the node */
 export const NAME_LABEL = 'shoal.name';

@@ -15,6 +15,8 @@ const FEATURES = {
   encryption: { level: 2, title: 'encrypting the traffic between containers' },
   /** rule T8 */
   revocation: { level: 2, title: 'older hosts obey no revocation: putting a removed host out' },
+  /** rules S3, T12 */
+  confirmedWorkers: { level: 2, title: 'limiting the secrets and rollbacks of workers' },
 } satisfies Record<string, { level: number; title: string }>;
 type Feature = keyof typeof FEATURES;
 

@@ -1,13 +1,14 @@
 /** The membership as the rest of the core reads it: which hosts exist, their verdicts, labels and addresses. */
 
 import type { HostState } from '../contract/api.ts';
+import { CONFIRMED_PREFIX } from '../contract/labels.ts';
 import type { HostId } from '../identity.ts';
 import type { Load } from '../load.ts';
 import type { HostBody } from '../records/host.ts';
 import { isLabelGroup, labelKey } from '../records/label.ts';
 import { isRemovedHost } from '../records/merge.ts';
 import type { Availability } from '../records/node.ts';
-import { latest } from '../records/table.ts';
+import { entriesOf, latest } from '../records/table.ts';
 import { IDS, isListed, revised } from '../sorted-list.ts';
 import type { State } from '../state.ts';
 import { createRings } from './rings.ts';
@@ -168,17 +169,30 @@ export function labelsOf(state: State, host: HostId): Record<string, string> {
 }
 
 function readLabels(state: State, host: HostId): Record<string, string> {
-  const labels: Record<string, string> = { ...hostBody(state, host)?.labels };
-  for (const entry of state.table.kinds.get('node')?.get(host)?.values() ?? []) {
-    if (!isLabelGroup(entry.row.group)) continue;
-    const value = latest(state.table, 'node', host, entry.row.group)?.body.value;
-    const name = labelKey(entry.row.group);
-    if (value === undefined) delete labels[name];
-    else labels[name] = value;
-  }
+  const labels = Object.entries({ ...hostBody(state, host)?.labels, ...operatorLabels(state, host) }).filter(
+    (label): label is [string, string] => label[1] !== null && !label[0].startsWith(CONFIRMED_PREFIX),
+  );
   // Sort the labels, so that their order does not depend on the order in which rows arrived.
-  return Object.fromEntries(Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : 1)));
+  return Object.fromEntries(labels.sort(([a], [b]) => (a < b ? -1 : 1)));
 }
+
+/** Returns the labels that operators have set, and null for those that they have removed. */
+export function operatorLabels({ table }: State, host: HostId): Record<string, string | null> {
+  const groups = new Set(entriesOf(table, 'node', host).map(({ row }) => row.group));
+  const labels = [...groups]
+    .filter(isLabelGroup)
+    .sort()
+    .map((group) => [labelKey(group), latest(table, 'node', host, group)?.body.value ?? null] as const);
+  return Object.fromEntries(labels);
+}
+
+/** Returns the attributes of a host that operators have confirmed, by their names in constraints (rule S3). */
+export const confirmedOf = (state: State, host: HostId): Record<string, string> =>
+  Object.fromEntries(
+    Object.entries(operatorLabels(state, host)).flatMap(([key, value]) =>
+      value !== null && key.startsWith(CONFIRMED_PREFIX) ? [[key.slice(CONFIRMED_PREFIX.length), value]] : [],
+    ),
+  );
 
 /**
  * Returns the host's name, or the start of its id. The record of a removed host is gone,

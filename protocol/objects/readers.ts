@@ -7,6 +7,7 @@ import { knowsDomains } from '../membership/proxies.ts';
 import { responsibleFor } from '../membership/responsible.ts';
 import { hostBody, hostState, knownHosts } from '../membership/view.ts';
 import { OBJECT_GROUP } from '../records/object.ts';
+import { confirmAdvice, unconfirmed } from '../services/constraints/confirmed.ts';
 import type { Service } from '../services/read.ts';
 import { beginCommand } from '../services/write.ts';
 import type { State } from '../state.ts';
@@ -45,11 +46,15 @@ export function secretsOf(state: State, host: HostId): string[] {
 }
 
 /** Returns why this host cannot have the files of a service, or null. */
-export function whyUnreadable(state: State, { spec }: Service, host: HostId): string | null {
+export function whyUnreadable(state: State, { spec, constraints }: Service, host: HostId): string | null {
   for (const { kind, name, id } of usesOf(spec)) {
     if (!readVersion(state.table, id))
       return `${kind} ${name} is missing: run \`shoal ${kind} set ${name}\`, or deploy its stack again`;
-    if (kind === 'secret' && !hasKey(state, id, host)) return `it has no key for secret ${name} yet`;
+    if (kind !== 'secret' || hasKey(state, id, host)) continue;
+    const missing = isOperator(state, host) ? null : unconfirmed(state, host, constraints);
+    return missing?.length
+      ? `it is a worker and gets no key for secret ${name}, since ${confirmAdvice(state, host, missing)}`
+      : `it has no key for secret ${name} yet`;
   }
   return null;
 }

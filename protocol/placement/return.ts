@@ -5,9 +5,10 @@
 import { hostBody, hostName, hostState, liveHosts } from '../membership/view.ts';
 import { RUN } from '../records/claim.ts';
 import type { Generation } from '../records/generation.ts';
+import { isWorker } from '../records/member.ts';
 import { isRemovedHost } from '../records/merge.ts';
 import { entriesOfService } from '../records/table.ts';
-import { keptGenerations } from '../services/history.ts';
+import { keptGenerations, mayWorkerReturn } from '../services/history.ts';
 import { UPDATES } from '../services/needs.ts';
 import type { Service } from '../services/read.ts';
 import type { State } from '../state.ts';
@@ -29,6 +30,12 @@ export function versionBefore(state: State, service: Service): Generation | null
   );
 }
 
+/** True if the service would roll back further than a worker may send it (rule T12). */
+export function needsOperator(state: State, service: Service): boolean {
+  const to = versionBefore(state, service);
+  return to !== null && !mayWorkerReturn(state.table, service.id, to);
+}
+
 interface Obstacle {
   /** the reason, as shown to the user */
   why: string;
@@ -42,6 +49,11 @@ export function obstacleToReturn(state: State, service: Service): Obstacle | nul
   if (older !== undefined)
     return {
       why: `${hostName(state, older)} has an older version of shoal`,
+      until: Number.POSITIVE_INFINITY,
+    };
+  if (needsOperator(state, service) && !liveHosts(state).some((host) => !isWorker(state.table, host)))
+    return {
+      why: 'only an operator host may go back by more than one version',
       until: Number.POSITIVE_INFINITY,
     };
   const [missing] = missingHosts(state, service);

@@ -3,6 +3,7 @@
 import type { ClaimEntry } from '../claims/order.ts';
 import { RUN } from '../records/claim.ts';
 import type { Generation } from '../records/generation.ts';
+import { isWorker } from '../records/member.ts';
 import { generationFloor } from '../records/rollout.ts';
 import { entriesOf, type Table } from '../records/table.ts';
 import { specOf } from '../services/history.ts';
@@ -106,8 +107,14 @@ export const isUnsure = (
  */
 export function formerInSlot(state: State, service: Service, slot: Slot): Generation | null {
   if (!replacementOf(service, handsOver(state, slot)).needsData) return null;
-  for (const { row, body } of entriesOf(state.table, 'claim', slot))
-    if (row.group === service.generation && body.reason?.kind === 'put-back') return body.reason.to;
+  const claims = entriesOf(state.table, 'claim', slot);
+  for (const { row, body } of claims) {
+    if (row.group !== service.generation || body.reason?.kind !== 'put-back') continue;
+    // A worker puts back only its own task, and none that another host has started in this version (rule T12).
+    const isOthers = ({ row: { group, origin }, body: { ran, run } }: ClaimEntry): boolean =>
+      group === row.group && origin !== row.origin && (ran || run >= RUN.started);
+    if (!isWorker(state.table, row.origin) || !claims.some(isOthers)) return body.reason.to;
+  }
   return null;
 }
 

@@ -1,12 +1,11 @@
 /** Lists the desired state as objects that commands can create again: the main part of a backup. */
 
 import type { BackupHost, BackupService, BackupVolume, NetworkInput } from '../contract/api.ts';
-import { hostName, knownHosts } from '../membership/view.ts';
+import { hostName, knownHosts, operatorLabels } from '../membership/view.ts';
 import { list } from '../objects/store.ts';
 import { network } from '../objects/types/network.ts';
 import { isOneOff } from '../placement/one-off.ts';
 import type { Entry } from '../records/kind.ts';
-import { isLabelGroup, labelKey } from '../records/label.ts';
 import { entriesOf, latest } from '../records/table.ts';
 import { volumeId } from '../records/volume.ts';
 import { serviceRows } from '../services/rows.ts';
@@ -78,13 +77,4 @@ const stampOf = (entries: readonly Entry[]): number => Math.max(0, ...entries.ma
 function availabilityOf({ table }: State, host: string): BackupHost['availability'] {
   const value = latest(table, 'node', host, 'availability')?.body.value;
   return value === 'active' || value === 'drain' ? value : null;
-}
-
-function operatorLabels({ table }: State, host: string): Record<string, string | null> {
-  const groups = new Set(entriesOf(table, 'node', host).map(({ row }) => row.group));
-  const labels = [...groups]
-    .filter(isLabelGroup)
-    .sort()
-    .map((group) => [labelKey(group), latest(table, 'node', host, group)?.body.value ?? null] as const);
-  return Object.fromEntries(labels);
 }

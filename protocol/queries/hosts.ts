@@ -13,6 +13,7 @@ import { twinText } from '../membership/twin.ts';
 import { alertsAbout } from '../membership/verdict.ts';
 import {
   availabilityOf,
+  confirmedOf,
   hostBody,
   hostName,
   hostState,
@@ -25,6 +26,7 @@ import { hostEncryption } from '../network/changeover.ts';
 import { takesRoom } from '../placement/candidates.ts';
 import { RUN } from '../records/claim.ts';
 import type { HostBody } from '../records/host.ts';
+import { isWorker } from '../records/member.ts';
 import type { State } from '../state.ts';
 import { renewalWarnings } from './domains.ts';
 import { encryptionWarnings } from './encryption.ts';
@@ -45,6 +47,7 @@ export function hostInfo(state: State, host: HostId): HostInfo {
     self,
     heardMsAgo: self ? 0 : heardMsAgo(state, host),
     labels: labelsOf(state, host),
+    ...(isWorker(state.table, host) && { confirmed: confirmedOf(state, host) }),
     engine: engineText(state, host),
     ...(body ? versionOf(body) : { version: '' }),
     level: levelOf(state, host),

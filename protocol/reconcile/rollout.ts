@@ -10,7 +10,7 @@ import { responsibleFor } from '../membership/responsible.ts';
 import { liveHosts } from '../membership/view.ts';
 import { candidatesOf, itemOf } from '../placement/candidates.ts';
 import { firstRefusal } from '../placement/constraints/index.ts';
-import { obstacleToReturn, versionBefore } from '../placement/return.ts';
+import { needsOperator, obstacleToReturn, versionBefore } from '../placement/return.ts';
 import {
   allowedSlots,
   configStamp,
@@ -32,6 +32,7 @@ import {
   watchUpdate,
 } from '../placement/watch.ts';
 import { MAX_LINE, RUN } from '../records/claim.ts';
+import { isWorker } from '../records/member.ts';
 import { isComplete, nextReturn, type RolloutBody } from '../records/rollout.ts';
 import { entriesOfService, ownerBody } from '../records/table.ts';
 import { writeRow } from '../records/write.ts';
@@ -56,7 +57,9 @@ export function stewardOf(state: State, service: string): string {
  */
 export function driveRollout(state: State, service: Service): void {
   if (!state.local.isReady || !hasOldRows(state, service)) return;
-  const isSteward = stewardOf(state, service.id) === state.self;
+  const steward = stewardOf(state, service.id);
+  const isSteward = steward === state.self;
+  if (isWorker(state.table, steward) && goesBackForWorker(state, service)) return;
   if (!(isSteward || runsOldTask(state, service)) || updatedBefore(state, service) !== null) return;
   const views = viewsOf(state, service);
   const watched = { views, policy: updatePolicyOf(service), watch: watchUpdate(state, service, views) };
@@ -76,6 +79,18 @@ export function driveRollout(state: State, service: Service): void {
   );
   const next = waiting.slice(0, Math.max(0, watched.policy.parallelism - busy.length));
   if (next.length > 0) allow(state, service, next);
+}
+
+/** One operator host rolls the service back where its steward may not (rule T12). Returns true if this host is that one. */
+function goesBackForWorker(state: State, service: Service): boolean {
+  if (state.identity.role !== 'operator' || updatePolicyOf(service).onFailure !== 'rollback') return false;
+  const failed = updateFailures(state, service);
+  if (failed.slots.size === 0 || !needsOperator(state, service)) return false;
+  if (!isGivenUp(service, failed.slots.size, viewsOf(state, service).length)) return false;
+  const operators = liveHosts(state).filter((host) => !isWorker(state.table, host));
+  if (responsibleFor(service.id, operators) !== state.self) return false;
+  goBack(state, service, failed);
+  return true;
 }
 
 const runsOldTask = (state: State, { id, generation }: Service): boolean =>
@@ -149,7 +164,8 @@ function goBack(state: State, service: Service, { why }: UpdateFailures): void {
   const to = versionBefore(state, service);
   const obstacle = obstacleToReturn(state, service);
   if (obstacle) lookAgainAt(state, service.id, obstacle.until);
-  if (to === null || obstacle) return;
+  if (to === null || obstacle || (state.identity.role !== 'operator' && needsOperator(state, service)))
+    return;
   const times = nextReturn(state.table, service.id);
   const back = { from: service.generation, to, why: why ?? '', times, at: state.wall };
   writeUpdate(state, service, { back });

@@ -4,6 +4,7 @@ import { LAST_DATE_MS } from '../time.ts';
 import { integer, list, object, optional, text } from '../wire/shape.ts';
 import { currentGeneration, type Generation } from './generation.ts';
 import type { RecordKind } from './kind.ts';
+import { isWorker } from './member.ts';
 import { isRemovedService } from './service.ts';
 import { entriesOf, entriesOfService, type Table } from './table.ts';
 
@@ -69,12 +70,22 @@ export const isComplete = (table: Table, service: string, generation: Generation
 
 /**
  * Returns the automatic rollback from this generation; undefined if there was none. Both sides of a partition
- * may have written one, and all hosts choose the same row.
+ * may have written one, and all hosts choose the same row. `isAllowed` judges the rows of workers (rule T12).
  */
-export function returnFrom(table: Table, service: string, generation: Generation): Return | undefined {
+export function returnFrom(
+  table: Table,
+  service: string,
+  generation: Generation,
+  isAllowed: (back: Return) => boolean,
+): Return | undefined {
   let best: Return | undefined;
-  for (const { body } of entriesOf(table, 'rollout', service))
-    if (body.back?.from === generation && (!best || body.back.to > best.to)) best = body.back;
+  for (const {
+    row,
+    body: { back },
+  } of entriesOf(table, 'rollout', service)) {
+    if (back?.from !== generation || (best && back.to <= best.to)) continue;
+    if (!isWorker(table, row.origin) || isAllowed(back)) best = back;
+  }
   return best;
 }
 

@@ -25,7 +25,7 @@ import { integer, list, object, optional, plain, text } from '../wire/shape.ts';
 import { changesOfMade, type Made } from './changes.ts';
 import { isReadable } from './check.ts';
 import { withNeeds, withoutNeeds } from './needs.ts';
-import { pinnedTask, sharedPortsOf } from './parts.ts';
+import { pinnedTask, sharedPortsOf, UPDATE_GROUP } from './parts.ts';
 
 const KEPT = 10;
 const GROUP = 'Former.';
@@ -99,10 +99,24 @@ export interface GoneBack extends Return {
  * not rolled back.
  */
 export function goneBack(table: Table, id: string): GoneBack | undefined {
-  const back = returnFrom(table, id, currentGeneration(table, id));
+  const back = returnFrom(table, id, currentGeneration(table, id), ({ to }) =>
+    mayWorkerReturn(table, id, to),
+  );
   const version = back && versionOf(table, id, back.to);
   return version && { ...back, version };
 }
+
+/** True if `to` is the version just before the written one, and the service asks to roll back to it (rule T12). */
+export function mayWorkerReturn(table: Table, id: string, to: Generation): boolean {
+  if (!asksRollback(latest(table, 'service', id, UPDATE_GROUP)?.body.value)) return false;
+  const former = formerVersions(table, id);
+  // An update to a former version goes by RollbackConfig, which never rolls back.
+  const isRollback = writtenForms(table, id).some((form) => former.some((one) => isSameMade(form, one)));
+  return !isRollback && (former.at(-1)?.generations.includes(to) ?? false);
+}
+
+export const asksRollback = (updateConfig: unknown): boolean =>
+  Object(updateConfig).FailureAction === 'rollback';
 
 const versionOf = (table: Table, id: string, generation: Generation): Made | undefined =>
   formerVersions(table, id).find(({ generations }) => generations.includes(generation));

@@ -53,3 +53,5 @@ export const portsOf = (spec: ServiceSpec): PortConfig[] => spec.EndpointSpec?.P
 /** Ports that are open on every host, whatever host the tasks run on. */
 export const sharedPortsOf = (spec: Pick<ServiceSpec, 'EndpointSpec'>): PortConfig[] =>
   (spec.EndpointSpec?.Ports ?? []).filter((port) => port.PublishMode !== 'host');
+
+export const UPDATE_GROUP = 'UpdateConfig';

@@ -27,7 +27,7 @@ import { alikeGenerations, type GoneBack, goneBack, withMade } from './history.t
 import { withNeeds, withoutNeeds } from './needs.ts';
 import { type NextRelease, nextReleaseOf } from './next-release.ts';
 import { requirementsOf } from './options/index.ts';
-import { isGlobal, isObject, PIN_GROUP, pinnedTask, portsOf, replicasOf } from './parts.ts';
+import { isGlobal, isObject, PIN_GROUP, pinnedTask, portsOf, replicasOf, UPDATE_GROUP } from './parts.ts';
 import { platformConstraints } from './platforms.ts';
 
 export {
@@ -47,7 +47,7 @@ export const GROUPS = {
   name: 'Name',
   mode: 'Mode',
   task: TASK_GROUP,
-  update: 'UpdateConfig',
+  update: UPDATE_GROUP,
   rollback: 'RollbackConfig',
   endpoint: ENDPOINT_GROUP,
   hostPorts: HOST_PORTS_GROUP,

@@ -4,13 +4,22 @@
 
 import type { ServiceMode, ServiceSpec } from '../contract/spec.ts';
 import { isLabelGroup, labelGroup } from '../records/label.ts';
+import { returnFrom } from '../records/rollout.ts';
 import { REMOVED } from '../records/service.ts';
 import { entriesOf, latest } from '../records/table.ts';
 import { rowMisfit, writeAt } from '../records/write.ts';
 import type { State } from '../state.ts';
 import { hlcTick, stampText } from '../time.ts';
 import { sameValue } from '../wire/same.ts';
-import { formerRow, goneBack, isOnlyForced, isSameMade, madeOf, PREVIOUS_GROUP } from './history.ts';
+import {
+  asksRollback,
+  formerRow,
+  goneBack,
+  isOnlyForced,
+  isSameMade,
+  madeOf,
+  PREVIOUS_GROUP,
+} from './history.ts';
 import { withNeeds } from './needs.ts';
 import {
   GROUPS,
@@ -83,7 +92,10 @@ function keepsReturn(
 ): (group: string) => boolean | undefined {
   const back = goneBack(table, id);
   if (!back) return () => undefined;
-  const isKept = isSameMade(back.version, { task: spec.TaskTemplate, hostPorts: hostPortsOf(spec) });
+  // The rollback of a worker ends with the policy that asks for it, and the failed version would run again (rule T12).
+  const lasts =
+    asksRollback(spec.UpdateConfig) || returnFrom(table, id, back.from, () => false)?.to === back.to;
+  const isKept = lasts && isSameMade(back.version, { task: spec.TaskTemplate, hostPorts: hostPortsOf(spec) });
   return (group) => {
     if (group === GROUPS.task) return isKept;
     return group === GROUPS.hostPorts && isKept ? true : undefined;

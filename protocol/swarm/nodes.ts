@@ -13,7 +13,7 @@ import {
   listedAddress,
   liveHosts,
 } from '../membership/view.ts';
-import { chainOf } from '../records/member.ts';
+import { chainOf, isWorker } from '../records/member.ts';
 import type { Availability } from '../records/node.ts';
 import { entriesOf } from '../records/table.ts';
 import type { State } from '../state.ts';
@@ -51,11 +51,8 @@ const STATES: Record<HostState, string> = {
   left: 'down',
 };
 
-export const hasJoinedAsWorker = ({ gossip }: State, host: HostId): boolean =>
-  gossip.members.get(host)?.role === 'worker';
-
 export const roleOf = (state: State, host: HostId): NodeSpec['Role'] =>
-  hasJoinedAsWorker(state, host) || labelsOf(state, host)[ROLE_LABEL] === 'worker' ? 'worker' : 'manager';
+  isWorker(state.table, host) || labelsOf(state, host)[ROLE_LABEL] === 'worker' ? 'worker' : 'manager';
 
 const writtenAt = ({ table }: State, host: HostId): Millis[] =>
   entriesOf(table, 'node', host).map(({ row }) => hlcWall(row.hlc));

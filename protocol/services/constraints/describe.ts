@@ -25,12 +25,14 @@ const ROLES = ['manager', 'worker'];
 
 /**
  * By default each host has both roles. If any host has the label `role=manager` or `role=worker`, only hosts
- * with that label have that role. A host demoted by `docker node demote` counts as labelled `worker`, and is
+ * with that label have that role. A host with `shoal.role=worker` counts as labelled `worker`, and is
  * no manager.
  */
 function hasRole(state: State, host: HostId, role: string): boolean {
   if (labelsOf(state, host)[ROLE_LABEL] === 'worker') return role === 'worker';
-  const isLabelled = (one: HostId): boolean =>
-    (labelsOf(state, one)[ROLE_LABEL] ?? labelsOf(state, one)['role'])?.toLowerCase() === role;
+  const isLabelled = (one: HostId): boolean => roleIn(labelsOf(state, one)) === role;
   return ROLES.includes(role) && (isLabelled(host) || !knownHosts(state).some(isLabelled));
 }
+
+export const roleIn = (labels: Record<string, string>): string | undefined =>
+  (labels[ROLE_LABEL] || labels['role'])?.toLowerCase();

@@ -1,10 +1,10 @@
 import type { Subject } from './parse.ts';
 
-const PREFIX = 'engine.labels.';
+export const ENGINE_LABELS = 'engine.labels.';
 
 export const engineLabel: Subject = {
   form: 'engine.labels.NAME',
-  matches: (subject) => subject.startsWith(PREFIX) && subject.length > PREFIX.length,
-  value: (host, subject) => host.engineLabels[subject.slice(PREFIX.length)] ?? '',
-  words: (subject, value) => `the engine label ${subject.slice(PREFIX.length)}=${value}`,
+  matches: (subject) => subject.startsWith(ENGINE_LABELS) && subject.length > ENGINE_LABELS.length,
+  value: (host, subject) => host.engineLabels[subject.slice(ENGINE_LABELS.length)] ?? '',
+  words: (subject, value) => `the engine label ${subject.slice(ENGINE_LABELS.length)}=${value}`,
 };

@@ -1,10 +1,10 @@
 import type { Subject } from './parse.ts';
 
-const PREFIX = 'node.labels.';
+export const NODE_LABELS = 'node.labels.';
 
 export const nodeLabel: Subject = {
   form: 'node.labels.NAME',
-  matches: (subject) => subject.startsWith(PREFIX) && subject.length > PREFIX.length,
-  value: (host, subject) => host.labels[subject.slice(PREFIX.length)] ?? '',
-  words: (subject, value) => `the label ${subject.slice(PREFIX.length)}=${value}`,
+  matches: (subject) => subject.startsWith(NODE_LABELS) && subject.length > NODE_LABELS.length,
+  value: (host, subject) => host.labels[subject.slice(NODE_LABELS.length)] ?? '',
+  words: (subject, value) => `the label ${subject.slice(NODE_LABELS.length)}=${value}`,
 };

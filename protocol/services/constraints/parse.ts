@@ -56,6 +56,8 @@ export interface Expression {
   value: string;
   read: (host: Described) => string;
   words: string;
+  /** true if shoal has added the constraint, and no operator */
+  isDerived: boolean;
 }
 
 const FORM = /^\s*([\w.\-/]+)\s*(==|!=)\s*(.+?)\s*$/;
@@ -96,6 +98,7 @@ export function parseConstraint(text: string): Expression | { why: string } {
     value,
     read: (host) => found.value(host, subject, value, operator === '=='),
     words: found.words(subject, value),
+    isDerived: found.form === null,
   };
 }
 

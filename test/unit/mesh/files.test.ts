@@ -117,6 +117,8 @@ describe('a secret', () => {
       const Placement = { Constraints: [`node.hostname==${host}`] };
       return { ...spec, TaskTemplate: { ...spec.TaskTemplate, Placement } };
     };
+    const confirmed = { 'shoal.confirmed.node.hostname': 'h2' };
+    commandOk(mesh, first, { command: 'setHostLabels', host: 'h2', set: confirmed, remove: [] });
     commandOk(mesh, first, deploy(onlyOn('web', 'mine', 'h2')));
     commandOk(mesh, first, deploy(onlyOn('api', 'other', 'h1')));
     runUntilTrue(mesh, 15_000, () => runningOn(worker).length === 1);

@@ -127,6 +127,12 @@ const HostFacts = ({ host }: { host: HostInfo }) => (
           .map(([key, value]) => `${key}=${value}`)
           .join(', '),
       ],
+      [
+        'Confirmed for secrets',
+        Object.entries(host.confirmed ?? {})
+          .map((pair) => pair.join('='))
+          .join(', '),
+      ],
     ]}
   />
 );

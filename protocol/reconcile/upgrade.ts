@@ -1,0 +1,82 @@
+/**
+ * Confirms what workers have said, once, when a mesh of an older version gets its first operator host of this one. Otherwise
+ * the upgrade would keep new secrets from them, and undo their rollbacks (rules S3, T12).
+ */
+
+import { CONFIRMED_PREFIX } from '../contract/labels.ts';
+import { usesOf } from '../files/uses.ts';
+import type { HostId } from '../identity.ts';
+import { hostsWithout, obeys } from '../membership/level.ts';
+import { hostBody, knownHosts } from '../membership/view.ts';
+import { isOperator } from '../objects/readers.ts';
+import { currentGeneration } from '../records/generation.ts';
+import { labelGroup } from '../records/label.ts';
+import { isWorker } from '../records/member.ts';
+import { MAX_LABEL_LENGTH } from '../records/node.ts';
+import { returnFrom } from '../records/rollout.ts';
+import { hasEntry, ownerBody } from '../records/table.ts';
+import { rowMisfit, writeAt, writeRow, writingAsOf } from '../records/write.ts';
+import { ALWAYS_STATED, statedValue, unconfirmed } from '../services/constraints/confirmed.ts';
+import { describeHost } from '../services/constraints/describe.ts';
+import { ENGINE_LABELS } from '../services/constraints/engine-label.ts';
+import { NODE_LABELS } from '../services/constraints/node-label.ts';
+import { attributeOf } from '../services/constraints/parse.ts';
+import { goneBack } from '../services/history.ts';
+import { liveServices, readService, type Service } from '../services/read.ts';
+import type { State } from '../state.ts';
+
+/** A row of the mesh without a value, which says that the workers have been confirmed. */
+const DONE_GROUP = labelGroup(`${CONFIRMED_PREFIX}at-upgrade`);
+/** The rows get the oldest stamp, so that every command of an operator wins over them, even if a host repeats them late. */
+const OLDEST = 1;
+
+const isDue = (state: State): boolean =>
+  state.identity.role === 'operator' &&
+  state.commands.readOnly === null &&
+  obeys(state, state.self, 'confirmedWorkers') &&
+  !hasEntry(state.table, 'node', state.identity.mesh, DONE_GROUP);
+
+/** Confirms the workers if this host has joined older operator hosts. The level of a worker is its own word, and starts nothing. */
+export function confirmBesideOlder(state: State): void {
+  if (!state.gossip.synced || !isDue(state)) return;
+  if (hostsWithout(state, 'confirmedWorkers').some((host) => isOperator(state, host))) confirmWorkers(state);
+}
+
+export function confirmWorkers(state: State): void {
+  if (!isDue(state)) return;
+  const ids = liveServices(state.table);
+  for (const id of ids) keepReturn(state, id);
+  const services = ids
+    .flatMap((id) => readService(state.table, id) ?? [])
+    .filter(({ spec }) => usesOf(spec).some(({ kind }) => kind === 'secret'));
+  writingAsOf(state, OLDEST, () => {
+    for (const host of knownHosts(state)) if (isWorker(state.table, host)) confirmHost(state, host, services);
+    writeAt(state, 'node', state.identity.mesh, DONE_GROUP, { value: undefined });
+  });
+}
+
+function confirmHost(state: State, host: HostId, services: readonly Service[]): void {
+  const confirm = (subject: string, value = ''): void => {
+    const group = labelGroup(CONFIRMED_PREFIX + subject);
+    if (value && value.length <= MAX_LABEL_LENGTH && !rowMisfit(state.config.tunables, group, { value }))
+      writeAt(state, 'node', host, group, { value });
+  };
+  const { labels = {}, engineLabels = {} } = hostBody(state, host) ?? {};
+  for (const subject of ALWAYS_STATED) confirm(subject, attributeOf(describeHost(state, host), subject));
+  for (const [key, value] of Object.entries(labels)) confirm(NODE_LABELS + key, value);
+  for (const [key, value] of Object.entries(engineLabels)) confirm(ENGINE_LABELS + key, value);
+  // Only the role is left. A worker stays a manager only if a service has given it a secret in that role.
+  for (const { constraints } of services)
+    for (const one of unconfirmed(state, host, constraints) ?? [])
+      confirm(one.subject, statedValue(state, host, one));
+}
+
+/** Repeats as this host's own a rollback that a worker has written and could not write today. */
+function keepReturn(state: State, id: string): void {
+  const { table, self } = state;
+  const generation = currentGeneration(table, id);
+  const back = returnFrom(table, id, generation, () => true);
+  if (!back || back.to === goneBack(table, id)?.to) return;
+  const own = ownerBody(table, 'rollout', id, 'update', self) ?? { generation, slots: [], floor: '' };
+  writeRow(state, 'rollout', id, 'update', { ...own, back });
+}

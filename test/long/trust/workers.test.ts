@@ -1,0 +1,101 @@
+// The labels of workers and the secrets that they get, through an upgrade from release 0.2 and beside a host of it (rule S3).
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { Context } from '../../../cli/context.ts';
+import { confirmWorker } from '../../../cli/provision/confirm.ts';
+import { type Bed, ok, prepareImages, raiseBed } from '../../hosts/bed.ts';
+import { running } from '../../hosts/containers.ts';
+import { dockerAt } from '../../hosts/docker-cli.ts';
+import * as scene from '../../hosts/scenario.ts';
+import { prepareRelease, RELEASED_SHOAL, startReleasedAgent } from '../upgrade/released.ts';
+
+const ready = await prepareRelease();
+if (!ready.ok) console.warn(`left out: the labels of workers, because ${ready.why}`);
+
+const [OPERATOR, WORKER] = [1, 2];
+
+const stack = (secret: string, constraint: string): string => `
+services:
+  web:
+    image: shoal/web:test
+    stop_grace_period: 1s
+    secrets: [${secret}]
+    deploy: { placement: { constraints: ["${constraint}"] } }
+secrets: { ${secret}: { external: true } }
+`;
+const labelled = (...labels: string[]) => ({ extraFlags: labels.flatMap((label) => ['--label', label]) });
+
+describe.skipIf(!ready.ok)('a worker with labels of its own', () => {
+  let bed: Bed;
+  let program = RELEASED_SHOAL;
+
+  const shoal = (args: string[], input = '') => bed.exec(OPERATOR, [program, ...args], { input });
+  const deploy = async (name: string, constraint: string, ...more: string[]) => {
+    ok(await shoal(['secret', 'set', name, '-'], `of ${name}`));
+    return shoal(['deploy', ...more, '-f', '-', name], stack(name, constraint));
+  };
+  const inTask = async (name: string) => {
+    const [task] = await running(bed, `${name}_web`);
+    return task && ok(await bed.docker(WORKER, 'exec', task.id, 'cat', `/run/secrets/${name}`));
+  };
+  const waitFor = (look: () => Promise<unknown>) =>
+    expect.poll(look, { interval: 500, timeout: scene.HEAL_MS });
+
+  beforeAll(async () => {
+    bed = await raiseBed({ name: `workers-${process.pid}`, hosts: 2 });
+    await prepareImages(bed);
+    await Promise.all([
+      startReleasedAgent(bed, OPERATOR),
+      startReleasedAgent(bed, WORKER, labelled('vault=yes')),
+    ]);
+    ok(await shoal(['init']));
+    ok(await bed.exec(WORKER, [RELEASED_SHOAL, 'join', ok(await shoal(['invite', '--role', 'worker']))]));
+  });
+
+  afterAll(() => bed?.down());
+
+  it('keeps its container at the upgrade, and gets the next version of its secret', async () => {
+    ok(await deploy('vault', 'node.labels.vault==yes', '--timeout', '120s'));
+    const [before] = await running(bed, 'vault_web');
+    await bed.stopAgent(OPERATOR);
+    await bed.startAgent(OPERATOR);
+    program = 'shoal';
+    await scene.untilAllAlive(bed);
+    expect((await running(bed, 'vault_web')).map(({ id }) => id)).toEqual([before?.id]);
+    ok(await shoal(['secret', 'set', 'vault', '-'], 'second'));
+    await waitFor(() => inTask('vault')).toBe('second');
+  });
+
+  it('gets no secret by a later label, until an operator runs the command that the deploy names', async () => {
+    await bed.stopAgent(WORKER);
+    await startReleasedAgent(bed, WORKER, labelled('vault=yes', 'bank=yes'));
+    await waitFor(async () => ok(await shoal(['host', 'inspect', 'h2']))).toContain('bank');
+    await scene.untilAllAlive(bed);
+    const advice = 'run `shoal host label h2 bank=yes`';
+    const { code, stderr } = await deploy('bank', 'node.labels.bank==yes', '--timeout', '6s');
+    expect([code, stderr]).toEqual([1, expect.stringContaining(advice)]);
+    for (const args of [['ps'], ['why', 'bank_web']]) expect(ok(await shoal(args))).toContain(advice);
+    expect(await inTask('bank')).toBeUndefined();
+    ok(await shoal(['host', 'label', 'h2', 'bank=yes']));
+    await waitFor(() => inTask('bank')).toBe('of bank');
+  });
+
+  it("gets none with today's agent either, until `host add --label` confirms the label", async () => {
+    await bed.stopAgent(WORKER);
+    await bed.startAgent(WORKER, labelled('vault=yes', 'safe=yes'));
+    await waitFor(async () => ok(await shoal(['host', 'inspect', 'h2']))).toContain('safe');
+    await scene.untilAllAlive(bed);
+    expect((await deploy('safe', 'node.labels.safe==yes', '--timeout', '6s')).code).toBe(1);
+    const { id } = (await scene.hostsAt(bed.host(OPERATOR))).find(({ name }) => name === 'h2')!;
+    const context = scene.api(bed.host(OPERATOR)) as unknown as Context;
+    const confirm = () => confirmWorker(context, { id, host: 'h2' }, ['--label', 'safe=yes'], false);
+    expect([await confirm(), await confirm()]).toEqual([true, false]);
+    await waitFor(() => inTask('safe')).toBe('of safe');
+  });
+
+  it('`docker node demote` and `promote` say that they change no rights', async () => {
+    const said = async (...args: string[]) => (await dockerAt(bed.host(OPERATOR), ['node', ...args])).stderr;
+    expect(await said('demote', 'h1')).toContain('h1 is not demoted');
+    expect(await said('update', '--role', 'worker', 'h1')).toContain('shoal host remove --force h1');
+    expect(await said('promote', 'h2')).toContain('join with the token for managers');
+  });
+});
