@@ -1,12 +1,14 @@
 // The labels of workers and the secrets that they get, through an upgrade from release 0.2 and beside a host of it (rule S3).
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Context } from '../../../cli/context.ts';
-import { confirmWorker } from '../../../cli/provision/confirm.ts';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { REPO } from '../../hosts/agent.ts';
 import { type Bed, ok, prepareImages, raiseBed } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { dockerAt } from '../../hosts/docker-cli.ts';
+import { run } from '../../hosts/run.ts';
 import * as scene from '../../hosts/scenario.ts';
-import { prepareRelease, RELEASED_SHOAL, startReleasedAgent } from '../upgrade/released.ts';
+import { PACK_MS, prepareRelease, RELEASED_SHOAL, startReleasedAgent } from '../upgrade/released.ts';
+import { makeLaptop, makeServer, withoutSshd } from '../upgrade/ssh-hosts.ts';
 
 const ready = await prepareRelease();
 if (!ready.ok) console.warn(`left out: the labels of workers, because ${ready.why}`);
@@ -79,19 +81,6 @@ describe.skipIf(!ready.ok)('a worker with labels of its own', () => {
     await waitFor(() => inTask('bank')).toBe('of bank');
   });
 
-  it("gets none with today's agent either, until `host add --label` confirms the label", async () => {
-    await bed.stopAgent(WORKER);
-    await bed.startAgent(WORKER, labelled('vault=yes', 'safe=yes'));
-    await waitFor(async () => ok(await shoal(['host', 'inspect', 'h2']))).toContain('safe');
-    await scene.untilAllAlive(bed);
-    expect((await deploy('safe', 'node.labels.safe==yes', '--timeout', '6s')).code).toBe(1);
-    const { id } = (await scene.hostsAt(bed.host(OPERATOR))).find(({ name }) => name === 'h2')!;
-    const context = scene.api(bed.host(OPERATOR)) as unknown as Context;
-    const confirm = () => confirmWorker(context, { id, host: 'h2' }, ['--label', 'safe=yes'], false);
-    expect([await confirm(), await confirm()]).toEqual([true, false]);
-    await waitFor(() => inTask('safe')).toBe('of safe');
-  });
-
   it('`docker node demote` and `promote` say that they change no rights', async () => {
     const said = async (...args: string[]) => (await dockerAt(bed.host(OPERATOR), ['node', ...args])).stderr;
     expect(await said('demote', 'h1')).toContain('h1 is not demoted');
@@ -99,3 +88,31 @@ describe.skipIf(!ready.ok)('a worker with labels of its own', () => {
     expect(await said('promote', 'h2')).toContain('join with the token for managers');
   });
 });
+
+it.skipIf(!ready.ok || withoutSshd !== undefined)(
+  '`host add` confirms the name and labels of a worker',
+  async () => {
+    const bed = await raiseBed({ name: `add-worker-${process.pid}`, hosts: 2 });
+    onTestFinished(() => bed.down());
+    await prepareImages(bed);
+    const laptop = await makeLaptop(join(bed.host(OPERATOR).dir, '../laptop'));
+    await Promise.all(bed.hosts().map((host) => makeServer(bed, host, laptop)));
+    const shoal = async (args: string[], input = '') =>
+      ok(await run([join(REPO, 'cli/shoal'), ...args], { timeoutMs: PACK_MS, env: laptop.env, input }));
+    const add = async (index: number, ...more: string[]): Promise<string[]> =>
+      JSON.parse(await shoal(['host', 'add', '--json', `ubuntu@${bed.host(index).address}`, ...more])).data
+        .changes;
+    const addWorker = () => add(WORKER, '--role', 'worker', '--label', 'vault=yes');
+    await add(OPERATOR);
+    expect(await addWorker()).toContain('confirmed');
+    expect(await addWorker()).toEqual([]);
+    for (const [name, constraint] of Object.entries({
+      vault: 'node.labels.vault==yes',
+      bank: 'node.hostname==h2',
+    })) {
+      await shoal(['secret', 'set', name, '-'], name);
+      await shoal(['deploy', '--timeout', '120s', '-f', '-', name], stack(name, constraint));
+      expect(await running(bed, `${name}_web`)).toMatchObject([{ host: WORKER }]);
+    }
+  },
+);
