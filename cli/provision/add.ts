@@ -26,7 +26,7 @@ import { type Job, type JobOptions, readTarget, refusal, urlOf, withJob } from '
 import { isMeshNamed, type Mesh, memberFinder, type Reached, reach, readMesh } from './members.ts';
 import { checkMachine, checkNeighbours, firewallAdvice, lackOf } from './needs.ts';
 import { openPackages, type Packages } from './packages.ts';
-import { tryPaths } from './paths.ts';
+import { doctorOn, tryPaths } from './paths.ts';
 import { quote, reasonOf } from './shell.ts';
 
 export interface AddOptions extends JobOptions, FlagOptions {
@@ -267,7 +267,10 @@ async function report(
   const all = mesh?.hosts ?? dataOf<HostInfo[]>((await runWithAgent(shell, 'shoal hosts --json')).out) ?? [];
   const present = all.filter(({ id, state }) => id !== agent.id && state !== 'left');
   const others = present.filter(({ state }) => state === 'alive');
-  const { faults, advice } = await tryPaths(shell, agent.host, others);
+  // A worker may not check other hosts.
+  const ofMesh = async () => (await context.call('GET /network', {})).data;
+  const check = mesh && host.options.role === 'worker' ? ofMesh : doctorOn(shell);
+  const { faults, advice } = await tryPaths(check, agent.host, others);
   for (const line of advice) context.tell(`advice: ${oneLine(line)}`);
   const { version, build } = agent;
   const data = {

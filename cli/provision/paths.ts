@@ -1,4 +1,4 @@
-/** Tries the paths between one host and the others, by `shoal doctor` on that host. */
+/** Tries the paths between one host and the others, by `shoal doctor`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HostInfo, NetworkInfo } from '../../protocol/contract/api.ts';
 import { oneLine } from '../output/output.ts';
@@ -24,19 +24,29 @@ function faultsOf(name: string, others: readonly HostInfo[], { hosts, pairs }: N
   ].map(oneLine);
 }
 
+/** Checks the network once. A text says why that was not possible. */
+type Check = () => Promise<NetworkInfo | string>;
+
+export const doctorOn =
+  (shell: Reached['shell']): Check =>
+  async () => {
+    const ran = await runWithAgent(shell, 'shoal doctor --network --json');
+    return dataOf<NetworkInfo>(ran.out) ?? reasonOf(ran);
+  };
+
 /** Tries until `isEnough` accepts the faults, or the time is up. */
 export async function tryPaths(
-  shell: Reached['shell'],
+  check: Check,
   name: string,
   others: readonly HostInfo[],
   isEnough = (faults: string[]): boolean => faults.length === 0,
 ): Promise<{ faults: string[]; advice: string[] }> {
   const end = performance.now() + PATHS_MS;
   while (true) {
-    const ran = await runWithAgent(shell, 'shoal doctor --network --json');
-    const network = dataOf<NetworkInfo>(ran.out);
-    const faults = network ? faultsOf(name, others, network) : [reasonOf(ran)];
-    if (isEnough(faults) || performance.now() > end) return { faults, advice: network?.advice ?? [] };
+    const found = await check();
+    const [faults, advice] =
+      typeof found === 'string' ? [[found], []] : [faultsOf(name, others, found), found.advice];
+    if (isEnough(faults) || performance.now() > end) return { faults, advice: advice ?? [] };
     await sleep(2_000);
   }
 }

@@ -12,7 +12,7 @@ import { type Job, type JobOptions, readTarget, refusal, withJob } from './job.t
 import { type Mesh, memberFinder, type Reached, reach, readMesh } from './members.ts';
 import { checkMachine, isOlder } from './needs.ts';
 import { openPackages, type Packages } from './packages.ts';
-import { tryPaths } from './paths.ts';
+import { doctorOn, tryPaths } from './paths.ts';
 
 export interface UpgradeOptions extends JobOptions {
   all?: boolean;
@@ -135,10 +135,10 @@ async function untilBack(
 /** Returns a check that the host's paths still work, or null if some fail already. Otherwise host after host could be cut off. */
 async function notePaths({ host, shell }: Step, mesh: Mesh): Promise<(() => Promise<void>) | null> {
   const others = mesh.hosts.filter(({ id, state }) => id !== host.id && state === 'alive');
-  const before = others.length > 0 && (await tryPaths(shell, host.name, others, () => true));
+  const before = others.length > 0 && (await tryPaths(doctorOn(shell), host.name, others, () => true));
   if (!before || before.faults.length > 0) return null;
   return async () => {
-    const [fault] = (await tryPaths(shell, host.name, others)).faults;
+    const [fault] = (await tryPaths(doctorOn(shell), host.name, others)).faults;
     if (fault) throw refusal(`its network worked before the upgrade, and fails now: ${fault}`);
   };
 }
