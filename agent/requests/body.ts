@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { escapeBreaks } from '../../protocol/contract/line-breaks.ts';
 import { labelsCheck } from '../../protocol/objects/types/shapes.ts';
 import { readStored } from '../../protocol/wire/shape.ts';
 import { ApiError } from './handler.ts';
@@ -10,7 +11,7 @@ export function readBody<T>(shape: z.ZodType<T>, body: unknown): T {
   const issue = result.error.issues[0];
   throw new ApiError(
     'BAD_REQUEST',
-    `request body: ${issue?.path.join('.') || 'value'}: ${issue?.message ?? 'not valid'}`,
+    escapeBreaks(`request body: ${issue?.path.join('.') || 'value'}: ${issue?.message ?? 'not valid'}`),
   );
 }
 

@@ -1,4 +1,5 @@
 /** Collects all mistakes and notes about compose files, so that one run shows every mistake. */
+import { escapeBreaks } from '../../protocol/contract/line-breaks.ts';
 import type { Position } from './read/position.ts';
 import { placeOf } from './read/position.ts';
 
@@ -82,7 +83,7 @@ export const joined = ({ definitions }: Report, remarks: readonly Remark[]): Rem
 };
 
 const lineOf = ({ at, key, message }: Remark): string =>
-  `${placeOf(at)}: ${key === '' ? '' : `${key}: `}${message}`;
+  escapeBreaks(`${placeOf(at)}: ${key === '' ? '' : `${key}: `}${message}`);
 
 /** Sorts by file, in the order of reading, and then by place. */
 const inOrder = (problems: readonly Remark[]): Remark[] => {

@@ -94,12 +94,15 @@ export function decodeMessage(
   try {
     const parts = decode(data);
     if (!Array.isArray(parts)) return { error: 'message is not a list' };
-    if (parts[0] !== WIRE_VERSION) return { ignored: `wire version ${String(parts[0])}` };
+    if (parts[0] !== WIRE_VERSION) return { ignored: `wire version ${wordOf(parts[0])}` };
     return readMessage(parts, limits.maxBodyBytes);
   } catch (error) {
     return { error: error instanceof Error ? error.message : 'unreadable message' };
   }
 }
+
+/** Names a version or type for the log. `String` would throw for an object with a field `toString`. */
+const wordOf = (value: unknown): string => (typeof value === 'object' ? 'unknown' : String(value));
 
 function readMessage(parts: unknown[], maxBodyBytes: number): Decoded {
   switch (parts[1]) {
@@ -129,7 +132,7 @@ function readMessage(parts: unknown[], maxBodyBytes: number): Decoded {
       return { message: { ...pong, incarnation: integer()(parts[3], 'incarnation') } };
     }
     default:
-      return { ignored: `message type ${String(parts[1])}` };
+      return { ignored: `message type ${wordOf(parts[1])}` };
   }
 }
 

@@ -2,6 +2,7 @@
 
 import { imageFault } from '../contract/image-name.ts';
 import { INTERNAL_OPTION, REBALANCE_LABEL } from '../contract/labels.ts';
+import { escapeBreaks } from '../contract/line-breaks.ts';
 import { MAX_PORTS } from '../contract/ports.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import {
@@ -152,17 +153,19 @@ export const checkSpec = (value: unknown): Verdict =>
  */
 export const checkStored = (value: unknown): Verdict => judge(value, () => null);
 
+const refuse = (why: string): Verdict => ({ why: escapeBreaks(why) });
+
 function judge(value: unknown, more: (known: Record<string, unknown>) => string | null): Verdict {
   try {
     const known = shape(value, '');
     const why = checkNames(known.Name, known.TaskTemplate.ContainerSpec.Image);
-    if (why) return { why };
+    if (why) return refuse(why);
     const fault = coreFault(known) ?? more(known);
     return fault === null
       ? { spec: withReplicas(value as ServiceSpec) }
-      : { why: `service ${known.Name}: ${fault}` };
+      : refuse(`service ${known.Name}: ${fault}`);
   } catch (error) {
-    if (error instanceof ShapeError) return { why: `service specification: ${error.message}` };
+    if (error instanceof ShapeError) return refuse(`service specification: ${error.message}`);
     throw error;
   }
 }

@@ -2,6 +2,7 @@
  * The text that a new host joins with. It holds all that the host needs to prove itself to any member,
  * offline.
  */
+import { escapeBreaks } from '../contract/line-breaks.ts';
 import type { MeshId } from '../identity.ts';
 import type { Millis } from '../time.ts';
 import { fromBase64url, toBase64url } from '../wire/base64url.ts';
@@ -68,7 +69,7 @@ export function parseInvite(
   return verdict.ok ? { ok: true, invite, certificate } : refuse(`the invite is not valid: ${verdict.why}`);
 }
 
-const refuse = (why: string): ParsedInvite => ({ ok: false, why });
+const refuse = (why: string): ParsedInvite => ({ ok: false, why: escapeBreaks(why) });
 
 const inviteCheck: Check<Invite> = object({
   mesh: text(64),

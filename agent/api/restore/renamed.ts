@@ -6,7 +6,11 @@ import type { StoredBackup } from './request.ts';
 
 const NAMES_HOST = /^(\s*node\.hostname\s*[=!]=\s*)(\S+)\s*$/;
 
-const constraintsOf = (spec: ServiceSpec): string[] => spec.TaskTemplate?.Placement?.Constraints ?? [];
+/** Returns none for a list of a wrong shape, which the deploy refuses later. */
+function constraintsOf(spec: ServiceSpec): string[] {
+  const given: unknown = spec.TaskTemplate?.Placement?.Constraints;
+  return Array.isArray(given) && given.every((text) => typeof text === 'string') ? given : [];
+}
 
 /** `OLD=` says that no host takes the place of OLD, so its settings are not missed. */
 export function withRenamedHosts(

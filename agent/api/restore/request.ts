@@ -20,7 +20,10 @@ const shape = z.object({
     z.object({
       name: z.string(),
       // The deploy checks the rest of the specification before it writes anything.
-      spec: z.custom<ServiceSpec>((value) => typeof value === 'object' && value !== null && 'Name' in value),
+      spec: z.custom<ServiceSpec>(
+        (value) => typeof Object(value).Name === 'string',
+        'expected a specification with a Name',
+      ),
       succeeds: z.array(z.string()).optional(),
       unnamed: z.array(z.string()).optional(),
       stamp,

@@ -10,7 +10,7 @@ import type { StoredBackup } from './request.ts';
 function mountsOf(spec: ServiceSpec): { source: string; isRemote: boolean }[] {
   const mounts: unknown = spec.TaskTemplate?.ContainerSpec?.['Mounts'];
   return (Array.isArray(mounts) ? mounts : []).flatMap((mount) => {
-    const source = String(mount?.Source ?? '');
+    const source = typeof mount?.Source === 'string' ? mount.Source : '';
     if (source === '' || (mount.Type !== 'volume' && (mount.ReadOnly || isSystemPath(source)))) return [];
     const driver = mount.VolumeOptions?.DriverConfig;
     return { source, isRemote: isOnServer(driver?.Name || 'local', driver?.Options?.type) };

@@ -30,8 +30,11 @@ export const readOnlySocket: Option<'read-only'> = {
 export const asksReadOnly = (labels: Record<string, string> | undefined): boolean =>
   labels?.[SOCKET_LABEL] !== undefined;
 
-export const mountsOf = (spec: ServiceSpec): Mount[] =>
-  Object(spec.TaskTemplate.ContainerSpec)['Mounts'] ?? [];
+export function mountsOf(spec: ServiceSpec): Mount[] {
+  // Nothing has checked the mounts of a specification from a backup.
+  const given: unknown = Object(spec.TaskTemplate.ContainerSpec)['Mounts'];
+  return Array.isArray(given) ? given.filter((mount) => typeof mount === 'object' && mount !== null) : [];
+}
 
 export const isDockerSocket = (mount: Mount): boolean => mount.Type === 'bind' && isSocketPath(mount.Source);
 

@@ -1,0 +1,94 @@
+/** A simulated host with the real loop and core, in the middle of the sample's life. Its peers are connected and say nothing by themselves. */
+
+import { FILE_KINDS } from '../../protocol/contract/files.ts';
+import type { Event } from '../../protocol/input.ts';
+import { readContent } from '../../protocol/objects/files/content.ts';
+import { TYPES } from '../../protocol/objects/index.ts';
+import { list } from '../../protocol/objects/store.ts';
+import { backupHosts, backupNetworks, backupServices, backupVolumes } from '../../protocol/queries/backup.ts';
+import { listDomains } from '../../protocol/queries/domains.ts';
+import { listFiles } from '../../protocol/queries/files.ts';
+import { freshness, listHosts } from '../../protocol/queries/hosts.ts';
+import { serviceDetail } from '../../protocol/queries/services.ts';
+import { tasksOf } from '../../protocol/queries/tasks.ts';
+import { detailedHistory } from '../../protocol/queries/versions.ts';
+import { listVolumes } from '../../protocol/queries/volumes.ts';
+import { whyService } from '../../protocol/queries/why.ts';
+import { rowKey } from '../../protocol/records/row.ts';
+import type { State } from '../../protocol/state.ts';
+import { swarmCluster } from '../../protocol/swarm/cluster.ts';
+import { swarmNetworks } from '../../protocol/swarm/networks.ts';
+import { swarmNodes } from '../../protocol/swarm/nodes.ts';
+import { swarmService } from '../../protocol/swarm/services.ts';
+import { swarmTasks } from '../../protocol/swarm/tasks.ts';
+import { listTroubles } from '../../protocol/troubles/index.ts';
+import { hostIdOf } from '../../sim/machine/crypto.ts';
+import { createHost, type Host, killAgent, startAgent } from '../../sim/machine/host.ts';
+import { stateOf } from '../../sim/mesh/mesh.ts';
+import { createNetwork, createWire } from '../../sim/network/network.ts';
+import { createWorld, runUntil } from '../../sim/world/world.ts';
+import { PEERS, SAMPLE } from './sample.ts';
+
+export function openHost(): Host {
+  const { rows, meta, now, config } = SAMPLE.stored;
+  const world = createWorld(1);
+  runUntil(world, now);
+  const host = createHost(world, createWire(createNetwork(world)), {
+    name: 'h1',
+    address: '10.0.0.1',
+    config,
+  });
+  host.disk.rows = new Map(rows.map((row) => [rowKey(row), row]));
+  host.disk.meta = meta;
+  start(host);
+  return host;
+}
+
+function start(host: Host): void {
+  startAgent(host);
+  pass(host, 100);
+  for (const [at, from] of PEERS.map(hostIdOf).entries()) {
+    post(host, { kind: 'peerUp', host: from, address: `10.0.0.${at + 2}` });
+    // The peer holds nothing more, so the host counts as synced.
+    post(host, { kind: 'message', from, message: { type: 'held', buckets: [] } });
+  }
+  pass(host, 400);
+}
+
+export const post = (host: Host, event: Event): void => host.agent?.loop.post(event);
+
+/** Lets virtual time pass. Throws if a step of the core has failed, which the loop only logs. */
+export function pass({ world, agent }: Host, ms: number): void {
+  runUntil(world, world.now + ms);
+  const failed = agent?.process.logs.splice(0).find(({ data }) => data.kind === 'step-failed');
+  if (failed) throw Object.assign(new Error('a step failed'), { stack: failed.data.error });
+}
+
+/** Lets timers run, asks what the API asks, and starts the agent again from its disk. */
+export function examine(host: Host): void {
+  ask(stateOf(host));
+  pass(host, 2_000);
+  ask(stateOf(host));
+  killAgent(host);
+  start(host);
+}
+
+// biome-ignore format: one line for each family
+const OF_MESH = [
+  listHosts, freshness, listVolumes, listDomains, listTroubles,
+  backupHosts, backupNetworks, backupServices, backupVolumes,
+  swarmCluster, swarmNetworks, swarmNodes,
+];
+
+function ask(state: State): void {
+  for (const query of OF_MESH) query(state);
+  for (const type of TYPES) list(state, type);
+  for (const kind of FILE_KINDS)
+    for (const { version } of listFiles(state, kind)) readContent(state, version);
+  for (const service of state.services.values()) {
+    for (const query of [serviceDetail, swarmService, swarmTasks]) query(state, service);
+    tasksOf(state, service, true);
+    whyService(state, service, null);
+    detailedHistory(state, service, 'admin');
+  }
+}

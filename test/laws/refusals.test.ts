@@ -1,0 +1,66 @@
+/** The faults that `npm run fuzz` has found, each as a small input. */
+import { hash } from 'node:crypto';
+import { expect, test } from 'vitest';
+import { readRestore } from '../../agent/api/restore/request.ts';
+import type { Backup } from '../../protocol/contract/backup.ts';
+import { documentOf } from '../../protocol/contract/backup-file.ts';
+import { decodeMessage } from '../../protocol/gossip/validate.ts';
+import { checkSpec } from '../../protocol/services/check.ts';
+import { decodeChain } from '../../protocol/trust/certificate.ts';
+import { formatInvite, parseInvite } from '../../protocol/trust/invite.ts';
+import { encode } from '../../protocol/wire/codec.ts';
+import { chainOf, createCrypto, MESH } from '../../sim/machine/crypto.ts';
+import { openHost } from '../fuzz/host.ts';
+import { restore } from '../fuzz/routes.ts';
+import { mistakes, withKeys } from '../unit/compose/load-text.ts';
+
+const NO_TEXT = { toString: 1 };
+
+const backupWith = (lists: object) =>
+  documentOf(
+    { mesh: 'm', host: 'h1', at: '', shoal: '', services: [], hosts: [], ...lists } as unknown as Backup,
+    (text) => hash('sha256', text),
+  );
+const withSpec = (spec: object) => backupWith({ services: [{ name: 'web', spec, stamp: 1 }] });
+
+test('a line break in a key or value does not split the line of a refusal', () => {
+  expect(mistakes(withKeys('"a\\nb": 1'))).toEqual([expect.stringContaining('a\\nb: unknown key')]);
+  const TaskTemplate = { ContainerSpec: { Image: 'web' } };
+  expect(checkSpec({ Name: 'a\nb', TaskTemplate })).toEqual({ why: expect.stringContaining('a\\nb') });
+  const hosts = [{ id: 'a', name: 'a', availability: null, labels: { 'a\nb': 1 }, stamp: 1 }];
+  expect(() => readRestore(backupWith({ hosts }))).toThrow('labels.a\\nb');
+  const crypto = createCrypto('h1');
+  const chain = [{ ...decodeChain(chainOf('h1', 'operator', 1e12))[1]!, serial: 'a\nb' }];
+  const invite = formatInvite({ mesh: MESH, chain, seed: new Uint8Array(32), addresses: [] }, crypto.hash);
+  expect(parseInvite(invite, crypto, 1e12)).toEqual({ ok: false, why: expect.stringContaining('a\\nb') });
+});
+
+test('a message whose version or type is an object is ignored', () => {
+  const limits = { maxMessageBytes: 100, maxBodyBytes: 100 };
+  expect(decodeMessage(encode([NO_TEXT]), limits)).toEqual({ ignored: 'wire version unknown' });
+  expect(decodeMessage(encode([1, NO_TEXT]), limits)).toEqual({ ignored: 'message type unknown' });
+});
+
+test('a backup is refused if the name of a service is no text', () => {
+  expect(() => readRestore(withSpec({ Name: NO_TEXT }))).toThrow(
+    'services.0.spec: expected a specification with a Name',
+  );
+});
+
+test('a restore names the service whose constraints are no list', async () => {
+  const TaskTemplate = { ContainerSpec: { Image: 'web' }, Placement: { Constraints: 'node.hostname==h1' } };
+  expect(await restore(openHost(), withSpec({ Name: 'web', TaskTemplate }))).toMatchObject([
+    { name: 'web', error: expect.stringContaining('Constraints') },
+  ]);
+});
+
+test.each([
+  { Mounts: false },
+  { Mounts: [null] },
+  { Mounts: [{ Type: 'volume', Source: NO_TEXT, Target: '/a' }] },
+])('the mounts %j make no step of a restore fail', async (mounts) => {
+  const TaskTemplate = { ContainerSpec: { Image: 'web', ...mounts } };
+  expect(await restore(openHost(), withSpec({ Name: 'web', TaskTemplate }))).toMatchObject([
+    { name: 'web', error: null },
+  ]);
+});
