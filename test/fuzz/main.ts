@@ -4,6 +4,7 @@ import { Worker } from 'node:worker_threads';
 import { hashText } from '../../protocol/random.ts';
 import { placeOf, SURFACES } from './run.ts';
 import { readSaved, save } from './saved.ts';
+import { removeFolders } from './surface.ts';
 import type { Job, News } from './worker.ts';
 
 const USAGE = 'npm run fuzz -- [--surface NAME] [--seed 1] [--count 10000] | --replay FILE';
@@ -68,6 +69,7 @@ async function run(job: Job): Promise<void> {
     end();
   }, 1_000);
   await new Promise((resolve) => worker.once('exit', resolve));
+  removeFolders();
   clearInterval(watch);
   const seconds = Math.round(busySeconds() - seen.from);
   console.log(

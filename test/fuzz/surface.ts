@@ -1,5 +1,5 @@
 /** The declaration of a surface: one of shoal's parsers, with the code that uses what it has read. */
-import { existsSync, mkdtempSync } from 'node:fs';
+import { existsSync, globSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Random } from '../../protocol/random.ts';
@@ -21,9 +21,15 @@ export interface Target {
   close?(): void;
 }
 
-/** Makes a folder for the files of a target, in memory where Linux offers that. */
-export const makeFolder = (): string =>
-  mkdtempSync(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'shoal-fuzz-'));
+/** Targets keep their files in memory where Linux offers that. */
+const PREFIX = join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), `shoal-fuzz-${process.pid}-`);
+
+export const makeFolder = (): string => mkdtempSync(PREFIX);
+
+/** Removes the folders of targets that were ended in the middle of a round. */
+export function removeFolders(): void {
+  for (const folder of globSync(`${PREFIX}*`)) rmSync(folder, { recursive: true });
+}
 
 /** Returns false, the answer of `give` to a refusal. Throws unless the refusal is one line that was written for people. */
 export function refused(why: string): false {
