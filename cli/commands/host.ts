@@ -160,7 +160,7 @@ export const define: CommandModule['define'] = (command, act) => {
     .command('remove')
     .description('remove hosts from the mesh for good, and revoke their keys')
     .argument('<hosts...>', 'names or ids of the hosts')
-    .option('--force', 'also remove a live host, or while another operator host does not answer')
+    .option('--force', 'also remove a live host')
     .action((names: string[], { force = false }: { force?: boolean }) =>
       act((context) => remove(context, names, force)),
     );

@@ -26,7 +26,7 @@ export function removeHosts(
     if (isFailure(host)) return host;
     if (!hosts.includes(host)) hosts.push(host);
   }
-  const refusal = refuseAlways(state, hosts) ?? (force ? null : refuseUnforced(state, hosts));
+  const refusal = refuseAlways(state, hosts) ?? (force ? null : refuseLive(state, hosts));
   if (refusal) return refusal;
   const names = hosts.map((host) => hostName(state, host));
   const secrets = [...new Set(hosts.flatMap((host) => secretsOf(state, host)))].sort();
@@ -73,37 +73,25 @@ function refuseAlways(state: State, hosts: HostId[]): Failure | null {
   );
 }
 
-function refuseUnforced(state: State, hosts: HostId[]): Failure | null {
+function refuseLive(state: State, hosts: HostId[]): Failure | null {
   const live = hosts.find((host) => isLive(state, host));
-  if (live !== undefined)
-    return failure(
-      'BAD_REQUEST',
-      `host ${hostName(state, live)} is alive: run \`shoal leave\` on it, or add --force to put it out`,
-    );
-  const missing = missingBeside(state, hosts);
-  if (missing.length === 0) return null;
-  const all = [...namesOf(state, hosts), ...missing].join(' ');
+  if (live === undefined) return null;
   return failure(
     'BAD_REQUEST',
-    `${unheardText(state, hosts, missing)} would be lost: wait for ${missing.join(', ')}, run \`shoal host remove ${all}\` if all are gone, or add --force`,
+    `host ${hostName(state, live)} is alive: run \`shoal leave\` on it, or add --force to put it out`,
   );
 }
 
 /** Names the silent operator hosts, which may hold commands of `hosts` that this host lacks. */
-function missingBeside(state: State, hosts: HostId[]): string[] {
-  if (!hosts.some((host) => isOperator(state, host))) return [];
+function missingNotes(state: State, hosts: HostId[]): string[] {
   const missing = knownHosts(state)
     .filter((host) => !hosts.includes(host) && isOperator(state, host))
     .filter((host) => !isLive(state, host) && hostState(state, host) !== 'left');
-  return namesOf(state, missing);
-}
-
-const unheardText = (state: State, hosts: HostId[], missing: string[]): string =>
-  `${missing.join(', ')} ${missing.length > 1 ? 'do' : 'does'} not answer, and changes by ${namesOf(state, hosts).join(', ')} that are known only there`;
-
-function missingNotes(state: State, hosts: HostId[]): string[] {
-  const missing = missingBeside(state, hosts);
-  return missing.length === 0 ? [] : [`${unheardText(state, hosts, missing)} will be dropped`];
+  if (missing.length === 0 || !hosts.some((host) => isOperator(state, host))) return [];
+  const silent = `${namesOf(state, missing).join(', ')} ${missing.length > 1 ? 'do' : 'does'} not answer`;
+  return [
+    `${silent}, and changes by ${namesOf(state, hosts).join(', ')} that are known only there will be dropped: repeat those that you need`,
+  ];
 }
 
 function olderNotes(state: State, hosts: HostId[]): string[] {

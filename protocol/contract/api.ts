@@ -90,8 +90,8 @@ export interface Routes
   /** Sets and removes labels of a host. */
   'POST /hosts/:host/labels': { body: { set?: Record<string, string>; remove?: string[] }; out: HostInfo };
   /**
-   * Removes a host for good and revokes its key. `others`: more hosts, separated by commas. `force`: also a live host, or while
-   * another operator host is missing. `secrets` names the secrets that the hosts could read.
+   * Removes a host for good and revokes its key. `others`: more hosts, separated by commas. `force`: also a live host.
+   * `secrets` names the secrets that the hosts could read.
    */
   'DELETE /hosts/:host': {
     query: { others?: string; force?: boolean };

@@ -1,6 +1,5 @@
 /** An operator removes a host for good. */
 
-import { liveHosts } from '../../protocol/membership/view.ts';
 import { nextBelow } from '../../protocol/random.ts';
 import { isRemoval } from '../../protocol/records/node.ts';
 import { rowKey } from '../../protocol/records/row.ts';
@@ -48,8 +47,7 @@ function remove(mesh: Mesh, { host: name = '', other: which = '' }: Args, isLive
   const [host, other] = [hostNamed(mesh, name), hostNamed(mesh, which)];
   if (!host?.agent || !other || other.hasPower !== isLive || other.isGone) return `${which}: not now`;
   if (!mayShrink(mesh) || missesRemoval(mesh, host)) return `${which}: not now`;
-  const force = isLive || !liveHosts(stateOf(host)).includes(other.id);
-  command(mesh, host, { command: 'removeHost', host: which, force }, (result) => {
+  command(mesh, host, { command: 'removeHost', host: which, force: isLive }, (result) => {
     if (!result.ok) return;
     // If the removed host comes back, it hears of this and leaves.
     countRare(mesh.world, isLive ? 'live host removed' : 'host removed');

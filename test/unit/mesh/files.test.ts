@@ -8,7 +8,7 @@ import type { Command } from '../../../protocol/input.ts';
 import { hostState } from '../../../protocol/membership/view.ts';
 import { type Content, readContent } from '../../../protocol/objects/files/content.ts';
 import { versions } from '../../../protocol/objects/files/versions.ts';
-import type { Row } from '../../../protocol/records/row.ts';
+import { hasKey, removedReaders } from '../../../protocol/objects/keys.ts';
 import { createCrypto } from '../../../sim/machine/crypto.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import {
@@ -157,10 +157,7 @@ describe('a secret', () => {
 });
 
 describe('the row with the keys of a secret', () => {
-  const rowOf = (host: Host): Row =>
-    [...stateOf(host).table.rows.values()].find(({ group }) => group === 'Keys')!;
-
-  it('forgets removed hosts once it changes', () => {
+  it('drops the key of a removed host once it changes, and keeps that the host had one (rule S2)', () => {
     const mesh = readyMesh(2);
     const [first, gone] = [hostOf(mesh, 1), hostOf(mesh, 2)];
     commandOk(mesh, first, set('secret', 'key', 'a'));
@@ -169,7 +166,9 @@ describe('the row with the keys of a secret', () => {
     gone.isGone = true;
     const joiner = addHost(mesh);
     runUntilTrue(mesh, 15_000, () => readOn(joiner)['key'] === 'a');
-    expect(textOf(rowOf(first).body)).not.toContain(gone.id);
+    const { id } = versions(stateOf(joiner).table)[0]!;
+    expect(hasKey(stateOf(joiner), id, gone.id)).toBe(false);
+    expect(removedReaders(stateOf(joiner), id)).toContain(gone.id);
   });
 
   it('is not written again and again for a host with an unsound key', () => {

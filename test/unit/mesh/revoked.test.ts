@@ -192,20 +192,29 @@ it('removing the host that deployed everything restarts no container, also after
   expect([h1, h2].map(runningOn)).toEqual(before);
 });
 
-it('needs --force while another operator host is missing, unless that one is removed too', () => {
-  const [mesh, h1, h2, h3] = deployedByThird();
-  for (const host of [h2, h3]) cutPower(host);
-  runUntilTrue(mesh, 30_000, () => [h2, h3].every(({ id }) => hostState(stateOf(h1), id) === 'failed'));
-  const refusal = (others: string[]): string => {
-    const answer = command(mesh, h1, { command: 'removeHost', host: 'h3', others });
-    runFor(mesh, 600);
-    return JSON.stringify(answer.result);
-  };
-  expect(refusal([])).toContain('wait for h2, run `shoal host remove h3 h2` if all are gone, or add --force');
-  expect(refusal(['h9'])).toContain('"ok":false');
-  expect(knownHosts(stateOf(h1))).toHaveLength(3);
-  expect(refusal(['h2', 'h3'])).toContain('"hosts":["h3","h2"]');
-  expect(knownHosts(stateOf(h1))).toEqual([h1.id]);
+describe('of two dead hosts', () => {
+  function withTwoDead(): (host: string, ...others: string[]) => [answer: string, left: number] {
+    const [mesh, h1, h2, h3] = deployedByThird();
+    for (const host of [h2, h3]) cutPower(host);
+    runUntilTrue(mesh, 30_000, () => [h2, h3].every(({ id }) => hostState(stateOf(h1), id) === 'failed'));
+    return (host, ...others) => {
+      const answer = command(mesh, h1, { command: 'removeHost', host, others });
+      runFor(mesh, 600);
+      return [JSON.stringify(answer.result), knownHosts(stateOf(h1)).length];
+    };
+  }
+
+  it('one is removed after the other without --force, and the first removal warns', () => {
+    const remove = withTwoDead();
+    expect(remove('h3')).toEqual([expect.stringContaining('h2 does not answer, and changes by h3'), 2]);
+    expect(remove('h2')).toEqual([expect.not.stringContaining('not answer'), 1]);
+  });
+
+  it('one command removes both, or none if a name is wrong', () => {
+    const remove = withTwoDead();
+    expect(remove('h3', 'h9')).toEqual([expect.stringContaining('"ok":false'), 3]);
+    expect(remove('h3', 'h2', 'h3')).toEqual([expect.stringContaining('"hosts":["h3","h2"]'), 1]);
+  });
 });
 
 describe('with a host of an older version', () => {
