@@ -12,6 +12,7 @@ import { startDueRepairs } from './gossip/repair.ts';
 import { obeyRevocations, revokeRemoved } from './gossip/revoke.ts';
 import { spread } from './gossip/spread.ts';
 import { invariant } from './invariants.ts';
+import { forgetInvites } from './invites/records.ts';
 import { diskLoad } from './load.ts';
 import { continueHostProbes, pingUnknownHosts } from './membership/accuse.ts';
 import { seekMissing } from './membership/discovery.ts';
@@ -289,7 +290,10 @@ export function tick(state: State): void {
   startDueRepairs(state);
   resumeWhenReady(state);
   takeNextEpoch(state);
-  if (state.now >= state.gossip.nextCollectAt) endUnneeded(state);
+  if (state.now >= state.gossip.nextCollectAt) {
+    endUnneeded(state);
+    forgetInvites(state);
+  }
   collectTombstones(state);
   noteOwnLoad(state);
   review(state);

@@ -22,14 +22,26 @@ import {
   wantsConnection,
 } from './links.ts';
 
+/** Decides about hosts whose certificates are valid. */
+export interface Gate {
+  admit(
+    host: HostId,
+    chain: Certificate[],
+    passes: readonly Uint8Array[],
+  ): { refused: string } | { pass?: Uint8Array };
+  /** the passes that this host shows */
+  readonly passes: readonly Uint8Array[];
+  keep(pass: Uint8Array): void;
+}
+
 export interface Admission {
   table: LinkTable;
   ownHost: HostId;
   mesh: MeshId;
   chain: Certificate[];
   crypto: Pick<Crypto, 'verify' | 'hash'>;
-  /** returns why a valid chain is refused, or null */
-  refuse: (chain: Certificate[]) => string | null;
+  /** absent: every valid certificate is enough */
+  gate: Gate | undefined;
   /** true: this host has flooded us and is refused for a while */
   shunned: (host: HostId) => boolean;
   /** Unix ms */
@@ -74,7 +86,9 @@ async function greet(
   const greeting: Greeting = {
     ownHost: admission.ownHost,
     ownChain: encodeChain(admission.chain),
-    judge: (encoded) => judge(admission, guest, encoded),
+    ownPasses: admission.gate?.passes ?? [],
+    keep: (pass) => admission.gate?.keep(pass),
+    judge: (...shown) => judge(admission, guest, ...shown),
     choose: (host) => wantsConnection(admission.table, host),
   };
   try {
@@ -84,7 +98,11 @@ async function greet(
   }
 }
 
-function judge(admission: Admission, guest: Guest, encoded: Uint8Array): ReturnType<Judge> {
+function judge(
+  admission: Admission,
+  guest: Guest,
+  ...[encoded, passes]: Parameters<Judge>
+): ReturnType<Judge> {
   const publicKey = guest.connection.remotePeer.publicKey?.raw;
   if (!publicKey) return { refused: 'its connection has no key' };
   try {
@@ -103,8 +121,8 @@ function judge(admission: Admission, guest: Guest, encoded: Uint8Array): ReturnT
     return { refused: 'it shows an invite instead of a certificate: join with the invite first' };
   if (!sameBytes(verdict.subject, publicKey)) return { refused: 'its certificate belongs to another key' };
   if (admission.shunned(verdict.host)) return { refused: 'it sent this host too many messages a moment ago' };
-  const refused = admission.refuse(guest.chain);
-  return refused === null ? { host: verdict.host } : { refused };
+  const answer = admission.gate?.admit(verdict.host, guest.chain, passes) ?? {};
+  return 'refused' in answer ? answer : { host: verdict.host, ...answer };
 }
 
 /**

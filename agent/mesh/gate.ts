@@ -3,37 +3,21 @@ import { removedTargets } from '../../protocol/gossip/removed.ts';
 import { isRevoked, restsOnRevoked } from '../../protocol/membership/revoked.ts';
 import { removedHosts } from '../../protocol/records/merge.ts';
 import type { State } from '../../protocol/state.ts';
-import { restsOnEndedInvite } from '../../protocol/swarm/rotation.ts';
 import type { Certificate } from '../../protocol/trust/certificate.ts';
 import { keyId } from '../../protocol/trust/crypto.ts';
 import type { Loop } from '../loop/loop.ts';
 import { everySeconds } from '../system/periodic.ts';
 import type { Standing } from './cutoff.ts';
-import type { Mesh, MeshOptions } from './mesh.ts';
+import type { Mesh } from './mesh.ts';
 
 const VISIT_EVERY_S = 15;
 
-function standingOf(state: State, chain: Certificate[]): Standing {
+export function standingOf(state: State, chain: Certificate[]): Standing {
   // Most meshes have removed nobody, and each link is judged once a second.
   if (removedHosts(state.table).size === 0 && !state.table.kinds.has('revocation')) return 'member';
   if (chain[0] && isRevoked(state, keyId(chain[0].subject, state.crypto.hash))) return 'removed';
   return restsOnRevoked(state, chain) ? 'void' : 'member';
 }
-
-function refusalOf(state: State, chain: Certificate[]): string | null {
-  const standing = standingOf(state, chain);
-  // A removed host passes whatever its invite, or it would never learn of its removal.
-  if (standing === 'removed') return null;
-  if (standing === 'void') return 'its invite comes from a host that was removed: ask a member for a new one';
-  return restsOnEndedInvite(state, chain) ? 'its invite was revoked: ask for a new one' : null;
-}
-
-/** `core.read` is null until the loop runs, and no peer is admitted before. */
-export const gateOf = (core: { read: Loop['read'] | null }): Pick<MeshOptions, 'refuse' | 'standing'> => ({
-  refuse: (chain) =>
-    core.read ? core.read((state) => refusalOf(state, chain)) : 'the agent is still starting',
-  standing: (chain) => core.read?.((state) => standingOf(state, chain)) ?? 'void',
-});
 
 /** Dials removed hosts until the returned function is called. Two sides that have removed each other would otherwise never meet. */
 export const keepVisitingRemoved = (mesh: Mesh, loop: Loop): (() => void) =>

@@ -107,8 +107,7 @@ export interface MeshOptions {
   /** port 0: the system chooses */
   listen: Address;
   events: MeshEvents;
-  /** returns why the handshake refuses a valid chain, or null */
-  refuse?: (chain: Certificate[]) => string | null;
+  gate?: Admission['gate'];
   /** asked for each call, and for all connections once a second and when the members change */
   standing?: (chain: Certificate[]) => Standing;
   /** Unix ms */
@@ -190,7 +189,7 @@ function assemble(options: MeshOptions): Parts {
     mesh: options.mesh,
     chain: options.chain,
     crypto: options.crypto,
-    refuse: options.refuse ?? (() => null),
+    gate: options.gate,
     shunned: (host) => performance.now() < (parts.shunned.get(host) ?? 0),
     budgets: new Map(),
     wall: options.wall ?? Date.now,

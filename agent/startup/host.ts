@@ -16,6 +16,7 @@ import type { EntryOptions, Host } from '../host.ts';
 import { resetAddress } from '../joining/advertised.ts';
 import { beginEncrypted } from '../joining/encryption.ts';
 import { getIn, withdraw } from '../joining/get-in.ts';
+import { forgetPasses } from '../joining/let-in.ts';
 import { forgetEvents } from '../loop/events.ts';
 import { stopOwnContainers } from '../loop/retire.ts';
 import type { Member } from '../member.ts';
@@ -302,5 +303,6 @@ function forget(dataDir: string): void {
   rmSync(join(dataDir, 'store'), { recursive: true, force: true });
   forgetEvents(dataDir);
   forgetHistory(dataDir);
+  forgetPasses(dataDir);
   resetAddress(dataDir);
 }

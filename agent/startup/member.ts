@@ -28,6 +28,7 @@ import { type Images, openImages } from '../images/open.ts';
 import { withTransfers } from '../images/transfers.ts';
 import { withMesh } from '../images/with-mesh.ts';
 import { type Advertised, openAdvertised } from '../joining/advertised.ts';
+import { openGate } from '../joining/let-in.ts';
 import { openEventRing } from '../loop/events.ts';
 import { createInbox } from '../loop/inbox.ts';
 import { createLoop, type Drivers, type Loop } from '../loop/loop.ts';
@@ -35,7 +36,7 @@ import { retirable } from '../loop/retire.ts';
 import { type Held, openStore } from '../loop/store.ts';
 import { traced } from '../loop/trace.ts';
 import type { Member } from '../member.ts';
-import { gateOf, keepVisitingRemoved } from '../mesh/gate.ts';
+import { keepVisitingRemoved, standingOf } from '../mesh/gate.ts';
 import { createMesh, type Mesh } from '../mesh/mesh.ts';
 import { type Multicast, openMulticast } from '../mesh/multicast.ts';
 import { createSeeds } from '../mesh/seeds.ts';
@@ -334,7 +335,8 @@ function openMesh(
     chain: identity.chain,
     crypto,
     listen: settings.listen,
-    ...gateOf(inbox),
+    gate: openGate(settings.dataDir, identity.host, inbox, log),
+    standing: (chain) => inbox.read?.((state) => standingOf(state, chain)) ?? 'void',
     events: {
       peerUp: (host, { address, port, inbound }) => {
         inbox.post({ kind: 'peerUp', host, address, ...(!inbound && { port }) });

@@ -13,7 +13,7 @@ export type InviteOrder =
   | { command: 'removeInvites'; invites: (string | InviteNote)[] };
 
 export function executeOnInvites(state: State, order: InviteOrder): object | Failure {
-  const older = refuseBelowLevel(state, 'revocation');
+  const older = refuseBelowLevel(state, 'invites');
   const notes = older && {
     notes: [`older hosts admit by any invite, however old or used: ${older.message}`],
   };

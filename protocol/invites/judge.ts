@@ -1,7 +1,7 @@
 /** Decides whether a host that shows a valid chain of certificates may connect (rules T6, T10, T11). */
 import { hostName } from '../membership/view.ts';
 import type { InviteNote } from '../objects/types/invite.ts';
-import { idsOf } from '../records/table.ts';
+import { hasServiceRows } from '../services/rows.ts';
 import type { State } from '../state.ts';
 import type { Millis } from '../time.ts';
 import { type Certificate, decodeChain, sameBytes, spanText } from '../trust/certificate.ts';
@@ -70,7 +70,5 @@ export function canJudge({ gossip, identity, crypto, table }: State): boolean {
   if (inviters.length > 0)
     return inviters.some(({ subject }) => gossip.members.has(keyId(subject, crypto.hash)));
   // The first host has no inviter to miss, but each invite that it makes leaves a row.
-  return (
-    [...gossip.members.keys()].some((host) => host !== identity.self) || idsOf(table, 'service').length > 0
-  );
+  return [...gossip.members.keys()].some((host) => host !== identity.self) || hasServiceRows(table);
 }

@@ -17,6 +17,8 @@ const FEATURES = {
   revocation: { level: 2, title: 'older hosts obey no revocation: putting a removed host out' },
   /** rules S3, T12 */
   confirmedWorkers: { level: 2, title: 'limiting the secrets and rollbacks of workers' },
+  /** rule T10 */
+  invites: { level: 2, title: 'enforcing the limits of invites' },
 } satisfies Record<string, { level: number; title: string }>;
 type Feature = keyof typeof FEATURES;
 

@@ -1,4 +1,5 @@
 /** All types of objects. To add one, write its file in `types/` and add a line here. */
+
 import type { FileKind } from '../contract/files.ts';
 import type { ObjectType } from './type.ts';
 import { account } from './types/account.ts';
@@ -7,6 +8,7 @@ import { challenge } from './types/challenge.ts';
 import { config } from './types/config.ts';
 import { domainSettings } from './types/domain-settings.ts';
 import { encryption } from './types/encryption.ts';
+import { madeInvites, removedInvite } from './types/invite.ts';
 import { login } from './types/login.ts';
 import { meshSetting } from './types/mesh-setting.ts';
 import { network } from './types/network.ts';
@@ -29,6 +31,8 @@ export const FILE_TYPES = {
 export const TYPES: ObjectType[] = [
   ...Object.values(FILE_TYPES),
   encryption,
+  madeInvites,
+  removedInvite,
   meshSetting,
   network,
 ];

@@ -4,7 +4,7 @@ import type { Entry } from '../records/kind.ts';
 import { isOverwritten } from '../records/overwritten.ts';
 import type { Row } from '../records/row.ts';
 import type { ServiceBody } from '../records/service.ts';
-import { entriesOf, entryOf, latest, type Table } from '../records/table.ts';
+import { entriesOf, entryOf, idsOf, latest, type Table } from '../records/table.ts';
 import type { State } from '../state.ts';
 
 type Group = Entry<ServiceBody>;
@@ -23,3 +23,6 @@ export const groupRowBy = (table: Table, id: string, group: string, origin: Host
 
 export const isServiceOverwritten = (state: State, id: string, groups: string[]): boolean =>
   isOverwritten(state, 'service', id, groups);
+
+/** True once any service or object was stored, even if it has been removed since. */
+export const hasServiceRows = (table: Table): boolean => idsOf(table, 'service').length > 0;

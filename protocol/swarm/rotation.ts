@@ -10,7 +10,6 @@ import { writeAt } from '../records/write.ts';
 import type { State } from '../state.ts';
 import type { Hlc } from '../time.ts';
 import type { Certificate, Role } from '../trust/certificate.ts';
-import { keyId } from '../trust/crypto.ts';
 
 const groupOf = (role: Role): string => labelGroup(`${ROTATED_PREFIX}${role}`);
 
@@ -25,14 +24,3 @@ export const inviteSerial = (rotation: Hlc, random: string): string => `${rotati
 
 /** Invites of older versions name no rotation. */
 export const rotationIn = ({ serial }: Certificate): Hlc => Number(/^(\d+)-/.exec(serial)?.[1] ?? 0);
-
-/**
- * True if a revoked invite has signed a host that is not a member. The whole chain counts, since the holder
- * of an old invite could make up a host and let that host sign a new invite.
- */
-export const restsOnEndedInvite = (state: State, chain: readonly Certificate[]): boolean =>
-  chain.some(({ subject }, at) => {
-    const signer = chain[at + 1];
-    const isEnded = signer?.kind === 'invite' && rotationIn(signer) < rotationOf(state, signer.role);
-    return isEnded && !state.gossip.members.has(keyId(subject, state.crypto.hash));
-  });

@@ -6,7 +6,7 @@ import { createHost, deploy, endAgent, endAll, inviteOf, on, startAgent, until }
 
 afterAll(endAll);
 
-it('a removed host stops its tasks and leaves when its agent returns, and can join again', async () => {
+it('a removed host stops its tasks and leaves when its agent returns, and can join again by a new invite', async () => {
   const [first, away] = [await createHost('first'), await createHost('away')];
   await startAgent(first);
   const before = await startAgent(away);
@@ -22,7 +22,10 @@ it('a removed host stops its tasks and leaves when its agent returns, and can jo
   await startAgent(away);
   await until('it has left', async () => (await on(away, 'hosts')).err.includes('was removed from the mesh'));
   expect(runs()).toBe(0);
-  await until('it is let in again', async () => (await on(away, 'join', invite)).code === 0);
+  await until('its invite is refused', async () =>
+    (await on(away, 'join', invite)).err.includes('its invite was revoked'),
+  );
+  expect(await on(away, 'join', await inviteOf(first))).toMatchObject({ code: 0 });
   const found = JSON.parse((await on(first, 'hosts', '--json')).out).data;
   expect(found.map(({ name }: { name: string }) => name).toSorted()).toEqual(['away', 'first']);
 });

@@ -1,5 +1,7 @@
 /** Starts nodes of several meshes in this process on 127.0.0.1, each with a record of what it received. */
+
 import { connect, createServer, type Socket } from 'node:net';
+import type { Gate } from '../../agent/mesh/admission.ts';
 import {
   type CallStream,
   createMesh,
@@ -55,7 +57,7 @@ export interface NodeOptions {
   /** sent instead of the party's own chain */
   chain?: Certificate[];
   port?: number;
-  refuse?: MeshOptions['refuse'];
+  gate?: Gate;
   standing?: MeshOptions['standing'];
   idleMs?: number;
 }
@@ -72,7 +74,7 @@ export async function startNode(root: Root, options: NodeOptions = {}): Promise<
     chain: options.chain ?? party.chain,
     crypto,
     listen: { address: '127.0.0.1', port: options.port ?? 0 },
-    ...(options.refuse && { refuse: options.refuse }),
+    ...(options.gate && { gate: options.gate }),
     ...(options.standing && { standing: options.standing }),
     ...(options.idleMs !== undefined && { idleMs: options.idleMs }),
     log: (line) => seen.log.push(line),

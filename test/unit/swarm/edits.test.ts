@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { Command } from '../../../protocol/input.ts';
+import { refuseStranger } from '../../../protocol/invites/judge.ts';
 import { labelsOf } from '../../../protocol/membership/view.ts';
 import { readContent } from '../../../protocol/objects/files/content.ts';
 import { newestOf } from '../../../protocol/objects/files/versions.ts';
@@ -22,7 +23,7 @@ import { fromGoJson } from '../../../protocol/swarm/go-json.ts';
 import { isFileOverwritten, isNetworkOutdone } from '../../../protocol/swarm/lost-edits.ts';
 import { swarmNetworks } from '../../../protocol/swarm/networks.ts';
 import { type NodeSpec, swarmNodes } from '../../../protocol/swarm/nodes.ts';
-import { inviteSerial, restsOnEndedInvite, rotationOf } from '../../../protocol/swarm/rotation.ts';
+import { inviteSerial, rotationOf } from '../../../protocol/swarm/rotation.ts';
 import { swarmService } from '../../../protocol/swarm/services.ts';
 import { withDefaults } from '../../../protocol/swarm/shown-spec.ts';
 import { formerTask, swarmTasks } from '../../../protocol/swarm/tasks.ts';
@@ -294,12 +295,13 @@ it('settings of the swarm from both sides of a partition are all kept, and a rot
   expect(idleSettings(state)).toEqual(['SnapshotInterval']);
   expect(swarmNodes(state)).toHaveLength(2);
 
-  const [member] = decodeChain(state.identity.chain) as [Certificate];
+  const [member, first] = decodeChain(state.identity.chain) as [Certificate, Certificate];
   const stranger = { ...member, subject: new Uint8Array(32) };
   const invite = (role: Role, serial: string): Certificate => ({ ...member, kind: 'invite', role, serial });
   const ended = invite('worker', inviteSerial(0, 'a'));
   const fresh = invite('worker', inviteSerial(rotationOf(state, 'worker'), 'b'));
-  const isRefused = (...chain: Certificate[]): boolean => restsOnEndedInvite(state, chain);
+  const isRefused = (...chain: Certificate[]): boolean =>
+    refuseStranger(state, [...chain, first], state.wall) !== null;
   expect(isRefused(stranger, ended)).toBe(true);
   expect(isRefused(stranger, invite('worker', '123456789012345678901234'))).toBe(true);
   expect(isRefused(stranger, fresh, stranger, ended)).toBe(true);
