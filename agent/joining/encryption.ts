@@ -3,13 +3,12 @@ import { INSTALL_TEXT } from '../../protocol/contract/encryption.ts';
 import { isEncrypted } from '../../protocol/network/encrypted.ts';
 import { encryption, OVERLAY } from '../../protocol/objects/types/encryption.ts';
 import type { Member } from '../member.ts';
-import { driverFinder } from '../network/wireguard-device.ts';
 import { commandAt } from '../requests/handler.ts';
 
 /** Returns why this host cannot encrypt, or null. */
 async function lackOf({ loop, network }: Member): Promise<string | null> {
   if (loop.read((state) => state.config.network))
-    return (await driverFinder()())
+    return (await network?.canEncrypt())
       ? null
       : `this host has no WireGuard: ${INSTALL_TEXT.replace(' there', '')}`;
   return `this host has ${network?.status().trouble ?? 'no overlay network, which needs Docker on this machine'}`;
