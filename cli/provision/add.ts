@@ -200,8 +200,9 @@ async function enter(host: Addition, mesh: Mesh | null): Promise<void> {
   const ran = await runWithAgent(shell, command, invite ?? '');
   if (ran.code !== 0) {
     tellFirewall(context, host.facts, mesh?.hosts ?? []);
+    const why = reasonOf(ran).includes('--encrypt') ? ` (encryption is needed ${host.encrypts})` : '';
     throw refusal(
-      `${shell.name} is installed, but ${mesh ? 'cannot join' : 'cannot make a mesh'}: ${reasonOf(ran)}`,
+      `${shell.name} is installed, but ${mesh ? 'cannot join' : 'cannot make a mesh'}: ${reasonOf(ran)}${why}`,
     );
   }
   for (const note of dataOf<{ notes?: string[] }>(ran.out)?.notes ?? [])
@@ -249,10 +250,6 @@ function tellNotes(host: Addition, agent: Ping, others: readonly HostInfo[]): vo
     context.tell(`warning: ${agent.host} has no systemd, so its agent will not start after a reboot`);
   if (changes.includes('created') && host.encrypts !== undefined)
     context.tell(`note: encryption is on: firewalls between the hosts must let UDP ${WIREGUARD_PORT} pass`);
-  if (changes.includes('created'))
-    context.tell(
-      `note: move the mesh's root key, root-${agent.mesh}.key in the data folder of ${agent.host}, to a safe place`,
-    );
   if (others.some((other) => versionText(other) !== versionText(agent)))
     context.tell('note: the hosts differ in version: `shoal host upgrade --all` gives them the same');
 }

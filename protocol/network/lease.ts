@@ -84,7 +84,10 @@ export function keepLease(state: State): void {
   if (!local.isReady) return;
   if (hostBody(state, state.self)?.left !== false) return;
   const own = leasesOf(state).of.get(state.self);
-  if (!config.network) return own?.settled ? writeLease(state, { ...own, settled: false }) : undefined;
+  if (!config.network)
+    return own?.settled || own?.wireGuard || own?.plainWith
+      ? writeLease(state, { ...own, settled: false })
+      : undefined;
   if (!own && isAskingItsWay(state)) return;
   if (!own || leasesOf(state).holders.get(own.block) !== own) return claimBlock(state, config.network);
   if (network.fullAt !== NEVER_FULL) Object.assign(network, { failure: null, fullAt: NEVER_FULL });

@@ -16,6 +16,8 @@ export function encryptionFields(
   { holders }: Leases,
   own: LeaseBody | undefined,
 ): Pick<LeaseBody, 'wireGuard' | 'plainWith'> {
+  // A host without the overlay network cannot follow the setting, so it must not count as encrypted.
+  if (!state.config.network) return { wireGuard: undefined, plainWith: undefined };
   const { up } = state.network;
   const wireGuard = up ? up.wireGuard : own?.wireGuard;
   if (!isEncrypted(state)) return { wireGuard, plainWith: undefined };

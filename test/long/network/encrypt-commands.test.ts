@@ -90,6 +90,28 @@ describe.skipIf(!available().ok)('two hosts, of which one has no wg at first', (
     expect(await shoal(2, 'network', 'encrypt', 'off')).toEqual(failing('of shop_back, vault'));
   });
 
+  it('start no task after a boot before the tunnel leads into WireGuard', async () => {
+    await bed.kill(2);
+    await bed.raise(2, { agent: false });
+    const tasks = async () => ok(await bed.docker(2, 'ps', '--quiet'));
+    expect(await tasks()).toBe('');
+    await bed.startAgent(2);
+    await expect.poll(tasks, { timeout: scene.HEAL_MS, interval: 50 }).not.toBe('');
+    expect(await sh(2, 'bridge fdb show dev shoalvx')).not.toContain(bed.host(1).address);
+    expect(await sh(2, 'nft list chain ip shoal leaving')).toContain('drop');
+    await poll(() => shoal(1, 'doctor')).toEqual(passing('encrypted: 1 of 1 pairs'));
+  });
+
+  it('call a host cut off whose agent starts without the overlay network', async () => {
+    await bed.stopAgent(2);
+    await bed.startAgent(2, { extraFlags: ['--network', 'none'] });
+    await poll(() => shoal(1, 'doctor')).toEqual(failing('h1 <-> h2 +cut off.*h2 has no overlay network'));
+    expect(await shoal(1, 'network', 'ls')).toMatch(/shop_back +partly/);
+    await bed.stopAgent(2);
+    await bed.startAgent(2);
+    await poll(() => shoal(1, 'doctor')).toEqual(passing('encrypted: 1 of 1 pairs'));
+  });
+
   it('restore the setting before the services, or no service', async () => {
     expect(await shoal(1, 'backup', file('mesh.json'))).toEqual(passing(''));
     for (const host of [2, 1]) expect(await shoal(host, 'leave', '--force')).toEqual(passing(''));

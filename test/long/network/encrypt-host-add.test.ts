@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { REPO } from '../../hosts/agent.ts';
 import { type Bed, ok, raiseBed } from '../../hosts/bed.ts';
-import { run } from '../../hosts/run.ts';
+import { PLAIN_ENV, run } from '../../hosts/run.ts';
 import { available } from '../../hosts/setup.ts';
 import { PACK_MS } from '../upgrade/released.ts';
 import { type Laptop, makeLaptop, makeServer, withoutSshd } from '../upgrade/ssh-hosts.ts';
@@ -53,5 +53,15 @@ describe.skipIf(!available().ok || withoutSshd !== undefined)('two bare hosts wi
     expect(await add(2, '--no-encrypt')).toMatch(/the mesh's encryption is on.*code 1$/s);
     expect(await add(2, '--install-packages')).toMatch(/1 other host are ok\ncode 0$/);
     expect(await shoal('doctor')).toMatch(/h1 <-> h2 +encrypted.*code 0$/s);
+  });
+
+  it('become a plain mesh with --no-encrypt, which is warned of and can change over', async () => {
+    for (const host of [2, 1])
+      ok(await bed.exec(host, ['shoal', 'leave', '--force'], { env: { ...PLAIN_ENV, SHOAL_SOCKET: '' } }));
+    const made = await add(1, '--new-mesh', '--no-encrypt');
+    expect(made).toMatch(/code 0$/);
+    expect(made).not.toContain('encryption is on');
+    expect(await add(2)).toMatch(/is not encrypted, and uses public addresses.*code 0$/s);
+    expect(await shoal('network', 'encrypt', 'on')).toMatch(/all 2 hosts is encrypted.*code 0$/s);
   });
 });

@@ -110,6 +110,18 @@ it('a failed host counts as not encrypted until it returns, and a new one withou
   expect(freshness(first(mesh)).warnings).toEqual([expect.stringMatching(/cut off .* h4 has no WireGuard/)]);
 });
 
+it('a host that gives up its overlay network is cut off, and holds up no `off`', () => {
+  const mesh = meshOf('works', 'works');
+  expect(refusal(mesh, turn(true))).toBeNull();
+  runUntilTrue(mesh, 10_000, () => info(mesh).traffic === 'encrypted');
+  Object.assign(hostOf(mesh, 2).config, { network: null });
+  install(mesh, 'works', 'works');
+  expect(mixedText(info(mesh))).toMatch(/^the containers of h2 are cut off, since h2 has no overlay network/);
+  expect(refusal(mesh, turn(false))).toBeNull();
+  runUntilTrue(mesh, 10_000, () => info(mesh).traffic === 'plain');
+  expect(refusal(mesh, turn(true))).toMatch(/^h2 has no overlay network/);
+});
+
 it('encrypted networks need the setting, and keep it on', () => {
   const mesh = meshOf('works', 'works');
   for (const what of [NETWORK, DEPLOY])
