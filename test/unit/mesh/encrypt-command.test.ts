@@ -122,6 +122,16 @@ it('a host that gives up its overlay network is cut off, and holds up no `off`',
   expect(refusal(mesh, turn(true))).toMatch(/^h2 has no overlay network/);
 });
 
+it('the setting outlasts the removal of the host that gave it, also for a host that joins later', () => {
+  const mesh = meshOf('works', 'works');
+  commandOk(mesh, hostOf(mesh, 2), turn(true));
+  runUntilTrue(mesh, 10_000, () => info(mesh).traffic === 'encrypted');
+  expect(refusal(mesh, { command: 'removeHost', host: 'h2', force: true })).toBeNull();
+  const late = addHost(mesh, hostOf(mesh, 1));
+  runFor(mesh, 10_000);
+  expect([info(mesh).isOn, encryptionInfo(stateOf(late)).isOn]).toEqual([true, true]);
+});
+
 it('encrypted networks need the setting, and keep it on', () => {
   const mesh = meshOf('works', 'works');
   for (const what of [NETWORK, DEPLOY])
