@@ -2,13 +2,14 @@
 
 import { FILE_KINDS } from '../../protocol/contract/files.ts';
 import type { Event } from '../../protocol/input.ts';
+import { listInvites, overuseTexts } from '../../protocol/invites/list.ts';
 import { readContent } from '../../protocol/objects/files/content.ts';
 import { TYPES } from '../../protocol/objects/index.ts';
 import { list } from '../../protocol/objects/store.ts';
 import { backupHosts, backupNetworks, backupServices, backupVolumes } from '../../protocol/queries/backup.ts';
 import { listDomains } from '../../protocol/queries/domains.ts';
 import { listFiles } from '../../protocol/queries/files.ts';
-import { freshness, listHosts } from '../../protocol/queries/hosts.ts';
+import { agentFaults, freshness, listHosts } from '../../protocol/queries/hosts.ts';
 import { serviceDetail } from '../../protocol/queries/services.ts';
 import { tasksOf } from '../../protocol/queries/tasks.ts';
 import { detailedHistory } from '../../protocol/queries/versions.ts';
@@ -40,6 +41,7 @@ export function openHost(): Host {
   });
   host.disk.rows = new Map(rows.map((row) => [rowKey(row), row]));
   host.disk.meta = meta;
+  host.net.wireGuard = 'works';
   start(host);
   return host;
 }
@@ -76,6 +78,7 @@ export function examine(host: Host): void {
 // biome-ignore format: one line for each family
 const OF_MESH = [
   listHosts, freshness, listVolumes, listDomains, listTroubles,
+  agentFaults, listInvites, overuseTexts,
   backupHosts, backupNetworks, backupServices, backupVolumes,
   swarmCluster, swarmNetworks, swarmNodes,
 ];

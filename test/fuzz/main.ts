@@ -10,6 +10,7 @@ import type { Job, News } from './worker.ts';
 const USAGE = 'npm run fuzz -- [--surface NAME] [--seed 1] [--count 10000] | --replay FILE';
 /** A round takes less than a second. The limit is processor time, so that a busy machine shows no hang. */
 const HANG_SECONDS = 30;
+const PROGRESS_MS = 60_000;
 
 function readJobs(): Job[] {
   const text = { type: 'string' } as const;
@@ -60,6 +61,9 @@ async function run(job: Job): Promise<void> {
     else if (news.kind === 'fault') report(news.inputs, news.fault);
     else Object.assign(seen, { given: seen.given + news.given, taken: seen.taken + news.taken });
   });
+  const counts = (): string =>
+    `${surface}: ${seen.given} inputs, ${seen.taken} taken, ${seen.faults} faults, ${Math.round(busySeconds() - seen.from)} s of processor time`;
+  const progress = setInterval(() => console.error(`so far ${counts()}`), PROGRESS_MS);
   const end = (): void => void worker.terminate();
   interrupted.signal.onabort = end;
   const watch = setInterval(() => {
@@ -71,10 +75,8 @@ async function run(job: Job): Promise<void> {
   await new Promise((resolve) => worker.once('exit', resolve));
   removeFolders();
   clearInterval(watch);
-  const seconds = Math.round(busySeconds() - seen.from);
-  console.log(
-    `${surface}: ${seen.given} inputs, ${seen.taken} taken, ${seen.faults} faults, ${seconds} s of processor time`,
-  );
+  clearInterval(progress);
+  console.log(counts());
 }
 
 let jobs: Job[] = [];

@@ -3,7 +3,7 @@ import type { ServiceSpec } from '../../protocol/contract/spec.ts';
 import type { Command } from '../../protocol/input.ts';
 import type { Row } from '../../protocol/records/row.ts';
 import { read } from '../../sim/machine/disk.ts';
-import { cutPower } from '../../sim/machine/host.ts';
+import { cutPower, killAgent, startAgent } from '../../sim/machine/host.ts';
 import { commandOk, createMesh, runFor, serviceSpec } from '../../sim/mesh/mesh.ts';
 import { service } from '../unit/mesh/releases.ts';
 
@@ -41,7 +41,13 @@ const db = serviceSpec('shop_db', 1, {
   },
 });
 
+const invite = (id: string): Command => ({
+  command: 'recordInvite',
+  invite: { id, role: 'worker', expiresAt: 2e12, uses: 1, rotation: 0, isToken: false },
+});
+
 const BEFORE: Command[] = [
+  invite('first'),
   file('config', 'a.conf'),
   file('secret', 'password'),
   {
@@ -64,6 +70,9 @@ const AFTER: Command[] = [
   { command: 'setAvailability', host: 'h4', availability: 'drain' },
   { command: 'removeServices', services: ['app'] },
   { command: 'removeHost', host: 'h3' },
+  invite('second'),
+  { command: 'removeInvites', invites: ['first'] },
+  { command: 'putObject', type: 'encryption', name: 'overlay', value: { isOn: true } },
 ];
 
 function play() {
@@ -73,6 +82,12 @@ function play() {
   const rows = new Set<Row>();
   operator!.tap = { persist: ({ put }) => put.forEach((row) => void rows.add(row)), engine: () => undefined };
   runFor(mesh, 4_000);
+  for (const host of mesh.hosts) {
+    host.net.wireGuard = 'works';
+    killAgent(host);
+    startAgent(host);
+  }
+  runFor(mesh, 8_000);
   for (const order of BEFORE) commandOk(mesh, operator!, order);
   runFor(mesh, 6_000);
   const stored = { ...read(own!.disk), now: mesh.world.now, config: own!.config };

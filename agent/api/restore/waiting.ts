@@ -12,8 +12,9 @@ export async function waitingServices(
   specs: readonly ServiceSpec[],
   liveHosts: number,
 ): Promise<Map<string, string>> {
-  const { data: all } = await routes.call('GET /tasks');
   const reasons = new Map<string, string>();
+  if (specs.length === 0) return reasons;
+  const { data: all } = await routes.call('GET /tasks');
   for (const spec of specs) {
     const tasks = all.filter(({ service }) => service === spec.Name);
     const hasPending = tasks.some(({ state }) => state === 'pending');

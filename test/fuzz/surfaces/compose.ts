@@ -1,7 +1,7 @@
 /** Compose files, through the loader and the agent's check of the specifications. */
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { parse } from 'yaml';
+import { parse, stringify } from 'yaml';
 import { loadCompose } from '../../../cli/compose/load.ts';
 import { ComposeError } from '../../../cli/compose/report.ts';
 import type { Random } from '../../../protocol/random.ts';
@@ -23,18 +23,40 @@ const TEXTS = [
 const PROJECTS = TEXTS.map((text) => parse(text, { merge: true, maxAliasCount: -1, logLevel: 'silent' }));
 const DONORS = donorsOf(PROJECTS);
 
-/** Each sample has one service of a project, which keeps the file short. */
+const PARTS = ['volumes', 'networks', 'secrets', 'configs'];
+
+/** Returns a project with one service, and only with what that service names. Of other services it keeps the image. */
+function around(project: Record<string, object | null>, name: string, service: unknown) {
+  const text = JSON.stringify(service);
+  const named = (key: string) =>
+    Object.entries(project[key] ?? {}).filter(([other]) => new RegExp(`[":]${other}[":]`).test(text));
+  const parts = PARTS.filter((key) => named(key).length > 0).map((key) => [
+    key,
+    Object.fromEntries(named(key)),
+  ]);
+  const others = Object.fromEntries(named('services').map(([other]) => [other, { image: 'other' }]));
+  return { ...Object.fromEntries(parts), services: { ...others, [name]: service } };
+}
+
+/** Most of the time goes into reading YAML, so most inputs are short. */
 const SAMPLES = PROJECTS.flatMap((project) =>
-  Object.entries(project.services ?? {}).map(([name, service]) => ({ project, name, service })),
+  Object.entries(project.services ?? {}).map(([name, service]) => ({
+    name,
+    project: around(project, name, service),
+  })),
 );
+const SHORT_TEXTS = SAMPLES.map(({ project }) => stringify(project));
 
 function make(random: Random): Uint8Array {
-  if (chance(random, 0.02)) return mutateBytes(random, Buffer.from(pick(random, TEXTS)));
-  if (chance(random, 0.1)) return Buffer.from(mutateText(random, pick(random, TEXTS)));
-  const { project, name, service } = pick(random, SAMPLES);
+  const isWhole = chance(random, 0.15);
+  const text = pick(random, isWhole ? TEXTS : SHORT_TEXTS);
+  if (chance(random, 0.02)) return mutateBytes(random, Buffer.from(text));
+  if (chance(random, 0.1)) return Buffer.from(mutateText(random, text));
+  const { project, name } = pick(random, SAMPLES);
+  const { services } = project;
   const changed = chance(random, 0.15)
-    ? mutate(random, project, DONORS)
-    : { ...project, services: { [name]: mutate(random, service, DONORS) } };
+    ? mutate(random, isWhole ? pick(random, PROJECTS) : project, DONORS)
+    : { ...project, services: { ...services, [name]: mutate(random, services[name], DONORS) } };
   // JSON is YAML too, and much faster to write.
   return Buffer.from(JSON.stringify(changed));
 }

@@ -39,16 +39,35 @@ const options = Object.entries(MADE).map(([key, [value]]) => ({
   body: encode({ writes: 9, value: specWith({ [key]: value }).TaskTemplate }),
 }));
 
-const FAMILIES = [SAMPLE.rows, drawn, options].map((all) =>
+/** Objects and revocations are few among the sample's rows, so they are a family of their own too. */
+const rare = SAMPLE.rows.filter(({ kind, group }) => kind === 'revocation' || group === 'Object');
+
+const FAMILIES = [SAMPLE.rows, drawn, options, rare].map((all) =>
   all.map((row) => ({ row, body: decode(row.body) })),
 );
-const DONORS = donorsOf(FAMILIES.flat().map(({ body }) => body));
+type ObjectBody = { value: { content: Uint8Array } };
+const contentOf = (body: unknown): unknown => decode((body as ObjectBody).value.content);
+const isObject = ({ row, body }: { row: Row; body: unknown }): boolean =>
+  row.group === 'Object' && (body as ObjectBody).value != null;
+
+const SAMPLES = FAMILIES.flat();
+const DONORS = donorsOf(
+  SAMPLES.map((sample) => (isObject(sample) ? [sample.body, contentOf(sample.body)] : sample.body)),
+);
 const NOW = Math.max(...SAMPLE.rows.map(({ hlc }) => hlc));
 
+/** The content of an object is encoded once more, so a change of the body alone would seldom reach its fields. */
+function withChangedContent(random: Random, body: ObjectBody): ObjectBody {
+  const content = encode(mutate(random, contentOf(body), DONORS));
+  return { ...body, value: { ...body.value, content } };
+}
+
 function make(random: Random, index: number): Uint8Array {
-  const { row: sample, body } = pick(random, FAMILIES[pick(random, [0, 0, 0, 0, 1, 2])]!);
+  const { row: sample, body } = pick(random, FAMILIES[pick(random, [0, 0, 0, 0, 1, 2, 3])]!);
   const row: Row = { ...sample, epoch: 1, seq: 1_000 + index, hlc: NOW + index };
-  if (chance(random, 0.8)) row.body = encode(mutate(random, body, DONORS));
+  if (isObject({ row, body }) && chance(random, 0.6))
+    row.body = encode(withChangedContent(random, body as ObjectBody));
+  else if (chance(random, 0.8)) row.body = encode(mutate(random, body, DONORS));
   if (chance(random, 0.03)) row.body = mutateBytes(random, row.body);
   // A row with the host's own key makes it begin a new epoch or leave, so few rounds should have one.
   if (chance(random, row.origin === hostIdOf('h1') ? 0.97 : 0.05)) row.origin = hostIdOf(pick(random, PEERS));
@@ -62,7 +81,7 @@ function make(random: Random, index: number): Uint8Array {
 }
 
 export const surface: Surface = {
-  round: 100,
+  round: 200,
   make,
   open() {
     const host = openHost();
