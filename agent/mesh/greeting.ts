@@ -3,6 +3,7 @@
  * host with the lower id decides whether to use this connection. So two hosts that dial each other at once agree on one
  * connection, and a host that restarts replaces its old connection.
  */
+import { escapeBreaks } from '../../protocol/contract/line-breaks.ts';
 import { MOST_PASSES, PASS_BYTES } from '../../protocol/invites/pass.ts';
 import { decode, encode } from '../../protocol/wire/codec.ts';
 import { bytes, list, object, oneOf, optional, text } from '../../protocol/wire/shape.ts';
@@ -60,7 +61,7 @@ async function judged(stream: CallStream, greeting: Greeting): Promise<Admitted>
     return verdict;
   }
   await say(stream, { refused: verdict.refused });
-  throw new Error(`the peer is not a member: ${verdict.refused}`);
+  throw new Error(`the peer is not a member: ${escapeBreaks(verdict.refused)}`);
 }
 
 async function decide(stream: CallStream, greeting: Greeting, host: string): Promise<Outcome> {
@@ -89,6 +90,7 @@ async function hear(stream: CallStream): Promise<Note> {
   const message = await stream.read();
   if (!message) throw new Error('the peer disconnected during the handshake');
   const note = noteCheck(decode(message), 'greeting');
-  if (note.refused !== undefined) throw new Error(`the peer refused this host: ${note.refused}`);
+  if (note.refused !== undefined)
+    throw new Error(`the peer refused this host: ${escapeBreaks(note.refused)}`);
   return note;
 }

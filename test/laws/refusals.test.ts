@@ -6,12 +6,14 @@ import type { Backup } from '../../protocol/contract/backup.ts';
 import { documentOf } from '../../protocol/contract/backup-file.ts';
 import { decodeMessage } from '../../protocol/gossip/validate.ts';
 import { checkSpec } from '../../protocol/services/check.ts';
-import { decodeChain } from '../../protocol/trust/certificate.ts';
+import { decodeChain, encodeChain } from '../../protocol/trust/certificate.ts';
 import { formatInvite, parseInvite } from '../../protocol/trust/invite.ts';
 import { encode } from '../../protocol/wire/codec.ts';
 import { chainOf, createCrypto, MESH } from '../../sim/machine/crypto.ts';
 import { openHost } from '../fuzz/host.ts';
 import { restore } from '../fuzz/routes.ts';
+import { play } from '../fuzz/run.ts';
+import { surface as greetings } from '../fuzz/surfaces/greetings.ts';
 import { mistakes, withKeys } from '../unit/compose/load-text.ts';
 
 const NO_TEXT = { toString: 1 };
@@ -63,4 +65,13 @@ test.each([
   expect(await restore(openHost(), withSpec({ Name: 'web', TaskTemplate }))).toMatchObject([
     { name: 'web', error: null },
   ]);
+});
+
+test("a line break in a peer's certificate or refusal does not split the error of a handshake", async () => {
+  const chain = decodeChain(chainOf('h9', 'worker', 1e12)).map((link) => ({
+    ...link,
+    mesh: `\n${MESH.slice(1)}`,
+  }));
+  const notes = [{ chain: encodeChain(chain) }, { refused: 'a\nb' }];
+  expect(await play(greetings, notes.map(encode))).toEqual({ given: 2, taken: 0, fault: null });
 });

@@ -8,6 +8,7 @@ import { signPass } from '../../../protocol/invites/pass.ts';
 import type { Random } from '../../../protocol/random.ts';
 import type { State } from '../../../protocol/state.ts';
 import {
+  type Certificate,
   decodeChain,
   encodeChain,
   signCertificate,
@@ -45,7 +46,12 @@ function make(random: Random): Uint8Array {
 const judgeBy =
   (gate: Gate, { crypto, wall }: State, faults: unknown[]): Judge =>
   (encoded, passes) => {
-    const chain = decodeChain(encoded);
+    let chain: Certificate[];
+    try {
+      chain = decodeChain(encoded);
+    } catch (error) {
+      return { refused: (error as Error).message };
+    }
     try {
       const verdict = verifyChain(chain, MESH, crypto, wall);
       if (!verdict.ok) return { refused: verdict.why };
