@@ -36,9 +36,13 @@ const isDue = (state: State): boolean =>
   obeys(state, state.self, 'confirmedWorkers') &&
   !hasEntry(state.table, 'node', state.identity.mesh, DONE_GROUP);
 
+/** Lists of hosts that have been searched for an older operator host. A list is replaced when a host joins or leaves. */
+const searched = new WeakSet<readonly HostId[]>();
+
 /** Confirms the workers if this host has joined older operator hosts. The level of a worker is its own word, and starts nothing. */
 export function confirmBesideOlder(state: State): void {
-  if (!state.gossip.synced || !isDue(state)) return;
+  if (!state.gossip.synced || !isDue(state) || searched.has(knownHosts(state))) return;
+  searched.add(knownHosts(state));
   if (hostsWithout(state, 'confirmedWorkers').some((host) => isOperator(state, host))) confirmWorkers(state);
 }
 

@@ -128,6 +128,7 @@ describe("0.1.0 understands what today's code writes", () => {
     commandOk(mesh, mesh.hosts[0]!, { command: 'removeServices', services: ['old'] });
     // Until its tombstone is collected.
     runFor(mesh, 25_000);
+    commandOk(mesh, mesh.hosts[1]!, { command: 'removeHost', host: mesh.hosts[2]!.id, force: true });
     const rows = [...stateOf(mesh.hosts[1]!).table.rows.values(), ...specimens.rows()];
     for (const row of rows) {
       frozen.row.parse(frozen.unpack(encodeRow(row)));
