@@ -81,6 +81,10 @@ export const EVENT_KINDS = {
     when: 'An operator has changed the labels of a host.',
     words: (it) => `the labels of ${it.host} were changed`,
   },
+  'host.demoted': {
+    when: '`docker node demote` or the label `shoal.role=worker` has demoted an operator host. `cause` says how to take its rights away.',
+    words: (it) => `${it.host} was demoted, but keeps the rights of an operator`,
+  },
   'host.activated': {
     when: 'The availability of a host was set to `active`.',
     words: (it) => `${it.host} takes tasks again`,

@@ -1,10 +1,9 @@
 /** Writes an operator's settings for a host: its labels and its availability. */
 import { type Failure, failure } from '../contract/errors.ts';
 import { NAME_LABEL, ROLE_LABEL } from '../contract/labels.ts';
-import { shellWord } from '../contract/shell-word.ts';
 import { happened } from '../events.ts';
 import type { Command } from '../input.ts';
-import { availabilityOf, hostName, hostState, labelsOf } from '../membership/view.ts';
+import { availabilityOf, hostName, hostState, knownHosts, labelsOf } from '../membership/view.ts';
 import { hostInfo } from '../queries/hosts.ts';
 import { labelGroup } from '../records/label.ts';
 import { isWorker } from '../records/member.ts';
@@ -98,16 +97,11 @@ export function editHost(
   return [...changed, 'availability'];
 }
 
-/** Rights come from a host's certificate. Docker's clients show no warning, so a change that would not hold is refused. */
 function roleFault(state: State, host: string, role: NodeSpec['Role']): string | null {
   if (role === roleOf(state, host)) return null;
   if (isWorker(state.table, host))
     return 'joined as a worker, and its certificate says so: let it leave, and join with the token for managers';
-  if (role === 'manager' || hostState(state, host) === 'left') return null;
-  const name = shellWord(hostName(state, host));
-  return (
-    'is not demoted, since that would not take away the rights of its certificate: ' +
-    `run \`shoal host remove --force ${name}\` on another host, and let it join with the token for workers. ` +
-    `Removing a node needs no demotion, and \`shoal host label ${name} ${ROLE_LABEL}=worker\` changes only where tasks run`
-  );
+  const others = knownHosts(state).filter((one) => one !== host && hostState(state, one) !== 'left');
+  const isLast = role === 'worker' && others.every((one) => roleOf(state, one) === 'worker');
+  return isLast ? 'is the last manager of the swarm: promote another node first' : null;
 }

@@ -23,6 +23,10 @@ export interface HostInfo {
   labels: Record<string, string>;
   /** only of a worker: the attributes, such as `node.hostname`, that count for secrets besides the labels of `shoal host label` */
   confirmed?: Record<string, string> | undefined;
+  /** only of a worker: the keys of the labels that no operator has set or confirmed, and that give it no secret */
+  unconfirmed?: string[] | undefined;
+  /** only of a demoted host that has an operator's key: says how to take its rights away */
+  demotion?: string | undefined;
   engine: string;
   version: string;
   /** commit of the agent, as in `Ping`; `0.1` or `0.2` for the two releases that print 0.1.0; absent if unknown */

@@ -89,7 +89,7 @@ export const SAME_HOST_LABEL = 'shoal.same-host';
 export const SHARED_LABEL = 'shoal.shared';
 /** driver option of a network attachment, for `internal: true` */
 export const INTERNAL_OPTION = 'shoal.internal';
-/** label of a host: with `worker` it does not meet `node.role==manager`; its rights stay */
+/** label of a host, for `docker node demote` and `promote`: with `worker` it does not meet `node.role==manager`; its rights stay */
 export const ROLE_LABEL = 'shoal.role';
 /** label of a host, for the name that a Docker client has given to the node */
 export const NAME_LABEL = 'shoal.name';

@@ -3,10 +3,12 @@
  * rows, so each reports them with the same id and stamp.
  */
 
+import { ROLE_LABEL } from '../contract/labels.ts';
 import { happened } from '../events.ts';
 import type { HostId } from '../identity.ts';
-import { isLabelGroup } from '../records/label.ts';
-import { chainOf } from '../records/member.ts';
+import { demotionAdvice } from '../membership/demoted.ts';
+import { isLabelGroup, labelGroup } from '../records/label.ts';
+import { chainOf, isWorker } from '../records/member.ts';
 import type { Row } from '../records/row.ts';
 import { REMOVED } from '../records/service.ts';
 import { entryOf } from '../records/table.ts';
@@ -122,8 +124,16 @@ function tellConflict(state: State, id: string): void {
 function tellNode(state: State, { id, hlc, origin, group }: Row): void {
   const shared = { id: `node/${id}/${group}/${hlc}/${origin}`, stamp: hlc };
   if (group === 'removed') return happened(state, { kind: 'host.removed', host: id, by: origin, shared });
-  if (group !== 'availability') return;
   const value = entryOf(state.table, 'node', id, group, origin)?.body.value;
+  // The label may arrive before the host's certificate, which says whether it is an operator.
+  if (
+    group === labelGroup(ROLE_LABEL) &&
+    value === 'worker' &&
+    chainOf(state.table, id) &&
+    !isWorker(state.table, id)
+  )
+    happened(state, { kind: 'host.demoted', host: id, by: origin, shared, cause: demotionAdvice(state, id) });
+  if (group !== 'availability') return;
   const kind = value === 'drain' ? 'host.drained' : value === 'pause' ? 'host.paused' : 'host.activated';
   happened(state, { kind, host: id, by: origin, shared });
 }

@@ -2,6 +2,7 @@
 
 import type { HostState } from '../contract/api.ts';
 import { CONFIRMED_PREFIX } from '../contract/labels.ts';
+import { shellWord } from '../contract/shell-word.ts';
 import type { HostId } from '../identity.ts';
 import type { Load } from '../load.ts';
 import type { HostBody } from '../records/host.ts';
@@ -186,13 +187,14 @@ export function operatorLabels({ table }: State, host: HostId): Record<string, s
   return Object.fromEntries(labels);
 }
 
-/** Returns the attributes of a host that operators have confirmed, by their names in constraints (rule S3). */
-export const confirmedOf = (state: State, host: HostId): Record<string, string> =>
-  Object.fromEntries(
-    Object.entries(operatorLabels(state, host)).flatMap(([key, value]) =>
-      value !== null && key.startsWith(CONFIRMED_PREFIX) ? [[key.slice(CONFIRMED_PREFIX.length), value]] : [],
-    ),
-  );
+/** Returns the host as the argument of a command: its name, or its id if the name could mean another host or a flag. */
+export function hostWord(state: State, host: HostId): string {
+  const name = hostName(state, host);
+  const isAmbiguous =
+    !/^\w/.test(name) ||
+    knownHosts(state).some((one) => one !== host && [one, hostName(state, one)].includes(name));
+  return shellWord(isAmbiguous ? host : name);
+}
 
 /**
  * Returns the host's name, or the start of its id. The record of a removed host is gone,

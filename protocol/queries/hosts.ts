@@ -6,6 +6,8 @@ import type { Reserved } from '../contract/hosts.ts';
 import { disputeTexts } from '../gossip/removed.ts';
 import type { HostId } from '../identity.ts';
 import { clockOffset } from '../membership/clocks.ts';
+import { confirmedOf, unconfirmedLabels } from '../membership/confirmed.ts';
+import { demotionText, isDemotedOperator } from '../membership/demoted.ts';
 import { claimsOfHost, isEngineGone } from '../membership/endpoints.ts';
 import { levelOf } from '../membership/level.ts';
 import { observersIn } from '../membership/observers.ts';
@@ -13,7 +15,6 @@ import { twinText } from '../membership/twin.ts';
 import { alertsAbout } from '../membership/verdict.ts';
 import {
   availabilityOf,
-  confirmedOf,
   hostBody,
   hostName,
   hostState,
@@ -47,7 +48,11 @@ export function hostInfo(state: State, host: HostId): HostInfo {
     self,
     heardMsAgo: self ? 0 : heardMsAgo(state, host),
     labels: labelsOf(state, host),
-    ...(isWorker(state.table, host) && { confirmed: confirmedOf(state, host) }),
+    ...(isWorker(state.table, host) && {
+      confirmed: confirmedOf(state, host),
+      unconfirmed: unconfirmedLabels(state, host),
+    }),
+    ...(isDemotedOperator(state, host) && { demotion: demotionText(state, host) }),
     engine: engineText(state, host),
     ...(body ? versionOf(body) : { version: '' }),
     level: levelOf(state, host),

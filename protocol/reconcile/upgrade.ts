@@ -6,6 +6,7 @@
 import { CONFIRMED_PREFIX } from '../contract/labels.ts';
 import { usesOf } from '../files/uses.ts';
 import type { HostId } from '../identity.ts';
+import { NODE_LABELS } from '../membership/confirmed.ts';
 import { hostsWithout, obeys } from '../membership/level.ts';
 import { hostBody, knownHosts } from '../membership/view.ts';
 import { isOperator } from '../objects/readers.ts';
@@ -19,7 +20,6 @@ import { rowMisfit, writeAt, writeRow, writingAsOf } from '../records/write.ts';
 import { ALWAYS_STATED, statedValue, unconfirmed } from '../services/constraints/confirmed.ts';
 import { describeHost } from '../services/constraints/describe.ts';
 import { ENGINE_LABELS } from '../services/constraints/engine-label.ts';
-import { NODE_LABELS } from '../services/constraints/node-label.ts';
 import { attributeOf } from '../services/constraints/parse.ts';
 import { goneBack } from '../services/history.ts';
 import { liveServices, readService, type Service } from '../services/read.ts';

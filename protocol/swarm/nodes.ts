@@ -2,6 +2,7 @@
 import type { HostState } from '../contract/api.ts';
 import { NAME_LABEL, ROLE_LABEL } from '../contract/labels.ts';
 import type { HostId } from '../identity.ts';
+import { demotionText, isDemotedOperator } from '../membership/demoted.ts';
 import { isEngineGone } from '../membership/endpoints.ts';
 import {
   availabilityOf,
@@ -80,7 +81,9 @@ function nodeOf(state: State, host: HostId, Leader: boolean): SwarmNode {
   const joinedAt = (chain && decodeChain(chain)[0]?.notBefore) ?? 0;
   const verdict = hostState(state, host);
   const Role = roleOf(state, host);
-  const Message = verdict === 'alive' ? isEngineGone(state, host) && 'its engine does not answer' : verdict;
+  const fault = verdict === 'alive' ? isEngineGone(state, host) && 'its engine does not answer' : verdict;
+  // Docker's clients show nothing of the answer to a demotion, but `docker node inspect` shows this message.
+  const Message = fault || (isDemotedOperator(state, host) && demotionText(state, host));
   const Reachability = STATES[verdict] === 'ready' ? 'reachable' : 'unreachable';
   const Addr = `${address.includes(':') ? `[${address}]` : address}:${port}`;
   return {

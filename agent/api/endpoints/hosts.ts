@@ -1,5 +1,6 @@
 /** Endpoints for hosts: state, availability, labels, removal. */
 import { z } from 'zod';
+import { demotionTexts } from '../../../protocol/membership/demoted.ts';
 import { levelAdvice } from '../../../protocol/membership/level.ts';
 import { hostInfo, listHosts } from '../../../protocol/queries/hosts.ts';
 import { findHost, isFailure } from '../../../protocol/services/find.ts';
@@ -15,7 +16,10 @@ const labelsBody = z.strictObject({
 
 export const hosts = {
   'GET /hosts': async (request) =>
-    read(request, (state) => ({ data: listHosts(state), warnings: levelAdvice(state, ['revocation']) })),
+    read(request, (state) => ({
+      data: listHosts(state),
+      warnings: [...levelAdvice(state, ['revocation']), ...demotionTexts(state)],
+    })),
   'GET /hosts/:host': async (request) => ({
     data: read(request, (state) => hostInfo(state, namedHost(state, request.params['host'] ?? ''))),
   }),

@@ -6,6 +6,7 @@ import { slowText, WIREGUARD_PORT } from '../../../protocol/contract/encryption.
 import { disputeTexts } from '../../../protocol/gossip/removed.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { overuseTexts } from '../../../protocol/invites/list.ts';
+import { demotionTexts } from '../../../protocol/membership/demoted.ts';
 import { discoveryText } from '../../../protocol/membership/discovery.ts';
 import { levelAdvice } from '../../../protocol/membership/level.ts';
 import { unheardText } from '../../../protocol/membership/unheard.ts';
@@ -114,6 +115,7 @@ function infoOf(state: State, parts: Part[]): NetworkInfo {
     pairs: parts.flatMap(({ host, reached }) => reached.map((one) => pairOf(state, host, one))),
     advice: [
       ...exposureLines(state),
+      ...demotionTexts(state),
       unheardText(state),
       discoveryText(state),
       unencryptedText(state),

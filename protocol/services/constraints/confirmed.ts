@@ -3,12 +3,11 @@
 import { CONFIRMED_PREFIX } from '../../contract/labels.ts';
 import { shellWord } from '../../contract/shell-word.ts';
 import type { HostId } from '../../identity.ts';
-import { confirmedOf, hostName, knownHosts, labelsOf, operatorLabels } from '../../membership/view.ts';
-import { isWorker } from '../../records/member.ts';
+import { confirmedLabels, confirmedOf, NODE_LABELS, under } from '../../membership/confirmed.ts';
+import { hostWord, knownHosts } from '../../membership/view.ts';
 import type { State } from '../../state.ts';
 import { describeHost, roleIn } from './describe.ts';
 import { ENGINE_LABELS } from './engine-label.ts';
-import { NODE_LABELS } from './node-label.ts';
 import { roleAskedBy } from './node-role.ts';
 import { attributeOf, type Described, type Expression, isMet, parseConstraint } from './parse.ts';
 
@@ -39,19 +38,6 @@ export function unconfirmed(state: State, host: HostId, constraints: readonly st
   return all.filter((one) => !one.isDerived && (isUnknown(one.subject) || !isMet(one, described)));
 }
 
-const under = (prefix: string, facts: Record<string, string>): Record<string, string> =>
-  Object.fromEntries(
-    Object.entries(facts).flatMap(([key, value]) =>
-      key.startsWith(prefix) ? [[key.slice(prefix.length), value]] : [],
-    ),
-  );
-
-function confirmedLabels(state: State, host: HostId): Record<string, string> {
-  if (!isWorker(state.table, host)) return labelsOf(state, host);
-  const labels = { ...under(NODE_LABELS, confirmedOf(state, host)), ...operatorLabels(state, host) };
-  return Object.fromEntries(Object.entries(labels).map(([key, value]) => [key, value ?? '']));
-}
-
 /** A worker is a manager only by a label. Its certificate makes it a `worker`, unless labels give that role to other hosts. */
 function hasRole(state: State, host: HostId, role: string): boolean {
   const isLabelled = (one: HostId): boolean => roleIn(confirmedLabels(state, one)) === role;
@@ -66,10 +52,6 @@ export const statedValue = (state: State, host: HostId, expression: Expression):
 
 /** Says what no operator has confirmed of a worker, and names the command that confirms it. */
 export function confirmAdvice(state: State, host: HostId, missing: readonly Expression[]): string {
-  const name = hostName(state, host);
-  const isAmbiguous =
-    !/^\w/.test(name) ||
-    knownHosts(state).some((one) => one !== host && [one, hostName(state, one)].includes(name));
   const labels = missing.map((one) => {
     const { subject } = one;
     const key = subject.startsWith(NODE_LABELS)
@@ -77,7 +59,7 @@ export function confirmAdvice(state: State, host: HostId, missing: readonly Expr
       : CONFIRMED_PREFIX + subject;
     return `${key}=${statedValue(state, host, one)}`;
   });
-  const words = [isAmbiguous ? host : name, ...new Set(labels)].map(shellWord).join(' ');
+  const words = [hostWord(state, host), ...[...new Set(labels)].map(shellWord)].join(' ');
   const constraints = missing.map(({ subject, operator, value }) => subject + operator + value).join(', ');
   return `no operator has confirmed that it meets ${constraints}: if it does, run \`shoal host label ${words}\``;
 }

@@ -2,6 +2,7 @@
 
 import { ROLE_LABEL } from '../../contract/labels.ts';
 import type { HostId } from '../../identity.ts';
+import { confirmedLabels } from '../../membership/confirmed.ts';
 import { hostBody, hostName, knownHosts, labelsOf } from '../../membership/view.ts';
 import type { State } from '../../state.ts';
 import type { Described } from './parse.ts';
@@ -25,13 +26,16 @@ const ROLES = ['manager', 'worker'];
 
 /**
  * By default each host has both roles. If any host has the label `role=manager` or `role=worker`, only hosts
- * with that label have that role. A host with `shoal.role=worker` counts as labelled `worker`, and is
+ * with that label have that role. A host demoted by `docker node demote` counts as labelled `worker`, and is
  * no manager.
  */
 function hasRole(state: State, host: HostId, role: string): boolean {
   if (labelsOf(state, host)[ROLE_LABEL] === 'worker') return role === 'worker';
   const isLabelled = (one: HostId): boolean => roleIn(labelsOf(state, one)) === role;
-  return ROLES.includes(role) && (isLabelled(host) || !knownHosts(state).some(isLabelled));
+  // Otherwise a worker that calls itself a manager would keep the managers' tasks off all operator hosts (rule S3).
+  const excludesOthers = (one: HostId): boolean =>
+    isLabelled(one) && (role === 'worker' || roleIn(confirmedLabels(state, one)) === role);
+  return ROLES.includes(role) && (isLabelled(host) || !knownHosts(state).some(excludesOthers));
 }
 
 export const roleIn = (labels: Record<string, string>): string | undefined =>

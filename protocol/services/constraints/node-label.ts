@@ -1,6 +1,5 @@
+import { NODE_LABELS } from '../../membership/confirmed.ts';
 import type { Subject } from './parse.ts';
-
-export const NODE_LABELS = 'node.labels.';
 
 export const nodeLabel: Subject = {
   form: 'node.labels.NAME',

@@ -1,6 +1,7 @@
-// The labels of workers and the secrets that they get, through an upgrade from release 0.2 and beside a host of it (rule S3).
+// The labels of workers and the secrets that they get, through an upgrade from release 0.2 (rule S3).
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { LEVEL } from '../../../protocol/membership/level.ts';
 import { REPO } from '../../hosts/agent.ts';
 import { type Bed, ok, prepareImages, raiseBed } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
@@ -62,14 +63,30 @@ describe.skipIf(!ready.ok)('a worker with labels of its own', () => {
     await bed.startAgent(OPERATOR);
     program = 'shoal';
     await scene.untilAllAlive(bed);
+    await bed.stopAgent(WORKER);
+    await bed.startAgent(WORKER, labelled('vault=yes'));
+    await scene.untilAllAlive(bed);
+    await waitFor(
+      async () => JSON.parse(ok(await shoal(['host', 'inspect', '--json', 'h2']))).data,
+    ).toMatchObject({
+      level: LEVEL,
+      unconfirmed: [],
+    });
+    ok(
+      await shoal(
+        ['deploy', '--timeout', '60s', '-f', '-', 'vault'],
+        stack('vault', 'node.labels.vault==yes'),
+      ),
+    );
     expect((await running(bed, 'vault_web')).map(({ id }) => id)).toEqual([before?.id]);
+    expect(await inTask('vault')).toBe('of vault');
     ok(await shoal(['secret', 'set', 'vault', '-'], 'second'));
     await waitFor(() => inTask('vault')).toBe('second');
   });
 
   it('gets no secret by a later label, until an operator runs the command that the deploy names', async () => {
     await bed.stopAgent(WORKER);
-    await startReleasedAgent(bed, WORKER, labelled('vault=yes', 'bank=yes'));
+    await bed.startAgent(WORKER, labelled('vault=yes', 'bank=yes'));
     await waitFor(async () => ok(await shoal(['host', 'inspect', 'h2']))).toContain('bank');
     await scene.untilAllAlive(bed);
     const advice = 'run `shoal host label h2 bank=yes`';
@@ -81,11 +98,20 @@ describe.skipIf(!ready.ok)('a worker with labels of its own', () => {
     await waitFor(() => inTask('bank')).toBe('of bank');
   });
 
-  it('`docker node demote` and `promote` say that they change no rights', async () => {
+  it('is not promoted, and the last manager is not demoted', async () => {
     const said = async (...args: string[]) => (await dockerAt(bed.host(OPERATOR), ['node', ...args])).stderr;
-    expect(await said('demote', 'h1')).toContain('h1 is not demoted');
-    expect(await said('update', '--role', 'worker', 'h1')).toContain('shoal host remove --force h1');
+    expect(await said('demote', 'h1')).toContain('is the last manager');
     expect(await said('promote', 'h2')).toContain('join with the token for managers');
+  });
+
+  it('`hosts`, `doctor` and an event say that a demoted host keeps its rights', async () => {
+    ok(await shoal(['host', 'label', 'h1', 'shoal.role=worker']));
+    for (const command of ['hosts', 'doctor', 'events']) {
+      const { stdout, stderr } = await shoal([command]);
+      expect(stdout + stderr).toMatch(
+        /h1 (is|was) demoted, but keeps the rights .*shoal host remove --force h1/,
+      );
+    }
   });
 });
 

@@ -2,7 +2,9 @@
 import { describe, expect, it } from 'vitest';
 import type { DeployResult } from '../../../protocol/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { confirmedOf } from '../../../protocol/membership/view.ts';
+import { confirmedOf, unconfirmedLabels } from '../../../protocol/membership/confirmed.ts';
+import { demotionTexts } from '../../../protocol/membership/demoted.ts';
+import { hasProxy } from '../../../protocol/membership/proxies.ts';
 import { readContent } from '../../../protocol/objects/files/content.ts';
 import { newestOf } from '../../../protocol/objects/files/versions.ts';
 import { formerInSlot } from '../../../protocol/placement/rollout-rows.ts';
@@ -11,6 +13,7 @@ import { stewardOf } from '../../../protocol/reconcile/rollout.ts';
 import { RUN } from '../../../protocol/records/claim.ts';
 import { signRow } from '../../../protocol/records/sign.ts';
 import { entriesOf } from '../../../protocol/records/table.ts';
+import { describeHost } from '../../../protocol/services/constraints/describe.ts';
 import { nodeVersion } from '../../../protocol/swarm/nodes.ts';
 import { encode } from '../../../protocol/wire/codec.ts';
 import { renew } from '../../../sim/faults/upgrade.ts';
@@ -65,6 +68,13 @@ describe('a secret', () => {
     const mesh = readyMesh(2, { workers: ['h2'], labels: (index) => (index === 2 ? OWN : {}) });
     const [operator, worker] = [hostOf(mesh, 1), hostOf(mesh, 2)];
     setSecret(mesh);
+    // Only the worker meets the constraint.
+    commandOk(mesh, operator, {
+      command: 'setHostLabels',
+      host: 'h1',
+      set: { 'shoal.role': 'worker' },
+      remove: [],
+    });
     const advice = `run \`shoal host label h2 ${label}\``;
     expect(deploy(mesh, vault(constraint)).notes).toEqual([expect.stringContaining(advice)]);
     runFor(mesh, 4_000);
@@ -117,6 +127,37 @@ describe('a secret', () => {
       expect(confirmedOf(stateOf(operator), worker.id)).not.toHaveProperty(['node.labels.bank']);
     },
   );
+
+  it('stays on the operator host when a worker calls itself a manager', () => {
+    const mesh = readyMesh(2, { workers: ['h2'] });
+    const [operator, worker] = [hostOf(mesh, 1), hostOf(mesh, 2)];
+    setSecret(mesh);
+    deploy(mesh, vault('node.role==manager'));
+    runUntilTrue(mesh, 15_000, () => runningOn(operator).length === 1);
+    const before = idsOf(mesh);
+    restartWith(worker, { role: 'manager' });
+    runFor(mesh, 15_000);
+    expect(unconfirmedLabels(stateOf(operator), worker.id)).toEqual(['role']);
+    expect([canRead(worker), idsOf(mesh)]).toEqual([false, before]);
+    expect(describeHost(stateOf(operator), operator.id).hasRole('manager')).toBe(true);
+    commandOk(mesh, operator, { command: 'setHostLabels', host: 'h2', set: { role: 'manager' }, remove: [] });
+    expect(unconfirmedLabels(stateOf(operator), worker.id)).toEqual([]);
+    runUntilTrue(mesh, 15_000, () => canRead(worker));
+    expect(describeHost(stateOf(operator), operator.id).hasRole('manager')).toBe(false);
+  });
+
+  it('of a certificate does not reach a worker that drops the label which kept it out at the upgrade', () => {
+    const labels = () => ({ 'shoal.ingress': 'false' });
+    const mesh = readyMesh(2, { workers: ['h2'], older: ['h1'], labels });
+    const [operator, worker] = [hostOf(mesh, 1), hostOf(mesh, 2)];
+    renew(operator);
+    runFor(mesh, 5_000);
+    restartWith(worker, {});
+    runFor(mesh, 5_000);
+    expect(hasProxy(stateOf(operator), worker.id)).toBe(false);
+    commandOk(mesh, operator, { command: 'setHostLabels', host: 'h2', set: {}, remove: ['shoal.ingress'] });
+    expect(hasProxy(stateOf(operator), worker.id)).toBe(true);
+  });
 
   it('is not confirmed by a worker that states an older version', () => {
     const mesh = readyMesh(2, { workers: ['h2'], older: ['h2'], labels: () => ({ vault: 'yes' }) });
@@ -191,6 +232,21 @@ describe('a rollback', () => {
     },
   );
 
+  it('that a worker may not make does not begin to count when the worker is removed', () => {
+    const mesh = readyMesh(3, { workers: ['h3'] });
+    const [oldest] = deployAll(mesh, web(1), web(2), web(3));
+    killAgent(hostOf(mesh, 3));
+    sendBack(mesh, hostOf(mesh, 3), oldest);
+    const first = hostOf(mesh, 1);
+    commandOk(mesh, first, { command: 'removeHost', host: 'h3', force: true });
+    runFor(mesh, 15_000);
+    killAgent(first);
+    startAgent(first);
+    runFor(mesh, 5_000);
+    for (const host of [first, hostOf(mesh, 2)])
+      expect(serviceOn(host).spec.TaskTemplate.ContainerSpec.Image).toBe('web:3');
+  });
+
   /** Makes a mesh in which the steward of `web` is a worker, and only `web:1` starts. */
   function withWorkerAsSteward(): Mesh {
     const image = (name: string) => (name === 'web:1' ? {} : { exitMs: 500, exitCode: 1 });
@@ -255,10 +311,10 @@ describe('a rollback', () => {
   });
 });
 
-it("a change of role by Docker's clients is refused with what does change the rights", () => {
+it('a demoted host is named as an operator until it is promoted or removed', () => {
   const mesh = readyMesh(3, { workers: ['h3'] });
   const first = hostOf(mesh, 1);
-  const refusal = ({ id: host }: Host, Role: 'manager' | 'worker'): string => {
+  const setRole = ({ id: host }: Host, Role: 'manager' | 'worker'): string => {
     const spec = { Labels: {}, Role, Availability: 'active' } as const;
     const answer = command(mesh, first, {
       command: 'editHost',
@@ -269,6 +325,15 @@ it("a change of role by Docker's clients is refused with what does change the ri
     runUntilTrue(mesh, 2_000, () => answer.result !== null);
     return answer.result?.ok === false ? answer.result.failure.message : 'accepted';
   };
-  expect(refusal(hostOf(mesh, 2), 'worker')).toMatch(/^h2 is not demoted.*shoal host remove --force h2/);
-  expect(refusal(hostOf(mesh, 3), 'manager')).toContain('join with the token for managers');
+  expect(setRole(hostOf(mesh, 3), 'manager')).toContain('join with the token for managers');
+  expect(setRole(hostOf(mesh, 2), 'worker')).toBe('accepted');
+  expect(demotionTexts(stateOf(first))).toEqual([
+    expect.stringMatching(/^h2 is demoted, but keeps .* --force h2`/),
+  ]);
+  expect(setRole(first, 'worker')).toContain('is the last manager');
+  expect(setRole(hostOf(mesh, 2), 'manager')).toBe('accepted');
+  expect(demotionTexts(stateOf(first))).toEqual([]);
+  setRole(hostOf(mesh, 2), 'worker');
+  commandOk(mesh, first, { command: 'removeHost', host: 'h2', force: true });
+  expect(demotionTexts(stateOf(first))).toEqual([]);
 });

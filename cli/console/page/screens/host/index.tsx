@@ -62,6 +62,11 @@ export function HostScreen({ name }: ScreenProps) {
             <Sentence text={['', cause, done].filter((part) => part !== null).join(' · ')} />
           </Notice>
         ))}
+      {host.demotion && (
+        <Notice tone="warn">
+          <Sentence text={host.demotion} />
+        </Notice>
+      )}
       <DrainProgress host={host.name} />
       <Section title="Load" note={isSilent ? 'as last reported' : 'a mark shows what tasks have reserved'}>
         <div class="loads">
@@ -124,7 +129,9 @@ const HostFacts = ({ host }: { host: HostInfo }) => (
       [
         'Labels',
         Object.entries(host.labels)
-          .map(([key, value]) => `${key}=${value}`)
+          .map(
+            ([key, value]) => `${key}=${value}${host.unconfirmed?.includes(key) ? ' (not confirmed)' : ''}`,
+          )
           .join(', '),
       ],
       [
