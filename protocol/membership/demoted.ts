@@ -15,8 +15,8 @@ export const isDemotedOperator = (state: State, host: HostId): boolean =>
 export const demotionAdvice = (state: State, host: HostId): string =>
   `to take them away, run \`shoal host remove --force ${hostWord(state, host)}\` on another host, and let it join again as a worker`;
 
-export const demotionText = (state: State, host: HostId): string =>
-  `${hostName(state, host)} is demoted, but keeps the rights of an operator: ${demotionAdvice(state, host)}`;
+export const demotionText = (state: State, host: HostId, subject = hostName(state, host)): string =>
+  `${subject} is demoted, but keeps the rights of an operator: ${demotionAdvice(state, host)}`;
 
 /** Returns one line for each demoted host that has an operator's key. */
 export const demotionTexts = (state: State): string[] =>

@@ -83,7 +83,7 @@ function nodeOf(state: State, host: HostId, Leader: boolean): SwarmNode {
   const Role = roleOf(state, host);
   const fault = verdict === 'alive' ? isEngineGone(state, host) && 'its engine does not answer' : verdict;
   // Docker's clients show nothing of the answer to a demotion, but `docker node inspect` shows this message.
-  const Message = fault || (isDemotedOperator(state, host) && demotionText(state, host));
+  const Message = fault || (isDemotedOperator(state, host) && demotionText(state, host, 'the node'));
   const Reachability = STATES[verdict] === 'ready' ? 'reachable' : 'unreachable';
   const Addr = `${address.includes(':') ? `[${address}]` : address}:${port}`;
   return {
