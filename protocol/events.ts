@@ -82,7 +82,7 @@ export const EVENT_KINDS = {
     words: (it) => `the labels of ${it.host} were changed`,
   },
   'host.demoted': {
-    when: '`docker node demote` or the label `shoal.role=worker` has demoted an operator host. `cause` says how to take its rights away.',
+    when: '`docker node demote` or `shoal host label` has demoted an operator host. `cause` says how to take its rights away.',
     words: (it) => `${it.host} was demoted, but keeps the rights of an operator`,
   },
   'host.activated': {
