@@ -73,8 +73,7 @@ const createProgram = (
     for (const each of withSubcommands(command)) {
       explainInOneLine(each);
       // `shoal agent` passes all flags on to the agent, which reads them itself.
-      if ((each.commands.length === 0 || each.registeredArguments.length > 0) && each.name() !== 'agent')
-        addGlobals(each, globals);
+      if (each.name() !== 'agent') addGlobals(each, globals);
     }
   });
   return program;

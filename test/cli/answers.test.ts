@@ -127,6 +127,18 @@ describe('changes', () => {
     expect(err).toContain('shoal join INVITE');
     expect(agent.asked[0]?.body).toEqual({ role: 'worker', expiresMs: 86_400_000, uses: 3 });
   });
+
+  it.each([
+    '--json --socket S invite --uses 3 --role worker',
+    'invite --json --socket S --uses 3 --role worker',
+    'invite --uses 3 --json --role=worker --socket=S',
+    '--socket S invite --role worker --uses=3 --json',
+  ])('takes global flags in any position: %s', async (line) => {
+    agent.answers['POST /invite'] = () => ({ invite: 'SHOAL1-xyz' });
+    const { out } = await shoal(line.split(' ').map((word) => word.replace('S', agent.socket)));
+    expect(JSON.parse(out).data).toEqual({ invite: 'SHOAL1-xyz' });
+    expect(agent.asked[0]?.body).toEqual({ role: 'worker', uses: 3 });
+  });
 });
 
 describe('shoal leave', () => {
