@@ -1,4 +1,4 @@
-/** The routes that the console passes on to an agent. Backups, keys, invites and the content of files are not among them. */
+/** The routes that the console passes on to an agent. Backups, keys, new invites and the content of files are not among them. */
 import type { Routes } from '../../protocol/contract/api.ts';
 
 export const CALLS = [
@@ -10,6 +10,8 @@ export const CALLS = [
   'GET /domains',
   'GET /images',
   'GET /history',
+  'GET /invites',
+  'POST /invites/remove',
   'POST /whatif',
   'POST /hosts/:host/availability',
   'POST /services/:service/scale',

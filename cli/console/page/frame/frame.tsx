@@ -15,6 +15,7 @@ const NAVIGATION = [
   { label: 'Logs', href: links.logs(), screens: ['logs'] },
   { label: 'Volumes', href: links.volumes(), screens: ['volumes'] },
   { label: 'Names', href: links.names(), screens: ['names'] },
+  { label: 'Invites', href: links.invites(), screens: ['invites'] },
 ];
 
 const Logo = () => (

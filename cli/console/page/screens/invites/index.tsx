@@ -1,0 +1,86 @@
+/** Lists the invites by id, and removes one. The console never gets the text of an invite. */
+import { useState } from 'preact/hooks';
+import type { InviteInfo } from '../../../../../protocol/contract/invites.ts';
+import { call } from '../../connection/index.ts';
+import {
+  Button,
+  type Column,
+  Confirm,
+  duration,
+  Empty,
+  Failed,
+  Loading,
+  listed,
+  Notice,
+  now,
+  Page,
+  Section,
+  Sentence,
+  Table,
+  useCall,
+} from '../../parts/index.ts';
+
+/** The stream of the state has no invites, so the screen asks again after this time. */
+const REFRESH_MS = 5000;
+
+const COLUMNS: Column<InviteInfo>[] = [
+  { title: 'ID', cell: ({ id }) => <strong>{id}</strong> },
+  { title: 'Role', cell: ({ role, isToken }) => (isToken ? `${role} (join token)` : role) },
+  { title: 'Made on', isMinor: true, cell: ({ by }) => by },
+  { title: 'Expires', cell: ({ expiresAt }) => `in ${duration(expiresAt - now.value)}` },
+  { title: 'Used', cell: ({ hosts, uses }) => `${hosts.length}${uses === null ? '' : ` of ${uses}`}` },
+  { title: 'Hosts', isMinor: true, cell: ({ hosts }) => hosts.join(', ') },
+];
+
+export function InvitesScreen() {
+  const { data, error, reload } = useCall('GET /invites', {}, [Math.floor(now.value / REFRESH_MS)]);
+  const [asked, setAsked] = useState<InviteInfo | null>(null);
+  const [notes, setNotes] = useState<string[]>([]);
+  const remove = async (id: string) => {
+    const answer = await call('POST /invites/remove', { body: { invites: [id] } });
+    setNotes(answer.data.notes ?? []);
+    reload();
+  };
+  const button = (invite: InviteInfo) => (
+    <Button changes aria-label={`Remove ${invite.id}`} onClick={() => setAsked(invite)}>
+      Remove
+    </Button>
+  );
+  return (
+    <Page title="Invites">
+      {notes.map((note) => (
+        <Notice key={note} tone="warn">
+          <Sentence text={note} />
+        </Notice>
+      ))}
+      <Section title="Neither expired nor removed" note="their texts are never shown">
+        {error && <Failed error={error} retry={reload} />}
+        {!error && !data && <Loading />}
+        {data && (
+          <Table
+            label="Invites"
+            rows={data}
+            keyOf={({ id }) => id}
+            columns={[...COLUMNS, { title: '', cell: button }]}
+            empty={<Empty title="No invites" command={['shoal', 'invite', '--uses', '1']} />}
+          />
+        )}
+      </Section>
+      {asked && (
+        <Confirm
+          title={`Remove the invite ${asked.id}?`}
+          verb="Remove the invite"
+          isDanger
+          command={['shoal', 'invite', 'rm', asked.id]}
+          run={() => remove(asked.id)}
+          onClose={() => setAsked(null)}
+        >
+          <p>
+            No more hosts can join by it. This cannot be undone.
+            {asked.hosts.length > 0 && ` Hosts that have joined stay: ${listed(asked.hosts)}.`}
+          </p>
+        </Confirm>
+      )}
+    </Page>
+  );
+}
