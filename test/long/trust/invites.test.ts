@@ -11,6 +11,7 @@ import type { HostInfo } from '../../../protocol/contract/hosts.ts';
 import type { InviteInfo } from '../../../protocol/contract/invites.ts';
 import { formatInvite, parseInvite } from '../../../protocol/trust/invite.ts';
 import { createHost, endAgent, endAll, type Host, on, startAgent, until } from '../../cli/hosts.ts';
+import { run } from '../../hosts/run.ts';
 
 const clockOff = (ms: number) => ({
   NODE_OPTIONS: `--import=data:text/javascript,const%20now=Date.now;Date.now=()=>now()+${ms}`,
@@ -129,6 +130,17 @@ it("Docker's clients get the same token until it is removed", async () => {
   const second = await token();
   expect(second).not.toBe(first);
   expect(await on(three, 'join', second)).toMatchObject({ code: 0 });
+  expect(await on(three, 'leave')).toMatchObject({ code: 0 });
+});
+
+it('`docker swarm join-token --rotate` ends all invites of the role', async () => {
+  const old = await invite(one, '--role', 'worker');
+  const rotate = ['swarm', 'join-token', '--rotate', '--quiet', 'worker'];
+  const { code, stdout, stderr } = await run(['docker', '-H', `unix://${one.socket}`, ...rotate]);
+  expect(code, stderr).toBe(0);
+  await refused(three, old, 'its invite was revoked');
+  expect((await invites(one)).filter(({ role }) => role === 'worker')).toMatchObject([{ isToken: true }]);
+  expect(await on(three, 'join', stdout.trim())).toMatchObject({ code: 0 });
   expect(await on(three, 'leave')).toMatchObject({ code: 0 });
 });
 
