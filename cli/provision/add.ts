@@ -192,7 +192,7 @@ async function* membersWith(job: Job, processor: Processor, mesh: Mesh | null, u
 
 async function enter(host: Addition, mesh: Mesh | null): Promise<void> {
   const { context, shell, options } = host;
-  const body = { role: options.role, expiresMs: INVITE_MS };
+  const body = { role: options.role, expiresMs: INVITE_MS, uses: 1 };
   const invite = mesh && (await context.call('POST /invite', { body })).data.invite;
   const init = host.encrypts === undefined ? 'init' : 'init --encrypt';
   const command = `shoal ${invite ? 'join -' : init} --json${await natOption(host)}`;
