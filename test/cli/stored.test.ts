@@ -177,7 +177,8 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet }
   });
 
   it.each(Object.keys(answers))('--json has every key that it had: %s', async (command) => {
-    expect(missingIn(await json(ant, command), answers[command])).toEqual([]);
+    // A task has no ports while the rollbacks above replace it.
+    await expect.poll(async () => missingIn(await json(ant, command), answers[command])).toEqual([]);
   });
 
   it('an invite lets a host in', async () => {
