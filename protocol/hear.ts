@@ -110,7 +110,7 @@ function onPeerUp(state: State, { host, address, port }: Extract<Event, { kind: 
 }
 
 function onMessage(state: State, from: HostId, message: Message): void {
-  // Rows are judged by their own signatures, and those of a revoked host may show a dispute.
+  // The rows of a revoked host change nothing, but may show a dispute.
   if (message.type !== 'rows' && isRevoked(state, from))
     return mayRepair(state, from) ? tellRemoved(state, from) : undefined;
   switch (message.type) {

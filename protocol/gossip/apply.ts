@@ -5,7 +5,7 @@
 
 import type { HostId } from '../identity.ts';
 import { agreedWall } from '../membership/clocks.ts';
-import { isUnlistedRow, isVoidChain } from '../membership/revoked.ts';
+import { isRevoked, isUnlistedRow, isVoidChain } from '../membership/revoked.ts';
 import { hearOwnHost } from '../membership/twin.ts';
 import { noteChanged } from '../membership/view.ts';
 import { notice } from '../notices.ts';
@@ -30,35 +30,40 @@ import { rowBytes } from './spread.ts';
 /**
  * Merges rows from a peer and returns the rows that were new here. Member rows go first, since their
  * certificates verify the other rows. Revocations follow, since they decide which of the others count.
+ * No row counts that a revoked peer sends: a certificate among them could be signed with any invite that it has kept (rule T2).
  */
 export function applyRows(state: State, from: HostId, rows: Row[]): Row[] {
   const fresh: Row[] = [];
+  const isFromRevoked = isRevoked(state, from);
   for (const row of inOrderOfTrust(rows)) {
     if (row.kind !== 'member' && !isRevocation(row)) obeyRevocations(state);
-    if (applyRow(state, row, from)) fresh.push(row);
+    if (applyRow(state, row, from, isFromRevoked)) fresh.push(row);
   }
   obeyRevocations(state);
   if (fresh.some((row) => row.kind === 'member')) fresh.push(...retryOrphans(state));
   return fresh.filter((row) => !state.gossip.voided.has(row.origin));
 }
 
-function applyRow(state: State, row: Row, from: HostId): boolean {
+function applyRow(state: State, row: Row, from: HostId, isFromRevoked: boolean): boolean {
   const held = state.table.rows.get(rowKey(row));
   if (held && sameBytes(held.sig, row.sig)) return false;
   if (!isWithinLimits(state, row, from)) return false;
-  const isRevoked =
-    isUnlistedRow(state, row) || (state.gossip.voided.has(row.origin) && row.kind !== 'member');
-  if (isRevoked && !isRemoval(row)) return refuse(state, row, 'its key is revoked');
-  if (row.kind === 'member' && !learnMember(state, row, from)) return false;
-  const member = state.gossip.members.get(row.origin);
-  if (!member) return keepOrphan(state, row);
+  const isCertificate = row.kind === 'member';
+  const isVoid =
+    isFromRevoked || isUnlistedRow(state, row) || (state.gossip.voided.has(row.origin) && !isCertificate);
+  // A void removal is still verified, since it shows a dispute.
+  if (isVoid && !isRemoval(row)) return refuse(state, row, 'its key or its sender is revoked');
+  const member = isCertificate ? memberIn(state, row, from) : state.gossip.members.get(row.origin);
+  if (!member) return isCertificate ? false : keepOrphan(state, row);
   if (!mayWriteKind(member, row)) return refuse(state, row, 'needs an operator');
   if (!verifyRow(state.crypto, state.identity.mesh, member.publicKey, row)) {
     state.gossip.counters.badSignature += 1;
     noteForged(state, from);
     return refuse(state, row, 'bad signature');
   }
-  if (isRevoked || isIgnorantRemoval(state, row)) {
+  // Anybody with an invite can certify the key of another host, so only the row's signature proves the certificate.
+  if (isCertificate) noteMember(state, member);
+  if (isVoid || isIgnorantRemoval(state, row)) {
     noteDispute(state, row);
     return false;
   }
@@ -152,7 +157,7 @@ const mayWriteKind = (member: MemberIdentity, row: Row): boolean =>
 
 const memberShape = object({ chain: bytes(1, 32 * 1024) });
 
-function learnMember(state: State, row: Row, from: HostId): boolean {
+function memberIn(state: State, row: Row, from: HostId): MemberIdentity | false {
   const chain = chainIn(row);
   const member = chain && memberFromChain(chain, row.origin, state.identity.mesh, state.crypto, state.wall);
   if (!member) {
@@ -160,8 +165,7 @@ function learnMember(state: State, row: Row, from: HostId): boolean {
     return refuse(state, row, 'certificate does not hold');
   }
   if (isVoidChain(state, chain)) return refuse(state, row, 'a revoked key has admitted its host');
-  noteMember(state, member);
-  return true;
+  return member;
 }
 
 function chainIn(row: Row): Uint8Array | undefined {

@@ -15,7 +15,7 @@ import { hlcWall } from '../time.ts';
 import { decode } from '../wire/codec.ts';
 import { inParts } from './spread.ts';
 
-/** The other side is heard about once a minute, for as long as it runs. */
+/** A dispute is told this long after it was last heard of. The sides dial each other again and again while both run. */
 const DISPUTE_MS = 150_000;
 /** A removed host is looked for this long, since it may be the other side of a partition. */
 const SOUGHT_MS = 7 * 24 * 3_600_000;

@@ -98,9 +98,9 @@ export function obeyRevocations(state: State): void {
     const rows = entriesOfOrigin(state.table, host)
       .map(({ row }) => row)
       .filter((row) => !isAdopting.has(row))
-      .filter((row) => voided.has(host) || (isUnlistedRow(state, row) && !awaitsListed(state, row)));
+      .filter((row) => voided.has(host) || isUnlistedRow(state, row));
     if (rows.some(isOperators)) happened(state, { kind: 'host.changes-dropped', host });
-    for (const row of rows) drop(state, row);
+    for (const row of rows) if (voided.has(host) || !awaitsListed(state, row)) drop(state, row);
   }
 }
 
