@@ -32,17 +32,19 @@ export function refuseStranger(
   if (!leaf || !first || !ownFirst) return 'it showed no certificate';
   const host = keyId(leaf.subject, crypto.hash);
   if (gossip.members.has(host)) return null;
-  if (!sameBytes(first.subject, ownFirst.subject))
+  if (first.kind !== ownFirst.kind || !sameBytes(first.subject, ownFirst.subject))
     return 'its certificate does not go back to the first host of this mesh: join with an invite';
   if (!canJudge(state)) return null;
-  const why = faultOfChain(state, usesIn(chain, crypto.hash), wall, allUses(state, admitted));
-  return why === null || passes.some((pass) => isPassFor(state, host, pass)) ? null : why;
+  const hasPass = passes.some((pass) => isPassFor(state, host, pass));
+  return faultOfChain(state, usesIn(chain, crypto.hash), wall, allUses(state, admitted), hasPass);
 }
 
 /** The whole chain counts, since the holder of an old invite could make up a host and let that host sign a new invite. */
-function faultOfChain(state: State, own: Use[], wall: Millis, spent: Use[]): string | null {
+function faultOfChain(state: State, own: Use[], wall: Millis, spent: Use[], hasPass: boolean): string | null {
   for (const [place, { host, invite }] of own.entries()) {
     if (spent.some((use) => use.host === host)) return null;
+    // A host can get a pass and leave without a trace, so the removal of an invite must end its passes too.
+    if (hasPass && !isEnded(state, invite)) continue;
     const used = spent.filter((use) => use.invite.id === invite.id).length;
     const fault = faultOf(state, invite, wall, used);
     if (fault === null) continue;

@@ -171,6 +171,26 @@ it('a removal ends one invite on all hosts, and so does the removal of a host th
   expect(refusal(one, hostBy(other, 'x'))).toMatch(/^its invite was revoked/);
 });
 
+it('a pass does not outlast the removal of its invite', () => {
+  const mesh = readyMesh(1);
+  const one = hostOf(mesh, 1);
+  const leaked = inviteBy(one, 'leaked');
+  const below = signed('fresh', 'made up', hostBy(leaked, 'made up'), { kind: 'invite' });
+  const passes = [signPass(stateOf(one), hostIdOf('x'))];
+  commandOk(mesh, one, { command: 'removeInvites', invites: [record(mesh, one, leaked)] });
+  for (const invite of [leaked, below])
+    expect(refusal(one, hostBy(invite, 'x'), { passes })).toMatch(/invite was revoked/);
+});
+
+it('the root key cannot pass off the key of the first host as an invite', () => {
+  const mesh = readyMesh(1);
+  const one = hostOf(mesh, 1);
+  const first = chainOn(one).slice(0, 1);
+  const state = { ...stateOf(one), identity: { ...stateOf(one).identity, chain: encodeChain(first) } };
+  const asInvite = signed('h1', 'root', first, { kind: 'invite' }).slice(0, 1);
+  expect(refuseStranger(state, hostBy(asInvite, 'x'), state.wall)).toMatch(/does not go back/);
+});
+
 it("a host's invites share one row, and go a day after their end", () => {
   const mesh = readyMesh(2, { tunables: { collectEveryMs: 1_000 } });
   const [one, two] = [hostOf(mesh, 1), hostOf(mesh, 2)];
