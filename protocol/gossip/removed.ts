@@ -24,7 +24,7 @@ const SOUGHT_MS = 7 * 24 * 3_600_000;
  * Returns all that a revoked host may still be sent: its removal, or the revocation of the host that admitted it, and the
  * certificates that verify these rows.
  */
-export function removalNotice(state: State, host: HostId): Row[] {
+function removalNotice(state: State, host: HostId): Row[] {
   const { table, gossip } = state;
   const inviters = gossip.voided.get(host) ?? admissionsOf(state, chainOf(table, host)).map(({ by }) => by);
   const removals = entriesOf(table, 'node', host).filter(({ row }) => isRemoval(row));
