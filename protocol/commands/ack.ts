@@ -5,6 +5,7 @@
 import type { Kept } from '../effect.ts';
 import type { HostId } from '../identity.ts';
 import type { RequestId } from '../input.ts';
+import { isRevoked } from '../membership/revoked.ts';
 import { emit, type State, startTimer, stopTimer } from '../state.ts';
 
 const TIMER = 'ack ';
@@ -30,12 +31,15 @@ export function awaitStored(state: State, request: RequestId, data: unknown, seq
   startTimer(state, TIMER + request, state.config.tunables.ackWaitMs);
 }
 
-/** Neighbours to wait for: only neighbours heard lately, since dead hosts would delay the answer. */
+/**
+ * Neighbours to wait for: only neighbours heard lately, since dead hosts would delay the answer. A host that the command has
+ * removed saves nothing.
+ */
 function heardNeighbours(state: State): HostId[] {
   const { confirmHeardMs } = state.config.tunables;
   return [...state.gossip.peers.keys()].filter((host) => {
     const heardAt = state.membership.peers.get(host)?.heardAt ?? null;
-    return heardAt !== null && state.now - heardAt <= confirmHeardMs;
+    return heardAt !== null && state.now - heardAt <= confirmHeardMs && !isRevoked(state, host);
   });
 }
 

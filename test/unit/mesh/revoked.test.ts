@@ -183,7 +183,7 @@ it('the hosts that it had admitted stay and may invite, and later ones are void'
 it('removing the host that deployed everything restarts no container, also after a restart', () => {
   const [mesh, h1, h2, h3] = deployedByThird();
   const before = [h1, h2].map(runningOn);
-  putOut(mesh, h1, h3);
+  expect(putOut(mesh, h1, h3)).toContain('"kept":{"others":1,"of":1}');
   runUntilTrue(mesh, 1_000, () => h3.isGone);
   stopAgent(h2);
   runFor(mesh, 1_000);
