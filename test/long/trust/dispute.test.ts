@@ -5,6 +5,7 @@ import { running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { prepareRelease, startReleasedAgent } from '../upgrade/released.ts';
+import { untilLeft } from './removed.ts';
 
 const ready = await prepareRelease();
 if (!ready.ok) console.warn(`left out: disputes on real hosts, because ${ready.why}`);
@@ -19,10 +20,6 @@ describe.skipIf(!ready.ok)('revocations', () => {
   const cli = (index: number, ...args: string[]) => scene.cli(bed.host(index), ...args);
   const namesAt = async (index: number) => (await scene.hostsAt(bed.host(index))).map(({ name }) => name);
   const remove = (by: number, name: string) => shoal(by, 'host', 'remove', '--force', name);
-  const untilLeft = (index: number) =>
-    until(`h${index} has left`, scene.HEAL_MS, async () =>
-      (await cli(index, 'hosts')).err.includes('was removed from the mesh'),
-    );
 
   beforeAll(async () => {
     bed = await raiseBed({ name: `dispute-${process.pid}`, hosts: 3, agents: true });
@@ -68,11 +65,11 @@ describe.skipIf(!ready.ok)('revocations', () => {
     await expect.poll(async () => (await cli(1, 'hosts')).err).toMatch(OLDER);
     expect((await cli(1, 'doctor', '--network')).out).toMatch(OLDER);
     await remove(1, 'h2');
-    await untilLeft(2);
+    await untilLeft(bed.host(2));
     await expect.poll(() => namesAt(3)).toEqual(['h1', 'h3']);
     await shoal(3, 'scale', 'shop_web=3');
     await remove(1, 'h3');
-    await untilLeft(3);
+    await untilLeft(bed.host(3));
     expect((await cli(1, 'hosts')).err).not.toMatch(OLDER);
   });
 });

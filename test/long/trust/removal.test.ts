@@ -11,6 +11,7 @@ import { tell } from '../../hosts/mesh.ts';
 import { run } from '../../hosts/run.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
+import { joinAfterRemoval, untilLeft } from './removed.ts';
 
 const LATER = 'set-after-the-removal';
 const INTRUDER = 'services: { web: { image: shoal/web:test } }';
@@ -39,10 +40,6 @@ describe.skipIf(!available().ok)('a removed host', () => {
   };
   const hasLater = async (index: number) =>
     (await run(['grep', '-rq', LATER, bed.host(index).dataDir])).code === 0;
-  const untilFirstHasLeft = () =>
-    until('h1 has left', scene.HEAL_MS, async () =>
-      (await cli(1, 'hosts')).err.includes('was removed from the mesh'),
-    );
   const stateOfFirst = async () =>
     (await scene.hostsAt(bed.host(2))).find(({ name }) => name === 'h1')?.state;
 
@@ -76,7 +73,7 @@ describe.skipIf(!available().ok)('a removed host', () => {
     expect(failuresOf(customers.orders.slice(first))).toEqual([]);
     await Promise.all([2, 3].map((index) => bed.stopAgent(index).then(() => bed.startAgent(index))));
     await bed.healAll();
-    await untilFirstHasLeft();
+    await untilLeft(bed.host(1));
 
     for (const index of [2, 3]) {
       const names = (await scene.servicesAt(bed.host(index))).map(({ name }) => name);
@@ -87,7 +84,7 @@ describe.skipIf(!available().ok)('a removed host', () => {
   });
 
   it('cannot join again by its own invite', async () => {
-    const { code, err } = await cli(1, 'join', ownInvite);
+    const { code, err } = await joinAfterRemoval(bed.host(1), ownInvite);
     expect([code, err]).toEqual([1, expect.stringContaining('was removed')]);
     expect((await scene.hostsAt(bed.host(2))).map(({ name }) => name)).toEqual(['h2', 'h3']);
     expect(await hasLater(1)).toBe(false);
@@ -126,7 +123,7 @@ describe.skipIf(!available().ok)('a removed host', () => {
     await until('the tunnel has ended', scene.HEAL_MS, async () => !(await reaches()));
     bed.thaw(1);
     expect((await exec).code).not.toBe(0);
-    await untilFirstHasLeft();
+    await untilLeft(bed.host(1));
 
     await customers.untilServed();
     expect(await lostOrders(bed.host(2), customers.orders)).toEqual([]);
