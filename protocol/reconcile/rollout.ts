@@ -136,7 +136,8 @@ function noteFailures(state: State, service: Service, { views, policy, watch }: 
   if (policy.onFailure === 'wait') forgetRecovered(state, service, watch);
   const known = updateFailures(state, service);
   const news = views
-    .filter(({ slot }) => !known.slots.has(slot))
+    // The claim of another host may still show a failure that `forgetRecovered` would forget again at once.
+    .filter(({ slot }) => !known.slots.has(slot) && (policy.onFailure !== 'wait' || isShaky(watch, slot)))
     .map((view) => ({ slot: view.slot, why: failureOf(state, service, watch, view) }))
     .filter(({ why }) => why !== null);
   const [first] = news;
