@@ -60,7 +60,8 @@ export function unableText(state: State, hosts: readonly HostId[]): string | nul
       return 'a version that cannot encrypt: run `shoal host upgrade --all`';
     if (hostState(state, host) === 'failed')
       return 'failed and could not encrypt before: start or remove such a host';
-    if (!leasesOf(state).of.get(host)?.settled) return 'no overlay network yet: `shoal doctor` says why';
+    if (!leasesOf(state).of.get(host)?.settled)
+      return 'no overlay network yet: start its agent without `--network none`, or see its faults in `shoal doctor`';
     return `no WireGuard: ${INSTALL_TEXT}`;
   };
   const lines = [...new Set(hosts.map(causeOf))].map((cause) => {
