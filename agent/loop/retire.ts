@@ -4,6 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { ClaimId, EngineEvent } from '../../protocol/engine.ts';
 import { stopGraceOf } from '../../protocol/reconcile/plan.ts';
 import type { State } from '../../protocol/state.ts';
 import type { Engine } from '../engine/engine.ts';
@@ -11,21 +12,37 @@ import type { Log } from '../system/log.ts';
 import type { Loop } from './loop.ts';
 
 export interface RetirableEngine extends Engine {
-  /** from now on containers are only stopped and removed */
-  retire(): void;
+  /**
+   * From now on containers are only stopped and removed. Returns the claims of the started containers by name, until each is gone.
+   * The core does not know them all: a removal ends its claims, also those whose starts are in progress.
+   */
+  retire(): ReadonlyMap<string, ClaimId>;
 }
 
 export function retirable(engine: Engine): RetirableEngine {
   let retired = false;
+  const started = new Map<string, ClaimId>();
+  const hear = (event: EngineEvent): void => {
+    if (event.event === 'gone' && started.get(event.name) === event.claim) started.delete(event.name);
+    if (event.event === 'startFailed')
+      for (const [name, claim] of started) if (claim === event.claim) started.delete(name);
+  };
   return {
     ...engine,
+    start: (report) =>
+      engine.start((event) => {
+        hear(event);
+        report(event);
+      }),
     perform: (op) => {
+      if (!retired && op.op === 'start') started.set(op.container.name, op.container.claim);
       if (!retired || op.op === 'inventory') engine.perform(op);
       // Remove containers instead of keeping them for `logs`: nothing will read their output after the host has left.
       else if (op.op === 'stop') engine.perform({ ...op, keep: false });
     },
     retire: () => {
       retired = true;
+      return started;
     },
   };
 }
@@ -45,31 +62,26 @@ interface Leaving {
   loop: Pick<Loop, 'read'>;
 }
 
-const beingStarted = ({ local }: State): string[] =>
-  [...local.work.values()].flatMap(({ phase, container }) =>
-    phase === 'starting' && !local.containers.has(container) ? container : [],
-  );
-
 /** Stops all containers of this host and waits until they are gone or the time is over. */
 export async function stopOwnContainers({ engine, loop }: Leaving, log: Log): Promise<void> {
-  engine.retire();
-  // Starts that are in progress will still create containers, so wait for these containers too.
-  let awaited = loop.read(beingStarted);
+  const started = engine.retire();
   const stopped = new Set<string>();
+  const stop = (name: string, claim: ClaimId, graceMs: number): void => {
+    if (!stopped.has(name))
+      engine.perform({ op: 'stop', name, claim, graceMs: Math.min(LONGEST_GRACE_MS, graceMs) });
+    stopped.add(name);
+  };
   const stopNew = (state: State): void => {
-    awaited = beingStarted(state).filter((name) => awaited.includes(name));
-    for (const container of [...state.local.containers.values()]) {
-      const { name, claim } = container;
-      const graceMs = Math.min(LONGEST_GRACE_MS, stopGraceOf(state, container));
-      if (!stopped.has(name)) engine.perform({ op: 'stop', name, claim, graceMs });
-      stopped.add(name);
-    }
+    for (const one of [...state.local.containers.values()])
+      stop(one.name, one.claim, stopGraceOf(state, one));
+    for (const [name, claim] of [...started]) stop(name, claim, state.config.tunables.stopGraceMs);
   };
   loop.read(stopNew);
-  const started = Date.now();
-  const left = (): number => loop.read(({ local }) => local.containers.size) + awaited.length;
+  const since = Date.now();
+  const left = (): number =>
+    loop.read(({ local }) => new Set([...local.containers.keys(), ...started.keys()]).size);
   const timeoutMs = (): number => loop.read(({ local }) => (local.engineDown === '' ? STOP_ALL_MS : AWAY_MS));
-  while (left() > 0 && Date.now() - started < timeoutMs()) {
+  while (left() > 0 && Date.now() - since < timeoutMs()) {
     await sleep(100);
     loop.read(stopNew);
   }

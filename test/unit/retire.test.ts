@@ -1,9 +1,10 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { openEngine } from '../../agent/engine/engine.ts';
 import { retirable, stopOwnContainers } from '../../agent/loop/retire.ts';
 import type { ServiceSpec } from '../../protocol/contract/spec.ts';
-import type { EngineOp } from '../../protocol/engine.ts';
-import { deploy, runUntilTrue, serviceSpec, stateOf } from '../../sim/mesh/mesh.ts';
+import type { ContainerPlan, EngineEvent, EngineOp } from '../../protocol/engine.ts';
+import { deploy, serviceSpec, stateOf } from '../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from './mesh/scenario.ts';
 
 it('a host that leaves gives each container its own stop grace, but at most 100 s', async () => {
@@ -22,7 +23,7 @@ it('a host that leaves gives each container its own stop grace, but at most 100 
   const state = stateOf(host);
   const graces = new Map<string | undefined, number>();
   const engine = {
-    retire: () => undefined,
+    retire: () => new Map(),
     perform: (op: EngineOp) => {
       if (op.op !== 'stop') return;
       graces.set(op.name.split('.')[0], op.graceMs);
@@ -45,18 +46,24 @@ it('a host that leaves keeps no ended containers and starts nothing, whatever it
   expect(asked).toEqual([stop, { ...stop, keep: false }]);
 });
 
-it('a host that leaves also stops a container that was still being started', async () => {
-  const mesh = readyMesh(1);
-  deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 1));
-  const state = stateOf(hostOf(mesh, 1));
-  runUntilTrue(mesh, 10_000, () => [...state.local.work.values()].some(({ phase }) => phase === 'starting'));
-  expect(state.local.containers.size).toBe(0);
-  const engine = {
-    retire: () => undefined,
-    perform: (op: EngineOp) => void (op.op === 'stop' && state.local.containers.delete(op.name)),
-  };
+it('a host that leaves stops a container whose start its core has forgotten, and waits until it is gone', async () => {
+  const state = stateOf(hostOf(readyMesh(1), 1));
+  const asked: EngineOp[] = [];
+  let report: (event: EngineEvent) => void = () => undefined;
+  const engine = retirable({
+    ...openEngine('none', { mesh: () => null, host: 'h1' }),
+    start: (listener) => {
+      report = listener;
+    },
+    perform: (op) => void asked.push(op),
+  });
+  engine.start(() => undefined);
+  for (const name of ['late', 'failed'])
+    engine.perform({ op: 'start', container: { name, claim: `${name}|1` } as ContainerPlan });
+  report({ event: 'startFailed', claim: 'failed|1', reason: 'no such image' });
   const stopped = stopOwnContainers({ engine, loop: { read: (look) => look(state) } }, () => undefined);
-  atRest(mesh, 10_000);
+  expect(asked.slice(2)).toMatchObject([{ op: 'stop', name: 'late', claim: 'late|1' }]);
+  expect(await Promise.race([stopped, sleep(250, 'waits')])).toBe('waits');
+  report({ event: 'gone', name: 'late', claim: 'late|1' });
   await stopped;
-  expect(state.local.containers.size).toBe(0);
 });

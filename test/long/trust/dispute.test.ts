@@ -1,11 +1,11 @@
 // Two hosts remove each other across a partition, and a host of release 0.2 obeys no revocation (rules T2, T7).
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Bed, prepareImages, raiseBed, until } from '../../hosts/bed.ts';
+import { type Bed, ok, prepareImages, raiseBed, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { prepareRelease, startReleasedAgent } from '../upgrade/released.ts';
-import { untilLeft } from './removed.ts';
+import { joinAfterRemoval, untilLeft } from './removed.ts';
 
 const ready = await prepareRelease();
 if (!ready.ok) console.warn(`left out: disputes on real hosts, because ${ready.why}`);
@@ -71,5 +71,17 @@ describe.skipIf(!ready.ok)('revocations', () => {
     await remove(1, 'h3');
     await untilLeft(bed.host(3));
     expect((await cli(1, 'hosts')).err).not.toMatch(OLDER);
+  });
+
+  it('stop the containers that a live host is still starting', async () => {
+    expect(await joinAfterRemoval(bed.host(2), await shoal(1, 'invite'))).toMatchObject({ code: 0 });
+    const ended = await shoal(2, 'invite');
+    await shoal(1, 'scale', '--detach', 'shop_web=24');
+    const onSecond = async () => ok(await bed.docker(2, 'ps', '-aq', '--filter', 'name=shop_web'));
+    await until('h2 starts its first container', scene.HEAL_MS, async () => (await onSecond()) !== '');
+    await remove(1, 'h2');
+    await shoal(1, 'scale', '--detach', 'shop_web=1');
+    await joinAfterRemoval(bed.host(2), ended);
+    expect(await onSecond()).toBe('');
   });
 });
