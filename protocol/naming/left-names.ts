@@ -26,5 +26,6 @@ export function leftNames(state: State, { stack }: Pick<Service, 'stack'>): stri
     ...aliasesOf(service),
     service.spec.TaskTemplate.ContainerSpec.Hostname ?? shortName(service),
   ]);
-  return [...new Set(names.map(lowerCase))].slice(0, MOST);
+  // A stored specification may have any value as its host name.
+  return [...new Set(names.filter((name) => typeof name === 'string').map(lowerCase))].slice(0, MOST);
 }

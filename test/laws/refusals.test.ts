@@ -5,11 +5,13 @@ import { readRestore } from '../../agent/api/restore/request.ts';
 import type { Backup } from '../../protocol/contract/backup.ts';
 import { documentOf } from '../../protocol/contract/backup-file.ts';
 import { decodeMessage } from '../../protocol/gossip/validate.ts';
+import { leftNames } from '../../protocol/naming/left-names.ts';
 import { checkSpec } from '../../protocol/services/check.ts';
 import { decodeChain, encodeChain } from '../../protocol/trust/certificate.ts';
 import { formatInvite, parseInvite } from '../../protocol/trust/invite.ts';
 import { encode } from '../../protocol/wire/codec.ts';
 import { chainOf, createCrypto, MESH } from '../../sim/machine/crypto.ts';
+import { stateOf } from '../../sim/mesh/mesh.ts';
 import { openHost } from '../fuzz/host.ts';
 import { restore } from '../fuzz/routes.ts';
 import { play } from '../fuzz/run.ts';
@@ -74,4 +76,11 @@ test("a line break in a peer's certificate or refusal does not split the error o
   }));
   const notes = [{ chain: encodeChain(chain) }, { refused: 'a\nb' }];
   expect(await play(greetings, notes.map(encode))).toEqual({ given: 2, taken: 0, fault: null });
+});
+
+test('a stored host name that is no text keeps no container from starting', () => {
+  const state = stateOf(openHost());
+  for (const { spec } of state.services.values())
+    Object.assign(spec.TaskTemplate.ContainerSpec, { Hostname: {} });
+  expect(leftNames(state, { stack: 'shop' })).toContain('db');
 });
