@@ -12,6 +12,7 @@ if (!ready.ok) console.warn(`left out: disputes on real hosts, because ${ready.w
 
 const OLDER = /obey no revocation.* h3 is below it/;
 const WEB = 'services: { web: { image: shoal/web:test, stop_grace_period: 1s, deploy: { replicas: 2 } } }';
+const MANY = WEB.replace('replicas: 2', 'replicas: 12, placement: { constraints: [node.hostname == h2] }');
 
 describe.skipIf(!ready.ok)('revocations', () => {
   let bed: Bed;
@@ -76,11 +77,10 @@ describe.skipIf(!ready.ok)('revocations', () => {
   it('stop the containers that a live host is still starting', async () => {
     expect(await joinAfterRemoval(bed.host(2), await shoal(1, 'invite'))).toMatchObject({ code: 0 });
     const ended = await shoal(2, 'invite');
-    await shoal(1, 'scale', '--detach', 'shop_web=24');
-    const onSecond = async () => ok(await bed.docker(2, 'ps', '-aq', '--filter', 'name=shop_web'));
+    await scene.deploy(bed, 1, 'many', MANY, '--detach');
+    const onSecond = async () => ok(await bed.docker(2, 'ps', '-aq', '--filter', 'name=many_web'));
     await until('h2 starts its first container', scene.HEAL_MS, async () => (await onSecond()) !== '');
     await remove(1, 'h2');
-    await shoal(1, 'scale', '--detach', 'shop_web=1');
     await joinAfterRemoval(bed.host(2), ended);
     expect(await onSecond()).toBe('');
   });
