@@ -2,64 +2,66 @@
 
 import { ENGINE_SOCKET_LABEL, MESH_SOCKET_LABEL, SOCKET_LABEL } from '../../../protocol/contract/labels.ts';
 import type { ServiceDraft } from '../draft.ts';
-import { expected, readFlag, readText, within } from '../read/values.ts';
+import type { Value } from '../read/tree.ts';
+import { expected, readFlag, readText, type Scope, within } from '../read/values.ts';
 import { note } from '../report.ts';
 import { addOption, honoured, type Key } from './key.ts';
 
 interface Setting {
   /** text for docs/reference/labels.md */
   about: string;
-  /** the only value, in place of `true` or `false` */
-  word?: string;
-  set(draft: ServiceDraft, isOn: boolean): void;
+  read(value: Value, draft: ServiceDraft, scope: Scope): void;
 }
+
+/** Makes a setting that is `true` or `false`. */
+const flag = (about: string, set: (draft: ServiceDraft, isOn: boolean) => void): Setting => ({
+  about,
+  read: (value, draft, scope) => set(draft, readFlag(value, scope) ?? false),
+});
 
 const SOCKET = 'engine-socket';
 
+const setEngineSocket = (draft: ServiceDraft, isOn: boolean): void =>
+  addOption(draft, `ContainerSpec.Labels.${ENGINE_SOCKET_LABEL}`, String(isOn));
+
 /** Run `npm run docs` after a change. */
 export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
-  [SOCKET]: {
-    about:
-      "`true`: a bind mount of `/var/run/docker.sock` leads to the Docker Engine of the task's host. " +
+  [SOCKET]: flag(
+    "`true`: a bind mount of `/var/run/docker.sock` leads to the Docker Engine of the task's host. " +
       'By default it leads to the Docker API of the whole mesh. `x-shoal: engine-socket` is short for this.',
-    set: (draft, isOn) => addOption(draft, `ContainerSpec.Labels.${ENGINE_SOCKET_LABEL}`, String(isOn)),
-  },
-  allow_other_writers: {
-    about:
-      '`true`: a task starts although a former task, a Compose project of the same name or a container of the same image ' +
+    setEngineSocket,
+  ),
+  allow_other_writers: flag(
+    '`true`: a task starts although a former task, a Compose project of the same name or a container of the same image ' +
       'writes its volume or bind mount. By default it waits for that container to end.',
-    set: (draft, isOn) => {
+    (draft, isOn) => {
       draft.allowsOtherWriters = isOn;
     },
-  },
-  metrics: {
-    about:
-      "`true`: the service's tasks may read `/metrics` of every agent. " +
+  ),
+  metrics: flag(
+    "`true`: the service's tasks may read `/metrics` of every agent. " +
       'Prometheus finds the agents by the SRV name `_metrics._tcp.hosts.shoal.internal`.',
-    set: (draft, isOn) => {
+    (draft, isOn) => {
       draft.readsMetrics = isOn;
     },
-  },
-  rebalance: {
-    about:
-      '`false`: running tasks never move to a host that joins or returns. ' +
+  ),
+  rebalance: flag(
+    '`false`: running tasks never move to a host that joins or returns. ' +
       '`true`: they may move even with one replica, or with `restart: "no"` or `on-failure`.',
-    set: (draft, isOn) => {
+    (draft, isOn) => {
       draft.rebalance = isOn;
     },
-  },
-  same_host: {
-    about: '`true`: stands for `same_host` at each named volume of the service.',
-    set: (draft, isOn) => {
-      draft.isOnSameHost = isOn;
-    },
-  },
+  ),
+  same_host: flag('`true`: stands for `same_host` at each named volume of the service.', (draft, isOn) => {
+    draft.isOnSameHost = isOn;
+  }),
   socket: {
     about:
       '`read-only`: `/var/run/docker.sock` in the containers [only reads](../guides/docker-cli-and-traefik.md#a-read-only-socket), ' +
       'and shows no values of environment variables. It is mounted there unless `volumes` mounts it.',
-    word: 'read-only',
-    set: (draft) => {
+    read: (value, draft, scope) => {
+      if (value.kind !== 'scalar' || readText(value, scope) !== 'read-only')
+        return expected(value, scope, 'read-only');
       draft.readsSocket = true;
       for (const label of [SOCKET_LABEL, MESH_SOCKET_LABEL])
         addOption(draft, `ContainerSpec.Labels.${label}`, 'read-only');
@@ -71,16 +73,13 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
 const UNKNOWN = `no effect here: the settings of a service are ${Object.keys(SERVICE_SETTINGS).join(', ')}`;
 
 export const SERVICE_OWN: Key<ServiceDraft> = honoured((value, draft, scope) => {
-  if (value.kind === 'scalar' && value.text === SOCKET) return SERVICE_SETTINGS[SOCKET]?.set(draft, true);
+  if (value.kind === 'scalar' && value.text === SOCKET) return setEngineSocket(draft, true);
   if (value.kind !== 'map' || value.entries.size === 0)
     return note(scope.report, value.at, scope.key, UNKNOWN);
   for (const [name, entry] of value.entries) {
     const inner = within(scope, name);
     const setting = Object.hasOwn(SERVICE_SETTINGS, name) ? SERVICE_SETTINGS[name] : undefined;
-    if (!setting) note(scope.report, entry.keyAt, inner.key, UNKNOWN);
-    else if (setting.word === undefined) setting.set(draft, readFlag(entry.value, inner) ?? false);
-    else if (entry.value.kind === 'scalar' && readText(entry.value, inner) === setting.word)
-      setting.set(draft, true);
-    else expected(entry.value, inner, setting.word);
+    if (setting) setting.read(entry.value, draft, inner);
+    else note(scope.report, entry.keyAt, inner.key, UNKNOWN);
   }
 });
