@@ -2,8 +2,8 @@
 export type Millis = number;
 
 const NANOS_PER_MS = 1e6;
-/** Converts durations of Docker's API, which are in nanoseconds. */
-export const fromNanos = (nanos: number): Millis => nanos / NANOS_PER_MS;
+/** Converts durations of Docker's API, which are in nanoseconds. A stored specification may have any value there. */
+export const fromNanos = (nanos: unknown): Millis => (typeof nanos === 'number' ? nanos / NANOS_PER_MS : 0);
 
 /**
  * Time by a hybrid logical clock (Kulkarni et al. 2014) in one integer: Unix milliseconds x 2048 + counter. It stays

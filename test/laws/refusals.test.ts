@@ -7,6 +7,7 @@ import { documentOf } from '../../protocol/contract/backup-file.ts';
 import { decodeMessage } from '../../protocol/gossip/validate.ts';
 import { leftNames } from '../../protocol/naming/left-names.ts';
 import { checkSpec } from '../../protocol/services/check.ts';
+import { fromNanos } from '../../protocol/time.ts';
 import { decodeChain, encodeChain } from '../../protocol/trust/certificate.ts';
 import { formatInvite, parseInvite } from '../../protocol/trust/invite.ts';
 import { encode } from '../../protocol/wire/codec.ts';
@@ -83,4 +84,8 @@ test('a stored host name that is no text keeps no container from starting', () =
   for (const { spec } of state.services.values())
     Object.assign(spec.TaskTemplate.ContainerSpec, { Hostname: {} });
   expect(leftNames(state, { stack: 'shop' })).toContain('db');
+});
+
+test('a stored duration that is no number counts as 0', () => {
+  expect([2e9, { toString: 1, valueOf: 1 }, 'soon'].map(fromNanos)).toEqual([2_000, 0, 0]);
 });
