@@ -3,6 +3,7 @@
 import type { FileKind } from '../contract/files.ts';
 import type { ObjectType } from './type.ts';
 import { account } from './types/account.ts';
+import { alertPause } from './types/alert-pause.ts';
 import { certificate } from './types/certificate.ts';
 import { challenge } from './types/challenge.ts';
 import { config } from './types/config.ts';
@@ -14,6 +15,7 @@ import { meshSetting } from './types/mesh-setting.ts';
 import { network } from './types/network.ts';
 import { order } from './types/order.ts';
 import { secret } from './types/secret.ts';
+import { target } from './types/target.ts';
 
 /** the types that `/files` of the API serves, by the words that it has for them */
 export const FILE_TYPES = {
@@ -35,6 +37,8 @@ export const TYPES: ObjectType[] = [
   removedInvite,
   meshSetting,
   network,
+  target,
+  alertPause,
 ];
 
 /** Undefined for a type that only a later version knows. */
