@@ -6,10 +6,10 @@ import { request as httpRequest, type IncomingHttpHeaders } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { text as readText } from 'node:stream/consumers';
 import { familiarImage, registryIn } from '../../../protocol/contract/image-name.ts';
+import type { Address } from '../../system/addresses-of.ts';
 import { CallFailed, text } from './connection.ts';
 import { repositoryAndTag } from './image.ts';
 import type { Login } from './registry-login.ts';
-import type { Address } from './registry-route.ts';
 
 export interface Visit {
   login: Login | null;

@@ -1,14 +1,8 @@
 /** Finds out how the engine reaches a registry, so that the agent's own requests keep to the engine's settings. */
-import { execFile } from 'node:child_process';
 import { BlockList, isIP } from 'node:net';
-import { promisify } from 'node:util';
 import { familiarImage, registryIn } from '../../../protocol/contract/image-name.ts';
+import { type Address, addressesOf } from '../../system/addresses-of.ts';
 import { type Connection, field, text } from './connection.ts';
-
-export interface Address {
-  address: string;
-  family: number;
-}
 
 /** `indirect`: by a proxy or a mirror, which only the engine can use. */
 export type Route = 'secure' | 'insecure' | 'indirect';
@@ -73,12 +67,4 @@ function isAmong(addresses: readonly Address[], subnets: readonly string[]): boo
   for (const [address = '', bits] of subnets.map((subnet) => subnet.split('/')))
     list.addSubnet(address, Number(bits), kindOf(address));
   return addresses.some(({ address }) => list.check(address, kindOf(address)));
-}
-
-/** Resolves a name in a process of its own. Node's lookup cannot be cancelled, and without DNS it would delay the agent's exit. */
-async function addressesOf(host: string, ms: number): Promise<Address[]> {
-  if (isIP(host)) return [{ address: host, family: isIP(host) }];
-  const { stdout } = await promisify(execFile)('getent', ['ahosts', '--', host], { timeout: ms });
-  const addresses = new Set(stdout.match(/^[\da-f.:]+(?=\s)/gm));
-  return [...addresses].map((address) => ({ address, family: isIP(address) }));
 }
