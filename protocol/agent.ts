@@ -42,6 +42,7 @@ import type { Row } from './records/row.ts';
 import { createTable, idsOf, ownerBody } from './records/table.ts';
 import { NO_GROUPS } from './services/groups.ts';
 import { metNeeds } from './services/needs.ts';
+import { NO_CALENDAR } from './services/schedule.ts';
 import { settle, tick } from './settle.ts';
 import type { HostFacts, Identity, State } from './state.ts';
 import type { HostCrypto } from './trust/sealing.ts';
@@ -68,10 +69,16 @@ export interface Restored {
 }
 
 /** Returns the state of a new core, without any effect. Its first input must be `start`. */
-export function createAgent(config: Config, restored: Restored, crypto: HostCrypto): State {
+export function createAgent(
+  config: Config,
+  restored: Restored,
+  crypto: HostCrypto,
+  calendar = NO_CALENDAR,
+): State {
   const state: State = {
     config,
     crypto,
+    calendar,
     identity: restored.identity,
     facts: { meets: metNeeds(config), level: LEVEL, ...restored.facts },
     self: restored.identity.self,

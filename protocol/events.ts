@@ -165,6 +165,18 @@ export const EVENT_KINDS = {
     when: 'A task has ended for good and is not restarted. `detail` is its exit code.',
     words: (it) => `${it.task} finished on ${it.host} with code ${it.detail}`,
   },
+  'job.requested': {
+    when: 'An operator has asked for a run of a scheduled job now.',
+    words: (it) => `a run of ${it.service} was requested`,
+  },
+  'job.ended': {
+    when: 'A task of a scheduled job has ended. `detail` is `succeeded`, `failed`, `timed-out` or `lost`.',
+    words: (it) => `${it.task} ended on ${it.host} (${it.detail})`,
+  },
+  'job.skipped': {
+    when: 'A tick of a schedule has passed while the last run lasts. `detail` is its time.',
+    words: (it) => `${it.service} skips its run of ${it.detail}`,
+  },
   'image.failed': {
     when: 'A pull has failed. `cause` has the reason.',
     words: (it) => `${it.host} cannot pull image ${it.detail}`,

@@ -97,6 +97,8 @@ type Order =
   | { command: 'rollback'; service: string; to?: number; version?: number; monitorMs?: Millis }
   /** replace the container of a task on this host */
   | { command: 'restartTask'; slot: Slot }
+  /** run a scheduled job now */
+  | { command: 'runJob'; service: string }
   | { command: 'removeServices'; services: string[] }
   | { command: 'removeStack'; stack: string }
   | { command: 'expose'; service: string; routes: Route[] }

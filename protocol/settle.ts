@@ -46,6 +46,7 @@ import { rebalance } from './reconcile/rebalance.ts';
 import { settleUnnamed } from './reconcile/record-unnamed.ts';
 import { rejoin } from './reconcile/rejoin.ts';
 import { driveRollout } from './reconcile/rollout.ts';
+import { reviewRuns } from './reconcile/runs.ts';
 import { adoptUnclaimed, sweepContainers } from './reconcile/sweep.ts';
 import { confirmBesideOlder } from './reconcile/upgrade.ts';
 import { advanceWorks } from './reconcile/work.ts';
@@ -332,6 +333,7 @@ function review(state: State): void {
   pingUnknownHosts(state);
   moveContainers(state);
   rejoin(state);
+  reviewRuns(state);
   if (isUnsettled(state)) state.dirty.all = true;
 }
 

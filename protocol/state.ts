@@ -1,4 +1,5 @@
 /** The core's whole state. Only the core changes it, in place, one input at a time. */
+
 import type { CommandsState } from './commands/state.ts';
 import type { Config } from './config.ts';
 import type { Effect, Meta } from './effect.ts';
@@ -17,6 +18,7 @@ import type { Table } from './records/table.ts';
 import type { Written } from './records/written.ts';
 import type { Groups } from './services/groups.ts';
 import type { Service } from './services/read.ts';
+import type { Calendar } from './services/schedule.ts';
 import type { Slot } from './slot.ts';
 import type { Hlc, Millis } from './time.ts';
 import type { HostCrypto } from './trust/sealing.ts';
@@ -55,6 +57,7 @@ export interface Identity {
 export interface State {
   readonly config: Config;
   readonly crypto: HostCrypto;
+  readonly calendar: Calendar;
   readonly identity: Identity;
   readonly facts: HostFacts;
   readonly self: HostId;

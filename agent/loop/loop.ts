@@ -3,6 +3,7 @@
  * first persist (one synced batch), then all outgoing effects, then timers. The loop decides nothing, and its
  * drivers are arguments, so that the simulator runs this file too (rules R8, V7).
  */
+
 import { createAgent, type Restored, step } from '../../protocol/agent.ts';
 import type { Config } from '../../protocol/config.ts';
 import { failure } from '../../protocol/contract/errors.ts';
@@ -21,6 +22,7 @@ import { type Row, type RowKey, rowKey } from '../../protocol/records/row.ts';
 import type { State } from '../../protocol/state.ts';
 import type { Millis } from '../../protocol/time.ts';
 import type { HostCrypto } from '../../protocol/trust/sealing.ts';
+import { calendar as systemCalendar } from '../system/calendar.ts';
 
 export interface Batch {
   put: Row[];
@@ -100,13 +102,19 @@ interface Runner {
   crashes: Millis[];
 }
 
-export function createLoop(config: Config, restored: Restored, crypto: HostCrypto, drivers: Drivers): Loop {
+export function createLoop(
+  config: Config,
+  restored: Restored,
+  crypto: HostCrypto,
+  drivers: Drivers,
+  calendar = systemCalendar,
+): Loop {
   const runner: Runner = {
     config,
     restored,
     crypto,
     drivers,
-    state: createAgent(config, restored, crypto),
+    state: createAgent(config, restored, crypto, calendar),
     queue: [],
     busy: false,
     begun: false,
@@ -301,9 +309,9 @@ function reload(runner: Runner): void {
     runner.busy = false;
     if (runner.stopped) return;
     const { config, crypto, restored, named } = runner;
-    const { facts, nextToken } = runner.state;
+    const { facts, nextToken, calendar } = runner.state;
     const kept = { named, facts, nextToken, alive: liveHosts(runner.state) };
-    runner.state = createAgent(config, { ...restored, ...held, ...kept }, crypto);
+    runner.state = createAgent(config, { ...restored, ...held, ...kept }, crypto, calendar);
     answerUnconfirmed(runner);
     runner.queue = [...toldAgain(runner), ...runner.queue.filter(({ kind }) => !OF_OLD_CORE.has(kind))];
     if (runner.engine?.event === 'up') drivers.engine({ op: 'inventory' });

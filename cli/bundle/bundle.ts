@@ -67,7 +67,7 @@ async function bundleOne(program: string, out: string): Promise<string[]> {
     external: NATIVE,
     logLevel: 'silent',
     transform: { define: { 'import.meta.main': 'true' } },
-    plugins: [movedPaths(dirname(program)), leaveOut, asciiOnly],
+    plugins: [movedPaths(dirname(program)), lateRequires, leaveOut, asciiOnly],
     output: {
       dir: out,
       format: 'cjs',
@@ -99,6 +99,17 @@ const movedPaths = (folder: string): Plugin => ({
       }),
   },
 });
+
+const LATE_REQUIRE = 'createRequire(import.meta.url)(';
+
+/** Bundles the libraries that code loads without waiting. Their code runs at the first use. */
+const lateRequires: Plugin = {
+  name: 'late-requires',
+  transform: {
+    filter: { id: /\.ts$/, code: LATE_REQUIRE },
+    handler: (code) => code.replaceAll(LATE_REQUIRE, 'require('),
+  },
+};
 
 /** A bundle has the console's page ready, and so needs no bundler. */
 const PAGE_BUILDER = /\/cli\/bundle\/page\.ts$/;

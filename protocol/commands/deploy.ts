@@ -18,6 +18,7 @@ import { isFailure } from '../services/find.ts';
 import { NEXT_GROUP, nextReleaseOf } from '../services/next-release.ts';
 import { withMeshSocket } from '../services/options/mesh-socket.ts';
 import { isJob, otherKeysOf, type Service } from '../services/read.ts';
+import { scheduleFault } from '../services/schedule.ts';
 import {
   createService,
   misfitOf,
@@ -80,6 +81,7 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
     const misfit =
       otherStack(wanted, command) ??
       checkImage(given) ??
+      scheduleFault(state.calendar, given) ??
       (exact ? null : socketFault(given)) ??
       misfitOf(state, wanted.spec) ??
       misfitOfRelease(state, wanted);

@@ -14,6 +14,7 @@ import { writeAt } from '../records/write.ts';
 import { checkStored } from '../services/check.ts';
 import { findService, findStack, isFailure } from '../services/find.ts';
 import { readService, type Service, scaledTo } from '../services/read.ts';
+import { scheduleFault } from '../services/schedule.ts';
 import { beginCommand, removeService, writeMode } from '../services/write.ts';
 import { emit, type State } from '../state.ts';
 import { hlcTick, hlcWall } from '../time.ts';
@@ -45,6 +46,7 @@ import { removeHosts } from './remove-host.ts';
 import { completeResults } from './renewal.ts';
 import { restartTask } from './restart.ts';
 import { loseVolume, restoreSuccessions } from './restore.ts';
+import { runJob } from './run-job.ts';
 import { refuseTags } from './tags.ts';
 import { rollbackService, scalingRefusal, staleRefusal, updateService } from './update.ts';
 import { forgetVolume, useVolume } from './volumes.ts';
@@ -138,6 +140,8 @@ function execute(state: State, command: Command): unknown | Failure {
       return restartAfterUpdate(state, rollbackService(state, command));
     case 'restartTask':
       return restartTask(state, command.slot);
+    case 'runJob':
+      return runJob(state, command.service);
     case 'removeServices':
       return removeServices(state, command.services);
     case 'removeStack':
@@ -226,6 +230,8 @@ function scale(
   const spec: ServiceSpec = { ...service.spec, Mode: mode };
   const checked = checkStored({ ...spec, Name: service.ownName });
   if ('why' in checked) return failure('BAD_SPEC', checked.why);
+  const fault = scheduleFault(state.calendar, spec);
+  if (fault) return failure('BAD_SPEC', fault);
   writeMode(state, service.id, mode);
   const after = readService(state.table, service.id);
   const notes = [...silenceNotes(state, spec, volumes), ...replicaNotes(state, service.spec, spec)];

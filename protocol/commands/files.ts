@@ -103,9 +103,9 @@ function giveVersions(
   return { changed: [GROUPS.task], changes: changesOf(waiting, amended) };
 }
 
-/** A job that has its files runs only once, and must not begin again because a password has changed. */
-const keepsFiles = ({ table }: State, { spec }: Service): boolean =>
-  isJob(spec) && usesOf(spec).every(({ id }) => readVersion(table, id) !== undefined);
+/** A job that has its files runs only once, and must not begin again because a password has changed. A scheduled job needs the new one. */
+const keepsFiles = ({ table }: State, { spec, schedule }: Service): boolean =>
+  isJob(spec) && !schedule && usesOf(spec).every(({ id }) => readVersion(table, id) !== undefined);
 
 /** Removes all versions of a file, unless a service uses it. */
 export function removeFile(

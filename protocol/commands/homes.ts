@@ -9,7 +9,7 @@ import type { HostId } from '../identity.ts';
 import { bareCandidate, itemOf } from '../placement/candidates.ts';
 import { expression } from '../placement/constraints/expression.ts';
 import { type Nomination, nominate } from '../placement/nominate.ts';
-import { desiredSlots, viewSlot } from '../placement/slots.ts';
+import { specifiedSlots, viewSlot } from '../placement/slots.ts';
 import { learnService } from '../placement/standings.ts';
 import { hostOfOthers } from '../placement/together.ts';
 import { isRemovedHost } from '../records/merge.ts';
@@ -46,13 +46,13 @@ export function chooseHomes(state: State, found: VolumeFindings['found'] = {}): 
   for (const service of changed) learnService(state, service);
   state.groups = groupSlots(state.services);
   for (const service of services)
-    for (const slot of desiredSlots(state, service)) voidHomes(state, service, slot);
+    for (const slot of specifiedSlots(state, service)) voidHomes(state, service, slot);
   for (const source of new Set(services.flatMap(({ spec }) => sourcesOf(spec)))) {
     const isShared = decideSharing(state, source, sharersOf(state, source));
     if (heldSharing(state, source) !== isShared) writeSharing(state, source, isShared);
   }
   for (const service of services)
-    for (const slot of desiredSlots(state, service)) chooseHome(state, service, slot, found);
+    for (const slot of specifiedSlots(state, service)) chooseHome(state, service, slot, found);
 }
 
 /**

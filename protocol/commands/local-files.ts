@@ -9,7 +9,7 @@ import type { Command } from '../input.ts';
 import { hostName } from '../membership/view.ts';
 import { bareCandidate } from '../placement/candidates.ts';
 import { unmetConstraint } from '../placement/constraints/expression.ts';
-import { desiredSlots } from '../placement/slots.ts';
+import { specifiedSlots } from '../placement/slots.ts';
 import { isFailure } from '../services/find.ts';
 import { nextReleaseOf } from '../services/next-release.ts';
 import { requirementsOf } from '../services/options/index.ts';
@@ -78,7 +78,7 @@ function atHome(use: Use): Failure | string | null {
   const home = homeOf(after, path);
   if (home === null) {
     // The service has no replica, or no host can take it now.
-    const mayStartElsewhere = desiredSlots(after, use.service).length > 0;
+    const mayStartElsewhere = specifiedSlots(after, use.service).length > 0;
     if (filled.length > 0 && !mayStartElsewhere) return null;
     if (filled.length === 0) return refusal(use, 'the hosts', `copy it to ${path} on a host`);
     return refusal(use, 'a later host, since none can take it now', `let it run on ${namesOf(use, filled)}`);
@@ -109,7 +109,7 @@ function atHome(use: Use): Failure | string | null {
 function onEachHost(use: Use): Failure | string | null {
   const { before, after, service, file } = use;
   if (!file.isOfProject && !file.isFile) return null;
-  const hosts = desiredSlots(after, service).map(slotIndex);
+  const hosts = specifiedSlots(after, service).map(slotIndex);
   const without = hosts.filter((host) => !file.filled.includes(host) && !file.silent.includes(host));
   if (without.length === 0) return otherFilesNote(use, hosts);
   const held = before.services.get(service.id);

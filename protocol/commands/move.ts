@@ -9,7 +9,7 @@ import { bareCandidate, candidatesOf, itemOf, reserve } from '../placement/candi
 import type { Candidate } from '../placement/constraints/filter.ts';
 import { firstRefusal } from '../placement/constraints/index.ts';
 import { scoreOf } from '../placement/score.ts';
-import { desiredSlots, publishedClaim } from '../placement/slots.ts';
+import { publishedClaim, specifiedSlots } from '../placement/slots.ts';
 import { isFailure } from '../services/find.ts';
 import { slotsWith } from '../services/groups.ts';
 import { isGlobal, type Service } from '../services/read.ts';
@@ -117,7 +117,7 @@ function usersWith(state: State, volume: string): User[] {
   // The loop also visits names that are added meanwhile.
   for (const name of names)
     for (const service of usersOf(state, name))
-      for (const slot of desiredSlots(state, service))
+      for (const slot of specifiedSlots(state, service))
         if (volumesOf(state, service, slot).some((each) => each.name === name))
           for (const one of slotsWith(state, slot)) add(one);
   return [...found.values()];

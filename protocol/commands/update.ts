@@ -12,6 +12,7 @@ import { findService, isFailure } from '../services/find.ts';
 import { historyOf, previousVersion, versionNumbered, withMade } from '../services/history.ts';
 import { NEXT_GROUP } from '../services/next-release.ts';
 import { isGlobal, type Service, scaledTo } from '../services/read.ts';
+import { scheduleFault } from '../services/schedule.ts';
 import { misfitOf, writeChanges, writePin } from '../services/write.ts';
 import type { State } from '../state.ts';
 import { replicaNotes } from '../volumes/replicas.ts';
@@ -104,7 +105,7 @@ function missing(state: State, { id }: Service, to: number | undefined): string 
 function write(state: State, service: Service, spec: ServiceSpec): DeployResult | Failure {
   const checked = checkStored({ ...spec, Name: service.ownName });
   if ('why' in checked) return failure('BAD_SPEC', checked.why);
-  const misfit = misfitOf(state, spec);
+  const misfit = scheduleFault(state.calendar, spec) ?? misfitOf(state, spec);
   if (misfit) return failure('BAD_SPEC', misfit);
   const changes = changesOf(service.spec, spec);
   const changed = writeChanges(state, service.id, spec);

@@ -2,7 +2,7 @@
 import type { ServiceSpec } from '../contract/spec.ts';
 import { hostName } from '../membership/view.ts';
 import { isOneOff } from '../placement/one-off.ts';
-import { desiredSlots } from '../placement/slots.ts';
+import { specifiedSlots } from '../placement/slots.ts';
 import { readService, type Service } from '../services/read.ts';
 import { writeGroup } from '../services/write.ts';
 import { slotService } from '../slot.ts';
@@ -57,7 +57,7 @@ export function writerNotes(
 ): string[] {
   const service = findings?.writers?.length ? readService(state.table, id) : undefined;
   if (!service) return [];
-  const notes = desiredSlots(state, service).flatMap((slot) => {
+  const notes = specifiedSlots(state, service).flatMap((slot) => {
     const task = soleWriterOf(state, service, slot);
     return (findings?.writers ?? []).flatMap(({ host, ...writer }) => {
       const volume = task && sharedVolume(task, writer);

@@ -78,6 +78,12 @@ export const PORT_ADDRESSES_LABEL = 'shoal.port-addresses';
 export const CREATE_LABEL = 'shoal.create';
 /** `build`: the id of the image, which hosts get from each other */
 export const BUILT_ID_LABEL = 'shoal.built';
+/** `x-shoal: {schedule: ...}`: the cron expression of a service in the mode `replicated-job` or `global-job` */
+export const SCHEDULE_LABEL = 'shoal.schedule'; // rule J5
+/** `x-shoal: {timezone: ...}`: the time zone of the schedule; `UTC` by default */
+export const TIMEZONE_LABEL = 'shoal.timezone';
+/** `x-shoal: {timeout: ...}`: the seconds after which a scheduled task is stopped; 86400 by default */
+export const TIMEOUT_LABEL = 'shoal.timeout';
 /** written by each deploy: the mount of `docker.sock` leads to the mesh's Docker API */
 export const MESH_SOCKET_LABEL = 'shoal.mesh-socket';
 

@@ -20,6 +20,7 @@ import { isOfThePast } from '../services/history.ts';
 import { PLATFORMS_GROUP } from '../services/platforms.ts';
 import { GROUPS } from '../services/read.ts';
 import { groupRow, groupRowBy, isServiceRow } from '../services/rows.ts';
+import { RUN_NOW_GROUP } from '../services/schedule.ts';
 import type { State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
 import { groupName, serviceName } from './names.ts';
@@ -41,6 +42,7 @@ function lossOf(state: State, row: Row): Happening | undefined {
   }
   if (!isServiceRow(row) || group === GROUPS.pin || group === PLATFORMS_GROUP || isOfThePast(group))
     return undefined;
+  if (group === RUN_NOW_GROUP) return undefined;
   if (group === FILE_GROUPS.about || group === FILE_GROUPS.details) return fileLoss(state, row);
   if (group === NETWORK_GROUP) return networkLoss(state, row);
   const service = losesToOwn(state, row) ? serviceName(state, id) : undefined;

@@ -12,6 +12,7 @@ export function tellRollout(state: State, before: RolloutBody | undefined, after
   const { id } = after.row;
   const { generation, floor, back, failed } = after.body;
   const service = state.services.get(id);
+  if (service?.schedule) return;
   const about = { service: service?.name ?? id, serviceId: id, host: null };
   if (back && back.from !== before?.back?.from)
     return happened(state, { kind: 'service.rolled-back', ...about, cause: back.why });

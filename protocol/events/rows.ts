@@ -18,6 +18,7 @@ import { callerOfRelease, NEXT_GROUP } from '../services/next-release.ts';
 import { PLATFORMS_GROUP } from '../services/platforms.ts';
 import { GROUPS, readService } from '../services/read.ts';
 import { groupRowBy, isServiceRow } from '../services/rows.ts';
+import { RUN_NOW_GROUP } from '../services/schedule.ts';
 import type { State } from '../state.ts';
 import { type Hlc, hlcFromWall, stampText } from '../time.ts';
 import { decodeChain } from '../trust/certificate.ts';
@@ -75,6 +76,7 @@ function tellChange(state: State, id: string, { id: serviceId, hlc, by, groups }
   if (service === undefined) return;
   const about = { service, serviceId, host: null, by, shared: { id, stamp: hlc } };
   if (groups.includes(REMOVED)) return happened(state, { kind: 'service.removed', ...about });
+  if (groups.includes(RUN_NOW_GROUP)) return happened(state, { kind: 'job.requested', ...about });
   if (serviceId === stampText(hlc, by)) {
     happened(state, { kind: 'service.deployed', ...about });
     return tellConflict(state, serviceId);

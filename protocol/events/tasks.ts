@@ -52,7 +52,7 @@ const isToldFailed = (state: State, task: string | null | undefined): boolean =>
     (effect) =>
       effect.kind === 'event' &&
       effect.event.task === task &&
-      ['task.failed', 'task.quarantined'].includes(effect.event.kind),
+      ['task.failed', 'task.quarantined', 'job.ended'].includes(effect.event.kind),
   );
 
 type Taking = Pick<Happening, 'kind' | 'from' | 'cause'>;
@@ -91,7 +91,7 @@ function takenFrom(state: State, before: ClaimBody | undefined, own: ClaimEntry)
 }
 
 /** Reasons to give up a claim that is no longer wanted. The next holder of the slot starts afresh. */
-const ENDED = new Set<Reason['kind']>(['scaled-down', 'unsuitable', 'outdated']);
+const ENDED = new Set<Reason['kind']>(['scaled-down', 'unsuitable', 'outdated', 'run-over']);
 /** Reasons to give up a claim because another host had the slot. */
 const NEVER_HELD = new Set<Reason['kind']>([
   'yielded',

@@ -6,6 +6,7 @@ import type { Bodies } from '../records/index.ts';
 import type { Entry } from '../records/kind.ts';
 import { claimsOfOrigin, entriesOf, ownerBody } from '../records/table.ts';
 import { writeRow } from '../records/write.ts';
+import { slotService } from '../slot.ts';
 import type { State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
 import { boundedWall, nonceOf } from './twin.ts';
@@ -82,8 +83,11 @@ function lacksOf({ local }: State): HostBody['lacks'] {
  * True if released claims are at least half of this host's claims and more than `releasesKept`. Then a new epoch is
  * worth its rows (see gossip/collect.ts).
  */
-export function hasManyReleases({ table, self, config }: State): boolean {
-  const claims = claimsOfOrigin(table, self);
+export function hasManyReleases({ table, self, config, services }: State): boolean {
+  // The next run of a scheduled job would write its claims again, so they are worth no epoch.
+  const claims = claimsOfOrigin(table, self).filter(
+    ({ row }) => !services.get(slotService(row.id))?.schedule,
+  );
   const released = claims.filter(({ body }) => body.run === RUN.released).length;
   return released >= config.tunables.releasesKept && released * 2 >= claims.length;
 }

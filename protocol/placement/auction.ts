@@ -254,7 +254,7 @@ export function bidBody(state: State, service: Service, view: SlotView, nominati
 /** Returns the latest failure of this slot on any host, unless the task has been healthy since. */
 export function lastFailure(state: State, service: Service, slot: Slot): Failed | undefined {
   const latest = wantedClaims(state, service, slot)
-    .filter(({ body }) => body.lastFailure || body.run === RUN.healthy)
+    .filter(({ body }) => body.lastFailure || body.run === RUN.healthy || body.reason?.kind === 'run-over')
     .sort((a, b) => b.body.since - a.body.since);
   return latest[0]?.body.lastFailure;
 }
@@ -264,6 +264,7 @@ export function lastFailure(state: State, service: Service, slot: Slot): Failed 
  * hosts.
  */
 function attemptsIn(state: State, service: Service, slot: Slot): number | undefined {
+  if (service.schedule) return undefined;
   const counts = wantedClaims(state, service, slot).map(({ body }) => body.attempts ?? 0);
   return Math.max(0, ...counts) || undefined;
 }

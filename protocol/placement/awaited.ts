@@ -43,6 +43,7 @@ function outcomeOf(state: State, other: Service, awaited: Awaited, next: NextRel
   // A migration that an operator has taken back has not prepared the way for this release.
   const isTakenBack = other.alike.length > 0 && hlcWall(stamp) > hlcWall(next.stamp);
   if (isTakenBack || other.back || isStopped(state, other)) return 'failed';
+  if (other.schedule) return 'met';
   const claims = desiredSlots(state, other).map((slot) => wantedClaims(state, other, slot));
   const meets = (ofSlot: ClaimEntry[]): boolean =>
     ofSlot.some((claim) => isMet(state, claim, awaited.condition));

@@ -76,7 +76,8 @@ export const hasRun = ({ table }: State, service: Service, generation?: Generati
       !isOfNoRun(body as ClaimBody),
   );
 
-const isOfNoRun = (body: ClaimBody): boolean => ranTerm(body) < 0 || body.reason?.kind === 'scaled-down';
+const isOfNoRun = (body: ClaimBody): boolean =>
+  ranTerm(body) < 0 || body.reason?.kind === 'scaled-down' || body.reason?.kind === 'run-over';
 
 export const waitFor = ({
   service,

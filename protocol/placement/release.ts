@@ -9,6 +9,7 @@ import type { Work } from '../claims/work.ts';
 import { hostState, isDrained, isEverybodyHeard } from '../membership/view.ts';
 import type { Reason } from '../reasons/reason.ts';
 import { RUN } from '../records/claim.ts';
+import { ownRun } from '../schedules/runs.ts';
 import { isGlobal, type Service } from '../services/read.ts';
 import { claimId } from '../slot.ts';
 import type { State } from '../state.ts';
@@ -29,6 +30,12 @@ export function reasonToRelease(
   own: ClaimEntry,
   desired: boolean,
 ): Reason | null {
+  if (service.schedule) {
+    // A task that has begun runs to its end: on a drained host, in an older version, and beside its twin from a partition.
+    if (own.body.run >= RUN.started && ownRun(state, service, view.slot)) return null;
+    if (!desired) return { kind: 'run-over' };
+    if (!isWantedIn(state, service, view.slot, own.row.group)) return { kind: 'outdated' };
+  }
   // Keep the record of a finished job of a global service. Otherwise this host would run the job again once it is no longer
   // drained.
   const isOfJob = own.body.finished || isAtWork(service, own.body);

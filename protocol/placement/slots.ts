@@ -8,6 +8,7 @@ import { availabilityOf, isDrained, liveHosts } from '../membership/view.ts';
 import { MAX_TERM, RUN, ranTerm } from '../records/claim.ts';
 import type { Generation } from '../records/generation.ts';
 import { entriesOf } from '../records/table.ts';
+import { type DueTask, dueTasks } from '../schedules/due.ts';
 import { isGlobal, replicasOf, type Service } from '../services/read.ts';
 import { type Slot, slotIndex, slotOf } from '../slot.ts';
 import type { State } from '../state.ts';
@@ -38,14 +39,30 @@ export interface SlotView {
 }
 
 /** Returns the slots that the specification asks for. A global service has one for each host that meets its constraints. */
-export function desiredSlots(state: State, service: Service): readonly Slot[] {
+export function specifiedSlots(state: State, service: Service): readonly Slot[] {
   if (!isGlobal(service.spec)) return service.slots;
   return liveHosts(state)
     .filter((host) => isGlobalHost(state, service, host))
     .map((host) => slotOf(service.id, host));
 }
 
-export function isDesired(state: State, service: Service, slot: Slot): boolean {
+/** Returns the slots that are to be filled now. A scheduled job has none between its runs. */
+export function desiredSlots(state: State, service: Service): readonly Slot[] {
+  const slots = specifiedSlots(state, service);
+  return service.schedule ? dueTasks(state, service, slots).map(({ slot }) => slot) : slots;
+}
+
+/** Returns the task of a scheduled job that is wanted in this slot now. */
+export function dueTaskIn(state: State, service: Service, slot: Slot): DueTask | undefined {
+  if (!service.schedule || !isSpecified(state, service, slot)) return undefined;
+  const slots = isGlobal(service.spec) ? [slot] : service.slots;
+  return dueTasks(state, service, slots).find((task) => task.slot === slot);
+}
+
+export const isDesired = (state: State, service: Service, slot: Slot): boolean =>
+  service.schedule ? dueTaskIn(state, service, slot) !== undefined : isSpecified(state, service, slot);
+
+function isSpecified(state: State, service: Service, slot: Slot): boolean {
   const index = slotIndex(slot);
   if (isGlobal(service.spec)) return liveHosts(state).includes(index) && isGlobalHost(state, service, index);
   const number = Number(index);
@@ -94,12 +111,16 @@ export function viewSlot(state: State, service: Service, slot: Slot): SlotView {
   const holder = current.find((entry) => entry.body.run >= RUN.started);
   const nextTerm = Math.min(MAX_TERM, highestTerm + 1);
   const allowed = older.length === 0 || rolloutAllows(state, service, slot);
-  const open = holder === undefined && !blocked && allowed;
+  const open = holder === undefined && !blocked && allowed && !isRunBegun(state, service, slot);
   const isWaiting =
     open &&
     (awaitedInSlot(state, service, slot) !== null || leaving.some(({ body }) => isAtWork(service, body)));
   return { slot, current, holder, older, leaving, blocked, nextTerm, open: open && !isWaiting };
 }
+
+/** A task of a scheduled job begins once, whatever becomes of its claim (rule J1). */
+const isRunBegun = (state: State, service: Service, slot: Slot): boolean =>
+  dueTaskIn(state, service, slot)?.stage === 'running';
 
 const isMisplaced = (state: State, service: Service, slot: Slot, host: HostId): boolean =>
   isAwayFromData(state, service, slot, host) || isLeftBehind(state, slot, host);

@@ -93,7 +93,8 @@ export function refreshStanding(state: State, name: string): void {
  * need a pass over all tasks stay false unless a dependency asks for them.
  */
 function standingOf(state: State, service: Service, asked: readonly Dependency[]): Standing {
-  const slots = desiredSlots(state, service);
+  // No service waits for the runs of a scheduled job (rule J8).
+  const slots = service.schedule ? [] : desiredSlots(state, service);
   const isHealthy =
     slots.length === 0 ||
     slots.some((slot) => {
@@ -131,6 +132,7 @@ const hasFailed = (state: State, service: Service, slot: Slot): boolean =>
   );
 
 const isUpdating = (state: State, service: Service): boolean =>
+  !service.schedule &&
   desiredSlots(state, service).some((slot) => {
     const { older, holder } = viewSlot(state, service, slot);
     return older.length > 0 || (holder !== undefined && holder.body.run !== RUN.healthy);

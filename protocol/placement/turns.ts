@@ -19,4 +19,6 @@ export function slotsInQueue(state: State, service: Service): ReadonlySet<Slot> 
 
 const NONE: ReadonlySet<Slot> = new Set();
 
-export const hasQueue = ({ spec, slots }: Service): boolean => concurrencyOf(spec) < slots.length;
+/** The queue of a scheduled job is part of its run (`schedules/due.ts`). */
+export const hasQueue = ({ spec, slots, schedule }: Service): boolean =>
+  !schedule && concurrencyOf(spec) < slots.length;

@@ -30,6 +30,7 @@ type Update = Required<Pick<ServiceInfo, 'update' | 'progress' | 'wentBack' | 'i
 export function updateInfo(state: State, service: Service, views: readonly SlotView[]): Update {
   const about = { wentBack: service.back !== undefined, isWatched: false };
   if (service.next?.spec) return { ...nextInfo(state, service.next), wentBack: false, isWatched: false };
+  if (service.schedule) return { ...about, update: null, progress: null };
   const failures = updateFailures(state, service);
   if (isGivenUp(service, failures.slots.size, views.length))
     return { ...about, update: 'paused', progress: whyPaused(state, service, failures.why) };

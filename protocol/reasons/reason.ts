@@ -35,6 +35,8 @@ const FAILURES = {
 /** Why a host gives up a task. events/tasks.ts also reads from these kinds whether the task has moved. */
 const RELEASES = {
   'scaled-down': {},
+  /** the run of a scheduled job has ended, or is no longer due */
+  'run-over': {},
   /** the host no longer meets the constraints of a global service */
   unsuitable: {},
   /** a newer version is wanted, and this one had not started */

@@ -39,6 +39,7 @@ const WORDS: { [K in Reason['kind']]: (reason: ReasonOf<K>, names: Names) => str
   told: ({ text }) => text,
 
   'scaled-down': () => 'scaled down',
+  'run-over': () => 'its run is over',
   unsuitable: () => 'its host no longer meets the constraints',
   outdated: () => 'a newer version is wanted',
   replaced: ({ by }, { host }) => `replaced by the new version on ${host(by)}`,

@@ -20,6 +20,7 @@ import { isWantedIn } from '../placement/rollout-rows.ts';
 import { isDesired, isTakenOver, viewSlot } from '../placement/slots.ts';
 import type { Reason } from '../reasons/reason.ts';
 import { NO_CONTAINER, RUN } from '../records/claim.ts';
+import { ownRun } from '../schedules/runs.ts';
 import type { Service } from '../services/read.ts';
 import { claimId, slotService, splitClaimId } from '../slot.ts';
 import { log, type State } from '../state.ts';
@@ -71,7 +72,10 @@ function matchClaim(state: State, entry: ClaimEntry): void {
   }
   if (!isOfThisBoot(state, entry)) return;
   if (known && known.phase !== 'up') return;
-  const name = entry.body.container ?? containerName(state, service, entry.row.id);
+  // A short scheduled task may have started and ended while the agent was down.
+  const begun = ownRun(state, service, entry.row.id)?.container;
+  const unseen = mine.find((c) => c.name === begun && c.state === 'exited')?.name;
+  const name = entry.body.container ?? unseen ?? containerName(state, service, entry.row.id);
   const work = known ?? idleWork(entry, name);
   state.local.work.set(id, work);
   const ended = mine.find((c) => c.name === work.container && c.state === 'exited');
@@ -174,6 +178,11 @@ function matchLateClaim(state: State, entry: ClaimEntry): void {
  * heard yet has replaced the claim.
  */
 function resumeClaim(state: State, service: Service, entry: ClaimEntry): boolean {
+  if (service.schedule) {
+    // A task that had begun is lost, and any other goes to the auction again (rule J1).
+    release(state, entry, { kind: 'run-over' });
+    return true;
+  }
   // Adopt running containers first: the store may be older than they are (rule C18).
   adoptUnclaimed(state);
   const view = viewSlot(state, service, entry.row.id);

@@ -17,6 +17,7 @@ import { hasTried, isOneOff } from '../placement/one-off.ts';
 import { crashLoop } from '../placement/quarantine.ts';
 import type { Failed, Failure, Reason } from '../reasons/reason.ts';
 import { type ClaimBody, MAX_ATTEMPTS, NO_CONTAINER, RUN } from '../records/claim.ts';
+import { ownRun } from '../schedules/runs.ts';
 import type { Service } from '../services/read.ts';
 import { claimId, slotService } from '../slot.ts';
 import type { State } from '../state.ts';
@@ -26,6 +27,7 @@ import { backOffMs, type FailureKind, noteFailure } from './failures.ts';
 import { keepFormer } from './former.ts';
 import { keepNew, putBack } from './put-back.ts';
 import { attemptsThatCount, mayRestart, pauseMs, restartPolicyOf } from './restart-policy.ts';
+import { endRun } from './runs.ts';
 
 /**
  * Handles the end or failure of a container. The restart policy may say that the task is over. Other hosts get a task that
@@ -47,13 +49,16 @@ export function failWork(
   const isDone = kind === 'ended well' && !mayRestart(policy, 0, 0);
   if (isDone) keepNew(state, work);
   else if (putBack(state, service, work, entry, reason)) return;
+  // A scheduled task stays on the host that has begun it (rule J1).
+  const isOfRun = ownRun(state, service, work.slot) !== undefined;
   // A command of `shoal run` that could not start is over once no other host is left to try it (rule D13).
   const isOver = hasStarted
     ? !mayRestart(policy, kind === 'ended well' ? 0 : null, before)
-    : isOneOff(service) && !canOthersTake(state, service, work);
+    : isOfRun || (isOneOff(service) && !canOthersTake(state, service, work));
   if (isOver) {
     // A host that has left stops its containers. Their jobs are cut off, so they must not count as finished (rule D11).
     if (hostBody(state, state.self)?.left) return;
+    if (service.schedule) return endRun(state, service, work, entry, reason);
     const isGivenUp = kind === 'crash' && before > 0;
     const lastFailure = isGivenUp ? { host: state.self, times: before + 1, reason } : undefined;
     return finish(state, work, entry, {
@@ -74,7 +79,7 @@ export function failWork(
   const cause = failureText(state, lastFailure);
   happened(state, { kind: 'task.failed', ...ofTask(state, work.slot), cause });
   if (!hasStarted) declineHomes(state, service, work.slot);
-  if (!hasStarted || (loop !== undefined && canOthersTake(state, service, work)))
+  if (!hasStarted || (loop !== undefined && !isOfRun && canOthersTake(state, service, work)))
     leaveToOthers(state, work, { row: entry.row, body: { ...entry.body, ...news } }, cause);
   else {
     work.container = containerName(state, service, work.slot);

@@ -79,6 +79,8 @@ export interface LocalState {
   /** whether this host has reached a rival, which it must before it gives way (rule C10) */
   reached: Map<string, boolean>;
   rebalancing: Rebalancing;
+  /** by scheduled job: its latest tick and its wanted slots at the last look */
+  schedules: Map<string, { tick: Millis; wanted: string }>;
 }
 
 export const createLocal = (): LocalState => ({
@@ -99,5 +101,6 @@ export const createLocal = (): LocalState => ({
   isReady: false,
   resumedAt: null,
   reached: new Map(),
+  schedules: new Map(),
   rebalancing: { arrivals: createArrivals(), offers: new Map(), offerAt: 0, lookedAt: null },
 });

@@ -179,8 +179,8 @@ function onEnded(
   if (entry.body.finished) return;
   // The container may have ended before it was seen running.
   noteVolumes(state, service, work);
-  // A command of `shoal run` is never begun twice (rule D13).
-  if (seen.isHalted && !isOneOff(service)) {
+  // A command of `shoal run` or a scheduled task is never begun twice (rules D13, J1).
+  if (seen.isHalted && !isOneOff(service) && !service.schedule) {
     work.container = containerName(state, service, work.slot);
     setPhase(work, 'waiting', state.now);
     const text = 'was stopped for a copy of its volume';

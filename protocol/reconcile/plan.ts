@@ -13,6 +13,8 @@ import { relabelsOf } from '../contract/selinux.ts';
 import type { ContainerOptions, ContainerPlan, ObservedContainer, PortPlan, VolumePlan } from '../engine.ts';
 import { filePlans } from '../files/uses.ts';
 import { hostName } from '../membership/view.ts';
+import { dueTaskIn } from '../placement/slots.ts';
+import { ownRun } from '../schedules/runs.ts';
 import { dnsOf } from '../services/options/dns.ts';
 import { containerOptions } from '../services/options/index.ts';
 import { isRemote, type Mount } from '../services/options/mounts.ts';
@@ -20,7 +22,7 @@ import { hostPortsOf, isGlobal, type Service, shortName } from '../services/read
 import { claimId, slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
 import { taskIdOf } from '../task-id.ts';
-import { fromNanos, type Millis } from '../time.ts';
+import { fromNanos, isoText, type Millis } from '../time.ts';
 import { hasData } from '../volumes/home.ts';
 import { freeVolumesOf, type SlotVolume, volumesOf } from '../volumes/of-slot.ts';
 import { soleWriterOf } from '../volumes/writers.ts';
@@ -45,6 +47,7 @@ export function containerPlan(
     ...ownLabels(state, service, work),
     ...(joined.length > 0 && { [JOINED_LABEL]: joinedText(joined) }),
   };
+  const run = ownRun(state, service, work.slot) ?? dueTaskIn(state, service, work.slot);
   const fill = filler(state, service, work);
   const options = filledOptions(withVolumes(containerOptions(service.spec), volumes), fill);
   // Docker refuses DNS settings for a container that shares the network of another container.
@@ -55,7 +58,7 @@ export function containerPlan(
     image: template.Image,
     command: isReset(template.Command) ? [] : template.Command,
     args: template.Args,
-    env: [...ownEnvironment(own, template.Env ?? []), ...(template.Env ?? []).map(fill)],
+    env: [...ownEnvironment(own, run?.at, template.Env ?? []), ...(template.Env ?? []).map(fill)],
     labels: { ...filledLabels(template.Labels, fill), ...own },
     ports: portPlans(service),
     ...(volumes.length > 0 && { volumes: volumes.map((volume) => volumePlan(state, volume)) }),
@@ -133,9 +136,17 @@ function ownLabels(state: State, service: Service, work: Work): Record<string, s
   };
 }
 
-/** Lets a container know its task and host. Variables of the service with the same names win. */
-function ownEnvironment(labels: Record<string, string>, given: string[]): string[] {
-  const own = { SHOAL_TASK: labels[TASK_LABEL], SHOAL_HOST: labels[NODE_LABEL] };
+/** Lets a container know its task, its host and the time of its run. Variables of the service with the same names win. */
+function ownEnvironment(
+  labels: Record<string, string>,
+  scheduledAt: Millis | undefined,
+  given: string[],
+): string[] {
+  const own = {
+    SHOAL_TASK: labels[TASK_LABEL],
+    SHOAL_HOST: labels[NODE_LABEL],
+    ...(scheduledAt !== undefined && { SHOAL_SCHEDULED_AT: isoText(scheduledAt) }),
+  };
   const isGiven = (name: string): boolean =>
     given.some((entry) => entry === name || entry.startsWith(`${name}=`));
   return Object.entries(own).flatMap(([name, value]) => (isGiven(name) ? [] : [`${name}=${value}`]));

@@ -2,13 +2,18 @@
  * Docker's restart policy: may a container start again, and after which pause? The agent decides this itself, since Docker
  * must restart nothing (rule C11).
  */
+
 import type { RestartPolicy, ServiceSpec } from '../contract/spec.ts';
 import { isJob } from '../services/read.ts';
+import { scheduleOf } from '../services/schedule.ts';
 import { fromNanos, type Millis } from '../time.ts';
 
 /** A job that has ended well does not start again, even if its policy is 'any', which is the default of services. */
 export function restartPolicyOf(spec: ServiceSpec): RestartPolicy | undefined {
   const { RestartPolicy } = spec.TaskTemplate;
+  // A scheduled job tries again at its next tick, unless it asks for restarts after a failure.
+  if (scheduleOf(spec.TaskTemplate) && RestartPolicy?.Condition !== 'on-failure')
+    return { Condition: 'none' };
   return isJob(spec) && (RestartPolicy?.Condition ?? 'any') === 'any'
     ? { ...RestartPolicy, Condition: 'on-failure' }
     : RestartPolicy;

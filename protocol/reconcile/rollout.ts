@@ -56,7 +56,8 @@ export function stewardOf(state: State, service: string): string {
  * After the last slot it records that the update is complete.
  */
 export function driveRollout(state: State, service: Service): void {
-  if (!state.local.isReady || !hasOldRows(state, service)) return;
+  // A run of a scheduled job ends in its own version, and the next one has the new version.
+  if (!state.local.isReady || service.schedule || !hasOldRows(state, service)) return;
   const steward = stewardOf(state, service.id);
   const isSteward = steward === state.self;
   if (isWorker(state.table, steward) && goesBackForWorker(state, service)) return;
@@ -219,7 +220,7 @@ function writeUpdate(state: State, service: Service, patch: Partial<RolloutBody>
   writeRow(state, 'rollout', service.id, 'update', {
     ...(own?.generation === generation
       ? own
-      : { generation, slots: [], floor: own?.floor ?? '', back: own?.back }),
+      : { generation, slots: [], floor: own?.floor ?? '', back: own?.back, runs: own?.runs }),
     ...patch,
   });
 }

@@ -1,4 +1,5 @@
 /** Has the container of a task started, once all gates let it pass. */
+
 import { setPhase, type Work } from '../claims/work.ts';
 import { ownClaim, updateClaim } from '../claims/write.ts';
 import type { ContainerPlan } from '../engine.ts';
@@ -14,6 +15,7 @@ import { passGates } from './gates/index.ts';
 import { joinedBy } from './joined.ts';
 import { containerPlan } from './plan.ts';
 import { serviceOfWork } from './put-back.ts';
+import { beginRun } from './runs.ts';
 
 export function startWhenClear(state: State, wanted: Service, work: Work): void {
   const service = serviceOfWork(state, wanted, work);
@@ -35,6 +37,7 @@ function start(state: State, service: Service, work: Work, plan: ContainerPlan):
   const claim = ownClaim(state, work);
   invariant(claim?.body.run !== RUN.bidding, 'a slot is taken before its container starts');
   setPhase(work, 'starting');
+  beginRun(state, service, work);
   const attach = claim && attachmentOf(state, service, claim);
   if (attach?.address && claim?.body.container === null)
     updateClaim(state, claim, { address: attach.address });

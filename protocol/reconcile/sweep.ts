@@ -14,6 +14,7 @@ import { isDesired, unheardHolders, viewSlot } from '../placement/slots.ts';
 import { RUN } from '../records/claim.ts';
 import { isRemovedHost } from '../records/merge.ts';
 import { isRemovedService } from '../records/service.ts';
+import { ownRun } from '../schedules/runs.ts';
 import { reservationsOf } from '../services/read.ts';
 import { isServiceRow } from '../services/rows.ts';
 import { claimId, slotService, splitClaimId } from '../slot.ts';
@@ -131,6 +132,9 @@ function adoptContainer(state: State, container: ObservedContainer): boolean {
   const held = ownClaim(state, { slot, generation });
   if (held && !isOutdated(state, held, container)) return isYetToMatch(state, held);
   if (!isWantedIn(state, service, slot, generation)) return false;
+  // The container of an earlier run must not stand for the run that is due now.
+  const run = ownRun(state, service, slot);
+  if (service.schedule && (run?.container !== container.name || run.result !== undefined)) return false;
   const view = viewSlot(state, service, slot);
   if (view.holder || !isDesired(state, service, slot)) return false;
   // Wait: we will soon know whether the hosts that were not heard yet still run the slot.

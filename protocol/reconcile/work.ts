@@ -156,6 +156,8 @@ function rivalsOf({ membership, config }: State, { bidders = [] }: Work, { curre
 
 /** Gives a task a new container. The old one serves until the new one does, unless both need the same thing. */
 export function replaceContainer(state: State, service: Service, work: Work): void {
+  // A second container would do the work of a scheduled task again (rule J1).
+  if (service.schedule) return;
   work.replaces = work.container;
   work.container = containerName(state, service, work.slot);
   pull(state, service, work);

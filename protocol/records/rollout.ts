@@ -5,6 +5,7 @@ import { integer, list, object, optional, text } from '../wire/shape.ts';
 import { currentGeneration, type Generation } from './generation.ts';
 import type { RecordKind } from './kind.ts';
 import { isWorker } from './member.ts';
+import { type RunRecord, runRecord } from './run.ts';
 import { isRemovedService } from './service.ts';
 import { entriesOf, entriesOfService, type Table } from './table.ts';
 
@@ -34,6 +35,8 @@ const parse = object({
       at: integer(0, LAST_DATE_MS),
     }),
   ),
+  /** the latest tasks that this host has begun, if the service is a scheduled job */
+  runs: optional(list<RunRecord>(runRecord, 1_000)),
 });
 type Parsed = ReturnType<typeof parse>;
 export type RolloutBody = Pick<Parsed, 'generation' | 'slots' | 'floor'> & Partial<Parsed>;

@@ -12,6 +12,7 @@ import { isReadable } from './check.ts';
 import { previousVersion, withMade } from './history.ts';
 import { PLATFORMS_GROUP } from './platforms.ts';
 import { GROUPS, type Service } from './read.ts';
+import { RUN_NOW_GROUP } from './schedule.ts';
 import { writeGroup } from './write.ts';
 
 /** Hosts report no events for groups that begin with `Former.`. */
@@ -29,7 +30,7 @@ interface LastEdit {
 /** Describes the last change by an operator, with whatever client. */
 export function lastEdit(table: Table, { id, spec, back, alike, generation }: Service): LastEdit {
   const rows = entriesOf(table, 'service', id).filter(
-    ({ row }) => row.group !== GROUPS.pin && row.group !== PLATFORMS_GROUP,
+    ({ row }) => ![GROUPS.pin, PLATFORMS_GROUP, RUN_NOW_GROUP].includes(row.group),
   );
   const stamp = Math.max(...rows.map(({ row }) => row.hlc));
   if (back && back.at >= hlcWall(stamp))

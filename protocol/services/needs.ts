@@ -4,6 +4,7 @@
  *
  * The constraints look like ones for a label of hosts, since older hosts refuse to change a service with any other kind.
  */
+
 import type { Config } from '../config.ts';
 import { NEEDS_LABEL, ONE_OFF_LABEL } from '../contract/labels.ts';
 import type { ServiceSpec, TaskTemplate } from '../contract/spec.ts';
@@ -14,12 +15,15 @@ import { plainConstraint, storedConstraint } from './constraints/parse.ts';
 import { OPTION_NEEDS, optionNeedsOf } from './options/index.ts';
 import { hasAnonymousVolumes } from './options/mounts.ts';
 import { isJob, sharedPortsOf } from './parts.ts';
+import { scheduleOf } from './schedule.ts';
 import { usesTemplates } from './templates.ts';
 
 /** Need of a command of `shoal run`. Hosts of 0.1.0 could begin it twice, and have no output of ended containers (rule D13). */
 const ONE_OFF = 'run';
 /** Need of jobs. Hosts of 0.1.0 take them for services, and would run them again and again. */
 const JOBS = 'jobs';
+/** Need of scheduled jobs, which older hosts would run at once (rule J5). */
+export const SCHEDULES = 'schedule';
 /** Need of templates such as `{{.Task.Slot}}`, which hosts of 0.1.0 pass on to containers as they are. */
 const TEMPLATES = 'templates';
 /** Need of limits and preferences about where the replicas of a service run. */
@@ -55,6 +59,7 @@ const NEEDS = [
   UPDATES,
   DOMAINS,
   ANONYMOUS,
+  SCHEDULES,
 ];
 
 /** Returns the needs that this host meets. Without the overlay network others could not reach its containers for their ports. */
@@ -71,6 +76,7 @@ const OWN = new Set(NEEDS.map(constraintFor));
 const needsOf = (task: TaskTemplate): string[] => [
   ...optionNeedsOf(task),
   ...(hasAnonymousVolumes(task) ? [ANONYMOUS] : []),
+  ...(scheduleOf(task) ? [SCHEDULES] : []),
   ...(usesTemplates(task) ? [TEMPLATES] : []),
   ...(task.Placement?.MaxReplicas || task.Placement?.Preferences?.length ? [PLACEMENT] : []),
   ...(task.ContainerSpec.Labels?.[ONE_OFF_LABEL] === undefined ? [] : [ONE_OFF]),

@@ -29,6 +29,7 @@ import { type NextRelease, nextReleaseOf } from './next-release.ts';
 import { requirementsOf } from './options/index.ts';
 import { isGlobal, isObject, PIN_GROUP, pinnedTask, portsOf, replicasOf, UPDATE_GROUP } from './parts.ts';
 import { platformConstraints } from './platforms.ts';
+import { type Schedule, scheduleOf } from './schedule.ts';
 
 export {
   concurrencyOf,
@@ -84,6 +85,8 @@ export interface Service {
   slots: readonly Slot[];
   /** services that must run, be healthy or have finished before this one starts for the first time */
   dependsOn: readonly Dependency[];
+  /** set for a scheduled job, whose slots are wanted only during a run (rule J1) */
+  schedule: Schedule | undefined;
   /** the release that waits for its dependencies (rule C27) */
   next: NextRelease | undefined;
   /** how long new tasks are watched, if the command that made this version has said so (rule C28) */
@@ -136,6 +139,7 @@ export function readService(table: Table, id: string): Service | undefined {
       ? []
       : Array.from({ length: replicasOf(spec) }, (_, index) => slotOf(id, index + 1)),
     dependsOn: readDependsOn(spec.Labels?.[DEPENDS_ON_LABEL] ?? '') ?? [],
+    schedule: scheduleOf(spec.TaskTemplate),
     next: nextReleaseOf(table, id),
     monitorMs: askedMonitor(table, id, generation),
     // Services of one name have the same block, which the older one keeps together with the name.

@@ -21,6 +21,7 @@ import { overlayFault } from './overlay-fault.ts';
 import { proxyFault } from './proxy-fault.ts';
 import { dispute, revocationIgnored } from './revocation.ts';
 import { rolledBack } from './rolled-back.ts';
+import { runFailed, runStuck } from './run-failed.ts';
 import { serviceFault } from './service-fault.ts';
 import { tasksMissing } from './tasks-missing.ts';
 import { hostUnencrypted, serviceUnencrypted } from './unencrypted.ts';
@@ -44,7 +45,7 @@ const OF_HOSTS = {
   overlay: [overlayFault],
 };
 const OF_SERVICES = {
-  tasks: [waitsForData, jobFailed, crashing, tasksMissing],
+  tasks: [waitsForData, runStuck, runFailed, jobFailed, crashing, tasksMissing],
   update: [rolledBack, updateStopped],
   service: [serviceFault],
   encryption: [serviceUnencrypted],

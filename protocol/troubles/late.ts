@@ -18,8 +18,8 @@ const START_MS = 60_000;
 const isUp = ({ state }: TaskInfo): boolean => state === 'running' || state === 'finished';
 
 /** Lists the tasks of wanted slots in which nothing runs. */
-export function missingTasks({ info, tasks, slots }: ServiceReport): TaskInfo[] {
-  if (info.running >= info.desired) return [];
+export function missingTasks({ service, info, tasks, slots }: ServiceReport): TaskInfo[] {
+  if (info.running >= info.desired && !service.schedule) return [];
   const served = new Set(tasks.filter(isUp).map(({ slot }) => slot));
   return tasks.filter(({ slot }) => !served.has(slot) && slots.has(slotOf(info.id, slot)));
 }

@@ -6,6 +6,7 @@ import { isLate, missingTasks } from './late.ts';
 
 export const tasksMissing: Check<ServiceReport> = (state, report) => {
   const { service, info } = report;
+  if (service.schedule) return null;
   const about = { kind: 'tasks-missing', severity: severityOf(info) } as const;
   if (isGlobal(service.spec) && info.desired === 0)
     return {

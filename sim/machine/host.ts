@@ -2,6 +2,7 @@
  * One simulated host: a machine with a disk, a container engine and, while it runs, an agent with the real
  * loop.
  */
+
 import { type Batch, createLoop, type Drivers, type Loop } from '../../agent/loop/loop.ts';
 import type { Config } from '../../protocol/config.ts';
 import type { LinkTarget } from '../../protocol/effect.ts';
@@ -26,6 +27,7 @@ import {
 import { asOlder, asOlderSays } from '../mesh/older.ts';
 import { countBatch, countLog, countRare } from '../run/counters.ts';
 import { after, fold, streamOf, type World } from '../world/world.ts';
+import { virtualCalendar } from './calendar.ts';
 import { monotonic, TRUE_WALL_MS, wall } from './clocks.ts';
 import { chainOf, createCrypto, createMac, hostIdOf, MESH } from './crypto.ts';
 import { crash, crashAtBoundary, createDisk, type Disk, loseUnsynced, read, write } from './disk.ts';
@@ -194,7 +196,8 @@ export function startAgent(host: Host): void {
   };
   const seed = hash32(`${world.seed} ${host.name} ${host.starts}`);
   const restored = { identity, facts: factsOf(host), rows, meta, seed };
-  const open = (): Loop => createLoop(config, restored, createCrypto(host.name), driversOf(host, process));
+  const open = (): Loop =>
+    createLoop(config, restored, createCrypto(host.name), driversOf(host, process), virtualCalendar);
   const loop = host.isOlder ? asOlder(open) : open();
   const heartbeats = { mesh: MESH, self: host.id, epoch: 0, starts: host.starts };
   const machine = createHeartbeat(heartbeats, createMac(host.id), config.tunables);

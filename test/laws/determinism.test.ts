@@ -35,8 +35,8 @@ vi.mock('../../protocol/agent.ts', async (original) => {
   return {
     ...actual,
     createAgent: (...start: Parameters<typeof Agent.createAgent>): State => {
-      const [config, restored, crypto] = start;
-      const kept: Recording['start'] = [structuredClone(config), structuredClone(restored), crypto];
+      const [config, restored, ...given] = start;
+      const kept: Recording['start'] = [structuredClone(config), structuredClone(restored), ...given];
       const state = withoutAmbient(() => actual.createAgent(...start), 'none');
       recordings.set(state, { start: kept, steps: [] });
       return state;

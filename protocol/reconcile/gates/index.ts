@@ -1,6 +1,8 @@
 /** All gates, in the order in which they are asked. To add a gate, write its file and list it here. */
+
 import type { State } from '../../state.ts';
 import { data } from './data.ts';
+import { due } from './due.ts';
 import { files } from './files.ts';
 import type { Gate, Start, Verdict } from './gate.ts';
 import { heir } from './heir.ts';
@@ -12,7 +14,7 @@ import { twin } from './twin.ts';
 import { unheardData } from './unheard-data.ts';
 
 /** The last two gates have old containers stopped, so every other gate stands before them. */
-const GATES: Gate[] = [network, data, unheardData, twin, joined, files, heir, stopFirst, makeWay];
+const GATES: Gate[] = [due, network, data, unheardData, twin, joined, files, heir, stopFirst, makeWay];
 
 /** Returns the verdict of the first gate that does not let the task pass. */
 export function passGates(state: State, start: Start): Verdict {

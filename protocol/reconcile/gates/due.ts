@@ -1,0 +1,33 @@
+import { isEverybodyHeard, liveHosts, nearPeers } from '../../membership/view.ts';
+import { dueTaskIn } from '../../placement/slots.ts';
+import { ownRun } from '../../schedules/runs.ts';
+import { jobTime } from '../../schedules/ticks.ts';
+import type { State } from '../../state.ts';
+import { type Gate, waitFor } from './gate.ts';
+
+const LOOK_AGAIN_MS = 250;
+
+/**
+ * Lets the task of a scheduled job begin only while it is due. A late one first waits for the neighbours' rows, since
+ * another host may have run it already (rule J7).
+ */
+export const due: Gate = (state, { service, work }) => {
+  if (!service.schedule || ownRun(state, service, work.slot)) return 'go';
+  const task = dueTaskIn(state, service, work.slot);
+  if (!task || task.stage === 'running') return { release: { kind: 'run-over' } };
+  const { repairAfterMs, massGraceMs } = state.config.tunables;
+  work.beginsBy ??= state.now + massGraceMs;
+  const isLate = jobTime(state) - task.at > repairAfterMs;
+  // Before a new epoch the host's older rows may outrank the record of this run (rule R5).
+  const isReady = state.local.nextEpoch === null;
+  if (isReady && (!isLate || isInStep(state) || state.now >= work.beginsBy)) return 'go';
+  work.dueAt = state.now + LOOK_AGAIN_MS;
+  return waitFor('news of the runs on other hosts');
+};
+
+/** True if this host has the rows of all its neighbours, and has heard them since it last stood still. */
+const isInStep = (state: State): boolean =>
+  isEverybodyHeard(state) &&
+  (state.gossip.peers.size > 0 || liveHosts(state).length <= 1) &&
+  [...state.gossip.peers.values()].every(({ synced, differsSince }) => synced && differsSince === null) &&
+  [...nearPeers(state)].every(([, peer]) => peer.state === 'failed' || peer.ownStallMs === 0);

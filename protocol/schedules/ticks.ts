@@ -1,0 +1,53 @@
+/** The time by which jobs run, and the ticks of a schedule around it. */
+
+import { agreedWall, clockOffsets } from '../membership/clocks.ts';
+import type { Calendar, Schedule } from '../services/schedule.ts';
+import type { State } from '../state.ts';
+import type { Millis } from '../time.ts';
+
+/** Returns the agreed time. A host whose clock is far ahead of all its neighbours' takes the latest of theirs (rule J4). */
+export function jobTime(state: State): Millis {
+  const offsets = clockOffsets(state);
+  const latest = Math.max(...offsets);
+  const isAhead = offsets.length > 0 && latest < -state.config.tunables.maxClockSkewMs;
+  return Math.max(0, Math.round(isAhead ? state.wall + latest : agreedWall(state)));
+}
+
+interface Ticks {
+  /** the last tick up to now; -Infinity: there is none */
+  latest: Millis;
+  /** the first tick after now; Infinity: there is none */
+  next: Millis;
+}
+
+/** The last answer for each schedule, which holds until its next tick. Asking the calendar may take a millisecond. */
+const answers = new WeakMap<Calendar, Map<string, Ticks>>();
+const MOST_ANSWERS = 10_000;
+
+export function ticksAround(calendar: Calendar, { expression, zone }: Schedule, now: Millis): Ticks {
+  const known = answers.get(calendar) ?? new Map<string, Ticks>();
+  answers.set(calendar, known);
+  const key = `${zone} ${expression}`;
+  const held = known.get(key);
+  if (held && held.latest <= now && now < held.next) return held;
+  const after = (time: Millis): Millis => calendar.next(expression, zone, time) ?? Number.POSITIVE_INFINITY;
+  const next = after(now);
+  const isFollowing = held !== undefined && held.next <= now && after(held.next) === next;
+  const found = { latest: isFollowing ? held.next : latestTick(after, now), next };
+  if (known.size >= MOST_ANSWERS) known.clear();
+  known.set(key, found);
+  return found;
+}
+
+/** Finds the last tick by bisection, since the calendar only looks forward. Ticks fall on whole seconds. */
+function latestTick(after: (time: Millis) => Millis, now: Millis): Millis {
+  let latest = Number.NEGATIVE_INFINITY;
+  let [low, high] = [0, Math.floor(now / 1_000)];
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    const tick = after(middle * 1_000);
+    if (tick > now) high = middle;
+    else [latest, low] = [tick, Math.max(middle + 1, Math.floor(tick / 1_000))];
+  }
+  return latest;
+}

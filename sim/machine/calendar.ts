@@ -1,0 +1,22 @@
+/** The agent's calendar in virtual time. croner reads the clock for a default that these calls never use. */
+import { calendar } from '../../agent/system/calendar.ts';
+import type { Calendar } from '../../protocol/services/schedule.ts';
+
+const STOPPED_CLOCK = new Proxy(Date, {
+  construct: (target, args) => Reflect.construct(target, args.length > 0 ? args : [0]),
+});
+
+function withStoppedClock<T>(run: () => T): T {
+  const before = globalThis.Date;
+  globalThis.Date = STOPPED_CLOCK;
+  try {
+    return run();
+  } finally {
+    globalThis.Date = before;
+  }
+}
+
+export const virtualCalendar: Calendar = {
+  next: (...given) => withStoppedClock(() => calendar.next(...given)),
+  fault: (...given) => withStoppedClock(() => calendar.fault(...given)),
+};
