@@ -9,6 +9,8 @@ import { onCommand } from './commands/execute.ts';
 import { createCommands } from './commands/state.ts';
 import type { Config } from './config.ts';
 import { failure } from './contract/errors.ts';
+import { onOutcome } from './duties/run.ts';
+import { createDuties } from './duties/state.ts';
 import type { Effect, Meta } from './effect.ts';
 import { tellRows } from './events/rows.ts';
 import { tellWritten } from './events/tell.ts';
@@ -103,6 +105,7 @@ export function createAgent(
     watches: new Map(),
     workDueAt: Number.POSITIVE_INFINITY,
     commands: createCommands(),
+    duties: createDuties(),
     dirty: { services: new Set(), slots: new Set(), objects: [], all: true, view: true, works: true },
     timers: new Map(),
     unneeded: new Set(),
@@ -183,6 +186,8 @@ function handle(state: State, input: Input): void {
       return onEngineEvent(state, input.event);
     case 'command':
       return onCommand(state, input.request, input.command);
+    case 'duty':
+      return onOutcome(state, input.token, input.outcome);
     case 'storeFailed':
       state.commands.readOnly = input.reason;
       return notice(state, 'store-failed', { reason: input.reason });

@@ -1,6 +1,6 @@
 /**
  * Everything that the core can ask of the shell. The effects of a step run in this order: persist (one synced batch) ->
- * zone -> send, broadcast, engine, probe, links, drop, seek, dial, heartbeat, network, reply, event, log -> timer.
+ * zone -> send, broadcast, engine, probe, links, drop, seek, dial, heartbeat, network, duty, reply, event, log -> timer.
  */
 
 import type { Failure } from './contract/errors.ts';
@@ -52,6 +52,8 @@ export type Effect =
   | { kind: 'zone'; delta: ZoneDelta }
   /** everything that this host's kernel has to know about the overlay network */
   | { kind: 'network'; plan: NetworkPlan }
+  /** do the job of a duty, and answer with an input of this token; the job may hold secrets */
+  | { kind: 'duty'; type: string; job: unknown; timeoutMs: Millis; token: number }
   /** this host is no longer a member; `why`: one line for operators */
   | { kind: 'quit'; why: string; keepsContainers: boolean }
   | { kind: 'reply'; request: RequestId; result: CommandResult }

@@ -33,7 +33,7 @@ import { shortenBidDelays } from './reconcile/work.ts';
 import type { Row } from './records/row.ts';
 import type { State } from './state.ts';
 
-type Heard = Exclude<Event, { kind: 'start' | 'timer' | 'engine' | 'command' | 'storeFailed' }>;
+type Heard = Exclude<Event, { kind: 'start' | 'timer' | 'engine' | 'command' | 'duty' | 'storeFailed' }>;
 
 export function hear(state: State, input: Heard): void {
   switch (input.kind) {

@@ -9,6 +9,7 @@ import type { NetworkInput } from './contract/backup.ts';
 import type { FileKind } from './contract/files.ts';
 import type { Route } from './contract/route.ts';
 import type { PullChoice, ServiceChange, ServiceSpec } from './contract/spec.ts';
+import type { Outcome } from './duties/duty.ts';
 import type { EngineEvent } from './engine.ts';
 import type { HeartbeatReport } from './heartbeat/types.ts';
 import type { HostId } from './identity.ts';
@@ -147,6 +148,7 @@ export type Event =
   | { kind: 'engine'; event: EngineEvent }
   /** `up`: the network to which containers can be attached; `failure`: why there is none */
   | { kind: 'network'; up: HostNetwork | null; failure: string | null }
+  | { kind: 'duty'; token: number; outcome: Outcome }
   | { kind: 'proxy'; fails: boolean }
   | { kind: 'load'; cpuMille: number; memoryMille: number; disks?: DiskSpace[] }
   | { kind: 'command'; request: RequestId; command: Command }

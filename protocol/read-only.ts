@@ -39,6 +39,8 @@ export function stepReadOnly(state: State, input: Input): void {
         result: { ok: false, failure: readOnlyRefusal(state.commands) },
       });
       break;
+    case 'duty':
+      break;
     case 'storeFailed':
       state.commands.readOnly = input.reason;
       break;

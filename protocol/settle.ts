@@ -4,6 +4,7 @@
  */
 
 import { advanceReleases } from './commands/release.ts';
+import { runDuties } from './duties/run.ts';
 import { releaseAside, retryOrphans } from './gossip/apply.ts';
 import { collectTombstones } from './gossip/collect.ts';
 import { leaveIfKeyTaken, leaveWhenRemoved } from './gossip/farewell.ts';
@@ -333,6 +334,7 @@ function review(state: State): void {
   pingUnknownHosts(state);
   moveContainers(state);
   rejoin(state);
+  runDuties(state);
   reviewRuns(state);
   if (isUnsettled(state)) state.dirty.all = true;
 }

@@ -2,6 +2,7 @@
 
 import type { CommandsState } from './commands/state.ts';
 import type { Config } from './config.ts';
+import type { DutiesState } from './duties/state.ts';
 import type { Effect, Meta } from './effect.ts';
 import type { GossipState } from './gossip/state.ts';
 import type { HostId, MeshId } from './identity.ts';
@@ -79,6 +80,7 @@ export interface State {
   atRest: Map<string, Rest>;
   order: Order;
   commands: CommandsState;
+  duties: DutiesState;
   /** slots for which hosts may bid now */
   openSlots: Map<Slot, OpenSlot>;
   /** when the last news came, and whether the clock ticks slowly (`pace.ts`) */

@@ -7,6 +7,7 @@
 import { createAgent, type Restored, step } from '../../protocol/agent.ts';
 import type { Config } from '../../protocol/config.ts';
 import { failure } from '../../protocol/contract/errors.ts';
+import type { Outcome } from '../../protocol/duties/duty.ts';
 import type { CommandResult, Effect, LinkTarget, Meta } from '../../protocol/effect.ts';
 import type { EngineEvent, EngineOp } from '../../protocol/engine.ts';
 import type { MeshEvent } from '../../protocol/events.ts';
@@ -23,6 +24,7 @@ import type { State } from '../../protocol/state.ts';
 import type { Millis } from '../../protocol/time.ts';
 import type { HostCrypto } from '../../protocol/trust/sealing.ts';
 import { calendar as systemCalendar } from '../system/calendar.ts';
+import { joinBatches } from './batch.ts';
 
 export interface Batch {
   put: Row[];
@@ -51,6 +53,7 @@ export interface Drivers {
   probe(address: string, port: number, timeoutMs: Millis, done: (outcome: ProbeOutcome) => void): void;
   zone(delta: ZoneDelta): void;
   network(plan: NetworkPlan): void;
+  duty(call: Extract<Effect, { kind: 'duty' }>, done: (outcome: Outcome) => void): void;
   /** ends this host's membership of the mesh */
   quit(why: string, keepsContainers: boolean): void;
   event(event: MeshEvent): void;
@@ -260,6 +263,8 @@ function run(runner: Runner, effect: Effect): void {
       return drivers.zone(effect.delta);
     case 'network':
       return drivers.network(effect.plan);
+    case 'duty':
+      return drivers.duty(effect, (outcome) => told({ kind: 'duty', token: effect.token, outcome }));
     case 'quit':
       return drivers.quit(effect.why, effect.keepsContainers);
     case 'reply':
@@ -381,26 +386,4 @@ function retryStore(runner: Runner): void {
     // would.
     reload(runner);
   });
-}
-
-/** Joins all persists of a turn into one batch, where later writes win. Null: the turn writes nothing. */
-export function joinBatches(effects: Effect[]): Batch | null {
-  // Most turns write nothing, and need no maps.
-  if (!effects.some(({ kind }) => kind === 'persist')) return null;
-  const put = new Map<RowKey, Row>();
-  const remove = new Set<RowKey>();
-  let meta: Meta | null = null;
-  for (const effect of effects) {
-    if (effect.kind !== 'persist') continue;
-    for (const key of effect.remove) {
-      put.delete(key);
-      remove.add(key);
-    }
-    for (const row of effect.put) {
-      put.set(rowKey(row), row);
-      remove.delete(rowKey(row));
-    }
-    meta = effect.meta;
-  }
-  return meta && { put: [...put.values()], remove: [...remove], meta };
 }

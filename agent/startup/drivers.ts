@@ -28,6 +28,7 @@ export function createDrivers(parts: {
   events: EventRing;
   network: Network | null;
   log: Log;
+  duty: Drivers['duty'];
   quit: Drivers['quit'];
   turned(): void;
   dataDir: string;
@@ -90,6 +91,7 @@ export function createDrivers(parts: {
     probe: (address, port, timeoutMs, done) => void probeTcp(address, port, timeoutMs).then(done),
     zone: (delta) => dns.update(delta),
     network: (plan) => network?.program(plan),
+    duty: parts.duty,
     quit,
     event: (event) => events.add(event),
     log: (level, text, data) => log(level, text, data),

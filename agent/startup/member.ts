@@ -15,6 +15,7 @@ import { keepNamesOpen, openDns, resolverOfContainers, subnetFollower } from '..
 import type { Dns } from '../dns/server.ts';
 import { withDrain } from '../domains/drain.ts';
 import { type Domains, openDomains } from '../domains/open.ts';
+import { actFor } from '../duties/acts.ts';
 import { type Connection, connectDocker } from '../engine/docker/connection.ts';
 import type { Count } from '../engine/docker/pull.ts';
 import { type Engine, localDocker, openEngine } from '../engine/engine.ts';
@@ -169,6 +170,7 @@ async function assemble(parts: Parts): Promise<Member> {
     events,
     network,
     log,
+    duty: actFor(() => parts.member),
     quit,
     turned: () => parts.inbox.turned(),
     dataDir: settings.dataDir,

@@ -19,6 +19,8 @@ export type TroubleKind =
   | 'service-fault'
   | 'update-stopped'
   | 'rolled-back'
+  | 'no-room'
+  | 'target-fails'
   | 'certificate'
   | 'domain-fault';
 
@@ -29,7 +31,7 @@ export interface Trouble {
   kind: TroubleKind;
   /** critical: something does not serve, or a host is lost; warning: the applications still serve */
   severity: 'critical' | 'warning';
-  subject: { type: 'host' | 'service' | 'domain'; name: string };
+  subject: { type: 'host' | 'service' | 'domain' | 'target'; name: string };
   /** what is wrong, such as `shop_web runs 1 of 3 tasks` */
   text: string;
   /** null: not known */

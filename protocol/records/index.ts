@@ -1,8 +1,10 @@
 /** The registry of record kinds. To add one, write its file and a line here and in `Bodies`. */
+
 import { type AlertBody, alert } from './alert.ts';
 import { type ClaimBody, claim } from './claim.ts';
 import { type ConfirmationBody, confirmation } from './confirmation.ts';
 import { type CopyBody, copy } from './copy.ts';
+import { type DutyBody, duty } from './duty.ts';
 import { type HostBody, host } from './host.ts';
 import type { RecordKind } from './kind.ts';
 import { type LeaseBody, lease } from './lease.ts';
@@ -21,6 +23,7 @@ export interface Bodies {
   claim: ClaimBody;
   confirmation: ConfirmationBody;
   copy: CopyBody;
+  duty: DutyBody;
   host: HostBody;
   lease: LeaseBody;
   member: MemberBody;
@@ -40,6 +43,7 @@ export const KINDS: { [K in Kind]: RecordKind<Bodies[K]> } = {
   claim,
   confirmation,
   copy,
+  duty,
   host,
   lease,
   member,

@@ -41,6 +41,9 @@ export const REBALANCING = 'rebalancing';
 /** Stands for translating the addresses of services, and for serving metrics to services (rule L3). No service needs it either. */
 export const SERVICE_ADDRESSES = 'service_addresses';
 
+/** Stands for doing duties (rule U2). No service needs it either. */
+export const DUTIES_NEED = 'duties';
+
 /** Need of services that must not reach out of the mesh. */
 const INTERNAL = 'internal';
 
@@ -66,6 +69,7 @@ const NEEDS = [
 export const metNeeds = ({ network, rebalances }: Config): string[] => [
   ...NEEDS.filter((need) => network !== null || need !== EVERY_HOST),
   TRUSTED_PROXIES,
+  DUTIES_NEED,
   ...(rebalances ? [REBALANCING] : []),
   ...(network ? [SERVICE_ADDRESSES] : []),
 ];

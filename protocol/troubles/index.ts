@@ -4,6 +4,8 @@ import { byKey } from '../contract/state.ts';
 import type { Trouble } from '../contract/troubles.ts';
 import { domainsOf } from '../domains/routes.ts';
 import { hostName, hostState, knownHosts } from '../membership/view.ts';
+import { list } from '../objects/store.ts';
+import { target } from '../objects/types/target.ts';
 import { isOneOff } from '../placement/one-off.ts';
 import { type ServiceReport, serviceReport } from '../queries/services.ts';
 import type { State } from '../state.ts';
@@ -17,12 +19,14 @@ import { hostFailed } from './host-failed.ts';
 import { hostFault } from './host-fault.ts';
 import { hostSilent } from './host-silent.ts';
 import { jobFailed } from './job-failed.ts';
+import { noRoom } from './no-room.ts';
 import { overlayFault } from './overlay-fault.ts';
 import { proxyFault } from './proxy-fault.ts';
 import { dispute, revocationIgnored } from './revocation.ts';
 import { rolledBack } from './rolled-back.ts';
 import { runFailed, runStuck } from './run-failed.ts';
 import { serviceFault } from './service-fault.ts';
+import { targetFails } from './targets.ts';
 import { tasksMissing } from './tasks-missing.ts';
 import { hostUnencrypted, serviceUnencrypted } from './unencrypted.ts';
 import { updateStopped } from './update-stopped.ts';
@@ -51,6 +55,7 @@ const OF_SERVICES = {
   encryption: [serviceUnencrypted],
 };
 const OF_DOMAINS = { certificate: [certificate], routes: [domainFault] };
+const OF_TARGETS = { target: [targetFails] };
 
 export function listTroubles(
   state: State,
@@ -64,6 +69,7 @@ export function listTroubles(
       }
       return [];
     });
+  const ofServices = { ...OF_SERVICES, room: [noRoom(state)] };
   return [
     ...knownHosts(state)
       .filter((host) => hostState(state, host) !== 'left')
@@ -71,7 +77,10 @@ export function listTroubles(
     // `shoal run` tells its caller how the command has ended.
     ...reports
       .filter(({ service }) => !isOneOff(service))
-      .flatMap((one) => find(OF_SERVICES, one, one.info.id, { type: 'service', name: one.info.name })),
+      .flatMap((one) => find(ofServices, one, one.info.id, { type: 'service', name: one.info.name })),
     ...domainsOf(state).flatMap((one) => find(OF_DOMAINS, one, one.name, { type: 'domain', name: one.name })),
+    ...list(state, target).flatMap((one) =>
+      find(OF_TARGETS, one, one.id, { type: 'target', name: one.name }),
+    ),
   ].sort(byKey);
 }

@@ -339,6 +339,11 @@ function driversOf(host: Host, process: Process): Drivers {
     },
     probe: (address, port, timeoutMs, done) =>
       wire.probe(host, address, port, timeoutMs, (outcome) => enter(process, () => done(outcome))),
+    duty: ({ type, job }, done) => {
+      leaves(`duty ${type}`);
+      const outcome = world.outside.acts[type]?.(host, job as never);
+      later(world.outside.answerMs, () => done(outcome ?? { ok: false, error: 'nothing answers' }));
+    },
     quit: (_why, keepsContainers) => later(FAREWELL_MS, () => host.onQuit(keepsContainers)),
     zone: ({ services, hosts, flat }) => {
       for (const [id, service] of services) {

@@ -2,8 +2,10 @@
  * Virtual time: a heap of planned calls. Each subsystem has random numbers of its own, so that a change in one does not
  * affect the others' numbers.
  */
+
 import { createRandom, hash32, type Random } from '../../protocol/random.ts';
 import type { Millis } from '../../protocol/time.ts';
+import { createOutside, type Outside } from './outside.ts';
 
 interface Happening {
   at: Millis;
@@ -21,6 +23,7 @@ export interface World {
   digest: number;
   /** rare states reached, by name (see counters.ts) */
   counters: Map<string, number>;
+  outside: Outside;
 }
 
 /** Time does not start at 0, so that a mix-up of times and durations shows. */
@@ -33,6 +36,7 @@ export const createWorld = (seed: number): World => ({
   heap: [],
   digest: 0,
   counters: new Map(),
+  outside: createOutside(),
 });
 
 export const streamOf = (world: World, subsystem: string): Random =>

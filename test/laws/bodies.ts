@@ -139,6 +139,16 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
     place: (origin) => volume.map((name) => [name, origin]),
     body: fc.record({ since: few, gone: fc.boolean() }),
   },
+  duty: {
+    place: () => fc.constant(['alerts mesh', 'turn']),
+    body: fc.record({
+      of: word,
+      turn: few,
+      seen: fc.dictionary(host, few, { maxKeys: 2 }),
+      memory: fc.option(word),
+      failure: fc.option(fc.record({ tries: few, error: word, at: few, pauseMs: few })),
+    }),
+  },
   host: {
     place: (origin) => fc.constant([origin, 'self']),
     body: fc.record({

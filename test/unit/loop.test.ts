@@ -29,6 +29,7 @@ function world(): { drivers: Drivers; turns: (() => void)[]; timers: (() => void
     probe: nothing,
     network: () => undefined,
     zone: nothing,
+    duty: nothing,
     quit: nothing,
     event: nothing,
     log: nothing,

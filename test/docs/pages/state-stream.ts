@@ -25,6 +25,9 @@ const TROUBLES: Record<TroubleKind, string> = {
   'service-fault': 'An older service has the name or the published port of this one.',
   'update-stopped': 'An update has paused, or its new task fails or finds no host.',
   'rolled-back': 'An update has failed and was rolled back. The next version ends this trouble.',
+  'no-room':
+    'After the loss of one more host, a task would find no room. One host looks for this while the mesh has a target of alerts.',
+  'target-fails': 'A target of alerts has taken no message in six tries.',
   certificate:
     'The order of a certificate fails or is overdue, or an own certificate is missing or expires within 14 days.',
   'domain-fault': 'No task takes the requests for a domain, or two services ask for it.',

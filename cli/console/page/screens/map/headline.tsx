@@ -82,7 +82,11 @@ function ofStory({ hosts, startAt, tasks, waiting, took }: Story, mesh: MeshStat
   };
 }
 
-const LINKS = { host: links.host, service: links.service, domain: (name: string) => links.names({ name }) };
+const LINKS: Partial<Record<Trouble['subject']['type'], (name: string) => string>> = {
+  host: links.host,
+  service: links.service,
+  domain: (name: string) => links.names({ name }),
+};
 
 const ofTrouble = ({ severity, subject, text, cause, done, command }: Trouble): Said => ({
   tone: severity === 'critical' ? 'bad' : 'warn',

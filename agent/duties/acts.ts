@@ -1,0 +1,37 @@
+/** Makes the calls to the outside that duties of the core ask for. To add a duty's call, add a line to `ACTS`. */
+import type { Outcome } from '../../protocol/duties/duty.ts';
+import type { Parcel } from '../../protocol/duties/types/delivery.ts';
+import type { Question } from '../../protocol/whatif/trial.ts';
+import { askWhatIf } from '../gather/whatif.ts';
+import type { Drivers } from '../loop/loop.ts';
+import type { Member } from '../member.ts';
+import { oneLineOf } from '../system/error-text.ts';
+
+/** `job` has the type that the duty declares. `signal` tells that its time is up. */
+type Act = (member: Member, job: never, signal: AbortSignal) => Promise<Outcome>;
+
+/** Libraries are imported on demand, so that an agent without the duty does not load them. */
+const ACTS: Record<string, Act> = {
+  delivery: async (_, { target, message }: Parcel, signal) =>
+    (await import('../notify/deliver.ts')).deliver(target, message, signal),
+  room: async (member, questions: Question[]) => ({ ok: true, result: await askWhatIf(member, questions) }),
+};
+
+/** Makes the loop's driver. Each job is answered once: by its outcome, by its error, or when its time is up. */
+export const actFor =
+  (memberNow: () => Member | undefined): Drivers['duty'] =>
+  ({ type, job, timeoutMs }, done) => {
+    const [act, member] = [ACTS[type], memberNow()];
+    if (!act || !member) return done({ ok: false, error: 'this agent cannot do it now' });
+    const late = new AbortController();
+    const timer = setTimeout(() => {
+      late.abort();
+      done({ ok: false, error: `no answer within ${timeoutMs / 1_000} s` });
+    }, timeoutMs).unref();
+    void act(member, job as never, late.signal)
+      .catch((error): Outcome => ({ ok: false, error: oneLineOf(error) }))
+      .then((outcome) => {
+        clearTimeout(timer);
+        if (!late.signal.aborted) done(outcome);
+      });
+  };

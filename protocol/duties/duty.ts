@@ -1,0 +1,48 @@
+/** The declaration of a duty: work that one host does for all, and that another takes over. `index.ts` lists all duties. */
+import type { HostId } from '../identity.ts';
+import type { Remembered, Subject } from '../records/duty.ts';
+import type { State } from '../state.ts';
+import type { Millis } from '../time.ts';
+
+/** The end of a job. `error` is stored unsealed and shown, so it must hold no secret. */
+export type Outcome<Result = unknown> =
+  | { ok: true; result?: Result }
+  | { ok: false; error: string; retryAfterMs?: Millis | undefined };
+
+interface Turn<About, Memory, Notes> {
+  subject: About;
+  /** null: nothing is stored yet */
+  memory: Memory | null;
+  notes: Notes;
+}
+
+/**
+ * `Memory` is stored on all hosts, and must fit into one row. `Notes` may be changed in place, and last while this host has the
+ * duty. A `Job` is a call to the outside, which `agent/duties/acts.ts` makes.
+ */
+export interface Duty<
+  About extends Subject = Subject,
+  Memory = unknown,
+  Job = unknown,
+  Result = unknown,
+  Notes = null,
+> extends Remembered<Memory> {
+  /** A job that takes longer has failed. */
+  timeoutMs: Millis;
+  /** The pause after a failed job doubles up to this. */
+  longestPauseMs: Millis;
+  /** Lists the things that this duty is done for. Called each second on every operator host, so it must be cheap. */
+  subjects(state: State): readonly About[];
+  /** Narrows the operator hosts that may do it, such as to those with a key. */
+  isAble?(state: State, subject: About, host: HostId): boolean;
+  newNotes(): Notes;
+  /**
+   * Decides what is due. Called each second on the responsible host, but not while its job runs. `memory` is stored before the
+   * job begins, and only if it differs (rules U3, U4). During the pause after a failure, a step with a job is dropped.
+   */
+  look(state: State, turn: Turn<About, Memory, Notes>): { memory?: Memory; job?: Job } | null;
+  /** Returns the memory after a job that went well; null: it stays. */
+  finish?(state: State, turn: Turn<About, Memory, Notes>, job: Job, result: Result): Memory | null;
+}
+
+export type AnyDuty = Duty<Subject, unknown, unknown, unknown, unknown>;

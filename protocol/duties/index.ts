@@ -1,0 +1,12 @@
+/** All duties, in the order in which a host looks at them. To add one, write its file in `types/` and add a line here. */
+import type { AnyDuty } from './duty.ts';
+import { alerts } from './types/alerts.ts';
+import { delivery } from './types/delivery.ts';
+import { room } from './types/room.ts';
+
+// biome-ignore format: one line for each duty
+export const DUTIES: AnyDuty[] = [
+  alerts,
+  delivery,
+  room,
+];

@@ -1,0 +1,26 @@
+/** The duties that this host has at present. Nothing of this is stored. */
+import type { Subject } from '../records/duty.ts';
+import type { Millis } from '../time.ts';
+import type { AnyDuty } from './duty.ts';
+
+export interface Held {
+  duty: AnyDuty;
+  subject: Subject;
+  notes: unknown;
+  /** the job that the agent is doing */
+  running: { token: number; job: unknown } | null;
+}
+
+export interface DutiesState {
+  /** by type and id of the subject */
+  held: Map<string, Held>;
+  /** time of the last look at the duties, and of the first one after a start or a standstill */
+  lookedAt: Millis;
+  awakeSince: Millis;
+}
+
+export const createDuties = (): DutiesState => ({
+  held: new Map(),
+  lookedAt: Number.NEGATIVE_INFINITY,
+  awakeSince: 0,
+});

@@ -1,0 +1,56 @@
+/** The world outside the mesh, which duties call: receivers of alerts, and whatever a scenario adds to `acts`. */
+import type { AlertMessage, Target } from '../../protocol/contract/notify.ts';
+import type { Outcome } from '../../protocol/duties/duty.ts';
+import type { Parcel } from '../../protocol/duties/types/delivery.ts';
+import type { State } from '../../protocol/state.ts';
+import type { Millis } from '../../protocol/time.ts';
+import { whatIf } from '../../protocol/whatif/answer.ts';
+import type { Question } from '../../protocol/whatif/trial.ts';
+import type { Host } from '../machine/host.ts';
+
+export interface Received {
+  at: Millis;
+  target: Target;
+  /** the sender, and the core that has sent it */
+  host: Host;
+  state: State;
+  message: AlertMessage;
+}
+
+export interface Outside {
+  /** the calls by type of duty */
+  acts: Record<string, (host: Host, job: never) => Outcome>;
+  /** time until the outcome of a call reaches the core */
+  answerMs: Millis;
+  /** the time until which each receiver is down, by its URL */
+  downUntil: Map<string, Millis>;
+  /** hosts that reach no receiver */
+  offline: Set<Host>;
+  received: Received[];
+}
+
+const coreOf = (host: Host): State => host.agent!.loop.read((state) => state);
+
+function delivery(host: Host, { target, message }: Parcel): Outcome {
+  const { now, outside } = host.world;
+  if (outside.offline.has(host) || now < (outside.downUntil.get(target.url) ?? 0))
+    return { ok: false, error: 'connection refused' };
+  outside.received.push({ at: now, target, host, state: coreOf(host), message });
+  return { ok: true };
+}
+
+function room(host: Host, questions: Question[]): Outcome {
+  const steps = whatIf(coreOf(host), questions, new Map());
+  for (;;) {
+    const step = steps.next();
+    if (step.done) return { ok: true, result: step.value };
+  }
+}
+
+export const createOutside = (): Outside => ({
+  acts: { delivery, room },
+  answerMs: 100,
+  downUntil: new Map(),
+  offline: new Set(),
+  received: [],
+});
