@@ -58,6 +58,8 @@ export const COMMANDS = {
     summary: 'see and change the mesh in a browser',
     load: () => import('./console.ts'),
   },
+  alerts: { summary: 'show what is wrong now', load: () => import('./alerts.ts') },
+  notify: { summary: 'choose where alerts are sent', load: () => import('./notify.ts') },
   logs: { summary: 'show the output of tasks', load: () => import('./logs.ts') },
   exec: { summary: 'run a command in a task, on whatever host it runs', load: () => import('./exec.ts') },
   run: {

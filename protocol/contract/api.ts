@@ -18,6 +18,7 @@ import type { InviteRoutes } from './invites.ts';
 import type { LocalFileRoutes } from './local-files.ts';
 import type { MoveRoutes } from './moves.ts';
 import type { DnsAnswer, DnsPlaces } from './names.ts';
+import type { NotifyRoutes } from './notify.ts';
 import type { OperationRoutes } from './operations.ts';
 import type { RestoreRoutes } from './restore.ts';
 import type { DeployPlan, DeployResult, Monitor, VersionInfo } from './results.ts';
@@ -66,6 +67,7 @@ export interface Routes
     InviteRoutes,
     MoveRoutes,
     NetworkRoutes,
+    NotifyRoutes,
     OperationRoutes,
     RestoreRoutes,
     WhatIfRoutes,

@@ -33,3 +33,54 @@ export interface AlertMessage {
   /** the cause of one incident, and then its consequences; empty for a watcher */
   items: AlertItem[];
 }
+
+/** The longest pause. Each pause ends by itself, so that nobody forgets one. */
+export const LONGEST_PAUSE_MS = 30 * 86_400_000;
+
+export interface ListedTarget {
+  name: string;
+  /** null: this host cannot read the target, as a worker never can */
+  kind: TargetKind | null;
+  /** time between two calls of a watcher; null for other kinds */
+  everyMs: number | null;
+  /** Unix ms; null: not paused */
+  pausedUntil: number | null;
+  /** Unix ms of the last alert that it took; null: none yet, and always for a watcher */
+  lastSentAt: number | null;
+  /** why the last try has failed; null: it has not */
+  error: string | null;
+  /** number of messages that are still to be sent */
+  waiting: number;
+  /** names of the removed hosts that could read the address */
+  exposedTo: string[];
+}
+
+export interface TestedTarget {
+  name: string;
+  /** null: the target took the message */
+  error: string | null;
+}
+
+export interface NotifyRoutes {
+  /** Lists what is wrong in the mesh now, the critical troubles first. */
+  'GET /alerts': { out: Trouble[] };
+  /** Lists the targets of alerts, without their addresses. */
+  'GET /notify': { out: ListedTarget[] };
+  /**
+   * Stores a target of alerts, encrypted. The default of `kind` follows from `url`, and that of `name` from the kind. A given
+   * `name` replaces the target that has it. `to` and `from` are for mail, `everyMs` is for a watcher.
+   */
+  'POST /notify': {
+    body: { url: string; name?: string; kind?: TargetKind; to?: string[]; from?: string; everyMs?: number };
+    out: { name: string; kind: TargetKind; replaced: boolean; notes: string[] };
+  };
+  /** Removes a target of alerts, and drops the messages that wait for it. */
+  'DELETE /notify/:name': { out: { removed: string } };
+  /** Sends a test message from this host to the targets in `names`, by default to all. Takes up to 10 s. */
+  'POST /notify/test': { body: { names?: string[] }; out: TestedTarget[] };
+  /** Pauses the targets in `names`, by default all but watchers. With 0 as `forMs` it ends their pause. `until` is Unix time in ms. */
+  'POST /notify/pause': {
+    body: { names?: string[]; forMs: number };
+    out: { names: string[]; until: number };
+  };
+}

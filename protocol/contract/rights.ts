@@ -99,6 +99,13 @@ export const ROUTE_RIGHTS = {
   'GET /domain-settings': 'read',
   'POST /domain-settings': 'admin',
 
+  'GET /alerts': 'read',
+  'GET /notify': 'read',
+  'POST /notify': 'admin',
+  'DELETE /notify/:name': 'admin',
+  'POST /notify/test': 'admin',
+  'POST /notify/pause': 'admin',
+
   'GET /operations': 'read',
   // The lines repeat what the operation has answered to an admin.
   'GET /operations/:operation': 'admin',

@@ -1,5 +1,6 @@
-/** Finds the secrets, logins and certificates that a removed host could read (rule S2). */
+/** Finds the secrets, logins, certificates and targets of alerts that a removed host could read (rule S2). */
 import type { FileKind } from '../contract/files.ts';
+import type { Target } from '../contract/notify.ts';
 import { usesOf } from '../files/uses.ts';
 import { hostName } from '../membership/view.ts';
 import { removedHosts } from '../records/merge.ts';
@@ -7,6 +8,8 @@ import { isJob } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { newestOf } from './files/versions.ts';
 import { removedReaders } from './keys.ts';
+import { list } from './store.ts';
+import { target } from './types/target.ts';
 
 /** True if a removed host has the key of the newest version. */
 export function isExposed(state: State, kind: FileKind, name: string): boolean {
@@ -21,6 +24,16 @@ export function exposedTo(state: State, kind: FileKind, name: string): string[] 
     .flatMap(({ spec }) => (isJob(spec) ? [] : usesOf(spec)))
     .filter((use) => use.kind === kind && use.name === name);
   const ids = new Set([newestOf(state.table, kind, name) ?? [], used].flat().map(({ id }) => id));
-  const hosts = [...ids].flatMap((id) => removedReaders(state, id));
+  return readerNames(state, [...ids]);
+}
+
+/** Lists the targets of alerts whose address removed hosts could read, with the names of these hosts. */
+export const exposedTargets = (state: State): { name: string; value: Target | null; hosts: string[] }[] =>
+  list(state, target)
+    .map(({ id, name, value }) => ({ name, value, hosts: readerNames(state, [id]) }))
+    .filter(({ hosts }) => hosts.length > 0);
+
+function readerNames(state: State, ids: string[]): string[] {
+  const hosts = ids.flatMap((id) => removedReaders(state, id));
   return [...new Set(hosts.map((host) => hostName(state, host)))].sort();
 }

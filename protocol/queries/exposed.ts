@@ -2,20 +2,27 @@
 import type { FileKind } from '../contract/files.ts';
 import { shellWord } from '../contract/shell-word.ts';
 import { readDocument } from '../domains/documents.ts';
-import { exposedTo } from '../objects/exposed.ts';
+import { exposedTargets, exposedTo } from '../objects/exposed.ts';
 import { versions } from '../objects/files/versions.ts';
 import type { State } from '../state.ts';
 
-/** Returns one line for each exposed secret, login and certificate, with the way to replace it. */
-export const exposureLines = (state: State): string[] =>
-  (['secret', 'login', 'certificate'] as const).flatMap((kind) => {
+const removed = (hosts: string[]): string =>
+  `the removed ${hosts.length === 1 ? 'host' : 'hosts'} ${hosts.join(', ')}`;
+
+/** Returns one line for each exposed secret, login, certificate and target of alerts, with the way to replace it. */
+export const exposureLines = (state: State): string[] => [
+  ...(['secret', 'login', 'certificate'] as const).flatMap((kind) => {
     const names = new Set(versions(state.table).flatMap((one) => (one.kind === kind ? one.name : [])));
     return [...names].sort().flatMap((name) => {
       const hosts = exposedTo(state, kind, name);
-      const who = `the removed ${hosts.length === 1 ? 'host' : 'hosts'} ${hosts.join(', ')}`;
-      return hosts.length === 0 ? [] : `${who} could read ${adviceFor(state, kind, name)}`;
+      return hosts.length === 0 ? [] : `${removed(hosts)} could read ${adviceFor(state, kind, name)}`;
     });
-  });
+  }),
+  ...exposedTargets(state).map(
+    ({ name, hosts }) =>
+      `${removed(hosts)} could read the address of the target ${name}: give it a new one with \`shoal notify add --name ${name}\``,
+  ),
+];
 
 function adviceFor(state: State, kind: FileKind, name: string): string {
   const word = shellWord(name);

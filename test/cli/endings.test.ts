@@ -39,6 +39,8 @@ const LINES: Record<keyof typeof COMMANDS, string> = {
   logout: 'none.example',
   // With an agent it would run until Ctrl-C. Port 80000 ends it, and test/long/console has its other endings.
   console: '--port 80000',
+  alerts: '',
+  notify: 'ls',
   logs: 'test_web',
   exec: 'test_web.1 true',
   run: 'test_web echo done',

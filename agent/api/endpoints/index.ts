@@ -28,6 +28,7 @@ import { membership } from './membership.ts';
 import { beginVolumeMove, lostMove, planVolumeMove } from './move-volume.ts';
 import { names } from './names.ts';
 import { network } from './network.ts';
+import { notify } from './notify.ts';
 import { operations, streamOperation } from './operations.ts';
 import { beginReplaceCompose } from './replace-compose.ts';
 import { services } from './services.ts';
@@ -57,6 +58,7 @@ export const HANDLERS = {
   ...domains,
   ...entry,
   ...whatif,
+  ...notify,
   ...operations,
 } satisfies Handlers;
 

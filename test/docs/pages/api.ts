@@ -32,6 +32,7 @@ const GROUPS: Record<string, string[]> = {
   Volumes: ['volumes', 'volume-data', 'volume-move'],
   'Configs, secrets and images': ['files', 'logins', 'images', 'image-data'],
   'Networks, DNS and domains': ['networks', 'dns', 'domains', 'unexpose', 'domain-settings'],
+  Alerts: ['alerts', 'notify'],
   'The state as a stream': ['state'],
   Operations: ['operations'],
   Diagnosis: ['events', 'usage', 'history', 'network', 'entry', 'inspect', 'targets', 'why', 'whatif'],

@@ -11,6 +11,7 @@ import { hasView, isLive } from './view.ts';
 const NAVIGATION = [
   { label: 'Map', href: links.map(), screens: ['', 'hosts'] },
   { label: 'Services', href: links.stack(), screens: ['stacks', 'services', 'shell'] },
+  { label: 'Alerts', href: links.alerts(), screens: ['alerts'] },
   { label: 'Timeline', href: links.timeline(), screens: ['timeline'] },
   { label: 'Logs', href: links.logs(), screens: ['logs'] },
   { label: 'Volumes', href: links.volumes(), screens: ['volumes'] },

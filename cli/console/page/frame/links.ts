@@ -26,6 +26,7 @@ export const links = {
   timeline: (query?: Query) => href(['timeline'], query),
   volumes: (query?: Query) => href(['volumes'], query),
   names: (query?: Query) => href(['names'], query),
+  alerts: () => href(['alerts']),
   invites: () => href(['invites']),
 };
 

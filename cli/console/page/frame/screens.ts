@@ -10,6 +10,7 @@ export const SCREENS: Record<string, () => Promise<ComponentType<ScreenProps>>> 
   services: async () => (await import('../screens/service/index.tsx')).ServiceScreen,
   volumes: async () => (await import('../screens/volumes/index.tsx')).VolumesScreen,
   names: async () => (await import('../screens/names/index.tsx')).NamesScreen,
+  alerts: async () => (await import('../screens/alerts/index.tsx')).AlertsScreen,
   invites: async () => (await import('../screens/invites/index.tsx')).InvitesScreen,
   logs: async () => (await import('../screens/logs/index.tsx')).LogsScreen,
   shell: async () => (await import('../screens/shell/index.tsx')).ShellScreen,

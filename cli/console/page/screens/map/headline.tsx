@@ -86,6 +86,7 @@ const LINKS: Partial<Record<Trouble['subject']['type'], (name: string) => string
   host: links.host,
   service: links.service,
   domain: (name: string) => links.names({ name }),
+  target: links.alerts,
 };
 
 const ofTrouble = ({ severity, subject, text, cause, done, command }: Trouble): Said => ({

@@ -1,7 +1,7 @@
 /** What is wrong with some services now, and the updates that are under way. */
 import type { ServiceInfo } from '../../../../../protocol/contract/api.ts';
 import { mesh } from '../../connection/index.ts';
-import { Bar, Command, Notice, Section, Sentence, State } from '../../parts/index.ts';
+import { Bar, Section, State, TroubleNotice } from '../../parts/index.ts';
 
 export function TroublesOf({ services }: { services: readonly ServiceInfo[] }) {
   const names = new Set(services.map(({ name }) => name));
@@ -11,23 +11,8 @@ export function TroublesOf({ services }: { services: readonly ServiceInfo[] }) {
   );
   return (
     <>
-      {troubles?.map(({ key, severity, text, cause, done, command }) => (
-        <Notice key={key} tone={severity === 'critical' ? 'bad' : 'warn'}>
-          <div class="service-trouble">
-            <div>
-              <strong>{text}</strong>
-              {[cause, done].map(
-                (line) =>
-                  line && (
-                    <p key={line}>
-                      <Sentence text={line} />
-                    </p>
-                  ),
-              )}
-            </div>
-            <Command words={command} />
-          </div>
-        </Notice>
+      {troubles?.map((trouble) => (
+        <TroubleNotice key={trouble.key} trouble={trouble} />
       ))}
     </>
   );

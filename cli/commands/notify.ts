@@ -1,0 +1,185 @@
+/** `shoal notify`: adds, lists, removes, tests and pauses the targets of alerts. No output contains an address. */
+import { text as readText } from 'node:stream/consumers';
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { FILE_NAME } from '../../protocol/contract/files.ts';
+import {
+  type ListedTarget,
+  LONGEST_PAUSE_MS,
+  TARGET_KINDS,
+  type TargetKind,
+} from '../../protocol/contract/notify.ts';
+import { type Context, show } from '../context.ts';
+import { EXIT, UsageError } from '../failure.ts';
+import { askHidden } from '../files/read.ts';
+import { oneLine, type Style, span } from '../output/output.ts';
+import { type Cell, table } from '../output/table.ts';
+import { parseMillis } from '../text/duration.ts';
+import { type Act, type CommandModule, collect } from './command.ts';
+
+const PAUSE_MS = 3_600_000;
+
+interface AddOptions {
+  name?: string;
+  kind?: TargetKind;
+  to?: string[];
+  from?: string;
+  every?: number;
+}
+
+const duration =
+  (mostMs: number, most: string) =>
+  (text: string): number => {
+    const ms = parseMillis(text) ?? 0;
+    if (ms < 1_000 || ms > mostMs)
+      throw new InvalidArgumentError(`Expected a duration from 1s to ${most}, such as 5m or 2h.`);
+    return ms;
+  };
+
+/** People write the address in place of the name, and errors end up in logs. So this error does not repeat its input. */
+function checked(names: string[]): string[] | undefined {
+  if (!names.every((name) => FILE_NAME.test(name)))
+    throw new UsageError("name a target as `shoal notify ls` does: by letters, digits, '_', '.' and '-'");
+  return names.length > 0 ? names : undefined;
+}
+
+async function addressOf(context: Context, [given, ...more]: string[]): Promise<string> {
+  const { stdin } = context.io;
+  if (more.length > 0) throw new UsageError('give one address, in quotes; name the target with --name');
+  if (given !== undefined && given !== '-') return given;
+  const read = stdin?.isTTY ? await askHidden(context, 'Address') : stdin ? await readText(stdin) : '';
+  if (read.trim() === '') throw new UsageError('the address is missing: write shoal notify add URL');
+  return read.trim();
+}
+
+async function add(context: Context, given: string[], { every, ...options }: AddOptions): Promise<void> {
+  if (options.name !== undefined) checked([options.name]);
+  const { name, kind, to, from } = options;
+  const body = { url: await addressOf(context, given), name, kind, to, from, everyMs: every };
+  const envelope = await context.call('POST /notify', { body });
+  show(
+    context,
+    envelope,
+    (data) =>
+      `${data.replaced ? 'replaced' : 'added'} the target ${data.name} (${data.kind}); try it with \`shoal notify test ${data.name}\``,
+  );
+  for (const note of envelope.data.notes) context.tell(`note: ${oneLine(note)}`);
+}
+
+function rowOf(target: ListedTarget, style: Style): Cell[] {
+  const { name, kind, everyMs, pausedUntil, lastSentAt, error, waiting, exposedTo } = target;
+  const active = error === null ? 'active' : { text: 'failing', paint: style.bad };
+  const notes = [
+    error,
+    waiting > 0 && `${waiting} ${waiting === 1 ? 'message waits' : 'messages wait'}`,
+    exposedTo.length > 0 && `the removed ${exposedTo.join(', ')} could read its address: replace it`,
+  ];
+  return [
+    name,
+    everyMs === null ? (kind ?? '') : `${kind}, every ${span(everyMs)}`,
+    pausedUntil === null ? active : `paused for ${span(pausedUntil - Date.now())}`,
+    lastSentAt === null ? '' : `${span(Date.now() - lastSentAt)} ago`,
+    notes.filter(Boolean).join('; '),
+  ];
+}
+
+const list = async (context: Context): Promise<void> =>
+  show(context, await context.call('GET /notify', {}), (all) =>
+    all.length === 0
+      ? 'no targets: add one with `shoal notify add URL`'
+      : table(
+          ['name', 'kind', 'state', 'last alert', 'note'],
+          all.map((one) => rowOf(one, context.style)),
+          context.style,
+        ),
+  );
+
+async function remove(context: Context, name: string): Promise<void> {
+  checked([name]);
+  const envelope = await context.call('DELETE /notify/:name', { params: { name } });
+  show(context, envelope, ({ removed }) => `removed the target ${removed}`);
+}
+
+async function test(context: Context, names: string[]): Promise<number> {
+  const envelope = await context.call('POST /notify/test', { body: { names: checked(names) } });
+  show(context, envelope, (all) =>
+    all
+      .map(({ name, error }) =>
+        error === null ? `${name}: sent` : context.style.bad(`${name}: ${oneLine(error)}`),
+      )
+      .join('\n'),
+  );
+  return envelope.data.some(({ error }) => error !== null) ? EXIT.failed : EXIT.done;
+}
+
+async function pause(context: Context, names: string[], forMs: number): Promise<void> {
+  const envelope = await context.call('POST /notify/pause', { body: { names: checked(names), forMs } });
+  show(context, envelope, (data) => {
+    const all = data.names.join(', ');
+    if (forMs === 0) return all ? `resumed ${all}` : 'nothing was paused';
+    return all
+      ? `paused ${all} for ${span(forMs)}; \`shoal notify resume\` ends that sooner`
+      : 'nothing to pause: watchers go on';
+  });
+}
+
+export const examples: CommandModule['examples'] = [
+  ['shoal notify add https://ntfy.sh/TOPIC', 'tell a phone when something is wrong'],
+  ['shoal notify add --name team - < slack-url', "keep the address out of the shell's history"],
+  ['shoal notify add smtps://USER:PASSWORD@SERVER --to ops@example.com', 'send mail'],
+  ['shoal notify add --kind watcher https://hc-ping.com/ID', 'let a watcher notice the loss of all hosts'],
+  ['shoal notify test', 'send a test message to each target'],
+  ['shoal notify pause --for 2h', 'send no alerts during maintenance'],
+];
+
+function defineAdd(command: Command, act: Act): void {
+  command
+    .command('add')
+    .description('add a webhook, ntfy, Slack, Discord, mail or a watcher')
+    .argument('[url]', 'the address; - reads it from standard input; without it you are asked')
+    .allowExcessArguments()
+    .option('--name <label>', 'its name, by default its kind; replaces the target of that name')
+    .addOption(
+      new Option('--kind <kind>', 'the form of its messages; by default the address decides').choices(
+        TARGET_KINDS,
+      ),
+    )
+    .option('--to <address>', 'a recipient of mail; may be repeated', collect)
+    .option('--from <address>', 'the sender of mail; by default the first recipient')
+    .option(
+      '--every <duration>',
+      'the time between two calls of a watcher; by default 1m',
+      duration(86_400_000, '1d'),
+    )
+    .action((_url: string, options: AddOptions, { args }: Command) =>
+      act((context) => add(context, args, options)),
+    );
+}
+
+export const define: CommandModule['define'] = (command, act) => {
+  defineAdd(command, act);
+  command
+    .command('ls')
+    .description('list the targets, and whether they take their messages')
+    .action(() => act(list));
+  command
+    .command('rm')
+    .description('remove a target')
+    .argument('<label>', 'a name of `shoal notify ls`')
+    .action((name: string) => act((context) => remove(context, name)));
+  const ofSome = (name: string, description: string): Command =>
+    command
+      .command(name)
+      .description(description)
+      .argument('[label...]', 'names of `shoal notify ls`; by default all');
+  ofSome('test', 'send a test message from the host that answers').action((names: string[]) =>
+    act((context) => test(context, names)),
+  );
+  ofSome('pause', 'send no alerts for a while')
+    .option('--for <duration>', 'how long; by default 1h', duration(LONGEST_PAUSE_MS, '30d'))
+    .action((names: string[], options: { for?: number }) =>
+      act((context) => pause(context, names, options.for ?? PAUSE_MS)),
+    );
+  ofSome('resume', 'end a pause, and tell what is still wrong').action((names: string[]) =>
+    act((context) => pause(context, names, 0)),
+  );
+};

@@ -1,0 +1,138 @@
+/** Shows what is wrong now, and the targets that are told. The console never gets the address of a target. */
+import { useState } from 'preact/hooks';
+import type { ListedTarget, TestedTarget } from '../../../../../protocol/contract/notify.ts';
+import { call, mesh } from '../../connection/index.ts';
+import {
+  Age,
+  Button,
+  type Column,
+  Confirm,
+  count,
+  duration,
+  Empty,
+  Failed,
+  Loading,
+  listed,
+  Notice,
+  now,
+  Page,
+  Section,
+  Sentence,
+  State,
+  Table,
+  TroubleNotice,
+  useCall,
+} from '../../parts/index.ts';
+
+/** The stream of the state has no targets, so the screen asks again after this time. */
+const REFRESH_MS = 5000;
+const PAUSE_MS = 3_600_000;
+
+const EFFECTS = {
+  Test: 'The host that answers sends one test message.',
+  Pause: 'The target gets no alerts for an hour. Then it is told what is still wrong.',
+  Resume: 'The target gets alerts again, and is told what is still wrong.',
+};
+type Verb = keyof typeof EFFECTS;
+
+function Status({ pausedUntil, error, waiting, exposedTo }: ListedTarget) {
+  return (
+    <div>
+      {pausedUntil !== null && <State tone="warn">paused for {duration(pausedUntil - now.value)}</State>}
+      {pausedUntil === null && <State tone={error ? 'bad' : 'ok'}>{error ?? 'active'}</State>}
+      {waiting > 0 && <div class="muted">{count(waiting, 'message')} to be sent</div>}
+      {exposedTo.length > 0 && (
+        <div>
+          <State tone="bad">the removed {listed(exposedTo)} could read its address: replace it</State>
+        </div>
+      )}
+    </div>
+  );
+}
+
+const COLUMNS: Column<ListedTarget>[] = [
+  { title: 'Name', cell: ({ name }) => <strong>{name}</strong> },
+  {
+    title: 'Kind',
+    isMinor: true,
+    cell: ({ kind, everyMs }) => (everyMs ? `${kind}, every ${duration(everyMs)}` : kind),
+  },
+  { title: 'State', cell: (target) => <Status {...target} /> },
+  { title: 'Last alert', isMinor: true, cell: ({ lastSentAt }) => lastSentAt && <Age at={lastSentAt} /> },
+];
+
+const verbsOf = ({ kind, pausedUntil }: ListedTarget): Verb[] =>
+  kind === 'watcher' ? ['Test'] : ['Test', pausedUntil === null ? 'Pause' : 'Resume'];
+
+function Targets() {
+  const { data, error, reload } = useCall('GET /notify', {}, [Math.floor(now.value / REFRESH_MS)]);
+  const [asked, setAsked] = useState<{ verb: Verb; name: string } | null>(null);
+  const [tested, setTested] = useState<TestedTarget[]>([]);
+  const run = async (verb: Verb, names: string[]) => {
+    if (verb === 'Test') setTested((await call('POST /notify/test', { body: { names } })).data);
+    else await call('POST /notify/pause', { body: { names, forMs: verb === 'Pause' ? PAUSE_MS : 0 } });
+    reload();
+  };
+  const buttons = (target: ListedTarget) => (
+    <div class="row">
+      {verbsOf(target).map((verb) => (
+        <Button
+          key={verb}
+          changes
+          aria-label={`${verb} ${target.name}`}
+          onClick={() => setAsked({ verb, name: target.name })}
+        >
+          {verb}
+        </Button>
+      ))}
+    </div>
+  );
+  return (
+    <Section title="Targets" note="their addresses are never shown">
+      {tested.map(({ name, error }) => (
+        <Notice key={name} tone={error ? 'bad' : 'ok'}>
+          <Sentence
+            text={error ? `the test of ${name} has failed: ${error}` : `the test message was sent to ${name}`}
+          />
+        </Notice>
+      ))}
+      {error && <Failed error={error} retry={reload} />}
+      {!error && !data && <Loading />}
+      {data && (
+        <Table
+          label="Targets"
+          rows={data}
+          keyOf={({ name }) => name}
+          columns={[...COLUMNS, { title: '', cell: buttons }]}
+          empty={<Empty title="Alerts are sent to nobody" command={['shoal', 'notify', 'add']} />}
+        />
+      )}
+      {asked && (
+        <Confirm
+          title={`${asked.verb} the target ${asked.name}?`}
+          verb={`${asked.verb} the target`}
+          command={['shoal', 'notify', asked.verb.toLowerCase(), asked.name]}
+          run={() => run(asked.verb, [asked.name])}
+          onClose={() => setAsked(null)}
+        >
+          <p>{EFFECTS[asked.verb]}</p>
+        </Confirm>
+      )}
+    </Section>
+  );
+}
+
+export function AlertsScreen() {
+  const troubles = (mesh.value?.troubles ?? []).toSorted((a, b) => a.severity.localeCompare(b.severity));
+  return (
+    <Page title="Alerts">
+      <Section title="Wrong now">
+        {troubles.length === 0 && <Empty title="Nothing is wrong" />}
+        {troubles.map((trouble) => (
+          <TroubleNotice key={trouble.key} trouble={trouble} />
+        ))}
+      </Section>
+      <Targets />
+    </Page>
+  );
+}

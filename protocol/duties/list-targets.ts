@@ -1,0 +1,35 @@
+/** Lists the targets of alerts for operators, without their addresses. */
+import type { ListedTarget } from '../contract/notify.ts';
+import { exposedTargets } from '../objects/exposed.ts';
+import { pausedUntil } from '../objects/pauses.ts';
+import { list } from '../objects/store.ts';
+import { target } from '../objects/types/target.ts';
+import type { State } from '../state.ts';
+import { deliveryOf } from './types/delivery.ts';
+
+export function listTargets(state: State): ListedTarget[] {
+  const exposed = exposedTargets(state);
+  return list(state, target)
+    .map(({ name, value }) => {
+      const { lastSentAt = null, error = null, waiting = 0 } = deliveryOf(state, name) ?? {};
+      return {
+        name,
+        kind: value?.kind ?? null,
+        everyMs: value?.everyMs ?? null,
+        pausedUntil: value?.kind === 'watcher' ? null : pausedUntil(state, name),
+        lastSentAt,
+        error,
+        waiting,
+        exposedTo: exposed.find((one) => one.name === name)?.hosts ?? [],
+      };
+    })
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** Returns a line if troubles would be told to nobody. */
+export function targetWarnings(state: State): string[] {
+  const targets = listTargets(state).filter(({ kind }) => kind !== 'watcher');
+  if (targets.length === 0) return ['alerts are sent to nobody: add a target with `shoal notify add`'];
+  const isSilent = targets.every((one) => one.pausedUntil !== null);
+  return isSilent ? ['all targets of alerts are paused: `shoal notify resume` ends that'] : [];
+}
