@@ -114,7 +114,7 @@ export const EVENT_KINDS = {
     words: (it) => `service ${it.service} was changed (${it.detail})`,
   },
   'service.rolled-back': {
-    when: 'An operator or `failure_action: rollback` has begun a rollback.',
+    when: 'An operator, `failure_action: rollback` or a failed automatic update has begun a rollback.',
     words: (it) => `service ${it.service} goes back to the version before`,
   },
   'service.removed': {

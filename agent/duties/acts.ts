@@ -1,8 +1,11 @@
 /** Makes the calls to the outside that duties of the core ask for. To add a duty's call, add a line to `ACTS`. */
+
 import type { Outcome } from '../../protocol/duties/duty.ts';
 import type { Parcel } from '../../protocol/duties/types/delivery.ts';
+import type { CheckJob } from '../../protocol/duties/types/image-check.ts';
 import type { Question } from '../../protocol/whatif/trial.ts';
 import { askWhatIf } from '../gather/whatif.ts';
+import { checkTag } from '../images/check-tag.ts';
 import type { Drivers } from '../loop/loop.ts';
 import type { Member } from '../member.ts';
 import { oneLineOf } from '../system/error-text.ts';
@@ -14,6 +17,7 @@ type Act = (member: Member, job: never, signal: AbortSignal) => Promise<Outcome>
 const ACTS: Record<string, Act> = {
   delivery: async (_, { target, message }: Parcel, signal) =>
     (await import('../notify/deliver.ts')).deliver(target, message, signal),
+  'image-check': ({ engine }, job: CheckJob) => checkTag(engine, job),
   room: async (member, questions: Question[]) => ({ ok: true, result: await askWhatIf(member, questions) }),
 };
 

@@ -1,10 +1,12 @@
-/** `shoal image ls|prune`: commands for the images on all hosts. */
+/** `shoal image ls|prune|updates`: commands for the images on all hosts, and for those that services wait for. */
+
 import { Option } from 'commander';
+import { type AutoUpdateInfo, timeWord } from '../../protocol/contract/auto-update.ts';
 import { bytes } from '../../protocol/contract/bytes.ts';
 import type { ImageInfo, ImageList } from '../../protocol/contract/images.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT } from '../failure.ts';
-import { oneLine } from '../output/output.ts';
+import { oneLine, since } from '../output/output.ts';
 import { table } from '../output/table.ts';
 import type { CommandModule } from './command.ts';
 
@@ -60,9 +62,32 @@ const prune = async (context: Context): Promise<number> => {
   return data.silent.length + data.faults.length > 0 ? EXIT.failed : EXIT.done;
 };
 
+const updateRow = (one: AutoUpdateInfo): string[] => [
+  one.image,
+  one.services.join(', '),
+  timeWord(one.everyMs),
+  one.checkedAt === null ? 'never' : `${since(one.checkedAt)} ago by ${one.checkedBy}`,
+  short(one.digest ?? ''),
+  one.message === null ? one.state : `${one.state}: ${oneLine(one.message)}`,
+];
+
+const listUpdates = async (context: Context): Promise<void> => {
+  const envelope = await context.call('GET /image-updates', {});
+  const head = ['image', 'services', 'every', 'checked', 'newest', 'state'];
+  show(context, envelope, (all) => {
+    if (all.length === 0)
+      return 'no service follows its tag: write `x-shoal: {update: {every: 1h}}` at a service';
+    const errors = all.flatMap(({ image, error }) =>
+      error === null ? [] : context.style.bad(`the last check of ${image} has failed: ${oneLine(error)}`),
+    );
+    return [table(head, all.map(updateRow), context.style), ...new Set(errors)].join('\n');
+  });
+};
+
 export const examples: CommandModule['examples'] = [
   ['shoal image ls', 'list the images of all hosts, and what needs them'],
   ['shoal image prune', 'remove now what shoal would remove within minutes'],
+  ['shoal image updates', 'show when tags were checked, and which digests wait or were refused'],
 ];
 
 export const define: CommandModule['define'] = (command, act) => {
@@ -77,4 +102,8 @@ export const define: CommandModule['define'] = (command, act) => {
     // This command never asks. Scripts may give the flag of `volume prune` all the same.
     .addOption(new Option('--yes').hideHelp())
     .action(() => act(prune));
+  command
+    .command('updates')
+    .description('list the automatic updates of services, with their last checks of the registry')
+    .action(() => act(listUpdates));
 };

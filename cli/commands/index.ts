@@ -48,7 +48,7 @@ export const COMMANDS = {
     summary: 'list, choose or delete the data of services',
     load: () => import('./volume.ts'),
   },
-  image: { summary: 'list or prune the images of all hosts', load: () => import('./image.ts') },
+  image: { summary: 'list or prune images, or show automatic updates', load: () => import('./image.ts') },
   config: { summary: 'store files that services read', load: () => import('./config.ts') },
   secret: { summary: 'store passwords and keys for services', load: () => import('./secret.ts') },
   login: { summary: 'let all hosts pull from a private registry', load: () => import('./login.ts') },

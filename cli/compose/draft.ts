@@ -204,6 +204,8 @@ export interface ServiceDraft {
   pullPolicy?: string;
   /** whether tasks may move to hosts that join or return */
   rebalance?: boolean;
+  /** `x-shoal: {update: ...}`, as the value of its label */
+  autoUpdate?: string;
   readsMetrics?: boolean;
   /** `x-shoal: {socket: read-only}` */
   readsSocket?: boolean;

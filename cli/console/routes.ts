@@ -9,6 +9,7 @@ export const CALLS = [
   'GET /volumes',
   'GET /domains',
   'GET /images',
+  'GET /image-updates',
   'GET /history',
   'GET /invites',
   'POST /invites/remove',

@@ -34,6 +34,7 @@ import { silenceNotes, type VolumeFindings } from '../volumes/search.ts';
 import { noteShares } from '../volumes/strangers.ts';
 import { sameValue } from '../wire/same.ts';
 import { addressNotes, giveAddresses, takenBlocks } from './addresses.ts';
+import { endAutoUpdates, refuseAutoUpdates, refusedNotes } from './auto-updates.ts';
 import { refuseUnencrypted } from './encryption.ts';
 import { refuseNames, routeNotes, withExposed } from './expose.ts';
 import { chooseVersions } from './files.ts';
@@ -93,12 +94,14 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
     ? null
     : (refuseOrder(state, specs) ??
       refusePorts(state, specs, stack, prune) ??
+      refuseAutoUpdates(state, checked, command) ??
       refuseProcessors(state, checked, command.platforms) ??
       refuseNames(state, specs, prune ? stack : null));
   const refusal = fault ?? refuseUnencrypted(state, [...new Set(specs.flatMap(encryptedOf))]);
   if (refusal) return refusal;
   const byHand = exact ? [] : setByHandNotes(state, files, prepared.ids, specs);
   prepared.write();
+  endAutoUpdates(state, checked, command);
   const ended = prune ? removeOthers(state, stack, checked) : [];
   const taken = takenBlocks(state);
   // Docker's clients give one service at a time, and a backup has no order.
@@ -192,6 +195,7 @@ function deployOne(
     ...(note === null ? [] : [note]),
     ...ofPorts,
     ...socketNotes(held?.spec, spec),
+    ...refusedNotes(state, held, spec),
     ...silenceNotes(state, spec, volumes),
     ...placementNotes(state, spec),
     ...(held ? routeNotes(held.spec, spec) : []),

@@ -5,6 +5,7 @@
 
 import type { DeployResult } from '../contract/api.ts';
 import type { Failure } from '../contract/errors.ts';
+import type { ServiceSpec } from '../contract/spec.ts';
 import { makesVersion } from '../contract/standing.ts';
 import { isFailure } from '../services/find.ts';
 import { nextReleaseOf } from '../services/next-release.ts';
@@ -69,15 +70,20 @@ function restartFollowers(state: State, results: readonly DeployResult[]): Deplo
 const isReplaced = ({ result, changed }: DeployResult): boolean =>
   result === 'updated' && makesVersion(changed);
 
-function restart(state: State, follower: Service, after: string): DeployResult {
-  const { id, name, ownName, spec } = follower;
+/** Returns the specification that replaces all tasks of a service, and changes nothing else. */
+export function forced({ ownName, spec }: Service): ServiceSpec {
   const ForceUpdate = (spec.TaskTemplate.ForceUpdate ?? 0) + 1;
-  const forced = { ...spec, Name: ownName, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate } };
+  return { ...spec, Name: ownName, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate } };
+}
+
+function restart(state: State, follower: Service, after: string): DeployResult {
+  const { id, name } = follower;
+  const spec = forced(follower);
   // The restart must not come before a release that still waits.
   const next = nextReleaseOf(state.table, idOfName(state.table, after) ?? '');
   const awaits = next?.spec
-    ? awaitedBy(state, follower, forced, { names: new Set([after]), since: next.stamp })
+    ? awaitedBy(state, follower, spec, { names: new Set([after]), since: next.stamp })
     : [];
-  const changed = writeRelease(state, follower, forced, awaits);
+  const changed = writeRelease(state, follower, spec, awaits);
   return { service: name, id, result: 'updated', changed, changes: [`restart after ${after}`] };
 }

@@ -77,7 +77,7 @@ function noteOf(
   return isLocal ? null : `${Name}: each host runs the ${tag} that it has or can pull (${why})`;
 }
 
-function withImage(spec: ServiceSpec, Image: string): ServiceSpec {
+export function withImage(spec: ServiceSpec, Image: string): ServiceSpec {
   const { TaskTemplate } = spec;
   const ContainerSpec = { ...TaskTemplate.ContainerSpec, Image };
   return { ...spec, TaskTemplate: { ...TaskTemplate, ContainerSpec } };

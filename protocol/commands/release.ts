@@ -122,7 +122,7 @@ const FOUND_BYTES = 2_000;
 
 /** Gives up a release that waits. Returns false if there is none. */
 export function dropRelease(state: State, { id, next }: Service): boolean {
-  if (next?.spec) writeGroup(state, id, NEXT_GROUP, null);
+  if (next?.spec) writeGroup(state, id, NEXT_GROUP, { dropped: next.spec.TaskTemplate.ContainerSpec.Image });
   return next?.spec !== undefined;
 }
 

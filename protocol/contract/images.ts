@@ -1,10 +1,13 @@
 /** The API of the images on hosts. */
+import type { AutoUpdateInfo } from './auto-update.ts';
 import type { VersionInfo } from './results.ts';
 import type { ServiceSpec } from './spec.ts';
 
 export interface ImageRoutes {
   /** Lists the images of all hosts that shoal has brought, or that a service names. */
   'GET /images': { out: ImageList };
+  /** Lists the services that follow their tags, with the last check of the registry and what becomes of the newest digest. */
+  'GET /image-updates': { out: AutoUpdateInfo[] };
   /** Removes the images that shoal has brought and that nothing needs, on all hosts. Lists the removed images. */
   'POST /images/prune': { out: ImageList };
   /** Tells whether the Docker Engine of this host has the image of this name. If not, `chains` names the layers that need not be sent. */

@@ -37,6 +37,8 @@ export const SELINUX_LABEL = 'shoal.selinux';
 export const METRICS_LABEL = 'shoal.metrics';
 /** `x-shoal: {rebalance: ...}`: `true` or `false` */
 export const REBALANCE_LABEL = 'shoal.rebalance'; // rule C43
+/** `x-shoal: {update: ...}`: `false`, or settings such as `every=1h,min_age=1d,with_volumes` */
+export const UPDATE_LABEL = 'shoal.update'; // rule I1
 /** `depends_on`: `SERVICE:CONDITION[:restart][:optional]`, separated by commas */
 export const DEPENDS_ON_LABEL = 'shoal.depends-on';
 /** `pull_policy`: `always`, `missing` or `never` */

@@ -77,6 +77,7 @@ export const ROUTE_RIGHTS = {
   'POST /logins': 'admin',
 
   'GET /images': 'read',
+  'GET /image-updates': 'read',
   // The question is a step of a deploy, and keeps the image from being removed.
   'GET /images/:image': 'admin',
   'POST /images/fit': 'read',

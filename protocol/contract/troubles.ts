@@ -19,6 +19,7 @@ export type TroubleKind =
   | 'service-fault'
   | 'update-stopped'
   | 'rolled-back'
+  | 'image-check'
   | 'no-room'
   | 'target-fails'
   | 'certificate'

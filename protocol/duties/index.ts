@@ -1,7 +1,10 @@
 /** All duties, in the order in which a host looks at them. To add one, write its file in `types/` and add a line here. */
+
 import type { AnyDuty } from './duty.ts';
 import { alerts } from './types/alerts.ts';
 import { delivery } from './types/delivery.ts';
+import { imageCheck } from './types/image-check.ts';
+import { imageReturn } from './types/image-return.ts';
 import { room } from './types/room.ts';
 
 // biome-ignore format: one line for each duty
@@ -9,4 +12,6 @@ export const DUTIES: AnyDuty[] = [
   alerts,
   delivery,
   room,
+  imageCheck,
+  imageReturn,
 ];

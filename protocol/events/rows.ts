@@ -12,6 +12,7 @@ import { chainOf, isWorker } from '../records/member.ts';
 import type { Row } from '../records/row.ts';
 import { REMOVED } from '../records/service.ts';
 import { entryOf } from '../records/table.ts';
+import { autoReleaseOf } from '../services/auto-release.ts';
 import { changesOfMade, inWords } from '../services/changes.ts';
 import { isOfThePast, PREVIOUS_GROUP, readMade } from '../services/history.ts';
 import { callerOfRelease, NEXT_GROUP } from '../services/next-release.ts';
@@ -86,8 +87,12 @@ function tellChange(state: State, id: string, { id: serviceId, hlc, by, groups }
   const detail = changed.map(groupName).sort().join(', ');
   const words = new Set(changed.map((group) => changeText(state, serviceId, group, by, hlc)));
   const change = [...words].sort().join(', ');
-  const caller = callerOfRelease(state.table, serviceId, hlc);
-  happened(state, { kind: 'service.updated', ...about, detail, change, caller });
+  const auto = autoReleaseOf(state.table, serviceId);
+  const origin =
+    auto?.stamp === hlc
+      ? { cause: 'an automatic update', shared: { id, stamp: hlcFromWall(auto.at) } }
+      : { caller: callerOfRelease(state.table, serviceId, hlc) };
+  happened(state, { kind: 'service.updated', ...about, detail, change, ...origin });
 }
 
 /** Describes a change, as `image web:1 -> web:2` if the version before is known. */

@@ -10,11 +10,12 @@ import { isOutdated } from '../membership/verdict.ts';
 import { hostBody } from '../membership/view.ts';
 import { RUN } from '../records/claim.ts';
 import { entriesOf } from '../records/table.ts';
+import { isSameRelease } from '../services/auto-release.ts';
 import { joinsOf } from '../services/options/joins.ts';
 import { idOfName, type Service } from '../services/read.ts';
 import type { Slot } from '../slot.ts';
 import type { State } from '../state.ts';
-import { isOfOneCommand } from '../time.ts';
+import { isOfOneCommand, stampedAt } from '../time.ts';
 import { sameValue } from '../wire/same.ts';
 import type { Standing } from './order.ts';
 import { wantedClaims } from './rollout-rows.ts';
@@ -142,12 +143,14 @@ const isUpdating = (state: State, service: Service): boolean =>
  * Returns the dependency whose update must finish first: it has `restart: true`, and one command has updated
  * both services (rule C26). Null: there is none, or its update is complete.
  */
-export function updatedBefore(state: State, { dependsOn, generation, spec }: Service): string | null {
+export function updatedBefore(state: State, { dependsOn, generation, spec, auto }: Service): string | null {
+  const own = auto?.stamp === stampedAt(generation) ? auto : undefined;
   for (const { service, restart } of dependsOn) {
     // Requests go to the other service's new container at once, and nothing would listen in its network (rule C40).
     if (joinsOf(spec).some((join) => join.part === 'network' && join.service === service)) continue;
     const other = restart && state.services.get(idOfName(state.table, service) ?? '');
-    if (other && isOfOneCommand(generation, other.generation) && isUpdating(state, other)) return service;
+    if (!other || !(isOfOneCommand(generation, other.generation) || isSameRelease(own, other.auto))) continue;
+    if (isUpdating(state, other)) return service;
   }
   return null;
 }

@@ -32,6 +32,7 @@ import {
   watchUpdate,
 } from '../placement/watch.ts';
 import { MAX_LINE, RUN } from '../records/claim.ts';
+import { currentGeneration, type Generation } from '../records/generation.ts';
 import { isWorker } from '../records/member.ts';
 import { isComplete, nextReturn, type RolloutBody } from '../records/rollout.ts';
 import { entriesOfService, ownerBody } from '../records/table.ts';
@@ -168,8 +169,13 @@ function goBack(state: State, service: Service, { why }: UpdateFailures): void {
   if (obstacle) lookAgainAt(state, service.id, obstacle.until);
   if (to === null || obstacle || (state.identity.role !== 'operator' && needsOperator(state, service)))
     return;
+  writeReturn(state, service, to, why ?? '');
+}
+
+/** Writes that the service returns from the version in its rows to a former one. */
+export function writeReturn(state: State, service: Service, to: Generation, why: string): void {
   const times = nextReturn(state.table, service.id);
-  const back = { from: service.generation, to, why: why ?? '', times, at: state.wall };
+  const back = { from: currentGeneration(state.table, service.id), to, why, times, at: state.wall };
   writeUpdate(state, service, { back });
 }
 

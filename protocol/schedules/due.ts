@@ -4,13 +4,14 @@
  */
 
 import { MAX_RUN_TASKS } from '../records/run.ts';
+import { changedAt } from '../services/auto-release.ts';
 import { previousVersion } from '../services/history.ts';
 import { concurrencyOf, isGlobal, type Service } from '../services/read.ts';
 import { groupRow } from '../services/rows.ts';
 import { RUN_NOW_GROUP, type Schedule, scheduleOf } from '../services/schedule.ts';
 import { type Slot, slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
-import { hlcWall, type Millis, stampedAt } from '../time.ts';
+import { type Millis, stampedAt } from '../time.ts';
 import { type Run, runsOf } from './runs.ts';
 import { jobTime, ticksAround } from './ticks.ts';
 
@@ -91,7 +92,7 @@ const HANDOVER_MS = 60_000;
 
 /** Returns the time of the deploy, from which ticks count (rule J2). */
 function scheduledSince({ table }: State, service: Service, { expression, zone }: Schedule): Millis {
-  const deployedAt = hlcWall(stampedAt(service.generation));
+  const deployedAt = service.back?.at ?? changedAt(table, service.id, stampedAt(service.generation));
   const former = previousVersion(table, service.id);
   const before = former && scheduleOf(former.task);
   const isKept = before?.expression === expression && before.zone === zone;

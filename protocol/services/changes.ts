@@ -16,6 +16,7 @@ import {
   REBALANCE_LABEL,
   SELINUX_LABEL,
   SOCKET_LABEL,
+  UPDATE_LABEL,
 } from '../contract/labels.ts';
 import {
   type ContainerTemplate,
@@ -143,6 +144,7 @@ const LABELS: Record<string, string> = {
   [DEPENDS_ON_LABEL]: 'start order',
   [DEFAULT_PORT_LABEL]: 'exposed port',
   [REBALANCE_LABEL]: 'rebalancing',
+  [UPDATE_LABEL]: 'automatic updates',
   [EXTERNAL_LABEL]: 'external volumes',
   [OTHER_WRITERS_LABEL]: 'other writers',
   [SELINUX_LABEL]: 'SELinux labels (running containers get them by `shoal restart`)',

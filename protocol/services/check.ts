@@ -1,7 +1,8 @@
 /** Checks whether shoal can run a specification. */
 
+import { readSettings, STAYS_OUT } from '../contract/auto-update.ts';
 import { imageFault } from '../contract/image-name.ts';
-import { INTERNAL_OPTION, REBALANCE_LABEL } from '../contract/labels.ts';
+import { INTERNAL_OPTION, REBALANCE_LABEL, UPDATE_LABEL } from '../contract/labels.ts';
 import { escapeBreaks } from '../contract/line-breaks.ts';
 import { MAX_PORTS } from '../contract/ports.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
@@ -131,6 +132,13 @@ function wrongRebalance({ Labels }: ServiceSpec): string | null {
     : `label ${REBALANCE_LABEL}: expected true or false, found '${setting}'`;
 }
 
+function wrongUpdate({ Labels }: ServiceSpec): string | null {
+  const text = Labels?.[UPDATE_LABEL] ?? STAYS_OUT;
+  return text === STAYS_OUT || readSettings(text)
+    ? null
+    : `label ${UPDATE_LABEL}: expected false, or settings such as every=1h,min_age=1d,with_volumes, found '${text}'`;
+}
+
 type Verdict = { spec: ServiceSpec } | { why: string };
 
 /** Checks a new specification from a client. Returns it, or one line that says what is wrong. */
@@ -141,6 +149,7 @@ export const checkSpec = (value: unknown): Verdict =>
     readUpdatePolicy(whole, known);
     return (
       wrongRebalance(whole) ??
+      wrongUpdate(whole) ??
       wrongTemplate((value as ServiceSpec).TaskTemplate) ??
       unappliedKey(whole, known) ??
       conflictIn(containerOptions(whole))

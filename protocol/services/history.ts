@@ -3,6 +3,7 @@
  * field group. `rollback --to` returns to one of them, and containers of an equal version need no replacement
  * (rule C23).
  */
+
 import type { VersionInfo } from '../contract/api.ts';
 import { BUILT_ID_LABEL } from '../contract/labels.ts';
 import type { PortConfig, ServiceSpec } from '../contract/spec.ts';
@@ -19,9 +20,10 @@ import { type Return, returnFrom } from '../records/rollout.ts';
 import { latest, type Table } from '../records/table.ts';
 import { rowMisfit } from '../records/write.ts';
 import type { State } from '../state.ts';
-import { hlcWall, isoText, LAST_DATE_MS } from '../time.ts';
+import { isoText, LAST_DATE_MS } from '../time.ts';
 import { sameValue } from '../wire/same.ts';
 import { integer, list, object, optional, plain, text } from '../wire/shape.ts';
+import { changedAt } from './auto-release.ts';
 import { changesOfMade, type Made } from './changes.ts';
 import { isReadable } from './check.ts';
 import { withNeeds, withoutNeeds } from './needs.ts';
@@ -180,7 +182,7 @@ export function versionsOf(state: State, id: string): Version[] {
   const [newest] = rows.map(({ row }) => row).sort((a, b) => b.hlc - a.hlc);
   const about = {
     number: next(),
-    at: newest ? Math.min(LAST_DATE_MS, hlcWall(newest.hlc)) : null,
+    at: newest ? Math.min(LAST_DATE_MS, changedAt(table, id, newest.hlc)) : null,
     by: newest ? hostName(state, newest.origin) : null,
   };
   const generation = currentGeneration(table, id);

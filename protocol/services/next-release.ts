@@ -71,6 +71,10 @@ export function callerOfRelease(table: Table, id: string, stamp: Hlc): string | 
   return readStored(text(MOST_CALLER_CHARACTERS), Object(entry.body.value).caller, 'caller');
 }
 
+/** Returns the image of the release that was given up last, unless another one has waited since. */
+export const droppedImage = (table: Table, id: string): string | undefined =>
+  readStored(text(600), Object(latest(table, 'service', id, NEXT_GROUP)?.body.value).dropped, 'dropped');
+
 /** Members may write anything, so an unreadable value counts as none. */
 function readValue(value: unknown): NextValue | undefined {
   try {

@@ -22,6 +22,7 @@ import { entriesOf, hasEntry, idsOf, latest, type Table } from '../records/table
 import { type Slot, slotOf } from '../slot.ts';
 import { hlcWall, type Millis, stampedAt, stampText } from '../time.ts';
 import { canHaveAddresses, storedBlock } from './addresses.ts';
+import { type AutoRelease, autoReleaseOf } from './auto-release.ts';
 import { isReadable } from './check.ts';
 import { alikeGenerations, type GoneBack, goneBack, withMade } from './history.ts';
 import { withNeeds, withoutNeeds } from './needs.ts';
@@ -89,6 +90,8 @@ export interface Service {
   schedule: Schedule | undefined;
   /** the release that waits for its dependencies (rule C27) */
   next: NextRelease | undefined;
+  /** the last automatic update (rule I2) */
+  auto: AutoRelease | undefined;
   /** how long new tasks are watched, if the command that made this version has said so (rule C28) */
   monitorMs: Millis | undefined;
   /** block of the addresses that outlive its containers; null: it has none (rule L3) */
@@ -121,6 +124,7 @@ export function readService(table: Table, id: string): Service | undefined {
   const spec = back ? withMade(written, back.version) : written;
   const generation = currentGeneration(table, id);
   const named = namesake(table, id, ownName);
+  const auto = autoReleaseOf(table, id);
   return {
     id,
     ...named,
@@ -141,12 +145,13 @@ export function readService(table: Table, id: string): Service | undefined {
     dependsOn: readDependsOn(spec.Labels?.[DEPENDS_ON_LABEL] ?? '') ?? [],
     schedule: scheduleOf(spec.TaskTemplate),
     next: nextReleaseOf(table, id),
-    monitorMs: askedMonitor(table, id, generation),
+    auto,
+    monitorMs: auto?.stamp === stampedAt(generation) ? undefined : askedMonitor(table, id, generation),
     // Services of one name have the same block, which the older one keeps together with the name.
     block: named.conflict === null && canHaveAddresses(spec) ? storedBlock(table, id) : null,
     version: versionOf(entries, timesReturned(table, id)),
     createdAt: hlcWall(Number.parseInt(id.slice(0, 11), 36) || 0),
-    updatedAt: hlcWall(Math.max(...entries.map((entry) => entry.row.hlc))),
+    updatedAt: Math.max(auto?.at ?? 0, ...entries.map((entry) => hlcWall(entry.row.hlc))),
     readAt: table.servicesChangedAt,
   };
 }

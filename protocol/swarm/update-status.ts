@@ -11,11 +11,12 @@ import { viewsOf } from '../placement/watch.ts';
 import { ageOf, updateInfo } from '../queries/update.ts';
 import { RUN } from '../records/claim.ts';
 import { isComplete } from '../records/rollout.ts';
+import { changedAt } from '../services/auto-release.ts';
 import { lastEdit } from '../services/last-edit.ts';
 import { isJob, type Service } from '../services/read.ts';
 import { updatePolicyOf, watchTimesOf } from '../services/update-policy.ts';
 import type { State } from '../state.ts';
-import { hlcWall, type Millis, stampedAt } from '../time.ts';
+import { type Millis, stampedAt } from '../time.ts';
 import { dateText } from './objects.ts';
 
 export interface UpdateStatus {
@@ -40,7 +41,10 @@ export function updateStatus(
   const begun = stampedAt(service.generation);
   const isOfLastEdit = isRollback || (begun >= stamp && begun > stampedAt(service.id));
   if (update === null && !isOfLastEdit) return undefined;
-  const startedAt = hasFailed && service.back ? service.back.at : hlcWall(isRollback ? stamp : begun);
+  const startedAt =
+    hasFailed && service.back
+      ? service.back.at
+      : changedAt(state.table, service.id, isRollback ? stamp : begun);
   const [word, prefix] = isRollback ? ['rollback', 'rollback_'] : ['update', ''];
   const status = (State: string, Message: string): UpdateStatus => ({
     State,

@@ -18,6 +18,7 @@ import type { Check } from './finding.ts';
 import { hostFailed } from './host-failed.ts';
 import { hostFault } from './host-fault.ts';
 import { hostSilent } from './host-silent.ts';
+import { imageCheck } from './image-check.ts';
 import { jobFailed } from './job-failed.ts';
 import { noRoom } from './no-room.ts';
 import { overlayFault } from './overlay-fault.ts';
@@ -52,6 +53,7 @@ const OF_SERVICES = {
   tasks: [waitsForData, runStuck, runFailed, jobFailed, crashing, tasksMissing],
   update: [rolledBack, updateStopped],
   service: [serviceFault],
+  images: [imageCheck],
   encryption: [serviceUnencrypted],
 };
 const OF_DOMAINS = { certificate: [certificate], routes: [domainFault] };

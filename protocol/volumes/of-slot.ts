@@ -7,7 +7,14 @@ import type { VolumePlan } from '../engine.ts';
 import type { UnnamedUse } from '../records/copy.ts';
 import { entriesOf, idsOf, latest } from '../records/table.ts';
 import { joinsOf } from '../services/options/joins.ts';
-import { driverOf, isAnonymous, isRemote, type Mount, mounts } from '../services/options/mounts.ts';
+import {
+  driverOf,
+  hasAnonymousVolumes,
+  isAnonymous,
+  isRemote,
+  type Mount,
+  mounts,
+} from '../services/options/mounts.ts';
 import { isGlobal, replicasOf, type Service } from '../services/read.ts';
 import { type Slot, slotIndex, slotService } from '../slot.ts';
 import type { State } from '../state.ts';
@@ -68,6 +75,12 @@ export const sourcesByTarget = (spec: ServiceSpec): Map<string, string> =>
   new Map(mountsOf(spec).map(({ Target, Source }) => [Target, Source]));
 
 export const hasVolumes = ({ spec }: Pick<Service, 'spec'>): boolean => mountsOf(spec).length > 0;
+
+/** True also for volumes on a file server and for volumes without a name, which tie no task to a host. */
+export const writesData = (service: Pick<Service, 'spec'>): boolean =>
+  writesVolumes(service) ||
+  hasAnonymousVolumes(service.spec.TaskTemplate) ||
+  allMountsOf(service.spec).some(({ ReadOnly }) => ReadOnly !== true);
 
 export const writesVolumes = ({ spec }: Pick<Service, 'spec'>): boolean =>
   mountsOf(spec).some(({ ReadOnly }) => ReadOnly !== true) ||

@@ -1,10 +1,12 @@
 /** Endpoints that receive locally built images, and that list and prune the images of all hosts. */
+
 import { z } from 'zod';
 import { serviceNamed } from '../../../protocol/commands/pin.ts';
 import { hostsFor, processorFault } from '../../../protocol/commands/platforms.ts';
 import type { ImageFit, ImageList } from '../../../protocol/contract/images.ts';
 import { platformOf } from '../../../protocol/contract/platform.ts';
 import { hostName } from '../../../protocol/membership/view.ts';
+import { listAutoUpdates } from '../../../protocol/queries/auto-updates.ts';
 import { checkSpec } from '../../../protocol/services/check.ts';
 import { askHosts, presentHosts } from '../../calls/ask-hosts.ts';
 import type { ExecSession } from '../../engine/engine.ts';
@@ -13,7 +15,7 @@ import { remoteImages } from '../../images/call-images.ts';
 import { takeImage } from '../../images/take.ts';
 import type { Member } from '../../member.ts';
 import { readBody } from '../../requests/body.ts';
-import { ApiError, type Handlers, memberOf, type Request } from '../../requests/handler.ts';
+import { ApiError, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
 import { firstLineOf } from '../../system/error-text.ts';
 
 /** Timeouts for a host's answer. The result names the hosts that are left out. */
@@ -68,6 +70,7 @@ export const images = {
     data: await fitOf(memberOf(request), readBody(fitBody, request.body)),
   }),
   'GET /images': async (request) => ({ data: await onAllHosts(memberOf(request), false) }),
+  'GET /image-updates': async (request) => ({ data: read(request, listAutoUpdates) }),
   'POST /images/prune': async (request) => ({ data: await onAllHosts(memberOf(request), true) }),
   'POST /images/:image/built': async (request) => {
     const { tag } = readBody(built, request.body);

@@ -16,6 +16,7 @@ import {
   OTHER_WRITERS_LABEL,
   PULL_POLICY_LABEL,
   REBALANCE_LABEL,
+  UPDATE_LABEL,
 } from '../../../protocol/contract/labels.ts';
 import {
   type ContainerTemplate,
@@ -271,6 +272,7 @@ export const convertService = (
     ...(draft.rebalance === undefined
       ? []
       : [[REBALANCE_LABEL, String(draft.rebalance)] as [string, string]]),
+    ...(draft.autoUpdate ? [[UPDATE_LABEL, draft.autoUpdate] as [string, string]] : []),
     ...(port === undefined ? [] : [[DEFAULT_PORT_LABEL, String(port)] as [string, string]]),
     ...selinuxLabel(draft),
     ...networksWith('attachable', ATTACHABLE_LABEL),

@@ -5,6 +5,7 @@ import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, readFlag, readText, type Scope, within } from '../read/values.ts';
 import { note } from '../report.ts';
+import { readAutoUpdate } from './auto-update.ts';
 import { addOption, honoured, type Key } from './key.ts';
 
 interface Setting {
@@ -66,6 +67,12 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
       for (const label of [SOCKET_LABEL, MESH_SOCKET_LABEL])
         addOption(draft, `ContainerSpec.Labels.${label}`, 'read-only');
     },
+  },
+  update: {
+    about:
+      '`true`, or a map of `every`, `min_age` and `with_volumes`: the service [follows its tag](../guides/automatic-updates.md), ' +
+      'with all services of its stack that have the same image. `false` keeps it out of that.',
+    read: readAutoUpdate,
   },
 };
 

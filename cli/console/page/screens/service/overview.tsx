@@ -1,10 +1,12 @@
 /** The first tab of a service: its troubles, update, tasks, and what it is connected to. */
+
 import { Fragment } from 'preact';
 import type { ServiceInfo, VolumeInfo } from '../../../../../protocol/contract/api.ts';
 import { pinnedText } from '../../../../../protocol/contract/image-name.ts';
 import { copyText } from '../../../../../protocol/contract/volume-info.ts';
 import { mesh } from '../../connection/index.ts';
 import { Facts, links, Section, State, Table } from '../../parts/index.ts';
+import { AutoUpdatesOf } from './auto-updates.tsx';
 import { Tasks } from './tasks.tsx';
 import { TroublesOf, Update } from './troubles.tsx';
 
@@ -40,6 +42,7 @@ export function Overview({
       <TroublesOf services={[service]} />
       <Update service={service} title="Update" />
       <Tasks services={[service]} onRestart={onRestart} />
+      <AutoUpdatesOf services={[service]} />
       <div class="columns">
         <Section title="About" actions={<a href={links.timeline({ service: name })}>Timeline</a>}>
           <Facts

@@ -1,4 +1,5 @@
 /** The list of all stacks and services, and the screen of one stack. */
+
 import type { ServiceInfo } from '../../../../../protocol/contract/api.ts';
 import { imageText } from '../../../../../protocol/contract/image-name.ts';
 import { OutcomeOf } from '../../actions/outcome.tsx';
@@ -17,6 +18,7 @@ import {
   Table,
 } from '../../parts/index.ts';
 import { tasksByService } from '../../parts/state.tsx';
+import { AutoUpdatesOf } from '../service/auto-updates.tsx';
 import { VolumesOf } from '../service/overview.tsx';
 import '../service/service.css';
 import { Tasks } from '../service/tasks.tsx';
@@ -96,6 +98,7 @@ function Stack({ name, services }: { name: string; services: ServiceInfo[] }) {
         <Services label="Services" services={services} />
       </Section>
       <Tasks key={name} services={services} />
+      <AutoUpdatesOf services={services} />
       <VolumesOf services={services} />
     </Page>
   );

@@ -1,0 +1,37 @@
+/** What the mesh knows of a tag from its checks of the registry. One duty for each tag holds it, for all stacks. */
+import { hash32 } from '../random.ts';
+import { readDuty } from '../records/duty.ts';
+import { MOST_PLATFORMS } from '../services/platforms.ts';
+import type { State } from '../state.ts';
+import { LAST_DATE_MS } from '../time.ts';
+import { integer, list, object, text } from '../wire/shape.ts';
+
+export const MOST_LEFT = 100;
+export const MOST_UNFIT = 20;
+export const MOST_CHARACTERS = 500;
+
+const shape = object({
+  at: integer(0, LAST_DATE_MS),
+  /** name of the host that asked */
+  by: text(253),
+  digest: text(140),
+  /** when a check first found this digest */
+  since: integer(0, LAST_DATE_MS),
+  /** none: not known */
+  platforms: list(text(40), MOST_PLATFORMS),
+  /** ids of the services that have left this digest; their history forgets that after ten versions */
+  left: list(text(30), MOST_LEFT),
+  /** services whose hosts cannot run this digest */
+  unfit: list(object({ id: text(30), why: text(MOST_CHARACTERS) }), MOST_UNFIT),
+});
+export type LastCheck = ReturnType<typeof shape>;
+
+export const CHECKS = { type: 'image-check', shape };
+
+/** The name of an image may be too long for a row. */
+export const subjectOf = (tag: string): { name: string; id: string } => ({
+  name: `${tag.slice(-100)}#${hash32(tag).toString(36)}`,
+  id: 'tag',
+});
+
+export const checksOf = ({ table }: State, tag: string) => readDuty(table, CHECKS, subjectOf(tag));

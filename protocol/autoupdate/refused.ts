@@ -1,0 +1,37 @@
+/** Tells why a service never gets a digest automatically: it has had that digest before (rule I4). */
+import { digestOf } from '../contract/image-name.ts';
+import { versionsOf } from '../services/history.ts';
+import { droppedImage } from '../services/next-release.ts';
+import type { Service } from '../services/read.ts';
+import type { State } from '../state.ts';
+import type { LastCheck } from './checks.ts';
+import { imageOf } from './sets.ts';
+
+/** True if the service has this digest, or a release that waits will give it to the service. */
+export const hasDigest = (service: Service, digest: string): boolean =>
+  digestOf(imageOf({ spec: service.next?.spec ?? service.spec })) === digest;
+
+interface Refusal {
+  why: string;
+  hasFailed: boolean;
+}
+
+/** Returns null if the service has the digest now, or has never had it. */
+export function refusalOf(
+  state: State,
+  service: Service,
+  digest: string,
+  last?: LastCheck | null,
+): Refusal | null {
+  if (hasDigest(service, digest)) return null;
+  const { id, name, auto } = service;
+  const had = versionsOf(state, id).filter(({ task }) => digestOf(task.ContainerSpec.Image) === digest);
+  const failed = had.find((version) => version.failed !== undefined)?.failed;
+  if (failed !== undefined) return { why: failed, hasFailed: true };
+  const isLeft =
+    had.length > 0 ||
+    auto?.tried.includes(digest) ||
+    digestOf(droppedImage(state.table, id) ?? '') === digest ||
+    (last?.digest === digest && last.left.includes(id));
+  return isLeft ? { why: `${name} was taken off this image`, hasFailed: false } : null;
+}
