@@ -39,15 +39,19 @@ export function ticksAround(calendar: Calendar, { expression, zone }: Schedule, 
   return found;
 }
 
-/** Finds the last tick by bisection, since the calendar only looks forward. Ticks fall on whole seconds. */
+/** Looks back over a minute, an hour, a day, a month and a year, and then over all time. */
+const SPANS_MS = [60_000, 3_600_000, 86_400_000, 2_678_400_000, 31_622_400_000, Number.POSITIVE_INFINITY];
+
+/** Finds the last tick by bisection, since the calendar only looks forward. */
 function latestTick(after: (time: Millis) => Millis, now: Millis): Millis {
-  let latest = Number.NEGATIVE_INFINITY;
-  let [low, high] = [0, Math.floor(now / 1_000)];
-  while (low < high) {
-    const middle = Math.floor((low + high) / 2);
-    const tick = after(middle * 1_000);
-    if (tick > now) high = middle;
-    else [latest, low] = [tick, Math.max(middle + 1, Math.floor(tick / 1_000))];
+  const span = SPANS_MS.find((ms) => after(Math.max(0, now - ms)) <= now);
+  if (span === undefined) return Number.NEGATIVE_INFINITY;
+  let [latest, high] = [after(Math.max(0, now - span)), now];
+  for (let following = after(latest); following <= now; following = after(latest)) {
+    const middle = Math.floor((following + high) / 2);
+    const tick = after(middle);
+    if (tick <= now) latest = tick;
+    else [latest, high] = [following, middle];
   }
   return latest;
 }

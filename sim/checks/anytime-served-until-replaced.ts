@@ -12,6 +12,7 @@ import { KINDS } from '../../protocol/records/index.ts';
 import type { Entry } from '../../protocol/records/kind.ts';
 import { type Row, rowKey } from '../../protocol/records/row.ts';
 import { entriesOf } from '../../protocol/records/table.ts';
+import { ownRun } from '../../protocol/schedules/runs.ts';
 import { GROUPS, replicasOf, type Service } from '../../protocol/services/read.ts';
 import { slotIndex, slotService } from '../../protocol/slot.ts';
 import type { State } from '../../protocol/state.ts';
@@ -50,6 +51,11 @@ export const servedUntilReplaced: Check = {
       .flatMap((own) => {
         const service = state.services.get(slotService(own.row.id));
         if (!service || hostBody(state, host.id)?.left || !isDesired(state, service, own.row.id)) return [];
+        if (service.schedule) {
+          const run = ownRun(state, service, own.row.id);
+          const isCutOff = run?.container === own.body.container && run.result === undefined;
+          return isCutOff ? [`${host.name} gives up ${own.row.id} in the middle of its run`] : [];
+        }
         const isReached: IsReached = (rival) => wasReached(mesh, state, rival, recall(memory));
         // A newer version may have come later in this turn.
         const { reason } = own.body;

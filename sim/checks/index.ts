@@ -54,6 +54,7 @@ import { resumeWaits } from './anytime-resume-waits.ts';
 import { returnHasRecord } from './anytime-return-has-record.ts';
 import { revokedWritesNothing } from './anytime-revoked-writes-nothing.ts';
 import { rolloutKeepsReplicas } from './anytime-rollout-keeps-replicas.ts';
+import { runBeginsOnce } from './anytime-run-begins-once.ts';
 import { runsOncePerHost } from './anytime-runs-once-per-host.ts';
 import { scaleChangesModeOnly } from './anytime-scale-changes-mode-only.ts';
 import { selfIsMember } from './anytime-self-is-member.ts';
@@ -69,6 +70,7 @@ import { versionRises } from './anytime-version-rises.ts';
 import { yieldKeepsOriginal } from './anytime-yield-keeps-original.ts';
 import { type Check, createMemory, type Memory, type When } from './check.ts';
 import { kept } from './eventually-kept.ts';
+import { lastTickRun } from './eventually-last-tick-run.ts';
 import { lostSlotsReplaced } from './eventually-lost-slots-replaced.ts';
 import { noLeftovers } from './eventually-no-leftovers.ts';
 import { nothingPending } from './eventually-nothing-pending.ts';
@@ -153,6 +155,7 @@ export const CHECKS: Check[] = [
   oneSlotAtATime,
   resumeWaits,
   returnHasRecord,
+  runBeginsOnce,
   runsOncePerHost,
   servedUntilReplaced,
   startsInOrder,
@@ -160,6 +163,7 @@ export const CHECKS: Check[] = [
   verdictsSettle,
   versionMeansContent,
   kept,
+  lastTickRun,
   lostSlotsReplaced,
   oneLiveHostPerKey,
   noLeftovers,

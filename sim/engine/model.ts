@@ -130,7 +130,7 @@ export interface EngineModel {
   /** for checks: how many containers ended by themselves */
   died: number;
   /** for checks: every container that was started */
-  started: { claim: string; name: string }[];
+  started: { claim: string; name: string; env: string[] }[];
   trouble: Trouble;
 }
 

@@ -191,7 +191,7 @@ function startAtEngine(engine: EngineModel, made: Container): string | null {
   if (engine.containers.get(made.seen.name) !== made) return 'No such container';
   const refusal = isFailing(engine) ? SERVER_ERROR : refusalOf(engine, made);
   if (refusal) return refusal;
-  engine.started.push({ claim: made.plan.claim, name: made.plan.name });
+  engine.started.push({ claim: made.plan.claim, name: made.plan.name, env: made.plan.env });
   noteOverlaps(engine, made.plan);
   launch(engine, made);
   observe(engine, made.plan.name);

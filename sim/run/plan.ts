@@ -5,7 +5,7 @@
 import { createRandom, hash32, nextBelow, nextFraction } from '../../protocol/random.ts';
 import type { Millis } from '../../protocol/time.ts';
 import { FAULTS } from '../faults/index.ts';
-import { ON_STORES, OPERATIONS } from '../workload/index.ts';
+import { ON_JOBS, ON_STORES, OPERATIONS } from '../workload/index.ts';
 import { pick } from './event.ts';
 import { BROKEN } from './rest.ts';
 
@@ -47,6 +47,7 @@ const DATA = 'deploy-data';
 const ORDER = 'deploy-order';
 const REVOKE = 'revoke-host';
 const STORES = Object.keys(ON_STORES);
+const JOBS = Object.keys(ON_JOBS);
 
 /** Chooses a random share of the kinds of faults or operations. If each run had all kinds, they would mask one another. */
 const someOf = (random: { seed: number }, names: string[], share: number): string[] =>
@@ -63,12 +64,15 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const random = createRandom(seed * 2_654_435_761);
   const hosts = options.hosts ?? 1 + nextBelow(random, 7);
   const names = Array.from({ length: hosts }, (_, i) => `h${i + 1}`);
-  const usual = Object.keys(OPERATIONS).filter((name) => ![DATA, ORDER, REVOKE, ...STORES].includes(name));
+  const usual = Object.keys(OPERATIONS).filter(
+    (name) => ![DATA, ORDER, REVOKE, ...STORES, ...JOBS].includes(name),
+  );
   const operations = someOf(random, usual, 0.7);
   const volumes = createRandom(hash32(`volumes of ${seed}`));
   const orders = createRandom(hash32(`orders of ${seed}`));
   const stores = createRandom(hash32(`stores of ${seed}`));
   const revocations = createRandom(hash32(`revocations of ${seed}`));
+  const jobs = createRandom(hash32(`jobs of ${seed}`));
   const ways = createRandom(hash32(`ways of ${seed}`));
   const versions = createRandom(hash32(`versions of ${seed}`));
   const older = nextBelow(versions, 4) === 0 ? someOf(versions, names, 0.5) : [];
@@ -95,6 +99,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
       ...(older.length === 0 && nextBelow(orders, 6) === 0 ? [ORDER] : []),
       ...(older.length === 0 && nextBelow(stores, 3) === 0 ? STORES : []),
       ...(nextBelow(revocations, 5) === 0 ? [REVOKE] : []),
+      ...(older.length === 0 && nextBelow(jobs, 4) === 0 ? JOBS : []),
     ],
     rest: (rest.length < hosts ? rest : rest.slice(1)).map((name) => `${name} ${pick(ways, BROKEN)}`),
     isFlat: false,

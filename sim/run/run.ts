@@ -23,6 +23,7 @@ import { RESTLESS } from '../network/fabric.ts';
 import { imageModel } from '../workload/images.ts';
 import { OPERATIONS } from '../workload/index.ts';
 import { removeRivals } from '../workload/rivals.ts';
+import { untilLastTickMs } from '../workload/schedule.ts';
 import { withoutAmbient } from '../world/guard.ts';
 import { at, START_MS, streamOf } from '../world/world.ts';
 import { type Action, pick, type Recording, type SimEvent } from './event.ts';
@@ -143,7 +144,9 @@ function conclude(session: Session): Outcome {
   const mendedAt = mesh.world.now;
   runFor(mesh, SPREAD_MS);
   activateAll(mesh);
-  const settledMs = settle(mesh, mendedAt);
+  const ticksMs = untilLastTickMs(mesh);
+  runFor(mesh, ticksMs);
+  const settledMs = settle(mesh, mendedAt + ticksMs);
   runFor(mesh, mesh.outside.size > 0 ? OUTSIDE_MS : STAYS_MS);
   const before = runQuietly(mesh);
   const look = (): string[] => [...faults(mesh), ...lastFaults(mesh, watcher.memory)];

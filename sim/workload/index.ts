@@ -20,6 +20,7 @@ import { removeHost, revokeHost } from './remove-host.ts';
 import { removeStack } from './remove-stack.ts';
 import { rollback } from './rollback.ts';
 import { scale } from './scale.ts';
+import { deployJob, runJob } from './schedule.ts';
 import { secret } from './secret.ts';
 
 /** Everyday work on databases. A run has all of these operations or none, since each needs the others' services. */
@@ -30,6 +31,8 @@ export const ON_STORES: Record<string, Action> = {
   redeploy,
   secret,
 };
+
+export const ON_JOBS: Record<string, Action> = { 'deploy-job': deployJob, 'run-job': runJob };
 
 export const OPERATIONS: Record<string, Action> = {
   availability,
@@ -50,4 +53,5 @@ export const OPERATIONS: Record<string, Action> = {
   rollback,
   'revoke-host': revokeHost,
   ...ON_STORES,
+  ...ON_JOBS,
 };

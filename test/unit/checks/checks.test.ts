@@ -13,6 +13,7 @@ import { runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { DECISIONS, HOLDINGS } from './decisions.ts';
 import { claimOf, containerOf, dropRow, endTwice, hostOf, peerOf, rowsOf, taskOn } from './edit.ts';
 import { type Proof, prove } from './proof.ts';
+import { SCHEDULES } from './schedules.ts';
 
 const ANYTIME: Record<string, Proof> = {
   'a lease is stored before it is used': {
@@ -336,7 +337,7 @@ const AT_THE_END: Record<string, Proof> = {
   },
 };
 
-const PROOFS = { ...ANYTIME, ...AT_REST, ...AT_THE_END, ...DECISIONS, ...HOLDINGS };
+const PROOFS = { ...ANYTIME, ...AT_REST, ...AT_THE_END, ...DECISIONS, ...HOLDINGS, ...SCHEDULES };
 
 describe('each check can fail', () => {
   for (const [name, proof] of Object.entries(PROOFS)) it(name, () => prove(name, proof));
