@@ -3,6 +3,8 @@
 import type { TaskState } from '../../protocol/contract/api.ts';
 import { type Failure, failure } from '../../protocol/contract/errors.ts';
 import type { HostId } from '../../protocol/identity.ts';
+import { specifiedSlots } from '../../protocol/placement/slots.ts';
+import { taskName } from '../../protocol/placement/task-name.ts';
 import { tasksOf } from '../../protocol/queries/tasks.ts';
 import { entriesOf } from '../../protocol/records/table.ts';
 import { findService, isFailure } from '../../protocol/services/find.ts';
@@ -67,7 +69,10 @@ export function findTarget(state: State, target: string): Target | Failure {
   // Several stacks have a service of this name. That message helps more than "not found".
   if (isFailure(service)) return service.code === 'BAD_REQUEST' ? service : whole;
   const slot = target.slice(at + 1);
-  const tasks = tasksOf(state, service);
+  // A scheduled job has no tasks between its runs, and yet their output can be read.
+  const resting = service.schedule ? specifiedSlots(state, service) : [];
+  const tasks =
+    resting.length > 0 ? resting.map((one) => ({ name: taskName(state, one) })) : tasksOf(state, service);
   const isThere = tasks.some(({ name }) => name === `${service.name}.${slot}`);
   return isThere ? { service, slot } : noSuchTask(service, slot, tasks);
 }
@@ -87,7 +92,10 @@ function bestOf(state: State, { service, slot }: Target, target: string): TaskCo
   const tasks = tasksOf(state, service);
   const isMeant = (task: string): boolean => slot === null || task === `${service.name}.${slot}`;
   const meant = tasks.filter(({ name }) => isMeant(name));
-  if (meant.length === 0) return failure('NOT_RUNNING', `${service.name} has no tasks: it is scaled to 0`);
+  const why = service.schedule
+    ? `it runs on a schedule; \`shoal run ${service.name} -- COMMAND\` has its settings`
+    : 'it is scaled to 0';
+  if (meant.length === 0) return failure('NOT_RUNNING', `${service.name} has no tasks: ${why}`);
   const running = containersOf(state, service).filter((one) => isMeant(one.task) && RUNS.has(one.state));
   const rank = (one: TaskContainer): number =>
     (one.state === 'running' ? 0 : 2) + (one.hostId === state.self ? 0 : 1);

@@ -2,8 +2,11 @@
  * Reads the log of a service: of all its tasks on all hosts, ended ones too, in order of time. While following, no log
  * waits for another, and new containers are looked for every half second.
  */
+
 import type { LogLine } from '../../protocol/contract/api.ts';
+import { isRunOver, runFrom } from '../../protocol/contract/job-words.ts';
 import { isOver } from '../../protocol/queries/ended.ts';
+import { jobInfo } from '../../protocol/queries/jobs.ts';
 import { delay } from '../engine/pace.ts';
 import type { Member } from '../member.ts';
 import { containersOf, type TaskContainer } from './containers.ts';
@@ -82,10 +85,12 @@ async function troubles({ ended, reader, query }: Following): Promise<LogLine[]>
     .flatMap(({ error, ...host }) => [...reader.trouble(host, error)]);
 }
 
-const isAllOver = ({ member, serviceId }: Following): boolean =>
+const isAllOver = ({ member, serviceId, query: { run } }: Following): boolean =>
   member.loop.read((state) => {
     const service = state.services.get(serviceId);
-    return service !== undefined && isOver(state, service);
+    if (!service) return false;
+    const job = jobInfo(state, service);
+    return job && run !== undefined ? isRunOver(job, run) : isOver(state, service);
   });
 
 /** Lists each container once, by its id. Null: the service is gone. */
@@ -96,8 +101,11 @@ function sourcesOf({ member, serviceId, query, ended }: Following): TaskContaine
     const all = [...containersOf(state, service), ...ended.found(state)].filter(
       ({ isLatest }) => isLatest || !query.latest,
     );
+    const job = query.run === undefined ? null : jobInfo(state, service);
+    const ofRun = job && runFrom(job, query.run ?? '');
     const known = new Map(all.map((source) => [source.containerId, source]));
     return [...known.values()]
+      .filter(({ container }) => ofRun?.some((run) => run.container === container) ?? true)
       .filter(({ task }) => query.slot === null || task === `${service.name}.${query.slot}`)
       .filter(({ hostId }) => query.hostId === null || hostId === query.hostId)
       .filter(({ taskId }) => query.taskId === undefined || taskId === query.taskId)

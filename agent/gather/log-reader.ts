@@ -29,6 +29,8 @@ export interface LogQuery {
   previous: boolean;
   /** read only containers of the latest release */
   latest?: boolean;
+  /** read only the containers of this run of a scheduled job, named by its time */
+  run?: string | undefined;
   tail: number | undefined;
   sinceMs: number | undefined;
   /** hosts already reported as not answering, shared by all logs that are read together */

@@ -22,6 +22,12 @@ groups:
         annotations:
           summary: 'the update of {{ $labels.service }} has replaced no task for {{ $value | humanizeDuration }}'
           description: 'shoal ps {{ $labels.service }} shows what the new tasks wait for; shoal rollback {{ $labels.service }} undoes the update.'
+      - alert: ShoalJobFailed
+        expr: max by (service) (shoal_job_last_run_failed) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: 'the last run of {{ $labels.service }} has failed'
+          description: 'shoal job ls {{ $labels.service }} shows its runs, and shoal logs {{ $labels.service }} their output.'
       - alert: ShoalCertificateExpires
         expr: max by (name) (shoal_certificate_valid_seconds) < 345600
         labels: { severity: critical }

@@ -2,10 +2,14 @@
  * Shows the mesh in the view of this host, and this process, in the text format of Prometheus. Values are read at
  * each scrape.
  */
+
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import type { HostInfo } from '../../protocol/contract/api.ts';
+import { isFailed, lastEnded } from '../../protocol/contract/job-words.ts';
+import type { JobInfo } from '../../protocol/contract/jobs.ts';
 import { listDomains } from '../../protocol/queries/domains.ts';
 import { listHosts } from '../../protocol/queries/hosts.ts';
+import { listJobs } from '../../protocol/queries/jobs.ts';
 import { serviceInfo, updateWaitMs } from '../../protocol/queries/services.ts';
 import type { State } from '../../protocol/state.ts';
 import type { DnsNumbers } from '../dns/counters.ts';
@@ -76,6 +80,17 @@ const updateWait = gauge(
   'seconds since the rolling update last replaced a task; 0 without an update',
   'service',
 );
+const jobFailed = gauge(
+  'job_last_run_failed',
+  '1 if the last run of a scheduled job has failed, timed out or was lost; absent before its first',
+  'service',
+);
+const jobEnded = gauge(
+  'job_last_run_seconds',
+  'seconds since the last run of a scheduled job has ended',
+  'service',
+);
+const jobNext = gauge('job_next_run_seconds', 'seconds until the next run of a scheduled job', 'service');
 const certificateLeft = gauge(
   'certificate_valid_seconds',
   'seconds until the certificate of a domain expires',
@@ -115,6 +130,7 @@ function readState(state: State, restarted: ReadonlyMap<string, number>): void {
   for (const one of listHosts(state)) setHost(one);
   for (const { name, certificate } of listDomains(state))
     if (certificate) certificateLeft.set({ name }, (Date.parse(certificate.until) - state.wall) / 1000);
+  for (const job of listJobs(state)) setJob(job, state.wall);
   // Two services of one name are a conflict until an operator removes one. Show one of them.
   const services = new Map([...state.services.values()].map((service) => [service.name, service]));
   for (const service of services.values()) {
@@ -125,6 +141,14 @@ function readState(state: State, restarted: ReadonlyMap<string, number>): void {
     restarts.inc(name, restarted.get(service.name) ?? 0);
     updateWait.set(name, updateWaitMs(state, service) / 1000);
   }
+}
+
+function setJob(job: JobInfo, wall: number): void {
+  const name = { service: job.name };
+  const last = lastEnded(job);
+  if (last) jobFailed.set(name, Number(isFailed(last.result)));
+  if (last?.endedAt) jobEnded.set(name, (wall - Date.parse(last.endedAt)) / 1000);
+  if (job.next) jobNext.set(name, (Date.parse(job.next) - wall) / 1000);
 }
 
 function setDns(numbers: DnsNumbers): void {

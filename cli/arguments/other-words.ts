@@ -4,6 +4,7 @@ export const OTHER_WORDS: Readonly<Record<string, string>> = {
   compose: 'shoal deploy',
   containers: 'shoal ps',
   create: 'shoal deploy',
+  cron: 'shoal job ls',
   delete: 'shoal rm',
   describe: 'shoal inspect',
   down: 'shoal rm --stack STACK',

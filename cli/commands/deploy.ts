@@ -13,6 +13,7 @@ import { withClientProxies } from '../deploy/client-proxies.ts';
 import { showPlan } from '../deploy/dry-run.ts';
 import { checkLocalFiles } from '../deploy/local-files.ts';
 import { replaceCompose } from '../deploy/replace-compose.ts';
+import { checkSchedules } from '../deploy/schedules.ts';
 import { listUnnamed, tellUnnamed } from '../deploy/unnamed-notes.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
 import { oneLine } from '../output/output.ts';
@@ -109,6 +110,7 @@ const deploy = async (context: Context, stackName: string | undefined, options: 
   const { stack, services: written, files, builds, binds, notes } = await load(context, stackName, options);
   tellNotes(context, notes);
   await checkEncryption(context, written);
+  await checkSchedules(context, written);
   const given = withClientProxies(context, stack, written);
   const { prune, pull } = options;
   const rest = { stack, ...(files.length > 0 && { files }), ...(prune && { prune }) };

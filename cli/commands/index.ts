@@ -41,6 +41,7 @@ export const COMMANDS = {
   rollback: { summary: "take back a service's last change", load: () => import('./rollback.ts') },
   history: { summary: 'list the versions that a service can go back to', load: () => import('./history.ts') },
   rm: { summary: 'remove services or a whole stack', load: () => import('./rm.ts') },
+  job: { summary: 'list the scheduled jobs, or run one now', load: () => import('./job.ts') },
   expose: { summary: 'give a service a domain with HTTPS', load: () => import('./expose.ts') },
   unexpose: { summary: 'remove a domain from its service', load: () => import('./unexpose.ts') },
   domains: { summary: 'show the domains and their certificates', load: () => import('./domains.ts') },

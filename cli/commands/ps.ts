@@ -1,8 +1,10 @@
 /** `shoal ps [NAME...] [-a]`: lists tasks. */
+
 import type { TaskInfo, TaskState } from '../../protocol/contract/api.ts';
 import { imageText } from '../../protocol/contract/image-name.ts';
 import { type Context, show } from '../context.ts';
 import { type Style, since } from '../output/output.ts';
+import { tellIfScheduled } from '../output/schedule-hint.ts';
 import { type Cell, table } from '../output/table.ts';
 import { type CommandModule, NAMES } from './command.ts';
 
@@ -41,6 +43,7 @@ const list = async (context: Context, names: readonly string[], { all, host }: O
   const service = names.length === 0 ? undefined : names.join();
   const envelope = await context.call('GET /tasks', { query: { service, host, all } });
   show(context, envelope, (tasks) => taskTable(tasks, context));
+  if (service !== undefined && envelope.data.length === 0) await tellIfScheduled(context, service);
 };
 
 export const examples: CommandModule['examples'] = [

@@ -22,7 +22,10 @@ const parseTarget = (text: string): Target => {
 
 const text = (services: readonly ServiceInfo[]): string =>
   services
-    .map(({ name, desired }) => `${name}: ${desired} replica${desired === 1 ? '' : 's'} wanted`)
+    .map(({ name, desired, nextRun }) => {
+      if (nextRun === undefined) return `${name}: ${desired} replica${desired === 1 ? '' : 's'} wanted`;
+      return `${name}: ${nextRun === null ? 'its schedule is paused' : 'scaled for its next runs'}`;
+    })
     .join('\n');
 
 /** Scales one service after the other. After a failure, names the services that were already scaled. */

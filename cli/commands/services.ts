@@ -1,27 +1,40 @@
 /** `shoal services`: lists services. */
+
 import type { ServiceInfo } from '../../protocol/contract/api.ts';
 import { imageText } from '../../protocol/contract/image-name.ts';
+import { isFailed } from '../../protocol/contract/job-words.ts';
 import { type Context, show } from '../context.ts';
+import { span } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';
 import type { CommandModule } from './command.ts';
 
 const HEAD = ['name', 'stack', 'mode', 'running', 'image', 'ports', 'remark'];
 
-const remark = ({ conflict, update, progress, message }: ServiceInfo): string => {
+const nextText = ({ nextRun }: ServiceInfo): string | null | undefined =>
+  nextRun === null
+    ? 'no run is scheduled'
+    : nextRun && `next run in ${span(Date.parse(nextRun) - Date.now())}`;
+
+const remark = (service: ServiceInfo): string => {
+  const { conflict, update, progress, message } = service;
   // Leave out the word "paused" if `progress` says why the update has stopped.
   const standing = update === 'paused' && progress ? null : update;
   const parts = [standing, progress, conflict === null ? null : `the name belongs to ${conflict}`, message];
-  return parts.filter((part) => part).join('; ');
+  return [...parts, nextText(service)].filter((part) => part).join('; ');
+};
+
+/** A scheduled job between its runs is neither good nor bad, unless its last run has failed. */
+const runningCell = ({ running, desired, schedule, lastResult }: ServiceInfo, { style }: Context): Cell => {
+  const text = `${running}/${desired}`;
+  if (running < desired || isFailed(lastResult)) return { text, paint: style.bad };
+  return schedule !== undefined && desired === 0 ? text : { text, paint: style.good };
 };
 
 const row = (service: ServiceInfo, context: Context): Cell[] => [
   service.name,
   service.stack ?? '',
-  service.mode,
-  {
-    text: `${service.running}/${service.desired}`,
-    paint: service.running < service.desired ? context.style.bad : context.style.good,
-  },
+  service.schedule === undefined ? service.mode : 'scheduled-job',
+  runningCell(service, context),
   imageText(service.image),
   service.ports.join(', '),
   remark(service),

@@ -1,5 +1,7 @@
 /** `shoal stacks`: derives stacks from the services, since a stack is only a label that they share. */
+
 import type { ServiceInfo } from '../../protocol/contract/api.ts';
+import { isFailed } from '../../protocol/contract/job-words.ts';
 import { show } from '../context.ts';
 import { table } from '../output/table.ts';
 import type { CommandModule } from './command.ts';
@@ -9,22 +11,31 @@ interface Stack {
   services: number;
   running: number;
   desired: number;
+  /** only with scheduled jobs: their number, and how many of them have failed in their last run */
+  jobs?: { scheduled: number; failed: number };
 }
 
 const stacksOf = (services: readonly ServiceInfo[]): Stack[] => {
   const stacks = new Map<string, Stack>();
-  for (const { stack: name, running, desired } of services) {
+  for (const { stack: name, running, desired, schedule, lastResult } of services) {
     if (name === null) continue;
     const stack = stacks.get(name) ?? { name, services: 0, running: 0, desired: 0 };
+    const { scheduled, failed } = stack.jobs ?? { scheduled: 0, failed: 0 };
     stacks.set(name, {
-      name,
+      ...stack,
       services: stack.services + 1,
       running: stack.running + running,
       desired: stack.desired + desired,
+      ...(schedule !== undefined && {
+        jobs: { scheduled: scheduled + 1, failed: failed + Number(isFailed(lastResult)) },
+      }),
     });
   }
   return [...stacks.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
 };
+
+const jobsText = ({ jobs }: Stack): string =>
+  jobs ? `${jobs.scheduled} scheduled${jobs.failed > 0 ? `, ${jobs.failed} failed` : ''}` : '';
 
 export const examples: CommandModule['examples'] = [
   ['shoal stacks', 'list each stack with its number of tasks'],
@@ -39,8 +50,13 @@ export const define: CommandModule['define'] = (command, act) => {
           stack.name,
           String(stack.services),
           `${stack.running}/${stack.desired}`,
+          jobsText(stack),
         ]);
-        return table(['name', 'services', 'running'], rows, context.style);
+        return table(
+          ['name', 'services', 'running', ...(stacks.some(({ jobs }) => jobs) ? ['jobs'] : [])],
+          rows,
+          context.style,
+        );
       });
     }),
   );

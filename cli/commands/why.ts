@@ -1,7 +1,9 @@
 /** `shoal why SERVICE[.SLOT]`: explains where each task runs, with the bids, refusals and loads that decided it. */
+
 import type { WhyInfo } from '../../protocol/contract/api.ts';
 import { type Context, show } from '../context.ts';
 import { mille, oneLine, type Style, span } from '../output/output.ts';
+import { tellIfScheduled } from '../output/schedule-hint.ts';
 import { type Cell, table } from '../output/table.ts';
 import type { CommandModule } from './command.ts';
 
@@ -67,6 +69,7 @@ export const define: CommandModule['define'] = (command, act) => {
           ? `${target} has no tasks`
           : infos.map((info) => explain(info, context)).join('\n\n'),
       );
+      if (envelope.data.length === 0) await tellIfScheduled(context, target);
     }),
   );
 };

@@ -145,6 +145,11 @@ export interface BuildDraft {
   flags: Map<string, string[]>;
 }
 
+interface TextDraft {
+  text: string;
+  at: Position;
+}
+
 /** A number of tasks. */
 export interface CountDraft {
   count: number;
@@ -207,6 +212,10 @@ export interface ServiceDraft {
   /** `x-shoal: {update: ...}`, as the value of its label */
   autoUpdate?: string;
   readsMetrics?: boolean;
+  schedule?: TextDraft;
+  timezone?: TextDraft;
+  /** whole seconds */
+  timeout?: TextDraft;
   /** `x-shoal: {socket: read-only}` */
   readsSocket?: boolean;
   allowsOtherWriters?: boolean;

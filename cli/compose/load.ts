@@ -1,4 +1,5 @@
 /** Reads compose files and returns the services to deploy. Other folders use only this file. */
+
 import { basename } from 'node:path';
 import type { FileInput } from '../../protocol/contract/files.ts';
 import type { ServiceSpec } from '../../protocol/contract/spec.ts';
@@ -25,6 +26,7 @@ import { dropFixedResolvers } from './resolve/fixed-resolvers.ts';
 import { type BindSource, resolveFolders } from './resolve/folders.ts';
 import { resolvePorts } from './resolve/ports.ts';
 import { selectProfiles } from './resolve/profiles.ts';
+import { resolveSchedules } from './resolve/schedules.ts';
 import { resolveShares } from './resolve/shares.ts';
 import { resolveStartOrder } from './resolve/start-order.ts';
 import { resolveVolumes } from './resolve/volumes.ts';
@@ -118,6 +120,7 @@ export const loadCompose = (options: LoadOptions): Loaded => {
   applyContainerNames(project, report);
   applyLinks(project, report);
   resolveStartOrder(project, report);
+  resolveSchedules(project, report);
   const contents = readFiles(project, stack, { cwd: options.cwd, home, report });
   const services = convertAll(stack, project, report);
   const first = startOf(choice.files[0]!.name);

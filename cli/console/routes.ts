@@ -4,6 +4,8 @@ import type { Routes } from '../../protocol/contract/api.ts';
 export const CALLS = [
   'GET /services/:service',
   'GET /services/:service/history',
+  'GET /jobs/:service',
+  'POST /jobs/:service/run',
   'GET /tasks',
   'GET /why/:target',
   'GET /volumes',

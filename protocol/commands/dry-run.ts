@@ -2,6 +2,7 @@
  * Answers what a deploy would do, and does nothing: the command is carried out on a copy of the state. So the same code decides as in a
  * real deploy.
  */
+
 import { isLost } from '../claims/status.ts';
 import { reasonText } from '../claims/texts.ts';
 import type { Failure } from '../contract/errors.ts';
@@ -13,6 +14,7 @@ import { type Nomination, nominate } from '../placement/nominate.ts';
 import { createOrder, waitFor } from '../placement/order.ts';
 import { desiredSlots, type SlotView, viewSlot } from '../placement/slots.ts';
 import { taskName } from '../placement/task-name.ts';
+import { withRunNote } from '../queries/job-room.ts';
 import { whyNowhere } from '../queries/open-task.ts';
 import { RUN } from '../records/claim.ts';
 import { copyTable, entriesOf, entriesOfService } from '../records/table.ts';
@@ -55,7 +57,8 @@ export function planDeploy(
       .sort(([a], [b]) => (rank(a) < rank(b) ? -1 : 1)),
   );
   for (const [id, planned] of tasks) planned.push(...tasksAfter(state, after, id));
-  return results.map((result) => ({
+  const noted = results.map((result) => withRunNote(after, result));
+  return noted.map((result) => ({
     ...result,
     ...(waits.has(result.id) && {
       notes: [...(result.notes ?? []), `the new release of ${result.service} ${waits.get(result.id)}`],

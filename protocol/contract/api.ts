@@ -15,6 +15,7 @@ import type { HistoryRoutes } from './history.ts';
 import type { HostInfo, HostState, NetworkInfo } from './hosts.ts';
 import type { ImageRoutes } from './images.ts';
 import type { InviteRoutes } from './invites.ts';
+import type { JobRoutes } from './job-routes.ts';
 import type { LocalFileRoutes } from './local-files.ts';
 import type { MoveRoutes } from './moves.ts';
 import type { DnsAnswer, DnsPlaces } from './names.ts';
@@ -65,6 +66,7 @@ export interface Routes
     LocalFileRoutes,
     ImageRoutes,
     InviteRoutes,
+    JobRoutes,
     MoveRoutes,
     NetworkRoutes,
     NotifyRoutes,
@@ -229,7 +231,7 @@ export interface Routes
   /**
    * Streams the output of tasks. `:service` takes names as `GET /targets/:names` does. `follow` waits for new lines, with `untilEnd`
    * only until the last task has ended. `previous` chooses ended tasks, `latest` those of the latest release,
-   * `host` the tasks of one host. `sinceMs` is Unix time.
+   * `run` those of one run of a scheduled job, `host` the tasks of one host. `sinceMs` is Unix time.
    */
   'GET /services/:service/logs': {
     query: {
@@ -237,6 +239,7 @@ export interface Routes
       untilEnd?: boolean;
       previous?: boolean;
       latest?: boolean;
+      run?: string;
       tail?: number;
       sinceMs?: number;
       host?: string;

@@ -14,7 +14,7 @@ export function endNotes(wanted: readonly Wanted[], standings: readonly Standing
   return standings.flatMap((standing) => {
     const { id, name, desired, arrived } = standing;
     const spec = wanted.find(({ result }) => result.id === id)?.spec;
-    if (!spec) return [];
+    if (!spec || standing.isScheduled) return [];
     if (desired === 0 && (spec.Mode?.Global ?? spec.Mode?.GlobalJob))
       return `${name} runs nowhere: it is global, and no active host meets its constraints`;
     return arrived.some(({ state }) => state === 'running') && isLikeJob(spec, standing)

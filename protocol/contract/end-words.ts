@@ -3,8 +3,13 @@ import type { Standing } from './standing.ts';
 import { taskText } from './wait-rows.ts';
 
 /** `all 3 tasks run` */
-export const doneText = (standings: readonly Standing[]): string =>
-  allText(sum(standings, 'running'), sum(standings, 'finished'));
+export function doneText(standings: readonly Standing[]): string {
+  const tasks = allText(sum(standings, 'running'), sum(standings, 'finished'));
+  const jobs = standings.filter(({ isScheduled }) => isScheduled).length;
+  if (jobs === 0) return tasks;
+  const scheduled = jobs === 1 ? '1 job has a schedule' : `${jobs} jobs have a schedule`;
+  return jobs === standings.length ? scheduled : `${tasks}; ${scheduled}`;
+}
 
 interface Shortfall {
   what: 'not done' | 'not all tasks run';

@@ -53,6 +53,10 @@ export const ROUTE_RIGHTS = {
   'DELETE /services/:service': 'admin',
   'DELETE /stacks/:stack': 'admin',
 
+  'GET /jobs': 'read',
+  'GET /jobs/:service': 'read',
+  'POST /jobs/:service/run': 'admin',
+
   'GET /tasks': 'read',
   'POST /tasks/:task/restart': 'admin',
   'POST /run': 'admin',

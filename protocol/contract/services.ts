@@ -1,7 +1,9 @@
 /** Answers of the API about services and their tasks. */
+
 import type { HostId } from '../identity.ts';
 import type { Dependency } from './depends-on.ts';
 import type { Reserved } from './hosts.ts';
+import type { RunOutcome } from './job-words.ts';
 import type { ServiceSpec } from './spec.ts';
 
 export interface ServiceInfo {
@@ -41,6 +43,12 @@ export interface ServiceInfo {
   dependsOn?: Dependency[];
   /** while an update runs or has paused: how many of the `desired` tasks run the version that is wanted now; else null */
   updated?: number | null;
+  /** only for a scheduled job, like the next two: its cron expression; `desired` is 0 between its runs */
+  schedule?: string;
+  /** ISO time; null: no run is scheduled */
+  nextRun?: string | null;
+  /** result of the last run that has ended; null: none has */
+  lastResult?: RunOutcome | null;
   /** first task that does not run as wanted, and why; null if all do or nothing is known yet */
   message: string | null;
 }

@@ -18,6 +18,8 @@ export interface Standing {
   isDone: boolean;
   /** true if the service can no longer become done */
   isLost: boolean;
+  /** a scheduled job: no command waits for its runs */
+  isScheduled: boolean;
   /** a later command has asked for another release */
   isReplaced: boolean;
   /** nothing is missing for now but the end of a watch */
@@ -57,9 +59,11 @@ export const judge = (
 ): Standing => {
   const [asked, known] = [result.release ?? listed?.release ?? '', listed?.release ?? result.release ?? ''];
   const service = known < asked ? undefined : listed;
+  const isScheduled = service?.schedule !== undefined;
+  const awaited = isScheduled ? undefined : service;
   // Do not wait for old tasks that are still stopping.
-  const own = tasks.filter(({ serviceId, state }) => service?.id === serviceId && state !== 'stopping');
-  const { running = 0, desired = 0, update = null, progress = null } = service ?? {};
+  const own = tasks.filter(({ serviceId, state }) => awaited?.id === serviceId && state !== 'stopping');
+  const { running = 0, desired = 0, update = null, progress = null } = awaited ?? {};
   const troubled = own.filter(
     (task) => !isSettled(task) || (update === 'paused' && task.message !== null && task.message !== progress),
   );
@@ -82,7 +86,7 @@ export const judge = (
     id: result.id,
     hasOutput: service?.isAwaited === true && hasBegun && !isReplaced,
     name: service?.name ?? result.service,
-    ...{ running, desired, update, wentBack, troubled, arrived, jobs, isLost, isReplaced },
+    ...{ running, desired, update, wentBack, troubled, arrived, jobs, isLost, isReplaced, isScheduled },
     finished: arrived.filter(({ state }) => state === 'finished').length,
     isDone: service !== undefined && isComplete && !isLost,
     isWatched: service?.isWatched === true,

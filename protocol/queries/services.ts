@@ -3,6 +3,7 @@
 import { reasonText } from '../claims/texts.ts';
 import type { ServiceDetail, ServiceInfo, TaskInfo } from '../contract/api.ts';
 import { digestOf, withoutDigest } from '../contract/image-name.ts';
+import { jobFault, lastEnded } from '../contract/job-words.ts';
 import { lostPort } from '../network/entries.ts';
 import { hasEndedBadly } from '../placement/awaited.ts';
 import { formerInSlot } from '../placement/rollout-rows.ts';
@@ -16,6 +17,7 @@ import { watchTimesOf } from '../services/update-policy.ts';
 import type { Slot } from '../slot.ts';
 import type { State } from '../state.ts';
 import { isoText, type Millis } from '../time.ts';
+import { jobInfo } from './jobs.ts';
 import { tasksOf, tasksOfSlot } from './tasks.ts';
 import { updateInfo } from './update.ts';
 
@@ -49,7 +51,16 @@ export function serviceInfo(state: State, service: Service): ServiceInfo {
     dependsOn: [...service.dependsOn],
     updated: update.update === null ? null : updatedCount(service, views),
     message: troubleOf(state, service, views),
+    ...scheduleInfo(state, service),
   };
+}
+
+function scheduleInfo(state: State, service: Service): Partial<ServiceInfo> | null {
+  const job = jobInfo(state, service);
+  if (!job) return null;
+  const [result = 'running', message] = [lastEnded(job)?.result, jobFault(job)];
+  const lastResult = result === 'running' ? null : result;
+  return { schedule: job.schedule, nextRun: job.next, lastResult, ...(message && { message }) };
 }
 
 const updatedCount = ({ next }: Service, views: readonly SlotView[]): number =>

@@ -13,6 +13,8 @@ import { taskName } from '../placement/task-name.ts';
 import { isFailed } from '../reasons/reason.ts';
 import { type ClaimBody, RUN, takenPort } from '../records/claim.ts';
 import { entriesOf, entriesOfService } from '../records/table.ts';
+import { runsOf } from '../schedules/runs.ts';
+import { jobTime } from '../schedules/ticks.ts';
 import { versionNumbers } from '../services/history.ts';
 import { isGlobal, type Service, sharedPortsOf } from '../services/read.ts';
 import { claimId, type Slot, slotIndex } from '../slot.ts';
@@ -128,7 +130,18 @@ function taskInfo(state: State, service: Service, entry: ClaimEntry): TaskInfo {
     reserved: { nanoCpus: body.nanoCpus, memoryBytes: body.memoryBytes },
     restarts: body.attempts ?? 0,
     message: whyLost(state, entry) ?? messageOf(state, body) ?? failedUpdate(state, service, entry),
+    ...runEnd(state, service, body),
   };
+}
+
+const RUN_ENDS = { succeeded: 'finished', failed: 'failed', 'timed-out': 'failed', lost: 'lost' } as const;
+
+/** A scheduled task releases its claim however it has ended, so only the record of its run has the result. */
+function runEnd(state: State, service: Service, body: ClaimBody): Partial<TaskInfo> | null {
+  if (!service.schedule || body.run !== RUN.released) return null;
+  const run = runsOf(state, service, jobTime(state)).find(({ container }) => container === body.container);
+  if (!run || run.result === 'running') return null;
+  return { state: RUN_ENDS[run.result], exitCode: run.exitCode ?? -1, message: run.why ?? null };
 }
 
 /**

@@ -1,8 +1,10 @@
 /** Services as objects of a swarm. */
+
 import { serviceAddressIn } from '../addresses/service-block.ts';
 import type { PortConfig, ServiceSpec } from '../contract/spec.ts';
 import { networksOf } from '../network/circles.ts';
 import { desiredSlots, type SlotView, viewSlot } from '../placement/slots.ts';
+import { jobInfo } from '../queries/jobs.ts';
 import { RUN } from '../records/claim.ts';
 import { saysDnsrr } from '../services/addresses.ts';
 import { lastEdit } from '../services/last-edit.ts';
@@ -47,7 +49,7 @@ export function swarmService(state: State, service: Service, isCounted = false):
     },
     UpdateStatus: updateStatus(state, service, views),
     ...(isJob(spec) && { JobStatus: { JobIteration: iterationOf(generation), LastExecution } }),
-    ...(isCounted && { ServiceStatus: countTasks(spec, views) }),
+    ...(isCounted && { ServiceStatus: { ...countTasks(spec, views), ...countRun(state, service) } }),
   };
 }
 
@@ -56,6 +58,18 @@ function virtualIps(state: State, service: Service): SwarmService['Endpoint']['V
   if (service.block === null || saysDnsrr(service.spec) || meshRange(state) === null) return undefined;
   const Addr = `${serviceAddressIn(service.block)}/32`;
   return networksOf(service).map((name) => ({ NetworkID: idFromName(state, 'network', name), Addr }));
+}
+
+/** A scheduled job is counted like a job that has run once, by the tasks of its latest run. */
+function countRun(state: State, service: Service): { CompletedTasks: number; DesiredTasks?: number } | null {
+  const runs = jobInfo(state, service)?.runs ?? [];
+  const latest = runs.filter(({ scheduledAt }) => scheduledAt === runs[0]?.scheduledAt);
+  if (latest.length === 0) return null;
+  const CompletedTasks = latest.filter(({ result }) => result === 'succeeded').length;
+  return {
+    CompletedTasks,
+    ...(service.spec.Mode?.GlobalJob && { DesiredTasks: latest.length - CompletedTasks }),
+  };
 }
 
 function countTasks(

@@ -77,7 +77,7 @@ export function swarmTasks(state: State, service: Service): ListedTask[] {
   return slotsWithTasks(state, service).flatMap((slot) =>
     read(slot, desired.has(slot)).flatMap(({ info, claim }) => {
       const isOver = info.state === 'lost' || claim?.body.run === RUN.released;
-      if (isOver && !desired.has(slot) && !isGlobal(service.spec)) return [];
+      if (isOver && !desired.has(slot) && !isGlobal(service.spec) && !service.schedule) return [];
       const generation = claim?.row.group ?? service.generation;
       const isUpToDate = !claim || isWantedIn(state, service, slot, generation);
       const former = generation === service.generation ? null : specOf(state.table, service, generation);

@@ -1,4 +1,5 @@
 /** Answers what the loss or the drain of hosts would do. Each case is a trial on a copy of the state, and is compared with today. */
+
 import { type Failure, failure } from '../contract/errors.ts';
 import type { Dark, WhatIf, WhatIfCase, WhatIfTask } from '../contract/whatif.ts';
 import { type Domain, domainsOf } from '../domains/routes.ts';
@@ -6,6 +7,8 @@ import type { HostId } from '../identity.ts';
 import { hasProxy } from '../membership/proxies.ts';
 import { hostName, hostState, isDrained, knownHosts, liveHosts } from '../membership/view.ts';
 import { isOperator } from '../objects/readers.ts';
+import { desiredSlots } from '../placement/slots.ts';
+import { whyNoRun } from '../queries/job-room.ts';
 import { findHost, isFailure } from '../services/find.ts';
 import type { State } from '../state.ts';
 import { darkIn } from './dark.ts';
@@ -109,7 +112,11 @@ function caseOf(mesh: Mesh, question: Question, now: Today, then: Tried): WhatIf
   const tasks = shown(then.fates.filter(({ slot, outcome }) => outcomes.get(slot) !== outcome));
   const darkNow = new Set(now.dark.map(darkKey));
   const dark = darkIn(then.trial, mesh.domains, then.fates).filter((one) => !darkNow.has(darkKey(one)));
-  const notes = [...hostNotes(mesh, question, then.trial), ...dependantNotes(then.trial, dark)];
+  const notes = [
+    ...hostNotes(mesh, question, then.trial),
+    ...dependantNotes(then.trial, dark),
+    ...jobNotes(now.trial, then.trial),
+  ];
   return { lose, drain, fits: allFit(tasks), isTight: false, tasks, dark, notes };
 }
 
@@ -152,6 +159,16 @@ function hostNotes({ snapshot, domains }: Mesh, { lose, drain }: Question, trial
     ...(isUnmanaged ? ['only workers would be left, so no host could change the mesh'] : []),
   ];
 }
+
+/** A scheduled job has no task between its runs, so no auction of the trial speaks for it. */
+const jobNotes = (today: State, trial: State): string[] =>
+  [...trial.services.values()].flatMap((service) => {
+    const isResting = service.schedule !== undefined && desiredSlots(trial, service).length === 0;
+    const why = isResting ? whyNoRun(trial, service) : null;
+    return why === null || whyNoRun(today, service) !== null
+      ? []
+      : `the scheduled job ${service.name} could not run: ${why}`;
+  });
 
 /** A task does not stop when its dependency does, but its clients may get errors. */
 function dependantNotes(trial: State, dark: readonly Dark[]): string[] {

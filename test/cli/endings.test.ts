@@ -28,6 +28,7 @@ const LINES: Record<keyof typeof COMMANDS, string> = {
   history: 'test_web',
   rollback: '-d test_web',
   rm: 'test_gone',
+  job: 'ls',
   expose: '-d test_gone http://web.test',
   unexpose: 'web.test',
   domains: '',

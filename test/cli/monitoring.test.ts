@@ -61,7 +61,7 @@ it.skipIf(!hasPrometheus)(
     );
     expect(
       execFileSync('promtool', ['check', 'config', join(folder, 'prometheus.yml')], { encoding: 'utf8' }),
-    ).toMatch(/3 rules found/);
+    ).toMatch(/5 rules found/);
     const flags = {
       'config.file': 'prometheus.yml',
       'storage.tsdb.path': 'data',

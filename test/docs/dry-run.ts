@@ -84,6 +84,7 @@ export async function dryRunFault(
   storeExternal(mesh, project);
   const agent = await startFakeAgent({
     'GET /services': () => [],
+    'GET /jobs': () => [],
     'POST /deploy/plan': ({ body }) => planOn(mesh, body),
   });
   try {

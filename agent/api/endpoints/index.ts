@@ -22,6 +22,7 @@ import { history } from './history.ts';
 import { hosts } from './hosts.ts';
 import { beginImageData, images } from './images.ts';
 import { invites } from './invites.ts';
+import { jobs } from './jobs.ts';
 import { localFiles } from './local-files.ts';
 import { streamLogs } from './logs.ts';
 import { membership } from './membership.ts';
@@ -47,6 +48,7 @@ export const HANDLERS = {
   ...services,
   ...localFiles,
   ...tasks,
+  ...jobs,
   ...names,
   ...usage,
   ...history,

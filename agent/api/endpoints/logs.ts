@@ -18,6 +18,7 @@ export async function streamLogs(request: Request, response: ServerResponse): Pr
     untilEnd: query.get('untilEnd') === 'true',
     previous: query.get('previous') === 'true',
     latest: query.get('latest') === 'true',
+    run: query.get('run') ?? undefined,
     tail: wholeNumber(query, 'tail'),
     sinceMs: wholeNumber(query, 'sinceMs'),
   };

@@ -8,6 +8,7 @@ import type { DeployResult, ServiceInfo } from '../../../protocol/contract/api.t
 import { PULL_CHOICES } from '../../../protocol/contract/spec.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { isOneOff } from '../../../protocol/placement/one-off.ts';
+import { withRunNote } from '../../../protocol/queries/job-room.ts';
 import { listServices, serviceDetail } from '../../../protocol/queries/services.ts';
 import { detailedHistory } from '../../../protocol/queries/versions.ts';
 import { findService, findStack, isFailure } from '../../../protocol/services/find.ts';
@@ -55,7 +56,11 @@ export const services = {
     addNotes(answer.data, await beside);
     const notInFile = read(request, (state) => othersIn(state, wanted.stack, answer.data));
     const data = await withUnnamedNotes(memberOf(request), wanted.services, answer.data);
-    return { ...answer, data, notInFile };
+    return {
+      ...answer,
+      data: read(request, (state) => data.map((one) => withRunNote(state, one))),
+      notInFile,
+    };
   },
   'POST /deploy/plan': async (request) => {
     const wanted = deployIn(request);

@@ -7,6 +7,7 @@ import { expected, readFlag, readText, type Scope, within } from '../read/values
 import { note } from '../report.ts';
 import { readAutoUpdate } from './auto-update.ts';
 import { addOption, honoured, type Key } from './key.ts';
+import { readSchedule, readTimeout, readTimezone } from './schedule.ts';
 
 interface Setting {
   /** text for docs/reference/labels.md */
@@ -56,6 +57,19 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
   same_host: flag('`true`: stands for `same_host` at each named volume of the service.', (draft, isOn) => {
     draft.isOnSameHost = isOn;
   }),
+  schedule: {
+    about:
+      'A cron expression, such as `"30 2 * * *"`: the service is a [job that runs at these times](../guides/jobs.md#run-a-job-on-a-schedule).',
+    read: readSchedule,
+  },
+  timezone: {
+    about: 'The time zone of `schedule`, such as `Europe/Berlin`. Default: UTC.',
+    read: readTimezone,
+  },
+  timeout: {
+    about: 'A duration, such as `1h`: a run of `schedule` that lasts longer is stopped. Default: `24h`.',
+    read: readTimeout,
+  },
   socket: {
     about:
       '`read-only`: `/var/run/docker.sock` in the containers [only reads](../guides/docker-cli-and-traefik.md#a-read-only-socket), ' +

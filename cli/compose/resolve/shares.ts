@@ -5,7 +5,7 @@ import { note, problem, type Report } from '../report.ts';
 
 const KEYS = { networkMode: 'network_mode', pid: 'pid', ipc: 'ipc', volumesFrom: 'volumes_from' } as const;
 
-const sharesOf = (draft: ServiceDraft): { key: string; share: ShareDraft }[] =>
+export const sharesOf = (draft: ServiceDraft): { key: string; share: ShareDraft }[] =>
   (['networkMode', 'pid', 'ipc', 'volumesFrom'] as const).flatMap((name) =>
     [draft[name] ?? []].flat().map((share) => ({ key: KEYS[name], share })),
   );

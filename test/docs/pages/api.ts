@@ -27,7 +27,7 @@ const GROUPS: Record<string, string[]> = {
     'objects',
     'hosts',
   ],
-  'Services and stacks': ['deploy', 'services', 'stacks'],
+  'Services and stacks': ['deploy', 'services', 'stacks', 'jobs'],
   Tasks: ['tasks', 'run', 'exec', 'copy'],
   Volumes: ['volumes', 'volume-data', 'volume-move'],
   'Configs, secrets and images': ['files', 'logins', 'images', 'image-data'],

@@ -45,7 +45,7 @@ export const labels = (): Blocks => [
     'Docker Compose ignores them, so one file serves both.',
   fenced('yaml', EXAMPLE),
   '## x-shoal of a service',
-  'Each setting but `socket` is `true` or `false`. `shoal deploy` prints a note about an unknown one.',
+  '`shoal deploy` prints a note about an unknown one.',
   table(
     ['setting', 'meaning'],
     Object.entries(SERVICE_SETTINGS).map(([name, { about }]) => [code(name), about]),

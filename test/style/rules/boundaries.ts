@@ -35,7 +35,8 @@ const PAGE_BORDER: Border = {
 const BORDERS: Record<string, Border> = {
   // The command line imports few packages, since libp2p and others would slow down its start.
   cli: {
-    files: (path) => within('cli')(path) || path.startsWith(CONTRACT),
+    // The calendar loads its library only for a compose file that has a schedule.
+    files: (path) => within('cli')(path) || path.startsWith(CONTRACT) || path === 'agent/system/calendar.ts',
     packages: ['commander', 'rolldown', 'tar-stream', 'ws', 'yaml', 'zod'],
   },
   agent: { files: (path) => within('agent', 'protocol')(path) || path === MANIFEST },

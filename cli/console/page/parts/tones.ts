@@ -1,4 +1,5 @@
 /** Gives the states of tasks, hosts and services a tone and a word. */
+
 import type {
   HostInfo,
   HostState,
@@ -6,6 +7,7 @@ import type {
   TaskInfo,
   TaskState,
 } from '../../../../protocol/contract/api.ts';
+import { isFailed } from '../../../../protocol/contract/job-words.ts';
 
 export type Tone = 'ok' | 'busy' | 'warn' | 'bad' | 'idle';
 
@@ -48,12 +50,24 @@ function jobTone(desired: number, tasks: readonly TaskInfo[]): [Tone, string] {
   return [isAtWork ? 'busy' : 'warn', `job, ${finished}/${desired} finished`];
 }
 
+function scheduleTone(
+  { desired, lastResult, nextRun }: ServiceInfo,
+  tasks: readonly TaskInfo[],
+): [Tone, string] {
+  if (desired > 0) return jobTone(desired, tasks);
+  if (isFailed(lastResult)) return ['bad', 'last run has failed'];
+  if (!nextRun) return ['idle', 'no run is scheduled'];
+  return ['idle', lastResult ? 'scheduled, last run succeeded' : 'scheduled, no run yet'];
+}
+
 /** `tasks`: those of the service. `silent`: names of the hosts that are not heard, whose tasks may have ended. */
 export function serviceTone(
-  { running, desired, update, wentBack, mode }: ServiceInfo,
+  service: ServiceInfo,
   tasks: readonly TaskInfo[],
   silent: ReadonlySet<string | null>,
 ): [Tone, string] {
+  if (service.schedule !== undefined) return scheduleTone(service, tasks);
+  const { running, desired, update, wentBack, mode } = service;
   const counts = `${running}/${desired}`;
   if (update === 'paused') return ['warn', `${counts}, update paused`];
   if (desired === 0) return ['idle', 'no tasks'];

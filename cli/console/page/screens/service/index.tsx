@@ -1,4 +1,5 @@
 /** The screen of a service: its tabs, and the changes that it offers. */
+
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ServiceInfo } from '../../../../../protocol/contract/api.ts';
@@ -14,6 +15,7 @@ import { Button, Empty, links, Page, type ScreenProps, Section, ServiceStatus } 
 import { Logs } from '../logs/logs.tsx';
 import { Overview } from './overview.tsx';
 import { Placement } from './placement.tsx';
+import { RunNow } from './runs.tsx';
 import './service.css';
 import { Settings } from './settings.tsx';
 import { Versions } from './versions.tsx';
@@ -28,7 +30,7 @@ const TABS = {
 };
 
 type Action =
-  | { kind: 'scale' | 'image' | 'again' }
+  | { kind: 'scale' | 'image' | 'again' | 'now' }
   | { kind: 'restart'; task?: string }
   | { kind: 'rollback'; to?: number };
 
@@ -93,8 +95,10 @@ function Buttons({ service, begin }: { service: ServiceInfo; begin: (action: Act
   );
   return (
     <>
-      {!isGlobal(service) && button('scale', 'Scale')}
-      {isJob(service) ? button('again', 'Run again') : button('restart', 'Restart')}
+      {!isGlobal(service) && service.schedule === undefined && button('scale', 'Scale')}
+      {service.schedule !== undefined && button('now', 'Run now')}
+      {service.schedule === undefined &&
+        (isJob(service) ? button('again', 'Run again') : button('restart', 'Restart'))}
       {button('rollback', 'Roll back')}
       {button('image', 'Change image')}
     </>
@@ -104,6 +108,6 @@ function Buttons({ service, begin }: { service: ServiceInfo; begin: (action: Act
 function ActionDialog({ action, ...props }: { action: Action; service: ServiceInfo; onClose: () => void }) {
   if (action.kind === 'restart') return <Restart {...props} task={action.task} />;
   if (action.kind === 'rollback') return <Rollback {...props} to={action.to} />;
-  const Dialog = { scale: Scale, image: ChangeImage, again: RunAgain }[action.kind];
+  const Dialog = { scale: Scale, image: ChangeImage, again: RunAgain, now: RunNow }[action.kind];
   return <Dialog {...props} />;
 }

@@ -7,6 +7,7 @@ import { copyText } from '../../../../../protocol/contract/volume-info.ts';
 import { mesh } from '../../connection/index.ts';
 import { Facts, links, Section, State, Table } from '../../parts/index.ts';
 import { AutoUpdatesOf } from './auto-updates.tsx';
+import { Runs } from './runs.tsx';
 import { Tasks } from './tasks.tsx';
 import { TroublesOf, Update } from './troubles.tsx';
 
@@ -41,7 +42,8 @@ export function Overview({
     <>
       <TroublesOf services={[service]} />
       <Update service={service} title="Update" />
-      <Tasks services={[service]} onRestart={onRestart} />
+      {service.schedule !== undefined && <Runs service={service} />}
+      <Tasks services={[service]} onRestart={service.schedule === undefined ? onRestart : undefined} />
       <AutoUpdatesOf services={[service]} />
       <div class="columns">
         <Section title="About" actions={<a href={links.timeline({ service: name })}>Timeline</a>}>

@@ -45,7 +45,11 @@ export function Settings({ service }: { service: ServiceInfo }) {
         <Section title="Running">
           <Facts
             facts={[
-              ['Restart', RestartPolicy?.Condition ?? (isJob(service) ? 'on-failure' : 'any')],
+              [
+                'Restart',
+                RestartPolicy?.Condition ??
+                  (service.schedule ? 'none' : isJob(service) ? 'on-failure' : 'any'),
+              ],
               ['Constraints', code(Placement?.Constraints?.join(', ')) ?? 'none'],
               ['Updates', update && orderText(update, desired)],
               ['On failure', update && ON_FAILURE[update.onFailure]],

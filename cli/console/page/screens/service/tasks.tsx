@@ -26,7 +26,7 @@ const isWell = ({ state }: TaskInfo): number => Number(state === 'running' || st
 
 interface TasksProps {
   services: readonly ServiceInfo[];
-  onRestart?: (task: string) => void;
+  onRestart?: ((task: string) => void) | undefined;
 }
 
 export function Tasks({ services, onRestart }: TasksProps) {
@@ -68,6 +68,8 @@ export function Tasks({ services, onRestart }: TasksProps) {
 
 function NoTasks({ services: [first] }: Pick<TasksProps, 'services'>) {
   if (!first) return null;
+  if (first.schedule !== undefined)
+    return <Empty title="No tasks">{first.name} has tasks only while it runs.</Empty>;
   return isGlobal(first) ? (
     <Empty title="No tasks" command={['shoal', 'hosts']}>
       No active host meets the constraints of {first.name}.
