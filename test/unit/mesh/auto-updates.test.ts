@@ -1,7 +1,7 @@
 /** Services follow their tag as one release, a failed release goes back, and operators always win (rules I1 to I4). */
 import { describe, expect, it } from 'vitest';
 import { planDeploy } from '../../../protocol/commands/dry-run.ts';
-import { DEPENDS_ON_LABEL, UPDATE_LABEL } from '../../../protocol/contract/labels.ts';
+import { DEPENDS_ON_LABEL, SCHEDULE_LABEL, UPDATE_LABEL } from '../../../protocol/contract/labels.ts';
 import type { DeployResult } from '../../../protocol/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { Command } from '../../../protocol/input.ts';
@@ -202,6 +202,37 @@ describe('a release', () => {
     expect(listTroubles(state())).toEqual([]);
     registry.has = 'b';
     rests();
+  });
+
+  const Mounts = [{ Type: 'volume', Source: 'data', Target: '/data' }];
+  it.each<[string, ServiceSpec]>([
+    ['writes volumes', app('every=20s,with_volumes', {}, { Mounts })],
+    ['would pause', { ...app(), UpdateConfig: { FailureAction: 'pause', Order: 'stop-first' } }],
+    ['would continue', { ...app(), UpdateConfig: { FailureAction: 'continue' } }],
+    ['rolls back by itself', { ...app(), UpdateConfig: { FailureAction: 'rollback' } }],
+  ])('goes back for a service that %s', (_, spec) => {
+    const { registry, state, info, until, settled } = shop([spec], 2);
+    registry.has = 'b';
+    until(() => info().state === 'refused');
+    settled('11');
+    until(() => listTroubles(state()).every(({ kind }) => kind === 'rolled-back'));
+    expect(listTroubles(state())).toHaveLength(1);
+    registry.has = '2';
+    settled('22');
+  });
+
+  it('changes the image of a scheduled job with the others, and starts no run of it', () => {
+    const Labels = { [SCHEDULE_LABEL]: '30 23 * * *' };
+    const job = { ...service('report', { Labels }), Mode: { ReplicatedJob: {} } };
+    const { mesh, registry, state, runs, info, until, settled } = shop([app(), job], 1);
+    const digestOfJob = () => listServices(state())[1]?.digest;
+    registry.has = '2';
+    settled('22');
+    expect([digestOfJob(), info().state]).toEqual([digest('2'), 'current']);
+    registry.has = 'b';
+    until(() => info().state === 'refused');
+    runFor(mesh, 3_000);
+    expect([digestOfJob(), runs('report')]).toEqual([digest('2'), '']);
   });
 
   it('ends with a failed migration, and no other service gets the image', () => {
