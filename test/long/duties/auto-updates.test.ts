@@ -1,0 +1,134 @@
+/** More cases of automatic updates in virtual time: other update policies, failed migrations and checks, rollbacks. */
+import { describe, expect, it } from 'vitest';
+import { DEPENDS_ON_LABEL, SCHEDULE_LABEL, UPDATE_LABEL } from '../../../protocol/contract/labels.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { listServices } from '../../../protocol/queries/services.ts';
+import { listTroubles } from '../../../protocol/troubles/index.ts';
+import { running } from '../../../sim/engine/engine.ts';
+import { commandOk, runFor } from '../../../sim/mesh/mesh.ts';
+import { app, digest, service, shop, stack } from '../../unit/mesh/following.ts';
+import { hostOf } from '../../unit/mesh/scenario.ts';
+
+describe('a check', () => {
+  it('that keeps failing, or finds an image for another processor, changes nothing and is told', () => {
+    const { mesh, registry, state, runs, info, until, settled } = shop([app()], 1);
+    const cause = () => listTroubles(state()).find(({ kind }) => kind === 'image-check')?.cause ?? '';
+    Object.assign(registry, { has: '2', platforms: ['linux/s390x'] });
+    until(() => cause().includes('is for linux/s390x'));
+    expect([runs('app'), info().state]).toEqual(['11', 'blocked']);
+    Object.assign(registry, { has: '3', platforms: undefined });
+    settled('33');
+    registry.isDown = true;
+    runFor(mesh, 200_000);
+    expect(cause()).toBe('');
+    runFor(mesh, 120_000);
+    expect(cause()).toBe('connection refused');
+    expect(info()).toMatchObject({ state: 'current', error: 'connection refused' });
+  });
+});
+
+describe('a release', () => {
+  it('runs the migration first, then all services of the image, then restarts their followers', () => {
+    const front = service('front', {
+      Image: 'nginx',
+      labels: { [DEPENDS_ON_LABEL]: 'shop_app:service_healthy:restart' },
+    });
+    const out = service('out', { labels: { [UPDATE_LABEL]: 'false' } });
+    const { mesh, registry, runs, info, until, settled, migrate } = shop([...stack(), front, out]);
+    expect(info().services).toEqual(['shop_app', 'shop_migrate', 'shop_worker']);
+    const fronts = () =>
+      mesh.hosts
+        .flatMap(({ engine }) => running(engine))
+        .filter(({ name }) => name.includes('front'))
+        .map(({ name }) => name)
+        .join();
+    until(() => runs('front') !== '');
+    const before = fronts();
+    registry.has = '2';
+    migrate('2', 0);
+    until(() => fronts() !== before);
+    expect(runs('app').replaceAll('1', '')).toBe('22');
+    settled('22');
+    expect([runs('worker'), runs('out'), info().state]).toEqual(['2', '1', 'current']);
+  });
+
+  const Mounts = [{ Type: 'volume', Source: 'data', Target: '/data' }];
+  it.each<[string, ServiceSpec]>([
+    ['writes volumes', app('every=20s,with_volumes', {}, { Mounts })],
+    ['would pause', { ...app(), UpdateConfig: { FailureAction: 'pause', Order: 'stop-first' } }],
+    ['would continue', { ...app(), UpdateConfig: { FailureAction: 'continue' } }],
+    ['rolls back by itself', { ...app(), UpdateConfig: { FailureAction: 'rollback' } }],
+  ])('goes back for a service that %s', (_, spec) => {
+    const { registry, state, info, until, settled } = shop([spec], 2);
+    registry.has = 'b';
+    until(() => info().state === 'refused');
+    settled('11');
+    until(() => listTroubles(state()).every(({ kind }) => kind === 'rolled-back'));
+    expect(listTroubles(state())).toHaveLength(1);
+    registry.has = '2';
+    settled('22');
+  });
+
+  it('changes the image of a scheduled job with the others, and starts no run of it', () => {
+    const Labels = { [SCHEDULE_LABEL]: '30 23 * * *' };
+    const job = { ...service('report', { Labels }), Mode: { ReplicatedJob: {} } };
+    const { mesh, registry, state, runs, info, until, settled } = shop([app(), job], 1);
+    const digestOfJob = () => listServices(state())[1]?.digest;
+    registry.has = '2';
+    settled('22');
+    expect([digestOfJob(), info().state]).toEqual([digest('2'), 'current']);
+    registry.has = 'b';
+    until(() => info().state === 'refused');
+    runFor(mesh, 3_000);
+    expect([digestOfJob(), runs('report')]).toEqual([digest('2'), '']);
+  });
+
+  it('ends with a failed migration, and no other service gets the image', () => {
+    const { registry, state, runs, info, until, settled, migrate, rests } = shop(stack());
+    registry.has = '2';
+    migrate('2', 1);
+    until(() => info().state === 'refused');
+    migrate('1', 0);
+    settled('11');
+    rests();
+    expect(runs('worker')).toBe('1');
+    expect(listTroubles(state())).toMatchObject([
+      { text: 'the automatic update of shop_migrate has failed', cause: expect.stringContaining('code 1') },
+    ]);
+  });
+});
+
+describe('an operator', () => {
+  it('takes a digest back for good, and is warned when a deploy brings it again', () => {
+    const { mesh, registry, info, settled, deploy, rests } = shop([app()]);
+    registry.has = '2';
+    deploy([app()], '2');
+    settled('22');
+    commandOk(mesh, hostOf(mesh, 2), { command: 'rollback', service: 'shop_app' });
+    settled('11');
+    rests();
+    // The history keeps ten versions.
+    for (let n = 0; n < 12; n++)
+      commandOk(mesh, hostOf(mesh, 2), {
+        command: 'update',
+        service: 'shop_app',
+        change: { envAdd: [`N=${n}`] },
+      });
+    settled('11');
+    rests();
+    expect(info()).toMatchObject({ state: 'refused', message: 'shop_app was taken off this image' });
+    expect(deploy([app()], '2')[0]?.notes?.join()).toMatch(/was taken back before: .*--pull missing/);
+    settled('22');
+  });
+
+  it('ends a release that waits for its migration by a rollback', () => {
+    const { mesh, registry, runs, until, settled, migrate, rests } = shop(stack());
+    registry.has = '2';
+    until(() => runs('migrate') === '2');
+    commandOk(mesh, hostOf(mesh, 3), { command: 'rollback', service: 'shop_app' });
+    migrate('2', 0);
+    settled('11');
+    rests();
+    expect(runs('worker')).toBe('1');
+  });
+});
