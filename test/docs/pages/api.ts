@@ -30,7 +30,7 @@ const GROUPS: Record<string, string[]> = {
   'Services and stacks': ['deploy', 'services', 'stacks', 'jobs'],
   Tasks: ['tasks', 'run', 'exec', 'copy'],
   Volumes: ['volumes', 'volume-data', 'volume-move'],
-  'Configs, secrets and images': ['files', 'logins', 'images', 'image-data'],
+  'Configs, secrets and images': ['files', 'logins', 'images', 'image-data', 'image-updates'],
   'Networks, DNS and domains': ['networks', 'dns', 'domains', 'unexpose', 'domain-settings'],
   Alerts: ['alerts', 'notify'],
   'The state as a stream': ['state'],
