@@ -152,7 +152,7 @@ function endOlderTasks(state: State, service: Service): void {
 
 function patchRun(state: State, service: Service, run: RunRecord, patch: Partial<RunRecord>): void {
   const after = { ...run, ...patch };
-  const runs = ownRuns(state, service).map((one) => (one === run ? after : one));
+  const runs = ownRuns(state, service).map((one) => (one.container === run.container ? after : one));
   writeRuns(state, service, runs, false);
   if (patch.result === undefined) return;
   const about = ofTask(state, slotOf(service.id, run.index));

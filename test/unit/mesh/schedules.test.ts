@@ -187,6 +187,13 @@ describe('runs', () => {
     expect(ticksOn(mesh.hosts)).toEqual([20, 20, 20]);
   });
 
+  test('tasks of one host that time out together are all recorded as timed out', () => {
+    const Mode = { ReplicatedJob: { MaxConcurrent: 2, TotalCompletions: 2 } };
+    const [mesh, h1] = withJob(1, jobSpec(EVERY_20, 'job:999', { Mode, timeout: 3 }));
+    until(mesh, 35);
+    expect(resultsOn(h1)).toEqual(['timed-out', 'timed-out']);
+  });
+
   test('a global job runs on each host', () => {
     const [mesh] = withJob(3, jobSpec(EVERY_20, 'job:1', { Mode: { GlobalJob: {} } }));
     until(mesh, 45);
