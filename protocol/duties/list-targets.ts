@@ -1,10 +1,12 @@
 /** Lists the targets of alerts for operators, without their addresses. */
 import type { ListedTarget } from '../contract/notify.ts';
+import { liveHosts } from '../membership/view.ts';
 import { exposedTargets } from '../objects/exposed.ts';
 import { pausedUntil } from '../objects/pauses.ts';
 import { list } from '../objects/store.ts';
 import { target } from '../objects/types/target.ts';
 import type { State } from '../state.ts';
+import { doesDuties } from './host.ts';
 import { deliveryOf } from './types/delivery.ts';
 
 export function listTargets(state: State): ListedTarget[] {
@@ -32,4 +34,20 @@ export function targetWarnings(state: State): string[] {
   if (targets.length === 0) return ['alerts are sent to nobody: add a target with `shoal notify add`'];
   const isSilent = targets.every((one) => one.pausedUntil !== null);
   return isSilent ? ['all targets of alerts are paused: `shoal notify resume` ends that'] : [];
+}
+
+/** Returns what keeps a new target from being told. */
+export function notesOnTarget(state: State, name: string): string[] {
+  const targets = listTargets(state);
+  const isPaused = targets.some((one) => one.name === name && one.pausedUntil !== null);
+  const isAlone = liveHosts(state).filter((host) => doesDuties(state, host)).length < 2;
+  const isUnwatched = isAlone && !targets.some(({ kind }) => kind === 'watcher');
+  return [
+    ...(isPaused ? [`${name} is paused: \`shoal notify resume ${name}\` ends that`] : []),
+    ...(isUnwatched
+      ? [
+          'only this host can send alerts, so nobody would tell of its own loss: add a target of `--kind watcher` too',
+        ]
+      : []),
+  ];
 }

@@ -8,7 +8,7 @@ import {
   TARGET_KINDS,
   type Target,
 } from '../../../protocol/contract/notify.ts';
-import { listTargets, targetWarnings } from '../../../protocol/duties/list-targets.ts';
+import { listTargets, notesOnTarget, targetWarnings } from '../../../protocol/duties/list-targets.ts';
 import { exposedTargets } from '../../../protocol/objects/exposed.ts';
 import { pausedUntil, pauseEndOf } from '../../../protocol/objects/pauses.ts';
 import { list } from '../../../protocol/objects/store.ts';
@@ -114,11 +114,7 @@ export const notify = {
     const name = given ?? defaultName(request, value);
     const replaced = heldTargets(request).some((one) => one.name === name);
     const answer = await command(request, { command: 'putObject', type: target.type, name, value });
-    const isPaused = value.kind !== 'watcher' && read(request, (state) => pausedUntil(state, name)) !== null;
-    const notes = [
-      ...notesOn(value),
-      ...(isPaused ? [`${name} is paused: \`shoal notify resume ${name}\` ends that`] : []),
-    ];
+    const notes = [...notesOn(value), ...read(request, (state) => notesOnTarget(state, name))];
     return { ...answer, data: { name, kind: value.kind, replaced, notes } };
   },
   'DELETE /notify/:name': async (request) => {
