@@ -15,7 +15,7 @@ import {
   PART_BYTES,
   type Told,
 } from './journal.ts';
-import { CALM_MS, canJudge, FLAPPING_MS, isHidden, isRemoved } from './patience.ts';
+import { CALM_MS, canJudge, FLAPPING_MS, isHidden, isNewEachTime, isRemoved } from './patience.ts';
 import { isRipe, type Sightings, steadyMs } from './sightings.ts';
 
 /** Effects that show within this time after their cause belong to its incident. */
@@ -129,10 +129,13 @@ function followUp(look: Look, incident: Incident): void {
     const mayFlap = (incident.isFlapping || (member.isCause && isHealing)) && !isRemoved(state, member);
     if (trouble || (!isTakenOver && isHidden(state, member))) sightings.calmSince.delete(calmKey);
     else if (isCalm(look, calmKey, mayFlap)) member.isOver = true;
+    if (member.isOver) sightings.wasGone.delete(calmKey);
+    else if (!trouble) sightings.wasGone.add(calmKey);
     if (!trouble || !member.isCause || incident.isFlapping || !isRipe(state, sightings, trouble)) continue;
     const isGraver = trouble.severity === 'critical' && member.severity !== 'critical';
     const isOther = trouble.kind !== member.kind && !isEffect(trouble) && trouble.kind !== 'host-silent';
-    if (!isGraver && !isOther) continue;
+    const isAgain = sightings.wasGone.delete(calmKey) && isNewEachTime(trouble);
+    if (!isGraver && !isOther && !isAgain) continue;
     // The severity never falls, or each rise would be told again.
     Object.assign(member, memberOf(look, trouble, true), !isGraver && { severity: member.severity });
     isWorse = true;
@@ -166,6 +169,7 @@ function begin(look: Look, { causes, effects }: Group): void {
   const former = journal.incidents.find(
     ({ endedAt, members }) =>
       endedAt !== null &&
+      !isNewEachTime(first) &&
       members.some(({ key, kind, isCause }) => isCause && key === first.key && kind === first.kind),
   );
   const members = knownHosts(state).filter((host) => hostState(state, host) !== 'left');

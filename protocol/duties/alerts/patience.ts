@@ -40,6 +40,9 @@ export function waitOf(state: State, trouble: Trouble): Millis {
   return WAITS[trouble.kind] ?? USUAL_MS;
 }
 
+/** Each return of this trouble is the failure of another version, so it is told each time and never counts as flapping. */
+export const isNewEachTime = ({ kind }: Trouble): boolean => kind === 'rolled-back';
+
 /** Only one host sees these troubles, so no other host can say that they are over. */
 const SEEN_BY_ONE: readonly TroubleKind[] = ['overlay-fault', 'host-fault', 'dispute'];
 
@@ -61,8 +64,11 @@ export function isHidden(state: State, member: Member): boolean {
   const id = subjectId(member);
   if (member.subject.type === 'host') return hostState(state, id) !== 'alive';
   const service = state.services.get(id);
-  if (!service || !/^(tasks|room):/.test(member.key)) return false;
+  if (!service) return false;
   const report = serviceReport(state, service);
+  if (member.key.startsWith('update:')) return report.info.update !== null;
+  // The trouble of a scheduled job lasts through its next run.
+  if (service.schedule || !/^(tasks|room):/.test(member.key)) return false;
   return isJob(service.spec)
     ? report.tasks.some((task) => !task.isFormer && task.state !== 'finished' && task.state !== 'stopped')
     : missingTasks(report).length > 0;

@@ -24,6 +24,8 @@ export interface Sightings {
   seen: Map<string, Sighting>;
   /** since when each told trouble has been gone, by incident and key */
   calmSince: Map<string, Millis>;
+  /** told troubles that have been gone since their last message, by the same keys */
+  wasGone: Set<string>;
   listed: { at: Millis; changes: number; view: number } | null;
 }
 
@@ -31,6 +33,7 @@ export const createSightings = (): Sightings => ({
   troubles: new Map(),
   seen: new Map(),
   calmSince: new Map(),
+  wasGone: new Set(),
   listed: null,
 });
 

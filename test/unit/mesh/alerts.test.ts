@@ -1,5 +1,6 @@
 /** Alerts in virtual time: what is told, when, and how often (rules U1 to U8). */
 import { expect, it } from 'vitest';
+import { DOMAINS_LABEL, SCHEDULE_LABEL } from '../../../protocol/contract/labels.ts';
 import type { Target } from '../../../protocol/contract/notify.ts';
 import type { ServiceSpec, TaskTemplate } from '../../../protocol/contract/spec.ts';
 import { FLAPPING_MS } from '../../../protocol/duties/alerts/patience.ts';
@@ -281,6 +282,37 @@ it.each<[string, ServiceSpec]>([
     state: 'resolved',
     done: `${spec.Name} was removed`,
   });
+});
+
+it('each update that is rolled back is told, and only a good one ends the incident', () => {
+  const mesh = watchedMesh([service('app:1')]);
+  for (const tag of ['fail-1', 'fail-2', '2']) {
+    runFor(mesh, 40_000);
+    deploy(mesh, hostOf(mesh, 1), { ...service(`app:${tag}`), UpdateConfig: { FailureAction: 'rollback' } });
+  }
+  awaitTold(mesh, 3, 60_000);
+  expect(told(mesh)).toEqual(
+    ['firing', 'firing', 'resolved'].map((state) => `${state}: the update of app has failed`),
+  );
+});
+
+it('a job that fails at each tick is told once, and is over when a run succeeds, however busy it is', () => {
+  const job = (Image: string): ServiceSpec => ({
+    Name: 'report',
+    TaskTemplate: { ContainerSpec: { Image, Labels: { [SCHEDULE_LABEL]: '*/10 * * * * *' } } },
+    Mode: { ReplicatedJob: { TotalCompletions: 1 } },
+  });
+  const mesh = watchedMesh([job('report:fail-2')]);
+  runFor(mesh, 60_000);
+  deploy(mesh, hostOf(mesh, 1), job('report:ok-7'));
+  runFor(mesh, 60_000);
+  expect(told(mesh)).toEqual(['firing: the job report has failed', 'resolved: the job report has failed']);
+});
+
+it('a domain without a certificate is told', () => {
+  const mesh = watchedMesh([{ ...service('app:1'), Labels: { [DOMAINS_LABEL]: '*.a.test:80' } }]);
+  runFor(mesh, 20_000);
+  expect(told(mesh)).toEqual(['firing: *.a.test has no valid certificate']);
 });
 
 it('a nearly full disk is not called well when its host dies', () => {

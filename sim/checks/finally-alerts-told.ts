@@ -1,0 +1,76 @@
+import { hostOfDuty } from '../../protocol/duties/host.ts';
+import { DUTIES } from '../../protocol/duties/index.ts';
+import { delivery, deliveryOf } from '../../protocol/duties/types/delivery.ts';
+import { hostName, hostState, knownHosts } from '../../protocol/membership/view.ts';
+import type { Host } from '../machine/host.ts';
+import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
+import type { Check } from './check.ts';
+
+const knowing = (mesh: Mesh): Host[] => alive(mesh).filter(({ isOlder }) => !isOlder);
+
+/** True if a message waits for the end of a pause after a failed try. */
+export const hasUnsent = (mesh: Mesh): boolean =>
+  knowing(mesh)
+    .map(stateOf)
+    .some((state) =>
+      delivery
+        .subjects(state)
+        .some(
+          (one) => hostOfDuty(state, delivery, one) === state.self && deliveryOf(state, one.name)?.waiting,
+        ),
+    );
+
+/** Each duty is held by one host, no core has sent a message twice, and each target knows of each failed host. */
+export const alertsTold: Check = {
+  name: 'one host has each duty, and targets know of failed hosts',
+  when: 'finally',
+  source: 'rules U2, U5, U7',
+  look: (mesh) => [...holders(mesh), ...repeated(mesh), ...untold(mesh)],
+};
+
+function holders(mesh: Mesh): string[] {
+  const states = knowing(mesh).map(stateOf);
+  const [first] = states;
+  if (!first) return [];
+  return DUTIES.flatMap((duty) =>
+    duty.subjects(first).flatMap((subject) => {
+      if (hostOfDuty(first, duty, subject) === undefined) return [];
+      const { length } = states.filter(({ duties }) =>
+        [...duties.held.values()].some((held) => held.duty === duty && held.subject.id === subject.id),
+      );
+      return length === 1 ? [] : `${length} hosts have the duty ${duty.type} ${subject.name}`;
+    }),
+  );
+}
+
+/** A target that was removed and added again is another object, and is told anew. */
+const repeated = ({ world: { outside } }: Mesh): string[] =>
+  outside.received.flatMap(({ state, target, message, host }, at) =>
+    outside.received
+      .slice(0, at)
+      .some((one) => one.state === state && one.target === target && one.message.id === message.id)
+      ? `${host.name} has sent message ${message.id} twice`
+      : [],
+  );
+
+function untold(mesh: Mesh): string[] {
+  const [state] = knowing(mesh).map(stateOf);
+  if (!state) return [];
+  const failed = knownHosts(state).filter((host) => hostState(state, host) === 'failed');
+  return delivery.subjects(state).flatMap((subject) => {
+    if (!subject.value || hostOfDuty(state, delivery, subject) === undefined) return [];
+    const items = mesh.world.outside.received
+      .filter(({ target }) => target.url === subject.value?.url)
+      .flatMap(({ message: { id, items: all } }) =>
+        all.map((item) => ({ ...item, incident: id.split('-')[0] })),
+      );
+    return failed.flatMap((host) => {
+      const last = new Map(
+        items.filter(({ key }) => key === `host:${host}`).map((one) => [one.incident, one.state]),
+      );
+      return [...last.values()].includes('firing')
+        ? []
+        : `${subject.name} does not know that ${hostName(state, host)} has failed`;
+    });
+  });
+}

@@ -1,0 +1,33 @@
+/** Adds and removes targets of alerts, and takes their receivers down for a while. */
+import { nextBelow } from '../../protocol/random.ts';
+import { chance } from '../faults/draws.ts';
+import { command, hostNamed } from '../mesh/mesh.ts';
+import { type Action, pick } from '../run/event.ts';
+import { reachable } from './command.ts';
+
+const TARGETS = 2;
+const LONGEST_DOWN_MS = 20_000;
+
+/** `number`: the target; `ms`: how long its receiver is down from now on; absent: the target is removed */
+export const notify: Action = {
+  draw: (mesh, random) => {
+    const hosts = reachable(mesh);
+    if (hosts.length === 0) return [];
+    const down = chance(random, 0.85) && { ms: nextBelow(random, 2) * nextBelow(random, LONGEST_DOWN_MS) };
+    const args = { host: pick(random, hosts).name, number: nextBelow(random, TARGETS), ...down };
+    return [{ afterMs: 0, what: 'notify', args }];
+  },
+  act: (mesh, { host: hostName = '', number = 0, ms }) => {
+    const host = hostNamed(mesh, hostName);
+    if (!host?.agent || host.isOlder) return `${hostName} has no agent that knows targets`;
+    const name = `target${number}`;
+    if (ms === undefined) {
+      command(mesh, host, { command: 'removeObject', type: 'target', name });
+      return `${hostName}: notify rm ${name}`;
+    }
+    const url = `https://${name}.test/`;
+    mesh.world.outside.downUntil.set(url, mesh.world.now + ms);
+    command(mesh, host, { command: 'putObject', type: 'target', name, value: { kind: 'webhook', url } });
+    return `${hostName}: notify add ${name}, which is down for ${ms} ms`;
+  },
+};
