@@ -1,4 +1,5 @@
 /** Lists all invariants. To add one, write its file, named for when it holds, and add a line here. */
+
 import type { Mesh } from '../mesh/mesh.ts';
 import { accusedRefutes } from './anytime-accused-refutes.ts';
 import { acknowledgedIsOnDisk } from './anytime-acknowledged-is-on-disk.ts';
@@ -85,6 +86,7 @@ import { sameDigest } from './eventually-same-digest.ts';
 import { sameView } from './eventually-same-view.ts';
 import { sameZone } from './eventually-same-zone.ts';
 import { takesPart } from './eventually-takes-part.ts';
+import { alertsTold } from './finally-alerts-told.ts';
 import { dnsAnswers } from './finally-dns-answers.ts';
 import { mergeLaws } from './finally-merge-laws.ts';
 import { reasonsGiven } from './finally-reasons-given.ts';
@@ -178,6 +180,7 @@ export const CHECKS: Check[] = [
   sameZone,
   takesPart,
   runsAsAsked,
+  alertsTold,
   dnsAnswers,
   mergeLaws,
   reasonsGiven,

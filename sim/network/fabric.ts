@@ -38,16 +38,23 @@ export function hostAt(net: Network, address: string): Host | undefined {
 }
 
 /**
- * Kinds of messages that hosts send even when idle: heartbeats, searches for missing hosts, and tombstones that are
- * collected minutes later.
+ * Kinds of messages that hosts send even when idle: heartbeats, searches for missing hosts, tombstones that are
+ * collected minutes later, and alerts that end minutes later.
  */
-export const RESTLESS: ReadonlySet<string> = new Set(['datagram', 'probe', 'announcement', 'collection']);
+export const RESTLESS: ReadonlySet<string> = new Set([
+  'datagram',
+  'probe',
+  'announcement',
+  'collection',
+  'duty',
+]);
 
 /** The kind under which a message is counted. */
-export const typeOf = (message: Message): string =>
-  message.type === 'rows' && message.rows.every(({ kind }) => kind === 'confirmation' || kind === 'watermark')
-    ? 'collection'
-    : message.type;
+export function typeOf(message: Message): string {
+  if (message.type !== 'rows') return message.type;
+  if (message.rows.every(({ kind }) => kind === 'confirmation' || kind === 'watermark')) return 'collection';
+  return message.rows.every(({ kind }) => kind === 'duty') ? 'duty' : 'rows';
+}
 
 export function count(net: Network, what: string, sent: Sent): void {
   net.sent.set(what, (net.sent.get(what) ?? 0) + 1);

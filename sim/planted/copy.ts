@@ -9,6 +9,8 @@ const PARTS = [
   'protocol',
   'sim',
   'agent/loop/loop.ts',
+  'agent/loop/batch.ts',
+  'agent/system/calendar.ts',
   'test/script',
   'test/unit/mesh',
   'package.json',

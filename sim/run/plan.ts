@@ -46,6 +46,7 @@ function possible(faults: string[], older: string[], moves: boolean): string[] {
 const DATA = 'deploy-data';
 const ORDER = 'deploy-order';
 const REVOKE = 'revoke-host';
+const NOTIFY = 'notify';
 const STORES = Object.keys(ON_STORES);
 const JOBS = Object.keys(ON_JOBS);
 
@@ -65,7 +66,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const hosts = options.hosts ?? 1 + nextBelow(random, 7);
   const names = Array.from({ length: hosts }, (_, i) => `h${i + 1}`);
   const usual = Object.keys(OPERATIONS).filter(
-    (name) => ![DATA, ORDER, REVOKE, ...STORES, ...JOBS].includes(name),
+    (name) => ![DATA, ORDER, REVOKE, NOTIFY, ...STORES, ...JOBS].includes(name),
   );
   const operations = someOf(random, usual, 0.7);
   const volumes = createRandom(hash32(`volumes of ${seed}`));
@@ -73,6 +74,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const stores = createRandom(hash32(`stores of ${seed}`));
   const revocations = createRandom(hash32(`revocations of ${seed}`));
   const jobs = createRandom(hash32(`jobs of ${seed}`));
+  const targets = createRandom(hash32(`targets of ${seed}`));
   const ways = createRandom(hash32(`ways of ${seed}`));
   const versions = createRandom(hash32(`versions of ${seed}`));
   const older = nextBelow(versions, 4) === 0 ? someOf(versions, names, 0.5) : [];
@@ -99,6 +101,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
       ...(older.length === 0 && nextBelow(orders, 6) === 0 ? [ORDER] : []),
       ...(older.length === 0 && nextBelow(stores, 3) === 0 ? STORES : []),
       ...(nextBelow(revocations, 5) === 0 ? [REVOKE] : []),
+      ...(nextBelow(targets, 4) === 0 ? [NOTIFY] : []),
       ...(older.length === 0 && nextBelow(jobs, 4) === 0 ? JOBS : []),
     ],
     rest: (rest.length < hosts ? rest : rest.slice(1)).map((name) => `${name} ${pick(ways, BROKEN)}`),

@@ -15,6 +15,7 @@ import { crashLoop, quarantineIn } from '../../protocol/placement/quarantine.ts'
 import { nextFraction, type Random } from '../../protocol/random.ts';
 import { slotService } from '../../protocol/slot.ts';
 import { hlcWall, type Millis } from '../../protocol/time.ts';
+import { hasUnsent } from '../checks/finally-alerts-told.ts';
 import { createRestWatcher, faults, lastFaults, watch } from '../checks/index.ts';
 import type { Watcher } from '../checks/watch.ts';
 import { FAULTS } from '../faults/index.ts';
@@ -161,7 +162,12 @@ function conclude(session: Session): Outcome {
 /** Waits for the last moves, and then runs for `QUIET_MS`. Returns the counts of messages before that. */
 function runQuietly(mesh: Mesh): Map<string, number> {
   for (let ms = 0; ; ms += QUIET_MS) {
-    const isAnyDue = endsQuarantineSoon(mesh) || givesUpSoon(mesh) || refutesSoon(mesh) || hasOffers(mesh);
+    const isAnyDue =
+      endsQuarantineSoon(mesh) ||
+      givesUpSoon(mesh) ||
+      refutesSoon(mesh) ||
+      hasOffers(mesh) ||
+      hasUnsent(mesh);
     const before = new Map(mesh.net.sent);
     const files = filesHeld(mesh);
     runFor(mesh, QUIET_MS);
@@ -207,6 +213,9 @@ const actionOf = (what: string): Action | undefined => OPERATIONS[what] ?? FAULT
 function draw(session: Session): void {
   const { plan, mesh } = session;
   const from = START_MS + START_UP_MS;
+  // Among many operations a target would be added too late to hear of most faults.
+  if (plan.operations.includes('notify'))
+    at(mesh.world, from, () => happen(session, { what: 'notify', args: { host: 'h1', number: 0, ms: 0 } }));
   for (const [stream, kinds, everyMs] of [
     ['workload', plan.operations, plan.commandEveryMs],
     ['faults', plan.faults, plan.faultEveryMs],
@@ -347,9 +356,9 @@ function longestAsideMs(mesh: Mesh): Millis {
  */
 const restlessness = (mesh: Mesh, before: Map<string, number>): string[] => {
   const left = (what: string): number => (mesh.net.sent.get(what) ?? 0) - (before.get(what) ?? 0);
-  // While hosts confirm tombstones one after the other, two heartbeats in a row may carry different digests.
+  // While hosts confirm tombstones or send alerts one by one, two heartbeats in a row may carry different digests.
   const isCompared = (what: string): boolean =>
-    (left('collection') > 0 && COMPARING.has(what)) ||
+    (left('collection') + left('duty') > 0 && COMPARING.has(what)) ||
     (isAnyWithoutEpoch(mesh) && REPAIRING.has(what)) ||
     (isAnyProbedInVain(mesh) && what === 'rows') ||
     ((what === 'ping' || what === 'pong') && left(what) <= 1 + pingsToUnknown(mesh));

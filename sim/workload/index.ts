@@ -1,4 +1,5 @@
 /** Lists everything that operators do. To add an operation, write its file and add a line here. */
+
 import type { Action } from '../run/event.ts';
 import { availability } from './availability.ts';
 import { deploy } from './deploy.ts';
@@ -14,6 +15,7 @@ import { join } from './join.ts';
 import { label } from './label.ts';
 import { leave } from './leave.ts';
 import { moveVolume } from './move-volume.ts';
+import { notify } from './notify.ts';
 import { redeploy } from './redeploy.ts';
 import { remove } from './remove.ts';
 import { removeHost, revokeHost } from './remove-host.ts';
@@ -52,6 +54,7 @@ export const OPERATIONS: Record<string, Action> = {
   'deploy-order': deployOrder,
   rollback,
   'revoke-host': revokeHost,
+  notify,
   ...ON_STORES,
   ...ON_JOBS,
 };
