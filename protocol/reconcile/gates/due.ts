@@ -1,4 +1,4 @@
-import { isEverybodyHeard, liveHosts, nearPeers } from '../../membership/view.ts';
+import { hostState, isEverybodyHeard, liveHosts, nearPeers } from '../../membership/view.ts';
 import { dueTaskIn } from '../../placement/slots.ts';
 import { ownRun } from '../../schedules/runs.ts';
 import { jobTime } from '../../schedules/ticks.ts';
@@ -29,5 +29,9 @@ export const due: Gate = (state, { service, work }) => {
 const isInStep = (state: State): boolean =>
   isEverybodyHeard(state) &&
   (state.gossip.peers.size > 0 || liveHosts(state).length <= 1) &&
-  [...state.gossip.peers.values()].every(({ synced, differsSince }) => synced && differsSince === null) &&
+  // A connection may outlast a partition, and only heartbeats show that the rows differ since.
+  [...state.gossip.peers].every(
+    ([host, { synced, differsSince }]) =>
+      synced && differsSince === null && hostState(state, host) === 'alive',
+  ) &&
   [...nearPeers(state)].every(([, peer]) => peer.state === 'failed' || peer.ownStallMs === 0);

@@ -74,6 +74,10 @@ describe('ticks', () => {
   test('those during a run are skipped, and a run that ends while its agent is down keeps its result', () => {
     const [mesh, h1] = withJob(2, jobSpec(EVERY_10, 'job:13'));
     until(mesh, 45);
+    const told = mesh.hosts.flatMap(({ agent }) => agent?.process.events ?? []);
+    expect(told.filter(({ kind }) => kind === 'job.skipped').map(({ text }) => text)).toEqual([
+      'report skips its run of 2026-03-01T00:17:10.000Z: its run of 2026-03-01T00:17:00.000Z has not ended',
+    ]);
     const runner = runnerOf(mesh);
     killAgent(runner);
     until(mesh, 56);
@@ -92,6 +96,22 @@ describe('ticks', () => {
     until(mesh, 60);
     expect(sides.map(ticksOn)).toEqual([[20], [20]]);
     expect(resultsOn(h1)).toEqual(['succeeded', 'succeeded']);
+  });
+
+  test('a host that learns of a job at the heal waits for the rows of its runs', () => {
+    const mesh = jobMesh(2);
+    const [h1, h2] = [hostOf(mesh, 1), hostOf(mesh, 2)];
+    split(mesh, [h1], [h2]);
+    deploy(mesh, h1, jobSpec('0 * * * * *', 'job:1'));
+    until(mesh, 30);
+    const rows = [...h1.disk.rows.values()].filter(({ kind }) => kind === 'service');
+    h2.agent?.loop.post({ kind: 'peerUp', host: h1.id });
+    h2.agent?.loop.post({ kind: 'message', from: h1.id, message: { type: 'rows', how: 'repair', rows } });
+    until(mesh, 31);
+    expect(jobOn(h2).waiting).not.toBeNull();
+    heal(mesh);
+    until(mesh, 45);
+    expect(ticksOn(mesh.hosts)).toEqual([20]);
   });
 
   test('a host that wakes from a pause does not repeat one', () => {
