@@ -14,6 +14,7 @@ import { isComplete } from '../records/rollout.ts';
 import { writingAsOf } from '../records/write.ts';
 import { isSameRelease, keptDespite } from '../services/auto-release.ts';
 import { keptGenerations } from '../services/history.ts';
+import { droppedImage } from '../services/next-release.ts';
 import type { Service } from '../services/read.ts';
 import { updatePolicyOf } from '../services/update-policy.ts';
 import type { State } from '../state.ts';
@@ -47,10 +48,13 @@ export function reviewRelease(state: State, service: Service): void {
   // A migration must not be interrupted, and the former one must not run on the new data.
   if (runsToEnd(service, all) && !service.schedule && failureOf(state, service, all) === null) return;
   const kept = keptDespite(state.table, id, auto);
+  const former = keptGenerations(state.table, id).at(-1);
   if (kept !== undefined && stampedAt(kept) < auto.stamp)
     goBack(state, service, kept, 'an operator has ended its automatic updates at the same time');
+  else if (droppedImage(state.table, id) === auto.image)
+    goBack(state, service, former, 'the release was dropped on the other side of a partition');
   else if (failure !== undefined && !all.some((one) => obstacleToReturn(state, one)))
-    goBack(state, service, keptGenerations(state.table, id).at(-1), failure);
+    goBack(state, service, former, failure);
 }
 
 /** Returns why a service has failed with the image of its automatic update, or null. */

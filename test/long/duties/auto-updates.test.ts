@@ -5,7 +5,8 @@ import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { listServices } from '../../../protocol/queries/services.ts';
 import { listTroubles } from '../../../protocol/troubles/index.ts';
 import { running } from '../../../sim/engine/engine.ts';
-import { commandOk, runFor } from '../../../sim/mesh/mesh.ts';
+import { die } from '../../../sim/engine/hands.ts';
+import { commandOk, heal, runFor, split } from '../../../sim/mesh/mesh.ts';
 import { app, digest, service, shop, stack } from '../../unit/mesh/following.ts';
 import { hostOf } from '../../unit/mesh/scenario.ts';
 
@@ -130,5 +131,20 @@ describe('an operator', () => {
     settled('11');
     rests();
     expect(runs('worker')).toBe('1');
+  });
+
+  it('wins by dropping a release that the other side of a partition puts in place', () => {
+    const { mesh, registry, runs, until, settled } = shop(stack());
+    registry.has = '2';
+    until(() => runs('migrate') === '2');
+    const alone = mesh.hosts.find((host) => runs('migrate', [host]) === '')!;
+    const others = mesh.hosts.filter((host) => host !== alone);
+    split(mesh, [alone], others);
+    commandOk(mesh, alone, { command: 'rollback', service: 'shop_app' });
+    for (const { engine } of others)
+      for (const { name } of running(engine)) if (name.includes('migrate')) die(engine, name, 0);
+    until(() => runs('app', others) === '22');
+    heal(mesh);
+    settled('11');
   });
 });
