@@ -159,22 +159,24 @@ function commands(): void {
 
   it("takes a schedule from Docker's client", async () => {
     const docker = (...args: string[]) => dockerAt(bed.host(1), ['service', ...args]);
-    const flags = [
-      '--detach',
-      '--no-resolve-image',
-      '--name',
-      'plain',
-      '--mode',
-      'replicated-job',
-      '--container-label',
-      `shoal.schedule=${YEARLY}`,
-    ];
-    ok(await docker('create', ...flags, BUSYBOX_IMAGE, 'sh', '-c', 'echo hello; exit 3'));
-    expect(ok(await docker('ls'))).toMatch(/plain +replicated job +0\/1/);
-    expect(await cli(1, 'job', 'run', 'plain')).toMatchObject({ code: 3, out: 'hello\n' });
-    expect(ok(await docker('ps', 'plain'))).toContain('Failed');
-    expect(ok(await docker('logs', 'plain'))).toContain('hello');
-    await shoal(1, 'rm', 'plain');
+    const job = {
+      image: BUSYBOX_IMAGE,
+      command: ['sh', '-c', 'echo hello; exit 3'],
+      labels: { 'shoal.schedule': YEARLY },
+      deploy: { mode: 'replicated-job' },
+    };
+    const input = JSON.stringify({ version: '3.9', services: { job } });
+    ok(
+      await dockerAt(bed.host(1), ['stack', 'deploy', '--resolve-image=never', '-c', '-', 'plain'], {
+        input,
+      }),
+    );
+    expect(await jobAt(1, 'plain_job')).toMatchObject({ schedule: YEARLY, runs: [], waiting: null });
+    expect(await cli(1, 'job', 'run', 'plain_job')).toMatchObject({ code: 3, out: 'hello\n' });
+    expect(ok(await docker('ls'))).toMatch(/plain_job +replicated job .*\(0\/1 completed/);
+    await poll(async () => ok(await docker('ps', 'plain_job'))).toContain('Failed');
+    expect(ok(await docker('logs', 'plain_job'))).toContain('hello');
+    await shoal(1, 'rm', '--stack', 'plain');
   });
 }
 
