@@ -40,7 +40,11 @@ const BORDERS: Record<string, Border> = {
     packages: ['commander', 'rolldown', 'tar-stream', 'ws', 'yaml', 'zod'],
   },
   agent: { files: (path) => within('agent', 'protocol')(path) || path === MANIFEST },
-  sim: { files: (path) => within('sim', 'protocol')(path) || path === 'agent/loop/loop.ts', packages: [] },
+  sim: {
+    files: (path) =>
+      within('sim', 'protocol')(path) || ['agent/loop/loop.ts', 'agent/system/calendar.ts'].includes(path),
+    packages: [],
+  },
   protocol: { files: within('protocol'), packages: [], noNode: true },
   test: { files: within('test', 'agent', 'cli', 'protocol', 'sim') },
 };

@@ -276,6 +276,8 @@ describe('other services and versions', () => {
     until(mesh, 35);
     expect(idsOf(mesh)).toEqual([]);
     until(mesh, 70);
+    commandOk(mesh, h1, { command: 'setAvailability', host: 'h1', availability: 'drain' });
+    until(mesh, 90);
     expect([ticksOn([h1]), h2.engine.started.length]).toEqual([[40, 60], 1]);
     expect(stateOf(h2).table.digest).toEqual(stateOf(h1).table.digest);
   });
