@@ -279,6 +279,8 @@ describe('other services and versions', () => {
     commandOk(mesh, h1, { command: 'setAvailability', host: 'h1', availability: 'drain' });
     until(mesh, 90);
     expect([ticksOn([h1]), h2.engine.started.length]).toEqual([[40, 60], 1]);
+    // Hosts of 0.2 meet the need of jobs, unlike this one, so a schedule has a need of its own.
+    expect([...stateOf(h2).services.values()][0]?.constraints).toContain('node.labels.shoal.needs==schedule');
     expect(stateOf(h2).table.digest).toEqual(stateOf(h1).table.digest);
   });
 
