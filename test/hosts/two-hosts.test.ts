@@ -1,11 +1,14 @@
-// Each of two hosts survives the loss of the other, and they share their tasks again afterwards.
+// Each of two hosts survives the loss of the other and tells of it, and they share their tasks again afterwards.
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { aboutLossOf, type Receiver, startReceiver } from '../receivers.ts';
 import { type Bed, until } from './bed.ts';
 import { running } from './containers.ts';
 import { tell } from './mesh.ts';
+import { gatewayOf } from './network.ts';
 import { restore } from './restore.ts';
 import * as scene from './scenario.ts';
 import { available } from './setup.ts';
+import { load } from './state.ts';
 import { startTraffic } from './traffic.ts';
 
 const ready = available();
@@ -17,10 +20,13 @@ services:
 
 describe.skipIf(!ready.ok)('two hosts', () => {
   let bed: Bed;
+  let receiver: Receiver;
   const both = scene.served('duo', 'web', 2);
 
   beforeAll(async () => {
     bed = await scene.mesh('e2e-duo', 2);
+    receiver = await startReceiver(gatewayOf(load(bed.name).subnet));
+    await tell(bed.host(1), 'notify', 'add', receiver.url);
   });
 
   beforeEach(async () => {
@@ -28,21 +34,28 @@ describe.skipIf(!ready.ok)('two hosts', () => {
     await scene.untilSettled(bed, both);
   });
 
-  afterAll(() => bed?.down());
+  afterAll(async () => {
+    receiver?.close();
+    await bed?.down();
+  });
 
+  // One of the two is the host that tells of troubles.
   for (const index of [1, 2]) {
-    it(`survive the loss of h${index}, and its return`, async () => {
+    it(`survive the loss of h${index} and its return, and tell of it once`, async () => {
       const took = async (what: string, action: () => Promise<unknown>) =>
         scene.measured(what, await scene.timed(action));
+      const told = () => aboutLossOf(`h${index}`, receiver.hooked('/'), 'firing');
       await bed.kill(index);
       await took(`two hosts lose h${index}: served by the other after`, () => scene.untilSettled(bed, both));
       const [other] = scene.live(bed);
       expect((await scene.cli(other!, 'scale', '-d', 'duo_web=3')).code).toBe(0);
       await scene.untilSettled(bed, scene.served('duo', 'web', 3));
+      await until('the loss is told', scene.HEAL_MS, async () => told().length > 0);
       await bed.raise(index);
       await scene.untilAllAlive(bed);
       expect((await scene.cli(bed.host(index), 'scale', '-d', 'duo_web=2')).code).toBe(0);
       await scene.untilSettled(bed, both);
+      expect(told()).toMatchObject([{ from: other!.name, title: expect.stringContaining('has failed') }]);
     });
   }
 
