@@ -23,7 +23,7 @@ export function cases(bed: () => Bed): void {
     expect(receiver.hooked('/hush').filter(({ state }) => state === 'test')).toHaveLength(1);
     await press('Pause');
     await page.getByRole('row', { name: /team webhook paused for/ }).waitFor();
-    expect(await bed().shoal('notify', 'ls')).toContain('paused for 60 min');
+    expect(await bed().shoal('notify', 'ls')).toMatch(/paused for \d+ min/);
     expect(await page.content()).not.toContain('hush');
     expect(await seriousFindings(page)).toEqual([]);
     await press('Resume');
