@@ -8,6 +8,7 @@ import { parse } from 'yaml';
 import { contentOf } from '../../agent/requests/file-input.ts';
 import { parseRange } from '../../protocol/addresses/range.ts';
 import { planDeploy } from '../../protocol/commands/dry-run.ts';
+import { tagsToRead } from '../../protocol/commands/tags.ts';
 import type { Routes } from '../../protocol/contract/api.ts';
 import { isFailure } from '../../protocol/services/find.ts';
 import { commandOk, type Mesh, stateOf } from '../../sim/mesh/mesh.ts';
@@ -17,6 +18,9 @@ import { hostOf, readyMesh } from '../unit/mesh/scenario.ts';
 
 /** Labels of the three hosts, for the constraints in the docs. */
 const LABELS = (index: number): Record<string, string> => ({ disk: 'ssd', zone: `zone${index}` });
+
+/** The answer of a registry for each tag. */
+const IN_REGISTRY = { digest: `sha256:${'0'.repeat(64)}` };
 
 interface Declared {
   file?: string;
@@ -54,7 +58,9 @@ function storeExternal(mesh: Mesh, project: Project): void {
 function planOn(mesh: Mesh, body: unknown): unknown {
   const { stack = null, services, files = [] } = body as Routes['POST /deploy/plan']['body'];
   const wanted = { command: 'deploy' as const, stack, services, files: files.map(contentOf) };
-  const plan = planDeploy(stateOf(hostOf(mesh, 1)), wanted);
+  const state = stateOf(hostOf(mesh, 1));
+  const tags = Object.fromEntries(tagsToRead(state, wanted).map(({ image }) => [image, IN_REGISTRY]));
+  const plan = planDeploy(state, { ...wanted, tags });
   return isFailure(plan) ? refuse(plan.code, plan.message) : plan;
 }
 

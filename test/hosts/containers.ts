@@ -9,6 +9,8 @@ export interface Container {
   host: number;
   id: string;
   name: string;
+  /** id of its image */
+  image: string;
   running: boolean;
   labels: Record<string, string>;
   /** `shop_web.2`; '' when it is not shoal's */
@@ -19,6 +21,7 @@ const listed = z.array(
   z.object({
     Id: z.string(),
     Names: z.array(z.string()),
+    ImageID: z.string(),
     State: z.string(),
     Labels: z.record(z.string(), z.string()),
   }),
@@ -33,10 +36,11 @@ export async function containersOf(bed: Bed): Promise<Container[]> {
 
 async function containersOn(host: Host): Promise<Container[]> {
   const found = listed.parse(JSON.parse(await ask(host, '/containers/json?all=1')));
-  return found.map(({ Id, Names, State, Labels }) => ({
+  return found.map(({ Id, Names, ImageID, State, Labels }) => ({
     host: host.index,
     id: Id,
     name: (Names[0] ?? '').slice(1),
+    image: ImageID,
     running: State === 'running',
     labels: Labels,
     task: taskOf(Labels),

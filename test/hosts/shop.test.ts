@@ -4,7 +4,7 @@ import { failuresOf, startCustomers } from './apps/customers.ts';
 import { copyExample } from './apps/examples.ts';
 import { hostsWithoutData, lostOrders, proxiesOf, release, SHOP_APPS, untilAllReached } from './apps/shop.ts';
 import { breakMigration, crashAfter, failuresBesideCrashes } from './apps/shop-faults.ts';
-import { running } from './containers.ts';
+import { type Container, running } from './containers.ts';
 import { tell } from './mesh.ts';
 import { mesh } from './scenario.ts';
 import { available } from './setup.ts';
@@ -12,6 +12,8 @@ import { countOnWire } from './wire.ts';
 
 const ready = available();
 if (!ready.ok) console.warn(`left out: the shop on real hosts, because ${ready.why}`);
+
+const imagesOf = (containers: Container[]) => new Set(containers.map(({ image }) => image));
 
 it.skipIf(!ready.ok)(
   'the shop outlasts bad releases, fails no order in an update or while encryption is turned on and off, and serves again after the loss of a host',
@@ -42,7 +44,7 @@ it.skipIf(!ready.ok)(
     const inUpdate = await customers.during(async () => {
       breakMigration(shop);
       await expectRefused('"baskets" does not exist');
-      expect(await running(bed, 'shop_app')).toHaveLength(3);
+      expect(imagesOf(await running(bed, 'shop_app'))).toEqual(imagesOf(former));
       shop.revert('app/migrate.py');
       crashAfter(shop, 5);
       await expectRefused('the licence has expired');

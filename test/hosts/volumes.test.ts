@@ -53,8 +53,8 @@ describe.skipIf(!ready.ok)('a database on three hosts', () => {
 
     await Promise.all([1, 2, 3].map((index) => bed.kill(index)));
     await Promise.all([1, 2, 3].map((index) => bed.raise(index)));
-    await db.grows(home, count + 5);
-    expect(await db.placeOf()).toBe(home);
+    expect(await until('the database runs again', scene.HEAL_MS, db.placeOf)).toBe(home);
+    await db.grows(home, (await db.grows(home, count)) + 5);
     expect(await db.volumes()).toEqual([home]);
   });
 
