@@ -126,7 +126,11 @@ describe("0.1.0 understands what today's code writes", () => {
     const TaskTemplate = { ContainerSpec: { Image: 'db', Mounts } };
     deploy(mesh, mesh.hosts[0]!, serviceSpec('db', 1, { TaskTemplate }));
     commandOk(mesh, mesh.hosts[0]!, { command: 'removeServices', services: ['old'] });
-    // Until its tombstone is collected.
+    // A call to a watcher that fails leaves the row of a duty.
+    const value = { kind: 'watcher', url: 'https://watcher.test' };
+    mesh.world.outside.downUntil.set(value.url, Number.POSITIVE_INFINITY);
+    commandOk(mesh, mesh.hosts[0]!, { command: 'putObject', type: 'target', name: 'watcher', value });
+    // Until the service's tombstone is collected.
     runFor(mesh, 25_000);
     commandOk(mesh, mesh.hosts[1]!, { command: 'removeHost', host: mesh.hosts[2]!.id, force: true });
     const rows = [...stateOf(mesh.hosts[1]!).table.rows.values(), ...specimens.rows()];
