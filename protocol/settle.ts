@@ -22,7 +22,7 @@ import { probeEndpoints } from './membership/endpoints.ts';
 import { publishLinks } from './membership/publish.ts';
 import { refreshView } from './membership/refresh.ts';
 import { refute } from './membership/refute.ts';
-import { republishOwn } from './membership/self.ts';
+import { publishDisk, republishOwn } from './membership/self.ts';
 import { publishZone } from './naming/publish.ts';
 import { guestsOf } from './network/guests.ts';
 import { keepLease } from './network/lease.ts';
@@ -334,6 +334,7 @@ function review(state: State): void {
   pingUnknownHosts(state);
   moveContainers(state);
   rejoin(state);
+  publishDisk(state);
   runDuties(state);
   reviewRuns(state);
   if (isUnsettled(state)) state.dirty.all = true;

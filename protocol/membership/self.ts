@@ -9,8 +9,9 @@ import { writeRow } from '../records/write.ts';
 import { slotService } from '../slot.ts';
 import type { State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
+import { diskToRecord } from './full-disk.ts';
 import { boundedWall, nonceOf } from './twin.ts';
-import { knownHosts } from './view.ts';
+import { hostBody, knownHosts } from './view.ts';
 
 /**
  * Returns an incarnation above those of all earlier starts; otherwise old accusations would apply to this
@@ -36,6 +37,10 @@ export function publishHost(state: State): void {
   const held = ownerBody(state.table, 'host', state.self, 'self');
   const body = describeHost(state, held);
   if (!sameValue(held, body)) writeRow(state, 'host', state.self, 'self', body);
+}
+
+export function publishDisk(state: State): void {
+  if (!sameValue(diskToRecord(state), hostBody(state, state.self)?.fullDisk)) publishHost(state);
 }
 
 function describeHost(state: State, held: HostBody | undefined): HostBody {
@@ -64,6 +69,8 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     level: state.facts.level,
     lacks: lacksOf(state),
     shut: state.network.up?.blocked?.slice(0, 50).map((line) => line.slice(0, 300)),
+    noOverlay: state.network.failure?.slice(0, 300),
+    fullDisk: diskToRecord(state),
     proxyFails: state.local.proxyFails || undefined,
     ipv6: state.network.up ? state.network.up.hasIpv6 : held?.ipv6,
   };

@@ -15,6 +15,7 @@ import {
   touchesBlock,
 } from '../addresses/range.ts';
 import type { HostId } from '../identity.ts';
+import { publishHost } from '../membership/self.ts';
 import { addressOf, hostBody, knownHosts, liveHosts } from '../membership/view.ts';
 import { hash32 } from '../random.ts';
 import { entriesOf, idsOf } from '../records/table.ts';
@@ -157,6 +158,7 @@ function noteFull(state: State, range: Range): void {
   if (state.network.failure !== null) return;
   state.network.failure = `no block of the mesh's range ${rangeText(range)} is free for this host: other hosts have them, or this host has other routes there`;
   log(state, 'error', state.network.failure);
+  publishHost(state);
 }
 
 /** True while a container that starts now would get no address on the overlay network, or one that will be given up. */

@@ -29,7 +29,9 @@ export function onNetwork(state: State, { up, failure }: Event & { kind: 'networ
   if ((up?.former ?? []).join() !== (network.up?.former ?? []).join()) network.planned = null;
   if ((up?.greeted ?? []).join() !== (network.up?.greeted ?? []).join()) network.planned = null;
   const hasNews =
-    (up?.blocked ?? []).join() !== (network.up?.blocked ?? []).join() || hasOtherIpv6(state, up);
+    (up?.blocked ?? []).join() !== (network.up?.blocked ?? []).join() ||
+    failure !== network.failure ||
+    hasOtherIpv6(state, up);
   network.up = up;
   network.failure = failure;
   if (hasNews) publishHost(state);

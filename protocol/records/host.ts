@@ -68,6 +68,10 @@ const parse = object({
   lacks: optional(list(requirement, MAX_LACKS)),
   /** one line for each port of a service that this host cannot open, since another program has it (rule E1) */
   shut: optional(list(text(300), 50)),
+  /** why this host has no overlay network */
+  noOverlay: optional(text(300)),
+  /** the fullest disk while it is nearly full, in a mesh too large for heartbeats to tell all hosts */
+  fullDisk: optional(object({ usedMille: integer(0, 1000), isFull: flag })),
   /** true while the proxy of this host does not run as planned; the reason may change with each try, so it is left out */
   proxyFails: optional(flag),
   /** true if this host has an IPv6 address that clients can reach */

@@ -1,6 +1,6 @@
-/** This host has no overlay network, or does not reach another host over it. No host publishes these faults. */
+/** A host has no overlay network, or this host does not reach another host over it. No host publishes its blocked paths. */
 import type { HostId } from '../identity.ts';
-import { hostName, hostState } from '../membership/view.ts';
+import { hostBody, hostName, hostState } from '../membership/view.ts';
 import { blockOf } from '../network/lease.ts';
 import { type Check, shoal } from './finding.ts';
 
@@ -12,10 +12,10 @@ export const overlayFault: Check<HostId> = (state, host) => {
     done: 'tasks there are reached by published ports only',
     command: shoal('doctor', '--network'),
   } as const;
-  if (host === self && network.failure !== null)
-    return { ...about, text: `${hostName(state, self)} has no overlay network`, cause: network.failure };
-  if (!network.up?.lost.includes(blockOf(state, host) ?? -1) || hostState(state, host) !== 'alive')
-    return null;
+  if (hostState(state, host) !== 'alive') return null;
+  const cause = host === self ? network.failure : hostBody(state, host)?.noOverlay;
+  if (cause) return { ...about, text: `${hostName(state, host)} has no overlay network`, cause };
+  if (!network.up?.lost.includes(blockOf(state, host) ?? -1)) return null;
   return {
     ...about,
     text: `${hostName(state, self)} does not reach the containers of ${hostName(state, host)}`,

@@ -131,11 +131,11 @@ function followUp(look: Look, incident: Incident): void {
     else if (isCalm(look, calmKey, mayFlap)) member.isOver = true;
     if (member.isOver) sightings.wasGone.delete(calmKey);
     else if (!trouble) sightings.wasGone.add(calmKey);
-    if (!trouble || !member.isCause || incident.isFlapping || !isRipe(state, sightings, trouble)) continue;
+    if (!trouble || !member.isCause || !isRipe(state, sightings, trouble)) continue;
     const isGraver = trouble.severity === 'critical' && member.severity !== 'critical';
     const isOther = trouble.kind !== member.kind && !isEffect(trouble) && trouble.kind !== 'host-silent';
     const isAgain = sightings.wasGone.delete(calmKey) && isNewEachTime(trouble);
-    if (!isGraver && !isOther && !isAgain) continue;
+    if (!isGraver && (incident.isFlapping || !(isOther || isAgain))) continue;
     // The severity never falls, or each rise would be told again.
     Object.assign(member, memberOf(look, trouble, true), !isGraver && { severity: member.severity });
     isWorse = true;

@@ -13,7 +13,7 @@ const TROUBLES: Record<TroubleKind, string> = {
   'disk-full': 'A disk of a host is at least 90 % full.',
   'proxy-fault': 'The proxy of a host does not run as planned. Agents of 0.2 do not report this.',
   'overlay-fault':
-    'The answering host has no overlay network, or does not reach the containers of another host over it. It tries each path once a minute.',
+    'A host has no overlay network, or the answering host does not reach the containers of another host over it. It tries each path once a minute.',
   'cut-off': 'Encryption is on, and a host cannot encrypt. Its containers reach no other host.',
   unencrypted:
     'Encryption is on and a pair of hosts has not changed over within 20 s, or it is off and the network of a service asks for it.',

@@ -325,6 +325,16 @@ it('a nearly full disk is not called well when its host dies', () => {
   expect(told(mesh)).toEqual(['firing: the disk of h3 is 92 % full', FAILED[0]]);
 });
 
+it('a disk that has flapped around the limit is told again when it is full', () => {
+  const mesh = watchedMesh();
+  for (const usedBytes of [90, 89, 90, 99]) {
+    const disks = [{ usedBytes, freeBytes: 100 - usedBytes }];
+    hostOf(mesh, 3).agent?.loop.post({ kind: 'load', cpuMille: 0, memoryMille: 0, disks });
+    runFor(mesh, 30_000);
+  }
+  expect(told(mesh).slice(2)).toEqual([90, 99].map((used) => `firing: the disk of h3 is ${used} % full`));
+});
+
 it('a task that would find no room after the loss of a host is told, but not one that is pinned', () => {
   const big = (replicas: number) =>
     withTask(service('big:1', replicas), { Resources: { Reservations: { MemoryBytes: 600e6 } } });

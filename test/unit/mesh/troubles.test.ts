@@ -4,6 +4,7 @@ import { parseRange } from '../../../protocol/addresses/range.ts';
 import { DOMAINS_LABEL } from '../../../protocol/contract/labels.ts';
 import type { ServiceSpec, TaskTemplate } from '../../../protocol/contract/spec.ts';
 import type { Trouble, TroubleKind } from '../../../protocol/contract/troubles.ts';
+import { loadOf } from '../../../protocol/membership/view.ts';
 import { listTroubles } from '../../../protocol/troubles/index.ts';
 import { startEngine, stopEngine } from '../../../sim/engine/engine.ts';
 import { boot, cutPower, killAgent } from '../../../sim/machine/host.ts';
@@ -11,6 +12,7 @@ import {
   alive,
   command,
   commandOk,
+  createMesh,
   deploy,
   type Mesh,
   runFor,
@@ -68,6 +70,20 @@ it('a proxy that fails on another host is a trouble until it runs', () => {
   awaitNone(mesh);
 });
 
+it('a nearly full disk is a trouble also on hosts that its heartbeats do not reach', () => {
+  const mesh = createMesh({ hosts: 8, tunables: { observers: 1 } });
+  const fill = (usedBytes: number): string[] => {
+    const disks = [{ usedBytes, freeBytes: 100 - usedBytes }];
+    hostOf(mesh, 2).agent?.loop.post({ kind: 'load', cpuMille: 0, memoryMille: 0, disks });
+    runFor(mesh, 3_000);
+    return mesh.hosts.flatMap((host) => listTroubles(stateOf(host)).map(({ text }) => text));
+  };
+  atRest(mesh, 60_000);
+  expect(fill(92)).toEqual(mesh.hosts.map(() => 'the disk of h2 is 92 % full'));
+  expect(mesh.hosts.some((host) => !loadOf(stateOf(host), hostOf(mesh, 2).id)?.disk)).toBe(true);
+  expect(fill(80)).toEqual([]);
+});
+
 it('a blocked path of the overlay network is a trouble, and so is a missing network', () => {
   const mesh = readyMesh(3, { range: parseRange('10.208.0.0/21')! });
   const own = hostOf(mesh, 1);
@@ -80,6 +96,11 @@ it('a blocked path of the overlay network is a trouble, and so is a missing netw
   awaitNone(mesh);
   report(null, 'nft is missing');
   expect(awaited(mesh, 'overlay-fault')).toMatchObject({ cause: 'nft is missing' });
+  runFor(mesh, 1_000);
+  expect(listTroubles(stateOf(hostOf(mesh, 2)))).toMatchObject([{ text: 'h1 has no overlay network' }]);
+  report(up, null);
+  runFor(mesh, 1_000);
+  expect(listTroubles(stateOf(hostOf(mesh, 2)))).toEqual([]);
 });
 
 it('a failed host says where its tasks are, and a task waits for its data until the host is back', () => {

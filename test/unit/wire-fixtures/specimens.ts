@@ -157,6 +157,8 @@ function host(): Bodies['host'] {
     engineLabels: undefined,
     lacks: undefined,
     shut: undefined,
+    noOverlay: undefined,
+    fullDisk: undefined,
     proxyFails: undefined,
     ipv6: undefined,
   };
