@@ -41,4 +41,10 @@ export const calendar: Calendar = {
       return `'${expression}' is no cron expression (${why}): ${advice}`;
     }
   },
+  localTime(at, timeZone) {
+    const date = new Date(at);
+    // Swedish dates have the order of ISO 8601.
+    const text = timeZone === 'UTC' ? date.toISOString() : date.toLocaleString('sv', { timeZone });
+    return text.slice(0, 19).replace('T', ' ').replace(/:00$/, '');
+  },
 };

@@ -1,13 +1,15 @@
 /** `shoal job ls|run`: lists the jobs that have a schedule, or runs one now. */
+import { calendar } from '../../agent/system/calendar.ts';
 import { isFailed, jobFault, lastEnded, resultText } from '../../protocol/contract/job-words.ts';
 import type { JobInfo, JobRun } from '../../protocol/contract/jobs.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT } from '../failure.ts';
 import { type Style, span } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';
-import { localTime } from '../text/local-time.ts';
 import { followRun } from '../wait/job-run.ts';
 import type { CommandModule } from './command.ts';
+
+const { localTime } = calendar;
 
 const resultCell = (run: JobRun, { good, bad }: Style): Cell =>
   run.result === 'running' ? run.result : { text: resultText(run), paint: isFailed(run.result) ? bad : good };

@@ -23,7 +23,7 @@ export function withRunNote(state: State, result: DeployResult): DeployResult {
   if (!job) return result;
   const why = job.isRunning ? null : whyNoRun(state, service);
   const next = job.next
-    ? `next run at ${job.next.slice(0, 19).replace('T', ' ')} UTC`
+    ? `next run at ${state.calendar.localTime(job.next, job.timezone)} ${job.timezone}`
     : 'no run is scheduled';
   const note = `${job.name}: ${next}${why === null ? '' : `; no host could take it now: ${why}`}`;
   return { ...result, notes: [...(result.notes ?? []), note] };

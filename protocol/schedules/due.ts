@@ -6,12 +6,12 @@
 import { MAX_RUN_TASKS } from '../records/run.ts';
 import { changedAt } from '../services/auto-release.ts';
 import { previousVersion } from '../services/history.ts';
-import { concurrencyOf, isGlobal, type Service } from '../services/read.ts';
+import { concurrencyOf, GROUPS, isGlobal, type Service } from '../services/read.ts';
 import { groupRow } from '../services/rows.ts';
 import { RUN_NOW_GROUP, type Schedule, scheduleOf } from '../services/schedule.ts';
 import { type Slot, slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
-import { type Millis, stampedAt } from '../time.ts';
+import { hlcWall, type Millis, stampedAt } from '../time.ts';
 import { type Run, runsOf } from './runs.ts';
 import { jobTime, ticksAround } from './ticks.ts';
 
@@ -90,11 +90,13 @@ function requestedAt({ table, config }: State, { service, now, since }: Job): Mi
 /** A tick survives an update that keeps the schedule for this long, since its task may still pull its image. */
 const HANDOVER_MS = 60_000;
 
-/** Returns the time of the deploy, from which ticks count (rule J2). */
+/** Returns the time from which ticks count: that of the deploy, or of the scaling that may have ended a pause (rule J2). */
 function scheduledSince({ table }: State, service: Service, { expression, zone }: Schedule): Millis {
   const deployedAt = service.back?.at ?? changedAt(table, service.id, stampedAt(service.generation));
   const former = previousVersion(table, service.id);
   const before = former && scheduleOf(former.task);
   const isKept = before?.expression === expression && before.zone === zone;
-  return isKept ? Math.max(service.createdAt, deployedAt - HANDOVER_MS) : deployedAt;
+  const scaledAt = hlcWall(groupRow(table, service.id, GROUPS.mode)?.row.hlc ?? 0);
+  const since = isKept ? Math.max(service.createdAt, deployedAt - HANDOVER_MS) : deployedAt;
+  return Math.max(since, scaledAt - HANDOVER_MS);
 }

@@ -13,9 +13,15 @@ export interface Calendar {
   next(expression: string, zone: string, after: Millis): Millis | null;
   /** returns what is wrong with the expression or zone in one line, or null */
   fault(expression: string, zone: string): string | null;
+  /** writes a time as the clocks of a valid zone show it: `2026-03-29 02:30`, with seconds only if there are any */
+  localTime(at: Millis | string, zone: string): string;
 }
 
-export const NO_CALENDAR: Calendar = { next: () => null, fault: () => 'this host reads no schedules' };
+export const NO_CALENDAR: Calendar = {
+  next: () => null,
+  fault: () => 'this host reads no schedules',
+  localTime: () => '',
+};
 
 export interface Schedule {
   expression: string;

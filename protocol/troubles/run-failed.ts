@@ -5,27 +5,39 @@ import type { ServiceReport } from '../queries/services.ts';
 import { dueTasks } from '../schedules/due.ts';
 import { type Run, runsOf } from '../schedules/runs.ts';
 import { jobTime } from '../schedules/ticks.ts';
+import { isGlobal } from '../services/read.ts';
 import { slotIndex } from '../slot.ts';
 import { isoText } from '../time.ts';
 import { type Check, shoal } from './finding.ts';
 
 /** A task that is due may take this long to begin. */
 const START_MS = 60_000;
+/** A task that nothing is known to hinder, such as one that pulls its image, may take this long. */
+const SLOW_START_MS = 15 * 60_000;
+const SLOW = `it has been due for more than ${SLOW_START_MS / 60_000} minutes`;
 const ABOUT = { kind: 'job-failed', severity: 'warning' } as const;
 
 export const runStuck: Check<ServiceReport> = (state, { service }) => {
   const { schedule, name } = service;
   if (!schedule) return null;
-  const now = jobTime(state);
-  for (const { slot, stage, at, idleSince } of dueTasks(state, service, specifiedSlots(state, service))) {
+  const stuck = (cause: string, command: string) => ({
+    ...ABOUT,
+    text: `the job ${name} cannot start`,
+    cause,
+    done: 'shoal begins one run as soon as it can',
+    command: shoal(command, name),
+  });
+  const [now, slots] = [jobTime(state), specifiedSlots(state, service)];
+  if (slots.length === 0 && isGlobal(service.spec))
+    return stuck('no active host meets its constraints', 'inspect');
+  for (const { slot, stage, at, idleSince } of dueTasks(state, service, slots)) {
     if (stage === 'running') continue;
     // Each tick takes the place of the one before, so the wait counts from the first tick that has not run.
     const first = state.calendar.next(schedule.expression, schedule.zone, idleSince) ?? at;
     const dueAt = stage === 'queued' ? idleSince : Math.min(at, first);
     const cause = now - dueAt > START_MS ? whyWaiting(state, service, slot) : null;
-    if (cause === null) continue;
-    const done = 'shoal begins one run as soon as it can';
-    return { ...ABOUT, text: `the job ${name} cannot start`, cause, done, command: shoal('why', name) };
+    if (cause !== null) return stuck(cause, 'why');
+    if (now - dueAt > SLOW_START_MS) return stuck(SLOW, 'ps');
   }
   return null;
 };

@@ -18,5 +18,6 @@ function withStoppedClock<T>(run: () => T): T {
 
 export const virtualCalendar: Calendar = {
   next: (...given) => withStoppedClock(() => calendar.next(...given)),
+  localTime: calendar.localTime,
   fault: (...given) => withStoppedClock(() => calendar.fault(...given)),
 };

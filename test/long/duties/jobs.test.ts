@@ -91,6 +91,10 @@ function withOlderHost(): void {
       code: 1,
       err: expect.stringContaining('this agent does not know'),
     });
+    const follows = { app: { image: BUSYBOX_IMAGE, 'x-shoal': { update: true } } };
+    expect((await deploy(3, 'old', follows)).err).toContain(
+      'automatic updates, which this agent does not know',
+    );
     const pinned = jobOf(
       'true',
       { schedule: YEARLY },
@@ -118,7 +122,7 @@ function commands(): void {
     const { code, out, err } = await deploy(1, 'shop', SHOP);
     expect([code, err]).toEqual([
       0,
-      expect.stringMatching(/shop_dump: next run at \d+-02-29 01:30:00 UTC\n/),
+      expect.stringMatching(/shop_dump: next run at \d+-02-29 02:30 Europe\/Berlin\n/),
     ]);
     expect(out).toContain('1 task runs; 1 job has a schedule');
     await shoal(1, 'exec', 'shop_db', 'psql', '-U', 'postgres', '-c', 'create table orders (id int)');

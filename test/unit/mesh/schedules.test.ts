@@ -1,7 +1,9 @@
 /** Scheduled jobs in virtual time (rules J1 to J8). Times are seconds since the simulator's start. */
 import { describe, expect, test } from 'vitest';
 import { DEPENDS_ON_LABEL, SCHEDULE_LABEL, TIMEZONE_LABEL } from '../../../protocol/contract/labels.ts';
+import type { DeployResult } from '../../../protocol/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { withRunNote } from '../../../protocol/queries/job-room.ts';
 import { serviceInfo } from '../../../protocol/queries/services.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { boot, cutPower, freeze, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
@@ -214,6 +216,29 @@ describe('runs', () => {
     expect(resultsOn(h1)).toEqual(['timed-out', 'timed-out']);
   });
 
+  test('a tick that has passed during a pause does not run at its end', () => {
+    const [mesh, h1] = withJob(1, jobSpec('17,20 * * * *', 'job:1'));
+    commandOk(mesh, h1, { command: 'scale', service: 'report', replicas: 0 });
+    until(mesh, 100);
+    commandOk(mesh, h1, { command: 'scale', service: 'report', replicas: 1 });
+    until(mesh, 205);
+    expect(ticksOn(mesh.hosts)).toEqual([200]);
+  });
+
+  test('a global job that no host may run is a trouble', () => {
+    const nowhere = withTask({ Placement: { Constraints: ['node.labels.disk==ssd'] } });
+    const [, h1] = withJob(1, jobSpec(YEARLY, 'job:1', { ...nowhere, Mode: { GlobalJob: {} } }));
+    expect(troublesOn(h1)).toEqual(['job-failed: the job report cannot start']);
+  });
+
+  test('a run that does not begin is a trouble after 15 minutes, also without a known reason', () => {
+    const [mesh, h1] = withJob(1, jobSpec('* * * * *', 'job:1'), { image: () => ({ pullMs: 3_600_000 }) });
+    until(mesh, 915);
+    expect(troublesOn(h1)).toEqual([]);
+    until(mesh, 925);
+    expect(troublesOn(h1)).toEqual(['job-failed: the job report cannot start']);
+  });
+
   test('a global job runs on each host', () => {
     const [mesh] = withJob(3, jobSpec(EVERY_20, 'job:1', { Mode: { GlobalJob: {} } }));
     until(mesh, 45);
@@ -295,6 +320,17 @@ describe('other services and versions', () => {
     expect(sizeOn(h1).rows).toBeLessThanOrEqual(before.rows + 2);
     expect(sizeOn(h1).bytes).toBeLessThan(before.bytes + 3_000);
   });
+});
+
+test("a deploy names the next run in the job's time zone", () => {
+  const mesh = jobMesh(1);
+  const spec = jobSpec('30 2 * * *', 'job:1');
+  spec.TaskTemplate.ContainerSpec.Labels![TIMEZONE_LABEL] = 'Europe/Berlin';
+  const { result } = commandOk(mesh, hostOf(mesh, 1), { command: 'deploy', stack: null, services: [spec] });
+  const [deployed] = (result?.ok ? result.data : []) as DeployResult[];
+  expect(withRunNote(stateOf(hostOf(mesh, 1)), deployed!).notes).toEqual([
+    'report: next run at 2026-03-01 02:30 Europe/Berlin',
+  ]);
 });
 
 test('a wrong schedule is refused in one line', () => {
