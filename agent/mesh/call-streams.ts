@@ -2,19 +2,25 @@
 import type { Stream } from '@libp2p/interface';
 import { type CallStream, createCallStream, type ReadLimits } from './frame-stream.ts';
 import type { Link } from './links.ts';
+import { type Expected, secondConnection } from './second-connection.ts';
 
 /** unread bytes of all calls that one member has opened here */
 const MAX_UNREAD_BYTES = 32 * 1024 * 1024;
 /** Small messages of a call are coalesced up to this size. */
 const JOINED_BYTES = 16 * 1024;
 
-export function countedCall(link: Link, stream: Stream, limits: ReadLimits = {}): CallStream {
+export function countedCall(
+  expected: Expected,
+  link: Link,
+  stream: Stream,
+  limits: ReadLimits = {},
+): CallStream {
   link.calls += 1;
   stream.addEventListener('close', () => {
     link.calls -= 1;
     link.usedAt = performance.now();
   });
-  return createCallStream(stream, limits, JOINED_BYTES);
+  return { ...createCallStream(stream, limits, JOINED_BYTES), second: secondConnection(expected, link) };
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Sends and receives whole messages over a libp2p stream: 4 bytes of length (big-endian), then that many bytes. */
 import type { Stream } from '@libp2p/interface';
+import type { SecondConnection } from './second-connection.ts';
 
 /** Largest message in either direction. It bounds the memory that a hostile member can make us use at once. */
 export const MAX_FRAME_BYTES = 1024 * 1024;
@@ -23,6 +24,8 @@ export interface CallStream {
   abort(why: string): void;
   /** Aborts when both directions of the stream have ended, for whatever reason. */
   readonly closed: AbortSignal;
+  /** the way to another connection to the same host, for bulk data */
+  readonly second?: SecondConnection;
 }
 
 export function frame(message: Uint8Array): Uint8Array {

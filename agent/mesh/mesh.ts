@@ -50,6 +50,7 @@ import {
 import { createNode, listeningPort, startNode } from './node.ts';
 import { createOutbox, FRAMES_PROTOCOL, forgetStream, type Outbox, post } from './outbox.ts';
 import { endReplaced } from './replaced.ts';
+import type { Expected } from './second-connection.ts';
 
 export type { Target } from './dialler.ts';
 export type { CallStream } from './frame-stream.ts';
@@ -137,6 +138,7 @@ interface Parts {
   outbox: Outbox;
   /** hosts that sent far too much, each with the monotonic time until which it is refused */
   shunned: Map<HostId, number>;
+  expected: Expected;
   node?: Libp2p;
   stopMending?: () => void;
   port: number;
@@ -205,6 +207,7 @@ function assemble(options: MeshOptions): Parts {
     dialler,
     outbox,
     shunned: new Map(),
+    expected: new Map(),
     port: options.listen.port,
     closed: false,
   };
@@ -212,9 +215,9 @@ function assemble(options: MeshOptions): Parts {
 }
 
 async function start(parts: Parts): Promise<void> {
-  const { options, gossip, admission, table } = parts;
+  const { options, gossip, admission, table, expected } = parts;
   const { seed } = options.identity.signing;
-  const node = await createNode({ seed, mesh: options.mesh, listen: options.listen, gossip });
+  const node = await createNode({ seed, mesh: options.mesh, listen: options.listen, gossip, expected });
   parts.node = node;
   node.addEventListener('connection:open', (event) => welcome(admission, event.detail));
   node.addEventListener('connection:close', ({ detail }) => {
@@ -357,7 +360,8 @@ async function receiveFrames(parts: Parts, stream: Stream, connection: Connectio
 async function receiveCall(parts: Parts, stream: Stream, connection: Connection): Promise<void> {
   const ofCaller = linkOf(parts.table, connection).then((link) => ofMember(parts.cutoff, link));
   const link = await admitted(stream, ofCaller);
-  if (link) parts.options.events.call(link.host, countedCall(link, stream, boundUnread(link, stream)));
+  if (!link) return;
+  parts.options.events.call(link.host, countedCall(parts.expected, link, stream, boundUnread(link, stream)));
 }
 
 /** Returns the link behind a stream. If the connection belongs to no member, the stream is closed and the result is undefined. */
@@ -373,7 +377,7 @@ async function admitted(stream: Stream, link: Promise<Link>): Promise<Link | und
 async function openCall(parts: Parts, host: HostId, signal: AbortSignal): Promise<CallStream> {
   const within = AbortSignal.any([signal, AbortSignal.timeout(OPEN_STREAM_MS)]);
   const { link, stream } = await openStreamTo(parts.dialler, host, CALL_PROTOCOL, within);
-  const call = countedCall(ofMember(parts.cutoff, link), stream);
+  const call = countedCall(parts.expected, ofMember(parts.cutoff, link), stream);
   signal.addEventListener('abort', () => call.abort('cancelled'), { once: true });
   return call;
 }

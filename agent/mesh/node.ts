@@ -7,6 +7,7 @@ import type { Address, MeshId } from '../../protocol/identity.ts';
 import { toMultiaddr } from './address.ts';
 import { type Gossip, introduction } from './gossip.ts';
 import { guardConnections, guardedNoise, guardedYamux } from './negotiation.ts';
+import { type Expected, SOCKET_OPTIONS, sharePort } from './second-connection.ts';
 
 const HANDSHAKE_MS = 3_000;
 const DIALS_MAX = 100_000;
@@ -19,7 +20,6 @@ const HANDSHAKES_MAX = 2_048;
 const ADDRESS_PER_SECOND = 64;
 /** Most streams on one connection: the calls, plus a few for messages and the flood. */
 const STREAMS_MAX = 320;
-const KEEP_ALIVE_MS = 15_000;
 const RTT_EVERY_MS = 600_000;
 /** Window of a stream, which is the most that it carries in one round trip. A reader that pauses holds up to two windows. */
 const WINDOW_BYTES = 512 * 1024;
@@ -30,21 +30,20 @@ export async function createNode(options: {
   mesh: MeshId;
   listen: Address;
   gossip: Gossip;
+  expected: Expected;
 }): Promise<Libp2p> {
-  const socket = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS };
+  const transport = tcp({
+    // Keep idle links open: an idle mesh sends nothing over TCP, and membership detects dead peers.
+    inboundSocketInactivityTimeout: 0,
+    outboundSocketInactivityTimeout: 0,
+    dialOpts: SOCKET_OPTIONS,
+    listenOpts: SOCKET_OPTIONS,
+  });
   return createLibp2p({
     start: false,
     privateKey: await generateKeyPairFromSeed('Ed25519', options.seed),
     addresses: { listen: [toMultiaddr(options.listen.address, options.listen.port).toString()] },
-    transports: [
-      tcp({
-        // Keep idle links open: an idle mesh sends nothing over TCP, and membership detects dead peers.
-        inboundSocketInactivityTimeout: 0,
-        outboundSocketInactivityTimeout: 0,
-        dialOpts: socket,
-        listenOpts: socket,
-      }),
-    ],
+    transports: [(parts: Parameters<typeof transport>[0]) => sharePort(transport(parts), options.expected)],
     // Hosts of another mesh fail in the handshake (rule T1).
     connectionProtector: guardConnections,
     connectionEncrypters: [

@@ -1,0 +1,97 @@
+/** Starts and ends the child process of a channel. */
+import { type ChildProcess, fork } from 'node:child_process';
+import type { Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { connectCalls, type Message, type Remote } from './remote.ts';
+import type { Secret } from './tls.ts';
+
+/** The child's file descriptor of the link. */
+export const LINK_FD = 4;
+
+/** The first message to a child. Without a `secret` the link does not leave this machine. */
+export interface Start {
+  secret?: Secret | undefined;
+}
+
+export interface Child<T> {
+  remote: Remote<T>;
+  /** the agent's end of the link, if the child was given none */
+  socket: Socket;
+  /** Ends the child. Its calls reject with this line. */
+  end(why: string): void;
+  /** resolves when the child and its process group are gone; never rejects */
+  ended: Promise<void>;
+}
+
+/** Time for a child to exit by itself, and then for its process group to die. */
+const EXIT_MS = 5_000;
+const GROUP_MS = 1_000;
+const LOOK_MS = 10;
+
+/** The child takes `link` over. Without one it gets a new socket pair. Throws if no process can be started. */
+export function startChild<T>(program: URL, agent: object, link?: Socket, secret?: Secret): Child<T> {
+  const child = fork(program, {
+    execArgv: [],
+    cwd: '/',
+    detached: true,
+    serialization: 'advanced',
+    stdio: ['ignore', 'ignore', 'pipe', 'ipc', link ?? 'pipe'],
+  }).on('error', () => undefined);
+  link?.destroy();
+  const { pid } = child;
+  if (pid === undefined)
+    throw new Error('cannot start a process for the copy: check the limits of the agent');
+  const send = (message: Message | Start): void => void child.send(message, () => undefined);
+  const calls = connectCalls<T>(send, Promise.resolve(agent));
+  child.on('message', calls.receive);
+  send({ secret });
+  const exit = exitOf(child);
+  return {
+    remote: calls.remote,
+    socket: child.stdio[LINK_FD] as Socket,
+    end(why) {
+      calls.end(why);
+      if (child.connected) child.disconnect();
+      const timer = setTimeout(() => child.kill('SIGKILL'), EXIT_MS);
+      void exit.then(() => clearTimeout(timer));
+    },
+    ended: exit.then(async (why) => {
+      await endGroup(pid);
+      calls.end(why());
+    }),
+  };
+}
+
+/** Resolves at the exit, to a function that tells its reason. The child's last words may arrive a moment later. */
+function exitOf(child: ChildProcess): Promise<() => string> {
+  let said = '';
+  child.stderr?.on('data', (text) => {
+    said = (said + text).slice(-1_000);
+  });
+  return new Promise((resolve) =>
+    child.once('exit', (code, signal) =>
+      resolve(
+        () =>
+          (code && said.trim().split('\n').at(-1)) ||
+          `the process of the copy ended ${signal ? `by ${signal}` : `with code ${code}`}`,
+      ),
+    ),
+  );
+}
+
+/** Kills what the child has started, such as `tar`. A zombie that nobody reaps stays in the group, so the wait has a limit. */
+async function endGroup(pid: number): Promise<void> {
+  for (let waitedMs = 0; waitedMs < GROUP_MS; waitedMs += LOOK_MS) {
+    const isLeft = killGroup(pid);
+    await sleep(isLeft ? LOOK_MS : 0);
+    if (!isLeft) return;
+  }
+}
+
+function killGroup(pid: number): boolean {
+  try {
+    return process.kill(-pid, 'SIGKILL');
+  } catch {
+    return false;
+  }
+}

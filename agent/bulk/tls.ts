@@ -1,0 +1,36 @@
+/** Encrypts and authenticates a connection by TLS 1.3 with a pre-shared key, in Node's native code (rule B1). */
+import type { Socket } from 'node:net';
+import { connect, createServer, type TLSSocket } from 'node:tls';
+
+/** The key of one connection, and this side's part in the handshake. */
+export interface Secret {
+  key: Uint8Array;
+  isServer: boolean;
+}
+
+const HANDSHAKE_MS = 30_000;
+/** OpenSSL takes a pre-shared key only with a suite that uses SHA-256. */
+const SUITE = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256', allowHalfOpen: true } as const;
+
+/** Rejects with one line unless the other end has the same key. */
+export function secure(socket: Socket, { key, isServer }: Secret): Promise<TLSSocket> {
+  const { promise, resolve, reject } = Promise.withResolvers<TLSSocket>();
+  const refuse = (why: string): void => {
+    socket.destroy();
+    reject(new Error(`the connection for the data could not be secured: ${why}`));
+  };
+  const failed = (error: NodeJS.ErrnoException): void => refuse(error.code ?? error.message);
+  // A handshake by certificate proves nothing here. Only a handshake by the key counts as a reused session.
+  const check = (link: TLSSocket): void =>
+    link.isSessionReused() ? resolve(link.on('error', () => undefined)) : refuse('the other end has no key');
+  if (isServer) {
+    const server = createServer({ ...SUITE, pskCallback: () => key }, check);
+    server.on('tlsClientError', failed).emit('connection', socket);
+  } else {
+    const pskCallback = () => ({ psk: key, identity: 'shoal' });
+    const link = connect({ ...SUITE, socket, ca: [], pskCallback, checkServerIdentity: () => undefined });
+    link.once('secureConnect', () => check(link)).on('error', failed);
+  }
+  const timer = setTimeout(() => refuse(`no answer within ${HANDSHAKE_MS / 1000} s`), HANDSHAKE_MS);
+  return promise.finally(() => clearTimeout(timer));
+}
