@@ -30,7 +30,7 @@ const LOST = 'the connection broke';
 export async function openChannel<T>(stream: CallStream, program: URL, agent: object): Promise<Channel<T>> {
   try {
     const direct = await connectDirectly(stream);
-    const child = startChild<T>(program, agent, direct?.socket, direct?.secret);
+    const child = startChild<T>(program, agent, direct ?? {});
     if (!direct) relay(child.socket, stream);
     // The children live no longer than the call (rule B2).
     if (stream.closed.aborted) child.end(LOST);
@@ -46,7 +46,7 @@ export async function openChannel<T>(stream: CallStream, program: URL, agent: ob
 export function localChannel<T>(program: URL, agent1: object, agent2: object): [Channel<T>, Channel<T>] {
   const first = startChild<T>(program, agent1);
   try {
-    const second = startChild<T>(program, agent2, first.socket);
+    const second = startChild<T>(program, agent2, { socket: first.socket });
     return [channelOf(first, true, () => second.end(LOST)), channelOf(second, true, () => first.end(LOST))];
   } catch (error) {
     first.end(CLOSED);

@@ -5,8 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { connectCalls, type Message, type Remote } from './remote.ts';
 import type { Secret } from './tls.ts';
 
-/** The child's file descriptor of the link. */
+/** The child's file descriptors of the link and of a client's socket. */
 export const LINK_FD = 4;
+export const CLIENT_FD = 5;
 
 /** The first message to a child. Without a `secret` the link does not leave this machine. */
 export interface Start {
@@ -28,16 +29,23 @@ const EXIT_MS = 5_000;
 const GROUP_MS = 1_000;
 const LOOK_MS = 10;
 
-/** The child takes `link` over. Without one it gets a new socket pair. Throws if no process can be started. */
-export function startChild<T>(program: URL, agent: object, link?: Socket, secret?: Secret): Child<T> {
+interface Ends extends Start {
+  /** the link, which the child takes over; absent: a new socket pair */
+  socket?: Socket;
+  /** a socket that the child shares with the agent; the agent stops reading it */
+  client?: Socket | undefined;
+}
+
+/** `agent`: the methods that the child may call, or a promise of them. Throws if no process can be started. */
+export function startChild<T>(program: URL, agent: object, { socket, secret, client }: Ends = {}): Child<T> {
   const child = fork(program, {
     execArgv: [],
     cwd: '/',
     detached: true,
     serialization: 'advanced',
-    stdio: ['ignore', 'ignore', 'pipe', 'ipc', link ?? 'pipe'],
+    stdio: ['ignore', 'ignore', 'pipe', 'ipc', socket ?? 'pipe', client ?? 'ignore'],
   }).on('error', () => undefined);
-  link?.destroy();
+  socket?.destroy();
   const { pid } = child;
   if (pid === undefined)
     throw new Error('cannot start a process for the copy: check the limits of the agent');

@@ -8,7 +8,8 @@ export interface Secret {
   isServer: boolean;
 }
 
-const HANDSHAKE_MS = 30_000;
+/** The other host may have to prepare a volume before it starts its child. */
+const HANDSHAKE_MS = 120_000;
 /** OpenSSL takes a pre-shared key only with a suite that uses SHA-256. */
 const SUITE = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256', allowHalfOpen: true } as const;
 

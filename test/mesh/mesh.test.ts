@@ -156,7 +156,13 @@ describe('strangers', () => {
 async function createIntruder(mesh: string): Promise<Libp2p> {
   const { seed } = generateKeys('ed25519');
   const gossip = createGossip(() => Promise.reject(new Error('not here')));
-  const node = await createNode({ seed, mesh, listen: { address: '127.0.0.1', port: 0 }, gossip });
+  const node = await createNode({
+    expected: new Map(),
+    seed,
+    mesh,
+    listen: { address: '127.0.0.1', port: 0 },
+    gossip,
+  });
   await node.start();
   return node;
 }
