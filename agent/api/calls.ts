@@ -125,6 +125,9 @@ export const CALLS: Record<string, Call> = {
   volumeData: forAdmins('read or write the volumes of other hosts', ({ engine }, request, stream) =>
     serveVolumeData(engine, request, stream),
   ),
+  mirror: forAdmins('copy volumes to other hosts', async (context, request, stream) =>
+    (await import('../mirror/serve.ts')).serveMirrorCall(started(context), request, stream),
+  ),
   moveVolume: forAdmins('move the volumes of other hosts', ({ moveVolume }, request, stream, caller, by) =>
     serveMoveVolume((wanted) => moveVolume(wanted, { by, caller: caller.name }), request, stream),
   ),

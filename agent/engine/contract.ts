@@ -72,6 +72,16 @@ export interface VolumeFreeze {
   release(): Promise<void>;
 }
 
+/** All writers of some volumes stand still, for a moment. */
+export interface BriefFreeze {
+  /** when the first writer was told to stand still, Unix ms */
+  sinceMs: number;
+  /** Lets the writers go on. Never throws, and may be called again. */
+  thaw(): Promise<void>;
+  /** After the thaw: rejects with one line if a container may have written during the freeze. */
+  check(): Promise<void>;
+}
+
 export interface RegistryLogin {
   registry: string;
   username: string;
@@ -139,6 +149,11 @@ export interface Engine {
   volumeFolder(name: string): Promise<string>;
   /** Pauses (by default) or stops the containers of a volume. Rejects with one line if that is impossible. */
   freezeVolume(name: string, means?: FreezeMeans): Promise<VolumeFreeze>;
+  /**
+   * Freezes the cgroups of the containers that write these volumes; they thaw soon after `limitMs` even if the agent
+   * dies (rule M6). One such freeze at a time. Null or absent: the cgroups are out of reach, so use `freezeVolume`.
+   */
+  freezeWriters?(volumes: readonly string[], limitMs: number): Promise<BriefFreeze | null>;
   /** Lists the running containers that write these volumes, of any owner. Absent: the engine cannot tell. */
   writers?(volumes: readonly string[]): Promise<Writer[]>;
   /** Tells for each path at which a container would get a volume without a name whether that outlives updates. Empty if the image is not here. */

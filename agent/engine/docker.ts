@@ -134,6 +134,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     removeVolume: (name) => removeVolume(connection, owner, name, timing.removeMs),
     volumeFolder: (name) => volumeFolder(connection, name, owner, timing.createMs),
     freezeVolume: freezes.freeze,
+    freezeWriters: freezes.freezeWriters,
     dial: dialDocker(target),
     async close() {
       await settledWithin(freezes.close(), timing.callMs);

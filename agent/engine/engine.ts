@@ -9,6 +9,7 @@ import { TIMING } from './timing.ts';
 import { readEngineUrl } from './url.ts';
 
 export type {
+  BriefFreeze,
   ContainerUsage,
   Engine,
   EngineOptions,

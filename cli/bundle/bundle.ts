@@ -19,6 +19,7 @@ export const PROGRAMS = [
   'agent/domains/acme/worker',
   'agent/engine/docker/mesh-socket/keeper',
   'agent/engine/docker/watchdog',
+  'agent/mirror/program',
 ];
 
 /** Files that programs start or read. */

@@ -32,7 +32,7 @@ export async function launchApart(
  * Returns the container of this engine that the agent runs in, or null. Docker mounts /etc/hostname from a folder
  * that is named after the container's id.
  */
-async function ownContainer(
+export async function ownContainer(
   connection: Connection,
   ms: number,
 ): Promise<{ Id: string; Image: string } | null> {

@@ -43,7 +43,7 @@ export function readCgroup(id: string, main: MainProcess, root = ''): Counters |
 }
 
 /** The container's group for each controller; that of v2 is ''. The drivers name it `ID` or `docker-ID.scope`. */
-function groupsOf(id: string, lines: string): Map<string, string> {
+export function groupsOf(id: string, lines: string): Map<string, string> {
   const groups = new Map<string, string>();
   for (const [, controllers = '', path = ''] of lines.matchAll(/^\d+:([^:]*):(.*)$/gm)) {
     const at = path.indexOf(id);

@@ -2,11 +2,18 @@
 
 import { fileURLToPath } from 'node:url';
 import type { ObservedContainer, VolumePlan } from '../../../protocol/engine.ts';
-import { DEFAULT_GRACE_MS, type FreezeMeans, StartBlocked, type VolumeFreeze } from '../contract.ts';
+import {
+  type BriefFreeze,
+  DEFAULT_GRACE_MS,
+  type FreezeMeans,
+  StartBlocked,
+  type VolumeFreeze,
+} from '../contract.ts';
 import { isOurs, type Labels, type Owner } from '../owner.ts';
 import { delay } from '../pace.ts';
 import type { Timing } from '../timing.ts';
-import { launchApart } from './apart.ts';
+import { launchApart, ownContainer } from './apart.ts';
+import { freezeGroups, freezerOf } from './cgroup-freezer.ts';
 import { CallFailed, type Connection, type DockerTarget, isStatus } from './connection.ts';
 import { type HeldList, heldList, readHeld } from './held.ts';
 import type { Observer } from './observe.ts';
@@ -22,6 +29,7 @@ interface Listed {
 
 export interface Freezes {
   freeze(volume: string, means?: FreezeMeans): Promise<VolumeFreeze>;
+  freezeWriters(volumes: readonly string[], limitMs: number): Promise<BriefFreeze | null>;
   /** throws StartBlocked if one of these volumes is being copied */
   refuse(volumes: readonly VolumePlan[]): void;
   /** A freeze waits for the starts that are under way, since the engine does not list their containers yet. */
@@ -53,6 +61,8 @@ interface Freezer extends Parts {
   starts: Map<Promise<unknown>, string[]>;
   /** when containers were told to stop for a copy: Unix ms, by id */
   halted: Map<string, number>;
+  /** resolves when the last brief freeze is over */
+  brief?: Promise<void>;
   isClosing?: true;
 }
 
@@ -68,6 +78,7 @@ export function volumeFreezes(parts: Parts): Freezes {
   const { frozen, starts, halted } = freezer;
   return {
     freeze: (volume, means = 'pause') => freeze(freezer, volume, means),
+    freezeWriters: (volumes, limitMs) => freezeWriters(freezer, volumes, limitMs),
     refuse(volumes) {
       const found = volumes.find(({ name }) => frozen.has(name));
       if (found) throw new StartBlocked(`waits until ${found.name} is copied`);
@@ -106,7 +117,9 @@ async function resume(freezer: Freezer): Promise<void> {
 }
 
 async function freeze(freezer: Freezer, volume: string, means: FreezeMeans): Promise<VolumeFreeze> {
-  const { frozen, starts, list, observer } = freezer;
+  const { frozen, list, observer } = freezer;
+  // A move must not fail because a standby is being taken just now.
+  if (frozen.has(volume)) await freezer.brief;
   if (frozen.has(volume)) throw new CallFailed(`volume ${volume} is being copied already`);
   const own = new Set<string>();
   const lapses = list.lapses();
@@ -125,7 +138,7 @@ async function freeze(freezer: Freezer, volume: string, means: FreezeMeans): Pro
   };
   frozen.set(volume, release);
   const check = async (): Promise<void> => {
-    const users = await usersOf(freezer, volume, means);
+    const users = await usersOf(freezer, [volume], means);
     const still = new Set(users.filter(({ State }) => State === 'paused').map(({ Id }) => Id));
     const isStill =
       means === 'stop'
@@ -136,8 +149,8 @@ async function freeze(freezer: Freezer, volume: string, means: FreezeMeans): Pro
     if (!isStill) throw new CallFailed(`a task with ${volume} was changed meanwhile: try again`);
   };
   try {
-    await Promise.allSettled([...starts].flatMap(([start, names]) => (names.includes(volume) ? start : [])));
-    const users = await usersOf(freezer, volume, means);
+    await startsWith(freezer, [volume]);
+    const users = await usersOf(freezer, [volume], means);
     const active = users.filter(({ State }) => means === 'stop' || State !== 'paused');
     for (const { Id } of active) own.add(Id);
     const results = await Promise.allSettled(active.map((user) => hold(freezer, user, means)));
@@ -153,25 +166,100 @@ async function freeze(freezer: Freezer, volume: string, means: FreezeMeans): Pro
   return { check, commit, release };
 }
 
-/**
- * Lists the containers that a freeze concerns: a pause those that write the volume, a stop all that mount it. Throws
- * if shoal did not start one of them.
- */
-async function usersOf(freezer: Freezer, volume: string, means: FreezeMeans): Promise<Listed[]> {
-  const { connection, timing, owner } = freezer;
-  const listed = await connection.call<Listed[]>('list containers', timing.callMs, (docker) =>
-    docker.listContainers(),
+const startsWith = ({ starts }: Freezer, volumes: readonly string[]): Promise<unknown> =>
+  Promise.allSettled(
+    [...starts].flatMap(([start, names]) => (names.some((name) => volumes.includes(name)) ? start : [])),
   );
-  const users = listed.filter(({ Mounts }) =>
+
+/** Docker does not learn of this freeze, so health checks keep their pace (rule M6). */
+async function freezeWriters(
+  freezer: Freezer,
+  volumes: readonly string[],
+  limitMs: number,
+): Promise<BriefFreeze | null> {
+  const { connection, timing, frozen, observer } = freezer;
+  // Nothing would thaw the groups if the agent's own container were killed.
+  if (await ownContainer(connection, timing.callMs)) return null;
+  const busy = volumes.find((volume) => frozen.has(volume));
+  if (busy !== undefined) throw new CallFailed(`volume ${busy} is being copied already`);
+  const over = Promise.withResolvers<void>();
+  const undo: (() => void)[] = [over.resolve, ...volumes.map((volume) => () => frozen.delete(volume))];
+  const thaw = async (): Promise<void> => {
+    for (const step of undo.splice(0).reverse()) step();
+  };
+  freezer.brief = over.promise;
+  for (const volume of volumes) frozen.set(volume, thaw);
+  try {
+    await startsWith(freezer, volumes);
+    const users = await usersOf(freezer, volumes, 'pause');
+    const found = await Promise.all(
+      users.filter(({ State }) => State !== 'paused').map((user) => groupOf(freezer, user)),
+    );
+    const files = found.flatMap(({ file }) => file ?? []);
+    if (files.length < found.length) return await thaw().then(() => null);
+    // A health check that begins during the freeze fails.
+    for (const { id, health } of found) {
+      observer.pauses.begin(id, health);
+      undo.push(() => observer.pauses.end(id));
+    }
+    const groups = await freezeGroups(files, limitMs);
+    let wasStill = false;
+    undo.push(() => {
+      wasStill = groups.thaw();
+    });
+    const check = async (): Promise<void> => {
+      const after = await listUsers(freezer, volumes, 'pause');
+      // Starts of shoal's containers have waited for the thaw, and may have happened since.
+      const isKnown = ({ Id, State, Labels }: Listed): boolean =>
+        users.find((user) => user.Id === Id)?.State === State ||
+        (isOurs(freezer.owner, Labels) && !users.some((user) => user.Id === Id));
+      if (!wasStill || !after.every(isKnown))
+        throw new CallFailed(`a task with ${volumes.join(', ')} was changed meanwhile: try again`);
+    };
+    return { sinceMs: groups.sinceMs, thaw, check };
+  } catch (error) {
+    await thaw();
+    throw error;
+  }
+}
+
+async function groupOf({ connection, timing, observer }: Freezer, user: Listed) {
+  const { health } = await observer.ours(nameOf(user));
+  const { State } = await connection.call<{ State: { Pid: number } }>(
+    'inspect a container',
+    timing.callMs,
+    (docker) => docker.getContainer(user.Id).inspect(),
+  );
+  return { id: user.Id, health, file: freezerOf(user.Id, State.Pid) };
+}
+
+/** Returns those of the volumes that make a container a user: for a pause it must write them, for a stop only mount them. */
+const usedBy = ({ Mounts }: Listed, volumes: readonly string[], means: FreezeMeans): string[] =>
+  volumes.filter((volume) =>
     Mounts.some(
       ({ Type, Name, Source, RW }) =>
         (Type === 'volume' ? Name : Source) === volume && (RW || means === 'stop'),
     ),
   );
-  const foreign = users.find(({ Labels }) => !isOurs(owner, Labels));
+
+async function listUsers(
+  { connection, timing }: Freezer,
+  volumes: readonly string[],
+  means: FreezeMeans,
+): Promise<Listed[]> {
+  const listed = await connection.call<Listed[]>('list containers', timing.callMs, (docker) =>
+    docker.listContainers(),
+  );
+  return listed.filter((one) => usedBy(one, volumes, means).length > 0);
+}
+
+/** Lists the containers that a freeze concerns. Throws if shoal did not start one of them. */
+async function usersOf(freezer: Freezer, volumes: readonly string[], means: FreezeMeans): Promise<Listed[]> {
+  const users = await listUsers(freezer, volumes, means);
+  const foreign = users.find(({ Labels }) => !isOurs(freezer.owner, Labels));
   if (!foreign) return users;
   throw new CallFailed(
-    `container ${nameOf(foreign)}, which shoal did not start, uses ${volume}: stop it first`,
+    `container ${nameOf(foreign)}, which shoal did not start, uses ${usedBy(foreign, volumes, means)[0]}: stop it first`,
   );
 }
 

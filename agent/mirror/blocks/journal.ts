@@ -1,0 +1,117 @@
+/**
+ * The journal of a standby: new blocks wait here until their copy is whole (rule M2). A record is a block's sum, its
+ * length, and its data.
+ */
+import { closeSync, fstatSync, fsyncSync, openSync, rmSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
+import { dataIn, journalIn } from '../home.ts';
+import { readAll, writeAll } from './frames.ts';
+import { readIndex } from './index-file.ts';
+import { lock } from './lock.ts';
+import { blocksWithData, Patcher, removeAll } from './patch.ts';
+import { placeOf } from './scan.ts';
+import { type Block, changedBlocks, HOLE, SUM_CHARS } from './sums.ts';
+import type { Change, Tree } from './tree.ts';
+
+const HEAD = SUM_CHARS + 4;
+const NO_DATA = Buffer.alloc(0);
+const PATH_MAX = 4_096;
+
+export class Journal {
+  /** the room that the copy will need when this journal is applied, at most */
+  growth = 0;
+  private readonly home: string;
+  private readonly tree: Tree;
+  private readonly fd: number;
+
+  constructor(home: string, number: number, tree: Tree) {
+    this.home = home;
+    this.tree = tree;
+    rmSync(journalIn(home, number), { force: true });
+    this.fd = openSync(journalIn(home, number), 'wx', 0o600);
+  }
+
+  apply(change: Change, data: Buffer): void {
+    // A change that cannot be made must fail now, while the former copy is still whole.
+    if (placeOf(dataIn(this.home), change.path).length >= PATH_MAX)
+      throw new Error(`a path in ${change.path.slice(1, 60)}… is too long for the copy: shorten it`);
+    let at = 0;
+    for (const { sum, length, wasHole } of blocksWithData(this.tree.apply(change), data)) {
+      const head = Buffer.alloc(HEAD);
+      head.write(sum, 'latin1');
+      head.writeUInt32LE(length, SUM_CHARS);
+      writeAll(this.fd, head);
+      writeAll(this.fd, data.subarray(at, at + length));
+      at += length;
+      if (wasHole) this.growth += length;
+    }
+  }
+
+  sync(): void {
+    fsyncSync(this.fd);
+  }
+
+  close(): void {
+    closeSync(this.fd);
+  }
+}
+
+/** Turns the folder from the copy before into the copy with this number. Works also after it was cut off at any point. */
+export async function applyJournal(home: string, number: number): Promise<void> {
+  const unlock = await lock(home, 'patch');
+  try {
+    for (const _ of patchSteps(home, number));
+  } finally {
+    unlock();
+  }
+}
+
+/**
+ * Yields after each change. The changes come from comparing the two indexes, not from the order of arrival: a repeated
+ * write could otherwise go through a link that a later change has made.
+ */
+export function* patchSteps(home: string, number: number): Generator<void> {
+  const [tree, wanted] = [readIndex(home, number - 1), readIndex(home, number)];
+  const fd = openSync(journalIn(home, number), 'r');
+  const patcher = new Patcher(dataIn(home), tree);
+  try {
+    const dataOf = blockReader(fd, journalIn(home, number));
+    for (const change of tree.removals((path) => wanted.get(path)?.entry))
+      yield patcher.apply(change, NO_DATA);
+    for (const [path, { entry, sums }] of wanted.walk()) {
+      const former = tree.get(path)?.entry;
+      // An earlier try may have made the entry.
+      if (!former) removeAll(placeOf(dataIn(home), path));
+      if (!isDeepStrictEqual(former, entry)) yield patcher.apply({ kind: 'put', path, entry }, NO_DATA);
+      const known = tree.get(path)?.sums;
+      if (!sums || !known) continue;
+      for (const stripe of new Set([...sums.keys(), ...known.keys()])) {
+        if (known.get(stripe) === sums.get(stripe)) continue;
+        const data = dataOf(changedBlocks(entry.size, stripe, known.get(stripe), sums.get(stripe)));
+        yield patcher.apply({ kind: 'stripe', path, stripe, sums: sums.get(stripe) ?? '' }, data);
+      }
+    }
+    patcher.sync(true);
+  } finally {
+    patcher.close();
+    closeSync(fd);
+  }
+}
+
+/** Returns a function that reads the data of blocks by their sums. */
+function blockReader(fd: number, file: string): (blocks: readonly Block[]) => Buffer {
+  const places = new Map<string, number>();
+  const head = Buffer.alloc(HEAD);
+  const { size } = fstatSync(fd);
+  for (let at = 0; at < size && readAll(fd, head, at); at += HEAD + head.readUInt32LE(SUM_CHARS))
+    places.set(head.toString('latin1', 0, SUM_CHARS), at + HEAD);
+  return (blocks) => {
+    const parts = blocks.flatMap(({ sum, length }) => {
+      if (sum === HOLE) return [];
+      const [at, part] = [places.get(sum), Buffer.allocUnsafe(length)];
+      if (at === undefined || !readAll(fd, part, at)) throw new Error(`${file} is damaged`);
+      return part;
+    });
+    return Buffer.concat(parts);
+  };
+}

@@ -1,0 +1,86 @@
+/** Lists and describes the entries of a folder, as tar does: without sockets, and without following symbolic links. */
+import { type BigIntStats, constants, lstatSync, readdirSync, readlinkSync } from 'node:fs';
+import { codeOf, getXattr, xattrNames } from './linux.ts';
+import type { Entry, Shape } from './tree.ts';
+
+export interface Found extends Shape {
+  stamp: string;
+  /** the room that a file's data takes */
+  bytes: number;
+}
+
+/** Joins a folder of this host and a path of the index. */
+export const placeOf = (folder: string, path: string): Buffer =>
+  Buffer.concat([Buffer.from(folder), Buffer.from(path, 'latin1')]);
+
+export const stampOf = ({ ino, size, ctimeNs }: BigIntStats): string => `${ino}:${size}:${ctimeNs}`;
+
+/** True for the errors of an entry that a running task has removed or replaced since it was listed. */
+export const isGone = (error: unknown): boolean =>
+  ['ENOENT', 'ENOTDIR', 'ELOOP', 'EINVAL', 'ENXIO', 'ENODATA', 'ESTALE'].includes(codeOf(error));
+
+/** Null for a socket. */
+export function shapeOf(place: Buffer, stats: BigIntStats): Shape | null {
+  const type = Number(stats.mode) & constants.S_IFMT;
+  if (type === constants.S_IFREG) return { kind: 'file', target: '' };
+  if (type === constants.S_IFDIR) return { kind: 'folder', target: '' };
+  if (type === constants.S_IFLNK) return { kind: 'symlink', target: readlinkSync(place, 'latin1') };
+  return type === constants.S_IFSOCK ? null : { kind: 'node', target: `${type}:${stats.rdev}` };
+}
+
+/** Lists each folder before its entries. `onGone` hears of entries that vanish meanwhile; `onEntry` may throw to end the scan. */
+export function scan(
+  folder: string,
+  onGone: (path: string) => void,
+  onEntry?: () => void,
+): Map<string, Found> {
+  const found = new Map<string, Found>();
+  const firstNames = new Map<string, string>();
+  const waiting = [''];
+  const look = (path: string): void => {
+    const place = placeOf(folder, path);
+    const stats = lstatSync(place, { bigint: true });
+    const shape = shapeOf(place, stats);
+    if (shape?.kind === 'folder')
+      for (const name of readdirSync(place, 'latin1').sort().reverse()) waiting.push(`${path}/${name}`);
+    else if (path === '') throw new Error(`${folder} is no folder: copy the file to its host yourself`);
+    else if (shape && stats.nlink > 1n) {
+      const inode = `${stats.dev}:${stats.ino}`;
+      const target = firstNames.get(inode);
+      if (target !== undefined) return void found.set(path, { kind: 'link', target, stamp: '', bytes: 0 });
+      firstNames.set(inode, path);
+    }
+    const bytes = shape?.kind === 'file' ? Math.min(Number(stats.size), Number(stats.blocks) * 512) : 0;
+    if (shape) found.set(path, { kind: shape.kind, target: shape.target, stamp: stampOf(stats), bytes });
+  };
+  for (let path = waiting.pop(); path !== undefined; path = waiting.pop()) {
+    onEntry?.();
+    try {
+      look(path);
+    } catch (error) {
+      if (!isGone(error)) throw error;
+      if (path === '') throw new Error(`${folder} is missing: is its disk mounted?`);
+      onGone(path);
+    }
+  }
+  return found;
+}
+
+export function bytesOf(found: Iterable<Found>): number {
+  let bytes = 0;
+  for (const one of found) bytes += one.bytes;
+  return bytes;
+}
+
+export const describe = (place: Buffer, stats: BigIntStats, { kind, target }: Shape): Entry => ({
+  kind,
+  target,
+  size: kind === 'file' ? Number(stats.size) : 0,
+  mode: Number(stats.mode) & 0o7777,
+  uid: Number(stats.uid),
+  gid: Number(stats.gid),
+  mtime: String(stats.mtimeNs),
+  xattrs: xattrNames(place).map((name) => [name, getXattr(place, name)]),
+  stamp: '',
+  origin: '',
+});

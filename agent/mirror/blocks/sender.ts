@@ -1,0 +1,200 @@
+/** The sending end of a mirror. After a method has thrown, the sender is of no more use. */
+import { closeSync } from 'node:fs';
+import type { Duplex } from 'node:stream';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import { roomIn } from '../../engine/writing.ts';
+import { Batch, framesFrom, type Message, OUT_OF_ORDER, piecesOf, writeAll } from './frames.ts';
+import { openNameless } from './linux.ts';
+import { bytesOf, type Found, scan } from './scan.ts';
+import { isChanged, refuseEmpty, type Source, type Step, sourceOf, stepsOf } from './source.ts';
+import { Tree } from './tree.ts';
+
+export interface Progress {
+  /** sent since the mirror was opened */
+  bytes: number;
+  /** of the files that this pass has to look at */
+  doneBytes: number;
+  totalBytes: number;
+}
+
+export interface SenderOptions {
+  folders: string[];
+  bytesPerSecond?: number | undefined;
+}
+
+const PROGRESS_MS = 200;
+
+const ignore = (): void => undefined;
+
+function refuseGone(path: string): never {
+  const name = Buffer.from(path.slice(1), 'latin1').toString();
+  throw new Error(`${name} changed while the tasks stood still: stop the other program that writes there`);
+}
+
+class TooLate extends Error {}
+
+export class Sender {
+  private readonly link: Duplex;
+  private readonly options: SenderOptions;
+  private readonly onProgress: (progress: Progress) => void;
+  private readonly frames: ReturnType<typeof framesFrom>;
+  private readonly batch = new Batch();
+  private readonly progress: Progress = { bytes: 0, doneBytes: 0, totalBytes: 0 };
+  /** `isKept`: the copy is a standby, which may be all that is left of the data */
+  private readonly sources: (Source & { isKept: boolean })[] = [];
+  /** the receiver's next message, which comes early if the receiver fails */
+  private answer: Promise<Message> | undefined;
+  private failure: unknown;
+  private spool: number | undefined;
+  private cloned: { at: number; steps: Iterable<Step> }[] = [];
+  private toldAt = 0;
+  /** when the bandwidth limit allows the next write */
+  private freeAt = 0;
+
+  constructor(link: Duplex, options: SenderOptions, onProgress: (progress: Progress) => void) {
+    this.link = link;
+    this.options = options;
+    this.onProgress = onProgress;
+    this.frames = framesFrom(link);
+  }
+
+  /** Gets the indexes of the copies, and returns the size of the volumes. Throws if the receiver has no room. */
+  async open(): Promise<number> {
+    const bytes = this.options.folders.map((folder) => bytesOf(scan(folder, ignore).values()));
+    this.batch.add({ kind: 'sizes', bytes });
+    await this.write(this.batch.take());
+    for (const folder of this.options.folders) {
+      const first = await this.read();
+      if (first.kind !== 'index') throw new Error(OUT_OF_ORDER);
+      const tree = new Tree(first.key);
+      for (let next = await this.read(); next.kind !== 'done'; next = await this.read()) {
+        if (next.kind !== 'put' && next.kind !== 'stripe') throw new Error(OUT_OF_ORDER);
+        tree.apply(next);
+      }
+      this.sources.push({ ...sourceOf(folder, tree), isKept: first.isKept });
+    }
+    this.listen();
+    return bytes.reduce((sum, one) => sum + one, 0);
+  }
+
+  /** Sends what has changed. `isStill`: nothing writes to the folders. */
+  async send(isStill: boolean): Promise<void> {
+    const onGone = isStill ? refuseGone : ignore;
+    for (const [at, found] of this.scanAll(onGone).entries())
+      await this.sendSteps(at, stepsOf(this.sources[at]!, found, onGone));
+  }
+
+  /** Puts what has changed aside while the tasks are frozen, without using the network (rule M5). False if that takes too long. */
+  capture(limitMs: number): boolean {
+    const deadline = performance.now() + limitMs;
+    const checkTime = (): void => {
+      if (performance.now() > deadline) throw new TooLate();
+    };
+    const spool = openSpool(this.sources[0]!.folder);
+    this.spool = spool;
+    const batch = new Batch();
+    try {
+      for (const [at, found] of this.scanAll(refuseGone, checkTime).entries()) {
+        batch.add({ kind: 'volume', at });
+        for (const { change, data, doneBytes = 0, later } of stepsOf(this.sources[at]!, found, refuseGone)) {
+          if (later) this.cloned.push({ at, steps: later });
+          if (change && batch.add(change, data)) writeAll(spool, batch.take());
+          this.progress.doneBytes += doneBytes;
+          checkTime();
+        }
+      }
+      writeAll(spool, batch.take());
+      return true;
+    } catch (error) {
+      this.closeSpool();
+      if (error instanceof TooLate) return false;
+      throw error;
+    }
+  }
+
+  /** Sends what was captured, and waits until the receiver has synced the pass. Returns all bytes sent so far. */
+  async end(takenAtMs: number | null): Promise<number> {
+    await this.write(this.batch.take());
+    if (this.spool !== undefined) for (const piece of piecesOf(this.spool)) await this.write(piece);
+    this.closeSpool();
+    for (const { at, steps } of this.cloned.splice(0)) await this.sendSteps(at, steps);
+    this.batch.add({ kind: 'end', takenAtMs });
+    await this.write(this.batch.take());
+    if ((await this.answer)?.kind !== 'done') throw new Error(OUT_OF_ORDER);
+    this.listen();
+    this.onProgress({ ...this.progress });
+    return this.progress.bytes;
+  }
+
+  private closeSpool(): void {
+    if (this.spool !== undefined) closeSync(this.spool);
+    this.spool = undefined;
+  }
+
+  private scanAll(onGone: (path: string) => void, onEntry?: () => void): Map<string, Found>[] {
+    Object.assign(this.progress, { doneBytes: 0, totalBytes: 0 });
+    return this.sources.map((source) => {
+      const found = scan(source.folder, onGone, onEntry);
+      if (source.isKept) refuseEmpty(source);
+      for (const [path, one] of found)
+        if (isChanged(source, path, one)) this.progress.totalBytes += one.bytes;
+      return found;
+    });
+  }
+
+  private async sendSteps(at: number, steps: Iterable<Step>): Promise<void> {
+    this.batch.add({ kind: 'volume', at });
+    for (const { change, data, doneBytes = 0, later } of steps) {
+      if (later) await this.sendSteps(at, later);
+      if (change && this.batch.add(change, data)) await this.write(this.batch.take());
+      this.progress.doneBytes += doneBytes;
+      if (performance.now() - this.toldAt >= PROGRESS_MS) await this.tell();
+    }
+  }
+
+  /** Also lets this process hear that the receiver has failed, or that its agent is gone. */
+  private async tell(): Promise<void> {
+    this.toldAt = performance.now();
+    this.onProgress({ ...this.progress });
+    await nextTurn();
+    if (this.failure) throw this.failure;
+  }
+
+  private async write(bytes: Buffer): Promise<void> {
+    const { bytesPerSecond: rate } = this.options;
+    const most = rate ? Math.ceil(rate / 10) : bytes.length;
+    for (let at = 0; at < bytes.length; at += most) {
+      const piece = bytes.subarray(at, at + most);
+      if (rate) {
+        // Time without traffic earns at most a tenth of a second.
+        this.freeAt = Math.max(this.freeAt, performance.now() - 100) + (piece.length / rate) * 1_000;
+        if (this.freeAt > performance.now()) await sleep(this.freeAt - performance.now());
+      }
+      if (!this.link.write(piece)) await roomIn(this.link);
+      this.progress.bytes += piece.length;
+      if (this.failure || performance.now() - this.toldAt >= PROGRESS_MS) await this.tell();
+    }
+  }
+
+  private async read(): Promise<Message> {
+    const { message } = (await this.frames.next()).value;
+    if (message.kind === 'failed') throw new Error(message.why);
+    return message;
+  }
+
+  private listen(): void {
+    this.answer = this.read();
+    this.answer.catch((error) => {
+      this.failure = error;
+    });
+  }
+}
+
+/** The spool lies on the volume's disk if it can, since the folder for temporary files may be in memory. */
+function openSpool(folder: string): number {
+  try {
+    return openNameless(folder);
+  } catch {
+    return openNameless('/var/tmp');
+  }
+}

@@ -1,0 +1,161 @@
+/** Mirrors of Docker volumes whose containers write all the time. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { installMirror, wholeMirror } from '../../../agent/mirror/copies.ts';
+import { openMirror, PauseTooLong } from '../../../agent/mirror/open.ts';
+import { dockerBed, plan } from '../../engine/beds.ts';
+import { TEST_IMAGE, whyNoDockerd } from '../../engine/dockerd.ts';
+import { H1, hostAround } from '../../engine/mirror/hosts.ts';
+import { isInventory, type Recorder, record } from '../../engine/record.ts';
+
+const without = whyNoDockerd();
+const volumes = ['db', 'uploads'];
+/** The database names an upload only after the upload is there. */
+const WRITER = `trap "exit 0" TERM; n=0
+  while :; do n=$((n+1)); echo $n >>/uploads/rows; usleep 500; echo $n >>/db/rows; usleep 500; done`;
+const lastRowIn = (folder: string): number =>
+  Number(fs.readFileSync(join(folder, 'rows'), 'utf8').split('\n').at(-2));
+
+describe.skipIf(without)(`a mirror of Docker volumes${without ? `: ${without}` : ''}`, () => {
+  const dir = fs.mkdtempSync(join(tmpdir(), 'shoal-mirror-docker-'));
+  const options = { volumes, host: H1, purpose: 'standby', pauseLimitMs: 60_000 } as const;
+  let bed: Awaited<ReturnType<typeof dockerBed>>;
+  let host: ReturnType<typeof hostAround>;
+  let seen: Recorder;
+  let db: string;
+
+  async function expectWriting(): Promise<void> {
+    const before = lastRowIn(db);
+    await expect.poll(() => lastRowIn(db)).toBeGreaterThan(before);
+  }
+
+  async function copySome(copier: typeof host, passes: number): Promise<void> {
+    const mirror = await openMirror(copier, options);
+    const pauses: number[] = [];
+    for (let pass = 0; pass < passes; pass += 1) {
+      const acknowledged = lastRowIn(db);
+      pauses.push((await mirror.pass('frozen')).pauseMs);
+      const wholes = await Promise.all(volumes.map((volume) => wholeMirror(copier, volume, 'standby')));
+      const [named = 0, uploaded = 0] = wholes.map((whole) => lastRowIn(whole!.folder));
+      expect(named).toBeGreaterThanOrEqual(acknowledged);
+      expect([0, 1]).toContain(uploaded - named);
+      for (const whole of wholes) whole?.release();
+    }
+    await mirror.close();
+    console.log(`pauses in ms: ${pauses.join(' ')}`);
+    await expectWriting();
+  }
+
+  const pausesSeenByDocker = async (): Promise<number> => {
+    const filters = { event: ['pause'] };
+    const events = await bed.daemon.docker.getEvents({
+      since: 1,
+      until: Math.ceil(Date.now() / 1_000),
+      filters,
+    });
+    return (await text(events)).split('\n').length - 1;
+  };
+
+  beforeAll(async () => {
+    bed = await dockerBed();
+    host = hostAround(bed.open(), dir, H1);
+    seen = record(host.engine);
+    await seen.until('inventory', isInventory);
+    const container = plan('app.1', WRITER, {
+      volumes: volumes.map((name) => ({ name, mayCreate: true })),
+      options: {
+        HostConfig: { Mounts: volumes.map((name) => ({ Type: 'volume', Source: name, Target: `/${name}` })) },
+        Healthcheck: { Test: ['CMD', 'true'], Interval: 2e8, Timeout: 3e10, Retries: 1 },
+      },
+    });
+    host.engine.perform({ op: 'start', container });
+    await seen.until('start', (event) => event.event === 'started');
+    db = await host.engine.volumeFolder('db');
+    await expect.poll(() => lastRowIn(db)).toBeGreaterThan(0);
+  });
+
+  afterAll(async () => {
+    await host?.engine.close();
+    await bed?.close();
+    fs.rmSync(dir, { recursive: true, force: true });
+  });
+
+  it('takes both volumes in one freeze, of which Docker knows nothing (rules M3, M6)', async () => {
+    await copySome(host, 15);
+    expect(await pausesSeenByDocker()).toBe(0);
+  });
+
+  it('keeps a task healthy whose check fails during a freeze', async () => {
+    const freeze = await host.engine.freezeWriters?.(volumes, 60_000);
+    const health = async () => (await bed.daemon.docker.getContainer('app.1').inspect()).State.Health?.Status;
+    await expect
+      .poll(health, { timeout: 10_000 })
+      .toBe('unhealthy')
+      .catch(() => console.log('the check was frozen too'));
+    await freeze?.thaw();
+    await freeze?.check();
+    await expect.poll(health).toBe('healthy');
+    expect(seen.events.filter((event) => JSON.stringify(event).includes('"unhealthy"'))).toEqual([]);
+  });
+
+  it('thaws and keeps the former copy if the pause is too long (rule M5)', async () => {
+    const former = await wholeMirror(host, 'db', 'standby');
+    former?.release();
+    const mirror = await openMirror(host, { ...options, pauseLimitMs: 0 });
+    await expect(mirror.pass('frozen')).rejects.toThrow(PauseTooLong);
+    await expectWriting();
+    const whole = await wholeMirror(host, 'db', 'standby');
+    expect(whole?.takenAtMs).toBe(former?.takenAtMs);
+    whole?.release();
+  });
+
+  it.each([
+    ['SIGKILL', 600_000],
+    ['SIGSTOP', 2_000],
+  ] as const)('thaws if the agent gets %s during the freeze (rule M6)', async (signal, limitMs) => {
+    const program = join(import.meta.dirname, 'mirror-freezer.ts');
+    const agent = spawn(process.execPath, [program, bed.daemon.url, String(limitMs)], {
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
+    try {
+      await once(agent.stdout, 'data');
+      agent.kill(signal);
+      await expectWriting();
+    } finally {
+      agent.kill('SIGKILL');
+    }
+  });
+
+  it('pauses by Docker where the cgroups are out of reach', async () => {
+    await copySome({ ...host, engine: { ...host.engine, freezeWriters: async () => null } }, 2);
+    expect(await pausesSeenByDocker()).toBeGreaterThan(0);
+  });
+
+  it('refuses a volume that a container of somebody else writes', async () => {
+    const HostConfig = { Binds: ['uploads:/uploads'] };
+    const other = await bed.daemon.docker.createContainer({
+      name: 'other',
+      Image: TEST_IMAGE,
+      Cmd: ['sleep', '1000'],
+      HostConfig,
+    });
+    await other.start();
+    const mirror = await openMirror(host, options);
+    await expect(mirror.pass('frozen')).rejects.toThrow(
+      'container other, which shoal did not start, uses uploads',
+    );
+    await other.remove({ force: true });
+    await expectWriting();
+  });
+
+  it('becomes a Docker volume', async () => {
+    await installMirror(host, 'db', 'standby', { as: 'taken' });
+    const { Mountpoint } = await bed.daemon.docker.getVolume('taken').inspect();
+    expect(lastRowIn(Mountpoint)).toBeGreaterThan(0);
+  });
+});
