@@ -32,9 +32,8 @@ let shoal: string;
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'shoal-root-'));
   shoal = join(root, 'cli/shoal');
-  cpSync(join(ROOT, 'cli'), join(root, 'cli'), { recursive: true });
-  cpSync(join(ROOT, 'protocol'), join(root, 'protocol'), { recursive: true });
-  cpSync(join(ROOT, 'package.json'), join(root, 'package.json'));
+  for (const path of ['cli', 'protocol', 'agent/system/calendar.ts', 'package.json'])
+    cpSync(join(ROOT, path), join(root, path), { recursive: true });
   for (const program of PROGRAMS.filter((path) => path.startsWith('agent/'))) plant(`${program}.ts`, '');
   plant('agent/main.ts', AGENT);
 });

@@ -1,8 +1,8 @@
-/** Breaks a mesh with a scheduled job by hand. */
+/** Breaks a mesh with a scheduled job or a target of alerts by hand. */
 import { ownerBody } from '../../../protocol/records/table.ts';
 import { writeRow } from '../../../protocol/records/write.ts';
-import type { Host } from '../../../sim/machine/host.ts';
-import { deploy, type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
+import { cutPower, type Host } from '../../../sim/machine/host.ts';
+import { commandOk, deploy, type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { jobSpec } from '../../../sim/workload/schedule.ts';
 import { hostOf } from './edit.ts';
 import type { Proof } from './proof.ts';
@@ -36,5 +36,16 @@ export const SCHEDULES: Record<string, Proof> = {
       writeRow(state, 'rollout', id, 'update', { ...own, runs: [] });
     },
     says: /has not run at/,
+  },
+  'one host has each duty, and targets know of failed hosts': {
+    before: (mesh) => {
+      const value = { kind: 'webhook', url: 'https://ops.test/' };
+      commandOk(mesh, hostOf(mesh, 1), { command: 'putObject', type: 'target', name: 'ops', value });
+      runFor(mesh, 6_000);
+      cutPower(hostOf(mesh, 3));
+      runFor(mesh, 20_000);
+    },
+    doctor: (mesh) => void mesh.world.outside.received.splice(0),
+    says: /h3/,
   },
 };
