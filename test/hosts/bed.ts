@@ -14,6 +14,7 @@ import { messageOf, PLAIN_ENV, type Result, type RunOptions, run } from './run.t
 import type { AgentLaunch, Host } from './state.ts';
 import * as states from './state.ts';
 import { checkNotInUse, startTicksOf, tearDown } from './teardown.ts';
+import { diskOf, makeXfs, mountDisk } from './xfs.ts';
 
 export { BUSYBOX_IMAGE, WEB_IMAGE } from './images.ts';
 export { ok, type Result, until } from './run.ts';
@@ -33,6 +34,8 @@ export interface BedOptions {
   containerdStore?: number[];
   /** real programs whose images every host gets, under the names of the official images */
   apps?: readonly App[];
+  /** hosts whose volumes lie on xfs, in a loop file */
+  xfs?: number[];
 }
 
 /** The present state of a host. */
@@ -99,7 +102,7 @@ export interface Bed {
 
 /** Raises a bed with all hosts on and their engines answering. Remains of a crashed run with the same name are removed first. */
 export async function raiseBed(options: BedOptions): Promise<Bed> {
-  const { name = 'shoal', hosts, agents = false, flags = [], apps = [] } = options;
+  const { name = 'shoal', hosts, agents = false, flags = [], apps = [], xfs = [] } = options;
   if (!Number.isInteger(hosts) || hosts < 1 || hosts > 99) throw new Error(`${hosts} hosts: ask for 1 to 99`);
   checkNotInUse(name);
   await tearDown(name);
@@ -127,6 +130,7 @@ export async function raiseBed(options: BedOptions): Promise<Bed> {
   });
   const bed = bedOf(name);
   try {
+    for (const index of xfs) await makeXfs(diskOf(bed.host(index)));
     await network.raiseBridge(subnet);
     await allOf(indexes.map((index) => bed.raise(index)));
     const sockets = bed.hosts().map((host) => host.dockerSocket);
@@ -235,6 +239,7 @@ async function raiseHost(name: string, index: number, options: RaiseOptions): Pr
   await network.removeLink(before.subnet, index);
   const initPid = await powerOn(states.load(name), index);
   await network.joinNetwork(states.load(name), index, initPid);
+  await mountDisk(states.hostOf(before, index), initPid);
   await startEngine(states.load(name), index);
   const { agent } = states.hostStateOf(states.load(name), index);
   if (agent && withAgent) await startAgent(states.load(name), index, agent);
