@@ -1,10 +1,11 @@
 /** Reads `x-shoal` of a service: settings that only shoal knows. */
 
 import { ENGINE_SOCKET_LABEL, MESH_SOCKET_LABEL, SOCKET_LABEL } from '../../../protocol/contract/labels.ts';
+import { nearest } from '../../../protocol/contract/nearest.ts';
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, readFlag, readText, type Scope, within } from '../read/values.ts';
-import { note } from '../report.ts';
+import { note, problem } from '../report.ts';
 import { readAutoUpdate } from './auto-update.ts';
 import { addOption, honoured, type Key } from './key.ts';
 import { readSchedule, readTimeout, readTimezone } from './schedule.ts';
@@ -93,6 +94,11 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
 /** Extensions may contain anything, so an unknown setting is no mistake. */
 const UNKNOWN = `no effect here: the settings of a service are ${Object.keys(SERVICE_SETTINGS).join(', ')}`;
 
+/** A job whose schedule is ignored would run at once, and again after each end. */
+const isMeantAsSchedule = (name: string): boolean =>
+  name === 'cron' || nearest(name, ['schedule']) !== undefined;
+const NO_SCHEDULE = 'unknown key; did you mean schedule?';
+
 export const SERVICE_OWN: Key<ServiceDraft> = honoured((value, draft, scope) => {
   if (value.kind === 'scalar' && value.text === SOCKET) return setEngineSocket(draft, true);
   if (value.kind !== 'map' || value.entries.size === 0)
@@ -101,6 +107,7 @@ export const SERVICE_OWN: Key<ServiceDraft> = honoured((value, draft, scope) => 
     const inner = within(scope, name);
     const setting = Object.hasOwn(SERVICE_SETTINGS, name) ? SERVICE_SETTINGS[name] : undefined;
     if (setting) setting.read(entry.value, draft, inner);
+    else if (isMeantAsSchedule(name)) problem(scope.report, entry.keyAt, inner.key, NO_SCHEDULE);
     else note(scope.report, entry.keyAt, inner.key, UNKNOWN);
   }
 });

@@ -27,6 +27,8 @@ it.each([
   [['x-shoal: {schedule: ""}'], 'expected a cron expression'],
   [['x-shoal: {schedule: "@daily", timezone: Berlin}'], 'services.web.x-shoal.timezone: '],
   [['x-shoal: {schedule: "@daily", timeout: 60}'], 'expected a duration'],
+  [['x-shoal: {shedule: "@daily"}'], 'did you mean schedule?'],
+  [['x-shoal: {cron: "@daily"}'], 'did you mean schedule?'],
   [['x-shoal: {timeout: 1h}'], 'add schedule'],
   [[DAILY, 'restart: unless-stopped'], 'write restart: "no"'],
   [[DAILY, 'deploy: {restart_policy: {condition: any}}'], 'write condition: none'],
