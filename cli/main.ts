@@ -7,7 +7,7 @@ import { usageText } from './arguments/usage.ts';
 import { type CommandEntry, exampleText, type Job } from './commands/command.ts';
 import { COMMANDS } from './commands/index.ts';
 import { createContext, type GlobalOptions, type Io, type Reach } from './context.ts';
-import { CommandError, EXIT, UsageError } from './failure.ts';
+import { agentTooOld, CommandError, EXIT, isUnknownRoute, UsageError } from './failure.ts';
 import { escaped } from './output/harmless.ts';
 import { endNow } from './process/ending.ts';
 import { OWN, versionText } from './process/own-version.ts';
@@ -119,6 +119,7 @@ export const run = async (args: readonly string[], io: Io): Promise<number> => {
     return code;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.done : EXIT.usage;
+    if (isUnknownRoute(error)) return explain(io, agentTooOld(), globals);
     if (error instanceof CommandError || error instanceof UsageError) return explain(io, error, globals);
     throw error;
   }

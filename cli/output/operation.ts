@@ -4,7 +4,7 @@ import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import type { Envelope } from '../../protocol/contract/api.ts';
 import type { OperationLine } from '../../protocol/contract/operations.ts';
 import type { Context } from '../context.ts';
-import { CommandError, ConnectionFault } from '../failure.ts';
+import { agentTooOld, CommandError, ConnectionFault, isUnknownRoute } from '../failure.ts';
 import { endOnInterrupt } from '../process/interrupt.ts';
 import { tellDetached } from '../wait/detachable.ts';
 import { createWaitDisplay, type WaitDisplay } from '../wait/wait-display.ts';
@@ -115,17 +115,9 @@ async function cancel(context: Context, operation: string | null): Promise<void>
   }
 }
 
-/** The agent is older than the route that was asked for. */
-export class AgentTooOld extends CommandError {}
-
 /** Explains an agent without the route and, if the operation has an `id` already, a broken connection. */
 export function explained(error: CommandError, id: string | null): CommandError {
-  if (id === null && error.code === 'NOT_FOUND' && error.message.endsWith('there is no such endpoint'))
-    return new AgentTooOld({
-      code: error.code,
-      message:
-        'the agent of this host is too old for this command: upgrade it with `shoal host upgrade`, or ask another host with -H',
-    });
+  if (id === null && isUnknownRoute(error)) return agentTooOld();
   if (id === null || !(error instanceof ConnectionFault)) return error;
   return new CommandError({
     code: 'UNREACHABLE',

@@ -8,8 +8,8 @@ import {
   stayingLines,
 } from '../../protocol/contract/moves.ts';
 import { type Context, sayJson, show } from '../context.ts';
-import { CommandError, EXIT } from '../failure.ts';
-import { AgentTooOld, showOperation } from '../output/operation.ts';
+import { AgentTooOld, CommandError, EXIT } from '../failure.ts';
+import { showOperation } from '../output/operation.ts';
 import { span } from '../output/output.ts';
 import { watchDrain } from './drain-watch.ts';
 import type { WaitOptions } from './settle.ts';

@@ -153,15 +153,13 @@ describe('a one-off command', () => {
   });
 });
 
-it('both commands name an agent that is too old for them', async () => {
+it('commands name an agent that is too old for them', async () => {
   const old = await startFakeAgent({
     'POST /run': () => refuse('NOT_FOUND', 'POST /shoal/v1/run: there is no such endpoint'),
     'POST /restore': () => refuse('NOT_FOUND', 'POST /shoal/v1/restore: there is no such endpoint'),
+    'GET /alerts': () => refuse('NOT_FOUND', 'GET /shoal/v1/alerts: there is no such endpoint'),
   });
-  for (const args of [
-    ['run', 'web', 'true'],
-    ['restore', await backupWith('old', 1)],
-  ])
+  for (const args of [['alerts'], ['run', 'web', 'true'], ['restore', await backupWith('old', 1)]])
     expect(await shoal(args, { socket: old.socket })).toMatchObject({
       code: 1,
       err: expect.stringMatching(/^shoal: .*upgrade.*another.*\n$/),

@@ -3,7 +3,7 @@ import type { Caller } from '../../../protocol/contract/rights.ts';
 import type { StateLine } from '../../../protocol/contract/state.ts';
 import { type Client, createClient } from '../../client/client.ts';
 import { asCaller, bySocket } from '../../client/way.ts';
-import { CommandError } from '../../failure.ts';
+import { CommandError, isUnknownRoute } from '../../failure.ts';
 import { readSshAddress } from '../../ssh/address.ts';
 import { bySsh } from '../../ssh/way.ts';
 
@@ -36,9 +36,6 @@ export function agentAt(
 }
 
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
-
-export const isUnknownRoute = (error: unknown): boolean =>
-  error instanceof CommandError && error.message.endsWith('there is no such endpoint');
 
 const unfit = (message: string): CommandError => new CommandError({ code: 'UNREACHABLE', message });
 

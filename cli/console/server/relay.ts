@@ -2,9 +2,9 @@
 import type { Routes } from '../../../protocol/contract/api.ts';
 import { ROUTE_RIGHTS } from '../../../protocol/contract/rights.ts';
 import type { Client } from '../../client/client.ts';
-import { CommandError } from '../../failure.ts';
+import { CommandError, isUnknownRoute } from '../../failure.ts';
 import { IN_DOUBT, type Request } from '../messages.ts';
-import { isUnknownRoute, messageOf } from './agents.ts';
+import { messageOf } from './agents.ts';
 import type { Serving } from './follow.ts';
 import { withoutPasswords } from './passwords.ts';
 import { type Channel, relayShell } from './shell.ts';
