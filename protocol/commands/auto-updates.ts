@@ -51,7 +51,7 @@ function sourceFault({ spec, pin }: Deployed, { services, tags = {} }: Deploy): 
   if (isFixed(written)) return BY_DIGEST;
   const finding = Object.hasOwn(tags, written) ? tags[written] : undefined;
   if (isFixed(pin ?? imageOf({ spec })) || (finding && 'digest' in finding)) return null;
-  return `no registry gave a digest for ${written} (${finding?.why ?? 'none was asked'}): push the image, or run \`shoal login\``;
+  return `no registry gave a digest for ${written} (${finding?.why ?? 'none was asked'}): push the image, run \`shoal login\`, or deploy again once the registry answers`;
 }
 
 /**

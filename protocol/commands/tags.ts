@@ -2,6 +2,7 @@
  * Decides which tags a command needs looked up, and refuses the command if the registry of a running release gave no
  * digest (rule N4).
  */
+import { asksUpdates } from '../autoupdate/sets.ts';
 import { type Failure, failure } from '../contract/errors.ts';
 import { digestOf, familiarImage, imageFault, registryIn, repositoryOf } from '../contract/image-name.ts';
 import { PULL_POLICY_LABEL } from '../contract/labels.ts';
@@ -29,6 +30,8 @@ interface Use {
   image: string;
   held: Service | undefined;
   policy: string | undefined;
+  /** Automatic updates are refused without a digest, so the lookup must wait for a slow registry. */
+  isFollowed?: boolean;
 }
 
 /** Lists the tags that must be looked up before this command. Only deploys and new images need that. */
@@ -58,7 +61,7 @@ export function clientQuery(state: State, image: string): TagQuery {
 function queryOf(state: State, image: string, uses: readonly Use[]): TagQuery {
   const digests = new Set(uses.map((use) => (isSameTag(use) ? digestOf(imageIn(use.held!.spec)) : null)));
   const [known] = digests.size === 1 ? digests : [];
-  const needs = uses.map((use) => needOf(state, use));
+  const needs = uses.map((use) => (use.isFollowed ? 'always' : needOf(state, use)));
   const need = needs.includes('always') ? 'always' : needs.find((one) => one !== undefined);
   return { image, ...(known && { known }), ...(need && { need }) };
 }
@@ -86,6 +89,7 @@ function useOf(held: Service | undefined, spec: ServiceSpec, image: string, pull
     image,
     held,
     policy: written === 'never' ? written : (pull ?? written),
+    isFollowed: asksUpdates({ spec }),
   };
   return use.policy === 'never' || (use.policy === 'missing' && isSameTag(use)) ? [] : [use];
 }

@@ -1,6 +1,7 @@
 /** Services follow their tag as one release, a failed release goes back, and operators always win (rules I1 to I4). */
 import { describe, expect, it } from 'vitest';
 import { planDeploy } from '../../../protocol/commands/dry-run.ts';
+import { tagsToRead } from '../../../protocol/commands/tags.ts';
 import { UPDATE_LABEL } from '../../../protocol/contract/labels.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { Command } from '../../../protocol/input.ts';
@@ -126,4 +127,10 @@ it('a deploy is refused where an update could do harm, or could never come', () 
   expect(plan([app('with_volumes', {}, { Mounts })])).toBe('accepted');
   expect(plan([app(), withData({ [UPDATE_LABEL]: 'false' })])).toBe('accepted');
   expect(plan([app(undefined, {}, { Mounts: [{ ...Mounts[0], ReadOnly: true }] })])).toBe('accepted');
+});
+
+it('the first deploy of a service that follows its tag waits for a slow registry', () => {
+  const state = stateOf(readyMesh(1).hosts[0]!);
+  expect(tagsToRead(state, deployOf([app()], '1'))).toEqual([{ image: TAG, need: 'always' }]);
+  expect(tagsToRead(state, deployOf([service('worker')], '1'))).toEqual([{ image: TAG }]);
 });
