@@ -140,6 +140,10 @@ export const CALLS: Record<string, Call> = {
   replaceCompose: forAdmins('replace Compose projects', (context, _request, stream, caller) =>
     serveOperation((body) => replaceCompose(started(context), body, caller), stream),
   ),
+  backUp: forAdmins('back up the volumes of other hosts', async (context, _request, stream) => {
+    const { takeStep } = await import('../backups/steps.ts');
+    return serveOperation((body) => () => takeStep(started(context), body, stream.closed), stream);
+  }),
   prepareImage: forAdmins('have other hosts pull images', (context, _request, stream) =>
     serveOperation((body) => prepareImage(started(context), body), stream),
   ),

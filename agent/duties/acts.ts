@@ -1,6 +1,7 @@
 /** Makes the calls to the outside that duties of the core ask for. To add a duty's call, add a line to `ACTS`. */
 
 import type { Outcome } from '../../protocol/duties/duty.ts';
+import type { BackupJob } from '../../protocol/duties/types/backup.ts';
 import type { Parcel } from '../../protocol/duties/types/delivery.ts';
 import type { CheckJob } from '../../protocol/duties/types/image-check.ts';
 import type { Question } from '../../protocol/whatif/trial.ts';
@@ -15,6 +16,8 @@ type Act = (member: Member, job: never, signal: AbortSignal) => Promise<Outcome>
 
 /** Libraries are imported on demand, so that an agent without the duty does not load them. */
 const ACTS: Record<string, Act> = {
+  backup: async (member, job: BackupJob, signal) =>
+    (await import('../backups/act.ts')).actOnBackup(member, job, signal),
   delivery: async (_, { target, message }: Parcel, signal) =>
     (await import('../notify/deliver.ts')).deliver(target, message, signal),
   'image-check': ({ engine }, job: CheckJob) => checkTag(engine, job),

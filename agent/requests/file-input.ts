@@ -1,8 +1,14 @@
-/** Turns the files of a request into the form of the core. */
+/** Turns the files of a request into the form of the core, and back. */
 import { z } from 'zod';
+import type { BackupFile } from '../../protocol/contract/backup.ts';
 import { FILE_KINDS, type FileInput } from '../../protocol/contract/files.ts';
 import { packFolder, unpackFolder } from '../../protocol/files/folder.ts';
-import type { Content } from '../../protocol/objects/files/content.ts';
+import { type Content, readContent } from '../../protocol/objects/files/content.ts';
+import { changedAt, detailsOf } from '../../protocol/objects/files/details.ts';
+import type { Version } from '../../protocol/objects/files/versions.ts';
+import { FILE_TYPES } from '../../protocol/objects/index.ts';
+import type { State } from '../../protocol/state.ts';
+import { stampedAt } from '../../protocol/time.ts';
 import { ShapeError } from '../../protocol/wire/shape.ts';
 import { ApiError } from './handler.ts';
 
@@ -45,7 +51,7 @@ export function contentOf({ kind, name, content: text = '', folder }: FileInput)
 const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
 
 /** Converts a file's content to the form of a request, for a backup. Returns null if this host cannot read the file. */
-export function inputOf(
+function inputOf(
   held: Pick<Content, 'bytes' | 'isFolder'> | null,
 ): Pick<FileInput, 'content' | 'folder'> | null {
   if (!held?.isFolder) return held && { content: textOf(held.bytes) };
@@ -57,3 +63,15 @@ export function inputOf(
   }));
   return { folder };
 }
+
+/** Describes one version of a file for a backup. A backup without keys has no sealed content. */
+export const backupFileOf = (
+  state: State,
+  { id, kind, name, stack }: Pick<Version, 'id' | 'kind' | 'name' | 'stack'>,
+  isWithKeys: boolean,
+): BackupFile => ({
+  ...{ kind, name, stack, stamp: Math.min(Number.MAX_SAFE_INTEGER, stampedAt(id)) },
+  labels: detailsOf(state.table, id).labels,
+  labelsStamp: changedAt(state.table, id),
+  content: !FILE_TYPES[kind].sealedFor || isWithKeys ? inputOf(readContent(state, id)) : null,
+});

@@ -52,6 +52,7 @@ export const OPERATIONS = [
   'POST /restore',
   'POST /run',
   'POST /run/:service/resume',
+  'POST /backups/:name/run',
   'POST /hosts/:host/drain',
   'POST /volumes/:volume/move',
 ] as const;

@@ -33,6 +33,7 @@ const KINDS: Readonly<Record<string, readonly Named[]>> = {
   host: ['host'],
   volume: ['volume'],
   volumes: ['volume'],
+  'stack|volume': ['stack', 'volume'],
   configs: ['config'],
   secrets: ['secret'],
   target: ['service', 'task'],

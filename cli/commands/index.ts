@@ -49,6 +49,7 @@ export const COMMANDS = {
     summary: 'list, choose or delete the data of services',
     load: () => import('./volume.ts'),
   },
+  backups: { summary: 'list the backups on a schedule, or make one now', load: () => import('./backups.ts') },
   image: { summary: 'list or prune images, or show automatic updates', load: () => import('./image.ts') },
   config: { summary: 'store files that services read', load: () => import('./config.ts') },
   secret: { summary: 'store passwords and keys for services', load: () => import('./secret.ts') },

@@ -1,5 +1,6 @@
 /** The keys of a compose file as typed values, before they become Docker's ServiceSpec. Keys that are not written are absent. */
 
+import type { BackupSettings, Keep } from '../../protocol/contract/backups.ts';
 import type { Condition } from '../../protocol/contract/depends-on.ts';
 import type { FileInput } from '../../protocol/contract/files.ts';
 import type { Relabel } from '../../protocol/contract/selinux.ts';
@@ -21,6 +22,29 @@ export interface ProjectDraft {
   volumes?: Map<string, VolumeDraft>;
   configs?: Map<string, FileDraft>;
   secrets?: Map<string, FileDraft>;
+  backup?: BackupDraft | undefined;
+  /** the secrets that backups use, and that no service needs to mount */
+  backupSecrets?: FileUseDraft[];
+}
+
+/** One command, or one for each service. */
+export type BackupCommands = string | Map<string, string>;
+
+/** `x-shoal: {backup: ...}` of the file or of a volume. */
+export interface BackupDraft {
+  at: Position;
+  /** its place in the file, for messages */
+  key: string;
+  to?: string;
+  schedule?: string;
+  timezone?: string;
+  keep?: Keep;
+  password?: string;
+  credentials?: string;
+  before?: BackupCommands;
+  after?: BackupCommands;
+  exclude?: string[];
+  image?: string;
 }
 
 /** A config or secret of the file, with one source of its content. */
@@ -64,6 +88,7 @@ export interface VolumeDraft {
   isOnSameHost?: boolean;
   name?: string;
   driver?: string;
+  backup?: BackupDraft;
   /** options of the driver */
   options?: Map<string, string>;
   labels?: Map<string, string>;
@@ -211,6 +236,8 @@ export interface ServiceDraft {
   rebalance?: boolean;
   /** `x-shoal: {update: ...}`, as the value of its label */
   autoUpdate?: string;
+  /** the entries of its label for backups */
+  backups?: BackupSettings[];
   readsMetrics?: boolean;
   schedule?: TextDraft;
   timezone?: TextDraft;

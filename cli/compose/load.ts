@@ -16,6 +16,7 @@ import { interpolate, type Lookup } from './read/interpolate.ts';
 import type { Position } from './read/position.ts';
 import type { Value } from './read/tree.ts';
 import { ComposeError, createReport, joined, problem, type Remark, type Report } from './report.ts';
+import { resolveBackups } from './resolve/backups.ts';
 import { takeFilesAlong } from './resolve/beside.ts';
 import { buildsOf, type ImageBuild } from './resolve/builds.ts';
 import { checkService } from './resolve/check.ts';
@@ -121,6 +122,7 @@ export const loadCompose = (options: LoadOptions): Loaded => {
   applyLinks(project, report);
   resolveStartOrder(project, report);
   resolveSchedules(project, report);
+  resolveBackups(project, stack, report);
   const contents = readFiles(project, stack, { cwd: options.cwd, home, report });
   const services = convertAll(stack, project, report);
   const first = startOf(choice.files[0]!.name);

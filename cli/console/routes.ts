@@ -1,4 +1,4 @@
-/** The routes that the console passes on to an agent. Backups, keys, new invites and the content of files are not among them. */
+/** The routes that the console passes on to an agent. The mesh's backup, keys, new invites and the content of files are not among them. */
 import type { Routes } from '../../protocol/contract/api.ts';
 
 export const CALLS = [
@@ -9,6 +9,7 @@ export const CALLS = [
   'GET /tasks',
   'GET /why/:target',
   'GET /volumes',
+  'GET /backups',
   'GET /domains',
   'GET /images',
   'GET /image-updates',
@@ -31,6 +32,7 @@ export const CALLS = [
 export const STREAMS = [
   'GET /services/:service/logs',
   'GET /events',
+  'POST /backups/:name/run',
   'POST /hosts/:host/drain',
   'POST /volumes/:volume/move',
 ] as const satisfies (keyof Routes)[];

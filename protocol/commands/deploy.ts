@@ -35,11 +35,12 @@ import { noteShares } from '../volumes/strangers.ts';
 import { sameValue } from '../wire/same.ts';
 import { addressNotes, giveAddresses, takenBlocks } from './addresses.ts';
 import { endAutoUpdates, refuseAutoUpdates, refusedNotes } from './auto-updates.ts';
+import { backupNotes, refuseBackups } from './backups.ts';
 import { refuseUnencrypted } from './encryption.ts';
 import { refuseNames, routeNotes, withExposed } from './expose.ts';
 import { chooseVersions } from './files.ts';
 import { withoutDeclared } from './networks.ts';
-import { prepareFiles } from './new-files.ts';
+import { type Prepared, prepareFiles } from './new-files.ts';
 import { type Settled, serviceNamed, settleTag } from './pin.ts';
 import { placementNotes } from './placement-notes.ts';
 import { refuseProcessors, storePlatforms } from './platforms.ts';
@@ -64,42 +65,25 @@ type Deploy = Extract<Command, { command: 'deploy' }>;
 
 /** Deploys all services or none: checks every specification before it writes the first row. */
 export function deploy(state: State, command: Deploy): DeployResult[] | Failure {
-  const { stack, services, prune = false, exact = false, files = [] } = command;
+  const { stack, prune = false, exact = false, files = [] } = command;
   if (prune && stack === null) return failure('BAD_REQUEST', 'only a stack can be pruned: name it');
   const prepared = prepareFiles(state, files, stack);
   if ('code' in prepared) return prepared;
-  const checked: Checked[] = [];
-  for (const candidate of services) {
-    // Check a backup's specifications less strictly: they may contain keys that an older version accepted.
-    const result = exact ? checkStored(candidate) : checkSpec(candidate);
-    if ('why' in result) return failure('BAD_SPEC', result.why);
-    if (checked.some(({ spec }) => spec.Name === result.spec.Name)) {
-      return failure('BAD_SPEC', `service ${result.spec.Name} is given twice`);
-    }
-    const given = chooseVersions(state, settlePorts(state, inStack(result.spec, stack)), prepared.ids, exact);
-    if (isFailure(given)) return given;
-    const wanted = asStored(state, given, command);
-    const misfit =
-      otherStack(wanted, command) ??
-      checkImage(given) ??
-      scheduleFault(state.calendar, given) ??
-      (exact ? null : socketFault(given)) ??
-      misfitOf(state, wanted.spec) ??
-      misfitOfRelease(state, wanted);
-    if (misfit) return failure('BAD_SPEC', misfit);
-    checked.push(wanted);
-  }
+  const checked = checkAll(state, command, prepared.ids);
+  if (isFailure(checked)) return checked;
   const specs = checked.map(({ spec }) => spec);
   const fault = exact
     ? null
     : (refuseOrder(state, specs) ??
       refusePorts(state, specs, stack, prune) ??
       refuseAutoUpdates(state, checked, command) ??
+      refuseBackups(state, checked, prepared) ??
       refuseProcessors(state, checked, command.platforms) ??
       refuseNames(state, specs, prune ? stack : null));
   const refusal = fault ?? refuseUnencrypted(state, [...new Set(specs.flatMap(encryptedOf))]);
   if (refusal) return refusal;
   const byHand = exact ? [] : setByHandNotes(state, files, prepared.ids, specs);
+  const ofBackups = exact ? [] : backupNotes(state, checked);
   prepared.write();
   endAutoUpdates(state, checked, command);
   const ended = prune ? removeOthers(state, stack, checked) : [];
@@ -127,10 +111,40 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
   }
   const [first] = results;
   const isOrdered = results.some(({ id }) => nextReleaseOf(state.table, id)?.spec);
-  const notes = [...addressNotes(state, checked), ...(renewal && isOrdered ? olderHostNotes(state) : [])];
+  const notes = [
+    ...ofBackups,
+    ...addressNotes(state, checked),
+    ...(renewal && isOrdered ? olderHostNotes(state) : []),
+  ];
   if (first && notes.length > 0) first.notes = [...(first.notes ?? []), ...notes];
   if (renewal) ended[0]?.notes?.push(...pruneNotes(state, results, renewal));
   return [...results, ...ended];
+}
+
+function checkAll(state: State, command: Deploy, ids: Prepared['ids']): Checked[] | Failure {
+  const { stack, services, exact = false } = command;
+  const checked: Checked[] = [];
+  for (const candidate of services) {
+    // Check a backup's specifications less strictly: they may contain keys that an older version accepted.
+    const result = exact ? checkStored(candidate) : checkSpec(candidate);
+    if ('why' in result) return failure('BAD_SPEC', result.why);
+    if (checked.some(({ spec }) => spec.Name === result.spec.Name)) {
+      return failure('BAD_SPEC', `service ${result.spec.Name} is given twice`);
+    }
+    const given = chooseVersions(state, settlePorts(state, inStack(result.spec, stack)), ids, exact);
+    if (isFailure(given)) return given;
+    const wanted = asStored(state, given, command);
+    const misfit =
+      otherStack(wanted, command) ??
+      checkImage(given) ??
+      scheduleFault(state.calendar, given) ??
+      (exact ? null : socketFault(given)) ??
+      misfitOf(state, wanted.spec) ??
+      misfitOfRelease(state, wanted);
+    if (misfit) return failure('BAD_SPEC', misfit);
+    checked.push(wanted);
+  }
+  return checked;
 }
 
 /** Gives addresses to a new service, and to one of an older version that now asks for them (rule L4). */

@@ -51,6 +51,9 @@ export type {
   VolumeDataRequest,
   VolumeMoveRequest,
 } from './sessions.ts';
+
+import type { BackupRoutes } from './backups.ts';
+
 export type { EventGap, EventInfo, LogLine } from './streams.ts';
 export type { VolumeInfo } from './volume-info.ts';
 
@@ -62,6 +65,7 @@ export const API_PREFIX = '/shoal/v1';
  */
 export interface Routes
   extends DomainRoutes,
+    BackupRoutes,
     HistoryRoutes,
     LocalFileRoutes,
     ImageRoutes,

@@ -39,6 +39,8 @@ export const METRICS_LABEL = 'shoal.metrics';
 export const REBALANCE_LABEL = 'shoal.rebalance'; // rule C43
 /** `x-shoal: {update: ...}`: `false`, or settings such as `every=1h,min_age=1d,with_volumes` */
 export const UPDATE_LABEL = 'shoal.update'; // rule I1
+/** `x-shoal: {backup: ...}` of the file and of its volumes: a list in JSON, with [one entry for each backup](../guides/scheduled-backups.md#with-dockers-clients) */
+export const BACKUP_LABEL = 'shoal.backup'; // rule G1
 /** `depends_on`: `SERVICE:CONDITION[:restart][:optional]`, separated by commas */
 export const DEPENDS_ON_LABEL = 'shoal.depends-on';
 /** `pull_policy`: `always`, `missing` or `never` */
@@ -133,6 +135,8 @@ export const JOINED_LABEL = 'shoal.joined';
 
 /** the container of the proxy for domains */
 export const PROXY_LABEL = 'shoal.proxy';
+/** a container of restic; the value names its backup, if it makes one */
+export const RESTIC_LABEL = 'shoal.restic';
 /** the host's bridge network for tasks; the value is its subnet */
 export const BRIDGE_LABEL = 'shoal.network';
 /** an image that `shoal deploy` has built */

@@ -74,6 +74,10 @@ export const ROUTE_RIGHTS = {
   'POST /volume-data': 'admin',
   'POST /volume-move': 'admin',
 
+  'GET /backups': 'read',
+  'GET /backups/:name': 'read',
+  'POST /backups/:name/run': 'admin',
+
   'GET /files/:kind': 'read',
   'POST /files': 'admin',
   'POST /files/:kind/:name/labels': 'admin',

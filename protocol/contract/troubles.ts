@@ -20,6 +20,8 @@ export type TroubleKind =
   | 'update-stopped'
   | 'rolled-back'
   | 'image-check'
+  | 'backup-late'
+  | 'backups-pile-up'
   | 'no-room'
   | 'target-fails'
   | 'certificate'
@@ -32,7 +34,7 @@ export interface Trouble {
   kind: TroubleKind;
   /** critical: something does not serve, or a host is lost; warning: the applications still serve */
   severity: 'critical' | 'warning';
-  subject: { type: 'host' | 'service' | 'domain' | 'target'; name: string };
+  subject: { type: 'host' | 'service' | 'domain' | 'target' | 'backup'; name: string };
   /** what is wrong, such as `shop_web runs 1 of 3 tasks` */
   text: string;
   /** null: not known */

@@ -38,9 +38,13 @@ export interface Duty<
   newNotes(): Notes;
   /**
    * Decides what is due. Called each second on the responsible host, but not while its job runs. `memory` is stored before the
-   * job begins, and only if it differs (rules U3, U4). During the pause after a failure, a step with a job is dropped.
+   * job begins, and only if it differs (rules U3, U4). During the pause after a failure, a step with a job is dropped,
+   * unless an operator waits for it (`isUrgent`).
    */
-  look(state: State, turn: Turn<About, Memory, Notes>): { memory?: Memory; job?: Job } | null;
+  look(
+    state: State,
+    turn: Turn<About, Memory, Notes>,
+  ): { memory?: Memory; job?: Job; isUrgent?: boolean } | null;
   /** Returns the memory after a job that went well; null: it stays. */
   finish?(state: State, turn: Turn<About, Memory, Notes>, job: Job, result: Result): Memory | null;
 }

@@ -2,6 +2,7 @@
 
 import type { AnyDuty } from './duty.ts';
 import { alerts } from './types/alerts.ts';
+import { backup } from './types/backup.ts';
 import { delivery } from './types/delivery.ts';
 import { imageCheck } from './types/image-check.ts';
 import { imageReturn } from './types/image-return.ts';
@@ -14,4 +15,5 @@ export const DUTIES: AnyDuty[] = [
   room,
   imageCheck,
   imageReturn,
+  backup,
 ];

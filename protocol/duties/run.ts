@@ -56,9 +56,10 @@ const failureOf = ({ table }: State, { duty, subject }: Held): DutyBody['failure
 function look(state: State, held: Held): void {
   const { duty, subject, notes } = held;
   const [memory, failure] = [memoryOf(state, held), failureOf(state, held)];
-  const { memory: next = memory, job } = duty.look(state, { subject, memory, notes }) ?? {};
+  const { memory: next = memory, job, isUrgent } = duty.look(state, { subject, memory, notes }) ?? {};
   // The distance counts in both directions, since the clock of the host that has failed may be ahead.
-  if (job !== undefined && failure && Math.abs(state.wall - failure.at) < failure.pauseMs) return;
+  if (job !== undefined && !isUrgent && failure && Math.abs(state.wall - failure.at) < failure.pauseMs)
+    return;
   if (!sameValue(next, memory)) writeTurn(state, held, next, failure);
   if (job === undefined) return;
   const token = state.nextToken++;

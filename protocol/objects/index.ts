@@ -4,6 +4,7 @@ import type { FileKind } from '../contract/files.ts';
 import type { ObjectType } from './type.ts';
 import { account } from './types/account.ts';
 import { alertPause } from './types/alert-pause.ts';
+import { backupRequest } from './types/backup-request.ts';
 import { certificate } from './types/certificate.ts';
 import { challenge } from './types/challenge.ts';
 import { config } from './types/config.ts';
@@ -39,6 +40,7 @@ export const TYPES: ObjectType[] = [
   network,
   target,
   alertPause,
+  backupRequest,
 ];
 
 /** Undefined for a type that only a later version knows. */

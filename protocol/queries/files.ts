@@ -1,8 +1,10 @@
 /** Describes configs, secrets and logins for operators, never with their content. */
+
 import type { FileKind, StoredFile } from '../contract/files.ts';
 import { usesOf } from '../files/uses.ts';
 import { exposedTo } from '../objects/exposed.ts';
 import { declaringStack, type Version, versions } from '../objects/files/versions.ts';
+import { backupSecretsOf } from '../services/backups.ts';
 import type { State } from '../state.ts';
 import { hlcWall, isoText, LAST_DATE_MS, stampedAt } from '../time.ts';
 
@@ -25,8 +27,12 @@ export const fileInfo = (state: State, { id, kind, name, stack, bytes }: Version
   at: isoText(Math.min(LAST_DATE_MS, hlcWall(stampedAt(id)))),
   bytes,
   services: [...state.services.values()]
-    .filter(({ spec, next }) =>
-      [...usesOf(spec), ...usesOf(next?.spec ?? spec)].some((use) => use.kind === kind && use.name === name),
+    .filter(
+      ({ spec, next }) =>
+        [...usesOf(spec), ...usesOf(next?.spec ?? spec)].some(
+          (use) => use.kind === kind && use.name === name,
+        ) ||
+        (kind === 'secret' && backupSecretsOf(spec).includes(name)),
     )
     .map((service) => service.name)
     .sort(),

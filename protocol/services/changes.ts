@@ -2,6 +2,7 @@
 
 import {
   ATTACHABLE_LABEL,
+  BACKUP_LABEL,
   CHOSEN_PORTS_LABEL,
   CREATE_LABEL,
   DEFAULT_PORT_LABEL,
@@ -145,6 +146,7 @@ const LABELS: Record<string, string> = {
   [DEFAULT_PORT_LABEL]: 'exposed port',
   [REBALANCE_LABEL]: 'rebalancing',
   [UPDATE_LABEL]: 'automatic updates',
+  [BACKUP_LABEL]: 'backups',
   [EXTERNAL_LABEL]: 'external volumes',
   [OTHER_WRITERS_LABEL]: 'other writers',
   [SELINUX_LABEL]: 'SELinux labels (running containers get them by `shoal restart`)',

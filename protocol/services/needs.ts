@@ -44,6 +44,9 @@ export const SERVICE_ADDRESSES = 'service_addresses';
 /** Stands for doing duties (rule U2). No service needs it either. */
 export const DUTIES_NEED = 'duties';
 
+/** Stands for making backups on a schedule (rule G1). No service needs it either. */
+export const BACKUPS_NEED = 'backups';
+
 /** Need of services that must not reach out of the mesh. */
 const INTERNAL = 'internal';
 
@@ -70,6 +73,7 @@ export const metNeeds = ({ network, rebalances }: Config): string[] => [
   ...NEEDS.filter((need) => network !== null || need !== EVERY_HOST),
   TRUSTED_PROXIES,
   DUTIES_NEED,
+  BACKUPS_NEED,
   ...(rebalances ? [REBALANCING] : []),
   ...(network ? [SERVICE_ADDRESSES] : []),
 ];

@@ -1,5 +1,6 @@
 /** Lists what is wrong in the mesh now. To add a kind, write its file, and name it here and in `TroubleKind`. */
 
+import { backupPlans } from '../backups/plans.ts';
 import { byKey } from '../contract/state.ts';
 import type { Trouble } from '../contract/troubles.ts';
 import { domainsOf } from '../domains/routes.ts';
@@ -9,6 +10,7 @@ import { target } from '../objects/types/target.ts';
 import { isOneOff } from '../placement/one-off.ts';
 import { type ServiceReport, serviceReport } from '../queries/services.ts';
 import type { State } from '../state.ts';
+import { backupTrouble } from './backups.ts';
 import { certificate } from './certificate.ts';
 import { crashing } from './crashing.ts';
 import { diskFull } from './disk-full.ts';
@@ -57,6 +59,7 @@ const OF_SERVICES = {
   encryption: [serviceUnencrypted],
 };
 const OF_DOMAINS = { certificate: [certificate], routes: [domainFault] };
+const OF_BACKUPS = { backup: [backupTrouble] };
 const OF_TARGETS = { target: [targetFails] };
 
 export function listTroubles(
@@ -81,6 +84,9 @@ export function listTroubles(
       .filter(({ service }) => !isOneOff(service))
       .flatMap((one) => find(ofServices, one, one.info.id, { type: 'service', name: one.info.name })),
     ...domainsOf(state).flatMap((one) => find(OF_DOMAINS, one, one.name, { type: 'domain', name: one.name })),
+    ...backupPlans(state).flatMap((one) =>
+      find(OF_BACKUPS, one, one.name, { type: 'backup', name: one.name }),
+    ),
     ...list(state, target).flatMap((one) =>
       find(OF_TARGETS, one, one.id, { type: 'target', name: one.name }),
     ),

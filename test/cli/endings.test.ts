@@ -33,6 +33,7 @@ const LINES: Record<keyof typeof COMMANDS, string> = {
   unexpose: 'web.test',
   domains: '',
   volume: 'ls',
+  backups: '',
   image: 'ls',
   config: 'ls',
   secret: 'ls',

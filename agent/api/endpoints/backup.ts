@@ -5,8 +5,6 @@ import type { Backup, BackupFile } from '../../../protocol/contract/api.ts';
 import type { BackupObject } from '../../../protocol/contract/backup.ts';
 import { FILE_KINDS } from '../../../protocol/contract/files.ts';
 import { encodeRow } from '../../../protocol/gossip/validate.ts';
-import { readContent } from '../../../protocol/objects/files/content.ts';
-import { changedAt, detailsOf } from '../../../protocol/objects/files/details.ts';
 import { FILE_TYPES, TYPES } from '../../../protocol/objects/index.ts';
 import { list } from '../../../protocol/objects/store.ts';
 import {
@@ -17,11 +15,10 @@ import {
 } from '../../../protocol/queries/backup.ts';
 import { listFiles } from '../../../protocol/queries/files.ts';
 import type { State } from '../../../protocol/state.ts';
-import { stampedAt } from '../../../protocol/time.ts';
 import { decode, encode } from '../../../protocol/wire/codec.ts';
 import { locateVolume } from '../../gather/locate-volume.ts';
 import { labelsField, readBody } from '../../requests/body.ts';
-import { inputOf } from '../../requests/file-input.ts';
+import { backupFileOf } from '../../requests/file-input.ts';
 import { ApiError, command, type Handlers, memberOf } from '../../requests/handler.ts';
 import { VERSION } from '../../system/version.ts';
 
@@ -93,13 +90,8 @@ const contentOf = (state: State): Pick<Backup, 'services' | 'hosts' | 'volumes' 
   ),
 });
 
-/** Lists the newest version of each file. A backup without keys has no sealed content. */
+/** Lists the newest version of each file. */
 const filesOf = (state: State, isWithKeys: boolean): BackupFile[] =>
   FILE_KINDS.filter((kind) => FILE_TYPES[kind].isInBackups).flatMap((kind) =>
-    listFiles(state, kind).map(({ name, stack, version }) => ({
-      ...{ kind, name, stack, stamp: Math.min(Number.MAX_SAFE_INTEGER, stampedAt(version)) },
-      labels: detailsOf(state.table, version).labels,
-      labelsStamp: changedAt(state.table, version),
-      content: !FILE_TYPES[kind].sealedFor || isWithKeys ? inputOf(readContent(state, version)) : null,
-    })),
+    listFiles(state, kind).map((file) => backupFileOf(state, { ...file, id: file.version }, isWithKeys)),
   );

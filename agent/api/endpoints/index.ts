@@ -10,6 +10,7 @@ import { ownRoutes } from '../own-routes.ts';
 import { beginRestore } from '../restore/restore.ts';
 import { beginRun, resumeRun } from '../run/run.ts';
 import { backup } from './backup.ts';
+import { backups, planBackupRun } from './backups.ts';
 import { beginCopy } from './copy.ts';
 import { domains } from './domains.ts';
 import { planDrain } from './drain.ts';
@@ -44,6 +45,7 @@ export const HANDLERS = {
   ...membership,
   ...invites,
   ...backup,
+  ...backups,
   ...hosts,
   ...services,
   ...localFiles,
@@ -78,6 +80,7 @@ export const OPERATED = {
   'POST /restore': (request) => beginRestore(request, ownRoutes(HANDLERS, request)),
   'POST /run': (request) => beginRun(request, ownRoutes(HANDLERS, request)),
   'POST /run/:service/resume': (request) => resumeRun(request, ownRoutes(HANDLERS, request)),
+  'POST /backups/:name/run': planBackupRun,
   'POST /hosts/:host/drain': planDrain,
   'POST /volumes/:volume/move': planVolumeMove,
 } satisfies Record<(typeof OPERATIONS)[number], (request: Request) => Planned<Answer<unknown>, object>>;

@@ -44,7 +44,7 @@ export async function loginFor(image: string, stored: StoredLogins = () => null)
   const own = await ownLogin(image);
   if (own.login) return own;
   const registry = registryOf(image);
-  const name = registry === HUB ? HUB_NAME : registry;
+  const name = loginNameOf(image);
   const text = stored(name);
   if (text === null) return { ...own, note: `${own.note}, and none by \`shoal login ${name}\`` };
   const login = { ...(JSON.parse(text) as Omit<Login, 'serveraddress'>), serveraddress: registry };
@@ -73,6 +73,10 @@ export function registryOf(image: string): string {
   const registry = registryIn(image);
   return registry === null || registry === 'docker.io' || registry === 'index.docker.io' ? HUB : registry;
 }
+
+/** Returns the name under which `shoal login` stores the login for an image. */
+export const loginNameOf = (image: string): string =>
+  registryOf(image) === HUB ? HUB_NAME : registryOf(image);
 
 /** Returns the registry's host. Older files have its URL instead. */
 const hostOf = (address: string): string | undefined => address.replace(/^https?:\/\//, '').split('/')[0];

@@ -26,7 +26,7 @@ const volumeOptions = (volume: VolumeDraft | undefined, sharesAll: boolean): obj
 const OPTIONS = { volume: 'VolumeOptions', bind: 'BindOptions', tmpfs: 'TmpfsOptions' };
 
 /** Prefixes a volume's name with its stack, as Docker does, unless the file sets `name` or `external`. */
-const volumeName = (stack: string, source: string, declared: ProjectDraft['volumes']): string => {
+export const volumeName = (stack: string, source: string, declared: ProjectDraft['volumes']): string => {
   const { external = false, name } = declared?.get(source) ?? {};
   return name ?? (external ? source : `${stack}_${source}`);
 };

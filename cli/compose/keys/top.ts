@@ -1,10 +1,13 @@
 /** The keys at the top of a compose file. */
+
+import { nearest } from '../../../protocol/contract/nearest.ts';
 import type { ProjectDraft, ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, isNull, readParsed, type Scope, withDefinition } from '../read/values.ts';
-import { problem } from '../report.ts';
+import { note, problem } from '../report.ts';
+import { readBackup } from './backup.ts';
 import { topFiles } from './files.ts';
-import { honoured, type Keys, needless, readKeys, refused } from './key.ts';
+import { field, honoured, type Keys, needless, readKeys, refused } from './key.ts';
 import { TOP_NETWORKS } from './networks.ts';
 import { SERVICE_KEYS } from './service.ts';
 import { TOP_VOLUMES } from './volumes.ts';
@@ -46,6 +49,9 @@ const readServices = (value: Value, draft: ProjectDraft, scope: Scope): void => 
   }
 };
 
+/** Settings that only shoal knows. */
+const OWN_KEYS: Keys<ProjectDraft> = { backup: field('backup', readBackup) };
+
 export const TOP_KEYS: Keys<ProjectDraft> = {
   version: needless('every version of the format is read the same way'),
   // `load.ts` has used the name already, since variables may ask for it.
@@ -61,4 +67,12 @@ export const TOP_KEYS: Keys<ProjectDraft> = {
   volumes: TOP_VOLUMES,
   secrets: topFiles('secret'),
   configs: topFiles('config'),
+  // Files use this key for anchors too, so only the settings are read.
+  'x-shoal': honoured((value, draft, scope) => {
+    const entries = value.kind === 'map' ? [...value.entries] : [];
+    const own = entries.filter(([name]) => nearest(name, Object.keys(OWN_KEYS)) !== undefined);
+    if (value.kind === 'map') readKeys(OWN_KEYS, { ...value, entries: new Map(own) }, draft, scope);
+    if (own.length === 0 || own.length < entries.length)
+      note(scope.report, value.at, scope.key, 'no effect here: the only setting of a stack is backup');
+  }),
 };

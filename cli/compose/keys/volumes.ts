@@ -14,6 +14,7 @@ import {
   type Scope,
   withDefinition,
 } from '../read/values.ts';
+import { readBackup } from './backup.ts';
 import { readExternal } from './external.ts';
 import { field, honoured, type Key, type Keys, readKeys } from './key.ts';
 
@@ -27,6 +28,7 @@ const readName = (value: Value, scope: Scope): string | undefined => {
 
 /** Settings that only shoal knows. */
 const OWN_KEYS: Keys<VolumeDraft> = {
+  backup: field('backup', readBackup),
   same_host: field('isOnSameHost', readFlag),
   shared: field('isShared', readFlag),
 };

@@ -157,4 +157,5 @@ export const mergeProjects = (base: ProjectDraft, over: ProjectDraft): ProjectDr
   volumes: mergeInto(base.volumes ?? new Map(), over.volumes, (earlier, later) => ({ ...earlier, ...later })),
   configs: mergeInto(base.configs ?? new Map(), over.configs, (_, later) => later),
   secrets: mergeInto(base.secrets ?? new Map(), over.secrets, (_, later) => later),
+  backup: over.backup ?? base.backup,
 });

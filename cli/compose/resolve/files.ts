@@ -18,7 +18,10 @@ export const fileName = (stack: string, use: FileUseDraft, project: ProjectDraft
 /** Returns each file once, however many services use it. External files are in the mesh already. */
 export const readFiles = (project: ProjectDraft, stack: string, caller: Caller): FileInput[] => {
   const found = new Map<string, FileInput>();
-  for (const [service, { files = [] }] of project.services) {
+  for (const [service, { files = [] }] of [
+    ...project.services,
+    ['', { files: project.backupSecrets }] as const,
+  ]) {
     for (const use of files) {
       const { kind, source } = use;
       const declared = declaredIn(project, use);

@@ -5,6 +5,7 @@ import { hostState, isOnlyMember, knownHosts } from '../../membership/view.ts';
 import { type ClaimBody, RUN } from '../../records/claim.ts';
 import { currentGeneration } from '../../records/generation.ts';
 import { entriesOfService } from '../../records/table.ts';
+import { backupSecretsOf } from '../../services/backups.ts';
 import { keptVersions } from '../../services/history.ts';
 import type { Service } from '../../services/read.ts';
 import { beginCommand, removeService } from '../../services/write.ts';
@@ -81,12 +82,14 @@ export function unneededVersions(state: State): Version[] {
       ),
     ),
   );
+  const ofBackups = services.flatMap(({ spec }) => backupSecretsOf(spec));
   const newest = new Set<string>();
   const pastBytes = new Map<string | null, number>();
   return versions(state.table).filter(({ id, kind, name, stack, bytes }) => {
     const isNewest = !newest.has(`${kind} ${name}`);
     newest.add(`${kind} ${name}`);
     if (used.has(id) || (isNewest && stack === null)) return false;
+    if (isNewest && kind === 'secret' && ofBackups.includes(name)) return false;
     if (!past.has(id)) return true;
     const all = (pastBytes.get(stack) ?? 0) + bytes;
     pastBytes.set(stack, all);

@@ -50,8 +50,13 @@ export const labels = (): Blocks => [
     ['setting', 'meaning'],
     Object.entries(SERVICE_SETTINGS).map(([name, { about }]) => [code(name), about]),
   ),
+  '## x-shoal at the top of a file',
+  rows('setting', 'meaning', {
+    backup: 'A map: the whole stack gets [backups on a schedule](../guides/scheduled-backups.md).',
+  }),
   '## x-shoal of a volume',
   rows('setting', 'meaning', {
+    backup: 'A map: this volume gets [backups on a schedule](../guides/scheduled-backups.md).',
     same_host:
       '`true`: all replicas use this one volume, and so run on its host. By default each replica has its own.',
     shared:

@@ -24,6 +24,8 @@ const TROUBLES: Record<TroubleKind, string> = {
   'job-failed': 'A job, or a service that is never restarted, has ended with an error.',
   'service-fault': 'An older service has the name or the published port of this one.',
   'update-stopped': 'An update has paused, or its new task fails or finds no host.',
+  'backup-late': 'The last good backup of a stack or volume is too old.',
+  'backups-pile-up': 'Three backups in a row could not delete the old ones.',
   'image-check': 'A service gets no automatic updates: its registry keeps failing, or something blocks them.',
   'rolled-back': 'An update has failed and was rolled back. The next version ends this trouble.',
   'no-room':

@@ -87,6 +87,7 @@ const LINKS: Partial<Record<Trouble['subject']['type'], (name: string) => string
   service: links.service,
   domain: (name: string) => links.names({ name }),
   target: links.alerts,
+  backup: () => links.volumes(),
 };
 
 const ofTrouble = ({ severity, subject, text, cause, done, command }: Trouble): Said => ({

@@ -24,6 +24,7 @@ import '../service/service.css';
 import { Tasks } from '../service/tasks.tsx';
 import { TroublesOf, Update } from '../service/troubles.tsx';
 import './stack.css';
+import { Backups } from '../volumes/backups.tsx';
 
 export function StackScreen({ name }: ScreenProps) {
   const all = mesh.value?.services.toSorted(byName) ?? [];
@@ -100,6 +101,7 @@ function Stack({ name, services }: { name: string; services: ServiceInfo[] }) {
       <Tasks key={name} services={services} />
       <AutoUpdatesOf services={services} />
       <VolumesOf services={services} />
+      <Backups isShown={({ stack }) => stack === name} />
     </Page>
   );
 }

@@ -20,6 +20,7 @@ import {
   useCall,
 } from '../../parts/index.ts';
 import { OnlyNamed, ServiceLinks } from '../../parts/named.tsx';
+import { Backups } from './backups.tsx';
 import { MoveDialog, MoveNotices } from './move.tsx';
 import { moves } from './moves.ts';
 
@@ -159,6 +160,7 @@ export function VolumesScreen({ query }: ScreenProps) {
           }
         />
       </Section>
+      <Backups isShown={(one) => name === null || one.volumes.includes(name)} />
       {toMove && <MoveDialog volume={toMove} onClose={() => setMoved(null)} />}
     </Page>
   );

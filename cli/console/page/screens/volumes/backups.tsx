@@ -1,0 +1,120 @@
+/** The backups on a schedule: the age of the last one, why a try has failed, and a button that makes one now. */
+import { useState } from 'preact/hooks';
+import type { BackupInfo } from '../../../../../protocol/contract/backups.ts';
+import { bytes } from '../../../../../protocol/contract/bytes.ts';
+import { stream } from '../../connection/index.ts';
+import {
+  Age,
+  Button,
+  type Column,
+  Confirm,
+  links,
+  now,
+  Section,
+  Sentence,
+  State,
+  Table,
+  type Tone,
+  useCall,
+} from '../../parts/index.ts';
+
+const REFRESH_MS = 3_000;
+
+const TONES: Record<BackupInfo['state'], Tone> = {
+  new: 'idle',
+  ok: 'ok',
+  running: 'busy',
+  failed: 'warn',
+  late: 'bad',
+};
+
+/** Resolves once the request is stored. The table shows the outcome. */
+const begin = (name: string): Promise<void> =>
+  new Promise((begun, refused) => {
+    stream(
+      'POST /backups/:name/run',
+      { params: { name }, body: {} },
+      {
+        line(line) {
+          if ('step' in line) begun();
+          else if ('error' in line) refused(new Error(line.error.message));
+        },
+        end: (error = new Error('the host has sent no answer')) => refused(error),
+      },
+    );
+  });
+
+const remarksOf = ({ error, last, leftOut }: BackupInfo): string[] => [
+  ...(error === null ? [] : [`The last try has failed: ${error}`]),
+  ...(last?.warning ? [`Old backups were not deleted: ${last.warning}`] : []),
+  ...leftOut.map(({ name, why }) => `${name} is left out, since ${why}`),
+];
+
+const columnsOf = (ask: (name: string) => void): Column<BackupInfo>[] => [
+  {
+    title: 'Backup of',
+    cell: ({ name, kind }) => (
+      <>
+        {kind === 'stack' ? <a href={links.stack(name)}>{name}</a> : <strong>{name}</strong>}{' '}
+        <span class="muted">{kind}</span>
+      </>
+    ),
+  },
+  {
+    title: 'State',
+    cell: (one) => (
+      <>
+        <State tone={TONES[one.state]}>{one.state}</State>
+        {remarksOf(one).map((text) => (
+          <p key={text} class="muted">
+            <Sentence text={text} />
+          </p>
+        ))}
+      </>
+    ),
+  },
+  { title: 'Last', cell: ({ last }) => (last ? <Age at={last.at} /> : 'never') },
+  { title: 'Size', isNumber: true, isMinor: true, cell: ({ last }) => last && bytes(last.bytes) },
+  { title: 'Kept', isNumber: true, isMinor: true, cell: ({ count }) => count },
+  { title: 'Next', isMinor: true, cell: ({ next }) => next && new Date(next).toLocaleString() },
+  { title: 'To', isMinor: true, cell: ({ to }) => <code>{to}</code> },
+  {
+    title: '',
+    isNumber: true,
+    cell: ({ name, state }) => (
+      <Button
+        changes
+        aria-label={`Back up ${name} now`}
+        disabled={state === 'running'}
+        onClick={() => ask(name)}
+      >
+        Back up now
+      </Button>
+    ),
+  },
+];
+
+export function Backups({ isShown }: { isShown: (backup: BackupInfo) => boolean }) {
+  const [asked, setAsked] = useState<string | null>(null);
+  const { data = [] } = useCall('GET /backups', {}, [Math.floor(now.value / REFRESH_MS), asked]);
+  const rows = data.filter(isShown);
+  if (rows.length === 0) return null;
+  return (
+    <Section title="Backups">
+      <Table label="Backups" rows={rows} keyOf={({ name }) => name} columns={columnsOf(setAsked)} />
+      {asked !== null && (
+        <Confirm
+          title={`Back up ${asked}`}
+          verb="Make a backup"
+          command={['shoal', 'backups', 'run', asked]}
+          run={() => begin(asked)}
+          onClose={() => setAsked(null)}
+        >
+          <p>
+            The tasks that write its volumes pause for a moment. Afterwards its oldest backups may be deleted.
+          </p>
+        </Confirm>
+      )}
+    </Section>
+  );
+}

@@ -1,0 +1,113 @@
+/** Backups on a schedule: their repositories, their settings, and their state as the API shows it. */
+import type { OperationLine } from './operations.ts';
+
+export const TESTED_RESTIC = '0.18.1';
+export const RESTIC_IMAGE = `restic/restic:${TESTED_RESTIC}`;
+
+/** A repository of restic, with the content of its secrets. */
+export interface Repository {
+  to: string;
+  password: string;
+  credentials: string | null;
+  image?: string | undefined;
+}
+
+/** The rules of `restic forget`, each with its flag `--keep-RULE`. */
+export const KEEP_RULES = ['last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly'] as const;
+export const MOST_KEPT = 100_000;
+export type Keep = Partial<Record<(typeof KEEP_RULES)[number], number | undefined>>;
+
+/** One entry of a service's label `shoal.backup`. */
+export interface BackupSettings {
+  /** the volume as the service's mount names it; absent: the whole stack */
+  volume?: string | undefined;
+  to: string;
+  schedule: string;
+  timezone?: string | undefined;
+  /** absent: no backup is ever forgotten */
+  keep?: Keep | undefined;
+  /** names of secrets */
+  password: string;
+  credentials?: string | undefined;
+  /** volumes and bind mounts that a stack's backup leaves out */
+  exclude?: string[] | undefined;
+  image?: string | undefined;
+  /** commands that run in the tasks of this service */
+  before?: string | undefined;
+  after?: string | undefined;
+}
+
+export const kindOfAddress = (to: string): 's3' | 'sftp' | 'folder' =>
+  to.startsWith('s3:') ? 's3' : to.startsWith('sftp:') ? 'sftp' : 'folder';
+
+const FORMS = {
+  s3: /^s3:(https?:\/\/)?[\w[][\w.:[\]-]*\/[\w.-]+(\/.*)?$/,
+  sftp: /^sftp:(\/\/\w[\w.-]*@[\w[][\w.:[\]-]*\/|\w[\w.-]*@\w[\w.-]*:).+$/,
+  folder: /^(\/(?!\.\.?(\/|$))[^/]+)+\/?$/,
+};
+const EXAMPLES = {
+  s3: 's3:s3.amazonaws.com/BUCKET/PATH or s3:https://HOST:PORT/BUCKET/PATH',
+  sftp: 'sftp:USER@HOST:/PATH or sftp://USER@HOST:PORT//PATH',
+  folder: 's3:HOST/BUCKET/PATH, sftp:USER@HOST:/PATH, or a folder that begins with /',
+};
+
+/** Returns what is wrong with the address of a repository, or null. The line omits the address, which may contain a password. */
+export function addressFault(to: string): string | null {
+  const kind = kindOfAddress(to);
+  return FORMS[kind].test(to) && to.length <= 500 ? null : `expected an address such as ${EXAMPLES[kind]}`;
+}
+
+export const keepText = (keep: Keep | null): string =>
+  keep ? KEEP_RULES.flatMap((rule) => (keep[rule] ? `${rule} ${keep[rule]}` : [])).join(', ') : 'all';
+
+interface BackupRun {
+  /** restic's id of the snapshot with the manifest */
+  id: string;
+  /** ISO time of its start */
+  at: string;
+  tookMs: number;
+  /** the longest time for which tasks were paused */
+  pauseMs: number;
+  /** size of the volumes and images, and how much of it the repository lacked, after compression */
+  bytes: number;
+  addedBytes: number;
+  /** why old backups were not deleted afterwards; null if they were */
+  warning: string | null;
+}
+
+export interface BackupInfo {
+  /** name of the stack or volume */
+  name: string;
+  kind: 'stack' | 'volume';
+  stack: string | null;
+  to: string;
+  schedule: string;
+  timezone: string;
+  keep: Keep | null;
+  /** the volumes that a backup would hold now, and the others with the reason */
+  volumes: string[];
+  leftOut: { name: string; why: string }[];
+  /** new: none was due yet; failed: the last try has failed; late: the last success is too old, which is an alert */
+  state: 'new' | 'ok' | 'running' | 'failed' | 'late';
+  /** why the last try has failed; null if it has not */
+  error: string | null;
+  /** ISO time of the next tick */
+  next: string | null;
+  /** the last success */
+  last: BackupRun | null;
+  /** the number of backups that the repository had after the last success, and the newest 100 of them, the newest first */
+  count: number;
+  backups: { id: string; at: string }[];
+}
+
+export interface BackupRoutes {
+  /** Lists the stacks and volumes that have backups on a schedule, with their last success. */
+  'GET /backups': { out: BackupInfo[] };
+  /** Returns the backups of one stack or volume. */
+  'GET /backups/:name': { out: BackupInfo };
+  /**
+   * Makes a backup now, after the one that may be running, and ends with its first outcome. A backup that has failed is tried again
+   * afterwards. `init` creates the repository again if it is gone.
+   */
+  'POST /backups/:name/run': { body: { init?: boolean }; out: OperationLine<BackupInfo> };
+}

@@ -1,0 +1,70 @@
+/** Begins the backup of a stack or volume at each tick and at an operator's request, until one has succeeded (rule G1). */
+import { type BackupPlan, backupPlans } from '../../backups/plans.ts';
+import {
+  BACKUPS,
+  type BackupMemory,
+  coveredUntil,
+  firstSeen,
+  MOST_LISTED,
+  ticksOf,
+} from '../../backups/standing.ts';
+import { shorten } from '../../contract/shorten.ts';
+import { hostBody } from '../../membership/view.ts';
+import { read } from '../../objects/store.ts';
+import { backupRequest } from '../../objects/types/backup-request.ts';
+import { ERROR_LENGTH, readDuty } from '../../records/duty.ts';
+import { jobTime } from '../../schedules/ticks.ts';
+import { BACKUPS_NEED } from '../../services/needs.ts';
+import type { Duty } from '../duty.ts';
+
+export interface BackupJob {
+  name: string;
+  /** the start, which also names the run in the repository */
+  at: number;
+  mayInit: boolean;
+}
+
+export interface BackupResult {
+  id: string;
+  pauseMs: number;
+  bytes: number;
+  addedBytes: number;
+  warning: string | null;
+  /** all backups of this name that the repository has now, the oldest first */
+  backups: { id: string; at: number }[];
+}
+
+const NOTHING_YET = { begun: null, asked: null, mayInit: false, last: null, warnings: 0, count: 0 };
+
+export const backup: Duty<BackupPlan, BackupMemory, BackupJob, BackupResult> = {
+  ...BACKUPS,
+  timeoutMs: 86_400_000,
+  longestPauseMs: 1_800_000,
+  subjects: backupPlans,
+  isAble: (state, _, host) => hostBody(state, host)?.meets?.includes(BACKUPS_NEED) === true,
+  newNotes: () => null,
+
+  look(state, { subject: plan, memory: held }) {
+    const memory = held ?? { ...NOTHING_YET, since: Math.floor(firstSeen(plan)), backups: [] };
+    const request = read(state, backupRequest, plan.name);
+    const isUrgent = request?.plan === plan.id && request.id !== memory.asked;
+    const isDue = memory.begun !== null || ticksOf(state, plan).latest > coveredUntil(plan, memory);
+    if (!isUrgent && !isDue) return { memory };
+    const at = jobTime(state);
+    const begun = readDuty(state.table, BACKUPS, plan)?.tries ?? 0;
+    const next = { ...memory, begun, ...(isUrgent && { asked: request.id, mayInit: request.mayInit }) };
+    return { memory: next, isUrgent, job: { name: plan.name, at, mayInit: next.mayInit || !memory.last } };
+  },
+
+  finish(state, { memory }, { at }, { backups, warning, ...figures }) {
+    if (!memory) return null;
+    const tookMs = Math.max(0, jobTime(state) - at);
+    return {
+      ...{ ...memory, begun: null, mayInit: false },
+      last: { ...figures, at, tookMs, warning: warning && shorten(warning, ERROR_LENGTH) },
+      warnings: warning === null ? 0 : memory.warnings + 1,
+      count: backups.length,
+      backups: backups.slice(-MOST_LISTED).toReversed(),
+    };
+  },
+};

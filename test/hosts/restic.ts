@@ -1,0 +1,31 @@
+// Makes restic's image from conda-forge's build, with busybox and ssh as in the official image.
+import { cpSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { RESTIC_IMAGE, TESTED_RESTIC } from '../../protocol/contract/backups.ts';
+import { type Bed, ok } from './bed.ts';
+import { condaProgram } from './conda.ts';
+import { must, run } from './run.ts';
+import { setUp } from './setup.ts';
+
+export const testedRestic = condaProgram('restic', TESTED_RESTIC);
+
+/** Gives all hosts of a bed the image that shoal would pull. */
+export async function prepareResticImage(bed: Bed): Promise<void> {
+  for (const ready of [await setUp(console.warn, { ssh: 'openssh-client' }), await testedRestic.fetch()])
+    if (!ready.ok) throw new Error(ready.why);
+  const dir = mkdtempSync(join(bed.host(1).dir, 'image-'));
+  const root = join(dir, 'files');
+  const libraries =
+    (await run(['ldd', testedRestic.path, '/usr/bin/ssh'])).stdout.match(/\/\S+(?= \()/g) ?? [];
+  cpSync(testedRestic.path, join(root, 'usr/bin/restic'));
+  for (const path of ['/usr/bin/ssh', '/bin/busybox', ...libraries])
+    cpSync(realpathSync(path), join(root, path));
+  for (const name of ['sh', 'base64']) symlinkSync('busybox', join(root, 'bin', name));
+  for (const name of ['etc', 'tmp', 'root']) mkdirSync(join(root, name));
+  writeFileSync(join(root, 'etc/passwd'), 'root:x:0:0:root:/root:/bin/sh\n');
+  const archive = join(dir, 'files.tar');
+  await must(['tar', '-cf', archive, '-C', root, '.']);
+  const words = ['import', '-c', 'ENTRYPOINT ["/usr/bin/restic"]', archive, RESTIC_IMAGE];
+  await Promise.all(bed.hosts().map(async ({ index }) => ok(await bed.docker(index, ...words))));
+  rmSync(dir, { recursive: true });
+}

@@ -1,0 +1,161 @@
+// Backups on a schedule with real restic, on an operator host and a worker that runs PostgreSQL under pgbench.
+import { existsSync, mkdirSync, renameSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { BackupInfo } from '../../../protocol/contract/backups.ts';
+import { type BackupServer, startS3, startSftp } from '../../hosts/backup-servers.ts';
+import { type Bed, BUSYBOX_IMAGE, ok, prepareImages, raiseBed, until } from '../../hosts/bed.ts';
+import { running } from '../../hosts/containers.ts';
+import { tell } from '../../hosts/mesh.ts';
+import { prepareResticImage, testedRestic } from '../../hosts/restic.ts';
+import { must } from '../../hosts/run.ts';
+import * as scene from '../../hosts/scenario.ts';
+import { available } from '../../hosts/setup.ts';
+import { postgresFile, postgresOn } from './postgres.ts';
+
+const PASSWORD = "it's a $ecret of the test";
+const NEVER = '0 0 29 2 *';
+const WAIT_MS = 150_000;
+
+describe.skipIf(!available().ok)('backups on a schedule', { timeout: 2 * WAIT_MS }, () => {
+  let bed: Bed;
+  let s3: BackupServer;
+  let sftp: BackupServer;
+  let folder: string;
+
+  const cli = (...words: string[]) => scene.cli(bed.host(1), ...words);
+  const info = async (name: string): Promise<BackupInfo> =>
+    JSON.parse(await tell(bed.host(1), 'backups', 'ls', name, '--json')).data[0];
+  /** Runs the restic of this machine on the files of a repository, as a user without shoal would. */
+  const restic = (repository: string, ...args: string[]): Promise<string> =>
+    must([testedRestic.path, '--no-cache', '--no-lock', '-r', repository, ...args], {
+      env: { RESTIC_PASSWORD: PASSWORD },
+    });
+  const secrets = (keys = '-') => ({
+    pass: { content: PASSWORD.replace('$', () => '$$') },
+    keys: { content: keys },
+  });
+
+  /** A stack with a volume on each host. */
+  function notes(backup: object, keys?: string): Promise<string> {
+    const on = (index: number) => ({
+      image: BUSYBOX_IMAGE,
+      command: ['sh', '-c', `echo ${index} >/data/note; exec sleep 9999`],
+      init: true,
+      volumes: [`v${index}:/data`],
+      deploy: { placement: { constraints: [`node.hostname==${bed.host(index).name}`] } },
+    });
+    const file = {
+      ...{ services: { a: on(1), b: on(2) }, volumes: { v1: {}, v2: {} }, secrets: secrets(keys) },
+      'x-shoal': { backup: { to: folder, schedule: NEVER, password: 'pass', ...backup } },
+    };
+    return scene.deploy(bed, 1, 'notes', JSON.stringify(file));
+  }
+  const expectFailure = async (text: string): Promise<void> =>
+    expect(await cli('backups', 'run', 'notes')).toMatchObject({
+      code: 1,
+      err: expect.stringContaining(text),
+    });
+
+  beforeAll(async () => {
+    bed = await raiseBed({ name: 'backups', hosts: 2, agents: true, apps: ['postgres'] });
+    await Promise.all([prepareImages(bed), prepareResticImage(bed), tell(bed.host(1), 'init')]);
+    await tell(bed.host(2), 'join', await tell(bed.host(1), 'invite', '--role', 'worker'));
+    await scene.untilAllAlive(bed);
+    [s3, sftp] = await Promise.all([startS3(bed), startSftp(bed)]);
+    // All hosts of a bed see this folder, like a share.
+    folder = join(bed.host(1).dir, 'share');
+  }, 2 * WAIT_MS);
+
+  afterAll(async () => {
+    await Promise.all([s3?.close(), sftp?.close()]);
+    await bed?.down();
+  });
+
+  it('save a database on a worker to S3 while it writes, with every row up to the start', async () => {
+    const pg = postgresOn(bed);
+    const backup = { to: s3.to, schedule: NEVER, password: 'pass', credentials: 'keys' };
+    await pg.deploy(
+      postgresFile({
+        service: { deploy: { placement: { constraints: [`node.hostname==${bed.host(2).name}`] } } },
+        volume: { 'x-shoal': { backup } },
+        top: { secrets: secrets(s3.credentials) },
+      }),
+    );
+    const load = pg.load();
+    await load.more();
+    const rows = [...load.rows];
+    const made = await cli('backups', 'run', pg.volume);
+    await load.more().finally(load.stop);
+    expect(made).toMatchObject({ code: 0, out: expect.stringMatching(/^made backup \w{8} of pg_data/) });
+    console.log(made.out, (await cli('backups', 'ls', pg.volume)).out);
+    await tell(bed.host(1), 'rm', '--stack', 'pg');
+    const [data, path] = [join(bed.host(1).dir, 'restored'), `/volumes/${pg.volume}`];
+    await restic(s3.folder, 'restore', `latest:${path}`, '--path', path, '--target', data);
+    await scene.deploy(
+      bed,
+      1,
+      'back',
+      postgresFile({ service: { volumes: [`${data}:/var/lib/postgresql/data`] } }),
+    );
+    await postgresOn(bed, 'back').check(rows);
+    await tell(bed.host(1), 'rm', '--stack', 'back');
+  });
+
+  it('hold all volumes of a stack with what its commands wrote, and keep only whole backups', async () => {
+    await notes({ keep: 1, before: { b: 'echo dumped >/data/dump' }, after: { b: 'rm /data/dump' } });
+    await expectFailure(`the folder ${folder} does not exist`);
+    mkdirSync(folder);
+    for (const _ of [1, 2]) await tell(bed.host(1), 'backups', 'run', 'notes');
+    expect(await info('notes')).toMatchObject({
+      state: 'ok',
+      count: 1,
+      volumes: ['notes_v1', 'notes_v2'],
+      last: { warning: null },
+    });
+    const snapshots: { id: string; paths: string[] }[] = JSON.parse(
+      await restic(folder, 'snapshots', '--json'),
+    );
+    const manifest = JSON.parse(
+      await restic(folder, 'dump', (await info('notes')).last!.id, '/backup/manifest.json'),
+    );
+    expect(snapshots).toHaveLength(3 + manifest.images.length);
+    const { snapshot, path } = manifest.volumes[1];
+    expect((await restic(folder, 'dump', snapshot, `${path}/dump`)).trim()).toBe('dumped');
+    const [b] = await running(bed, 'notes_b');
+    expect(ok(await bed.docker(2, 'exec', b!.id, 'ls', '/data'))).toBe('note');
+  });
+
+  it('fail with one line, and create no repository in place of one that is gone', async () => {
+    await notes({ before: { a: 'echo no dump; exit 3' } });
+    await expectFailure('the command of before ended with code 3: no dump');
+    await notes({ password: 'keys' });
+    await expectFailure('the password does not open the repository');
+    renameSync(folder, `${folder}.away`);
+    mkdirSync(folder);
+    await notes({});
+    await expectFailure('shoal backups run --init notes');
+    expect(existsSync(join(folder, 'config'))).toBe(false);
+    await notes({ to: s3.to, credentials: 'keys' }, s3.credentials.replace('only-for', 'wrong-for'));
+    await expectFailure('signature');
+  });
+
+  it('run by themselves to SFTP, outlive a killed agent, and are an alert while the server is down', async () => {
+    const before = scene.idsOf(await running(bed, 'notes_b'));
+    await notes({ to: sftp.to, credentials: 'keys', schedule: '*/5 * * * * *' }, sftp.credentials);
+    const restics = async () => ok(await bed.docker(2, 'ps', '-q', '--filter', 'label=shoal.restic'));
+    const id = await until('restic runs on the worker', WAIT_MS, restics);
+    expect((await bed.docker(2, 'inspect', id)).stdout).not.toMatch(/ecret of|PRIVATE/);
+    await bed.stopAgent(2, 'SIGKILL');
+    await bed.startAgent(2);
+    await scene.untilAllAlive(bed);
+    await until('a backup succeeds', WAIT_MS, async () => (await cli('backups', 'run', 'notes')).code === 0);
+    await sftp.close();
+    await until('the backup is late', WAIT_MS, async () =>
+      /notes has had no backup since .*\n.*refused/.test((await cli('alerts')).out),
+    );
+    console.log((await cli('alerts')).out, (await cli('backups')).out);
+    await restic(sftp.folder, 'check', '--read-data');
+    expect(scene.idsOf(await running(bed, 'notes_b'))).toEqual(before);
+  });
+});

@@ -1,0 +1,137 @@
+/** The duty of backups in virtual time. test/long/data/backups.test.ts has restic itself. */
+import { describe, expect, it } from 'vitest';
+import { partsOf } from '../../../protocol/backups/contents.ts';
+import { backupInfo } from '../../../protocol/backups/info.ts';
+import { backupPlans, repositoryOf } from '../../../protocol/backups/plans.ts';
+import type { BackupSettings } from '../../../protocol/contract/backups.ts';
+import { BACKUP_LABEL } from '../../../protocol/contract/labels.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import type { BackupJob } from '../../../protocol/duties/types/backup.ts';
+import type { Command } from '../../../protocol/input.ts';
+import { unneededVersions } from '../../../protocol/objects/files/needed.ts';
+import { listTroubles } from '../../../protocol/troubles/index.ts';
+import type { Host } from '../../../sim/machine/host.ts';
+import { cutPower } from '../../../sim/machine/host.ts';
+import {
+  alive,
+  command,
+  commandOk,
+  type Mesh,
+  runFor,
+  runUntilTrue,
+  stateOf,
+} from '../../../sim/mesh/mesh.ts';
+import { atRest, readyMesh } from './scenario.ts';
+
+const SETTINGS = { to: '/mnt/b', schedule: '*/20 * * * * *', password: 'shop_pass' };
+
+const db = (settings: Partial<BackupSettings> = {}): ServiceSpec => ({
+  Name: 'shop_db',
+  Labels: { [BACKUP_LABEL]: JSON.stringify([{ ...SETTINGS, ...settings }]) },
+  TaskTemplate: {
+    ContainerSpec: { Image: 'db', Mounts: [{ Type: 'volume', Source: 'shop_data', Target: '/data' }] },
+  },
+  Mode: { Replicated: { Replicas: 2 } },
+});
+
+const deployOf = (spec: ServiceSpec): Command => ({
+  command: 'deploy',
+  stack: 'shop',
+  services: [spec],
+  files: [{ kind: 'secret', name: 'shop_pass', bytes: new TextEncoder().encode('häsh'), isFolder: false }],
+});
+
+function refusalOf(mesh: Mesh, order: Command): string | undefined {
+  const answer = command(mesh, alive(mesh)[0]!, order);
+  runFor(mesh, 100);
+  return answer.result?.ok === false ? answer.result.failure.message : undefined;
+}
+
+function shop(settings: Partial<BackupSettings> = {}) {
+  const mesh = readyMesh(3);
+  const store = { isDown: false, tries: [] as { host: Host; job: BackupJob }[] };
+  mesh.world.outside.acts['backup'] = (host, job: BackupJob) => {
+    store.tries.push({ host, job });
+    if (store.isDown) return { ok: false, error: 'connection refused', retryAfterMs: 60_000 };
+    const backups = [{ id: 'a', at: job.at }];
+    return { ok: true, result: { id: 'a', pauseMs: 1, bytes: 2, addedBytes: 3, warning: null, backups } };
+  };
+  const state = () => stateOf(alive(mesh)[0]!);
+  const plan = () => backupPlans(state())[0]!;
+  const info = () => backupInfo(state(), plan());
+  const until = (isSo: () => boolean) => runUntilTrue(mesh, 180_000, isSo, () => JSON.stringify(info()));
+  const give = (order: Command) => commandOk(mesh, alive(mesh)[0]!, order);
+  const ask = (id: string) =>
+    give({
+      command: 'putObject',
+      type: 'backup-request',
+      name: 'shop',
+      value: { id, plan: plan().id, mayInit: false },
+    });
+  give(deployOf(db(settings)));
+  until(() => info().volumes.length === 2);
+  return { mesh, store, state, plan, info, until, give, ask };
+}
+
+describe('backups on a schedule', () => {
+  it('come once for each tick, also after their host has died, and only the first may create the repository', () => {
+    const { mesh, store, info, until } = shop();
+    until(() => store.tries.length === 2);
+    runFor(mesh, 2_000);
+    cutPower(store.tries[1]!.host);
+    until(() => store.tries.length === 4);
+    const ticks = store.tries.map(({ job }) => Math.floor(job.at / 20_000));
+    expect(ticks.map((tick) => tick - ticks[0]!)).toEqual([0, 1, 2, 3]);
+    expect(store.tries.map(({ job }) => job.mayInit)).toEqual([true, false, false, false]);
+    until(() => info().state === 'ok');
+  });
+
+  it('are an alert once the last success is too old, and a request does not wait for the pause after a failure', () => {
+    const { mesh, store, state, info, until, ask } = shop();
+    const late = () => listTroubles(state()).filter(({ kind }) => kind === 'backup-late');
+    until(() => info().state === 'ok');
+    store.isDown = true;
+    until(() => info().state === 'failed');
+    expect(late()).toEqual([]);
+    until(() => late().length === 1 && store.tries.length === 3);
+    runFor(mesh, 2_000);
+    expect(late()).toMatchObject([{ subject: { name: 'shop' }, cause: 'connection refused' }]);
+    store.isDown = false;
+    ask('1');
+    runFor(mesh, 4_000);
+    expect([info().state, late()]).toEqual(['ok', []]);
+  });
+
+  it('rest between ticks, keep their secret, and fail while a volume is away', () => {
+    const { mesh, store, state, plan, info, until, ask } = shop({ schedule: '0 0 29 2 *', before: 'sync' });
+    atRest(mesh, 30_000);
+    expect([info().state, store.tries]).toEqual(['new', []]);
+    expect(unneededVersions(state())).toEqual([]);
+    expect(repositoryOf(state(), plan())).toMatchObject({ password: 'häsh' });
+    const refused = refusalOf(mesh, { command: 'removeFile', kind: 'secret', name: 'shop_pass' });
+    expect(refused).toContain('shop_db uses secret shop_pass');
+    ask('1');
+    until(() => info().state === 'ok');
+    atRest(mesh, 30_000);
+    expect(store.tries).toHaveLength(1);
+    const parts = partsOf(state(), plan());
+    const one = (name: string) => ({ volumes: [name], commands: [{ before: 'sync' }] });
+    expect(parts).toMatchObject([one('shop_data'), one('shop_data.2')]);
+    cutPower(mesh.hosts.find((host) => stateOf(host).self === Object(parts[1]).host)!);
+    until(() => /^shop_data\.2 is on \S+, whose state is/.test(String(partsOf(state(), plan()))));
+  });
+
+  it('are refused with wrong settings', () => {
+    const mesh = readyMesh(1);
+    const wrong: [object, string][] = [
+      [{ password: 'other' }, 'needs the secret other'],
+      [{ schedule: 'daily' }, 'is no cron expression'],
+      [{ kep: { last: 1 } }, 'has a key that is no setting'],
+      [{ keep: {} }, 'keep has no rule'],
+      [{ volume: 'shop_other' }, 'does not mount this volume'],
+      [{ to: 's3:there/bucket' }, 'need credentials'],
+    ];
+    for (const [settings, message] of wrong)
+      expect(refusalOf(mesh, deployOf(db(settings)))).toContain(message);
+  });
+});
