@@ -91,6 +91,7 @@ export async function dryRunFault(
   const agent = await startFakeAgent({
     'GET /services': () => [],
     'GET /jobs': () => [],
+    'GET /backups': () => [],
     'POST /deploy/plan': ({ body }) => planOn(mesh, body),
   });
   try {

@@ -98,6 +98,8 @@ const UNKNOWN = `no effect here: the settings of a service are ${Object.keys(SER
 const isMeantAsSchedule = (name: string): boolean =>
   name === 'cron' || nearest(name, ['schedule']) !== undefined;
 const NO_SCHEDULE = 'unknown key; did you mean schedule?';
+const NO_BACKUP =
+  'a service has no backup of its own: move it to x-shoal of a volume, or to the top of the file';
 
 export const SERVICE_OWN: Key<ServiceDraft> = honoured((value, draft, scope) => {
   if (value.kind === 'scalar' && value.text === SOCKET) return setEngineSocket(draft, true);
@@ -108,6 +110,7 @@ export const SERVICE_OWN: Key<ServiceDraft> = honoured((value, draft, scope) => 
     const setting = Object.hasOwn(SERVICE_SETTINGS, name) ? SERVICE_SETTINGS[name] : undefined;
     if (setting) setting.read(entry.value, draft, inner);
     else if (isMeantAsSchedule(name)) problem(scope.report, entry.keyAt, inner.key, NO_SCHEDULE);
+    else if (name === 'backup') problem(scope.report, entry.keyAt, inner.key, NO_BACKUP);
     else note(scope.report, entry.keyAt, inner.key, UNKNOWN);
   }
 });

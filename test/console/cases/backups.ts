@@ -14,7 +14,7 @@ export function cases(bed: () => Bed): void {
     await bed().deploy('saved', COMPOSE);
     const page = await bed().open('#/stacks/saved');
     await page.getByRole('cell', { name: 'never' }).waitFor();
-    await page.getByRole('button', { name: 'Back up saved_rows now' }).click();
+    await page.getByRole('button', { name: 'Back up now: saved_rows' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Make a backup' }).click();
     // The agents of this test have the process engine.
     await page.getByText(/The last try has failed: .*restic needs Docker/).waitFor();

@@ -138,6 +138,30 @@ describe.skipIf(!available().ok)('backups on a schedule', { timeout: 2 * WAIT_MS
     expect(existsSync(join(folder, 'config'))).toBe(false);
     await notes({ to: s3.to, credentials: 'keys' }, s3.credentials.replace('only-for', 'wrong-for'));
     await expectFailure('signature');
+    await s3.close();
+    await notes({ to: s3.to, credentials: 'keys' }, s3.credentials);
+    await expectFailure('connection refused');
+    console.log((await cli('backups')).out);
+  });
+
+  it('run `after` and begin again when the agent with the duty dies during `before`', async () => {
+    const [b] = await running(bed, 'notes_b');
+    const log = async () => (await bed.docker(2, 'exec', b!.id, 'cat', '/log')).stdout.trim().split('\n');
+    const wait = 'echo before >>/log; until [ -e /go ]; do sleep 0.2; done';
+    await notes({ before: { b: wait }, after: { b: 'echo after >>/log' } });
+    const asked = cli('backups', 'run', '--init', 'notes');
+    await until('before runs', WAIT_MS, async () => (await log()).includes('before'));
+    await bed.stopAgent(1, 'SIGKILL');
+    expect((await asked).code).toBe(1);
+    ok(await bed.docker(2, 'exec', b!.id, 'touch', '/go'));
+    await until('after has run', WAIT_MS, async () => (await log()).includes('after'));
+    await bed.startAgent(1);
+    await until(
+      'the backup succeeds',
+      WAIT_MS,
+      async () => (await info('notes').catch(() => null))?.state === 'ok',
+    );
+    expect(await log()).toEqual(['before', 'after', 'before', 'after']);
   });
 
   it('run by themselves to SFTP, outlive a killed agent, and are an alert while the server is down', async () => {

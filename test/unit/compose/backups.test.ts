@@ -42,6 +42,12 @@ describe('x-shoal.backup', () => {
     ]);
   });
 
+  it('is refused at a service, where it would save nothing', () => {
+    expect(mistakes(`services: {db: {image: b, ${backup()}}}`)).toEqual([
+      expect.stringContaining('move it to x-shoal of a volume'),
+    ]);
+  });
+
   it.each([
     [backup('', 's3://bucket/x'), 'x-shoal.backup.to: expected an address such as s3:'],
     [backup('', './here'), 'a folder that begins with /'],

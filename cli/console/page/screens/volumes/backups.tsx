@@ -84,7 +84,7 @@ const columnsOf = (ask: (name: string) => void): Column<BackupInfo>[] => [
     cell: ({ name, state }) => (
       <Button
         changes
-        aria-label={`Back up ${name} now`}
+        aria-label={`Back up now: ${name}`}
         disabled={state === 'running'}
         onClick={() => ask(name)}
       >
