@@ -49,6 +49,8 @@ type Order =
       exact?: boolean;
       /** names of services that each service succeeds, for a restore */
       succeeds?: Record<string, string[]>;
+      /** digests that the automatic updates of each service refuse, for a restore */
+      refused?: Record<string, string[]>;
       /** set by Docker's clients, which give one service at a time */
       edit?: Edit;
       /** content of configs and secrets that the services use */

@@ -1,6 +1,7 @@
 /** The body of a request that deploys services. */
 import { z } from 'zod';
 import { PULL_CHOICES, type ServiceSpec } from '../../protocol/contract/spec.ts';
+import { MOST_REFUSED } from '../../protocol/services/auto-release.ts';
 import { fileBody } from './file-input.ts';
 
 /** The core checks each specification; this schema only requires at least one. */
@@ -14,5 +15,6 @@ export const deployBody = z.strictObject({
   exact: z.boolean().optional(),
   pull: z.enum(PULL_CHOICES).optional(),
   succeeds: z.record(z.string(), z.array(z.string()).max(100)).optional(),
+  refused: z.record(z.string(), z.array(z.string().max(140)).max(MOST_REFUSED)).optional(),
   files: z.array(fileBody).optional(),
 });

@@ -1,11 +1,12 @@
 /** Tells why a service never gets a digest automatically: it has had that digest before (rule I4). */
 import { digestOf } from '../contract/image-name.ts';
+import { MOST_REFUSED, refusedInBackup } from '../services/auto-release.ts';
 import { versionsOf } from '../services/history.ts';
 import { droppedImage } from '../services/next-release.ts';
 import type { Service } from '../services/read.ts';
 import type { State } from '../state.ts';
-import type { LastCheck } from './checks.ts';
-import { imageOf } from './sets.ts';
+import { checksOf, type LastCheck } from './checks.ts';
+import { imageOf, type UpdateSet } from './sets.ts';
 
 /** True if the service has this digest, or a release that waits will give it to the service. */
 export const hasDigest = (service: Service, digest: string): boolean =>
@@ -31,7 +32,23 @@ export function refusalOf(
   const isLeft =
     had.length > 0 ||
     auto?.tried.includes(digest) ||
+    refusedInBackup(state.table, id).includes(digest) ||
     digestOf(droppedImage(state.table, id) ?? '') === digest ||
     (last?.digest === digest && last.left.includes(id));
   return isLeft ? { why: `${name} was taken off this image`, hasFailed: false } : null;
+}
+
+/** Lists the digests that a member of a set refuses. A backup holds them, or the restore would undo a rollback. */
+export function refusedDigests(state: State, { tag }: UpdateSet, service: Service): string[] {
+  const last = checksOf(state, tag)?.memory;
+  const known = new Set([
+    last?.digest,
+    digestOf(droppedImage(state.table, service.id) ?? ''),
+    ...versionsOf(state, service.id).map(({ task }) => digestOf(task.ContainerSpec.Image)),
+    ...(service.auto?.tried ?? []),
+    ...refusedInBackup(state.table, service.id),
+  ]);
+  return [...known]
+    .flatMap((digest) => (digest && refusalOf(state, service, digest, last) ? digest : []))
+    .slice(0, MOST_REFUSED);
 }

@@ -7,7 +7,7 @@ import { digestOf, pinnedText } from '../contract/image-name.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import type { Command } from '../input.ts';
 import { currentGeneration, returnedGeneration } from '../records/generation.ts';
-import { ENDED_GROUP } from '../services/auto-release.ts';
+import { ENDED_GROUP, REFUSED_GROUP } from '../services/auto-release.ts';
 import type { Service } from '../services/read.ts';
 import { writeGroup } from '../services/write.ts';
 import type { State } from '../state.ts';
@@ -66,6 +66,16 @@ export function endAutoUpdates(state: State, deployed: readonly Deployed[], comm
     const generation = currentGeneration(state.table, one.held.id);
     writeGroup(state, one.held.id, ENDED_GROUP, one.held.back ? returnedGeneration(generation) : generation);
   }
+}
+
+/** Stores the digests that a restored service had refused (rule I4). */
+export function restoreRefused(
+  state: State,
+  id: string,
+  { Name }: ServiceSpec,
+  { refused = {} }: Deploy,
+): void {
+  if (Object.hasOwn(refused, Name)) writeGroup(state, id, REFUSED_GROUP, refused[Name]);
 }
 
 /** Warns that a deploy gives a service the digest that automatic updates have refused. */

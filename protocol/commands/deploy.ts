@@ -34,7 +34,7 @@ import { silenceNotes, type VolumeFindings } from '../volumes/search.ts';
 import { noteShares } from '../volumes/strangers.ts';
 import { sameValue } from '../wire/same.ts';
 import { addressNotes, giveAddresses, takenBlocks } from './addresses.ts';
-import { endAutoUpdates, refuseAutoUpdates, refusedNotes } from './auto-updates.ts';
+import { endAutoUpdates, refuseAutoUpdates, refusedNotes, restoreRefused } from './auto-updates.ts';
 import { backupNotes, refuseBackups } from './backups.ts';
 import { refuseUnencrypted } from './encryption.ts';
 import { refuseNames, routeNotes, withExposed } from './expose.ts';
@@ -99,6 +99,7 @@ export function deploy(state: State, command: Deploy): DeployResult[] | Failure 
   if (stack !== null) noteShares(state, file);
   for (const [at, result] of results.entries()) {
     const { spec, held } = checked[at]!;
+    restoreRefused(state, result.id, spec, command);
     // Docker's clients and `shoal restore` name no stack, since they send no whole file.
     if (stack !== null) noteSuccession(state, result.id, spec, held?.spec, left);
     result.notes = [

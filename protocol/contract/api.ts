@@ -109,7 +109,7 @@ export interface Routes
    * Creates or updates services, and answers before their tasks run. `prune` removes the stack's other
    * services. `files` has the content of configs and secrets, which are removed with their services. `exact`
    * also resets settings that compose files cannot express, and accepts keys that nothing applies, as older
-   * backups contain some. A restore also sends `succeeds`, as `BackupService` has it, by the services' names.
+   * backups contain some. A restore also sends `succeeds` and `refused`, as `BackupService` has them, by the services' names.
    */
   'POST /deploy': {
     query: Monitor;
@@ -120,6 +120,7 @@ export interface Routes
       pull?: PullChoice;
       exact?: boolean;
       succeeds?: Record<string, string[]>;
+      refused?: Record<string, string[]>;
       files?: FileInput[];
     };
     out: DeployResult[];

@@ -36,6 +36,8 @@ export interface BackupService {
   succeeds?: string[];
   /** paths at which its tasks keep files in volumes without a name, which no restore brings back */
   unnamed?: string[];
+  /** digests that its automatic updates do not try again */
+  refused?: string[];
   stamp: number;
 }
 

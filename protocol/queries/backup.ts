@@ -1,5 +1,7 @@
 /** Lists the desired state as objects that commands can create again: the main part of a backup. */
 
+import { refusedDigests } from '../autoupdate/refused.ts';
+import { updateSets } from '../autoupdate/sets.ts';
 import type { BackupHost, BackupService, BackupVolume, NetworkInput } from '../contract/api.ts';
 import { hostName, knownHosts, operatorLabels } from '../membership/view.ts';
 import { list } from '../objects/store.ts';
@@ -21,9 +23,13 @@ import { listVolumes } from './volumes.ts';
 /** Lists the services. One-off commands (`shoal run`) are left out, since a restore would run them again. */
 export function backupServices(state: State): BackupService[] {
   const inUse = allUnnamed(state).filter(({ volume, isFormer }) => !isFormer && unnamedUseOf(state, volume));
+  const sets = updateSets(state);
   return [...state.services.values()]
     .filter((service) => !isOneOff(service))
-    .map(({ id, name, spec }) => {
+    .map((service) => {
+      const { id, name, spec } = service;
+      const set = sets.find(({ members }) => members.includes(service));
+      const refused = set ? refusedDigests(state, set, service) : [];
       const succeeds = succeededBy(state, id).flatMap((other) => state.services.get(other)?.name ?? []);
       const unnamed = [...new Set(inUse.flatMap(({ slot, path }) => (slotService(slot) === id ? path : [])))];
       return {
@@ -31,6 +37,7 @@ export function backupServices(state: State): BackupService[] {
         spec,
         ...(succeeds.length > 0 && { succeeds }),
         ...(unnamed.length > 0 && { unnamed }),
+        ...(refused.length > 0 && { refused }),
         stamp: stampOf(serviceRows(state.table, id)),
       };
     })

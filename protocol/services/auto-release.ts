@@ -11,8 +11,11 @@ import { integer, list, object, readStored, text } from '../wire/shape.ts';
 export const AUTO_GROUP = 'Former.auto';
 /** the generation at which an operator has ended the service's automatic updates */
 export const ENDED_GROUP = 'Former.auto-ended';
+/** the digests that a service had refused at the time of the backup from which it was restored */
+export const REFUSED_GROUP = 'Former.auto-refused';
 
 export const MOST_TRIED = 10;
+export const MOST_REFUSED = 30;
 
 const shape = object({
   /** the new image, with tag and digest */
@@ -47,4 +50,9 @@ export function changedAt(table: Table, id: string, stamp: Hlc): Millis {
 export function keptDespite(table: Table, id: string, { stamp }: AutoRelease): Generation | undefined {
   const entry = latest(table, 'service', id, ENDED_GROUP);
   return entry && entry.row.hlc > stamp ? readStored(text(80), entry.body.value, ENDED_GROUP) : undefined;
+}
+
+export function refusedInBackup(table: Table, id: string): string[] {
+  const entry = latest(table, 'service', id, REFUSED_GROUP);
+  return (entry && readStored(list(text(140), MOST_REFUSED), entry.body.value, REFUSED_GROUP)) ?? [];
 }

@@ -25,7 +25,11 @@ const restoreService = (
     succeeds && [name, ...succeeds].some((one) => names.includes(one)) ? [[name, succeeds] as const] : [],
   );
   const succeeds = successors.length > 0 && { succeeds: Object.fromEntries(successors) };
-  return routes.call('POST /deploy', { body: { services, exact: true, ...succeeds } });
+  const digests = stored.services.flatMap(({ spec: { Name }, refused }) =>
+    refused && names.includes(Name) ? [[Name, refused] as const] : [],
+  );
+  const refused = digests.length > 0 && { refused: Object.fromEntries(digests) };
+  return routes.call('POST /deploy', { body: { services, exact: true, ...succeeds, ...refused } });
 };
 
 const restoreHost = async (routes: OwnRoutes, { hosts }: StoredBackup, { at, host = '' }: Change) => {

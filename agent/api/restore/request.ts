@@ -26,6 +26,7 @@ const shape = z.object({
       ),
       succeeds: z.array(z.string()).optional(),
       unnamed: z.array(z.string()).optional(),
+      refused: z.array(z.string()).optional(),
       stamp,
     }),
   ),

@@ -116,6 +116,18 @@ describe.skipIf(!ready.ok)('services that follow their tag', { timeout: 3 * UPDA
     await expectRest();
   });
 
+  it('stay there after a restore', async () => {
+    const file = join(bed.host(1).dir, 'mesh.json');
+    for (const words of [
+      ['backup', file],
+      ['rm', 'shop_app'],
+      ['restore', file],
+    ])
+      expect(await cli(...words)).toMatchObject({ code: 0 });
+    await untilServes('two');
+    await expectRest();
+  });
+
   it('are updated by another host when the one that asks dies', async () => {
     // The migration's folder would tie it to one host.
     expect(await cli('rm', 'shop_migrate')).toMatchObject({ code: 0 });

@@ -2,9 +2,11 @@
 import { describe, expect, it } from 'vitest';
 import { planDeploy } from '../../../protocol/commands/dry-run.ts';
 import { tagsToRead } from '../../../protocol/commands/tags.ts';
+import type { BackupService } from '../../../protocol/contract/backup.ts';
 import { UPDATE_LABEL } from '../../../protocol/contract/labels.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { Command } from '../../../protocol/input.ts';
+import { backupServices } from '../../../protocol/queries/backup.ts';
 import { listServices } from '../../../protocol/queries/services.ts';
 import { historyOf } from '../../../protocol/services/history.ts';
 import { listTroubles } from '../../../protocol/troubles/index.ts';
@@ -133,4 +135,25 @@ it('the first deploy of a service that follows its tag waits for a slow registry
   const state = stateOf(readyMesh(1).hosts[0]!);
   expect(tagsToRead(state, deployOf([app()], '1'))).toEqual([{ image: TAG, need: 'always' }]);
   expect(tagsToRead(state, deployOf([service('worker')], '1'))).toEqual([{ image: TAG }]);
+});
+
+it('a service that is restored into a new mesh refuses the digest that was taken back, and takes the next one', () => {
+  const old = shop([app()], 1);
+  old.registry.has = '2';
+  old.settled('22');
+  commandOk(old.mesh, hostOf(old.mesh, 1), { command: 'rollback', service: 'shop_app' });
+  old.settled('11');
+  const [{ spec, refused = [] }] = backupServices(old.state()) as [BackupService];
+  expect(refused).toEqual([digest('2')]);
+  const { mesh, registry, settled, rests, state } = shop([app()], 1);
+  commandOk(mesh, hostOf(mesh, 1), { command: 'removeServices', services: ['shop_app'] });
+  registry.has = '2';
+  const restore = { stack: null, services: [spec], exact: true, refused: { shop_app: refused } };
+  commandOk(mesh, hostOf(mesh, 1), { command: 'deploy', ...restore });
+  runFor(mesh, 10_000);
+  settled('11');
+  rests();
+  expect(backupServices(state())[0]?.refused).toEqual(refused);
+  registry.has = '3';
+  settled('33');
 });
