@@ -46,6 +46,8 @@ import { NO_GROUPS } from './services/groups.ts';
 import { metNeeds } from './services/needs.ts';
 import { NO_CALENDAR } from './services/schedule.ts';
 import { settle, tick } from './settle.ts';
+import { onJobEnded } from './standby/jobs.ts';
+import { createStandbys } from './standby/state.ts';
 import type { HostFacts, Identity, State } from './state.ts';
 import type { HostCrypto } from './trust/sealing.ts';
 
@@ -106,6 +108,7 @@ export function createAgent(
     workDueAt: Number.POSITIVE_INFINITY,
     commands: createCommands(),
     duties: createDuties(),
+    standbys: createStandbys(),
     dirty: { services: new Set(), slots: new Set(), objects: [], all: true, view: true, works: true },
     timers: new Map(),
     unneeded: new Set(),
@@ -187,6 +190,7 @@ function handle(state: State, input: Input): void {
     case 'command':
       return onCommand(state, input.request, input.command);
     case 'duty':
+      if (state.standbys.jobs.has(input.token)) return onJobEnded(state, input);
       return onOutcome(state, input.token, input.outcome);
     case 'storeFailed':
       state.commands.readOnly = input.reason;

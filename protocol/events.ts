@@ -229,6 +229,19 @@ export const EVENT_KINDS = {
     when: '`shoal volume move` or `shoal host drain --with-data` has moved a volume.',
     words: (it) => `volume ${it.detail} was moved from ${it.from} to ${it.host}`,
   },
+  'volume.standby': {
+    when: 'The host with the data of a volume has chosen a host for a standby copy.',
+    words: (it) => `${it.host} is to keep a standby copy of volume ${it.detail}`,
+  },
+  'volume.taken-over': {
+    when: '`shoal volume use` or `failover: auto` has made a standby copy the data. `cause` says which writes that gives up.',
+    words: (it) =>
+      `${it.host} takes over volume ${it.detail}${it.from ? ` from ${it.from}` : ''} with its standby copy`,
+  },
+  'volume.set-aside': {
+    when: 'A host has kept data that tasks no longer use, as after a takeover. `cause` names the volume that has it.',
+    words: (it) => `${it.host} has set its former data of volume ${it.detail} aside`,
+  },
   'network.created': {
     when: '`docker network create` or a restore has created a network.',
     words: (it) => `network ${it.detail} was created`,

@@ -9,6 +9,7 @@ import type { NetworkInput } from './contract/backup.ts';
 import type { FileKind } from './contract/files.ts';
 import type { Route } from './contract/route.ts';
 import type { PullChoice, ServiceChange, ServiceSpec } from './contract/spec.ts';
+import type { HeldCopy } from './contract/standby.ts';
 import type { Outcome } from './duties/duty.ts';
 import type { EngineEvent } from './engine.ts';
 import type { HeartbeatReport } from './heartbeat/types.ts';
@@ -111,6 +112,12 @@ type Order =
   | { command: 'removeHost'; host: string; others?: string[]; force?: boolean }
   /** `isThere`: the host has just answered that it has the volume */
   | { command: 'useVolume'; volume: string; host: string; isThere: boolean; isShared?: boolean }
+  /** the standby on `host` becomes the data; `isAuto`: that host has decided so itself */
+  | { command: 'takeOver'; volume: string; host: string; isAuto?: boolean }
+  /** all whole standbys on this host's disk, after each change */
+  | { command: 'standbyHeld'; copies: HeldCopy[] }
+  /** a pass from this host has ended; `error`: one line with what to do */
+  | { command: 'standbySent'; volumes: string[]; error: string | null }
   /** `host` has just got all files of these volumes, which were on this host */
   | { command: 'moveVolumes'; moved: string[]; host: HostId; by?: HostId }
   /** without `host`: ends the wait for a lost volume */

@@ -3,6 +3,7 @@
  * and DNS records. Repeats this until nothing more changes.
  */
 
+import { carryOut } from './commands/execute.ts';
 import { advanceReleases } from './commands/release.ts';
 import { runDuties } from './duties/run.ts';
 import { releaseAside, retryOrphans } from './gossip/apply.ts';
@@ -54,6 +55,7 @@ import { advanceWorks } from './reconcile/work.ts';
 import { groupSlots } from './services/groups.ts';
 import { isUnchanged, liveServices, readService, type Service } from './services/read.ts';
 import { type Slot, slotService } from './slot.ts';
+import { reviewStandbys } from './standby/review.ts';
 import { type State, startTimer } from './state.ts';
 import type { Millis } from './time.ts';
 
@@ -336,6 +338,7 @@ function review(state: State): void {
   rejoin(state);
   publishDisk(state);
   runDuties(state);
+  reviewStandbys(state, carryOut);
   reviewRuns(state);
   if (isUnsettled(state)) state.dirty.all = true;
 }

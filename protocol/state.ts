@@ -21,6 +21,7 @@ import type { Groups } from './services/groups.ts';
 import type { Service } from './services/read.ts';
 import type { Calendar } from './services/schedule.ts';
 import type { Slot } from './slot.ts';
+import type { StandbysState } from './standby/state.ts';
 import type { Hlc, Millis } from './time.ts';
 import type { HostCrypto } from './trust/sealing.ts';
 
@@ -81,6 +82,7 @@ export interface State {
   order: Order;
   commands: CommandsState;
   duties: DutiesState;
+  standbys: StandbysState;
   /** slots for which hosts may bid now */
   openSlots: Map<Slot, OpenSlot>;
   /** when the last news came, and whether the clock ticks slowly (`pace.ts`) */

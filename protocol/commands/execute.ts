@@ -16,6 +16,9 @@ import { findService, findStack, isFailure } from '../services/find.ts';
 import { readService, type Service, scaledTo } from '../services/read.ts';
 import { scheduleFault } from '../services/schedule.ts';
 import { beginCommand, removeService, writeMode } from '../services/write.ts';
+import { noteHeld } from '../standby/keeper.ts';
+import { noteSent } from '../standby/sender.ts';
+import { takeOver } from '../standby/take-over.ts';
 import { emit, type State } from '../state.ts';
 import { hlcTick, hlcWall } from '../time.ts';
 import { noteArrived } from '../volumes/arrived.ts';
@@ -47,11 +50,24 @@ import { completeResults } from './renewal.ts';
 import { restartTask } from './restart.ts';
 import { loseVolume, restoreSuccessions } from './restore.ts';
 import { runJob } from './run-job.ts';
+import { addStandbyNotes, refuseStandbys } from './standbys.ts';
 import { refuseTags } from './tags.ts';
 import { rollbackService, scalingRefusal, staleRefusal, updateService } from './update.ts';
 import { forgetVolume, useVolume } from './volumes.ts';
 
+type Decision = Exclude<Command, { command: 'standbyHeld' | 'standbySent' }>;
+
 export function onCommand(state: State, request: RequestId, command: Command): void {
+  // Reports of passes write no row, so they need not wait for the disk.
+  if (command.command === 'standbyHeld' || command.command === 'standbySent') {
+    if (command.command === 'standbyHeld') noteHeld(state, command.copies);
+    else noteSent(state, command.volumes, command.error);
+    return emit(state, {
+      kind: 'reply',
+      request,
+      result: { ok: true, data: null, kept: { others: 0, of: 0, unchanged: true } },
+    });
+  }
   const before = state.meta.seq;
   state.out.caller = command.caller ?? undefined;
   const result = carryOut(state, command);
@@ -62,12 +78,13 @@ export function onCommand(state: State, request: RequestId, command: Command): v
 }
 
 /** Writes the rows of a command and returns its answer, or refuses it and writes none. */
-export function carryOut(state: State, command: Command): unknown | Failure {
+export function carryOut(state: State, command: Decision): unknown | Failure {
   const findings = 'volumes' in command ? command.volumes : undefined;
   const refusal =
     refuseNow(state, command) ??
     (findings ? (refuseAbsent(state, findings) ?? refuseSeveral(state, findings)) : null) ??
     refuseOtherFolder(state, command) ??
+    refuseStandbys(state, command) ??
     refuseApart(state, command);
   if (refusal) return refusal;
   const former = formerNameNotes(state, command);
@@ -78,6 +95,7 @@ export function carryOut(state: State, command: Command): unknown | Failure {
   completeResults(state, command, result);
   chooseHomes(state, findings?.found);
   addDataNotes(state, command, result, former);
+  addStandbyNotes(state, command, result);
   return result;
 }
 
@@ -123,7 +141,7 @@ function clockRefusal(state: State): Failure | null {
   );
 }
 
-function execute(state: State, command: Command): unknown | Failure {
+function execute(state: State, command: Decision): unknown | Failure {
   if (!changesOwnRowsOnly(command.command)) beginCommand(state);
   switch (command.command) {
     case 'deploy':
@@ -197,6 +215,8 @@ function executeOnVolume(
   switch (command.command) {
     case 'useVolume':
       return useVolume(state, command);
+    case 'takeOver':
+      return takeOver(state, command);
     case 'moveVolumes':
       return moveVolumes(state, command.moved, command.host, command.by);
     case 'forgetVolume':

@@ -12,6 +12,7 @@ import type { State } from '../state.ts';
 import { copiesOf, filledHome, giveUpCopy, homeOf, writeHome, writeSharing } from '../volumes/home.ts';
 import { giveUpLost, lostOn } from '../volumes/lost.ts';
 import { isRemoteVolume, unnamedUseOf } from '../volumes/of-slot.ts';
+import { takeoverAdvice } from '../volumes/standbys.ts';
 
 type CommandOf<C extends Command['command']> = Extract<Command, { command: C }>;
 
@@ -68,6 +69,8 @@ export function forgetVolume(
       `${known} is ${standing}, so its copy is not lost: \`shoal volume rm ${volume} --host ${known}\` deletes it`,
     );
   }
+  const advice = host === homeOf(state, volume) ? takeoverAdvice(state, volume) : null;
+  if (advice !== null) return failure('BUSY', `${volume} need not begin anew: ${advice}`);
   giveUpCopy(state, volume, host);
   return null;
 }

@@ -41,6 +41,8 @@ export const REBALANCE_LABEL = 'shoal.rebalance'; // rule C43
 export const UPDATE_LABEL = 'shoal.update'; // rule I1
 /** `x-shoal: {backup: ...}` of the file and of its volumes: a list in JSON, with [one entry for each backup](../guides/scheduled-backups.md#with-dockers-clients) */
 export const BACKUP_LABEL = 'shoal.backup'; // rule G1
+/** `x-shoal: {copies: ...}` at its volumes: settings such as `shop_data:copies=1,failover=auto,every=1m`, separated by `;` */
+export const STANDBY_LABEL = 'shoal.copies'; // rule F1
 /** `depends_on`: `SERVICE:CONDITION[:restart][:optional]`, separated by commas */
 export const DEPENDS_ON_LABEL = 'shoal.depends-on';
 /** `pull_policy`: `always`, `missing` or `never` */

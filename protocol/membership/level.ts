@@ -32,7 +32,7 @@ const MOST_NAMED = 8;
 export const levelOf = (state: State, host: HostId): number => hostBody(state, host)?.level ?? 0;
 
 /** A host that is down counts, since it may return with its old version. */
-const members = (state: State): HostId[] =>
+export const members = (state: State): HostId[] =>
   knownHosts(state).filter((host) => hostState(state, host) !== 'left');
 
 export const meshLevel = (state: State): number =>

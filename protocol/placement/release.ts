@@ -13,6 +13,7 @@ import { ownRun } from '../schedules/runs.ts';
 import { isGlobal, type Service } from '../services/read.ts';
 import { claimId } from '../slot.ts';
 import type { State } from '../state.ts';
+import { isOnGivenUpData } from '../volumes/takeover.ts';
 import { candidatesOf, itemOf } from './candidates.ts';
 import { firstRefusal } from './constraints/index.ts';
 import { successorOf } from './moves.ts';
@@ -30,6 +31,8 @@ export function reasonToRelease(
   own: ClaimEntry,
   desired: boolean,
 ): Reason | null {
+  // Each further write would be set aside with the rest, so this task waits for no successor (rule F5).
+  if (!own.body.finished && isOnGivenUpData(state, service, view.slot)) return { kind: 'taken-over' };
   if (service.schedule) {
     // A task that has begun runs to its end: on a drained host, in an older version, and beside its twin from a partition.
     if (own.body.run >= RUN.started && ownRun(state, service, view.slot)) return null;

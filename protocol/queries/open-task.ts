@@ -23,6 +23,7 @@ import { isOut, lostHomeAdvice, volumesAt } from '../volumes/advice.ts';
 import { homesElsewhere } from '../volumes/home.ts';
 import { whyLost } from '../volumes/lost.ts';
 import { volumesOf } from '../volumes/of-slot.ts';
+import { takeoverAdvice, volumeToTakeOver } from '../volumes/standbys.ts';
 
 /** Tells how the auction of a slot would end now. */
 export type Forecast = (slot: Slot) => Nomination | undefined;
@@ -128,6 +129,8 @@ function awaitedHost(
     : [];
   if (home === undefined) return undefined;
   const waits = `waits for ${hostName(state, home)}, which has its data`;
+  const copied = volumeToTakeOver(state, slot);
+  if (copied !== undefined) return `${waits}: ${takeoverAdvice(state, copied)}`;
   if (!isOut(state, home)) return waits;
   const lost = volumesAt(state, home);
   // The volume may be one of a task that this one runs together with.

@@ -14,9 +14,15 @@ const unnamed = object({
 });
 export type UnnamedUse = ReturnType<typeof unnamed>;
 
-/** id = volume, group = host; `since`: Unix ms; `gone`: an operator has deleted the copy */
-const parse = object({ since: integer(0, LAST_DATE_MS), gone: flag, unnamed: optional(unnamed) });
-export type CopyBody = Omit<ReturnType<typeof parse>, 'unnamed'> & { unnamed?: UnnamedUse | undefined };
+/** id = volume, group = host; `since`: Unix ms; `gone`: an operator has deleted the copy; `takeover`: stamp of the last one before the copy was made (rule F5) */
+const parse = object({
+  since: integer(0, LAST_DATE_MS),
+  gone: flag,
+  unnamed: optional(unnamed),
+  takeover: optional(integer()),
+});
+type Parsed = ReturnType<typeof parse>;
+export type CopyBody = Omit<Parsed, 'unnamed' | 'takeover'> & Partial<Parsed>;
 
 export const copy: RecordKind<CopyBody> = {
   writer: 'owner',

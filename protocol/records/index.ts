@@ -15,6 +15,7 @@ import { type RevocationBody, revocation } from './revocation.ts';
 import { type RolloutBody, rollout } from './rollout.ts';
 import type { Row } from './row.ts';
 import { type ServiceBody, service } from './service.ts';
+import { type StandbyBody, standby } from './standby.ts';
 import { type VolumeBody, volume } from './volume.ts';
 import { type WatermarkBody, watermark } from './watermark.ts';
 
@@ -32,6 +33,7 @@ export interface Bodies {
   revocation: RevocationBody;
   rollout: RolloutBody;
   service: ServiceBody;
+  standby: StandbyBody;
   volume: VolumeBody;
   watermark: WatermarkBody;
 }
@@ -52,6 +54,7 @@ export const KINDS: { [K in Kind]: RecordKind<Bodies[K]> } = {
   revocation,
   rollout,
   service,
+  standby,
   volume,
   watermark,
 };

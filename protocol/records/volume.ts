@@ -2,7 +2,7 @@
 
 import { cleanPath, isFolder } from '../contract/folder.ts';
 import { LAST_DATE_MS } from '../time.ts';
-import { flag, integer, list, nullable, object, pair, text } from '../wire/shape.ts';
+import { flag, integer, list, nullable, object, optional, pair, text } from '../wire/shape.ts';
 import { escapeSlashes, unescapeSlashes } from './escape.ts';
 import type { RecordKind } from './kind.ts';
 import { MAX_NAME } from './row.ts';
@@ -33,7 +33,7 @@ export const MAX_FORGOTTEN = 500;
  * id = volume, group 'home'. `host`: null once its data was deleted; `since`: Unix ms; `filled`: the volume
  * exists there already, so that it is never passed on; `forgotten`: copies that an operator has given up, as
  * host and `since` of the copy; `isShared`: all tasks share this volume, else each replica has its own; null:
- * not settled yet
+ * not settled yet; `isStandby`: the host has taken over with its standby; `movedFrom`: the host whose data it has got by a move
  */
 const parse = object({
   host: nullable(text(40)),
@@ -41,8 +41,11 @@ const parse = object({
   filled: flag,
   forgotten: list(pair(text(40), integer()), MAX_FORGOTTEN),
   isShared: nullable(flag),
+  isStandby: optional(flag),
+  movedFrom: optional(text(40)),
 });
-export type VolumeBody = ReturnType<typeof parse>;
+type Parsed = ReturnType<typeof parse>;
+export type VolumeBody = Omit<Parsed, 'isStandby' | 'movedFrom'> & Partial<Parsed>;
 
 export const volume: RecordKind<VolumeBody> = {
   writer: 'operator',

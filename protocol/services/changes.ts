@@ -17,6 +17,7 @@ import {
   REBALANCE_LABEL,
   SELINUX_LABEL,
   SOCKET_LABEL,
+  STANDBY_LABEL,
   UPDATE_LABEL,
 } from '../contract/labels.ts';
 import {
@@ -145,6 +146,7 @@ const LABELS: Record<string, string> = {
   [DEPENDS_ON_LABEL]: 'start order',
   [DEFAULT_PORT_LABEL]: 'exposed port',
   [REBALANCE_LABEL]: 'rebalancing',
+  [STANDBY_LABEL]: 'standby copies',
   [UPDATE_LABEL]: 'automatic updates',
   [BACKUP_LABEL]: 'backups',
   [EXTERNAL_LABEL]: 'external volumes',

@@ -47,6 +47,9 @@ export const DUTIES_NEED = 'duties';
 /** Stands for making backups on a schedule (rule G1). No service needs it either. */
 export const BACKUPS_NEED = 'backups';
 
+/** Stands for sending and keeping standby copies (rule F2). No service needs it either. */
+export const STANDBYS = 'standbys';
+
 /** Need of services that must not reach out of the mesh. */
 const INTERNAL = 'internal';
 
@@ -74,6 +77,7 @@ export const metNeeds = ({ network, rebalances }: Config): string[] => [
   TRUSTED_PROXIES,
   DUTIES_NEED,
   BACKUPS_NEED,
+  STANDBYS,
   ...(rebalances ? [REBALANCING] : []),
   ...(network ? [SERVICE_ADDRESSES] : []),
 ];

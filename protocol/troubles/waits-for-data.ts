@@ -1,9 +1,11 @@
 /** A task cannot run, since the host with its data is away or the data is lost. */
-import { isDrained, liveHosts } from '../membership/view.ts';
+
+import { hostName, isDrained, liveHosts } from '../membership/view.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { slotOf } from '../slot.ts';
 import { homesElsewhere } from '../volumes/home.ts';
 import { lostVolumesOf } from '../volumes/lost.ts';
+import { bestStandby, volumeToTakeOver } from '../volumes/standbys.ts';
 import { type Check, severityOf, shoal, taskText } from './finding.ts';
 import { missingTasks } from './late.ts';
 
@@ -19,6 +21,10 @@ export const waitsForData: Check<ServiceReport> = (state, report) => {
   });
   const [first] = waiting;
   if (!first) return null;
+  const slot = slotOf(service.id, first.slot);
+  const isAway = homesElsewhere(state, service, slot, '').some((home) => !liveHosts(state).includes(home));
+  const volume = isAway ? volumeToTakeOver(state, slot) : undefined;
+  const standby = volume && bestStandby(state, volume);
   return {
     kind: 'waits-for-data',
     severity: severityOf(info),
@@ -28,6 +34,9 @@ export const waitsForData: Check<ServiceReport> = (state, report) => {
         : `${waiting.length} tasks of ${info.name} wait for their data`,
     cause: taskText(first),
     done: 'shoal does not start it on another host, where its volume would be empty',
-    command: shoal('why', info.name),
+    command:
+      volume && standby
+        ? shoal('volume', 'use', volume, hostName(state, standby.host))
+        : shoal('why', info.name),
   };
 };

@@ -9,6 +9,7 @@ import { isoText } from '../time.ts';
 import { copiesOf, holdersOf, homeOf, homeSince, isCreated } from './home.ts';
 import { isOnEachHost, namesOfVolumes } from './known.ts';
 import { isRemoteVolume } from './of-slot.ts';
+import { takeoverAdvice } from './standbys.ts';
 
 /** True for a host that no task may wait for, since it does not come back by itself. */
 export const isOut = (state: State, host: HostId): boolean =>
@@ -35,6 +36,10 @@ export function olderCopies(state: State, volume: string, lost: HostId): string 
   return ways.length > 0 ? ways.join('; ') : null;
 }
 
+/** A standby comes first, since it is younger than any copy that a move has left behind. */
+const otherData = (state: State, volume: string, lost: HostId): string | null =>
+  takeoverAdvice(state, volume) ?? olderCopies(state, volume, lost);
+
 /** Matches the error of an engine that lacks a volume. Hosts of 0.2 say `folder`, and advise a command that deletes all copies. */
 const MISSING = /(?<=start failed[^:]*: )(?:volume|bind mount|folder) (\S.*?) is missing.*$/;
 
@@ -46,7 +51,7 @@ export function withMissingAdvice(state: State, text: string, host: HostId | und
     if (lost === null) return what;
     const anew = `\`shoal volume rm ${volume} --host ${hostName(state, lost)}\` lets the task begin empty`;
     // The other copies of a global service belong to its other tasks.
-    const older = isOnEachHost(state, volume) ? null : olderCopies(state, volume, lost);
+    const older = isOnEachHost(state, volume) ? null : otherData(state, volume, lost);
     return `${what} If its data is lost, \`shoal volume restore ${volume}\` reads a backup, or ${older ?? anew}`;
   });
 }
@@ -54,7 +59,7 @@ export function withMissingAdvice(state: State, text: string, host: HostId | und
 /** Tells what an operator can do about a volume whose home has left the mesh or was removed. */
 export function lostHomeAdvice(state: State, volume: string, lost: HostId): string {
   const anew = `\`shoal volume forget ${volume} --host ${hostName(state, lost)}\` lets its task begin empty`;
-  return `\`shoal volume restore ${volume} --host HOST\` reads a backup, or ${olderCopies(state, volume, lost) ?? anew}`;
+  return `\`shoal volume restore ${volume} --host HOST\` reads a backup, or ${otherData(state, volume, lost) ?? anew}`;
 }
 
 /** Lists the volumes whose data in use is on this host. */

@@ -1,4 +1,5 @@
 /** Tells on which host the data of a task is: the home of its volumes. */
+
 import type { HostId } from '../identity.ts';
 import { hostState } from '../membership/view.ts';
 import type { CopyBody } from '../records/copy.ts';
@@ -12,18 +13,18 @@ import { isRemote } from '../services/options/mounts.ts';
 import { isGlobal, type Service } from '../services/read.ts';
 import { type Slot, slotService } from '../slot.ts';
 import type { State } from '../state.ts';
-import type { Millis } from '../time.ts';
+import type { Hlc, Millis } from '../time.ts';
+import { homeRows, latestHome, takeoverIn } from './home-row.ts';
 import { foldersReadBy, hasVolumes, volumesOf } from './of-slot.ts';
 
 /** The latest record counts, but a mere choice, as by a host that was cut off, never replaces a home that has the data (rule D23). */
 function homeRow(state: State, volume: string): VolumeBody | undefined {
-  const last = latest(state.table, 'volume', volumeId(volume), 'home')?.body;
+  const rows = homeRows(state.table, volume);
+  const last = rows[0]?.body;
   if (!last || last.filled) return last;
   const hasCopy = (host: HostId | null): boolean =>
     copiesOf(state, volume).some((copy) => copy.row.group === host && !isForgotten(last, copy));
-  const [filled] = entriesOf(state.table, 'volume', volumeId(volume))
-    .filter(({ body }) => body.filled && hasCopy(body.host))
-    .toSorted((a, b) => b.row.hlc - a.row.hlc || (a.row.origin > b.row.origin ? -1 : 1));
+  const filled = rows.find(({ body }) => body.filled && hasCopy(body.host));
   return filled ? { ...last, host: filled.body.host, since: filled.body.since, filled: true } : last;
 }
 
@@ -72,7 +73,13 @@ export const isCreated = (state: State, volume: string): boolean =>
 export const homeSince = (state: State, volume: string): Millis => homeRow(state, volume)?.since ?? 0;
 
 /** Sets the home of a volume; null: any host. `filled`: that host has the data already. */
-export function writeHome(state: State, volume: string, host: HostId | null, filled: boolean): void {
+export function writeHome(
+  state: State,
+  volume: string,
+  host: HostId | null,
+  filled: boolean,
+  how: Pick<VolumeBody, 'movedFrom'> = {},
+): void {
   const forgotten = (homeRow(state, volume)?.forgotten ?? []).filter(([other]) => !filled || other !== host);
   const isShared = homeRow(state, volume)?.isShared ?? null;
   writeAt(state, 'volume', volumeId(volume), 'home', {
@@ -81,13 +88,14 @@ export function writeHome(state: State, volume: string, host: HostId | null, fil
     filled,
     forgotten,
     isShared,
+    ...how,
   });
 }
 
 /** Records whether all tasks share this volume, or each replica has its own. */
 export function writeSharing(state: State, volume: string, isShared: boolean): void {
-  const { host = null, since = state.wall, filled = false, forgotten = [] } = homeRow(state, volume) ?? {};
-  writeAt(state, 'volume', volumeId(volume), 'home', { host, since, filled, forgotten, isShared });
+  const home = homeRow(state, volume) ?? { host: null, since: state.wall, filled: false, forgotten: [] };
+  writeAt(state, 'volume', volumeId(volume), 'home', { ...home, isShared });
 }
 
 /**
@@ -102,6 +110,7 @@ export function giveUpCopy(state: State, volume: string, lost: HostId): void {
   const others = holdersOf(state, volume).filter((holder) => holder !== lost);
   const isHome = home?.host === undefined || home.host === null || home.host === lost;
   writeAt(state, 'volume', volumeId(volume), 'home', {
+    ...(!isHome && home),
     host: isHome ? (others[0] ?? null) : home.host,
     // The time tells how old the other copies are, so it changes only with the home.
     since: isHome ? state.wall : home.since,
@@ -168,23 +177,62 @@ export function hasData(state: State, volume: string): boolean {
   return isNoted(state, volume) || filledHome(state, volume) === state.self;
 }
 
-const isNoted = ({ table, self }: State, volume: string): boolean =>
-  ownerBody(table, 'copy', volumeId(volume), self, self)?.gone === false;
+export const ownCopy = ({ table, self }: State, volume: string): CopyBody | undefined =>
+  ownerBody(table, 'copy', volumeId(volume), self, self);
+
+const isNoted = (state: State, volume: string): boolean => ownCopy(state, volume)?.gone === false;
+
+/** Returns the stamp of the volume's last takeover, or 0. */
+export const lastTakeover = ({ table }: State, volume: string): Hlc => takeoverIn(latestHome(table, volume));
+
+/** True if the host has a copy from before the last takeover, which it must set aside (rule F5). */
+export function isSuperseded(state: State, volume: string, host: HostId): boolean {
+  const copy = ownerBody(state.table, 'copy', volumeId(volume), host, host);
+  if (!copy || copy.gone || (copy.takeover ?? 0) >= lastTakeover(state, volume)) return false;
+  return homeOf(state, volume) !== host;
+}
+
+/** Records a new copy on this host. Its time differs from that of the copy before, whatever the clock does (rule F6). */
+export function writeCopy(
+  state: State,
+  volume: string,
+  takeover = lastTakeover(state, volume),
+  at = state.wall,
+): void {
+  const since = Math.max(at, (ownCopy(state, volume)?.since ?? 0) + 1);
+  writeRow(state, 'copy', volumeId(volume), state.self, {
+    since,
+    gone: false,
+    takeover: takeover || undefined,
+  });
+}
+
+function writeGone(state: State, volume: string): void {
+  const { since = 0, takeover } = ownCopy(state, volume) ?? {};
+  writeRow(state, 'copy', volumeId(volume), state.self, {
+    since: Math.max(since, state.wall),
+    gone: true,
+    takeover,
+  });
+}
 
 /**
  * Records this host's copies of the volumes of a running container. A copy that was given up counts again
- * when a task runs on it. A volume on a file server has no copy on any host.
+ * when a task runs on it, unless a standby has taken its place. A volume on a file server has no copy on any host.
  */
 export function noteCopies(state: State, service: Service, slot: Slot): void {
-  for (const { name, how } of volumesOf(state, service, slot))
-    if (!isRemote(how.made) && !holdersOf(state, name).includes(state.self))
-      writeRow(state, 'copy', volumeId(name), state.self, { since: state.wall, gone: false });
+  for (const { name, how } of volumesOf(state, service, slot)) {
+    if (isRemote(how.made) || holdersOf(state, name).includes(state.self)) continue;
+    if (isSuperseded(state, name, state.self) && !isGlobal(service.spec)) continue;
+    const isHome = (homeOf(state, name) ?? state.self) === state.self && !homeRow(state, name)?.isStandby;
+    if (isHome || lastTakeover(state, name) === 0 || isGlobal(service.spec)) writeCopy(state, name);
+    else if (!isNoted(state, name) && homeOf(state, name) !== state.self) writeCopy(state, name, 0);
+  }
 }
 
 /** Records that this host has deleted its copy, so the next task may begin with an empty volume. */
 export function noteGone(state: State, volume: string): null {
-  if (isNoted(state, volume))
-    writeRow(state, 'copy', volumeId(volume), state.self, { since: state.wall, gone: true });
+  if (isNoted(state, volume)) writeGone(state, volume);
   return null;
 }
 
@@ -196,7 +244,7 @@ export function declineHomes(state: State, service: Service, slot: Slot): void {
   for (const { name } of volumesOf(state, service, slot)) {
     if (homeOf(state, name) !== state.self || hasData(state, name) || isNeededHere(state, name, slot))
       continue;
-    writeRow(state, 'copy', volumeId(name), state.self, { since: state.wall, gone: true });
+    writeGone(state, name);
   }
 }
 

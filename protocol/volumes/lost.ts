@@ -4,13 +4,13 @@
  */
 import { lostAdvice } from '../contract/lost-advice.ts';
 import type { HostId } from '../identity.ts';
-import { latest } from '../records/table.ts';
-import { MAX_FORGOTTEN, type VolumeBody, volumeId } from '../records/volume.ts';
+import { MAX_FORGOTTEN, volumeId } from '../records/volume.ts';
 import { writeAt } from '../records/write.ts';
 import { isGlobal, type Service } from '../services/read.ts';
 import type { Slot } from '../slot.ts';
 import type { State } from '../state.ts';
 import type { Millis } from '../time.ts';
+import { latestHome } from './home-row.ts';
 import { foldersReadBy, volumesOf } from './of-slot.ts';
 
 const PREFIX = 'lost:';
@@ -22,12 +22,9 @@ export const lostHome = (hostName: string): HostId => `${PREFIX}${hostName}`.sli
 
 export const isLostHome = (host: HostId): boolean => host.startsWith(PREFIX);
 
-const homeRow = ({ table }: State, volume: string): VolumeBody | undefined =>
-  latest(table, 'volume', volumeId(volume), 'home')?.body;
-
 /** Returns the name of the host that had a lost volume, or '' for a global service. Null: the volume is not lost. */
 export function lostOn(state: State, volume: string): string | null {
-  const host = homeRow(state, volume)?.host;
+  const host = latestHome(state.table, volume)?.host;
   return host && isLostHome(host) ? host.slice(PREFIX.length) : null;
 }
 
@@ -45,7 +42,7 @@ export function whyLost(state: State, service: Service, slot: Slot): string | nu
 
 /** Ends the wait for a lost volume. The row keeps the time, so that the same backup does not begin the wait again. */
 export function giveUpLost(state: State, volume: string): null {
-  const { forgotten = [], isShared = null } = homeRow(state, volume) ?? {};
+  const { forgotten = [], isShared = null } = latestHome(state.table, volume) ?? {};
   const given: [HostId, Millis] = [PREFIX, state.wall];
   writeAt(state, 'volume', volumeId(volume), 'home', {
     ...{ host: null, since: state.wall, filled: false, isShared },
@@ -55,4 +52,4 @@ export function giveUpLost(state: State, volume: string): null {
 }
 
 export const isGivenUpSince = (state: State, volume: string, time: Millis): boolean =>
-  homeRow(state, volume)?.forgotten.some(([host, at]) => host === PREFIX && at >= time) ?? false;
+  latestHome(state.table, volume)?.forgotten.some(([host, at]) => host === PREFIX && at >= time) ?? false;

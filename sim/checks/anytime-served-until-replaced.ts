@@ -17,6 +17,7 @@ import { GROUPS, replicasOf, type Service } from '../../protocol/services/read.t
 import { slotIndex, slotService } from '../../protocol/slot.ts';
 import type { State } from '../../protocol/state.ts';
 import { isExclusive } from '../../protocol/volumes/replacement.ts';
+import { isOnGivenUpData } from '../../protocol/volumes/takeover.ts';
 import { decode } from '../../protocol/wire/codec.ts';
 import type { Host } from '../machine/host.ts';
 import type { Mesh } from '../mesh/mesh.ts';
@@ -34,7 +35,7 @@ const recall = remembering(() => new Set<string>());
 
 /**
  * A host gives up a slot that is wanted and served only if another host serves it, at an endpoint that was
- * reached.
+ * reached. A task whose data a takeover has given up waits for nobody (rule F5).
  */
 export const servedUntilReplaced: Check = {
   name: 'a task is not stopped before its replacement serves',
@@ -51,6 +52,7 @@ export const servedUntilReplaced: Check = {
       .flatMap((own) => {
         const service = state.services.get(slotService(own.row.id));
         if (!service || hostBody(state, host.id)?.left || !isDesired(state, service, own.row.id)) return [];
+        if (isOnGivenUpData(state, service, own.row.id)) return [];
         if (service.schedule) {
           const run = ownRun(state, service, own.row.id);
           const isCutOff = run?.container === own.body.container && run.result === undefined;

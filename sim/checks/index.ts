@@ -38,6 +38,7 @@ import { noBidAgainstHolder } from './anytime-no-bid-against-holder.ts';
 import { noEmptyVolume } from './anytime-no-empty-volume.ts';
 import { noFailedStep } from './anytime-no-failed-step.ts';
 import { noFalseDeath } from './anytime-no-false-death.ts';
+import { noWriteLost } from './anytime-no-write-lost.ts';
 import { oldBootUnnamed } from './anytime-old-boot-unnamed.ts';
 import { oneHolderPerSide } from './anytime-one-holder-per-side.ts';
 import { oneSlotAtATime } from './anytime-one-slot-at-a-time.ts';
@@ -85,6 +86,7 @@ import { sameAnswers } from './eventually-same-answers.ts';
 import { sameDigest } from './eventually-same-digest.ts';
 import { sameView } from './eventually-same-view.ts';
 import { sameZone } from './eventually-same-zone.ts';
+import { standbysFollow } from './eventually-standbys-follow.ts';
 import { takesPart } from './eventually-takes-part.ts';
 import { alertsTold } from './finally-alerts-told.ts';
 import { dnsAnswers } from './finally-dns-answers.ts';
@@ -121,6 +123,7 @@ export const CHECKS: Check[] = [
   noEmptyVolume,
   noFailedStep,
   noFalseDeath,
+  noWriteLost,
   oldBootUnnamed,
   oneHolderPerSide,
   oneWriter,
@@ -178,6 +181,7 @@ export const CHECKS: Check[] = [
   sameDigest,
   sameView,
   sameZone,
+  standbysFollow,
   takesPart,
   runsAsAsked,
   alertsTold,

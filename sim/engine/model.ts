@@ -1,4 +1,5 @@
 /** The state of a simulated container engine, and of the agent's driver for it. */
+import type { HeldCopy } from '../../protocol/contract/standby.ts';
 import type {
   ClaimId,
   ContainerPlan,
@@ -10,6 +11,7 @@ import type {
 import { nextFraction, type Random } from '../../protocol/random.ts';
 import type { Millis } from '../../protocol/time.ts';
 import { noTrouble, type Trouble } from './trouble.ts';
+import type { Writes } from './writes.ts';
 
 /** How containers of an image behave. */
 export interface ImageModel {
@@ -108,6 +110,13 @@ export interface EngineModel {
   containers: Map<string, Container>;
   /** names of the volumes that exist, with the time at which each was created */
   volumes: Map<string, Millis>;
+  /** the content of the volumes */
+  writes: Map<string, Writes>;
+  /** whole standby copies by their volume, and the ids of the jobs that have installed one */
+  standbys: Map<string, { copy: HeldCopy; writes: Writes }>;
+  installs: Set<number>;
+  /** for checks: each copy that was replaced by data without its writes */
+  losses: string[];
   /** volumes that are being copied: no container starts on them */
   frozen: Set<string>;
   /** for checks: volumes whose data has moved to another host */
@@ -180,6 +189,10 @@ export const createEngine = (
   images: new Set(),
   containers: new Map(),
   volumes: new Map(),
+  writes: new Map(),
+  standbys: new Map(),
+  installs: new Set(),
+  losses: [],
   frozen: new Set(),
   spare: new Set(),
   overlaps: [],

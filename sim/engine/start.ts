@@ -20,6 +20,7 @@ import {
 } from './model.ts';
 import type { LostAnswer } from './trouble.ts';
 import { noteOverlaps, writersBeside } from './writers.ts';
+import { write } from './writes.ts';
 
 interface Attempt {
   engine: EngineModel;
@@ -194,6 +195,7 @@ function startAtEngine(engine: EngineModel, made: Container): string | null {
   engine.started.push({ claim: made.plan.claim, name: made.plan.name, env: made.plan.env });
   noteOverlaps(engine, made.plan);
   launch(engine, made);
+  write(engine, made.plan);
   observe(engine, made.plan.name);
   return null;
 }

@@ -22,6 +22,8 @@ const NEWER: Record<string, (state: State) => void> = {
   lease: () => undefined,
   /** only hosts of level 2 revoke keys (see protocol/gossip/revoke.ts) */
   revocation: () => undefined,
+  /** no service of these meshes asks for standby copies */
+  standby: () => undefined,
   /** an older host holds no readable watermark, so none ends a service there */
   watermark: () => undefined,
 };

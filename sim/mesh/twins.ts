@@ -32,6 +32,9 @@ export function startTwin(mesh: Mesh, host: Host, address: string): Host {
   twin.disk.forgotten = [...host.disk.forgotten];
   Object.assign(twin, { boots: BOOTS + host.boots, starts: host.starts, hasJoined: true });
   twin.engine.volumes = new Map(host.engine.volumes);
+  twin.engine.writes = new Map(host.engine.writes);
+  twin.engine.standbys = new Map(host.engine.standbys);
+  twin.engine.installs = new Set(host.engine.installs);
   twin.engine.info.startId = `${name}-engine-${twin.boots}`;
   mesh.net.hosts.set(`${host.id} ${address}`, twin);
   mesh.twins.set(host, twin);

@@ -59,6 +59,10 @@ const BY_LOOK = [
   'all moved at once',
   'older version upgraded',
   'volume moved',
+  'standby installed',
+  'standby discarded',
+  'last standby kept',
+  'former data set aside',
 ];
 
 export const RARE: readonly string[] = [

@@ -5,7 +5,7 @@
 import { createRandom, hash32, nextBelow, nextFraction } from '../../protocol/random.ts';
 import type { Millis } from '../../protocol/time.ts';
 import { FAULTS } from '../faults/index.ts';
-import { ON_JOBS, ON_STORES, OPERATIONS } from '../workload/index.ts';
+import { ON_JOBS, ON_STANDBYS, ON_STORES, OPERATIONS } from '../workload/index.ts';
 import { pick } from './event.ts';
 import { BROKEN } from './rest.ts';
 
@@ -48,6 +48,7 @@ const ORDER = 'deploy-order';
 const REVOKE = 'revoke-host';
 const NOTIFY = 'notify';
 const STORES = Object.keys(ON_STORES);
+const STANDBYS = Object.keys(ON_STANDBYS);
 const JOBS = Object.keys(ON_JOBS);
 
 /** Chooses a random share of the kinds of faults or operations. If each run had all kinds, they would mask one another. */
@@ -66,7 +67,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const hosts = options.hosts ?? 1 + nextBelow(random, 7);
   const names = Array.from({ length: hosts }, (_, i) => `h${i + 1}`);
   const usual = Object.keys(OPERATIONS).filter(
-    (name) => ![DATA, ORDER, REVOKE, NOTIFY, ...STORES, ...JOBS].includes(name),
+    (name) => ![DATA, ORDER, REVOKE, NOTIFY, ...STORES, ...JOBS, ...STANDBYS].includes(name),
   );
   const operations = someOf(random, usual, 0.7);
   const volumes = createRandom(hash32(`volumes of ${seed}`));

@@ -25,6 +25,7 @@ import { imageModel } from '../workload/images.ts';
 import { OPERATIONS } from '../workload/index.ts';
 import { removeRivals } from '../workload/rivals.ts';
 import { untilLastTickMs } from '../workload/schedule.ts';
+import { dataRows } from '../workload/standbys.ts';
 import { withoutAmbient } from '../world/guard.ts';
 import { at, START_MS, streamOf } from '../world/world.ts';
 import { type Action, pick, type Recording, type SimEvent } from './event.ts';
@@ -72,9 +73,7 @@ const LAST_MOVES_MS = 30 * 60_000;
 /** Time for a row that was written at the last moment to reach the other hosts. */
 const IN_FLIGHT_MS = 1_000;
 
-/**
- * Called with the new mesh before anything happens. It may add looks with `after`, and must change nothing.
- */
+/** Called with the new mesh before anything happens. It may add looks with `after`, and must change nothing. */
 export type Watch = (mesh: Mesh) => void;
 
 export const play = (seed: number, options: PlanOptions = {}, onMesh?: Watch): Outcome =>
@@ -169,10 +168,11 @@ function runQuietly(mesh: Mesh): Map<string, number> {
       hasOffers(mesh) ||
       hasUnsent(mesh);
     const before = new Map(mesh.net.sent);
-    const files = filesHeld(mesh);
+    const [files, data] = [filesHeld(mesh), dataRows(mesh)];
     runFor(mesh, QUIET_MS);
     // Rebalancing is looked at afterwards, since it may begin at any time, as when a crash loop has ended.
-    if (ms >= LAST_MOVES_MS || !(isAnyDue || isRebalancing(mesh) || filesHeld(mesh) < files)) return before;
+    const hasMoved = isRebalancing(mesh) || filesHeld(mesh) < files || dataRows(mesh) !== data;
+    if (ms >= LAST_MOVES_MS || !(isAnyDue || hasMoved)) return before;
   }
 }
 

@@ -24,6 +24,7 @@ import { rollback } from './rollback.ts';
 import { scale } from './scale.ts';
 import { deployJob, runJob } from './schedule.ts';
 import { secret } from './secret.ts';
+import { deployStandby, loseOwner } from './standbys.ts';
 
 /** Everyday work on databases. A run has all of these operations or none, since each needs the others' services. */
 export const ON_STORES: Record<string, Action> = {
@@ -32,6 +33,11 @@ export const ON_STORES: Record<string, Action> = {
   'move-volume': moveVolume,
   redeploy,
   secret,
+};
+
+export const ON_STANDBYS: Record<string, Action> = {
+  'deploy-standby': deployStandby,
+  'lose-owner': loseOwner,
 };
 
 export const ON_JOBS: Record<string, Action> = { 'deploy-job': deployJob, 'run-job': runJob };
@@ -57,4 +63,5 @@ export const OPERATIONS: Record<string, Action> = {
   notify,
   ...ON_STORES,
   ...ON_JOBS,
+  ...ON_STANDBYS,
 };

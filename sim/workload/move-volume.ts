@@ -5,10 +5,11 @@ import type { Millis } from '../../protocol/time.ts';
 import { writtenBy } from '../../protocol/volumes/written.ts';
 import { halt } from '../engine/engine.ts';
 import { runningPlans } from '../engine/writers.ts';
+import { hasAll, writesIn } from '../engine/writes.ts';
 import { wait } from '../faults/draws.ts';
 import type { Host } from '../machine/host.ts';
 import { command, hostNamed, type Mesh, stateOf } from '../mesh/mesh.ts';
-import { isOpenBothWays } from '../network/paths.ts';
+import { canCopy } from '../mesh/standbys.ts';
 import { countRare } from '../run/counters.ts';
 import { type Action, pick } from '../run/event.ts';
 import { after } from '../world/world.ts';
@@ -42,16 +43,6 @@ export const moveVolume: Action = {
 const dataOn = ({ engine }: Host): string[] =>
   [...engine.volumes.keys()].filter((name) => !engine.spare.has(name));
 
-const canCopy = ({ net, world }: Mesh, from: Host, to: Host): boolean =>
-  isOpenBothWays(net.paths, from.id, to.id) &&
-  [from, to].every(
-    ({ agent, engine }) =>
-      agent?.process.frozen === null &&
-      agent.process.stalledUntil <= world.now &&
-      engine.isUp &&
-      !engine.trouble.hangs,
-  );
-
 interface Move {
   from: Host;
   to: Host;
@@ -75,7 +66,13 @@ function copy(mesh: Mesh, move: Move, ms: Millis): void {
   for (const name of writersOf(move)) halt(engine, name);
   after(mesh.world, ms, () => {
     if (from.agent !== agent || !canCopy(mesh, from, to) || writersOf(move).length > 0) return release();
+    if (filled.some((name) => dataOn(to).includes(name))) return release();
     for (const name of filled) {
+      if (!hasAll(writesIn(engine, name), writesIn(to.engine, name)) && mesh.doubled.size === 0)
+        to.engine.losses.push(
+          `let a move from ${from.name} overwrite ${name} with data that lacks its writes`,
+        );
+      to.engine.writes.set(name, writesIn(engine, name));
       to.engine.volumes.set(name, mesh.world.now);
       to.engine.spare.delete(name);
     }

@@ -234,6 +234,25 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
       fc.tuple(service, fc.constantFrom('Name', 'TaskTemplate', 'label.x', 'File', 'Keys', 'removed')),
     body: fc.record({ writes: few, value: fc.option(word) }),
   },
+  standby: {
+    place: (origin) => volume.map((name) => [name, origin]),
+    body: fc.record({
+      plan: fc.option(
+        fc.record({ keepers: fc.subarray(HOSTS), since: few, everyMs: few, error: fc.option(word) }),
+      ),
+      accepts: fc.option(few),
+      held: fc.option(
+        fc.record({
+          from: host,
+          line: few,
+          isCurrent: fc.boolean(),
+          takenAt: few,
+          lostMs: fc.option(few),
+          waits: fc.option(word),
+        }),
+      ),
+    }),
+  },
   volume: {
     place: () => volume.map((name) => [name, 'home']),
     body: fc.record({

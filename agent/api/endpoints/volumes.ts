@@ -1,10 +1,12 @@
 /** Endpoints for volumes: list, inspect, delete, choose a copy, give one up. */
+
 import { z } from 'zod';
 import type { VolumeInfo } from '../../../protocol/contract/api.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { listVolumes, volumeInfo } from '../../../protocol/queries/volumes.ts';
 import { findHost, isFailure, notFound } from '../../../protocol/services/find.ts';
+import { hasStandby } from '../../../protocol/standby/take-over.ts';
 import { holdersOf, homeOf } from '../../../protocol/volumes/home.ts';
 import { type Asked, askHosts } from '../../calls/ask-hosts.ts';
 import { CallRefused } from '../../calls/opening.ts';
@@ -68,6 +70,7 @@ export const volumes = {
     const volume = nameIn(request);
     const host = read(request, (state) => findHost(state, name));
     if (isFailure(host)) throw new ApiError(host.code, host.message);
+    if (read(request, (state) => hasStandby(state, volume, host))) return takeOver(request, volume, host);
     const [asked] = await look(memberOf(request), [host], [volume]);
     const isThere = asked !== undefined && 'answer' in asked;
     if (isThere && asked.answer.length === 0)
@@ -83,6 +86,11 @@ export const volumes = {
       ...readBody(hostBody.partial(), request.body),
     }),
 } satisfies Partial<Handlers>;
+
+async function takeOver(request: Request, volume: string, host: HostId): ReturnType<typeof decide> {
+  const answer = await command<{ notes: string[] }>(request, { command: 'takeOver', volume, host });
+  return { ...answer, data: { ...read(request, (state) => volumeInfo(state, volume)), ...answer.data } };
+}
 
 /** Runs a command on one volume, and returns the volume's new state. */
 async function decide(

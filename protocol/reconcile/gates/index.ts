@@ -9,12 +9,25 @@ import { heir } from './heir.ts';
 import { joined } from './joined.ts';
 import { makeWay } from './make-way.ts';
 import { network } from './network.ts';
+import { standby } from './standby.ts';
 import { stopFirst } from './stop-first.ts';
 import { twin } from './twin.ts';
 import { unheardData } from './unheard-data.ts';
 
 /** The last two gates have old containers stopped, so every other gate stands before them. */
-const GATES: Gate[] = [due, network, data, unheardData, twin, joined, files, heir, stopFirst, makeWay];
+const GATES: Gate[] = [
+  due,
+  network,
+  data,
+  standby,
+  unheardData,
+  twin,
+  joined,
+  files,
+  heir,
+  stopFirst,
+  makeWay,
+];
 
 /** Returns the verdict of the first gate that does not let the task pass. */
 export function passGates(state: State, start: Start): Verdict {

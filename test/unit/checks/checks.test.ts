@@ -1,6 +1,7 @@
 /**
  * Proves that each check can fail: one thing in a sound mesh is broken by hand, and the check must report it.
  */
+
 import { describe, expect, it } from 'vitest';
 import { RUN } from '../../../protocol/records/claim.ts';
 import { rowKey } from '../../../protocol/records/row.ts';
@@ -14,6 +15,7 @@ import { DECISIONS, HOLDINGS } from './decisions.ts';
 import { claimOf, containerOf, dropRow, endTwice, hostOf, peerOf, rowsOf, taskOn } from './edit.ts';
 import { type Proof, prove } from './proof.ts';
 import { SCHEDULES } from './schedules.ts';
+import { STANDBYS } from './standbys.ts';
 
 const ANYTIME: Record<string, Proof> = {
   'a lease is stored before it is used': {
@@ -337,7 +339,15 @@ const AT_THE_END: Record<string, Proof> = {
   },
 };
 
-const PROOFS = { ...ANYTIME, ...AT_REST, ...AT_THE_END, ...DECISIONS, ...HOLDINGS, ...SCHEDULES };
+const PROOFS = {
+  ...ANYTIME,
+  ...AT_REST,
+  ...AT_THE_END,
+  ...DECISIONS,
+  ...HOLDINGS,
+  ...SCHEDULES,
+  ...STANDBYS,
+};
 
 describe('each check can fail', () => {
   for (const [name, proof] of Object.entries(PROOFS)) it(name, () => prove(name, proof));

@@ -2,6 +2,7 @@
  * Neighbouring versions understand each other: today's code reads what earlier ones wrote, and what today's code writes
  * passes the checks of the earlier ones, kept apart from it.
  */
+
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -19,6 +20,7 @@ import { parseInvite } from '../../../protocol/trust/invite.ts';
 import { decode, encode } from '../../../protocol/wire/codec.ts';
 import { createCrypto, MESH as SIM_MESH } from '../../../sim/machine/crypto.ts';
 import { commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
+import { withStandbys } from '../../../sim/workload/standbys.ts';
 import { readyMesh } from '../mesh/scenario.ts';
 import * as frozen from './frozen-0.1.0.ts';
 import * as specimens from './specimens.ts';
@@ -122,9 +124,7 @@ describe("0.1.0 understands what today's code writes", () => {
     const mesh = readyMesh(3, { tunables, range: parseRange('10.208.0.0/12')! });
     deploy(mesh, mesh.hosts[0]!, serviceSpec('web', 3));
     deploy(mesh, mesh.hosts[0]!, serviceSpec('old', 1));
-    const Mounts = [{ Type: 'volume', Source: 'data', Target: '/data' }];
-    const TaskTemplate = { ContainerSpec: { Image: 'db', Mounts } };
-    deploy(mesh, mesh.hosts[0]!, serviceSpec('db', 1, { TaskTemplate }));
+    deploy(mesh, mesh.hosts[0]!, withStandbys('db', ['data'], { copies: 1 }));
     commandOk(mesh, mesh.hosts[0]!, { command: 'removeServices', services: ['old'] });
     // A call to a watcher that fails leaves the row of a duty.
     const value = { kind: 'watcher', url: 'https://watcher.test' };

@@ -1,0 +1,85 @@
+/** Refuses a deploy that asks for standby copies which could never take over, and tells what the hosts cannot give it yet (rule F1). */
+import { type Failure, failure } from '../contract/errors.ts';
+import { isFolder } from '../contract/folder.ts';
+import { STANDBY_LABEL } from '../contract/labels.ts';
+import type { DeployResult } from '../contract/results.ts';
+import type { ServiceSpec } from '../contract/spec.ts';
+import { readStandbyLabel } from '../contract/standby.ts';
+import type { Command } from '../input.ts';
+import { members } from '../membership/level.ts';
+import { hostName } from '../membership/view.ts';
+import { isOperator } from '../objects/readers.ts';
+import { isGlobal } from '../services/read.ts';
+import { chooseKeepers, knowsStandbys, whyTooFew } from '../standby/choose.ts';
+import { askedVolumes, setsOf, type VolumeSet } from '../standby/sets.ts';
+import type { State } from '../state.ts';
+import { homeOf } from '../volumes/home.ts';
+import { madeOf, sourcesOf } from '../volumes/of-slot.ts';
+import { specsAfter } from '../volumes/search.ts';
+import { planOf } from '../volumes/standbys.ts';
+
+export function refuseStandbys(state: State, command: Command): Failure | null {
+  // Do not check a restore: its services have run before.
+  if (command.command !== 'deploy' || command.exact) return null;
+  if (!command.services.some((spec) => spec?.Labels?.[STANDBY_LABEL] !== undefined)) return null;
+  for (const spec of specsAfter(state, command)) {
+    const fault = faultOf(spec);
+    if (fault !== null) return failure('BAD_SPEC', `service ${spec.Name}: ${fault}`);
+  }
+  return null;
+}
+
+function faultOf(spec: ServiceSpec): string | null {
+  const label = spec.Labels?.[STANDBY_LABEL];
+  if (label === undefined) return null;
+  const asked = readStandbyLabel(label);
+  if (typeof asked === 'string') return `label ${STANDBY_LABEL}: ${asked}`;
+  const [first] = asked.keys();
+  if (isGlobal(spec))
+    return `a global service has ${first} on each host, so no standby can take over: remove \`copies\`, or use replicas`;
+  const made = madeOf(spec);
+  const [driven] =
+    made.find(([name, driver]) => driver && (asked.has(name) || sourcesOf(spec).includes(name))) ?? [];
+  if (driven !== undefined)
+    return `${driven} has a driver or driver options, so no standby could take over its task: make it a plain volume, or remove \`copies\``;
+  const folder = sourcesOf(spec).find(isFolder);
+  if (folder !== undefined)
+    return `bind mount ${folder} belongs to its host, so no standby could take over its task: make it a volume or read-only, or remove \`copies\``;
+  const unknown = [...asked.keys()].find((name) => !sourcesOf(spec).includes(name));
+  return unknown === undefined
+    ? null
+    : `label ${STANDBY_LABEL} names ${unknown}, which is none of its volumes`;
+}
+
+/** Call this once the homes of a deploy are chosen. */
+export function addStandbyNotes(state: State, command: Command, results: unknown): void {
+  if (command.command !== 'deploy') return;
+  const told = new Set<string>();
+  for (const result of results as DeployResult[]) {
+    const service = result.result === 'removed' ? undefined : state.services.get(result.id);
+    const sets = service ? setsOf(state, askedVolumes(state, service)) : [];
+    const notes = sets.flatMap((set) => notesOf(state, set)).filter((note) => !told.has(note));
+    for (const note of notes) told.add(note);
+    if (notes.length > 0) result.notes = [...(result.notes ?? []), ...notes];
+  }
+}
+
+function notesOf(state: State, set: VolumeSet): string[] {
+  const { volumes, fixed, settings } = set;
+  const [first = ''] = volumes;
+  const owner = homeOf(state, first);
+  if (!settings || owner === null) return [];
+  const name = hostName(state, owner);
+  const keepers = chooseKeepers(state, set, settings, owner, planOf(state, first)?.keepers ?? []);
+  const isFew = members(state).length < 3;
+  const hasOperator = keepers.length === 0 || keepers.some((host) => isOperator(state, host));
+  return [
+    !knowsStandbys(state, owner) && `${name} makes no standby copies until \`shoal host upgrade ${name}\``,
+    whyTooFew(state, set, settings, owner, keepers),
+    fixed.length > 0 && `its tasks also need ${fixed.join(', ')}, which no standby has`,
+    settings.isAuto &&
+      isFew &&
+      '`failover: auto` needs three hosts: until then only `shoal volume use` takes over',
+    settings.isAuto && !hasOperator && '`failover: auto` needs a standby on an operator host, and none suits',
+  ].flatMap((text) => (text ? `${volumes.join(', ')}: ${text}` : []));
+}

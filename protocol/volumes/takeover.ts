@@ -1,0 +1,38 @@
+/** Records that a standby takes the place of a volume, and tells each host what that means for its own copy (rules F4, F5). */
+import type { HostId } from '../identity.ts';
+import { MAX_FORGOTTEN, volumeId } from '../records/volume.ts';
+import { writeAt } from '../records/write.ts';
+import { isGlobal, type Service } from '../services/read.ts';
+import type { Slot } from '../slot.ts';
+import type { State } from '../state.ts';
+import type { Millis } from '../time.ts';
+import { copiesOf, holdersOf, isSuperseded, lastTakeover, ownCopy } from './home.ts';
+import { latestHome, TAKEOVER } from './home-row.ts';
+import { volumesOf } from './of-slot.ts';
+
+/** Gives up all copies of the volume for the standby on `host`. Older hosts obey too, since they read `forgotten`. */
+export function writeTakeover(state: State, volume: string, host: HostId): void {
+  const { forgotten = [], isShared = null } = latestHome(state.table, volume) ?? {};
+  const holders = holdersOf(state, volume);
+  const given = copiesOf(state, volume)
+    .filter(({ row }) => holders.includes(row.group))
+    .map(({ row, body }): [HostId, Millis] => [row.group, body.since]);
+  const stamp: [HostId, number] = [TAKEOVER, Math.max(state.meta.hlc, lastTakeover(state, volume) + 1)];
+  writeAt(state, 'volume', volumeId(volume), 'home', {
+    ...{ host, since: state.wall, filled: true, isShared, isStandby: true },
+    forgotten: [...forgotten.filter(([one]) => one !== TAKEOVER), ...given, stamp].slice(-MAX_FORGOTTEN),
+  });
+}
+
+/** True if this host has taken the volume over, and its standby is not in the volume's place yet. */
+export function mustInstall(state: State, volume: string): boolean {
+  const home = latestHome(state.table, volume);
+  if (!home?.isStandby || home.host !== state.self) return false;
+  const isInstalled = ownCopy(state, volume)?.takeover === lastTakeover(state, volume);
+  return !isInstalled && !holdersOf(state, volume).includes(state.self);
+}
+
+/** True if the task would write data on this host that a takeover has given up. */
+export const isOnGivenUpData = (state: State, service: Service, slot: Slot): boolean =>
+  !isGlobal(service.spec) &&
+  volumesOf(state, service, slot).some(({ name }) => isSuperseded(state, name, state.self));

@@ -1,0 +1,48 @@
+import { isSetAside } from '../../protocol/contract/standby.ts';
+import { standbyOf, volumesWithStandby } from '../../protocol/standby/info.ts';
+import { sourceOf } from '../../protocol/standby/sets.ts';
+import { volumesWithRows } from '../../protocol/standby/write.ts';
+import { homeOf, isSuperseded } from '../../protocol/volumes/home.ts';
+import type { Host } from '../machine/host.ts';
+import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
+import type { Check } from './check.ts';
+
+/** Live keepers have current copies from live owners. Former data is set aside, and records tell of each such volume. */
+export const standbysFollow: Check = {
+  name: 'standbys are current, and former data is set aside',
+  when: 'eventually',
+  source: 'rules F2, F3, F5',
+  look: (mesh) => alive(mesh).flatMap((host) => [...behindOn(mesh, host), ...formerOn(host)]),
+};
+
+function behindOn(mesh: Mesh, host: Host): string[] {
+  const state = stateOf(host);
+  const own = volumesWithStandby(state).filter(
+    (volume) => sourceOf(state, volume)?.host === host.id && host.engine.volumes.has(volume),
+  );
+  return own.flatMap((volume) => {
+    const { copies = [], why } = standbyOf(state, volume) ?? {};
+    return copies
+      .filter(
+        ({ hostId, stage }) =>
+          (stage === 'first' || stage === 'behind') && alive(mesh).some(({ id }) => id === hostId),
+      )
+      .map((copy) => `the standby of ${volume} on ${copy.host} is ${copy.stage}: ${why}`);
+  });
+}
+
+function formerOn(host: Host): string[] {
+  const state = stateOf(host);
+  const waiting = volumesWithRows(state).filter(
+    (volume) =>
+      isSuperseded(state, volume, host.id) && (sourceOf(state, volume) ?? homeOf(state, volume) === null),
+  );
+  // A lost store may take the only row about a volume along.
+  const hidden = [...host.engine.volumes.keys()].filter(
+    (volume) => isSetAside(volume) && homeOf(state, volume) === null && state.meta.epoch <= 1,
+  );
+  return [
+    ...waiting.map((volume) => `${host.name} has not set ${volume} aside`),
+    ...hidden.map((volume) => `no record tells of ${volume} on ${host.name}`),
+  ];
+}

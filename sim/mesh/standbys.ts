@@ -1,0 +1,166 @@
+/** Does the work of `agent/standby/`: makes the passes, and carries out the core's jobs. It trusts the core, so that checks find its faults. */
+
+import type { HeldCopy, StandbyJob, StandbySend } from '../../protocol/contract/standby.ts';
+import type { Outcome } from '../../protocol/duties/duty.ts';
+import { whyNotAccepted } from '../../protocol/standby/keeper.ts';
+import { homeOf } from '../../protocol/volumes/home.ts';
+import { writtenBy } from '../../protocol/volumes/written.ts';
+import type { EngineModel } from '../engine/model.ts';
+import { runningPlans } from '../engine/writers.ts';
+import { hasAll, type Writes, write, writesIn } from '../engine/writes.ts';
+import { wall } from '../machine/clocks.ts';
+import type { Agent, Host } from '../machine/host.ts';
+import { isOpenBothWays } from '../network/paths.ts';
+import { countRare } from '../run/counters.ts';
+import { after } from '../world/world.ts';
+import type { Mesh } from './mesh.ts';
+
+const PASS_MS = 300;
+
+/** The sends that each agent follows. Timers of earlier ones do nothing. */
+const followed = new WeakMap<Agent, StandbySend[]>();
+
+export const canCopy = ({ net, world }: Mesh, from: Host, to: Host): boolean =>
+  isOpenBothWays(net.paths, from.id, to.id) &&
+  [from, to].every(
+    ({ agent, engine }) =>
+      agent?.process.frozen === null &&
+      agent.process.stalledUntil <= world.now &&
+      engine.isUp &&
+      !engine.trouble.hangs,
+  );
+
+const heldOn = ({ standbys }: EngineModel): HeldCopy[] => [...standbys.values()].map(({ copy }) => copy);
+
+export function doStandbyJob(mesh: Mesh, host: Host, job: StandbyJob): Outcome {
+  const { engine } = host;
+  if (!engine.isUp) return { ok: false, error: 'the container engine is down' };
+  if (job.do === 'follow') {
+    follow(mesh, host, job.sends);
+    return { ok: true, result: heldOn(engine) };
+  }
+  if (job.do === 'install') return install(host, job);
+  const { volume } = job;
+  if (job.do === 'discard') {
+    discard(mesh, host, volume);
+    return { ok: true };
+  }
+  if (job.do === 'keep') {
+    const standby = engine.standbys.get(volume);
+    if (!standby) return engine.volumes.has(job.as) ? { ok: true } : { ok: false, error: 'no standby' };
+    if (engine.volumes.has(job.as)) return { ok: false, error: `${job.as} exists` };
+    place(host, job.as, standby.writes);
+    engine.standbys.delete(volume);
+    countRare(mesh.world, 'last standby kept');
+    return { ok: true };
+  }
+  const error = engine.volumes.has(volume) ? setAside(host, volume, job.as) : null;
+  return error === null ? { ok: true, result: { isKept: engine.volumes.has(job.as) } } : { ok: false, error };
+}
+
+function place({ engine, world }: Host, volume: string, writes: Writes): void {
+  engine.volumes.set(volume, world.now);
+  engine.writes.set(volume, writes);
+}
+
+/** Returns why the volume cannot be renamed, or null. */
+function setAside(host: Host, volume: string, as: string): string | null {
+  const { engine } = host;
+  if (engine.volumes.has(as)) return `${as} exists`;
+  const isMounted = runningPlans(engine).some((plan) => writtenBy(plan).includes(volume));
+  if (isMounted || engine.frozen.has(volume)) return `${volume} is in use`;
+  place(host, as, writesIn(engine, volume));
+  for (const index of [engine.volumes, engine.writes, engine.spare]) index.delete(volume);
+  countRare(host.world, 'former data set aside');
+  return null;
+}
+
+function install(host: Host, { id, volumes }: Extract<StandbyJob, { do: 'install' }>): Outcome {
+  const { engine } = host;
+  for (const { name, aside } of engine.installs.has(id) ? [] : volumes) {
+    const standby = engine.standbys.get(name);
+    if (!standby) return { ok: false, error: `no standby of ${name}` };
+    const error = engine.volumes.has(name) ? setAside(host, name, aside) : null;
+    if (error !== null) return { ok: false, error };
+    place(host, name, standby.writes);
+    engine.standbys.delete(name);
+    countRare(host.world, 'standby installed');
+  }
+  engine.installs.add(id);
+  const renamed = volumes.filter(({ aside }) => engine.volumes.has(aside));
+  return { ok: true, result: { setAside: renamed.map(({ name }) => name) } };
+}
+
+function discard(mesh: Mesh, host: Host, volume: string): void {
+  const standby = host.engine.standbys.get(volume);
+  if (!standby) return;
+  const homeId = host.agent?.loop.read((state) => homeOf(state, volume));
+  const home = mesh.hosts.find(({ id }) => id === homeId);
+  const isCovered = [...(home?.engine.writes.values() ?? [])].some((writes) =>
+    hasAll(writes, standby.writes),
+  );
+  if (!isCovered && !mesh.doubled.has(standby.copy.from))
+    host.engine.losses.push(`deleted its standby of ${volume}, whose writes ${home?.name} lacks`);
+  host.engine.standbys.delete(volume);
+  countRare(mesh.world, 'standby discarded');
+}
+
+function follow(mesh: Mesh, from: Host, sends: StandbySend[]): void {
+  const { agent } = from;
+  if (!agent) return;
+  followed.set(agent, sends);
+  const isWanted = (): boolean => from.agent === agent && followed.get(agent) === sends;
+  const round = (send: StandbySend): void => {
+    if (!isWanted()) return;
+    const taken = freeze(from, send);
+    after(mesh.world, PASS_MS, () => {
+      if (!isWanted()) return;
+      const errors = send.to.flatMap((id) => {
+        const to = mesh.hosts.find((host) => host.id === id);
+        if (typeof taken === 'string') return taken;
+        return to && canCopy(mesh, from, to) ? (commit(mesh, from, to, taken) ?? []) : 'no answer';
+      });
+      agent.loop.command(
+        { command: 'standbySent', volumes: send.volumes, error: errors[0] ?? null },
+        () => undefined,
+      );
+    });
+    after(mesh.world, send.everyMs, () => round(send));
+  };
+  sends.forEach(round);
+}
+
+type Taken = { copy: HeldCopy; writes: Writes }[];
+
+/** Takes all volumes at one moment. Their containers write before and after it. */
+function freeze(from: Host, { volumes, line }: StandbySend): Taken | string {
+  const { engine } = from;
+  const missing = volumes.find((volume) => !engine.volumes.has(volume));
+  if (missing !== undefined) return `${missing} is missing`;
+  const takenAt = Math.floor(wall(from));
+  const taken = volumes.map((volume) => ({
+    copy: { volume, from: from.id, line, takenAt },
+    writes: writesIn(engine, volume),
+  }));
+  for (const plan of runningPlans(engine)) write(engine, plan);
+  return taken;
+}
+
+/** Returns why the keeper refuses the pass, or null. */
+function commit(mesh: Mesh, from: Host, to: Host, taken: Taken): string | null {
+  const { engine, agent } = to;
+  const volumes = taken.map(({ copy }) => copy.volume);
+  const why = agent?.loop.read((state) => whyNotAccepted(state, from.id, volumes, taken[0]?.copy.line ?? 0));
+  if (why) return why;
+  for (const standby of taken) {
+    const { volume } = standby.copy;
+    const before = engine.standbys.get(volume);
+    if (before && !hasAll(standby.writes, before.writes) && !mesh.doubled.has(before.copy.from))
+      engine.losses.push(
+        `let ${from.name} overwrite its standby of ${volume} with data that lacks its writes`,
+      );
+    engine.standbys.set(volume, standby);
+  }
+  agent?.loop.command({ command: 'standbyHeld', copies: heldOn(engine) }, () => undefined);
+  return null;
+}

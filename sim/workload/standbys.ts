@@ -1,0 +1,88 @@
+/** Deploys services whose volumes have standby copies, loses their owners, and takes over. */
+import { STANDBY_LABEL } from '../../protocol/contract/labels.ts';
+import type { ServiceSpec } from '../../protocol/contract/spec.ts';
+import { type GivenStandby, standbyLabel } from '../../protocol/contract/standby.ts';
+import { nextBelow } from '../../protocol/random.ts';
+import { writtenBy } from '../../protocol/volumes/written.ts';
+import { runningPlans } from '../engine/writers.ts';
+import { chance, wait } from '../faults/draws.ts';
+import { type Mesh, serviceSpec } from '../mesh/mesh.ts';
+import { type Action, pick, type Step } from '../run/event.ts';
+import { commanding, give, reachable } from './command.ts';
+import { IMAGES } from './images.ts';
+
+/** `ledger` and `clerk` share a volume, so both their volumes are one set. */
+const SERVICES = [
+  { name: 'vault', volumes: ['coins'], most: 2 },
+  { name: 'ledger', volumes: ['pages', 'scans'], most: 1 },
+  { name: 'clerk', volumes: ['scans'], most: 1 },
+];
+
+/** `given`: the settings of the first volume; null: it has no standbys. */
+export function withStandbys(
+  name: string,
+  volumes: string[],
+  given: GivenStandby | null,
+  { replicas = 1, image = 'web:1' } = {},
+): ServiceSpec {
+  const Mounts = volumes.map((Source) => ({ Type: 'volume', Source, Target: `/${Source}` }));
+  return serviceSpec(name, replicas, {
+    ...(given && { Labels: { [STANDBY_LABEL]: standbyLabel({ [volumes[0] ?? '']: given }) } }),
+    TaskTemplate: { ContainerSpec: { Image: image, Mounts } },
+  });
+}
+
+export const deployStandby = commanding('deploy-standby', (_mesh, random) => {
+  const { name, volumes, most } = pick(random, SERVICES);
+  if (chance(random, 0.05)) return { command: 'removeServices', services: [name] };
+  const given = {
+    copies: 1 + nextBelow(random, 2),
+    everyMs: pick(random, [1_000, 2_000, 5_000]),
+    isAuto: chance(random, 0.7),
+    afterMs: 10_000,
+  };
+  const how = { replicas: 1 + nextBelow(random, most), image: pick(random, IMAGES.slice(0, 2)) };
+  const spec = withStandbys(name, volumes, chance(random, 0.9) ? given : null, how);
+  return { command: 'deploy', stack: null, services: [spec] };
+});
+
+const standbysIn = (mesh: Mesh): { volume: string; keeper: string }[] =>
+  reachable(mesh).flatMap(({ name, engine }) =>
+    [...engine.standbys.keys()].map((volume) => ({ volume, keeper: name })),
+  );
+
+/** Switches off or cuts off the host that writes a volume with a standby. An operator may take over meanwhile, on any host. */
+export const loseOwner: Action = {
+  draw: (mesh, random) => {
+    const standbys = standbysIn(mesh);
+    if (standbys.length === 0) return [];
+    const { volume, keeper } = pick(random, standbys);
+    const owner = mesh.hosts.find(({ engine }) => runningPlans(engine).flatMap(writtenBy).includes(volume));
+    const others = mesh.hosts.filter((host) => host !== owner).map(({ name }) => name);
+    const [host, backMs] = [owner?.name ?? '', 3_000 + nextBelow(random, 30_000)];
+    const loss: Step[] = chance(random, 0.5)
+      ? [
+          { afterMs: 0, what: 'power', args: { host } },
+          { afterMs: backMs, what: 'boot', args: { host } },
+        ]
+      : [
+          { afterMs: 0, what: 'partition', args: { groups: [[host], others] } },
+          { afterMs: backMs, what: 'partition', args: {} },
+        ];
+    const command = { command: 'takeOver', volume, host: keeper } as const;
+    const args = { host: pick(random, reachable(mesh)).name, command };
+    const takeover = { afterMs: wait(random, 3_000, 20_000), what: 'lose-owner', args };
+    return [...(owner ? loss : []), ...(chance(random, 0.6) ? [takeover] : [])];
+  },
+  act: give,
+};
+
+/** Returns a text that changes with each row about volumes and their standbys on any disk. */
+export const dataRows = (mesh: Mesh): string =>
+  mesh.hosts
+    .flatMap(({ id, disk }) =>
+      [...disk.rows.values()].flatMap(({ kind, origin, seq }) =>
+        origin === id && ['standby', 'copy', 'volume'].includes(kind) ? seq : [],
+      ),
+    )
+    .join();
