@@ -220,7 +220,7 @@ async function upgrade(
     const request: Request = { params, query: new URLSearchParams(), body: parseJson(body), host, caller };
     socket.once('close', room.occupy(message.socket));
     const { begin, lost } = UPGRADED[route];
-    await streaming(context, async () => joinSession(socket, await begin(request), rest, lost));
+    await streaming(context, async () => joinSession(message.socket, await begin(request), rest, lost));
   } catch (error) {
     refuseUpgrade(socket, failureOf(error, message, log));
   }

@@ -2,7 +2,7 @@
  * Connects a client to a command or file copy in a task's container, on any host. The upgraded connection carries
  * frames both ways (protocol/contract/exec-frames.ts) until the exit code.
  */
-import type { Duplex } from 'node:stream';
+import type { Socket } from 'node:net';
 import {
   EXEC_FRAME,
   EXEC_PROTOCOL,
@@ -75,12 +75,13 @@ export async function beginThere(
 
 /** Upgrades the connection and carries the session both ways. `rest`: bytes that came after the request. */
 export async function joinSession(
-  socket: Duplex,
+  socket: Socket,
   session: ExecSession,
   rest: Uint8Array,
   lost: (why: string) => string,
 ): Promise<void> {
   socket.write(`HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: ${EXEC_PROTOCOL}\r\n\r\n`);
+  session.carryOutput?.(socket);
   void takeInput(socket, session, rest);
   await giveOutput(socket, session, lost);
 }
@@ -89,7 +90,7 @@ export async function joinSession(
  * Passes the client's input to the session. The end of input has its own frame, since a closed connection means that
  * the client is gone.
  */
-async function takeInput(socket: Duplex, session: ExecSession, rest: Uint8Array): Promise<void> {
+async function takeInput(socket: Socket, session: ExecSession, rest: Uint8Array): Promise<void> {
   const read = execFrameReader();
   const take = async (chunk: Uint8Array): Promise<void> => {
     for (const frame of read(chunk)) {
@@ -100,16 +101,19 @@ async function takeInput(socket: Duplex, session: ExecSession, rest: Uint8Array)
     }
   };
   try {
-    await take(rest);
+    if (session.carryInput) await session.carryInput(socket, rest).then(session.endInput);
+    else await take(rest);
     for await (const chunk of socket) await take(chunk);
   } catch {
     // A broken connection or invalid frames: treat the client as gone.
   }
   session.close();
+  // A socket that nobody reads would never close.
+  socket.resume();
 }
 
 async function giveOutput(
-  socket: Duplex,
+  socket: Socket,
   session: ExecSession,
   lost: (why: string) => string,
 ): Promise<void> {

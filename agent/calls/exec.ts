@@ -93,6 +93,11 @@ export async function remoteSession(
   peer: Peer,
 ): Promise<ExecSession> {
   await begin(stream, call, request, peer);
+  return callerSession(stream, peer);
+}
+
+/** The session of a call that the other host has accepted. */
+export function callerSession(stream: CallStream, peer: Peer): ExecSession {
   let exit: number | undefined;
   // Ignore errors of input that is sent while the command ends: nothing would read it.
   const send = (message: { input?: Uint8Array; size?: TerminalSize }): Promise<void> =>

@@ -22,10 +22,15 @@ export class CallRefused extends Error {
 
 const answer = object({
   accepted: optional(flag),
+  /** the payload is to take a connection of its own; a second answer follows */
+  bulk: optional(flag),
   refused: optional(object({ code: text(40), message: text(2_000) })),
 });
 
-export const accept = (stream: CallStream): Promise<void> => stream.write(encode({ accepted: true }));
+type Accepted = { bulk?: boolean | undefined };
+
+export const accept = (stream: CallStream, more: Accepted = {}): Promise<void> =>
+  stream.write(encode({ accepted: true, ...more }));
 
 export async function refuse(stream: CallStream, code: ErrorCode, message: string): Promise<void> {
   await stream.write(encode({ refused: { code, message: message.slice(0, 2_000) } }));
@@ -47,12 +52,22 @@ export async function receive(stream: CallStream): Promise<unknown> {
 }
 
 /** Sends the request. Throws CallRefused if the peer refuses, or if its agent is too old to know the call. */
-export async function begin(stream: CallStream, call: string, request: object, peer: Peer): Promise<void> {
+export async function begin(
+  stream: CallStream,
+  call: string,
+  request: object,
+  peer: Peer,
+): Promise<Accepted> {
   await stream.write(encode({ call, ...request }));
+  return awaitAnswer(stream, call, peer);
+}
+
+export async function awaitAnswer(stream: CallStream, call: string, peer: Peer): Promise<Accepted> {
   const first = await firstOf(stream, call, peer);
-  const { accepted, refused } = answer(decode(first), 'answer');
+  const { accepted, refused, bulk } = answer(decode(first), 'answer');
   if (refused) throw new CallRefused(isErrorCode(refused.code) ? refused.code : 'INTERNAL', refused.message);
   if (!accepted) throw new CallRefused('UNREACHABLE', `${peer.name} sent an invalid answer to ${call}`);
+  return { bulk };
 }
 
 async function firstOf(stream: CallStream, call: string, peer: Peer): Promise<Uint8Array> {

@@ -58,8 +58,7 @@ export const prepareImage =
           bring(count),
         );
         await makePresent(docker, image, TIMING.callMs, pull, { policy, platform });
-      } else if (!(await member.engine.hasImage(image)))
-        await fetchImage(member, member.engine, image, count);
+      } else if (!(await member.engine.hasImage(image))) await fetchImage(member, image, count);
     }).finally(stop);
     const { Id, Config } = await docker.call<{ Id: string; Config?: { Volumes?: object | null } }>(
       `look for image ${image}`,

@@ -4,6 +4,7 @@ import type { TagQuery } from '../../protocol/commands/tags.ts';
 import type { ContainerOptions, EngineEvent, EngineOp, Writer } from '../../protocol/engine.ts';
 import type { CopyOptions } from './copy.ts';
 import type { Counters } from './counters.ts';
+import type { DockerTarget } from './docker/connection.ts';
 import type { Dial } from './docker/dial.ts';
 import type { WatchArrival } from './docker/pull.ts';
 import type { ExecOptions, ExecSession } from './exec.ts';
@@ -162,6 +163,8 @@ export interface Engine {
   faults?(): string[];
   /** Connects to the engine's Docker API. Absent: the engine has none. */
   dial?: Dial;
+  /** For a child process that reaches Docker itself. `containerFor` returns the container's id, and rejects as `copy` does. */
+  docker?: { target: DockerTarget; containerFor(name: string, copy: CopyOptions): Promise<string> };
   /** Closes connections and watchers, and leaves all containers alone. */
   close(): Promise<void>;
 }

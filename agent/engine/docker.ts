@@ -2,7 +2,7 @@ import type { Confinement, EngineEvent, EngineInfo, ObservedContainer } from '..
 import type { Engine, EngineSetup } from './contract.ts';
 import { checkLogin } from './docker/check-login.ts';
 import { connectDocker, type DockerTarget } from './docker/connection.ts';
-import { dockerCopy } from './docker/copy.ts';
+import { containerFor, dockerCopy } from './docker/copy.ts';
 import { dockerCounters } from './docker/counters.ts';
 import { dialDocker } from './docker/dial.ts';
 import type { DockerEvent } from './docker/events.ts';
@@ -10,7 +10,7 @@ import { dockerExec } from './docker/exec.ts';
 import { volumeFreezes } from './docker/freezes.ts';
 import { hostNames } from './docker/host-names.ts';
 import { makePresent } from './docker/image.ts';
-import { hasImage, imageLayers, layerChains, loadImage, saveImage } from './docker/image-data.ts';
+import { imageData } from './docker/image-data.ts';
 import { readTraits } from './docker/info.ts';
 import { expectStaying } from './docker/leaving.ts';
 import { logLimiter } from './docker/log-limit.ts';
@@ -118,12 +118,9 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     exec: (name, options) => dockerExec(connection, observer, name, options, timing),
     checkLogin: (login) => checkLogin(connection, login, timing.callMs),
     readTag: tagReader(connection, timing, logins),
-    copy: (name, options) => dockerCopy(connection, observer, name, options, timing.callMs),
-    hasImage: (image) => hasImage(connection, image, timing.callMs),
-    saveImage: (image, signal) => saveImage(connection, image, signal),
-    loadImage: (image, data) => loadImage(connection, image, data, timing.measureMs),
-    imageLayers: (image) => imageLayers(connection, image, timing.callMs),
-    layerChains: () => layerChains(connection, timing.callMs).catch(() => []),
+    copy: async (name, options) =>
+      dockerCopy(connection, (await observer.ours(name)).id, options, timing.callMs),
+    ...imageData(connection, timing),
     usage: usageReader(),
     containerUsage: () => dockerUsage(connection, observer),
     counters: dockerCounters(connection, log),
@@ -136,6 +133,10 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     freezeVolume: freezes.freeze,
     freezeWriters: freezes.freezeWriters,
     dial: dialDocker(target),
+    docker: {
+      target,
+      containerFor: (name, copy) => containerFor(connection, observer, name, copy, timing.callMs),
+    },
     async close() {
       await settledWithin(freezes.close(), timing.callMs);
       closing.abort();

@@ -3,10 +3,23 @@ import { OUTPUT_ALONE } from '../engine/copy.ts';
 import type { Engine, ExecOutput, ExecSession } from '../engine/engine.ts';
 import { startSum } from '../volume-data/trailer.ts';
 
-/**
- * Streams an image in the format of `takeImage`, without the layers in the receiver's `chains`. Rejects with one
- * line if this host does not have the image.
- */
+/** Yields the archive of an image without the layers in the receiver's `chains`. */
+export async function* imageArchive(
+  engine: Pick<Engine, 'imageLayers' | 'saveImage'>,
+  image: string,
+  chains: readonly string[],
+  over: AbortSignal,
+): AsyncIterable<Uint8Array> {
+  const layers = await engine.imageLayers(image);
+  const filter = layerFilter(layers, sharedLayers(layers, chains));
+  const save = () => engine.saveImage(image, over);
+  for await (const bytes of await save())
+    for (const piece of filter(bytes))
+      if (piece instanceof Uint8Array) yield piece;
+      else for await (const again of await save()) piece.add(again);
+}
+
+/** Streams that archive with a trailer, for `takeImage`. Rejects with one line if this host does not have the image. */
 export async function giveImage(
   engine: Engine,
   image: string,
@@ -14,18 +27,9 @@ export async function giveImage(
 ): Promise<ExecSession> {
   if (!(await engine.hasImage(image))) throw new Error(`this host has no image ${image}`);
   const over = new AbortController();
-  const layers = await engine.imageLayers(image);
-  const filter = layerFilter(layers, sharedLayers(layers, chains));
-  const save = () => engine.saveImage(image, over.signal);
-  async function* archive(): AsyncIterable<Uint8Array> {
-    for await (const bytes of await save())
-      for (const piece of filter(bytes))
-        if (piece instanceof Uint8Array) yield piece;
-        else for await (const again of await save()) piece.add(again);
-  }
   async function* output(): AsyncIterable<ExecOutput> {
     const sum = startSum();
-    for await (const bytes of archive()) {
+    for await (const bytes of imageArchive(engine, image, chains, over.signal)) {
       sum.add(bytes);
       yield { stream: 'stdout', bytes };
     }

@@ -1,15 +1,19 @@
 import { PassThrough } from 'node:stream';
-import { OUTPUT_ALONE, resultOf } from '../engine/copy.ts';
+import { resultOf } from '../engine/copy.ts';
 import type { Engine, ExecSession } from '../engine/engine.ts';
 import { roomIn } from '../engine/writing.ts';
 import { firstLineOf } from '../system/error-text.ts';
 import { startTail } from '../volume-data/trailer.ts';
 
 /**
- * Loads an image from an archive. An archive from another host has a checksum trailer. The engine sees the end of
+ * Loads an image from an archive. An archive that comes over a call has a checksum trailer. The engine sees the end of
  * such an archive only if the checksum matches, and keeps nothing otherwise.
  */
-export function takeImage(engine: Engine, image: string, hasTrailer: boolean): ExecSession {
+export function takeImage(
+  engine: Pick<Engine, 'hasImage' | 'loadImage'>,
+  image: string,
+  hasTrailer: boolean,
+): ExecSession {
   const layers = new PassThrough();
   // The engine's answer says why it stopped reading.
   layers.on('error', () => undefined);
@@ -24,7 +28,6 @@ export function takeImage(engine: Engine, image: string, hasTrailer: boolean): E
   // Otherwise a sender would wait for ever for an engine that has stopped reading.
   void failure.then(() => layers.destroy());
   return {
-    ...OUTPUT_ALONE,
     ...resultOf(failure),
     async write(bytes) {
       const data = hasTrailer ? tail.add(bytes) : bytes;

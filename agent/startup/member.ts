@@ -184,7 +184,7 @@ async function assemble(parts: Parts): Promise<Member> {
   parts.inbox.post = loop.post;
   parts.inbox.read = loop.read;
   parts.inbox.command = loop.command;
-  parts.inbox.fetchImage = (image, count) => fetchImage({ mesh, loop }, engine, image, count);
+  parts.inbox.fetchImage = (image, count) => fetchImage({ mesh, loop, engine, images }, image, count);
   closers.push(() => mesh.close());
   const domains: Domains = openDomains({ loop, mesh, identity, images }, docker, settings.dataDir, log);
   closers.push(async () => domains.close());

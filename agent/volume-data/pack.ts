@@ -10,18 +10,27 @@ export async function expectVolume(engine: Engine, volume: string): Promise<void
   if (!found) throw new Error(`this host has no volume ${volume}`);
 }
 
-/**
- * Yields the files of a volume as a tar with a trailer. Throws one line if a task may have written meanwhile, and as soon as `over`
- * aborts.
- */
+/** Yields the files of a volume as `packFiles` does. */
 export async function* packVolume(
   engine: Engine,
   volume: string,
   freeze: Omit<VolumeFreeze, 'commit'>,
   over: AbortSignal,
+): AsyncGenerator<Buffer> {
+  yield* packFiles(await engine.volumeFolder(volume), freeze, over);
+}
+
+/**
+ * Yields the files of a folder as a tar with a trailer. Throws one line if a task may have written meanwhile, and as soon as `over`
+ * aborts.
+ */
+export async function* packFiles(
+  folder: string,
+  freeze: Omit<VolumeFreeze, 'commit'>,
+  over: AbortSignal,
   timeoutMs = TIMEOUT_MS,
 ): AsyncGenerator<Buffer> {
-  const { child, done } = packFolder(await engine.volumeFolder(volume), freeze.isLoose);
+  const { child, done } = packFolder(folder, freeze.isLoose);
   const kill = (): void => void child.kill('SIGKILL');
   let isLate = false;
   const sum = startSum();

@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 
 const BLOCK_BYTES = 512;
 const TRAILER_BYTES = BLOCK_BYTES;
+const ZEROS = Buffer.alloc(4_096);
 
 export interface Sum {
   add(bytes: Uint8Array): void;
@@ -43,6 +44,14 @@ export interface Tail {
   isZeroFrom(block: number): boolean;
 }
 
+/** Returns the length without the zeros at the end. Databases have long runs of zeros, so native code skips most of them. */
+function lengthBeforeZeros(bytes: Uint8Array): number {
+  let end = bytes.length;
+  while (end >= ZEROS.length && ZEROS.equals(bytes.subarray(end - ZEROS.length, end))) end -= ZEROS.length;
+  while (end > 0 && bytes[end - 1] === 0) end -= 1;
+  return end;
+}
+
 export function startTail(): Tail {
   const sum = startSum();
   let end: Buffer = Buffer.alloc(0);
@@ -50,8 +59,8 @@ export function startTail(): Tail {
   let zerosFrom = 0;
   return {
     add(bytes) {
-      const last = bytes.findLastIndex((byte) => byte !== 0);
-      if (last >= 0) zerosFrom = length + last + 1;
+      const filled = lengthBeforeZeros(bytes);
+      if (filled > 0) zerosFrom = length + filled;
       length += bytes.length;
       const all = Buffer.concat([end, bytes]);
       const cut = Math.max(0, all.length - TRAILER_BYTES);

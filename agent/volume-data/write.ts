@@ -2,40 +2,41 @@ import { chmodSync, chownSync, existsSync, mkdirSync, readdirSync, readFileSync,
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { OUTPUT_ALONE, resultOf } from '../engine/copy.ts';
+import type { Carrier } from '../bulk/session.ts';
+import { resultOf } from '../engine/copy.ts';
 import type { Engine, ExecSession } from '../engine/engine.ts';
 import { freshFolder, isSpare, markSpare, replaceFolder } from '../engine/replace-folder.ts';
 import { roomIn } from '../engine/writing.ts';
 import { firstLineOf } from '../system/error-text.ts';
 import type { Arrival, Arrivals } from './arrivals.ts';
+import type { VolumeCarrier } from './carrier.ts';
 import { syncDisk } from './tar.ts';
 import { unpack } from './unpack.ts';
 
 /**
  * Writes a volume from an archive. The files are unpacked beside the volume, and replace it only when all have
- * arrived. `mayReplace`: this is a restore, which replaces existing files and restarts their tasks.
+ * arrived. `mayReplace`: this is a restore, which replaces existing files and restarts their tasks. A `carrier`
+ * receives the archive in place of the session's input.
  */
 export async function writeVolume(
   engine: Engine & Arrivals,
   volume: string,
   mayReplace: boolean,
+  carrier: Carrier<VolumeCarrier> | null = null,
 ): Promise<ExecSession> {
-  const arrival = await engine.arrive(volume);
-  const { folder, real } = arrival;
-  try {
-    refuseMounts(real);
-    if (!mayReplace && readdirSync(folder).length > 0 && !isSpare(folder))
-      throw new Error(`this host has another volume ${volume} with files: delete it first`);
-    await makeFresh(real);
-  } catch (error) {
+  const arrival = await beginArrival(engine, volume, mayReplace);
+  const { real } = arrival;
+  await makeFresh(real).catch(async (error) => {
     await arrival.end(false);
     throw error;
-  }
+  });
   // `unpack` reports an input that broke off.
   const input = new PassThrough().on('error', () => undefined);
 
   async function install(): Promise<void> {
-    const { hasRoot } = await unpack(input, freshFolder(real), mayReplace);
+    const { hasRoot } = await (carrier
+      ? unpackBy(carrier, freshFolder(real), mayReplace)
+      : unpack(input, freshFolder(real), mayReplace));
     if (!hasRoot) refuseNested(real);
     await syncDisk(freshFolder(real));
     await swap(engine, volume, arrival, mayReplace);
@@ -54,7 +55,6 @@ export async function writeVolume(
       return unsaved;
     });
   return {
-    ...OUTPUT_ALONE,
     ...resultOf(failure),
     async write(bytes) {
       if (input.writable && !input.write(bytes)) await roomIn(input);
@@ -65,6 +65,28 @@ export async function writeVolume(
     },
   };
 }
+
+/** Rejects with one line if the volume's folder cannot, or must not, be replaced. */
+async function beginArrival(engine: Arrivals, volume: string, mayReplace: boolean): Promise<Arrival> {
+  const arrival = await engine.arrive(volume);
+  const { folder, real } = arrival;
+  try {
+    refuseMounts(real);
+    if (!mayReplace && readdirSync(folder).length > 0 && !isSpare(folder))
+      throw new Error(`this host has another volume ${volume} with files: delete it first`);
+    return arrival;
+  } catch (error) {
+    await arrival.end(false);
+    throw error;
+  }
+}
+
+/** Settles only when the carrier's `tar` has stopped writing, since the folder may be deleted next. */
+const unpackBy = (carrier: Carrier<VolumeCarrier>, folder: string, mayBePlain: boolean) =>
+  carrier.remote.unpack(folder, mayBePlain).finally(() => {
+    carrier.end('the archive has ended');
+    return carrier.ended;
+  });
 
 async function swap(engine: Engine, volume: string, { folder, real }: Arrival, isRestore: boolean) {
   const freeze = await engine.freezeVolume(volume, 'stop');

@@ -14,6 +14,10 @@ const ROOT = join(import.meta.dirname, '../..');
 export const PROGRAMS = [
   'cli/main',
   'agent/main',
+  'agent/bulk/client-carrier',
+  'agent/copy/carrier',
+  'agent/images/carrier',
+  'agent/volume-data/carrier',
   'agent/dns/worker',
   'agent/heartbeat/worker',
   'agent/domains/acme/worker',

@@ -7,6 +7,7 @@ import type { Bed } from '../hosts/bed.ts';
 import { prepareImages, raiseBed } from '../hosts/bed.ts';
 import { setUp } from '../hosts/setup.ts';
 import { apps } from './apps.ts';
+import { bulk } from './bulk.ts';
 import { webConsole } from './console.ts';
 import { deploy } from './deploy.ts';
 import { DNS_TOOLS } from './dns/servers.ts';
@@ -48,6 +49,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   network: { run: network, hosts: 5, tools: NETWORK_TOOLS },
   encrypt: { run: encrypt, hosts: 4, tools: NETWORK_TOOLS },
   apps: { run: apps, hosts: 3, runs: 1, tools: NETWORK_TOOLS, images: SHOP_APPS },
+  bulk: { run: bulk, hosts: 2, tools: { nc: 'netcat-openbsd' } },
   'docker-api': { run: dockerApi, hosts: 3 },
   entry: {
     run: entry,

@@ -1,6 +1,6 @@
 /** Copies files from and to a task's container, as tar archives. */
 import { z } from 'zod';
-import { remoteCopy } from '../../calls/copy.ts';
+import { remoteCopy } from '../../copy/call.ts';
 import type { ExecSession } from '../../engine/engine.ts';
 import { readBody } from '../../requests/body.ts';
 import type { Request } from '../../requests/handler.ts';

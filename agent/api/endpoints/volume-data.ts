@@ -20,11 +20,12 @@ import { filledHome, holdersOf } from '../../../protocol/volumes/home.ts';
 import { isOnEachHost } from '../../../protocol/volumes/known.ts';
 import { lostOn, lostVolumesOf } from '../../../protocol/volumes/lost.ts';
 import { unnamedUseOf, usersOf, volumesOf } from '../../../protocol/volumes/of-slot.ts';
+import { remoteClientSession } from '../../bulk/client.ts';
 import type { ExecOutput, ExecSession } from '../../engine/engine.ts';
 import { readBody } from '../../requests/body.ts';
 import { ApiError, command, memberOf, type Request, read } from '../../requests/handler.ts';
 import { firstLineOf } from '../../system/error-text.ts';
-import { remoteVolumeData, type VolumeRequest, volumeSession } from '../../volume-data/call-data.ts';
+import { type VolumeRequest, volumeSession } from '../../volume-data/call-data.ts';
 import { beginThere } from '../session.ts';
 
 const dataBody = z.strictObject({
@@ -150,7 +151,7 @@ function beginAt(
     return beginThere(
       member,
       { hostId, host: name, subject: options.volume, where: 'which has it' },
-      (stream, peer) => remoteVolumeData(stream, options, peer),
+      (stream, peer) => remoteClientSession(stream, 'volumeData', options, peer),
     );
   return volumeSession(member.engine, options).catch((error) => {
     throw new ApiError('NOT_RUNNING', `${options.volume} on ${name}: ${firstLineOf(error)}`);

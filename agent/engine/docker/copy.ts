@@ -13,19 +13,33 @@ import type { Observer } from './observe.ts';
 /** Copies files by Docker's archive calls, which need no program in the container. */
 export async function dockerCopy(
   connection: Connection,
-  observer: Observer,
-  name: string,
+  id: string,
   { action, path }: CopyOptions,
   callMs: number,
 ): Promise<ExecSession> {
-  const { id } = await observer.ours(name);
-  const archive = `/containers/${id}/archive`;
+  const archive = archiveOf(id);
   if (action === 'look') return foundFile(await look(connection, archive, path, callMs));
   if (action === 'write') return writing(connection, archive, path);
   const over = new AbortController();
   const tar = await connection.open(`read ${path}`, callMs, over.signal, { path: archive, query: { path } });
   return { ...OUTPUT_ALONE, output: outputOf(tar), close: () => over.abort() };
 }
+
+/** Returns the id of one of our containers. Rejects with one line if there is none, or if it lacks the path to read. */
+export async function containerFor(
+  connection: Connection,
+  observer: Observer,
+  name: string,
+  { action, path }: CopyOptions,
+  callMs: number,
+): Promise<string> {
+  const { id } = await observer.ours(name);
+  if (action === 'read' && !(await look(connection, archiveOf(id), path, callMs)))
+    throw new Error(`the container has no ${path}`);
+  return id;
+}
+
+const archiveOf = (id: string): string => `/containers/${id}/archive`;
 
 const STAT_HEADER = 'x-docker-container-path-stat';
 /** bit for folders in Go's file modes */

@@ -2,9 +2,22 @@
 import type { Readable } from 'node:stream';
 import { chainKeys, MOST_CHAINS, readContents } from '../../../protocol/contract/image-archive.ts';
 import { oneLine } from '../../system/error-text.ts';
+import type { Engine } from '../contract.ts';
 import { LONGEST_TIMER_MS } from '../pace.ts';
+import type { Timing } from '../timing.ts';
 import { CallFailed, type Connection, field, isStatus, text } from './connection.ts';
 import { isImageReference } from './image.ts';
+
+export const imageData = (
+  connection: Connection,
+  { callMs, measureMs }: Timing,
+): Pick<Engine, 'hasImage' | 'saveImage' | 'loadImage' | 'imageLayers' | 'layerChains'> => ({
+  hasImage: (image) => hasImage(connection, image, callMs),
+  saveImage: (image, signal) => saveImage(connection, image, signal),
+  loadImage: (image, data) => loadImage(connection, image, data, measureMs),
+  imageLayers: (image) => imageLayers(connection, image, callMs),
+  layerChains: () => layerChains(connection, callMs).catch(() => []),
+});
 
 export async function hasImage(connection: Connection, image: string, ms: number): Promise<boolean> {
   if (!isImageReference(image)) throw new CallFailed(`"${image}" is no image reference`);
@@ -17,7 +30,7 @@ export async function hasImage(connection: Connection, image: string, ms: number
   }
 }
 
-export async function imageLayers(connection: Connection, image: string, ms: number): Promise<string[]> {
+async function imageLayers(connection: Connection, image: string, ms: number): Promise<string[]> {
   const found = await connection.call(`show image ${image}`, ms, (docker) =>
     docker.getImage(image).inspect(),
   );
@@ -28,7 +41,7 @@ export async function imageLayers(connection: Connection, image: string, ms: num
 /** The newest images come first, since the next build most likely shares their layers. */
 const MOST_IMAGES = 200;
 
-export async function layerChains(connection: Connection, ms: number): Promise<string[]> {
+async function layerChains(connection: Connection, ms: number): Promise<string[]> {
   const listed = await connection.call<{ Id: string; Created: number }[]>('list images', ms, (docker) =>
     docker.listImages(),
   );
@@ -42,7 +55,7 @@ export async function layerChains(connection: Connection, ms: number): Promise<s
   return [...chains].slice(0, MOST_CHAINS);
 }
 
-export const saveImage = (
+const saveImage = (
   connection: Connection,
   image: string,
   signal: AbortSignal,
@@ -50,12 +63,7 @@ export const saveImage = (
   connection.open(`save image ${image}`, LONGEST_TIMER_MS, signal, (docker) => docker.getImage(image).get());
 
 /** The containerd image store accepts an archive that lacks layers. Such an image is removed again, since it cannot run or be passed on. */
-export async function loadImage(
-  connection: Connection,
-  image: string,
-  data: Readable,
-  ms: number,
-): Promise<void> {
+async function loadImage(connection: Connection, image: string, data: Readable, ms: number): Promise<void> {
   const info = await connection.call('tell about itself', ms, (docker) => docker.info());
   const said = await loadArchive(connection, data);
   if (!String(field(info, 'DriverStatus')).includes('io.containerd.snapshotter')) return;

@@ -1,0 +1,21 @@
+/** The carrier between the files of a volume and another host. It runs `tar`, and makes or checks the checksum. */
+import type { Duplex } from 'node:stream';
+import { serveChannel } from '../bulk/child.ts';
+import { linkMethods, receivePayload, sendPayload } from '../bulk/payload.ts';
+import type { Remote } from '../bulk/remote.ts';
+import type { VolumeFreeze } from '../engine/engine.ts';
+import { packFiles } from './pack.ts';
+import { unpack } from './unpack.ts';
+
+const methodsOf = (link: Duplex, { check, release }: Remote<Pick<VolumeFreeze, 'check' | 'release'>>) => ({
+  ...linkMethods(link),
+  pack: (folder: string, isLoose: boolean) =>
+    sendPayload(
+      link,
+      packFiles(folder, { ...(isLoose && { isLoose }), check, release }, new AbortController().signal),
+    ),
+  unpack: (folder: string, mayBePlain: boolean) => unpack(receivePayload(link), folder, mayBePlain),
+});
+export type VolumeCarrier = ReturnType<typeof methodsOf>;
+
+serveChannel(methodsOf);
