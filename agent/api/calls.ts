@@ -122,8 +122,8 @@ export const CALLS: Record<string, Call> = {
   removeVolume: forAdmins('remove the volumes of other hosts', ({ removeVolume }, request, stream) =>
     serveRemoveVolume(removeVolume, request, stream),
   ),
-  volumeData: forAdmins('read or write the volumes of other hosts', ({ engine }, request, stream) =>
-    serveVolumeData(engine, request, stream),
+  volumeData: forAdmins('read or write the volumes of other hosts', (context, request, stream) =>
+    serveVolumeData(started(context), request, stream),
   ),
   mirror: forAdmins('copy volumes to other hosts', async (context, request, stream) =>
     (await import('../mirror/serve.ts')).serveMirrorCall(started(context), request, stream),

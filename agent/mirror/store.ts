@@ -14,7 +14,7 @@ import { dataIn, journalIn, syncFolder } from './home.ts';
 import type { Program } from './program.ts';
 import { type InTurn, inTurns } from './turns.ts';
 
-export const PURPOSES = ['move', 'standby', 'snapshot', 'clone'] as const;
+export const PURPOSES = ['move', 'standby', 'snapshot', 'clone', 'export'] as const;
 export type Purpose = (typeof PURPOSES)[number];
 
 export const PROGRAM = new URL('./program.ts', import.meta.url);

@@ -58,6 +58,7 @@ import { createNodeCrypto } from '../trust/node-crypto.ts';
 import { createSealing } from '../trust/sealing.ts';
 import { withArrivals } from '../volume-data/arrivals.ts';
 import { moveVolume, noteArrival } from '../volume-data/move.ts';
+import { removeLeftSnapshots } from '../volume-data/snapshot.ts';
 import { configOf, restoredOf } from './core-start.ts';
 import { createDrivers } from './drivers.ts';
 import { measureLoad } from './measure-load.ts';
@@ -246,6 +247,7 @@ function memberOf(
       parts.isWorking = true;
       stops.push(runEngine(engine, loop, dns, network), address.follow(loop));
       resumeReplacements(member);
+      void removeLeftSnapshots(engine);
     },
     close: async () => {
       member.operations.close();

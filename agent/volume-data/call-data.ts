@@ -4,11 +4,13 @@ import { type Carrier, serveBulkSession } from '../bulk/session.ts';
 import { remoteSession } from '../calls/exec.ts';
 import type { Peer } from '../calls/opening.ts';
 import { volumeName } from '../calls/volumes.ts';
-import type { Engine, ExecSession } from '../engine/engine.ts';
+import type { ExecSession } from '../engine/engine.ts';
 import type { CallStream } from '../mesh/mesh.ts';
+import type { Mirroring } from '../mirror/open.ts';
 import type { Arrivals } from './arrivals.ts';
 import type { VolumeCarrier } from './carrier.ts';
 import { readVolume } from './read.ts';
+import { takeSnapshot } from './snapshot.ts';
 import { writeVolume } from './write.ts';
 
 const PROGRAM = new URL('./carrier.ts', import.meta.url);
@@ -22,23 +24,22 @@ const wanted = object({
 });
 export type VolumeRequest = ReturnType<typeof wanted>;
 
-export const volumeSession = (
-  engine: Engine & Arrivals,
+type Holder = Mirroring & { engine: Arrivals };
+
+export function volumeSession(
+  holder: Holder,
   { volume, action, mayReplace, commands }: VolumeRequest,
   carrier: Carrier<VolumeCarrier> | null = null,
-): Promise<ExecSession> =>
-  action === 'read'
-    ? readVolume(engine, volume, { commands, carrier })
-    : writeVolume(engine, volume, mayReplace, carrier);
+): Promise<ExecSession> {
+  if (action === 'write') return writeVolume(holder.engine, volume, mayReplace, carrier);
+  const snapshot = (over: AbortSignal) => takeSnapshot(holder, volume, over);
+  return readVolume(holder.engine, volume, { commands, snapshot, carrier });
+}
 
-export function serveVolumeData(
-  engine: Engine & Arrivals,
-  request: unknown,
-  stream: CallStream,
-): Promise<void> {
+export function serveVolumeData(holder: Holder, request: unknown, stream: CallStream): Promise<void> {
   const options = wanted(request, 'request');
   return serveBulkSession<VolumeCarrier>(request, stream, PROGRAM, (carrier) =>
-    volumeSession(engine, options, carrier),
+    volumeSession(holder, options, carrier),
   );
 }
 

@@ -9,10 +9,15 @@ import { unpack } from './unpack.ts';
 
 const methodsOf = (link: Duplex, { check, release }: Remote<Pick<VolumeFreeze, 'check' | 'release'>>) => ({
   ...linkMethods(link),
-  pack: (folder: string, isLoose: boolean) =>
+  pack: (folder: string, isLoose: boolean, timeoutMs?: number) =>
     sendPayload(
       link,
-      packFiles(folder, { ...(isLoose && { isLoose }), check, release }, new AbortController().signal),
+      packFiles(
+        folder,
+        { ...(isLoose && { isLoose }), check, release },
+        new AbortController().signal,
+        timeoutMs,
+      ),
     ),
   unpack: (folder: string, mayBePlain: boolean) => unpack(receivePayload(link), folder, mayBePlain),
 });

@@ -147,7 +147,10 @@ export const examples: CommandModule['examples'] = [
   ['shoal volume ls', 'list volumes, and the hosts that have their data'],
   ['shoal volume rm shop_data', 'delete the data of a removed service'],
   ['shoal volume use shop_data h2', 'choose the copy on h2, if several hosts have one'],
-  ['shoal volume backup shop_data | gzip > data.tgz', 'save the files of a volume, while its tasks pause'],
+  [
+    'shoal volume backup shop_data | gzip > data.tgz',
+    'save the files of a volume; its tasks pause for a moment',
+  ],
   ['shoal volume move shop_data --to h3', 'move a volume, and the tasks that need it, to another host'],
   ['shoal volume restore shop_data < data.tgz', 'replace the files of a volume by saved ones'],
   ['shoal volume forget shop_data --host h4', 'begin anew, since h4 is lost for good'],

@@ -32,7 +32,7 @@ export const copyThere = async (context: Context, request: CopyRequest, ends: En
 
 /**
  * Copies until the other side has ended. Throws CommandError with the first line of its error; `subject` names what is
- * copied.
+ * copied. After a success that line is a note for the user.
  */
 export const joinCopy = async (
   context: Context,
@@ -43,8 +43,8 @@ export const joinCopy = async (
   const stderr = collect();
   const io = { ...context.io, stdin: ends.stdin, stdout: ends.stdout ?? collect(), stderr };
   const code = await joinExec(connection, io, { tty: false, input: ends.stdin !== undefined });
-  if (code === 0) return;
   const [why] = stderr.text().split('\n');
+  if (code === 0) return why ? context.tell(`note: ${why}`) : undefined;
   const message = `${subject}: ${why || `copying ended with code ${code}`}`;
   throw new CommandError({ code: 'BAD_REQUEST', message });
 };

@@ -153,7 +153,7 @@ function beginAt(
       { hostId, host: name, subject: options.volume, where: 'which has it' },
       (stream, peer) => remoteClientSession(stream, 'volumeData', options, peer),
     );
-  return volumeSession(member.engine, options).catch((error) => {
+  return volumeSession(member, options).catch((error) => {
     throw new ApiError('NOT_RUNNING', `${options.volume} on ${name}: ${firstLineOf(error)}`);
   });
 }

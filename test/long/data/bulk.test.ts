@@ -12,7 +12,7 @@ import { prepareRelease, startReleasedAgent } from '../upgrade/released.ts';
 const ready = await prepareRelease();
 if (!ready.ok) console.warn(`left out: bulk data on real hosts, because ${ready.why}`);
 
-const BYTES = 30e6;
+const BYTES = 20e6;
 const on = (host: number) => ({ placement: { constraints: [`node.hostname == h${host}`] } });
 const idle = { image: BUSYBOX_IMAGE, command: ['sleep', '9999'], stop_grace_period: '1s' };
 /** Takes no data until /run/go exists. */
@@ -152,6 +152,31 @@ describe.skipIf(!ready.ok)('bulk data between two hosts', () => {
       await eventually('the task runs', async () => !ok(await bed.docker(2, 'ps')).includes('(Paused)'));
     },
   );
+
+  it('a task runs while its snapshot is read, and a killed agent leaves no snapshot', async () => {
+    const snapshot = `"$(docker volume inspect -f '{{.Mountpoint}}' shoal-mirrors)"/export/b_data2`;
+    const hasSnapshot = async () => (await sh(2, `test -e ${snapshot}`)).code === 0;
+    const begins = '{ head -c 1 > /dev/null; touch /run/begun; cat; }';
+    const backup = sh(1, `rm -f /run/go; shoal volume backup b_data2 | ${begins} | ${SLOWLY}`);
+    await eventually('the tar begins', async () => (await sh(1, 'test -e /run/begun')).code === 0);
+    ok(await sh(2, 'docker exec $(docker ps -qf name=b_app2) true'));
+    expect(await hasSnapshot()).toBe(true);
+    await bed.stopAgent(2, 'SIGKILL');
+    await sh(1, 'touch /run/go');
+    expect(await backup).toMatchObject({ code: 1, stderr: expect.stringContaining('copying stopped') });
+    await bed.startAgent(2);
+    await eventually('the snapshot is deleted', async () => !(await hasSnapshot()));
+    await scene.untilAllAlive(bed);
+  });
+
+  it('a backup without room for a snapshot is whole, and says that the task was paused', async () => {
+    const store = `"$(docker volume inspect -f '{{.Mountpoint}}' shoal-mirrors)"/export`;
+    ok(await sh(2, `mount -t tmpfs -o size=1m none ${store}`));
+    const backup = await sh(1, 'shoal volume backup b_data2 > /run/slow.tar');
+    ok(await sh(2, `umount ${store}`));
+    expect(backup).toMatchObject({ code: 0, stderr: expect.stringMatching(/paused for the whole.*no room/) });
+    expect(await sumOf(1, 'tar -xOf /run/slow.tar ./blob')).toBe(sum);
+  });
 
   it('a restore whose client is killed leaves nothing behind', async () => {
     const input = `{ tar -C ${inVolume(1, '')} -cf - . | head -c 9000000; until [ -e /run/go ]; do sleep 0.2; done; }`;
