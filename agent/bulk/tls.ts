@@ -11,7 +11,7 @@ export interface Secret {
 /** The other host may have to prepare a volume before it starts its child. */
 const HANDSHAKE_MS = 120_000;
 /** OpenSSL takes a pre-shared key only with a suite that uses SHA-256. */
-const SUITE = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256', allowHalfOpen: true } as const;
+const SUITE = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } as const;
 
 /** Rejects with one line unless the other end has the same key. */
 export function secure(socket: Socket, { key, isServer }: Secret): Promise<TLSSocket> {
@@ -21,9 +21,13 @@ export function secure(socket: Socket, { key, isServer }: Secret): Promise<TLSSo
     reject(new Error(`the connection for the data could not be secured: ${why}`));
   };
   const failed = (error: NodeJS.ErrnoException): void => refuse(error.code ?? error.message);
-  // A handshake by certificate proves nothing here. Only a handshake by the key counts as a reused session.
-  const check = (link: TLSSocket): void =>
-    link.isSessionReused() ? resolve(link.on('error', () => undefined)) : refuse('the other end has no key');
+  function check(link: TLSSocket): void {
+    // A handshake by certificate proves nothing here. Only a handshake by the key counts as a reused session.
+    if (!link.isSessionReused()) refuse('the other end has no key');
+    else resolve(Object.assign(link, { allowHalfOpen: true }).on('error', () => undefined));
+  }
+  // A half-open socket would go on waiting for the handshake of a peer that was killed.
+  socket.allowHalfOpen = false;
   if (isServer) {
     const server = createServer({ ...SUITE, pskCallback: () => key }, check);
     server.on('tlsClientError', failed).emit('connection', socket);

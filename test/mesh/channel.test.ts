@@ -120,6 +120,16 @@ test('both ends refuse another key (rule B1)', async () => {
   );
 });
 
+test.each([true, false])(
+  'a handshake fails when the other end closes (as the server: %s)',
+  async (isServer) => {
+    const { port } = await listen((socket) => socket.resume().end());
+    const socket = connect({ port, host: '127.0.0.1', allowHalfOpen: true });
+    await once(socket, 'connect');
+    await expect(secure(socket, { key: randomBytes(32), isServer })).rejects.toThrow('ECONNRESET');
+  },
+);
+
 test('a payload without its end mark is an error (rule B3)', async () => {
   const [one, other] = localChannel<TestChild>(PROGRAM, AGENT, AGENT);
   await one.child.sendCut();

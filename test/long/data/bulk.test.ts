@@ -113,7 +113,7 @@ describe.skipIf(!ready.ok)('bulk data between two hosts', () => {
       'shoal volume backup b_data2 --before "echo no; false"',
       'the command of --before ended with code 1: no',
     ],
-    ['cat /dev/urandom | shoal volume restore b_data2', 'nothing was replaced'],
+    ['head -c 9000000 /dev/urandom | shoal volume restore b_data2', 'is no tar'],
     ['shoal volume restore b_data2 < /dev/null', 'there is no data'],
     ['shoal volume backup b_data1 | head -c 9000000 | shoal volume restore b_data2', 'cut or damaged'],
     ['shoal cp /etc/passwd b_app2:/no/such/file', '/no/such'],
