@@ -42,7 +42,7 @@ export async function openRepository(
 
 async function saveImage(member: Member, request: StepOf<'finish'>, image: string, options: StepOptions) {
   const { engine } = member;
-  if (!(await engine.hasImage(image))) await fetchImage(member, engine, image, () => undefined);
+  if (!(await engine.hasImage(image))) await fetchImage(member, image, () => undefined);
   const path = `/image-${createHash('sha256').update(image).digest('hex').slice(0, 16)}.tar`;
   const over = new AbortController();
   try {

@@ -113,7 +113,8 @@ describe.skipIf(!ready.ok)('copies of volumes between two hosts', () => {
       '--before has run',
       async () => (await sh(home, `test -e ${folder('m_a')}/quiet`)).code === 0,
     );
-    backups.push(sh(home, `shoal volume backup m_big ${slowly}`));
+    // Only one of two backups gets a snapshot, so the other pauses the task.
+    backups.push(...[1, 2].map(() => sh(home, `shoal volume backup m_big ${slowly}`)));
     await eventually('the task is paused', async () => ok(await bed.docker(home, 'ps')).includes('(Paused)'));
     await bed.stopAgent(home, 'SIGKILL');
     await writes(home);
