@@ -35,6 +35,7 @@ import type { EventRing } from '../loop/events.ts';
 import type { Member } from '../member.ts';
 import type { CallStream } from '../mesh/mesh.ts';
 import { serveOperation } from '../operations/call.ts';
+import { writeFromBackup } from '../recover/write.ts';
 import type { Log } from '../system/log.ts';
 import type { Arrivals } from '../volume-data/arrivals.ts';
 import { serveVolumeData } from '../volume-data/call-data.ts';
@@ -130,6 +131,9 @@ export const CALLS: Record<string, Call> = {
   ),
   moveVolume: forAdmins('move the volumes of other hosts', ({ moveVolume }, request, stream, caller, by) =>
     serveMoveVolume((wanted) => moveVolume(wanted, { by, caller: caller.name }), request, stream),
+  ),
+  readBackup: forAdmins('restore backups on other hosts', (context, _request, stream) =>
+    serveOperation((body) => writeFromBackup(started(context), body, stream.closed), stream),
   ),
   images: forAdmins('list or remove the images of other hosts', ({ images }, request, stream) =>
     serveImages(images, request, stream),

@@ -50,6 +50,8 @@ export const isStream = (route: string): route is (typeof STREAMS)[number] =>
 export const OPERATIONS = [
   'POST /deploy/replace-compose',
   'POST /restore',
+  'POST /stacks/:stack/restore',
+  'POST /volumes/:volume/restore',
   'POST /run',
   'POST /run/:service/resume',
   'POST /backups/:name/run',

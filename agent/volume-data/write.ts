@@ -100,7 +100,7 @@ async function swap(engine: Engine, volume: string, { folder, real }: Arrival, i
 }
 
 /** Makes the staging folder. An archive without an entry for its top folder leaves the volume's owner and mode. */
-async function makeFresh(folder: string): Promise<void> {
+export async function makeFresh(folder: string): Promise<void> {
   const found = statSync(folder);
   if (!found.isDirectory()) throw new Error(`${folder} is no folder: copy the file to its host yourself`);
   const fresh = freshFolder(folder);
@@ -114,7 +114,7 @@ async function makeFresh(folder: string): Promise<void> {
  * A mount point cannot be renamed. A file system that is mounted below the folder would be emptied together with
  * the former files.
  */
-function refuseMounts(folder: string): void {
+export function refuseMounts(folder: string): void {
   const table = '/proc/self/mountinfo';
   const points = (existsSync(table) ? readFileSync(table, 'utf8').split('\n') : []).map((line) =>
     (line.split(' ')[4] ?? '').replace(/\\(\d{3})/g, (_, code) =>

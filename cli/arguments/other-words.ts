@@ -21,7 +21,6 @@ export const OTHER_WORDS: Readonly<Record<string, string>> = {
   service: 'shoal services',
   shell: 'shoal exec -it TASK sh',
   ssh: 'shoal exec -it TASK sh',
-  stack: 'shoal stacks',
   start: 'shoal scale SERVICE=1',
   stats: 'shoal top',
   status: 'shoal hosts',

@@ -28,6 +28,7 @@ export const COMMANDS = {
     load: () => import('./deploy.ts'),
   },
   stacks: { summary: 'list the stacks', load: () => import('./stacks.ts') },
+  stack: { summary: 'bring a stack back from a scheduled backup', load: () => import('./stack.ts') },
   services: { summary: 'list the services', load: () => import('./services.ts') },
   ps: { summary: 'list the tasks', load: () => import('./ps.ts') },
   top: { summary: 'show the CPU and memory use of hosts and tasks', load: () => import('./top.ts') },

@@ -5,12 +5,13 @@ import { bytes } from '../../protocol/contract/bytes.ts';
 import { isFolder } from '../../protocol/contract/folder.ts';
 import { copyText } from '../../protocol/contract/volume-info.ts';
 import { type Context, sayJson, show } from '../context.ts';
-import { backupVolume, moveVolume, restoreVolume } from '../copy/volume.ts';
+import { backupVolume, moveVolume } from '../copy/volume.ts';
 import { CommandError, EXIT } from '../failure.ts';
 import { confirm } from '../output/confirm.ts';
 import { since, tree } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';
-import { type WaitOptions, withWaitOptions } from '../wait/settle.ts';
+import { type RestoreOptions, restoreAnyVolume, withBackupOptions } from '../recover/volume.ts';
+import { withWaitOptions } from '../wait/settle.ts';
 import type { Act, CommandModule } from './command.ts';
 import { tellResults } from './deploy.ts';
 
@@ -153,6 +154,7 @@ export const examples: CommandModule['examples'] = [
   ],
   ['shoal volume move shop_data --to h3', 'move a volume, and the tasks that need it, to another host'],
   ['shoal volume restore shop_data < data.tgz', 'replace the files of a volume by saved ones'],
+  ['shoal volume restore shop_data --at 2h --as before', 'restore a scheduled backup beside the volume'],
   ['shoal volume forget shop_data --host h4', 'begin anew, since h4 is lost for good'],
 ];
 
@@ -183,10 +185,11 @@ const defineSaving = (command: Command, act: Act): void => {
     .action((volume: string, options: { host?: string; before?: string; after?: string }) =>
       act((context) => backupVolume(context, volume, options)),
     );
-  withWaitOptions(onVolume(command, 'restore', 'replace the files of a volume by a tar: plain, gzip or zstd'))
+  const summary = 'replace the files of a volume by a tar (plain, gzip or zstd), or by a scheduled backup';
+  withBackupOptions(withWaitOptions(onVolume(command, 'restore', summary)))
     .option('--host <host>', 'write them on this host, where its tasks then run')
-    .action((volume: string, options: WaitOptions & { host?: string }) =>
-      act((context) => restoreVolume(context, volume, options)),
+    .action((volume: string, options: RestoreOptions) =>
+      act((context) => restoreAnyVolume(context, volume, options)),
     );
   onVolume(command, 'move', 'move a volume to another host, with the tasks that need it')
     .requiredOption('--to <host>', 'the new host')

@@ -1,18 +1,51 @@
 /** Waits until the tasks of a restored volume run on its new files. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { TaskInfo } from '../../protocol/contract/api.ts';
+import type { Envelope, TaskInfo } from '../../protocol/contract/api.ts';
 import type { RestoredTask } from '../../protocol/contract/sessions.ts';
-import type { Context } from '../context.ts';
+import { taskTable } from '../commands/ps.ts';
+import { type Context, sayJson, show } from '../context.ts';
+import { EXIT } from '../failure.ts';
+import { span } from '../output/output.ts';
 import { taskLine } from '../output/task-line.ts';
 import { orLast } from '../wait/converge.ts';
 import { detachable } from '../wait/detachable.ts';
+import type { WaitOptions } from '../wait/settle.ts';
 
 const POLL_MS = 250;
 /** The same containers must run for this long. A program that cannot read its files often ends just after its start. */
 const STEADY_MS = 2_000;
 
+interface Restored {
+  volume: string;
+  /** the result for --json, and as a line */
+  answer: Envelope<unknown>;
+  text: string;
+  tasks: readonly RestoredTask[];
+}
+
+/** Prints the result of a restore, waits for its tasks, and returns the exit code. */
+export async function untilTasksRun(
+  context: Context,
+  { volume, answer, text, tasks }: Restored,
+  { timeout, detach }: WaitOptions,
+): Promise<number> {
+  if (!context.json || detach) show(context, answer, () => text);
+  if (detach) return EXIT.done;
+  const { isDone, late } = await untilRestarted(context, tasks, timeout);
+  if (context.json) sayJson(context, { ...answer, converged: isDone, tasks: late });
+  else if (!isDone) {
+    if (late.length > 0) context.say(taskTable(late, context));
+    const advice = late[0] ? `\`shoal why ${late[0].name}\`` : '`shoal ps`';
+    context.tell(
+      `shoal: ${volume} is restored, but not all its tasks run after ${span(timeout)}: ${advice} shows the reason; shoal keeps trying`,
+    );
+  } else if (tasks.length > 0)
+    context.say(tasks.length === 1 ? '1 task runs' : `all ${tasks.length} tasks run`);
+  return isDone ? EXIT.done : EXIT.failed;
+}
+
 /** Returns the tasks that do not run after `timeoutMs`. A container from before the restore does not count. */
-export const untilRestarted = (
+const untilRestarted = (
   context: Context,
   before: readonly RestoredTask[],
   timeoutMs: number,

@@ -21,6 +21,7 @@ import type { MoveRoutes } from './moves.ts';
 import type { DnsAnswer, DnsPlaces } from './names.ts';
 import type { NotifyRoutes } from './notify.ts';
 import type { OperationRoutes } from './operations.ts';
+import type { RecoverRoutes } from './recover.ts';
 import type { RestoreRoutes } from './restore.ts';
 import type { DeployPlan, DeployResult, Monitor, VersionInfo } from './results.ts';
 import type { RunRoutes } from './run.ts';
@@ -76,6 +77,7 @@ export interface Routes
     NotifyRoutes,
     OperationRoutes,
     RestoreRoutes,
+    RecoverRoutes,
     WhatIfRoutes,
     StateRoutes,
     RunRoutes {

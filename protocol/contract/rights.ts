@@ -52,6 +52,7 @@ export const ROUTE_RIGHTS = {
   'POST /services/:service/rollback': 'admin',
   'DELETE /services/:service': 'admin',
   'DELETE /stacks/:stack': 'admin',
+  'POST /stacks/:stack/restore': 'admin',
 
   'GET /jobs': 'read',
   'GET /jobs/:service': 'read',
@@ -70,6 +71,7 @@ export const ROUTE_RIGHTS = {
   'POST /volumes/:volume/use': 'admin',
   'POST /volumes/:volume/forget': 'admin',
   'POST /volumes/:volume/locate': 'admin',
+  'POST /volumes/:volume/restore': 'admin',
   'POST /volumes/:volume/move': 'admin',
   'POST /volume-data': 'admin',
   'POST /volume-move': 'admin',

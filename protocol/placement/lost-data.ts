@@ -31,10 +31,14 @@ export function hostsFor(state: State, volume: string): HostId[] {
  * Chooses the host for `volume restore` without `--host`: the one with the former name, or else the one with the fewest volumes, so that
  * replicas spread. A folder stays on this host, like that of a deploy (rule D6). Null: the volume is not lost, or no host suits.
  */
-export function hostForLost(state: State, volume: string): HostId | null {
+export function hostForLost(
+  state: State,
+  volume: string,
+  isAble: (host: HostId) => boolean = () => true,
+): HostId | null {
   const former = lostOn(state, volume);
   if (!former) return null;
-  const hosts = hostsFor(state, volume);
+  const hosts = hostsFor(state, volume).filter(isAble);
   const namesake = hosts.find((host) => hostName(state, host) === former);
   if (namesake) return namesake;
   if (isFolder(volume) && hosts.includes(state.self)) return state.self;

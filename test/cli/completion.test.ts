@@ -25,7 +25,10 @@ const cases: [string[], string[]][] = [
   [['dep'], ['deploy']],
   [['com'], ['completion']],
   [['deploy', '--de'], ['--detach']],
-  [['--json', 'sta'], ['stacks']],
+  [
+    ['--json', 'sta'],
+    ['stack', 'stacks'],
+  ],
   [['host', 'dr'], ['drain']],
   [
     ['dns', 's'],

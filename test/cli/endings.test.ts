@@ -18,6 +18,7 @@ const LINES: Record<keyof typeof COMMANDS, string> = {
   context: 'ls',
   deploy: '-d -f DIR/web.yml test',
   stacks: '',
+  stack: 'restore test',
   services: '',
   ps: '',
   top: '',

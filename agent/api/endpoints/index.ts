@@ -7,6 +7,8 @@ import type { ExecSession } from '../../engine/engine.ts';
 import type { Planned } from '../../operations/registry.ts';
 import type { Answer, Handlers, OPERATIONS, Request, STREAMS, UPGRADES } from '../../requests/handler.ts';
 import { ownRoutes } from '../own-routes.ts';
+import { beginStackRestore } from '../recover/stack.ts';
+import { beginVolumeRestore } from '../recover/volume.ts';
 import { beginRestore } from '../restore/restore.ts';
 import { beginRun, resumeRun } from '../run/run.ts';
 import { backup } from './backup.ts';
@@ -78,6 +80,8 @@ export const STREAMED = {
 export const OPERATED = {
   'POST /deploy/replace-compose': beginReplaceCompose,
   'POST /restore': (request) => beginRestore(request, ownRoutes(HANDLERS, request)),
+  'POST /stacks/:stack/restore': (request) => beginStackRestore(request, ownRoutes(HANDLERS, request)),
+  'POST /volumes/:volume/restore': beginVolumeRestore,
   'POST /run': (request) => beginRun(request, ownRoutes(HANDLERS, request)),
   'POST /run/:service/resume': (request) => resumeRun(request, ownRoutes(HANDLERS, request)),
   'POST /backups/:name/run': planBackupRun,

@@ -97,7 +97,7 @@ const slotsWithVolume = (state: State, volume: string, host: HostId): Slot[] =>
   );
 
 /** Leaves out the tasks that have ended for good, and the commands of `shoal run`, since neither starts again. */
-const tasksToRestart = (state: State, volume: string, host: HostId): RestoredTask[] =>
+export const tasksToRestart = (state: State, volume: string, host: HostId): RestoredTask[] =>
   slotsWithVolume(state, volume, host).flatMap((slot) => {
     const service = state.services.get(slotService(slot));
     const hasEnded = entriesOf(state.table, 'claim', slot).some(

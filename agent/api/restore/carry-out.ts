@@ -2,6 +2,7 @@
 
 import type { Envelope } from '../../../protocol/contract/api.ts';
 import { lostAdvice } from '../../../protocol/contract/lost-advice.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { firstLineOf } from '../../system/error-text.ts';
 import type { OwnRoutes } from '../own-routes.ts';
 import type { Change } from './change.ts';
@@ -13,13 +14,8 @@ import { type SavedVolume, savedVolumes, volumeOf, withSharers } from './volumes
 export type Result = Change & { error: string | null };
 type Kept = Envelope<unknown>['kept'];
 
-const restoreService = (
-  routes: OwnRoutes,
-  stored: StoredBackup,
-  { at }: Change,
-  changes: readonly Change[],
-) => {
-  const services = withSharers(stored, at, changes);
+/** Deploys these services of a backup in one command. */
+export const deployStored = (routes: OwnRoutes, stored: StoredBackup, services: ServiceSpec[]) => {
   const names = services.map(({ Name }) => Name);
   const successors = stored.services.flatMap(({ name, succeeds }) =>
     succeeds && [name, ...succeeds].some((one) => names.includes(one)) ? [[name, succeeds] as const] : [],
@@ -31,6 +27,13 @@ const restoreService = (
   const refused = digests.length > 0 && { refused: Object.fromEntries(digests) };
   return routes.call('POST /deploy', { body: { services, exact: true, ...succeeds, ...refused } });
 };
+
+const restoreService = (
+  routes: OwnRoutes,
+  stored: StoredBackup,
+  { at }: Change,
+  changes: readonly Change[],
+) => deployStored(routes, stored, withSharers(stored, at, changes));
 
 const restoreHost = async (routes: OwnRoutes, { hosts }: StoredBackup, { at, host = '' }: Change) => {
   const stored = hosts[at]!;

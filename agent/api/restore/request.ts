@@ -11,7 +11,7 @@ import { ApiError } from '../../requests/handler.ts';
 const labels = z.record(z.string(), z.union([z.string(), z.null()]));
 const texts = z.record(z.string(), z.string());
 const stamp = z.number().int().nonnegative();
-const shape = z.object({
+export const backupShape = z.object({
   mesh: z.string(),
   host: z.string(),
   at: z.string(),
@@ -82,14 +82,14 @@ const shape = z.object({
     .optional(),
 });
 /** A backup as read from a file. Its specifications are not checked yet. */
-export type StoredBackup = z.infer<typeof shape>;
+export type StoredBackup = z.infer<typeof backupShape>;
 
 /** Unknown keys are refused. Otherwise a misspelt `dryRun` would change the mesh. */
 const restoreBody = z.strictObject({
   format: z.string(),
   version: z.number(),
   sha256: z.string(),
-  backup: shape,
+  backup: backupShape,
   dryRun: z.boolean().default(false),
   overwrite: z.boolean().default(false),
   force: z.boolean().default(false),

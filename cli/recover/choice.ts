@@ -1,0 +1,55 @@
+/** The flags that choose a scheduled backup: its address, password and time. */
+import type { Command } from 'commander';
+import { addressFault } from '../../protocol/contract/backups.ts';
+import type { BackupChoice } from '../../protocol/contract/recover.ts';
+import type { Context } from '../context.ts';
+import { UsageError } from '../failure.ts';
+import { askHidden, readContent } from '../files/read.ts';
+import { parseMoment } from '../text/moment.ts';
+
+export interface ChoiceOptions {
+  from?: string;
+  at?: number | 'latest';
+  passwordFile?: string;
+  credentialsFile?: string;
+  resticImage?: string;
+}
+
+export const withChoiceOptions = (command: Command): Command =>
+  command
+    .option('--from <address>', "address of the backups, as in `to` (default: this mesh's backup settings)")
+    .option(
+      '--at <time>',
+      'the newest backup up to this time, such as 2h, 2026-01-31T12:00 or latest',
+      (text) => (text === 'latest' ? text : parseMoment(text)),
+    )
+    .option('--password-file <file>', 'password of --from; - is standard input (default: ask)')
+    .option('--credentials-file <file>', 'S3 keys or SSH key of --from, as in the secret `credentials`')
+    .option('--restic-image <image>', 'read --from with this image of restic');
+
+async function readText(context: Context, flag: string, file: string): Promise<string> {
+  return Buffer.from(await readContent(context, { kind: 'secret', name: flag, file })).toString();
+}
+
+export async function readChoice(context: Context, options: ChoiceOptions): Promise<BackupChoice> {
+  const { from: to, at, passwordFile, credentialsFile, resticImage: image } = options;
+  const time = typeof at === 'number' ? { atMs: at } : {};
+  if (to === undefined) {
+    if ((passwordFile ?? credentialsFile ?? image) === undefined) return time;
+    throw new UsageError('--password-file, --credentials-file and --restic-image need --from');
+  }
+  const fault = addressFault(to);
+  if (fault !== null) throw new UsageError(`--from: ${fault}`);
+  if (passwordFile === '-' && credentialsFile === '-')
+    throw new UsageError('only one of --password-file and --credentials-file can read standard input');
+  if (passwordFile === undefined && !context.io.stdin?.isTTY)
+    throw new UsageError('there is no terminal to ask for the password: add --password-file FILE');
+  const credentials =
+    credentialsFile === undefined ? null : await readText(context, '--credentials-file', credentialsFile);
+  const password =
+    passwordFile === undefined
+      ? await askHidden(context, `Password of ${to}`)
+      : await readText(context, '--password-file', passwordFile);
+  if (password.trim() === '') throw new UsageError('the password is empty');
+  return { ...time, from: { to, password, credentials, ...(image !== undefined && { image }) } };
+}

@@ -1,0 +1,68 @@
+/** The routes that bring a stack or a volume back from a scheduled backup. */
+import type { Repository } from './backups.ts';
+import type { OperationLine } from './operations.ts';
+import type { RestoredTask } from './sessions.ts';
+import type { Wanted } from './standing.ts';
+
+export interface RecoverRoutes {
+  /**
+   * Brings a stack back from a scheduled backup: first its volumes and images, then its configs, secrets and services. Nothing that exists is
+   * overwritten. After a failure or a cancel, the volumes that have arrived whole stay.
+   */
+  'POST /stacks/:stack/restore': { body: StackRestoreRequest; out: OperationLine<RestoredStack> };
+  /** Fills one volume from a scheduled backup. The files take the volume's place only when all have arrived. */
+  'POST /volumes/:volume/restore': { body: VolumeRestoreRequest; out: OperationLine<RestoredVolume> };
+}
+
+export interface BackupChoice {
+  /** absent: the repository that the backup settings in this mesh name */
+  from?: Repository;
+  /** Unix ms; takes the newest backup that began in this second or before. Absent: the newest of all. */
+  atMs?: number;
+}
+
+interface StackRestoreRequest extends BackupChoice {
+  /** uses the volumes that have data as they are; otherwise such a volume refuses the restore */
+  keepData?: boolean;
+  /** `OLD=NEW` gives a new host the volumes and constraints of a former one */
+  hosts?: string[];
+  dryRun?: boolean;
+}
+
+export interface RestoredStack {
+  stack: string;
+  /** ISO time at which the backup began */
+  at: string;
+  items: StackItem[];
+  notes: string[];
+  /** the stack's services, for a client that waits for their tasks; empty in a dry run */
+  services: Wanted[];
+}
+
+export interface StackItem {
+  type: string;
+  name: string;
+  /** `kept`: the mesh has something else under this name, which stays · `missing`: `detail` says what to do */
+  result: 'restored' | 'unchanged' | 'kept' | 'missing';
+  detail: string | null;
+}
+
+interface VolumeRestoreRequest extends BackupChoice {
+  /** the host that gets the files; by default one on which the volume's tasks can run */
+  host?: string;
+  /** fills this volume instead, and leaves the original alone */
+  as?: string;
+  /** replaces the volume's present files */
+  overwrite?: boolean;
+}
+
+export interface RestoredVolume {
+  volume: string;
+  host: string;
+  /** ISO time at which the files were saved */
+  at: string;
+  bytes: number;
+  notes: string[];
+  /** the tasks that start anew on the restored files */
+  tasks: RestoredTask[];
+}

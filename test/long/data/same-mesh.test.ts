@@ -1,0 +1,232 @@
+// Restores from scheduled backups in the mesh that has made them: nothing that exists is overwritten unasked (rules G7, G8).
+import {
+  closeSync,
+  constants,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import type { BackupInfo } from '../../../protocol/contract/backups.ts';
+import { type BackupServer, startSftp } from '../../hosts/backup-servers.ts';
+import { type Bed, BUSYBOX_IMAGE, until } from '../../hosts/bed.ts';
+import { running } from '../../hosts/containers.ts';
+import { tell } from '../../hosts/mesh.ts';
+import { prepareResticImage } from '../../hosts/restic.ts';
+import { must } from '../../hosts/run.ts';
+import { api, cli, deploy, HEAL_MS, hostsAt, mesh } from '../../hosts/scenario.ts';
+import { available } from '../../hosts/setup.ts';
+
+const FILL =
+  'cd /data; echo first > note; ln note twin; ln -s note link; head -c 3000000 /dev/urandom > big; chown 70:71 . note; chmod 750 .';
+const LOOK =
+  'cd /data; stat -c "%n %u %g %a %h" . note; readlink link; md5sum big; cat note /run/secrets/token /greeting';
+
+describe.skipIf(!available().ok)('a restore in the same mesh', () => {
+  let bed: Bed;
+  let server: BackupServer;
+  let flags: string[];
+  let folder: string;
+  /** the time of the first backup, and what `LOOK` printed then */
+  let first: { at: string; look: string };
+
+  const shoal = (...args: string[]) => tell(bed.host(1), ...args);
+  const tried = async (...args: string[]): Promise<string> => {
+    const { code, out, err } = await cli(bed.host(1), ...args);
+    return `${code} ${err}${out}`;
+  };
+  const inside = (script: string, service = 'blog_db') => shoal('exec', service, 'sh', '-c', script);
+  const backUp = async (): Promise<BackupInfo> =>
+    JSON.parse(await shoal('backups', 'run', 'blog', '--json')).data;
+  /** the files of the repository that have the content of `big` */
+  const largePacks = () =>
+    readdirSync(join(server.folder, 'data'), { recursive: true, withFileTypes: true })
+      .filter((entry) => entry.isFile())
+      .map(({ parentPath, name }) => join(parentPath, name))
+      .map((path) => ({ path, bytes: readFileSync(path) }))
+      .filter(({ bytes }) => bytes.length > 1e6);
+  const removeStack = async (): Promise<void> => {
+    await shoal('rm', '--stack', 'blog');
+    await until('the tasks have ended', HEAL_MS, async () => {
+      const left = await Promise.all(['db', 'web', 'cache'].map((name) => running(bed, `blog_${name}`)));
+      return left.flat().length === 0;
+    });
+  };
+
+  beforeAll(async () => {
+    bed = await mesh('long-same-mesh', 2);
+    server = await startSftp(bed);
+    await prepareResticImage(bed);
+    const { dir } = bed.host(1);
+    folder = join(dir, 'uploads');
+    mkdirSync(folder);
+    const files = { key: 'only for tests', access: server.credentials, token: 'a token\n' };
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, name), text);
+    flags = [
+      '--from',
+      server.to,
+      '--password-file',
+      join(dir, 'key'),
+      '--credentials-file',
+      join(dir, 'access'),
+    ];
+    const idle = { image: BUSYBOX_IMAGE, command: 'sleep 9999', stop_grace_period: '1s' };
+    const on = (constraint: string) => ({ deploy: { placement: { constraints: [constraint] } } });
+    const backup = {
+      to: server.to,
+      schedule: '@yearly',
+      password: 'key',
+      credentials: 'access',
+      exclude: ['cache'],
+    };
+    const compose = {
+      'x-shoal': { backup },
+      services: {
+        db: {
+          ...idle,
+          ...on('node.labels.disk == ssd'),
+          volumes: ['data:/data'],
+          secrets: ['token'],
+          configs: ['greeting'],
+        },
+        web: { ...idle, ...on('node.hostname == h1'), volumes: [`${folder}:/data`] },
+        cache: { ...idle, ...on('node.hostname == h1'), volumes: ['cache:/data'] },
+      },
+      volumes: { data: {}, cache: {} },
+      secrets: Object.fromEntries(Object.keys(files).map((name) => [name, { file: `./${name}` }])),
+      configs: { greeting: { content: 'hello' } },
+    };
+    await shoal('host', 'label', 'h2', 'disk=ssd');
+    await deploy(bed, 1, 'blog', JSON.stringify(compose), '--monitor', '1s');
+    await inside(FILL);
+    writeFileSync(join(folder, 'photo'), 'a photo');
+    first = { look: await inside(LOOK), at: (await backUp()).last!.at.replace(/\.\d+Z$/, 'Z') };
+    await inside('echo second > /data/note');
+    await backUp();
+    await inside('echo third > /data/note');
+  });
+  afterAll(async () => {
+    await server?.close();
+    await bed?.down();
+  });
+
+  it('refuses volumes with data, and says which backups there are', async () => {
+    expect(await tried('stack', 'restore', 'blog')).toMatch(/^1 .*blog_data has data on h2.*--keep-data/s);
+    expect(await tried('volume', 'restore', 'blog_data', '--at', 'latest')).toMatch(
+      /^1 .*--as NAME.*--overwrite/s,
+    );
+    expect(await tried('stack', 'restore', 'blog', '--at', '2d')).toMatch(
+      /^1 .*the oldest backup of the stack blog is of/s,
+    );
+    expect(await tried('stack', 'restore', 'blgo', ...flags)).toMatch(
+      /^1 .*no backup of the stack blgo, only of the stack blog/s,
+    );
+    expect(await inside('cat /data/note')).toBe('third');
+  });
+
+  it('fills another volume beside the original', async () => {
+    await shoal('volume', 'restore', 'blog_data', '--at', 'latest', '--as', 'beside', '--host', 'h1');
+    const { stdout } = await bed.docker(
+      1,
+      'run',
+      '--rm',
+      '-v',
+      'beside:/data',
+      BUSYBOX_IMAGE,
+      'cat',
+      '/data/note',
+    );
+    expect([stdout, await inside('cat /data/note')]).toEqual(['second\n', 'third']);
+  });
+
+  it('leaves a volume as it is if the backup is damaged', async () => {
+    const packs = largePacks();
+    const put = (path: string, bytes: Buffer): void => {
+      writeFileSync(`${path}.new`, bytes);
+      renameSync(`${path}.new`, path);
+    };
+    for (const { path, bytes } of packs) put(path, Buffer.from(bytes).fill(0, 500_000, 500_100));
+    const said = await tried('volume', 'restore', 'blog_data', '--at', 'latest', '--overwrite');
+    for (const { path, bytes } of packs) put(path, bytes);
+    expect(said).toMatch(/^1 .*cannot restore blog_data on h2/s);
+    expect(await inside('cat /data/note')).toBe('third');
+  });
+
+  it('ends restic on the other host at a cancel, and leaves no volume', async () => {
+    const [{ path } = { path: '' }] = largePacks();
+    // The server blocks at a pipe, as at a disk that hangs.
+    renameSync(path, `${path}.aside`);
+    await must(['mkfifo', path]);
+    onTestFinished(() => {
+      closeSync(openSync(path, constants.O_RDWR));
+      renameSync(`${path}.aside`, path);
+    });
+    const names = async (...words: string[]) => (await bed.docker(2, ...words)).stdout;
+    const restoring = tried(
+      'volume',
+      'restore',
+      'blog_data',
+      '--at',
+      'latest',
+      '--as',
+      'halted',
+      '--host',
+      'h2',
+    );
+    await until('restic runs on h2', HEAL_MS, async () => (await names('ps')).includes('shoal-restic'));
+    const client = api(bed.host(1));
+    const operation = (await client.call('GET /operations', {})).data.at(-1)!.id;
+    await client.call('POST /operations/:operation/cancel', { params: { operation } });
+    expect(await restoring).toMatch(/^1 .*cancelled/s);
+    await expect
+      .poll(async () => (await names('ps')) + (await names('volume', 'ls')), { timeout: HEAL_MS })
+      .not.toMatch(/shoal-restic|halted/);
+    expect(await shoal('volume', 'ls')).not.toContain('halted');
+  });
+
+  it('goes back to an earlier backup with --overwrite, with owners, modes and links', async () => {
+    expect(await shoal('volume', 'restore', 'blog_data', '--at', first.at, '--overwrite')).toContain(
+      '1 task runs',
+    );
+    expect(await inside(LOOK)).toBe(first.look);
+  });
+
+  it('brings a removed stack back, and lets the task of an excluded volume wait', async () => {
+    await removeStack();
+    await shoal('volume', 'rm', 'blog_data', 'blog_cache', folder);
+    renameSync(folder, `${folder}.former`);
+    mkdirSync(folder);
+    writeFileSync(join(folder, 'README'), 'stays');
+    expect(await tried('stack', 'restore', 'blog', ...flags, '--dry-run')).toMatch(
+      /blog_data +would be restored/,
+    );
+    expect(await shoal('volume', 'ls')).not.toContain('blog_');
+    const said = await tried('stack', 'restore', 'blog', ...flags, '--at', first.at);
+    expect(said).toMatch(/^1 .*blog_cache +missing +not in this backup/s);
+    await expect.poll(() => inside(LOOK), { timeout: HEAL_MS }).toBe(first.look);
+    expect(readdirSync(folder).sort()).toEqual(['README', 'photo']);
+    expect(await running(bed, 'blog_cache')).toEqual([]);
+    await shoal('volume', 'forget', 'blog_cache');
+  });
+
+  it('restores the volume of a lost host elsewhere, and keeps the others', async () => {
+    await shoal('host', 'label', 'h1', 'disk=ssd');
+    writeFileSync(join(folder, 'photo'), 'a newer photo');
+    await bed.kill(2);
+    await until('h2 has failed', HEAL_MS, async () =>
+      (await hostsAt(bed.host(1))).some(({ state }) => state === 'failed'),
+    );
+    const said = await tried('stack', 'restore', 'blog', '--keep-data');
+    expect(said).toMatch(
+      /^0 .*the copy of blog_data on h2 may be newer.*blog_data +restored +\S+ MiB on h1/s,
+    );
+    expect([await inside('cat /data/note'), await inside('cat /data/photo', 'blog_web')]).toEqual([
+      'second',
+      'a newer photo',
+    ]);
+  });
+});
