@@ -5,13 +5,25 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { freezeGroups, freezerOf } from '../../../agent/engine/docker/cgroup-freezer.ts';
 import { installMirror, wholeMirror } from '../../../agent/mirror/copies.ts';
 import { openMirror, PauseTooLong } from '../../../agent/mirror/open.ts';
 import { dockerBed, plan } from '../../engine/beds.ts';
 import { TEST_IMAGE, whyNoDockerd } from '../../engine/dockerd.ts';
 import { H1, hostAround } from '../../engine/mirror/hosts.ts';
 import { isInventory, type Recorder, record } from '../../engine/record.ts';
+
+// The test's engine has a pid namespace of its own, so its pids mean nothing here.
+vi.mock(import('../../../agent/engine/docker/cgroup-freezer.ts'), async (original) => {
+  const real = await original();
+  const { readdirSync } = await import('node:fs');
+  const pids = (): number[] => readdirSync('/proc').map(Number).filter(Boolean);
+  const freezerOf = (id: string) =>
+    pids().reduce<string | null>((found, pid) => found ?? real.freezerOf(id, pid), null);
+  return { ...real, freezerOf };
+});
 
 const without = whyNoDockerd();
 const volumes = ['db', 'uploads'];
@@ -76,7 +88,7 @@ describe.skipIf(without)(`a mirror of Docker volumes${without ? `: ${without}` :
     host.engine.perform({ op: 'start', container });
     await seen.until('start', (event) => event.event === 'started');
     db = await host.engine.volumeFolder('db');
-    await expect.poll(() => lastRowIn(db)).toBeGreaterThan(0);
+    await vi.waitFor(() => expect(lastRowIn(db)).toBeGreaterThan(0), 60_000);
   });
 
   afterAll(async () => {
@@ -93,10 +105,7 @@ describe.skipIf(without)(`a mirror of Docker volumes${without ? `: ${without}` :
   it('keeps a task healthy whose check fails during a freeze', async () => {
     const freeze = await host.engine.freezeWriters?.(volumes, 60_000);
     const health = async () => (await bed.daemon.docker.getContainer('app.1').inspect()).State.Health?.Status;
-    await expect
-      .poll(health, { timeout: 10_000 })
-      .toBe('unhealthy')
-      .catch(() => console.log('the check was frozen too'));
+    await expect.poll(health).toBe('unhealthy');
     await freeze?.thaw();
     await freeze?.check();
     await expect.poll(health).toBe('healthy');
@@ -116,14 +125,16 @@ describe.skipIf(without)(`a mirror of Docker volumes${without ? `: ${without}` :
 
   it.each([
     ['SIGKILL', 600_000],
-    ['SIGSTOP', 2_000],
+    ['SIGSTOP', 5_000],
   ] as const)('thaws if the agent gets %s during the freeze (rule M6)', async (signal, limitMs) => {
+    const file = freezerOf((await bed.daemon.docker.getContainer('app.1').inspect()).Id, 0)!;
     const program = join(import.meta.dirname, 'mirror-freezer.ts');
-    const agent = spawn(process.execPath, [program, bed.daemon.url, String(limitMs)], {
+    const agent = spawn(process.execPath, [program, file, String(limitMs)], {
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     try {
       await once(agent.stdout, 'data');
+      expect(fs.readFileSync(file, 'utf8')).toMatch(/^(FROZEN|1)/);
       agent.kill(signal);
       await expectWriting();
     } finally {
@@ -159,3 +170,30 @@ describe.skipIf(without)(`a mirror of Docker volumes${without ? `: ${without}` :
     expect(lastRowIn(Mountpoint)).toBeGreaterThan(0);
   });
 });
+
+const unified = /^\S+ (\S+) cgroup2 /m.exec(fs.readFileSync('/proc/mounts', 'utf8'))?.[1];
+
+it.skipIf(without || !unified)(
+  'freezes a group of cgroup v2, whichever version Docker uses here',
+  async () => {
+    const group = fs.mkdtempSync(join(unified ?? '', 'shoal-test-'));
+    const script = `echo $$ >${group}/cgroup.procs; while :; do echo; sleep 0.01; done`;
+    const writer = spawn('sh', ['-c', script], { stdio: ['ignore', 'pipe', 'inherit'] });
+    try {
+      let lines = 0;
+      await once(
+        writer.stdout.on('data', () => lines++),
+        'data',
+      );
+      const frozen = await freezeGroups([join(group, 'cgroup.freeze')], 60_000);
+      await sleep(100);
+      const before = lines;
+      await sleep(300);
+      expect([lines, frozen.thaw()]).toEqual([before, true]);
+      await expect.poll(() => lines).toBeGreaterThan(before);
+    } finally {
+      writer.kill('SIGKILL');
+      await vi.waitFor(() => fs.rmdirSync(group), 60_000);
+    }
+  },
+);

@@ -1,9 +1,7 @@
-/** An agent that freezes the writers of `db`, says so, and never thaws them. Argument: the engine's URL. */
-import { openEngine } from '../../../agent/engine/engine.ts';
-import { HOST, MESH } from '../../engine/beds.ts';
+/** Stands for an agent that freezes a cgroup, says so, and never thaws it. Arguments: the freezer's file, and the limit in ms. */
+import { freezeGroups } from '../../../agent/engine/docker/cgroup-freezer.ts';
 
-const [url = '', limitMs = ''] = process.argv.slice(2);
-const engine = openEngine(url, { mesh: () => MESH, host: HOST });
-await engine.freezeWriters?.(['db'], Number(limitMs));
+const [file = '', limitMs = ''] = process.argv.slice(2);
+await freezeGroups([file], Number(limitMs));
 console.log('frozen');
 setInterval(() => undefined, 1_000);

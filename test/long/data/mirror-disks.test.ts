@@ -1,0 +1,150 @@
+/** The copy by blocks on ext4 and xfs from loop files: random changes and cuts, reflinks, a full disk, losses of power. */
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { openEngine } from '../../../agent/engine/engine.ts';
+import { BLOCK, STRIPE } from '../../../agent/mirror/blocks/sums.ts';
+import { removeMirror, wholeMirror } from '../../../agent/mirror/copies.ts';
+import { openMirror } from '../../../agent/mirror/open.ts';
+import { serveMirror } from '../../../agent/mirror/serve.ts';
+import { findStore } from '../../../agent/mirror/store.ts';
+import { HOST, MESH } from '../../engine/beds.ts';
+import { bytesBy, change, described, diceOf } from '../../engine/mirror/folders.ts';
+import { H1, H2, hostAround } from '../../engine/mirror/hosts.ts';
+import { age, Pair, play } from '../../engine/mirror/pair.ts';
+import { must, run } from '../../hosts/run.ts';
+import { available } from '../../hosts/setup.ts';
+import { makeXfs } from '../../hosts/xfs.ts';
+
+const FIRST_SEED = Number(process.env.SHOAL_TEST_SEED ?? 1);
+const SEEDS = 6;
+const dice = diceOf(FIRST_SEED);
+const bytesRead = (): number => Number(/rchar: (\d+)/.exec(fs.readFileSync('/proc/self/io', 'utf8'))?.[1]);
+
+describe.skipIf(!available().ok)('a mirror on a real file system', () => {
+  const dir = join(tmpdir(), `shoal-disks-${process.pid}`);
+  const mount = (disk: string) =>
+    must(['mount', '--mkdir', '-o', 'loop', join(dir, `${disk}.img`), join(dir, disk)]);
+  const engineIn = (folder: string) =>
+    openEngine(`process:${join(dir, folder)}`, { mesh: () => MESH, host: HOST });
+
+  beforeAll(async () => {
+    for (const disk of ['xfs', 'cut']) await makeXfs(join(dir, `${disk}.img`));
+    await must(['mkfs.ext4', '-q', '-I', '256', join(dir, 'ext4.img'), '1G']);
+    await must(['mkfs.ext4', '-q', join(dir, 'small.img'), '32M']);
+    for (const disk of ['xfs', 'cut', 'ext4', 'small']) await mount(disk);
+  });
+  afterEach(() => void vi.restoreAllMocks());
+  afterAll(async () => {
+    // The senders in this process still have their clones open.
+    for (const disk of ['xfs', 'cut', 'ext4', 'small']) await run(['umount', '--lazy', join(dir, disk)]);
+    fs.rmSync(dir, { recursive: true, force: true });
+  });
+
+  it.each(['ext4', 'xfs'])('is always the old or the new whole copy on %s', async (disk) => {
+    for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed += 1)
+      expect((await play(join(dir, disk), seed, 25)).whole).toBeGreaterThan(0);
+  });
+
+  it('reads no large file during the pause with reflinks, and afterwards only the written blocks', async () => {
+    const pair = new Pair(join(dir, 'xfs'), true);
+    const file = join(pair.source, 'table');
+    fs.writeFileSync(file, bytesBy(dice, 64 * STRIPE));
+    const sender = await pair.open();
+    await sender.send(true);
+    await sender.end(1);
+    const fd = fs.openSync(file, 'r+');
+    for (let page = 0; page < 20; page += 1)
+      fs.writeSync(fd, bytesBy(dice, 8_192), 0, 8_192, dice(8_192) * 8_192);
+    const taken = described(pair.source);
+    const before = bytesRead();
+    expect(sender.capture(60_000)).toBe(true);
+    expect(bytesRead() - before).toBeLessThan(BLOCK);
+    fs.writeSync(fd, 'after the thaw', 0);
+    await sender.end(2);
+    expect(bytesRead() - before).toBeLessThan(25 * BLOCK);
+    await pair.catchUp();
+    expect(described(pair.copy)).toEqual(taken);
+    fs.closeSync(fd);
+    await pair.close();
+  });
+
+  it('sends next to nothing for a copy on the same disk with reflinks', async () => {
+    const h1 = hostAround(engineIn('xfs/alone'), dir, H1);
+    const source = await h1.engine.volumeFolder('db');
+    for (let left = 50; left > 0; left -= 1) change(dice, source, '/nowhere');
+    fs.writeFileSync(join(source, 'table'), bytesBy(dice, 16 * STRIPE));
+    const mirror = await openMirror(h1, { volumes: ['db'], host: H1, purpose: 'snapshot' });
+    expect((await mirror.pass('stopped').finally(mirror.close)).bytes).toBeLessThan(STRIPE);
+    expect(described((await wholeMirror(h1, 'db', 'snapshot'))!.folder)).toEqual(described(source));
+  });
+
+  it('checks the room first, and keeps the former standby when the disk fills up', async () => {
+    const h2 = hostAround(engineIn('small'), dir, H2);
+    const h1 = hostAround(engineIn('ext4/h1'), dir, H1, (request, stream) =>
+      serveMirror(h2, request, stream),
+    );
+    const options = { volumes: ['db'], host: H2, purpose: 'standby' } as const;
+    const source = await h1.engine.volumeFolder('db');
+    const fill = (megabytes: number) =>
+      fs.writeFileSync(join(source, 'rows'), bytesBy(dice, megabytes * 1e6));
+    fill(40);
+    await expect(openMirror(h1, options)).rejects.toThrow(
+      /^h2: no room for db: 4\d MB more are needed, and \d+ MB are free/,
+    );
+    fill(5);
+    const former = described(source);
+    await openMirror(h1, options).then((mirror) => mirror.pass('stopped').finally(mirror.close));
+    // The journal of 15 MB fits, but not beside the growth of the copy.
+    for (const [megabytes, why] of [
+      [15, 'h2: no room for db'],
+      [40, 'h2: no space is left'],
+    ] as const) {
+      fill(5);
+      const mirror = await openMirror(h1, options);
+      fill(megabytes);
+      await expect(mirror.pass('stopped')).rejects.toThrow(why);
+      const whole = await wholeMirror(h2, 'db', 'standby');
+      expect(described(whole!.folder)).toEqual(former);
+      whole?.release();
+    }
+    await removeMirror(h2, 'db', 'standby');
+  });
+
+  it('has two standbys of one moment after each loss of power, none older than was confirmed (rules M2, M3)', async () => {
+    const h2 = hostAround(engineIn('cut'), dir, H2);
+    const h1 = hostAround(engineIn('xfs/h1'), dir, H1, (request, stream) => serveMirror(h2, request, stream));
+    const volumes = ['db', 'uploads'];
+    const sources = await Promise.all(volumes.map((volume) => h1.engine.volumeFolder(volume)));
+    let allowed: string[][][] = [];
+    for (let round = 0; round < 15; round += 1) {
+      for (const source of sources) for (let left = 25; left > 0; left -= 1) change(dice, source, '/nowhere');
+      await age();
+      const taken = sources.map(described);
+      const mirror = await openMirror(h1, { volumes, host: H2, purpose: 'standby' });
+      const passed = mirror.pass('stopped').then(
+        () => true,
+        () => false,
+      );
+      await (round === 0 || dice(2) === 0 ? passed.then(() => sleep(dice(400))) : sleep(dice(150)));
+      // xfs drops all that it has not written, as a loss of power does.
+      await must(['xfs_io', '-x', '-c', 'shutdown', join(dir, 'cut')]);
+      allowed = (await passed) ? [taken] : [...allowed, taken];
+      await mirror.close();
+      await expect.poll(async () => (await run(['umount', join(dir, 'cut')])).code).toBe(0);
+      // A namespace of another test may keep the failed file system of the same file alive.
+      const image = join(dir, 'cut.img');
+      await must(['cp', '--sparse=always', image, `${image}.next`]);
+      fs.renameSync(`${image}.next`, image);
+      await mount('cut');
+      await expect.poll(async () => (await findStore(h2.engine))?.sessions.size).toBe(0);
+      const wholes = await Promise.all(volumes.map((volume) => wholeMirror(h2, volume, 'standby')));
+      const found = wholes.map((whole) => described(whole!.folder));
+      expect(allowed, `round ${round}`).toContainEqual(found);
+      allowed = [found];
+      for (const whole of wholes) whole?.release();
+    }
+  });
+});
