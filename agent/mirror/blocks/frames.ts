@@ -1,6 +1,7 @@
 /** The messages between the two hosts, which also fill the index and the spool. A frame is two lengths, JSON, and data. */
+import { on } from 'node:events';
 import { readSync, writeSync } from 'node:fs';
-import type { Readable } from 'node:stream';
+import type { Readable, Writable } from 'node:stream';
 import { flag, integer, list, nullable, type OneKind, oneKind, text } from '../../../protocol/wire/shape.ts';
 import { STRIPE } from './sums.ts';
 import { entryShape, pathText } from './tree.ts';
@@ -26,6 +27,7 @@ const messageShape = oneKind(MESSAGES);
 
 export interface Frame {
   message: Message;
+  /** valid until the next frame is read */
   data: Buffer;
 }
 
@@ -46,7 +48,7 @@ export class Batch {
     const [jsonBytes, dataBytes] = [Buffer.byteLength(json), data.reduce((sum, one) => sum + one.length, 0)];
     const needed = this.length + HEAD + jsonBytes + dataBytes;
     if (needed > this.buffer.length) {
-      const larger = Buffer.allocUnsafe(needed < BATCH_BYTES ? 2 * BATCH_BYTES : needed);
+      const larger = Buffer.allocUnsafe(needed + BATCH_BYTES);
       this.buffer.copy(larger, 0, 0, this.length);
       this.buffer = larger;
     }
@@ -57,9 +59,10 @@ export class Batch {
     return this.length >= BATCH_BYTES;
   }
 
+  /** The bytes are valid until the next `add`. New memory for each batch would cost more than the sums do. */
   take(): Buffer {
     const taken = this.buffer.subarray(0, this.length);
-    [this.buffer, this.length] = [this.buffer.subarray(this.length), 0];
+    this.length = 0;
     return taken;
   }
 }
@@ -67,6 +70,7 @@ export class Batch {
 /** Returns a function that takes bytes in pieces of any size, and yields the frames that they complete. */
 function splitter(): (piece: Buffer) => Generator<Frame> {
   const head = Buffer.alloc(HEAD);
+  const body = Buffer.allocUnsafe(MOST_BYTES);
   let target = head;
   let filled = 0;
   return function* (piece) {
@@ -78,7 +82,7 @@ function splitter(): (piece: Buffer) => Generator<Frame> {
       const [full, jsonBytes] = [target, head.readUInt32LE(0)];
       const length = jsonBytes + head.readUInt32LE(4);
       if (jsonBytes === 0 || length > MOST_BYTES) throw new Error('a message of the copy is damaged');
-      [target, filled] = [full === head ? Buffer.allocUnsafe(length) : head, 0];
+      [target, filled] = [full === head ? body.subarray(0, length) : head, 0];
       if (full === head) continue;
       const message = messageShape(JSON.parse(full.toString('utf8', 0, jsonBytes)), 'message');
       if (!message) throw new Error('the other host sent an unknown message: update this one');
@@ -90,19 +94,31 @@ function splitter(): (piece: Buffer) => Generator<Frame> {
 /** Throws when the link ends, since each side knows its last message. */
 export async function* framesFrom(link: Readable): AsyncGenerator<Frame, never> {
   const split = splitter();
-  for await (const piece of link.iterator({ destroyOnReturn: false }))
-    for (const frame of split(piece)) yield frame;
+  // The stream's own iterator would copy all pieces that wait into one.
+  const pieces = link.readable ? on(link, 'data', { close: ['end', 'close'], highWaterMark: 64 }) : [];
+  for await (const [piece] of pieces) for (const frame of split(piece)) yield frame;
   throw new Error('the connection broke');
 }
+
+/** Resolves when the link needs the bytes no more, also if it broke: its reader reports that. */
+export const writeTo = (link: Writable, bytes: Buffer): Promise<void> =>
+  new Promise((resolve) => {
+    const done = (): void => {
+      link.off('close', done);
+      resolve();
+    };
+    link.on('close', done).write(bytes, done);
+  });
 
 export function* framesIn(fd: number): Generator<Frame> {
   const split = splitter();
   for (const piece of piecesOf(fd)) yield* split(piece);
 }
 
+/** Each piece is valid until the next one is read. */
 export function* piecesOf(fd: number): Generator<Buffer> {
+  const piece = Buffer.allocUnsafe(STRIPE);
   for (let at = 0; ; ) {
-    const piece = Buffer.allocUnsafe(STRIPE);
     const length = readSync(fd, piece, 0, STRIPE, at);
     if (length === 0) return;
     at += length;

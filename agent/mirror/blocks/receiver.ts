@@ -1,10 +1,9 @@
 /** The receiving end of a mirror. Its agent keeps the catalog, which alone says whether a copy is whole. */
 import { statfsSync, statSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
-import { roomIn } from '../../engine/writing.ts';
 import { firstLineOf } from '../../system/error-text.ts';
 import { dataIn } from '../home.ts';
-import { Batch, type Frame, framesFrom, type Message, OUT_OF_ORDER } from './frames.ts';
+import { Batch, type Frame, framesFrom, type Message, OUT_OF_ORDER, writeTo } from './frames.ts';
 import { indexBytes, readIndex, rebuildIndex, writeIndex } from './index-file.ts';
 import { Journal } from './journal.ts';
 import { codeOf } from './linux.ts';
@@ -48,11 +47,10 @@ interface Copy extends Target {
 export async function receive(link: Duplex, options: ReceiverOptions, catalog: Catalog): Promise<void> {
   const frames = framesFrom(link);
   const next = async (): Promise<Frame> => (await frames.next()).value;
-  const write = async (bytes: Buffer): Promise<void> => void (link.write(bytes) || (await roomIn(link)));
   const tell = (message: Message): Promise<void> => {
     const batch = new Batch();
     batch.add(message);
-    return write(batch.take());
+    return writeTo(link, batch.take());
   };
   const copies: Copy[] = [];
   const unlocks: (() => void)[] = [];
@@ -65,7 +63,7 @@ export async function receive(link: Duplex, options: ReceiverOptions, catalog: C
     for (const target of options.targets)
       copies.push({ ...target, tree: await indexOf(target, options), isSynced: target.number !== null });
     for (const { tree } of copies)
-      for (const bytes of indexBytes(tree, options.hasJournal)) await write(bytes);
+      for (const bytes of indexBytes(tree, options.hasJournal)) await writeTo(link, bytes);
     for (;;) {
       await takePass(next, copies, options, catalog);
       await tell({ kind: 'done' });

@@ -2,8 +2,7 @@
 import { closeSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
-import { roomIn } from '../../engine/writing.ts';
-import { Batch, framesFrom, type Message, OUT_OF_ORDER, piecesOf, writeAll } from './frames.ts';
+import { Batch, framesFrom, type Message, OUT_OF_ORDER, piecesOf, writeAll, writeTo } from './frames.ts';
 import { openNameless } from './linux.ts';
 import { bytesOf, type Found, scan } from './scan.ts';
 import { isChanged, refuseEmpty, type Source, type Step, sourceOf, stepsOf } from './source.ts';
@@ -170,7 +169,7 @@ export class Sender {
         this.freeAt = Math.max(this.freeAt, performance.now() - 100) + (piece.length / rate) * 1_000;
         if (this.freeAt > performance.now()) await sleep(this.freeAt - performance.now());
       }
-      if (!this.link.write(piece)) await roomIn(this.link);
+      await writeTo(this.link, piece);
       this.progress.bytes += piece.length;
       if (this.failure || performance.now() - this.toldAt >= PROGRESS_MS) await this.tell();
     }

@@ -1,7 +1,7 @@
 /** A sender and a receiver in this process, with a link that a test can cut and a catalog in memory. */
 import { mkdirSync, mkdtempSync, readdirSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
-import { Duplex, PassThrough, Transform } from 'node:stream';
+import { Duplex, Transform } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, vi } from 'vitest';
 import { applyJournal, patchSteps } from '../../../agent/mirror/blocks/journal.ts';
@@ -42,11 +42,12 @@ export class Pair {
 
   async open(bytesPerSecond?: number): Promise<Sender> {
     await this.close();
-    const back = new PassThrough();
+    // A socket is done with the bytes of a write, so the writers reuse their memory.
+    const back = new Transform({ transform: (bytes: Buffer, _, done) => done(null, Buffer.from(bytes)) });
     const forth = new Transform({
       transform: (bytes: Buffer, _, done) => {
         this.meanwhile();
-        forth.push(bytes.subarray(0, Math.max(0, Math.min(bytes.length, this.cutAfter))));
+        forth.push(Buffer.from(bytes.subarray(0, Math.max(0, Math.min(bytes.length, this.cutAfter)))));
         this.cutAfter -= bytes.length;
         if (this.cutAfter < 0) setImmediate(cut);
         else done();
