@@ -2,20 +2,23 @@
  * The journal of a standby: new blocks wait here until their copy is whole (rule M2). A record is a block's sum, its
  * length, and its data.
  */
-import { closeSync, fstatSync, fsyncSync, openSync, rmSync } from 'node:fs';
+import { closeSync, constants, fstatSync, fsyncSync, openSync, rmSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { dataIn, journalIn } from '../home.ts';
 import { readAll, writeAll } from './frames.ts';
 import { readIndex } from './index-file.ts';
 import { lock } from './lock.ts';
-import { blocksWithData, Patcher, removeAll } from './patch.ts';
+import { blocksWithData, IS_ROOT, Patcher, removeAll } from './patch.ts';
 import { placeOf } from './scan.ts';
 import { type Block, changedBlocks, HOLE, SUM_CHARS } from './sums.ts';
-import type { Change, Tree } from './tree.ts';
+import type { Change, Shape, Tree } from './tree.ts';
 
 const HEAD = SUM_CHARS + 4;
 const NO_DATA = Buffer.alloc(0);
 const PATH_MAX = 4_096;
+
+const isDevice = ({ kind, target }: Shape): boolean =>
+  kind === 'node' && !target.startsWith(`${constants.S_IFIFO}:`);
 
 export class Journal {
   /** the room that the copy will need when this journal is applied, at most */
@@ -35,6 +38,8 @@ export class Journal {
     // A change that cannot be made must fail now, while the former copy is still whole.
     if (placeOf(dataIn(this.home), change.path).length >= PATH_MAX)
       throw new Error(`a path in ${change.path.slice(1, 60)}… is too long for the copy: shorten it`);
+    if (!IS_ROOT && change.kind === 'put' && isDevice(change.entry))
+      throw new Error(`${change.path.slice(1)} is a device, which only root can make: run the agent as root`);
     let at = 0;
     for (const { sum, length, wasHole } of blocksWithData(this.tree.apply(change), data)) {
       const head = Buffer.alloc(HEAD);

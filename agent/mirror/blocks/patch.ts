@@ -24,7 +24,7 @@ import { type Block, HOLE, STRIPE, ZEROS } from './sums.ts';
 import { type Change, type Entry, parentOf, type Tree } from './tree.ts';
 
 /** Like tar, an agent without root keeps modes but no owners. Such an agent must first allow itself to write. */
-const IS_ROOT = process.getuid?.() === 0;
+export const IS_ROOT = process.getuid?.() === 0;
 /** More entries are synced faster with their whole file system, although that writes the data of other programs too. */
 const MOST_SINGLE_SYNCS = 100;
 const WRITE_BEHIND_BYTES = 8 * STRIPE;

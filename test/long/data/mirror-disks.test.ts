@@ -1,4 +1,4 @@
-/** The copy by blocks on ext4 and xfs from loop files: random changes and cuts, reflinks, a full disk, losses of power. */
+/** The copy by blocks on ext4, xfs and btrfs from loop files: random changes and cuts, reflinks, a full disk, losses of power. */
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,11 +15,12 @@ import { bytesBy, change, described, diceOf } from '../../engine/mirror/folders.
 import { H1, H2, hostAround } from '../../engine/mirror/hosts.ts';
 import { age, Pair, play } from '../../engine/mirror/pair.ts';
 import { must, run } from '../../hosts/run.ts';
-import { available } from '../../hosts/setup.ts';
+import { available, setUp } from '../../hosts/setup.ts';
 import { makeXfs } from '../../hosts/xfs.ts';
 
 const FIRST_SEED = Number(process.env.SHOAL_TEST_SEED ?? 1);
 const SEEDS = 6;
+const DISKS = ['xfs', 'cut', 'btrfs', 'ext4', 'small'];
 const dice = diceOf(FIRST_SEED);
 const bytesRead = (): number => Number(/rchar: (\d+)/.exec(fs.readFileSync('/proc/self/io', 'utf8'))?.[1]);
 
@@ -32,44 +33,50 @@ describe.skipIf(!available().ok)('a mirror on a real file system', () => {
 
   beforeAll(async () => {
     for (const disk of ['xfs', 'cut']) await makeXfs(join(dir, `${disk}.img`));
+    await setUp(console.error, { 'mkfs.btrfs': 'btrfs-progs' });
+    await must(['truncate', '-s', '4G', join(dir, 'btrfs.img')]);
+    await must(['mkfs.btrfs', '-q', join(dir, 'btrfs.img')]);
     await must(['mkfs.ext4', '-q', '-I', '256', join(dir, 'ext4.img'), '1G']);
     await must(['mkfs.ext4', '-q', join(dir, 'small.img'), '32M']);
-    for (const disk of ['xfs', 'cut', 'ext4', 'small']) await mount(disk);
+    for (const disk of DISKS) await mount(disk);
   });
   afterEach(() => void vi.restoreAllMocks());
   afterAll(async () => {
     // The senders in this process still have their clones open.
-    for (const disk of ['xfs', 'cut', 'ext4', 'small']) await run(['umount', '--lazy', join(dir, disk)]);
+    for (const disk of DISKS) await run(['umount', '--lazy', join(dir, disk)]);
     fs.rmSync(dir, { recursive: true, force: true });
   });
 
-  it.each(['ext4', 'xfs'])('is always the old or the new whole copy on %s', async (disk) => {
+  it.each(['ext4', 'xfs', 'btrfs'])('is always the old or the new whole copy on %s', async (disk) => {
     for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed += 1)
       expect((await play(join(dir, disk), seed, 25)).whole).toBeGreaterThan(0);
   });
 
-  it('reads no large file during the pause with reflinks, and afterwards only the written blocks', async () => {
-    const pair = new Pair(join(dir, 'xfs'), true);
-    const file = join(pair.source, 'table');
-    fs.writeFileSync(file, bytesBy(dice, 64 * STRIPE));
-    const sender = await pair.open();
-    await sender.send(true);
-    await sender.end(1);
-    const fd = fs.openSync(file, 'r+');
-    for (let page = 0; page < 20; page += 1)
-      fs.writeSync(fd, bytesBy(dice, 8_192), 0, 8_192, dice(8_192) * 8_192);
-    const taken = described(pair.source);
-    const before = bytesRead();
-    expect(sender.capture(60_000)).toBe(true);
-    expect(bytesRead() - before).toBeLessThan(BLOCK);
-    fs.writeSync(fd, 'after the thaw', 0);
-    await sender.end(2);
-    expect(bytesRead() - before).toBeLessThan(25 * BLOCK);
-    await pair.catchUp();
-    expect(described(pair.copy)).toEqual(taken);
-    fs.closeSync(fd);
-    await pair.close();
-  });
+  it.each(['xfs', 'btrfs'])(
+    'reads no large file during the pause on %s, and later only the written blocks',
+    async (disk) => {
+      const pair = new Pair(join(dir, disk), true);
+      const file = join(pair.source, 'table');
+      fs.writeFileSync(file, bytesBy(dice, 64 * STRIPE));
+      const sender = await pair.open();
+      await sender.send(true);
+      await sender.end(1);
+      const fd = fs.openSync(file, 'r+');
+      for (let page = 0; page < 20; page += 1)
+        fs.writeSync(fd, bytesBy(dice, 8_192), 0, 8_192, dice(8_192) * 8_192);
+      const taken = described(pair.source);
+      const before = bytesRead();
+      expect(sender.capture(60_000)).toBe(true);
+      expect(bytesRead() - before).toBeLessThan(BLOCK);
+      fs.writeSync(fd, 'after the thaw', 0);
+      await sender.end(2);
+      expect(bytesRead() - before).toBeLessThan(25 * BLOCK);
+      await pair.catchUp();
+      expect(described(pair.copy)).toEqual(taken);
+      fs.closeSync(fd);
+      await pair.close();
+    },
+  );
 
   it('sends next to nothing for a copy on the same disk with reflinks', async () => {
     const h1 = hostAround(engineIn('xfs/alone'), dir, H1);
