@@ -26,8 +26,8 @@ const bytesRead = (): number => Number(/rchar: (\d+)/.exec(fs.readFileSync('/pro
 
 describe.skipIf(!available().ok)('a mirror on a real file system', () => {
   const dir = join(tmpdir(), `shoal-disks-${process.pid}`);
-  const mount = (disk: string) =>
-    must(['mount', '--mkdir', '-o', 'loop', join(dir, `${disk}.img`), join(dir, disk)]);
+  const mount = (disk: string, options = 'loop') =>
+    must(['mount', '--mkdir', '-o', options, join(dir, `${disk}.img`), join(dir, disk)]);
   const engineIn = (folder: string) =>
     openEngine(`process:${join(dir, folder)}`, { mesh: () => MESH, host: HOST });
 
@@ -145,7 +145,7 @@ describe.skipIf(!available().ok)('a mirror on a real file system', () => {
       const image = join(dir, 'cut.img');
       await must(['cp', '--sparse=always', image, `${image}.next`]);
       fs.renameSync(`${image}.next`, image);
-      await mount('cut');
+      await mount('cut', 'loop,nouuid');
       await expect.poll(async () => (await findStore(h2.engine))?.sessions.size).toBe(0);
       const wholes = await Promise.all(volumes.map((volume) => wholeMirror(h2, volume, 'standby')));
       const found = wholes.map((whole) => described(whole!.folder));
