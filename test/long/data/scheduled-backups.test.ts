@@ -88,7 +88,6 @@ describe.skipIf(!available().ok)('backups on a schedule', { timeout: 2 * WAIT_MS
     const made = await cli('backups', 'run', pg.volume);
     await load.more().finally(load.stop);
     expect(made).toMatchObject({ code: 0, out: expect.stringMatching(/^made backup \w{8} of pg_data/) });
-    console.log(made.out, (await cli('backups', 'ls', pg.volume)).out);
     await tell(bed.host(1), 'rm', '--stack', 'pg');
     const [data, path] = [join(bed.host(1).dir, 'restored'), `/volumes/${pg.volume}`];
     await restic(s3.folder, 'restore', `latest:${path}`, '--path', path, '--target', data);
@@ -141,7 +140,6 @@ describe.skipIf(!available().ok)('backups on a schedule', { timeout: 2 * WAIT_MS
     await s3.close();
     await notes({ to: s3.to, credentials: 'keys' }, s3.credentials);
     await expectFailure('connection refused');
-    console.log((await cli('backups')).out);
   });
 
   it('run `after` and begin again when the agent with the duty dies during `before`', async () => {
@@ -178,7 +176,6 @@ describe.skipIf(!available().ok)('backups on a schedule', { timeout: 2 * WAIT_MS
     await until('the backup is late', WAIT_MS, async () =>
       /notes has had no backup since .*\n.*refused/.test((await cli('alerts')).out),
     );
-    console.log((await cli('alerts')).out, (await cli('backups')).out);
     await restic(sftp.folder, 'check', '--read-data');
     expect(scene.idsOf(await running(bed, 'notes_b'))).toEqual(before);
   });

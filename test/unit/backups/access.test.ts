@@ -1,0 +1,35 @@
+import { expect, it } from 'vitest';
+import { accessTo } from '../../../agent/backups/access.ts';
+import { reasonIn } from '../../../agent/backups/failure.ts';
+
+const at = (to: string, credentials: string | null) => ({ to, password: 'hush', credentials });
+const pem = (kind: string): string => `-----BEGIN ${kind}-----\nAAAA\n-----END ${kind}-----`;
+
+it('reads keys for S3 as shells and Windows write them, and a CA', () => {
+  const text = `# keys\r\nexport AWS_ACCESS_KEY_ID="a"\r\nAWS_SECRET_ACCESS_KEY=b=/+\r\n${pem('CERTIFICATE')}`;
+  expect(accessTo(at('s3:store.test/bucket', text))).toMatchObject({
+    env: { AWS_ACCESS_KEY_ID: 'a', AWS_SECRET_ACCESS_KEY: 'b=/+' },
+    flags: ['--cacert', expect.any(String)],
+  });
+});
+
+it('refuses credentials that lack a key, and quotes none of them', () => {
+  for (const text of ['AWS_ACCESS_KEY_ID=hush', 'hush', null])
+    expect(() => accessTo(at('s3:store.test/bucket', text))).toThrow(/^(?!.*hush).*have both/);
+  expect(() => accessTo(at('sftp:me@store.test:/b', 'ssh-ed25519 AAAA'))).toThrow('a private key');
+});
+
+it("checks an SFTP server's key if the credentials name one", () => {
+  const flags = (more: string) =>
+    accessTo(at('sftp:me@store.test:/b', pem('OPENSSH PRIVATE KEY') + more)).flags.join();
+  expect(flags('\nstore.test ssh-ed25519 AAAA')).toContain('StrictHostKeyChecking=yes');
+  expect(flags('')).toContain('StrictHostKeyChecking=accept-new');
+});
+
+it('tells only the words of ssh when it cannot connect', () => {
+  const errors =
+    'subprocess ssh: ssh: Connection refused\nFatal: unable to start the sftp session, error: EOF\n';
+  expect(reasonIn(errors, 1, at('sftp:me@store.test:/b', null))).toBe(
+    'the SFTP server cannot be used: ssh: Connection refused',
+  );
+});
