@@ -13,6 +13,7 @@ import type { Mesh } from './mesh/mesh.ts';
 import type { FirewallCheck } from './network/firewall-check.ts';
 import type { Network } from './network/network.ts';
 import type { Operations } from './operations/registry.ts';
+import type { Standby } from './standby/open.ts';
 import type { Identity } from './trust/keys.ts';
 import type { Arrivals } from './volume-data/arrivals.ts';
 
@@ -30,6 +31,7 @@ export interface Member {
   compose: ComposeHost;
   operations: Operations;
   images: Images & Transfers;
+  standby: Standby;
   identity: Identity;
   address: Advertised;
   /** Connects the engine, so that this host takes tasks. A joining host does so only once it has passed its checks. */

@@ -36,6 +36,7 @@ import type { Member } from '../member.ts';
 import type { CallStream } from '../mesh/mesh.ts';
 import { serveOperation } from '../operations/call.ts';
 import { writeFromBackup } from '../recover/write.ts';
+import { serveRemoveStandby, serveStandby, serveStandbys } from '../standby/calls.ts';
 import type { Log } from '../system/log.ts';
 import type { Arrivals } from '../volume-data/arrivals.ts';
 import { serveVolumeData } from '../volume-data/call-data.ts';
@@ -95,6 +96,10 @@ export const CALLS: Record<string, Call> = {
     servePlatforms(started(context).images, request, stream),
   ),
   proxy: forReaders(({ domains }, _request, stream) => serveProxy(domains().status(), stream)),
+  standby: forReaders((context, request, stream, _caller, from) =>
+    serveStandby(started(context), request, stream, from),
+  ),
+  standbys: forReaders((context, _request, stream) => serveStandbys(started(context), stream)),
   usage: forReaders(({ engine }, _request, stream) => serveUsage(engine, stream)),
 
   exec: forAdmins('run commands on other hosts', ({ engine }, request, stream) =>
@@ -125,6 +130,9 @@ export const CALLS: Record<string, Call> = {
   ),
   volumeData: forAdmins('read or write the volumes of other hosts', (context, request, stream) =>
     serveVolumeData(started(context), request, stream),
+  ),
+  removeStandby: forAdmins('remove the standbys of other hosts', (context, request, stream) =>
+    serveRemoveStandby(started(context), request, stream),
   ),
   mirror: forAdmins('copy volumes to other hosts', async (context, request, stream) =>
     (await import('../mirror/serve.ts')).serveMirrorCall(started(context), request, stream),

@@ -1,5 +1,6 @@
 /** Makes the calls to the outside that duties of the core ask for. To add a duty's call, add a line to `ACTS`. */
 
+import type { StandbyJob } from '../../protocol/contract/standby.ts';
 import type { Outcome } from '../../protocol/duties/duty.ts';
 import type { BackupJob } from '../../protocol/duties/types/backup.ts';
 import type { Parcel } from '../../protocol/duties/types/delivery.ts';
@@ -22,6 +23,10 @@ const ACTS: Record<string, Act> = {
     (await import('../notify/deliver.ts')).deliver(target, message, signal),
   'image-check': ({ engine }, job: CheckJob) => checkTag(engine, job),
   room: async (member, questions: Question[]) => ({ ok: true, result: await askWhatIf(member, questions) }),
+  standby: async (member, job: StandbyJob) => ({
+    ok: true,
+    result: await (await import('../standby/act.ts')).act(member, job),
+  }),
 };
 
 /** Makes the loop's driver. Each job is answered once: by its outcome, by its error, or when its time is up. */

@@ -146,8 +146,8 @@ export interface Engine {
    * Rejects with VolumeInUse if another container uses the volume.
    */
   removeVolume(name: string): Promise<void>;
-  /** The folder of this host with the files of a volume, which is created if it does not exist. Rejects with one line. */
-  volumeFolder(name: string): Promise<string>;
+  /** The folder of this host with the files of a volume, which is created, with `labels`, if it does not exist. Rejects with one line. */
+  volumeFolder(name: string, labels?: Record<string, string>): Promise<string>;
   /** Pauses (by default) or stops the containers of a volume. Rejects with one line if that is impossible. */
   freezeVolume(name: string, means?: FreezeMeans): Promise<VolumeFreeze>;
   /**

@@ -129,7 +129,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
       pathsOfImage({ connection, owner, callMs: timing.callMs }, image, options),
     writers: (names) => listWriters(connection, names, timing.callMs),
     removeVolume: (name) => removeVolume(connection, owner, name, timing.removeMs),
-    volumeFolder: (name) => volumeFolder(connection, name, owner, timing.createMs),
+    volumeFolder: (name, labels) => volumeFolder(connection, name, owner, timing.createMs, labels),
     freezeVolume: freezes.freeze,
     freezeWriters: freezes.freezeWriters,
     dial: dialDocker(target),

@@ -1,5 +1,5 @@
 /** Replaces all files of a folder at once: a new folder takes its place. */
-import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 
@@ -26,6 +26,14 @@ export async function replaceFolder(folder: string): Promise<void> {
 
 export const removeFormer = (folder: string): Promise<void> =>
   rm(formerFolder(folder), { recursive: true, force: true });
+
+/** Puts the folder in the place of the empty folder `to`, and leaves an empty one behind. `mendFolder` completes that after a crash. */
+export async function moveFolder(folder: string, to: string): Promise<void> {
+  await removeFormer(folder);
+  mkdirSync(formerFolder(folder));
+  renameSync(folder, to);
+  mendFolder(folder);
+}
 
 const spareMark = (folder: string): string => beside(folder, 'spare');
 

@@ -1,4 +1,4 @@
-/** Asks the core what the loss or the drain of hosts would do. The hosts first tell which images they have. */
+/** Asks the core what the loss or the drain of hosts would do. The hosts first tell which images and standby copies they have. */
 import { setImmediate } from 'node:timers/promises';
 import type { WhatIf } from '../../protocol/contract/whatif.ts';
 import { hostName, liveHosts } from '../../protocol/membership/view.ts';
@@ -9,6 +9,7 @@ import type { Question } from '../../protocol/whatif/trial.ts';
 import { askHosts } from '../calls/ask-hosts.ts';
 import { MOST_IMAGES, remotePlatforms } from '../images/call-platforms.ts';
 import type { Member } from '../member.ts';
+import { askStandbys } from '../standby/ask.ts';
 
 const HOSTS_MS = 4_000;
 /** The computation lets the agent do its other work after this time. */
@@ -18,8 +19,10 @@ const SLICE_MS = 5;
 let last: Promise<unknown> = Promise.resolve();
 
 export async function askWhatIf(member: Member, questions: readonly Question[]): Promise<WhatIf> {
-  const { copies, notes } = await findCopies(member);
-  const computing = last.then(() => inSlices(member.loop.read((state) => whatIf(state, questions, copies))));
+  const [{ copies, notes }, times] = await Promise.all([findCopies(member), askStandbys(member)]);
+  const computing = last.then(() =>
+    inSlices(member.loop.read((state) => whatIf(state, questions, copies, times))),
+  );
   last = computing.catch(() => undefined);
   const answer = await computing;
   return { ...answer, notes: [...answer.notes, ...notes] };

@@ -48,6 +48,7 @@ import { openFlatNetwork } from '../network/open.ts';
 import { watchRuleChanges } from '../network/rule-changes.ts';
 import { openOperations } from '../operations/registry.ts';
 import type { Settings } from '../settings.ts';
+import { openStandby } from '../standby/open.ts';
 import { countStart } from '../system/boot.ts';
 import { checkListen } from '../system/listen.ts';
 import type { Log } from '../system/log.ts';
@@ -230,7 +231,7 @@ async function openNetworks({ settings, identity, log, inbox, closers }: Parts, 
 
 function memberOf(
   parts: Parts,
-  running: Omit<Member, 'address' | 'compose' | 'history' | 'operations' | 'work' | 'close'>,
+  running: Omit<Member, 'address' | 'compose' | 'history' | 'operations' | 'standby' | 'work' | 'close'>,
 ): Member {
   const { settings, address, closers, log } = parts;
   const { loop, engine, dns, network, events } = running;
@@ -243,6 +244,7 @@ function memberOf(
     compose,
     history,
     operations: openOperations(log),
+    standby: openStandby(settings.dataDir, log),
     work: () => {
       parts.isWorking = true;
       stops.push(runEngine(engine, loop, dns, network), address.follow(loop));
@@ -251,6 +253,7 @@ function memberOf(
     },
     close: async () => {
       member.operations.close();
+      member.standby.close();
       compose.close();
       for (const stop of stops) stop();
       loop.stop();

@@ -3,7 +3,8 @@ import type { Command } from 'commander';
 import type { Envelope, VolumeInfo } from '../../protocol/contract/api.ts';
 import { bytes } from '../../protocol/contract/bytes.ts';
 import { isFolder } from '../../protocol/contract/folder.ts';
-import { copyText } from '../../protocol/contract/volume-info.ts';
+import { isSetAside } from '../../protocol/contract/standby.ts';
+import { copyText, standbyLines } from '../../protocol/contract/volume-info.ts';
 import { type Context, sayJson, show } from '../context.ts';
 import { backupVolume, moveVolume } from '../copy/volume.ts';
 import { CommandError, EXIT } from '../failure.ts';
@@ -19,7 +20,7 @@ import { tellResults } from './deploy.ts';
 const MEASURE_MS = 120_000;
 const REMOVE_MS = 60_000;
 
-const rowsOf = (volume: VolumeInfo, isMeasured: boolean, { style }: Context): Cell[][] => {
+const copyRows = (volume: VolumeInfo, isMeasured: boolean, { style }: Context): Cell[][] => {
   const service = volume.services.join(', ');
   const lost = { text: 'lost: waits for `shoal volume restore`', paint: style.bad };
   if (volume.lostOn !== undefined) return [[volume.name, '', service, '', ...(isMeasured ? [''] : []), lost]];
@@ -33,6 +34,12 @@ const rowsOf = (volume: VolumeInfo, isMeasured: boolean, { style }: Context): Ce
   });
 };
 
+const standbyRows = (volume: VolumeInfo, isMeasured: boolean, { style }: Context): Cell[][] =>
+  standbyLines(volume, since).map(({ copy, text, tone }) => [
+    ...[volume.name, copy?.host ?? '', volume.services.join(', '), '', ...(isMeasured ? [''] : [])],
+    tone === 'bad' ? { text, paint: style.bad } : text,
+  ]);
+
 const list = async (context: Context, isMeasured: boolean): Promise<void> => {
   const query = { sizes: isMeasured };
   const envelope = await context.call('GET /volumes', {
@@ -45,10 +52,16 @@ const list = async (context: Context, isMeasured: boolean): Promise<void> => {
       ? 'no service has a volume yet'
       : table(
           head,
-          volumes.flatMap((volume) => rowsOf(volume, isMeasured, context)),
+          volumes.flatMap((volume) =>
+            [copyRows, standbyRows].flatMap((rows) => rows(volume, isMeasured, context)),
+          ),
           context.style,
         ),
   );
+  if (context.json) return;
+  for (const { name, standby } of envelope.data)
+    if (standby?.isLate && standby.why !== null)
+      context.tell(`note: the standby of ${name} is late: ${standby.why}`);
 };
 
 const inspect = async (context: Context, volume: string): Promise<void> => {
@@ -89,7 +102,7 @@ const remove = async (context: Context, volumes: readonly string[], host?: strin
 };
 
 /**
- * Deletes the volumes that no service names, but no bind mounts. A volume that cannot be deleted now is left for the
+ * Deletes the volumes that no service names, but no bind mounts and no data that was set aside. A volume that cannot be deleted now is left for the
  * next prune.
  */
 const prune = async (context: Context, isSure: boolean): Promise<number> => {
@@ -97,7 +110,11 @@ const prune = async (context: Context, isSure: boolean): Promise<number> => {
   const free = data.filter(
     ({ name, services, copies }) => services.length === 0 && copies.length > 0 && !isFolder(name),
   );
-  const names = free.map(({ name }) => name);
+  const names = free.map(({ name }) => name).filter((name) => !isSetAside(name));
+  for (const { name } of context.json ? [] : free.filter((one) => isSetAside(one.name)))
+    context.tell(
+      `note: ${name} has writes that a takeover gave up, so only \`shoal volume rm ${name}\` deletes it`,
+    );
   if (names.length > 0 && !isSure) {
     const what = `the data of ${names.join(', ')}`;
     if (!(await confirm(context, what, `Delete ${what}?`))) {

@@ -11,6 +11,7 @@ import type {
   RestartPolicy,
   UpdateConfig,
 } from '../../protocol/contract/spec.ts';
+import type { StandbySettings } from '../../protocol/contract/standby.ts';
 import type { Lookup } from './read/interpolate.ts';
 import type { Position } from './read/position.ts';
 
@@ -92,6 +93,8 @@ export interface VolumeDraft {
   /** options of the driver */
   options?: Map<string, string>;
   labels?: Map<string, string>;
+  /** `at`: where the last of these settings stands */
+  standby?: Partial<StandbySettings> & { at: Position };
 }
 
 /** One entry of a service's `volumes` or `tmpfs`. */

@@ -15,6 +15,7 @@ export type TroubleKind =
   | 'tasks-missing'
   | 'crashing'
   | 'waits-for-data'
+  | 'standby-late'
   | 'job-failed'
   | 'service-fault'
   | 'update-stopped'

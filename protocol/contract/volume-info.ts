@@ -1,6 +1,7 @@
 /** A volume as the API describes it. */
 import type { HostId } from '../identity.ts';
 import type { HostState } from './hosts.ts';
+import { isSetAside } from './standby.ts';
 
 /**
  * A named volume. Each replica of a service has one of its own: `shop_data`, `shop_data.2` ... A writable
@@ -35,7 +36,65 @@ export interface VolumeInfo {
     /** null: not measured */
     bytes: number | null;
   }[];
+  /** only for a volume that has or should have standby copies */
+  standby?: {
+    /** number of standbys that its services ask for */
+    wanted: number;
+    /** time between two copies; null: no more copies are made */
+    everyMs: number | null;
+    failover: 'manual' | 'auto';
+    /** too few live hosts have a copy that is younger than three intervals */
+    isLate: boolean;
+    /** why copies are missing or old */
+    why: string | null;
+    copies: {
+      host: string;
+      hostId: HostId;
+      state: HostState;
+      /** first: no whole copy yet; current: younger than three intervals; behind: older; former: gets no more copies */
+      stage: 'first' | 'current' | 'behind' | 'former';
+      /**
+       * ISO time in UTC: the copy has all writes up to then. Null before the first whole copy. For a current copy only its host
+       * knows the time, so it is null also in the state stream, and if that host does not answer.
+       */
+      takenAt: string | null;
+    }[];
+  };
 }
+
+export type StandbyCopy = NonNullable<VolumeInfo['standby']>['copies'][number];
+
+/** One line of a list of volumes. Without `copy` it stands for the standbys that no host keeps. */
+export interface StandbyLine {
+  copy?: StandbyCopy;
+  text: string;
+  tone: 'ok' | 'busy' | 'idle' | 'bad';
+}
+
+/** Describes the standbys of a volume. `ageOf` turns an ISO time into a span such as `40 s`. */
+export function standbyLines({ standby }: VolumeInfo, ageOf: (time: string) => string): StandbyLine[] {
+  if (!standby) return [];
+  const { wanted, isLate, copies } = standby;
+  const lines = copies.map((copy): StandbyLine => {
+    const { stage, state, takenAt } = copy;
+    const isBehind = isLate && (stage === 'behind' || stage === 'first');
+    const parts = [
+      stage === 'former' ? 'former standby' : 'standby',
+      takenAt === null ? '' : `${ageOf(takenAt)} old`,
+      stage === 'first' ? 'no whole copy yet' : '',
+      isBehind ? 'late' : '',
+      state === 'alive' ? '' : `host ${state}`,
+    ];
+    const tone = isBehind || state !== 'alive' ? 'bad' : TONES[stage];
+    return { copy, text: parts.filter((part) => part !== '').join(', '), tone };
+  });
+  const missing = wanted - copies.filter(({ stage }) => stage !== 'former').length;
+  if (missing <= 0) return lines;
+  const text = missing === 1 ? 'a standby has no host' : `${missing} standbys have no host`;
+  return [...lines, { text, tone: isLate ? 'bad' : 'busy' }];
+}
+
+const TONES = { first: 'busy', current: 'ok', behind: 'idle', former: 'idle' } as const;
 
 export type VolumeCopy = VolumeInfo['copies'][number];
 
@@ -47,6 +106,7 @@ export const copyText = (volume: VolumeInfo, copy: VolumeCopy): string => {
   const { unnamed } = volume;
   const parts = [
     unnamed ? `${unnamed.isFormer ? 'former ' : ''}${unnamed.path} of ${unnamed.task}` : '',
+    isSetAside(volume.name) ? 'set aside at a takeover' : '',
     copy.isMissing ? 'missing on its host' : '',
     copy.isUsed ? '' : 'other copy',
     volume.usedBy.length > 0 || unnamed?.isFormer

@@ -2,8 +2,10 @@
 
 import type { VolumeInfo } from '../contract/api.ts';
 import { isFolder } from '../contract/folder.ts';
+import type { StandbyInfo } from '../contract/standby.ts';
 import { hostName, hostState } from '../membership/view.ts';
 import { isRemovedHost } from '../records/merge.ts';
+import { standbyOf } from '../standby/info.ts';
 import type { State } from '../state.ts';
 import { isoText } from '../time.ts';
 import { copiesOf, filledHome, homeOf, homeSince } from '../volumes/home.ts';
@@ -40,6 +42,7 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
   if (found !== null && !copies.some(({ host }) => host === found))
     copies.push({ host: found, since: homeSince(state, name) });
   const use = unnamedUseOf(state, name);
+  const standby = standbyOf(state, name);
   return {
     name,
     host: home === null ? null : hostName(state, home),
@@ -60,8 +63,26 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
       isUsed: isEverywhere || host === home,
       bytes: null,
     })),
+    ...(standby && { standby: describeStandby(standby) }),
   };
 }
+
+const describeStandby = ({
+  settings,
+  isLate,
+  why,
+  copies,
+}: StandbyInfo): NonNullable<VolumeInfo['standby']> => ({
+  wanted: settings?.copies ?? 0,
+  everyMs: settings?.everyMs ?? null,
+  failover: settings?.isAuto ? 'auto' : 'manual',
+  isLate,
+  why,
+  copies: copies.map(({ host, hostId, state, stage, takenAt }) => ({
+    ...{ host, hostId, state, stage },
+    takenAt: takenAt === null || stage === 'current' ? null : isoText(takenAt),
+  })),
+});
 
 /** Returns the volumes with data that no service would use once `services` are removed. */
 export function volumesLeftBy(state: State, services: readonly { id: string }[]): string[] {

@@ -29,6 +29,7 @@ import { dispute, revocationIgnored } from './revocation.ts';
 import { rolledBack } from './rolled-back.ts';
 import { runFailed, runStuck } from './run-failed.ts';
 import { serviceFault } from './service-fault.ts';
+import { standbyLate } from './standby-late.ts';
 import { targetFails } from './targets.ts';
 import { tasksMissing } from './tasks-missing.ts';
 import { hostUnencrypted, serviceUnencrypted } from './unencrypted.ts';
@@ -55,6 +56,7 @@ const OF_SERVICES = {
   tasks: [waitsForData, runStuck, runFailed, jobFailed, crashing, tasksMissing],
   update: [rolledBack, updateStopped],
   service: [serviceFault],
+  standby: [standbyLate],
   images: [imageCheck],
   encryption: [serviceUnencrypted],
 };

@@ -15,12 +15,14 @@ import { darkIn } from './dark.ts';
 import type { ImageCopies } from './images.ts';
 import { otherOrders } from './orders.ts';
 import { place, type Steps, type Vacancy, vacanciesOf } from './place.ts';
+import type { StandbyTimes } from './standbys.ts';
 import { type Fate, fateOf, globalFates } from './tasks.ts';
 import { type Question, snapshotOf, trialOf } from './trial.ts';
 
 interface Mesh {
   snapshot: State;
   copies: ImageCopies;
+  times: StandbyTimes;
   domains: Domain[];
 }
 
@@ -56,9 +58,14 @@ export function questionsOf(
 }
 
 /** Reads `state` only during this call. The steps work on a copy. */
-export function whatIf(state: State, questions: readonly Question[], copies: ImageCopies): Steps<WhatIf> {
+export function whatIf(
+  state: State,
+  questions: readonly Question[],
+  copies: ImageCopies,
+  times: StandbyTimes = new Map(),
+): Steps<WhatIf> {
   const snapshot = snapshotOf(state);
-  return answer({ snapshot, copies, domains: domainsOf(snapshot) }, questions, doubtsIn(state));
+  return answer({ snapshot, copies, times, domains: domainsOf(snapshot) }, questions, doubtsIn(state));
 }
 
 function* answer(mesh: Mesh, questions: readonly Question[], notes: string[]): Steps<WhatIf> {
@@ -74,7 +81,7 @@ function* answer(mesh: Mesh, questions: readonly Question[], notes: string[]): S
 }
 
 /** `order`: the vacancies of an earlier attempt at the same question, in another order. */
-function* attempt({ snapshot, copies }: Mesh, question: Question, order?: Vacancy[]): Steps<Tried> {
+function* attempt({ snapshot, copies, times }: Mesh, question: Question, order?: Vacancy[]): Steps<Tried> {
   yield;
   const trial = trialOf(snapshot, question);
   const vacancies = order?.map((one) => ({ ...one, nomination: null })) ?? (yield* vacanciesOf(trial));
@@ -82,7 +89,7 @@ function* attempt({ snapshot, copies }: Mesh, question: Question, order?: Vacanc
   const fates = globalFates(snapshot, trial, [...question.lose, ...question.drain]);
   for (const vacancy of vacancies) {
     // An older version serves on in such a slot, so only its update is affected.
-    if (vacancy.view.older.length === 0) fates.push(fateOf(snapshot, trial, vacancy));
+    if (vacancy.view.older.length === 0) fates.push(fateOf(snapshot, trial, vacancy, times));
     yield;
   }
   return { trial, vacancies, fates };

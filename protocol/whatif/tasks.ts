@@ -23,6 +23,7 @@ import { whyLost } from '../volumes/lost.ts';
 import { isScratchPath, unnamedFor } from '../volumes/unnamed.ts';
 import { IMAGE_FILTER } from './images.ts';
 import type { Vacancy } from './place.ts';
+import { type StandbyTimes, standbyText } from './standbys.ts';
 import { NOBODY } from './trial.ts';
 
 export interface Fate extends WhatIfTask {
@@ -60,10 +61,18 @@ function fate(
   };
 }
 
-export function fateOf(snapshot: State, trial: State, vacancy: Vacancy): Fate {
+export function fateOf(snapshot: State, trial: State, vacancy: Vacancy, times: StandbyTimes): Fate {
   const { service, view } = vacancy;
   const claim = entriesOf(snapshot.table, 'claim', view.slot).find((one) => isRunning(snapshot, one));
-  return fate(snapshot, service, view.slot, claim, endingOf(trial, vacancy, claim));
+  const ending = endingOf(trial, vacancy, claim);
+  const standby = ending.outcome === 'data' ? standbyText(trial, view.slot, times) : null;
+  return fate(
+    snapshot,
+    service,
+    view.slot,
+    claim,
+    standby ? { ...ending, why: `${ending.why}; ${standby}` } : ending,
+  );
 }
 
 function endingOf(trial: State, vacancy: Vacancy, claim: ClaimEntry | undefined): Ending {

@@ -228,8 +228,20 @@ describe('a worker', () => {
     expect(await answersTo('constructor')).toMatchObject([{ refused: { code: 'BAD_REQUEST' } }]);
   });
 
-  it('may make the calls that workers of earlier versions make, and read past usage', async () => {
-    const open = ['activity', 'ended', 'events', 'history', 'image', 'logs', 'platforms', 'proxy', 'usage'];
+  it('may make the calls that workers of earlier versions make, read past usage, and send standbys', async () => {
+    const open = [
+      'activity',
+      'ended',
+      'events',
+      'history',
+      'image',
+      'logs',
+      'platforms',
+      'proxy',
+      'standby',
+      'standbys',
+      'usage',
+    ];
     expect(needing('read', CALLS).sort()).toEqual(open);
     for (const call of open) expect(JSON.stringify(await answersTo(call))).not.toContain('NOT_ALLOWED');
   });

@@ -24,7 +24,9 @@ import {
   type Request,
   read,
 } from '../../requests/handler.ts';
+import { askStandbys, withTimes } from '../../standby/ask.ts';
 import { firstLineOf } from '../../system/error-text.ts';
+import { removeStandbys, standbysToRemove } from '../remove-standbys.ts';
 import { goingBackNotes, refuseRemoval } from '../remove-volume.ts';
 
 const LOOK_MS = 2_000;
@@ -48,10 +50,15 @@ export const volumes = {
     // Refuse on a worker: it could delete its own copy, but may not record the deletion.
     if (read(request, (state) => state.identity.role) !== 'operator')
       throw new ApiError('NOT_ALLOWED', 'this host joined as a worker: give the command on an operator host');
-    const copies = copiesToRemove(request, volume);
+    const standbys = standbysToRemove(volume, request.query.get('host'));
+    const isOnlyStandby = request.query.has('host') && standbys.length > 0;
+    const copies = isOnlyStandby ? [] : copiesToRemove(request, volume);
     const hosts = volume.copies.map(({ hostId }) => hostId);
     const asked = await look(memberOf(request), hosts, [volume.name]);
-    read(request, (state) => refuseRemoval(state, volume, copies, asked));
+    if (!isOnlyStandby) read(request, (state) => refuseRemoval(state, volume, copies, asked));
+    // Standbys go first: one that outlives its volume is kept as a volume of its own.
+    const gone = await removeStandbys(memberOf(request), volume, standbys, asked);
+    if (isOnlyStandby && gone.hosts.length === 0) throw new ApiError('UNREACHABLE', gone.notes.join());
     const goingBack = beforeChange(request, volume.name);
     let kept = {};
     // The copy in use goes last. Otherwise a failure in between would leave tasks with an older one.
@@ -62,8 +69,13 @@ export const volumes = {
     const devices = asked.flatMap((one) =>
       'answer' in one ? one.answer.flatMap(({ device }) => device ?? []) : [],
     );
-    const notes = [...goingBack(), ...[...new Set(devices)].map((device) => `the files in ${device} stay`)];
-    return { ...kept, data: { removed: volume.name, hosts: copies.map(({ host }) => host), notes } };
+    const notes = [
+      ...goingBack(),
+      ...gone.notes,
+      ...[...new Set(devices)].map((device) => `the files in ${device} stay`),
+    ];
+    const emptied = new Set([...copies.map(({ host }) => host), ...gone.hosts]);
+    return { ...kept, data: { removed: volume.name, hosts: [...emptied], notes } };
   },
   'POST /volumes/:volume/use': async (request) => {
     const { host: name, isShared } = readBody(useBody, request.body);
@@ -137,14 +149,18 @@ const look = (
     there: (stream, peer) => remoteVolumes(stream, peer, names, isMeasured),
   });
 
-/** Marks the copies that their hosts have lost, and adds sizes if the client asks for them. Copies on hosts that do not answer get neither. */
+/** Marks the copies that their hosts have lost, and adds the times of standbys, and sizes if the client asks for them. Hosts that do not answer add nothing. */
 export async function asFound(request: Request, listed: VolumeInfo[]): Promise<VolumeInfo[]> {
   const hosts = new Set(listed.flatMap(({ copies }) => copies.map(({ hostId }) => hostId)));
   const names = listed.map(({ name }) => name);
-  const asked = await look(memberOf(request), [...hosts], names, request.query.get('sizes') === 'true');
+  const [member, isMeasured] = [memberOf(request), request.query.get('sizes') === 'true'];
+  const looking = look(member, [...hosts], names, isMeasured);
+  // Measuring may take minutes, and standbys get new copies meanwhile.
+  if (isMeasured) await looking;
+  const [asked, times] = await Promise.all([looking, askStandbys(member)]);
   const answers = new Map(asked.flatMap((one) => ('answer' in one ? [[one.host, one.answer] as const] : [])));
   return listed.map((volume) => ({
-    ...volume,
+    ...withTimes(volume, times),
     copies: volume.copies.map((copy) => {
       const answer = answers.get(copy.hostId);
       const found = answer?.find(({ name }) => name === volume.name);

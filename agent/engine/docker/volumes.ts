@@ -83,12 +83,13 @@ export async function volumeFolder(
   name: string,
   { mesh, host }: Owner,
   ms: number,
+  given: Record<string, string> = {},
 ): Promise<string> {
   if (isFolder(name)) {
     ensureFolder(name, true);
     return name;
   }
-  const labels = { [MESH_LABEL]: mesh() ?? undefined, [HOST_LABEL]: host };
+  const labels = { ...given, [MESH_LABEL]: mesh() ?? undefined, [HOST_LABEL]: host };
   const found = (await inspect(connection, name, ms)) ?? (await create(connection, { name, labels }, ms));
   if (found.Driver !== 'local' || Object.keys(found.Options ?? {}).length > 0)
     throw new CallFailed(`volume ${name} has a driver or options of its own: copy its files where they are`);

@@ -1,7 +1,13 @@
 /** Translates mounts into Docker's form. */
 
-import { SAME_HOST_LABEL, SELINUX_LABEL, SHARED_LABEL } from '../../../protocol/contract/labels.ts';
+import {
+  SAME_HOST_LABEL,
+  SELINUX_LABEL,
+  SHARED_LABEL,
+  STANDBY_LABEL,
+} from '../../../protocol/contract/labels.ts';
 import { isSocketPath } from '../../../protocol/contract/socket.ts';
+import { standbyLabel } from '../../../protocol/contract/standby.ts';
 import type { MountDraft, ProjectDraft, ServiceDraft, VolumeDraft } from '../draft.ts';
 import { isMade } from '../resolve/volumes.ts';
 
@@ -39,6 +45,21 @@ export const externalVolumes = (
 ): string[] => {
   const external = volumes.filter(({ type, source }) => type === 'volume' && declared?.get(source)?.external);
   return [...new Set(external.map(({ source }) => volumeName(stack, source, declared)))].sort();
+};
+
+/** The label that lists the service's volumes with standby copies, if there are any. */
+export const copiesLabel = (
+  stack: string,
+  { volumes = [] }: ServiceDraft,
+  declared: ProjectDraft['volumes'],
+): [string, string][] => {
+  const entries = volumes.flatMap(({ type, source }) => {
+    const standby = type === 'volume' ? declared?.get(source)?.standby : undefined;
+    return standby?.copies
+      ? [[volumeName(stack, source, declared), { ...standby, copies: standby.copies }] as const]
+      : [];
+  });
+  return entries.length > 0 ? [[STANDBY_LABEL, standbyLabel(Object.fromEntries(entries))]] : [];
 };
 
 const SOCKET = '/var/run/docker.sock';

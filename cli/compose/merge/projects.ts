@@ -154,7 +154,11 @@ export const mergeProjects = (base: ProjectDraft, over: ProjectDraft): ProjectDr
     ...earlier,
     ...later,
   })),
-  volumes: mergeInto(base.volumes ?? new Map(), over.volumes, (earlier, later) => ({ ...earlier, ...later })),
+  volumes: mergeInto(base.volumes ?? new Map(), over.volumes, (earlier, later) => ({
+    ...earlier,
+    ...later,
+    ...(later.standby && { standby: { ...earlier.standby, ...later.standby } }),
+  })),
   configs: mergeInto(base.configs ?? new Map(), over.configs, (_, later) => later),
   secrets: mergeInto(base.secrets ?? new Map(), over.secrets, (_, later) => later),
   backup: over.backup ?? base.backup,

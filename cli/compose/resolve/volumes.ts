@@ -1,8 +1,9 @@
 /** Resolves what the file says about how its volumes are made: drivers, their options and labels. */
 import { resolve } from 'node:path';
 import { isOnServer } from '../../../protocol/contract/folder.ts';
+import { standbyFault } from '../../../protocol/contract/standby.ts';
 import type { MountDraft, ProjectDraft, VolumeDraft } from '../draft.ts';
-import { note, type Report } from '../report.ts';
+import { note, problem, type Report } from '../report.ts';
 
 const wordsOf = ({ options }: VolumeDraft): string[] => (options?.get('o') ?? '').split(',').filter(Boolean);
 
@@ -17,6 +18,7 @@ export const resolveVolumes = (project: ProjectDraft, report: Report): void => {
   for (const [name, volume] of project.volumes ?? []) {
     const mounts = all.filter(({ type, source }) => type === 'volume' && source === name);
     const [first] = mounts;
+    checkStandby(name, volume, report);
     if (!first || !isMade(volume)) continue;
     if (mounts.length === 1 && isLocal(volume) && volume.options?.get('type') === 'tmpfs')
       keepInMemory(first, volume);
@@ -31,6 +33,18 @@ export const resolveVolumes = (project: ProjectDraft, report: Report): void => {
   const message = `tasks with ${names} stay with the host that uses them first`;
   note(report, first[1].at, 'volumes', message);
 };
+
+function checkStandby(name: string, { standby, options }: VolumeDraft, report: Report): void {
+  if (!standby || standby.copies === 0) return;
+  const { at, copies } = standby;
+  const fault =
+    copies === undefined
+      ? 'every, failover, after and max_age concern standby copies: add copies: 1'
+      : options?.get('type') === 'tmpfs'
+        ? 'a tmpfs volume ends with its task: remove copies'
+        : standbyFault({ ...standby, copies });
+  if (fault !== null) problem(report, at, `volumes.${name}.x-shoal`, fault);
+}
 
 /** Turns the mount into a tmpfs mount. Its content ends with the task, so the task need not stay on one host. */
 const keepInMemory = (mount: MountDraft, volume: VolumeDraft): void => {

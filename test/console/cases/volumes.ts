@@ -52,6 +52,13 @@ export function cases(bed: () => Bed): void {
     expect(await seriousFindings(page)).toEqual([]);
   });
 
+  it('shows the age of a standby copy', async () => {
+    await bed().deploy('store', COMPOSE.replace('rows: {}', 'rows: { x-shoal: { copies: 1 } }'), '--detach');
+    const page = await bed().open('#/volumes?name=store_rows');
+    await page.getByRole('cell', { name: /^standby, \d+ s old$/ }).waitFor();
+    expect(await seriousFindings(page)).toEqual([]);
+  });
+
   it('lists a domain with its fault and a secret without its value, and keeps markup as text', async () => {
     const page = await bed().open('#/names');
     await page.getByRole('row', { name: /store\.test.*store_site.*no task/ }).waitFor();

@@ -61,6 +61,13 @@ export const labels = (): Blocks => [
       '`true`: all replicas use this one volume, and so run on its host. By default each replica has its own.',
     shared:
       '`true`: tasks on several hosts may write this volume at once. For volumes on a file server (NFS, CIFS) or of a plugin.',
+    copies: 'How many other hosts keep a [standby copy](../guides/standby-copies.md) of this volume: 0 to 3.',
+    every: 'The time between two standby copies. Default: `1m`.',
+    failover:
+      '`auto`: a standby [takes over by itself](../guides/standby-copies.md#automatic-failover) when the host of the volume has failed. Default: `manual`.',
+    after: 'For `failover: auto`: how long that host must have been failed. Default: `2m`.',
+    max_age:
+      'For `failover: auto`: an older standby does not take over. Default: `5m`, or three times `every` if that is more.',
   }),
   '## Labels of services',
   rows('label', 'meaning', under('Set by users on services')),

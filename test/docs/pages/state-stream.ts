@@ -21,6 +21,7 @@ const TROUBLES: Record<TroubleKind, string> = {
     'A service runs too few tasks. A task that starts without a failure has 60 s for each step before it counts.',
   crashing: 'A service is in a crash loop on a host, or its restart policy has given up.',
   'waits-for-data': 'The host with the volume of a task is away or drained, or the volume is lost.',
+  'standby-late': 'A volume has too few standby copies that are younger than three intervals.',
   'job-failed': 'A job, or a service that is never restarted, has ended with an error.',
   'service-fault': 'An older service has the name or the published port of this one.',
   'update-stopped': 'An update has paused, or its new task fails or finds no host.',

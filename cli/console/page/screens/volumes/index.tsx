@@ -2,7 +2,12 @@
 import { useState } from 'preact/hooks';
 import { bytes } from '../../../../../protocol/contract/bytes.ts';
 import { isFolder } from '../../../../../protocol/contract/folder.ts';
-import { copyText, type VolumeCopy, type VolumeInfo } from '../../../../../protocol/contract/volume-info.ts';
+import {
+  copyText,
+  type StandbyLine,
+  type VolumeCopy,
+  type VolumeInfo,
+} from '../../../../../protocol/contract/volume-info.ts';
 import { mesh } from '../../connection/index.ts';
 import {
   Age,
@@ -23,11 +28,13 @@ import { OnlyNamed, ServiceLinks } from '../../parts/named.tsx';
 import { Backups } from './backups.tsx';
 import { MoveDialog, MoveNotices } from './move.tsx';
 import { moves } from './moves.ts';
+import { StandbyState, useStandbys } from './standby.tsx';
 
 /** A volume without a copy has one row too. */
 interface Row {
   volume: VolumeInfo;
   copy?: VolumeCopy;
+  standby?: StandbyLine;
   isFirst: boolean;
 }
 
@@ -44,7 +51,8 @@ function rowsOf(volume: VolumeInfo, measured: VolumeInfo | undefined): Row[] {
     });
 }
 
-function CopyState({ volume, copy }: Row) {
+function CopyState({ volume, copy, standby }: Row) {
+  if (standby) return <StandbyState volume={volume} line={standby} />;
   if (volume.lostOn !== undefined) return <State tone="bad">lost: waits for a restore</State>;
   if (!copy) return <State tone="idle">not created yet</State>;
   if (copy.isUsed && moves.value[volume.name]?.outcome === null) return <State tone="busy">moving</State>;
@@ -72,8 +80,8 @@ const columnsOf = (hasSizes: boolean, move: (volume: string) => void): Column<Ro
   },
   {
     title: 'Host',
-    cell: ({ volume, copy }) => {
-      const host = copy?.host ?? volume.host;
+    cell: ({ volume, copy, standby }) => {
+      const host = standby ? standby.copy?.host : (copy?.host ?? volume.host);
       return host && <a href={links.host(host)}>{host}</a>;
     },
   },
@@ -89,8 +97,8 @@ const columnsOf = (hasSizes: boolean, move: (volume: string) => void): Column<Ro
         {
           title: 'Size',
           isNumber: true,
-          cell: ({ copy }: Row) =>
-            copy?.bytes == null ? <span class="muted">unknown</span> : bytes(copy.bytes),
+          cell: ({ copy, standby }: Row) =>
+            copy?.bytes == null ? !standby && <span class="muted">unknown</span> : bytes(copy.bytes),
         },
       ]
     : []),
@@ -121,6 +129,7 @@ export function VolumesScreen({ query }: ScreenProps) {
   const all = mesh.value?.volumes ?? [];
   const volumes = all.filter((volume) => name === null || volume.name === name);
   const measured = new Map(sizes.data?.map((volume) => [volume.name, volume]));
+  const standbysOf = useStandbys(volumes);
   const toMove = all.find((volume) => volume.name === moved);
   const measure = (
     <Button disabled={sizes.isLoading} onClick={() => setMeasuredAt(Date.now())}>
@@ -150,8 +159,13 @@ export function VolumesScreen({ query }: ScreenProps) {
       >
         <Table
           label="Copies of volumes"
-          rows={volumes.flatMap((volume) => rowsOf(volume, measured.get(volume.name)))}
-          keyOf={({ volume, copy }) => `${volume.name}/${copy?.hostId}`}
+          rows={volumes.flatMap((volume): Row[] => [
+            ...rowsOf(volume, measured.get(volume.name)),
+            ...standbysOf(volume).map((standby) => ({ volume, standby, isFirst: false })),
+          ])}
+          keyOf={({ volume, copy, standby }) =>
+            `${volume.name}/${standby ? `standby/${standby.copy?.hostId}` : copy?.hostId}`
+          }
           columns={columnsOf(sizes.data !== undefined, setMoved)}
           empty={
             <Empty title={name === null ? 'No service has a volume yet' : 'No volume has this name'}>

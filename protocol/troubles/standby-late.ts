@@ -1,0 +1,26 @@
+/** A volume has too few recent standby copies, so the loss of its host would cost more writes than its settings say. */
+import type { ServiceReport } from '../queries/services.ts';
+import { standbyOf } from '../standby/info.ts';
+import { askedVolumes } from '../standby/sets.ts';
+import { type Check, shoal } from './finding.ts';
+
+export const standbyLate: Check<ServiceReport> = (state, { service }) => {
+  for (const volume of askedVolumes(state, service)) {
+    const info = standbyOf(state, volume);
+    if (!info?.isLate) continue;
+    const hasCopy = info.copies.some(({ stage }) => stage !== 'first');
+    return {
+      kind: 'standby-late',
+      severity: 'warning',
+      text: hasCopy ? `the standby of ${volume} is late` : `${volume} has no standby copy`,
+      cause:
+        info.why ??
+        (hasCopy
+          ? 'a copy takes longer than three intervals: raise `every`'
+          : 'the first copy is still under way'),
+      done: hasCopy ? 'shoal keeps the last whole copy, and goes on trying' : 'shoal goes on trying',
+      command: shoal('volume', 'ls'),
+    };
+  }
+  return null;
+};

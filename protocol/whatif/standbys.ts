@@ -1,0 +1,42 @@
+/** Tells what the standby copy of a task's data would do in a trial. */
+import { timeWord } from '../contract/auto-update.ts';
+import type { HostId } from '../identity.ts';
+import { members } from '../membership/level.ts';
+import { hostName, hostWord, liveHosts } from '../membership/view.ts';
+import { isOperator } from '../objects/readers.ts';
+import { whyNoRoom } from '../placement/volume-users.ts';
+import type { Slot } from '../slot.ts';
+import { setOf } from '../standby/sets.ts';
+import type { State } from '../state.ts';
+import type { Millis } from '../time.ts';
+import { spanText } from '../trust/certificate.ts';
+import { homeOf } from '../volumes/home.ts';
+import { bestStandby, isLostHost, volumeToTakeOver } from '../volumes/standbys.ts';
+
+/** The times of the whole standbys, by host and volume, as their hosts have just told them. */
+export type StandbyTimes = ReadonlyMap<HostId, ReadonlyMap<string, Millis>>;
+
+const ageText = (ms: Millis): string => (ms < 300_000 ? `${Math.ceil(ms / 1_000)} s` : spanText(ms));
+
+/** Null if no live host would have a standby, or if the host with the data is only drained. */
+export function standbyText(trial: State, slot: Slot, times: StandbyTimes): string | null {
+  const volume = volumeToTakeOver(trial, slot);
+  if (volume === undefined) return null;
+  const [home, best] = [homeOf(trial, volume), bestStandby(trial, volume)];
+  if (home === null || !best || !isLostHost(trial, home)) return null;
+  const takenAt = times.get(best.host)?.get(volume);
+  if (times.has(best.host) && takenAt === undefined) return null;
+  const ageMs = takenAt === undefined ? best.lostMs : Math.max(0, trial.wall - takenAt);
+  const copy = `its standby on ${hostName(trial, best.host)} is ${takenAt === undefined ? 'at most ' : ''}${ageText(ageMs)} old`;
+  const { users, settings } = setOf(trial, volume);
+  const noRoom = whyNoRoom(trial, best.host, users);
+  if (noRoom !== null) return `${copy}, but could not take over: ${noRoom}`;
+  const isAuto =
+    settings?.isAuto &&
+    ageMs <= settings.maxAgeMs &&
+    isOperator(trial, best.host) &&
+    2 * liveHosts(trial).length > members(trial).length;
+  return isAuto
+    ? `${copy}, and would take over after ${timeWord(settings.afterMs)}`
+    : `${copy}, and \`shoal volume use ${volume} ${hostWord(trial, best.host)}\` would take over`;
+}

@@ -1,0 +1,53 @@
+// Either host of a standby copy loses its power at a random moment, again and again. h1 has xfs, so the two kinds of pause take turns.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { Bed } from '../../hosts/bed.ts';
+import { tell } from '../../hosts/mesh.ts';
+import * as scene from '../../hosts/scenario.ts';
+import { available } from '../../hosts/setup.ts';
+import { type Load, postgresOn, type Row } from './postgres.ts';
+import { rowsUpTo, standbyFile, takeOver, untilRandomMoment, untilSetAside } from './standby.ts';
+
+const KILLS = Number(process.env['SHOAL_TEST_KILLS'] ?? 4);
+/** Four rounds meet each victim on each file system. */
+const ROUNDS = Array.from({ length: KILLS }, (_, at) => ({
+  round: at + 1,
+  victim: at % 4 < 2 ? 'owner' : 'standby',
+}));
+
+describe.skipIf(!available().ok)('a standby of PostgreSQL under pgbench', () => {
+  let bed: Bed;
+  let load: Load;
+  let owner: number;
+  /** the rows that earlier takeovers have kept */
+  const kept: Row[] = [];
+
+  beforeAll(async () => {
+    bed = await scene.mesh('long-kills', 2, { apps: ['postgres'], xfs: [1] });
+    owner = await postgresOn(bed).deploy(standbyFile());
+    load = postgresOn(bed).load();
+  });
+
+  afterAll(async () => {
+    await load?.stop();
+    await bed?.down();
+  });
+
+  it.each(ROUNDS)('recovers after kill $round, of the host of the $victim', async ({ victim }) => {
+    const pg = postgresOn(bed);
+    const keeper = await untilRandomMoment(bed, owner, load);
+    if (victim === 'standby') await bed.kill(keeper);
+    // The owner goes in any case. Otherwise its next pass would repair a damaged standby.
+    await bed.kill(owner);
+    const rows = load.rows.splice(0);
+    if (victim === 'standby') await bed.raise(keeper);
+    const { takenAtMs } = await takeOver(bed, keeper);
+    kept.push(...rowsUpTo(rows, takenAtMs));
+    expect(await pg.place()).toBe(keeper);
+    await Promise.all([pg.check(kept), bed.raise(owner)]);
+
+    const aside = await untilSetAside(bed, owner);
+    expect(await pg.place()).toBe(keeper);
+    await tell(bed.host(owner), 'volume', 'rm', aside);
+    owner = keeper;
+  });
+});

@@ -1,0 +1,39 @@
+/** The settings of standby copies become one label, and a wrong one is a mistake. */
+import { expect, it } from 'vitest';
+import { load, mistakes } from './load-text.ts';
+
+const file = (settings: string, more = ''): string =>
+  `services:\n  db:\n    image: busybox\n    volumes: ["data:/data", "plain:/plain"]\nvolumes:\n  plain:\n  data: {${more}x-shoal: {${settings}}}\n`;
+
+it.each([
+  [file('copies: 1'), 'st_data:copies=1'],
+  [file('copies: 2, every: 1m30s, failover: manual', 'name: rows, '), 'rows:copies=2,every=90s'],
+  [
+    file('copies: 1, failover: auto, after: 30s, max_age: 1h'),
+    'st_data:copies=1,failover=auto,after=30s,max_age=1h',
+  ],
+  [file('copies: 0, every: 1m'), undefined],
+])('file %# has its label, and the same containers', (text, label) => {
+  const [service] = load(text).services;
+  expect(service?.Labels?.['shoal.copies']).toBe(label);
+  if (!text.includes('name:'))
+    expect(service?.TaskTemplate).toEqual(load(file('')).services[0]?.TaskTemplate);
+});
+
+it('lets a second file change one setting', () => {
+  const { services } = load([file('copies: 1, every: 1m'), 'volumes: {data: {x-shoal: {every: 5s}}}']);
+  expect(services[0]?.Labels?.['shoal.copies']).toBe('st_data:copies=1,every=5s');
+});
+
+it.each([
+  [file('copies: 4'), /volumes.data.x-shoal: copies must be a whole number from 1 to 3/],
+  [file('copies: yes'), /x-shoal.copies: expected a whole number/],
+  [file('every: 1m'), /add copies: 1/],
+  [file('copies: 1, every: 60'), /x-shoal.every: expected a time with its unit/],
+  [file('copies: 1, every: 10m, max_age: 5m'), /max_age must be longer than every/],
+  [file('copies: 1, failover: true'), /x-shoal.failover: expected one of manual, auto/],
+  [file('copy: 1'), /unknown key/],
+  [file('copies: 1', 'driver_opts: {type: tmpfs, device: tmpfs}, '), /a tmpfs volume ends with its task/],
+])('file %# is a mistake', (text, message) => {
+  expect(mistakes(text)).toEqual([expect.stringMatching(message)]);
+});

@@ -1,0 +1,68 @@
+/** Operators learn the age of a standby from `whatif` and the list of volumes, and a late one is a trouble. */
+import { expect, it } from 'vitest';
+import type { GivenStandby } from '../../../protocol/contract/standby.ts';
+import { standbyLines } from '../../../protocol/contract/volume-info.ts';
+import { volumeInfo } from '../../../protocol/queries/volumes.ts';
+import { listTroubles } from '../../../protocol/troubles/index.ts';
+import { whatIf } from '../../../protocol/whatif/answer.ts';
+import type { StandbyTimes } from '../../../protocol/whatif/standbys.ts';
+import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
+import { deploy, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
+import { withStandbys } from '../../../sim/workload/standbys.ts';
+import { readyMesh } from '../mesh/scenario.ts';
+
+function story(hosts: number, given: Partial<GivenStandby> = {}) {
+  const mesh = readyMesh(hosts);
+  deploy(mesh, mesh.hosts[0]!, withStandbys('db', ['data'], { copies: 1, everyMs: 2_000, ...given }));
+  runFor(mesh, 10_000);
+  const owner = mesh.hosts.find(({ engine }) => engine.volumes.has('data'))!;
+  return { mesh, owner, keeper: mesh.hosts.find(({ engine }) => engine.standbys.has('data'))! };
+}
+
+const troubles = (host: Host) => listTroubles(stateOf(host)).filter(({ kind }) => kind === 'standby-late');
+const lines = (host: Host): string[] =>
+  standbyLines(volumeInfo(stateOf(host), 'data'), () => 'N').map(({ text }) => text);
+
+function whyOf(host: Host, lose: Host[], times?: StandbyTimes): string | null | undefined {
+  const steps = whatIf(stateOf(host), [{ lose: lose.map(({ id }) => id), drain: [] }], new Map(), times);
+  for (;;) {
+    const step = steps.next();
+    if (step.done) return step.value.cases[0]?.tasks[0]?.why;
+  }
+}
+
+it('is a trouble while the host of the standby is away', () => {
+  const { mesh, owner, keeper } = story(2);
+  expect([troubles(owner), lines(owner)]).toEqual([[], ['standby']]);
+  cutPower(keeper);
+  runUntilTrue(mesh, 30_000, () => troubles(owner).length > 0);
+  expect(troubles(owner)).toMatchObject([
+    { text: 'the standby of data is late', cause: expect.stringContaining(keeper.name) },
+  ]);
+  expect(lines(owner)).toEqual([expect.stringMatching(/^standby, .*late, host failed$/)]);
+  boot(keeper);
+  runUntilTrue(mesh, 30_000, () => troubles(owner).length === 0);
+});
+
+it('is a trouble if no host can keep a standby', () => {
+  const { mesh, owner } = story(1);
+  runFor(mesh, 10_000);
+  expect(troubles(owner)).toMatchObject([
+    { text: 'data has no standby copy', cause: expect.stringContaining('add a host') },
+  ]);
+  expect(lines(owner)).toEqual(['a standby has no host']);
+});
+
+it('tells how a standby would take over, and promises none that is lost too', () => {
+  const { owner, keeper, mesh } = story(3, { isAuto: true });
+  const other = mesh.hosts.find((host) => host !== owner && host !== keeper)!;
+  const times = new Map([[keeper.id, new Map([['data', stateOf(owner).wall - 40_000]])]]);
+  const waits = `its data is on ${owner.name}`;
+  const copy = `${waits}; its standby on ${keeper.name} is`;
+  expect(whyOf(owner, [owner], times)).toBe(`${copy} 40 s old, and would take over after 2m`);
+  expect(whyOf(owner, [owner, other])).toBe(
+    `${copy} at most 15 s old, and \`shoal volume use data ${keeper.name}\` would take over`,
+  );
+  expect(whyOf(owner, [owner, keeper], times)).toBe(waits);
+  expect(whyOf(owner, [owner], new Map([[keeper.id, new Map()]]))).toBe(waits);
+});
