@@ -96,10 +96,11 @@ export function whyTooFew(
   if (keepers.length >= copies) return null;
   const reasons = othersThan(state, owner)
     .filter((host) => !keepers.includes(host))
-    .slice(0, MOST_REASONS)
-    .map(
-      (host) => `${hostName(state, host)}: ${whyUnfit(state, set, host) ?? whyNotNow(state, host, false)}`,
-    );
+    .flatMap((host) => {
+      const why = whyUnfit(state, set, host) ?? whyNotNow(state, host, false);
+      return why === null ? [] : `${hostName(state, host)}: ${why}`;
+    })
+    .slice(0, MOST_REASONS);
   const what =
     keepers.length === 0
       ? 'no host can keep a standby'

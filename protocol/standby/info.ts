@@ -5,7 +5,7 @@ import { hostName, hostState, liveHosts } from '../membership/view.ts';
 import type { StandbyPlan } from '../records/standby.ts';
 import type { State } from '../state.ts';
 import { isOut } from '../volumes/advice.ts';
-import { isLostHost, type KnownStandby, planOf, standbysOf } from '../volumes/standbys.ts';
+import { isLostHost, type KnownStandby, planOf, standbyRow, standbysOf } from '../volumes/standbys.ts';
 import { knowsStandbys, whyTooFew } from './choose.ts';
 import { ageOf } from './keeper.ts';
 import { allAskedVolumes, lateMs, setOf, setsOf, sourceOf, type VolumeSet } from './sets.ts';
@@ -47,7 +47,11 @@ export function standbyOf(state: State, volume: string): StandbyInfo | null {
     ? Math.abs(state.wall - plan.since) >= lateMs(plan.everyMs)
     : !knowsStandbys(state, owner);
   const isLate = isDue && copies.filter(({ stage }) => stage === 'current').length < settings.copies;
-  return { ...about, isLate, why: whyBehind(state, set, owner, plan) };
+  const unready = isLate
+    ? keepers.find((host) => typeof standbyRow(state, volume, host)?.accepts !== 'number')
+    : undefined;
+  const ofKeeper = unready && `${hostName(state, unready)} takes no copies: the log of its agent says why`;
+  return { ...about, isLate, why: whyBehind(state, set, owner, plan) ?? ofKeeper ?? null };
 }
 
 function copyInfo(

@@ -34,7 +34,9 @@ export function reviewStandbys(state: State, carryOut: CarryOut): void {
 /** Begins one job, since each may rename volumes. */
 function beginNext(state: State, volumes: readonly string[]): void {
   for (const volume of volumes) {
-    const job = mayTry(state, volume) ? jobFor(state, volume) : null;
+    if (!mayTry(state, volume)) continue;
+    const job = jobFor(state, volume);
     if (job) return beginJob(state, job);
+    state.standbys.failures.delete(volume);
   }
 }

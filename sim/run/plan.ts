@@ -76,6 +76,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const revocations = createRandom(hash32(`revocations of ${seed}`));
   const jobs = createRandom(hash32(`jobs of ${seed}`));
   const targets = createRandom(hash32(`targets of ${seed}`));
+  const standbys = createRandom(hash32(`standbys of ${seed}`));
   const ways = createRandom(hash32(`ways of ${seed}`));
   const versions = createRandom(hash32(`versions of ${seed}`));
   const older = nextBelow(versions, 4) === 0 ? someOf(versions, names, 0.5) : [];
@@ -104,6 +105,8 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
       ...(nextBelow(revocations, 5) === 0 ? [REVOKE] : []),
       ...(nextBelow(targets, 4) === 0 ? [NOTIFY] : []),
       ...(older.length === 0 && nextBelow(jobs, 4) === 0 ? JOBS : []),
+      // Each of these comes twice, since a takeover needs several of them in a row.
+      ...(older.length === 0 && hosts > 1 && nextBelow(standbys, 4) === 0 ? [...STANDBYS, ...STANDBYS] : []),
     ],
     rest: (rest.length < hosts ? rest : rest.slice(1)).map((name) => `${name} ${pick(ways, BROKEN)}`),
     isFlat: false,
