@@ -6,7 +6,7 @@ import { isGlobal, type Service } from '../services/read.ts';
 import type { Slot } from '../slot.ts';
 import type { State } from '../state.ts';
 import type { Millis } from '../time.ts';
-import { copiesOf, holdersOf, isSuperseded, lastTakeover, ownCopy } from './home.ts';
+import { copiesOf, holdersOf, homeOf, isSuperseded, lastTakeover, ownCopy } from './home.ts';
 import { latestHome, TAKEOVER } from './home-row.ts';
 import { volumesOf } from './of-slot.ts';
 
@@ -14,8 +14,11 @@ import { volumesOf } from './of-slot.ts';
 export function writeTakeover(state: State, volume: string, host: HostId): void {
   const { forgotten = [], isShared = null } = latestHome(state.table, volume) ?? {};
   const holders = holdersOf(state, volume);
+  const owner = homeOf(state, volume);
+  // The owner's copy stands last, where `formerOwner` finds it.
   const given = copiesOf(state, volume)
     .filter(({ row }) => holders.includes(row.group))
+    .sort((a, b) => Number(a.row.group === owner) - Number(b.row.group === owner))
     .map(({ row, body }): [HostId, Millis] => [row.group, body.since]);
   const stamp: [HostId, number] = [TAKEOVER, Math.max(state.meta.hlc, lastTakeover(state, volume) + 1)];
   writeAt(state, 'volume', volumeId(volume), 'home', {
@@ -30,6 +33,13 @@ export function mustInstall(state: State, volume: string): boolean {
   if (!home?.isStandby || home.host !== state.self) return false;
   const isInstalled = ownCopy(state, volume)?.takeover === lastTakeover(state, volume);
   return !isInstalled && !holdersOf(state, volume).includes(state.self);
+}
+
+/** Returns the host whose data the last takeover has given up, as long as that data is in its place. */
+export function formerOwner(state: State, volume: string): HostId | undefined {
+  const { forgotten = [] } = latestHome(state.table, volume) ?? {};
+  const [host] = forgotten[forgotten.findLastIndex(([one]) => one === TAKEOVER) - 1] ?? [];
+  return host !== undefined && isSuperseded(state, volume, host) ? host : undefined;
 }
 
 /** True if the task would write data on this host that a takeover has given up. */

@@ -2,6 +2,7 @@
 
 import type { HeldCopy, StandbyJob, StandbySend } from '../../protocol/contract/standby.ts';
 import type { Outcome } from '../../protocol/duties/duty.ts';
+import type { HostId } from '../../protocol/identity.ts';
 import { whyNotAccepted } from '../../protocol/standby/keeper.ts';
 import { homeOf } from '../../protocol/volumes/home.ts';
 import { writtenBy } from '../../protocol/volumes/written.ts';
@@ -110,24 +111,22 @@ function follow(mesh: Mesh, from: Host, sends: StandbySend[]): void {
   if (!agent) return;
   followed.set(agent, sends);
   const isWanted = (): boolean => from.agent === agent && followed.get(agent) === sends;
-  const round = (send: StandbySend): void => {
-    if (!isWanted()) return;
-    const taken = freeze(from, send);
-    after(mesh.world, PASS_MS, () => {
+  for (const send of sends) {
+    const errors = new Map<HostId, string | null>();
+    const round = (id: HostId): void => {
       if (!isWanted()) return;
-      const errors = send.to.flatMap((id) => {
-        const to = mesh.hosts.find((host) => host.id === id);
-        if (typeof taken === 'string') return taken;
-        return to && canCopy(mesh, from, to) ? (commit(mesh, from, to, taken) ?? []) : 'no answer';
+      const taken = freeze(from, send);
+      after(mesh.world, PASS_MS, () => {
+        if (!isWanted()) return;
+        errors.set(id, typeof taken === 'string' ? taken : commit(mesh, from, id, taken));
+        const error = [...errors.values()].find((one) => one !== null) ?? null;
+        agent.loop.command({ command: 'standbySent', volumes: send.volumes, error }, () => undefined);
       });
-      agent.loop.command(
-        { command: 'standbySent', volumes: send.volumes, error: errors[0] ?? null },
-        () => undefined,
-      );
-    });
-    after(mesh.world, send.everyMs, () => round(send));
-  };
-  sends.forEach(round);
+      after(mesh.world, send.everyMs, () => round(id));
+    };
+    // Each keeper has passes of its own, so their standbys differ.
+    for (const [at, id] of send.to.entries()) after(mesh.world, at * PASS_MS, () => round(id));
+  }
 }
 
 type Taken = { copy: HeldCopy; writes: Writes }[];
@@ -146,8 +145,10 @@ function freeze(from: Host, { volumes, line }: StandbySend): Taken | string {
   return taken;
 }
 
-/** Returns why the keeper refuses the pass, or null. */
-function commit(mesh: Mesh, from: Host, to: Host, taken: Taken): string | null {
+/** Returns why the pass fails, or null. */
+function commit(mesh: Mesh, from: Host, id: HostId, taken: Taken): string | null {
+  const to = mesh.hosts.find((host) => host.id === id);
+  if (!to || !canCopy(mesh, from, to)) return 'no answer';
   const { engine, agent } = to;
   const volumes = taken.map(({ copy }) => copy.volume);
   const why = agent?.loop.read((state) => whyNotAccepted(state, from.id, volumes, taken[0]?.copy.line ?? 0));

@@ -1,15 +1,24 @@
 import { shorten } from '../../contract/shorten.ts';
-import { MAX_WHY } from '../../records/standby.ts';
+import { hostWord } from '../../membership/view.ts';
 import { volumesOf } from '../../volumes/of-slot.ts';
-import { mustInstall } from '../../volumes/takeover.ts';
+import { formerOwner, mustInstall } from '../../volumes/takeover.ts';
 import { type Gate, waitFor } from './gate.ts';
+
+const MAX_ERROR = 200;
 
 /** Waits after a takeover until the standby is in the volume's place (rule F4). */
 export const standby: Gate = (state, { service, work }) => {
-  const volume = volumesOf(state, service, work.slot).find(({ name }) => mustInstall(state, name))?.name;
+  const volumes = volumesOf(state, service, work.slot).map(({ name }) => name);
+  const volume = volumes.find((name) => mustInstall(state, name));
   if (volume === undefined) return 'go';
   const error = state.standbys.failures.get(volume)?.error;
   if (error === undefined) return waitFor(`the standby copy of ${volume} to be installed`);
-  const text = shorten(`the standby copy of ${volume} cannot be installed: ${error}`, MAX_WHY);
+  // The former owner does not resume by itself, but has its data until the standby is installed.
+  const commands = volumes.flatMap((name) => {
+    const former = formerOwner(state, name);
+    return former ? `\`shoal volume use ${name} ${hostWord(state, former)}\`` : [];
+  });
+  const back = commands.length > 0 ? `; to go back to the former data, run ${commands.join(' and ')}` : '';
+  const text = `the standby copy of ${volume} cannot be installed: ${shorten(error, MAX_ERROR)}${back}`;
   return { wait: { kind: 'other-writer', text } };
 };

@@ -169,6 +169,23 @@ describe('a takeover by command', () => {
     expect(asideOn(owner)).toHaveLength(2);
   });
 
+  it('leaves the data of the owner in its place while the standby cannot be installed, and ps names the way back', () => {
+    const { mesh, owner, keeper, other } = story(3, MANUAL);
+    cutPower(owner);
+    runFor(mesh, 8_000);
+    keeper.engine.standbys.clear();
+    commandOk(mesh, other, takeOver(keeper));
+    boot(owner);
+    runFor(mesh, 15_000);
+    expect([runners(mesh), asideOn(owner)]).toEqual([[], []]);
+    expect(ps(other)).toContain(
+      `cannot be installed: no standby of data; to go back to the former data, run \`shoal volume use data ${owner.name}\` and`,
+    );
+    for (const volume of ['data', 'logs'])
+      commandOk(mesh, other, { command: 'useVolume', volume, host: owner.name, isThere: true });
+    runsOn(mesh, owner);
+  });
+
   it('can go to the second standby if the first one dies before it is installed', () => {
     const { mesh, owner, keepers, other } = story(4, { ...MANUAL, copies: 2 });
     cutPower(owner);
