@@ -10,6 +10,7 @@ import type { EventRing } from './loop/events.ts';
 import type { Loop } from './loop/loop.ts';
 import type { RetirableEngine } from './loop/retire.ts';
 import type { Mesh } from './mesh/mesh.ts';
+import type { PartialMoves } from './moves/partial-moves.ts';
 import type { FirewallCheck } from './network/firewall-check.ts';
 import type { Network } from './network/network.ts';
 import type { Operations } from './operations/registry.ts';
@@ -30,6 +31,7 @@ export interface Member {
   domains: Domains;
   compose: ComposeHost;
   operations: Operations;
+  partialMoves: PartialMoves;
   images: Images & Transfers;
   standby: Standby;
   identity: Identity;

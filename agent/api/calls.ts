@@ -25,7 +25,7 @@ import { replaceCompose } from '../compose/replace.ts';
 import { serveCopy } from '../copy/call.ts';
 import { serveEntry, serveProxy } from '../domains/calls.ts';
 import type { Domains } from '../domains/open.ts';
-import type { Engine, ExecSession } from '../engine/engine.ts';
+import type { Engine } from '../engine/engine.ts';
 import { serveHistory } from '../history/call.ts';
 import { serveImage } from '../images/call-image.ts';
 import { serveImages } from '../images/call-images.ts';
@@ -34,14 +34,16 @@ import type { Images } from '../images/open.ts';
 import type { EventRing } from '../loop/events.ts';
 import type { Member } from '../member.ts';
 import type { CallStream } from '../mesh/mesh.ts';
+import { AS_COUNTS, AS_JSON, serveMove } from '../moves/call-move.ts';
+import { servePartialMoves } from '../moves/call-partial.ts';
+import { moveVolume } from '../moves/move.ts';
+import { serveTakeVolumes } from '../moves/target.ts';
 import { serveOperation } from '../operations/call.ts';
 import { writeFromBackup } from '../recover/write.ts';
 import { serveRemoveStandby, serveStandby, serveStandbys } from '../standby/calls.ts';
 import type { Log } from '../system/log.ts';
 import type { Arrivals } from '../volume-data/arrivals.ts';
 import { serveVolumeData } from '../volume-data/call-data.ts';
-import { serveMoveVolume } from '../volume-data/call-move.ts';
-import type { Asker, MoveRequest } from '../volume-data/move.ts';
 
 /** The context that call handlers work with. */
 export interface CallContext extends CheckupContext {
@@ -59,8 +61,6 @@ export interface CallContext extends CheckupContext {
   restart(slot: string): Promise<Failure | null>;
   /** deletes a volume of this host; null: the volume is gone */
   removeVolume(volume: string): Promise<Failure | null>;
-  /** moves a volume of this host to another host */
-  moveVolume(request: MoveRequest, asker: Asker): Promise<ExecSession>;
   log: Log;
 }
 
@@ -83,6 +83,16 @@ function started({ member }: CallContext): Member {
   if (!found) throw new Error('its agent is still starting: try again in a few seconds');
   return found;
 }
+
+const moveCall = (format: typeof AS_JSON): Call =>
+  forAdmins('move the volumes of other hosts', (context, request, stream, caller, by) =>
+    serveMove(
+      async (wanted) => moveVolume(started(context), wanted, { by, caller: caller.name }),
+      format,
+      request,
+      stream,
+    ),
+  );
 
 export const CALLS: Record<string, Call> = {
   activity: forReaders((context, _request, stream) => serveActivity(started(context), stream)),
@@ -137,8 +147,13 @@ export const CALLS: Record<string, Call> = {
   mirror: forAdmins('copy volumes to other hosts', async (context, request, stream) =>
     (await import('../mirror/serve.ts')).serveMirrorCall(started(context), request, stream),
   ),
-  moveVolume: forAdmins('move the volumes of other hosts', ({ moveVolume }, request, stream, caller, by) =>
-    serveMoveVolume((wanted) => moveVolume(wanted, { by, caller: caller.name }), request, stream),
+  moveVolume: moveCall(AS_COUNTS),
+  moveLive: moveCall(AS_JSON),
+  takeVolumes: forAdmins('move volumes to other hosts', (context, request, stream) =>
+    serveTakeVolumes(started(context), request, stream),
+  ),
+  partialMoves: forAdmins('ask other hosts for their volumes', (context, request, stream) =>
+    servePartialMoves(started(context).partialMoves, request, stream),
   ),
   readBackup: forAdmins('restore backups on other hosts', (context, _request, stream) =>
     serveOperation((body) => writeFromBackup(started(context), body, stream.closed), stream),

@@ -54,11 +54,11 @@ interface Place {
 }
 
 /** Starts a session on another host. Throws ApiError. */
-export async function beginThere(
+export async function beginThere<Session = ExecSession>(
   member: Member,
   { hostId, host, subject, where }: Place,
-  begin: (stream: CallStream, peer: Peer) => Promise<ExecSession>,
-): Promise<ExecSession> {
+  begin: (stream: CallStream, peer: Peer) => Promise<Session>,
+): Promise<Session> {
   const over = new AbortController();
   const stream = await reach(member, hostId, over.signal).catch((error) => {
     throw new ApiError('UNREACHABLE', `${host}, ${where}, cannot be reached: ${firstLineOf(error)}`);

@@ -157,7 +157,13 @@ function compare(
     report({ note: `${name} starts on the data of ${old.name} with another image than that container has` });
 }
 
-async function prepareAt(member: Member, host: HostId, pull: Pull, report: Report): Promise<Partial<Image>> {
+/** Makes an image present on a host. Throws ApiError. */
+export async function prepareAt(
+  member: Member,
+  host: HostId,
+  pull: Pull,
+  report: Report,
+): Promise<Partial<Image>> {
   const peer = peerOf(member, host);
   const remote = async () =>
     remoteOperation<Partial<Image>>(

@@ -41,6 +41,7 @@ import { keepVisitingRemoved, standingOf } from '../mesh/gate.ts';
 import { createMesh, type Mesh } from '../mesh/mesh.ts';
 import { type Multicast, openMulticast } from '../mesh/multicast.ts';
 import { createSeeds } from '../mesh/seeds.ts';
+import { openPartialMoves } from '../moves/partial-moves.ts';
 import { targetOf } from '../network/checkup.ts';
 import { openFirewallCheck } from '../network/firewall-check.ts';
 import type { Network } from '../network/network.ts';
@@ -58,7 +59,7 @@ import type { Identity } from '../trust/keys.ts';
 import { createNodeCrypto } from '../trust/node-crypto.ts';
 import { createSealing } from '../trust/sealing.ts';
 import { withArrivals } from '../volume-data/arrivals.ts';
-import { moveVolume, noteArrival } from '../volume-data/move.ts';
+import { noteArrival } from '../volume-data/decide.ts';
 import { removeLeftSnapshots } from '../volume-data/snapshot.ts';
 import { configOf, restoredOf } from './core-start.ts';
 import { createDrivers } from './drivers.ts';
@@ -231,13 +232,22 @@ async function openNetworks({ settings, identity, log, inbox, closers }: Parts, 
 
 function memberOf(
   parts: Parts,
-  running: Omit<Member, 'address' | 'compose' | 'history' | 'operations' | 'standby' | 'work' | 'close'>,
+  running: Omit<
+    Member,
+    'address' | 'compose' | 'history' | 'operations' | 'partialMoves' | 'standby' | 'work' | 'close'
+  >,
 ): Member {
   const { settings, address, closers, log } = parts;
   const { loop, engine, dns, network, events } = running;
   const compose = openCompose(settings, log);
   const history = openHistory({ dataDir: settings.dataDir, measure: measurer(engine, loop), events, log });
   const stops = [measureLoad(engine, loop, settings), history.close, keepVisitingRemoved(running.mesh, loop)];
+  const partialMoves = openPartialMoves(
+    `${settings.dataDir}/moves.json`,
+    running.identity.host,
+    async (volume) => (await import('../mirror/copies.ts')).removeMirror(running, volume, 'move'),
+  );
+  stops.push(partialMoves.close);
   const member: Member = {
     ...running,
     address,
@@ -245,6 +255,7 @@ function memberOf(
     history,
     operations: openOperations(log),
     standby: openStandby(settings.dataDir, log),
+    partialMoves,
     work: () => {
       parts.isWorking = true;
       stops.push(runEngine(engine, loop, dns, network), address.follow(loop));
@@ -321,11 +332,6 @@ function openMesh(
     targetOf: (host, echoPort) => inbox.read?.((state) => targetOf(state, host, echoPort)) ?? null,
     restart: (slot) => restartHere(inbox.command, slot),
     removeVolume: (volume) => removeVolumeHere(sources.engine, inbox.command, volume),
-    async moveVolume(request, asker) {
-      const { read, command } = inbox;
-      if (!read || !command) throw new Error('its agent is still starting: try again in a few seconds');
-      return moveVolume({ engine: sources.engine, mesh, loop: { read, command } }, request, asker);
-    },
     log,
   };
   const limits = defaultConfig().tunables;

@@ -67,7 +67,7 @@ export async function writeVolume(
 }
 
 /** Rejects with one line if the volume's folder cannot, or must not, be replaced. */
-async function beginArrival(engine: Arrivals, volume: string, mayReplace: boolean): Promise<Arrival> {
+export async function beginArrival(engine: Arrivals, volume: string, mayReplace: boolean): Promise<Arrival> {
   const arrival = await engine.arrive(volume);
   const { folder, real } = arrival;
   try {
@@ -88,7 +88,7 @@ const unpackBy = (carrier: Carrier<VolumeCarrier>, folder: string, mayBePlain: b
     return carrier.ended;
   });
 
-async function swap(engine: Engine, volume: string, { folder, real }: Arrival, isRestore: boolean) {
+export async function swap(engine: Engine, volume: string, { folder, real }: Arrival, isRestore: boolean) {
   const freeze = await engine.freezeVolume(volume, 'stop');
   try {
     await freeze.commit();

@@ -1,12 +1,13 @@
 /** `shoal host add|upgrade|inspect|drain|pause|activate|label|remove`: commands for single hosts. */
 import { type Command, Option } from 'commander';
 import { type Context, show } from '../context.ts';
+import { bandwidthOption } from '../copy/moving.ts';
 import { UsageError } from '../failure.ts';
 import { tree } from '../output/output.ts';
 import type { AddOptions } from '../provision/add.ts';
 import type { UpgradeOptions } from '../provision/upgrade.ts';
-import { drain } from '../wait/drain.ts';
-import { parseTimeout, type WaitOptions, withWaitOptions } from '../wait/settle.ts';
+import { type DrainOptions, drain } from '../wait/drain.ts';
+import { parseTimeout, withWaitOptions } from '../wait/settle.ts';
 import { type Act, type CommandModule, collect } from './command.ts';
 import { tellResults } from './deploy.ts';
 
@@ -146,9 +147,8 @@ export const define: CommandModule['define'] = (command, act) => {
   );
   withWaitOptions(onHost(command, 'drain', 'move the tasks of a host away and give it no new ones'))
     .option('--with-data', 'first move the volumes of its tasks to other hosts')
-    .action((name: string, waitOptions: WaitOptions & { withData?: boolean }) =>
-      act((context) => drain(context, name, waitOptions)),
-    );
+    .addOption(bandwidthOption())
+    .action((name: string, options: DrainOptions) => act((context) => drain(context, name, options)));
   onHost(command, 'pause', 'let a host keep its tasks but take no new ones').action((name: string) =>
     act((context) => setAvailability(context, name, 'pause')),
   );

@@ -6,10 +6,11 @@ import { isFolder } from '../../protocol/contract/folder.ts';
 import { isSetAside } from '../../protocol/contract/standby.ts';
 import { copyText, standbyLines } from '../../protocol/contract/volume-info.ts';
 import { type Context, sayJson, show } from '../context.ts';
+import { bandwidthOption } from '../copy/moving.ts';
 import { backupVolume, moveVolume } from '../copy/volume.ts';
 import { CommandError, EXIT } from '../failure.ts';
 import { confirm } from '../output/confirm.ts';
-import { since, tree } from '../output/output.ts';
+import { since, span, tree } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';
 import { type RestoreOptions, restoreAnyVolume, withBackupOptions } from '../recover/volume.ts';
 import { withWaitOptions } from '../wait/settle.ts';
@@ -40,6 +41,12 @@ const standbyRows = (volume: VolumeInfo, isMeasured: boolean, { style }: Context
     tone === 'bad' ? { text, paint: style.bad } : text,
   ]);
 
+const partialRows = ({ name, services, partialMoves = [] }: VolumeInfo, isMeasured: boolean): Cell[][] =>
+  partialMoves.map(({ host, until }) => {
+    const state = `unfinished move, kept for ${span(Date.parse(until) - Date.now())}`;
+    return [name, host, services.join(', '), '', ...(isMeasured ? [''] : []), state];
+  });
+
 const list = async (context: Context, isMeasured: boolean): Promise<void> => {
   const query = { sizes: isMeasured };
   const envelope = await context.call('GET /volumes', {
@@ -53,7 +60,7 @@ const list = async (context: Context, isMeasured: boolean): Promise<void> => {
       : table(
           head,
           volumes.flatMap((volume) =>
-            [copyRows, standbyRows].flatMap((rows) => rows(volume, isMeasured, context)),
+            [copyRows, standbyRows, partialRows].flatMap((rows) => rows(volume, isMeasured, context)),
           ),
           context.style,
         ),
@@ -210,7 +217,10 @@ const defineSaving = (command: Command, act: Act): void => {
     );
   onVolume(command, 'move', 'move a volume to another host, with the tasks that need it')
     .requiredOption('--to <host>', 'the new host')
-    .action((volume: string, { to }: { to: string }) => act((context) => moveVolume(context, volume, to)));
+    .addOption(bandwidthOption())
+    .action((volume: string, options: { to: string; bwlimit?: number }) =>
+      act((context) => moveVolume(context, volume, options)),
+    );
 };
 
 export const define: CommandModule['define'] = (command, act) => {

@@ -6,6 +6,7 @@ import { type Context, show } from '../context.ts';
 import { UsageError } from '../failure.ts';
 import { showOperation } from '../output/operation.ts';
 import type { WaitOptions } from '../wait/settle.ts';
+import { limitOf, watchMoves } from './moving.ts';
 import { untilTasksRun } from './restored.ts';
 import { collect, joinCopy } from './there.ts';
 
@@ -52,9 +53,19 @@ export const restoreVolume = async (
 };
 
 /** Ctrl-C gives the move up. */
-export const moveVolume = async (context: Context, volume: string, to: string): Promise<void> => {
-  const lines = context.operation('POST /volumes/:volume/move', { params: { volume }, body: { to } });
-  const answer = await showOperation<VolumeInfo, Copied>(context, lines, { cancels: () => true });
+export const moveVolume = async (
+  context: Context,
+  volume: string,
+  { to, bwlimit }: { to: string; bwlimit?: number },
+): Promise<void> => {
+  const lines = context.operation('POST /volumes/:volume/move', {
+    params: { volume },
+    body: { to, ...limitOf(bwlimit) },
+  });
+  const answer = await showOperation<VolumeInfo, Copied>(context, lines, {
+    cancels: () => true,
+    ...watchMoves(context),
+  });
   show(context, answer, ({ services }) => {
     const tasks = services.length > 0 ? `, where ${services.join(', ')} starts now` : '';
     return `moved ${volume} to ${to}${tasks}`;

@@ -15,6 +15,8 @@ import { createProgress, type Progress } from './progress.ts';
 export interface Showing<Line> {
   /** true: Ctrl-C cancels the operation now. By default Ctrl-C only ends the wait. */
   cancels?(): boolean;
+  /** runs when Ctrl-C has cancelled the operation */
+  onCancel?(): void;
   /** sees each line but the last */
   onLine?(line: Line, display: WaitDisplay): void;
 }
@@ -37,7 +39,12 @@ export function showOperation<T, Own extends object = never>(
 export async function showOperation<T, Own extends object = never>(
   context: Context,
   lines: AsyncIterable<OperationLine<T> | Own>,
-  { isDetached = false, cancels, onLine }: Showing<OperationLine<T> | Own> & { isDetached?: boolean } = {},
+  {
+    isDetached = false,
+    cancels,
+    onCancel,
+    onLine,
+  }: Showing<OperationLine<T> | Own> & { isDetached?: boolean } = {},
 ): Promise<Envelope<T> | null> {
   const progress = createProgress(context.io);
   const display = createWaitDisplay(context, progress);
@@ -47,7 +54,7 @@ export async function showOperation<T, Own extends object = never>(
   const stopListening = endOnInterrupt(async () => {
     isInterrupted = true;
     progress.clear();
-    if (cancels?.()) await cancel(context, await begun.promise);
+    if (cancels?.()) await cancel(context, await begun.promise).then(onCancel);
     else if (id !== null) tellDetached(context);
   });
   try {

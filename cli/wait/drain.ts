@@ -8,19 +8,23 @@ import {
   stayingLines,
 } from '../../protocol/contract/moves.ts';
 import { type Context, sayJson, show } from '../context.ts';
+import { limitOf, watchMoves } from '../copy/moving.ts';
 import { AgentTooOld, CommandError, EXIT } from '../failure.ts';
 import { showOperation } from '../output/operation.ts';
 import { span } from '../output/output.ts';
 import { watchDrain } from './drain-watch.ts';
 import type { WaitOptions } from './settle.ts';
 
+export type DrainOptions = WaitOptions & { withData?: boolean; bwlimit?: number };
+
 /** Ctrl-C gives up the moves of data. Once the host is drained, it only ends the wait. */
 export async function drain(
   context: Context,
   host: string,
-  { withData = false, timeout, detach = false }: WaitOptions & { withData?: boolean },
+  { withData = false, timeout, detach = false, bwlimit }: DrainOptions,
 ): Promise<number> {
-  const body = { withData, timeoutMs: detach ? 0 : timeout };
+  const body = { withData, timeoutMs: detach ? 0 : timeout, ...limitOf(bwlimit) };
+  const moves = watchMoves(context);
   let drained: Envelope<HostInfo> | undefined;
   let since = 0;
   const noteDrained = (answer: Envelope<HostInfo>): void => {
@@ -34,7 +38,8 @@ export async function drain(
     const lines = context.operation('POST /hosts/:host/drain', { params: { host }, body });
     ({ data } = await showOperation<Drain, Copied | Drained>(context, lines, {
       cancels: () => withData && !drained,
-      onLine: (line) => 'drained' in line && noteDrained(line.drained),
+      onCancel: moves.onCancel,
+      onLine: (line) => ('drained' in line ? noteDrained(line.drained) : moves.onLine(line)),
     }));
   } catch (error) {
     if (error instanceof AgentTooOld && !withData) await drainByOldAgent(context, host, noteDrained);

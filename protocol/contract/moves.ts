@@ -1,6 +1,7 @@
 /** The operations that move tasks and their data away from a host. */
 
 import type { Envelope } from './api.ts';
+import { bytes } from './bytes.ts';
 import { isFolder } from './folder.ts';
 import type { HostInfo } from './hosts.ts';
 import type { OperationLine } from './operations.ts';
@@ -10,24 +11,66 @@ import type { VolumeInfo } from './volume-info.ts';
 export interface MoveRoutes {
   /**
    * Drains a host, and waits up to `timeoutMs` (default: 60 s) until it runs nothing; 0 does not wait. `withData` first moves the volumes of its tasks,
-   * and drains it only if all have moved. A cancel gives up the present move; once the host is drained, it only ends the wait.
+   * at `bytesPerSecond` at most, and drains it only if all have moved.
+   * A cancel gives up the present move; once the host is drained, it only ends the wait.
    */
   'POST /hosts/:host/drain': {
-    body: { withData?: boolean; timeoutMs?: number };
+    body: { withData?: boolean; timeoutMs?: number; bytesPerSecond?: number };
     out: OperationLine<Drain> | Copied | Drained;
   };
   /**
-   * Moves a volume, with the tasks that need it, to the host `to`; by default to the host that suits them best. After a cancel the
-   * tasks start again where they were, unless all files had arrived.
+   * Moves a volume, with the tasks that need it, to the host `to`; by default to the target of a broken move, or else to the host that suits them
+   * best. `bytesPerSecond` (at least 65,536) limits the bandwidth. After a cancel the tasks run where they were, unless all files had arrived.
    */
-  'POST /volumes/:volume/move': { body: { to?: string }; out: OperationLine<VolumeInfo> | Copied };
+  'POST /volumes/:volume/move': {
+    body: { to?: string; bytesPerSecond?: number };
+    out: OperationLine<VolumeInfo> | Copied;
+  };
 }
 
-/** The progress of a move. `bytes` also counts the volumes that move together with this one. */
+export const LEAST_BYTES_PER_SECOND = 65_536;
+/** The target of a broken move keeps what has arrived for this long. */
+export const PARTIAL_HOURS = 24;
+
+/** The progress of a move. The numbers also count the volumes that move together with this one. */
 export interface Copied {
   progress: string[];
-  copied: { volume: string; bytes: number };
+  copied: MoveProgress & { volume: string };
 }
+
+export interface MoveProgress {
+  /** sent since the move began */
+  bytes: number;
+  /** the pass: the `first` one, one for the `changes` while the tasks still run, or the last one, for which they are `stopped` */
+  stage: 'first' | 'changes' | 'stopped';
+  /** name of the target */
+  to?: string;
+  /** This pass has sent or found unchanged `doneBytes` of `totalBytes`. Older hosts give neither. */
+  doneBytes?: number;
+  totalBytes?: number;
+  bytesPerSecond?: number;
+  /** the target keeps what has arrived if the move breaks off */
+  isKept?: boolean;
+}
+
+const STAGES = { first: 'copying', changes: 'copying the changes of', stopped: 'copying the rest of' };
+
+export function copiedText(copied: Copied['copied']): string {
+  const { volume, stage, to, doneBytes = 0, totalBytes, bytesPerSecond } = copied;
+  const done = totalBytes
+    ? `${bytes(Math.min(doneBytes, totalBytes))} of ${bytes(totalBytes)}`
+    : `${bytes(copied.bytes)} sent`;
+  return `${STAGES[stage]} ${volume}${to ? ` to ${to}` : ''}: ${done}${bytesPerSecond ? `, ${bytes(bytesPerSecond)}/s` : ''}`;
+}
+
+/** Says what a move that broke off after this progress has left on its target; null if nothing. */
+export const keptText = (copied: Copied['copied'] | undefined): string | null =>
+  copied?.isKept
+    ? `${copied.to} keeps what has arrived for ${PARTIAL_HOURS} hours, so the same command goes on from there; \`shoal volume rm ${copied.volume} --host ${copied.to}\` deletes it`
+    : null;
+
+/** True if a move has failed because it filled the target's disk. The target then keeps nothing. */
+export const isNoSpace = (why: string): boolean => /no space/i.test(why);
 
 /** The host is drained from this line on. */
 export interface Drained {

@@ -53,6 +53,8 @@ export interface VolumeMoveRequest {
   volume: string;
   /** name or id of the target host; default: the host that suits the volume's tasks best */
   to?: string;
+  /** bandwidth limit */
+  bytesPerSecond?: number;
 }
 
 export interface FileInfo {

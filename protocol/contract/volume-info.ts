@@ -22,6 +22,8 @@ export interface VolumeInfo {
   unnamed?: { task: string; path: string; isFormer: boolean };
   /** set while tasks wait for the files of a restored backup: the name of the host that had them; empty for a global service */
   lostOn?: string;
+  /** Targets of broken moves, which keep what has arrived until that ISO time. Only the routes below `GET /volumes` list them. */
+  partialMoves?: { host: string; hostId: HostId; until: string }[];
   /** hosts with data; after a partition there may be several */
   copies: {
     host: string;

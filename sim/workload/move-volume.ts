@@ -1,4 +1,4 @@
-/** Moves a volume to another host, in the steps of `agent/volume-data/move.ts` (rule D14). */
+/** Moves a volume to another host, in the steps of `agent/moves/move.ts` (rule D14). */
 import { planMove } from '../../protocol/commands/move.ts';
 import { isFailure } from '../../protocol/services/find.ts';
 import type { Millis } from '../../protocol/time.ts';

@@ -1,11 +1,14 @@
 /** Saved volumes of two real agents: written back whole, on either host, or not at all. */
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createClient } from '../../cli/client/client.ts';
 import { endAll, type Host, on, twoHosts, until, volumeFolder } from './hosts.ts';
 import { type Ran, shoal } from './run.ts';
+
+const MIB = 1024 ** 2;
 
 let first: Host;
 let second: Host;
@@ -135,10 +138,10 @@ it('any client can find a move, follow it and cancel it, on the host with the da
     (await on(second, 'host', 'inspect', 'first')).out.includes('availability: active'),
   );
   // The copy must last until the cancel comes.
-  writeFileSync(join(volumeFolder(second, 'shop_db'), 'big'), Buffer.alloc(200_000_000, 1));
+  writeFileSync(join(volumeFolder(second, 'shop_db'), 'big'), randomBytes(8 * MIB));
   for (const { socket } of [second, first]) {
     const client = createClient(socket);
-    const moving = shoal(['volume', 'move', 'shop_db', '--to', 'first'], { socket });
+    const moving = shoal(['volume', 'move', 'shop_db', '--to', 'first', '--bwlimit', '64k'], { socket });
     const running = async () =>
       (await client.call('GET /operations', {})).data.find(({ state }) => state === 'running');
     await until('the move is listed', async () => !!(await running()));
@@ -151,7 +154,7 @@ it('any client can find a move, follow it and cancel it, on the host with the da
       err: expect.stringContaining('shop_db stays where it is'),
     });
     await until(
-      'the target has deleted what had arrived',
+      'the target has given the volume up',
       async () => readFileSync(join(first.dir, 'data', 'arrivals.json'), 'utf8') === '[]',
     );
     await until('the task runs where it was', async () =>
@@ -161,24 +164,68 @@ it('any client can find a move, follow it and cancel it, on the host with the da
   expect(rowsOn(second)).toBe('saved');
 });
 
-it('a move can follow a cancelled one at once, and its event says who asked', async () => {
+/** Cancels a move to the first host once so many bytes are sent, and returns its error. */
+async function cancelledAt(bytes: number): Promise<unknown> {
   const client = createClient(first.socket);
-  const move = { params: { volume: 'shop_db' }, body: { to: 'first' } };
-  const cancelled = async (): Promise<void> => {
+  const move = { params: { volume: 'shop_db' }, body: { to: 'first', bytesPerSecond: 2 * MIB } };
+  let operation = '';
+  try {
     for await (const line of client.operation('POST /volumes/:volume/move', move)) {
-      if (!('operation' in line)) continue;
-      await until('files arrive', async () => arrivals() !== '[]');
-      await client.call('POST /operations/:operation/cancel', { params: { operation: line.operation.id } });
+      if ('operation' in line) operation = line.operation.id;
+      if ('copied' in line && line.copied.bytes >= bytes)
+        await client.call('POST /operations/:operation/cancel', { params: { operation } });
     }
-  };
-  const arrivals = (): string => readFileSync(join(first.dir, 'data', 'arrivals.json'), 'utf8');
-  await expect(cancelled()).rejects.toMatchObject({ code: 'CANCELLED' });
-  rmSync(join(volumeFolder(second, 'shop_db'), 'big'));
+  } catch (error) {
+    return error;
+  }
+  return null;
+}
+
+it('a cancelled move has stopped nothing, is listed, and `volume rm` deletes only what it has sent', async () => {
+  const stops = join(volumeFolder(second, 'shop_db'), 'stops');
+  // The log grows faster than the limit allows.
+  writeFileSync(join(volumeFolder(second, 'shop_db'), 'quiet'), '');
+  writeFileSync(join(volumeFolder(second, 'shop_db'), 'log'), '');
+  writeFileSync(stops, '');
+  expect(await cancelledAt(1)).toMatchObject({
+    code: 'CANCELLED',
+    message: expect.stringContaining('`shoal volume rm shop_db --host first` deletes it'),
+  });
+  expect(readFileSync(stops, 'utf8')).toBe('');
+  const listed = async (): Promise<string> => (await on(first, 'volume', 'ls')).out;
+  await until('the move is listed', async () =>
+    /first .*unfinished move, kept for 24 h/.test(await listed()),
+  );
+  await until(
+    'the move is deleted',
+    async () => (await on(second, 'volume', 'rm', 'shop_db', '--host', 'first')).code === 0,
+  );
+  expect(await listed()).not.toContain('unfinished');
+  expect(readdirSync(volumeFolder(first, 'shoal-mirrors'), { recursive: true }).join()).not.toContain('big');
+  expect(rowsOn(first)).toBe('saved');
+});
+
+it('refuses a bandwidth limit without a unit, or without data to move', async () => {
+  expect(await on(first, 'volume', 'move', 'shop_db', '--to', 'first', '--bwlimit', '500000')).toMatchObject({
+    code: 2,
+    err: expect.stringContaining('such as 500k or 20M'),
+  });
+  expect((await on(first, 'host', 'drain', 'second', '--bwlimit', '1M')).err).toContain('add `--with-data`');
+});
+
+it('a move goes on at once where a cancelled one was, and its event says who asked', async () => {
+  expect(await cancelledAt(5 * MIB)).toMatchObject({ code: 'CANCELLED' });
   const moved = await shoal(['volume', 'move', 'shop_db', '--to', 'first'], {
     socket: first.socket,
     env: { USER: 'ci' },
   });
-  expect(moved).toMatchObject({ code: 0 });
+  expect(moved, moved.err).toMatchObject({
+    code: 0,
+    err: expect.stringMatching(/sent ([1-5]\.\d Mi|[\d.]+ (Ki)?)B/),
+  });
+  const big = (host: Host): Buffer => readFileSync(join(volumeFolder(host, 'shop_db'), 'big'));
+  expect(big(first).equals(big(second))).toBe(true);
+  expect((await on(first, 'volume', 'ls')).out).not.toContain('unfinished');
   expect(rowsOn(first)).toBe('saved');
   expect((await on(first, 'events')).out).toContain(
     'volume shop_db was moved from second to first, by an operator on first (ci)',

@@ -73,9 +73,6 @@ const context = (exec: Engine['exec'] = never, isOperator = true): CallContext =
   isOperator: () => isOperator,
   restart: async () => null,
   removeVolume: async () => null,
-  moveVolume: async () => {
-    throw new Error('nothing may be moved');
-  },
   targetOf: (host) => (host === 'known' ? { host, address: '127.0.0.1', port: 1, echo: null } : null),
   log: () => undefined,
 });

@@ -27,7 +27,7 @@ import type { Planned } from '../../operations/registry.ts';
 import { readBody } from '../../requests/body.ts';
 import { type Answer, ApiError, command, envelopeOf, type Request, read } from '../../requests/handler.ts';
 import { namedHost } from './hosts.ts';
-import { carryVolume } from './move-volume.ts';
+import { bandwidthLimit, carryVolume } from './move-volume.ts';
 import { listTasks } from './tasks.ts';
 
 const LOOK_MS = 250;
@@ -35,10 +35,17 @@ const LOOK_MS = 250;
 const drainBody = z.strictObject({
   withData: z.boolean().optional(),
   timeoutMs: z.number().min(0).optional(),
+  bytesPerSecond: bandwidthLimit,
 });
 
 export function planDrain(request: Request): Planned<Answer<Drain>, Copied | Drained> {
-  const { withData = false, timeoutMs = DEFAULT_TIMEOUT_MS } = readBody(drainBody, request.body ?? {});
+  const {
+    withData = false,
+    timeoutMs = DEFAULT_TIMEOUT_MS,
+    bytesPerSecond,
+  } = readBody(drainBody, request.body ?? {});
+  if (bytesPerSecond !== undefined && !withData)
+    throw new ApiError('BAD_REQUEST', 'a bandwidth limit is for the moves of volumes: add `--with-data`');
   const host = read(request, (state) => hostInfo(state, namedHost(state, request.params['host'] ?? '')));
   // Use the id from here on, since two hosts may share a name.
   const { id, name } = host;
@@ -50,7 +57,11 @@ export function planDrain(request: Request): Planned<Answer<Drain>, Copied | Dra
         ? null
         : failure('TIMED_OUT', `${name} is not empty yet: ${leftText(data)}`),
     async run(report, cancelled) {
-      if (withData) await prefixed(`${name} was not drained`, moveData(request, id, report, cancelled));
+      if (withData)
+        await prefixed(
+          `${name} was not drained`,
+          moveData(request, { host: id, bytesPerSecond }, report, cancelled),
+        );
       const answer = await command<HostInfo>(request, {
         command: 'setAvailability',
         host: id,
@@ -78,7 +89,7 @@ const prefixed = <T>(outcome: string, part: Promise<T>): Promise<T> =>
 
 async function moveData(
   request: Request,
-  host: HostId,
+  { host, bytesPerSecond }: { host: HostId; bytesPerSecond: number | undefined },
   report: Report<Copied>,
   cancelled: AbortSignal,
 ): Promise<void> {
@@ -87,7 +98,7 @@ async function moveData(
     cancelled.throwIfAborted();
     const next = usedOn(read(request, listVolumes), host).find(({ unnamed }) => !unnamed);
     if (!next) return;
-    const moved = await carryVolume(request, { volume: next.name }, report, cancelled);
+    const moved = await carryVolume(request, { volume: next.name, bytesPerSecond }, report, cancelled);
     report({ message: `moved ${next.name} to ${moved.host}, with ${next.usedBy.join(', ')}` });
   }
 }

@@ -2,21 +2,27 @@
 
 import { z } from 'zod';
 import type { VolumeInfo } from '../../../protocol/contract/api.ts';
-import { bytes } from '../../../protocol/contract/bytes.ts';
-import { type Copied, leftBehind } from '../../../protocol/contract/moves.ts';
+import {
+  type Copied,
+  copiedText,
+  isNoSpace,
+  keptText,
+  LEAST_BYTES_PER_SECOND,
+  leftBehind,
+} from '../../../protocol/contract/moves.ts';
 import { hostName } from '../../../protocol/membership/view.ts';
 import { listVolumes, volumeInfo } from '../../../protocol/queries/volumes.ts';
 import { isVolumeName } from '../../../protocol/records/volume.ts';
 import { CallRefused } from '../../calls/opening.ts';
 import type { ExecSession } from '../../engine/engine.ts';
 import { delay } from '../../engine/pace.ts';
+import { AS_COUNTS, asExecSession, remoteMove } from '../../moves/call-move.ts';
+import { type MoveRequest, type MoveSession, moveVolume } from '../../moves/move.ts';
 import type { Report } from '../../operations/operation.ts';
 import type { Planned } from '../../operations/registry.ts';
 import { readBody } from '../../requests/body.ts';
 import { type Answer, ApiError, memberOf, type Request, read } from '../../requests/handler.ts';
 import { firstLineOf } from '../../system/error-text.ts';
-import { remoteMoveVolume } from '../../volume-data/call-move.ts';
-import { type MoveRequest, moveVolume } from '../../volume-data/move.ts';
 import { beginThere } from '../session.ts';
 import { hostOf } from './volume-data.ts';
 import { asFound } from './volumes.ts';
@@ -25,7 +31,8 @@ const LOOK_MS = 50;
 /** Timeout for the record of a finished move to arrive from the volume's former host. */
 const NEWS_MS = 30_000;
 
-const targetBody = z.strictObject({ to: z.string().min(1).optional() });
+export const bandwidthLimit = z.int().min(LEAST_BYTES_PER_SECOND).optional();
+const targetBody = z.strictObject({ to: z.string().min(1).optional(), bytesPerSecond: bandwidthLimit });
 const moveBody = targetBody.extend({
   volume: z.string().refine(isVolumeName, 'this is no name of a volume'),
 });
@@ -33,22 +40,17 @@ const moveBody = targetBody.extend({
 export const lostMove = (why: string): string => `the data stays where it is: ${why}`;
 
 export const beginVolumeMove = async (request: Request): Promise<ExecSession> =>
-  beginMove(request, readBody(moveBody, request.body));
+  asExecSession(await beginMove(request, readBody(moveBody, request.body)), AS_COUNTS);
 
 export function planVolumeMove(request: Request): Planned<Answer<VolumeInfo>, Copied> {
   const volume = request.params['volume'] ?? '';
-  const { to } = readBody(targetBody, request.body ?? {});
+  const { to, bytesPerSecond } = readBody(targetBody, request.body ?? {});
   read(request, (state) => hostOf(state, volume, 'read'));
   return {
     title: `move ${volume}${to === undefined ? '' : ` to ${to}`}`,
     isCancellable: true,
     async run(report, cancelled) {
-      const moved = await carryVolume(
-        request,
-        { volume, ...(to !== undefined && { to }) },
-        report,
-        cancelled,
-      );
+      const moved = await carryVolume(request, { volume, to, bytesPerSecond }, report, cancelled);
       const [data = moved] = await asFound(request, [moved]);
       return { data };
     },
@@ -56,7 +58,7 @@ export function planVolumeMove(request: Request): Planned<Answer<VolumeInfo>, Co
 }
 
 /** The host that has the data runs the move, since only that host can tell that no task writes to the volume any more. */
-async function beginMove(request: Request, options: MoveRequest): Promise<ExecSession> {
+async function beginMove(request: Request, options: MoveRequest): Promise<MoveSession> {
   const member = memberOf(request);
   const { hostId, name } = read(request, (state) => {
     const found = hostOf(state, options.volume, 'read');
@@ -65,7 +67,9 @@ async function beginMove(request: Request, options: MoveRequest): Promise<ExecSe
   const place = { hostId, host: name, subject: options.volume, where: 'which has it' };
   const asker = { by: member.identity.host, caller: request.caller.name };
   if (hostId !== asker.by)
-    return beginThere(member, place, (stream, peer) => remoteMoveVolume(stream, options, peer, asker.caller));
+    return beginThere(member, place, (stream, peer) =>
+      remoteMove(member, { host: hostId, stream, peer }, { ...options, caller: asker.caller }),
+    );
   return moveVolume(member, options, asker).catch((error) => {
     throw new ApiError(error instanceof CallRefused ? error.code : 'NOT_RUNNING', firstLineOf(error));
   });
@@ -97,25 +101,33 @@ export async function carryVolume(
 }
 
 async function untilCopied(
-  session: ExecSession,
+  session: MoveSession,
   volume: string,
   report: Report<Copied>,
   cancelled: AbortSignal,
 ): Promise<void> {
   const giveUp = (): void => session.close();
+  let copied: Copied['copied'] | undefined;
   cancelled.addEventListener('abort', giveUp);
   try {
     cancelled.throwIfAborted();
-    for await (const output of session.output) {
-      const count = Number(Buffer.from(output.bytes).toString());
-      report({ progress: [`copied ${bytes(count)} of ${volume}`], copied: { volume, bytes: count } });
+    for await (const news of session.news) {
+      if ('copied' in news) {
+        copied = { volume, ...news.copied };
+        report({ progress: [copiedText(copied)], copied });
+      } else report(news);
     }
-    await session.exitCode();
   } catch (error) {
     giveUp();
-    if (!cancelled.aborted) throw new ApiError('UNREACHABLE', lostMove(firstLineOf(error)));
+    const why = firstLineOf(error);
+    const kept = isNoSpace(why) ? null : keptText(copied);
+    const more = kept === null ? '' : `; ${kept}`;
+    if (!cancelled.aborted) throw new ApiError('UNREACHABLE', lostMove(why) + more);
     const { code, message } = (cancelled.reason as ApiError).failure;
-    throw new ApiError(code, `${volume} stays where it is, unless all its files had arrived: ${message}`);
+    throw new ApiError(
+      code,
+      `${volume} stays where it is, unless all its files had arrived: ${message}${more}`,
+    );
   } finally {
     cancelled.removeEventListener('abort', giveUp);
     report({ progress: [] });

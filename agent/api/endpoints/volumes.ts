@@ -14,6 +14,7 @@ import { peerOf, reach } from '../../calls/reach.ts';
 import { remoteRemoveVolume, remoteVolumes, removeVolumeHere } from '../../calls/volumes.ts';
 import type { StoredVolume } from '../../engine/engine.ts';
 import type { Member } from '../../member.ts';
+import { withPartialMoves } from '../../moves/call-partial.ts';
 import { readBody } from '../../requests/body.ts';
 import {
   type Answer,
@@ -26,6 +27,7 @@ import {
 } from '../../requests/handler.ts';
 import { askStandbys, withTimes } from '../../standby/ask.ts';
 import { firstLineOf } from '../../system/error-text.ts';
+import { removeAllPartial, removeNamedPartial } from '../remove-partial.ts';
 import { removeStandbys, standbysToRemove } from '../remove-standbys.ts';
 import { goingBackNotes, refuseRemoval } from '../remove-volume.ts';
 
@@ -50,6 +52,8 @@ export const volumes = {
     // Refuse on a worker: it could delete its own copy, but may not record the deletion.
     if (read(request, (state) => state.identity.role) !== 'operator')
       throw new ApiError('NOT_ALLOWED', 'this host joined as a worker: give the command on an operator host');
+    const partial = await removeNamedPartial(request, volume);
+    if (partial) return { data: partial };
     const standbys = standbysToRemove(volume, request.query.get('host'));
     const isOnlyStandby = request.query.has('host') && standbys.length > 0;
     const copies = isOnlyStandby ? [] : copiesToRemove(request, volume);
@@ -60,6 +64,7 @@ export const volumes = {
     const gone = await removeStandbys(memberOf(request), volume, standbys, asked);
     if (isOnlyStandby && gone.hosts.length === 0) throw new ApiError('UNREACHABLE', gone.notes.join());
     const goingBack = beforeChange(request, volume.name);
+    const staying = await removeAllPartial(request, volume);
     let kept = {};
     // The copy in use goes last. Otherwise a failure in between would leave tasks with an older one.
     for (const { hostId } of copies.toSorted((a, b) => Number(a.isUsed) - Number(b.isUsed))) {
@@ -70,6 +75,7 @@ export const volumes = {
       'answer' in one ? one.answer.flatMap(({ device }) => device ?? []) : [],
     );
     const notes = [
+      ...staying,
       ...goingBack(),
       ...gone.notes,
       ...[...new Set(devices)].map((device) => `the files in ${device} stay`),
@@ -157,9 +163,13 @@ export async function asFound(request: Request, listed: VolumeInfo[]): Promise<V
   const looking = look(member, [...hosts], names, isMeasured);
   // Measuring may take minutes, and standbys get new copies meanwhile.
   if (isMeasured) await looking;
-  const [asked, times] = await Promise.all([looking, askStandbys(member)]);
+  const [asked, times, all] = await Promise.all([
+    looking,
+    askStandbys(member),
+    withPartialMoves(member, listed),
+  ]);
   const answers = new Map(asked.flatMap((one) => ('answer' in one ? [[one.host, one.answer] as const] : [])));
-  return listed.map((volume) => ({
+  return all.map((volume) => ({
     ...withTimes(volume, times),
     copies: volume.copies.map((copy) => {
       const answer = answers.get(copy.hostId);

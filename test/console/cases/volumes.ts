@@ -42,9 +42,10 @@ export function cases(bed: () => Bed): void {
     await page.getByRole('cell', { name: 'unknown' }).waitFor();
     await page.getByRole('button', { name: 'Move store_rows' }).click();
     const dialog = page.getByRole('dialog');
-    await dialog.getByRole('combobox').selectOption(to.name);
-    await dialog.getByText(`shoal volume move store_rows --to ${to.name}`).waitFor();
-    expect(await dialog.textContent()).toContain('The tasks of store_db that use this volume stop');
+    await dialog.getByRole('combobox').first().selectOption(to.name);
+    await dialog.getByLabel('Bandwidth limit').selectOption('10');
+    await dialog.getByText(`shoal volume move store_rows --to ${to.name} --bwlimit 10M`).waitFor();
+    expect(await dialog.textContent()).toContain('copied while the tasks of store_db run');
     await dialog.getByRole('button', { name: 'Move the volume' }).click();
     await page.getByText(`Moved store_rows to ${to.name}.`).waitFor();
     await page.getByRole('row').filter({ hasText: from.name }).getByText('other copy').waitFor();

@@ -8,6 +8,8 @@ import { available } from '../../hosts/setup.ts';
 import { PACK_MS, prepareRelease, startReleasedAgent } from '../upgrade/released.ts';
 
 const ready = available();
+/** Makes a move last long enough to be broken. */
+const LIMIT = '30M';
 const MORE = '"$(docker volume inspect -f "{{.Mountpoint}}" shop_data)/more"';
 
 describe.skipIf(!ready.ok)('a database that moves between two hosts', () => {
@@ -21,19 +23,21 @@ describe.skipIf(!ready.ok)('a database that moves between two hosts', () => {
 
   afterAll(() => bed?.down());
 
-  const move = (from: number, to: number) =>
-    bed.exec(from, ['shoal', 'volume', 'move', 'shop_data', '--to', `h${to}`]);
+  const move = (from: number, to: number, ...more: string[]) =>
+    bed.exec(from, ['shoal', 'volume', 'move', 'shop_data', '--to', `h${to}`, ...more]);
 
   const runsOn = (index: number) =>
     until(`the database runs on h${index} alone`, scene.HEAL_MS, async () =>
       (await db.placeOf()) === index ? true : undefined,
     );
 
-  const stopsOn = (index: number) =>
-    until('the database stops', scene.HEAL_MS, async () => {
-      const { stdout } = await bed.docker(index, 'ps', '-q', '--filter', 'label=shoal.service=shop_db');
-      return stdout.trim() === '' ? true : undefined;
-    });
+  async function arrivesOn(index: number): Promise<void> {
+    const mirrors = `${bed.host(index).dir}/docker/volumes/shoal-mirrors`;
+    const megabytes = async () =>
+      Number.parseInt((await bed.exec(index, ['du', '-sm', mirrors])).stdout, 10) || 0;
+    const before = await megabytes();
+    await until('files arrive', scene.HEAL_MS, async () => (await megabytes()) > before + 10);
+  }
 
   it('keeps every row, also when either host loses its power in the middle', async () => {
     await db.deploy(1, BUSYBOX_IMAGE, 1);
@@ -48,8 +52,8 @@ describe.skipIf(!ready.ok)('a database that moves between two hosts', () => {
     // Enough to copy that the power fails in the middle.
     ok(await bed.exec(second, ['sh', '-c', `dd if=/dev/urandom of=${MORE} bs=1M count=300`]));
     for (const lost of [first, second]) {
-      const broken = move(second, first);
-      await stopsOn(second);
+      const broken = move(second, first, '--bwlimit', LIMIT);
+      await arrivesOn(first);
       await bed.kill(lost);
       expect((await broken).code).not.toBe(0);
       await bed.raise(lost);
@@ -64,12 +68,21 @@ describe.skipIf(!ready.ok)('a database that moves between two hosts', () => {
     await db.grows(first, count + 5);
   });
 
-  /** Gives a command on one host, and sends it a signal while the database is stopped for its move. */
+  /** Gives a command on one host, and sends it a signal while the files of the database are copied. */
   async function signalled(asked: number, home: number, line: string, signal: string): Promise<void> {
-    const client = bed.exec(asked, ['sh', '-c', `echo $$ > /run/client.pid; exec shoal ${line}`]);
-    await stopsOn(home);
+    const client = bed.exec(asked, [
+      'sh',
+      '-c',
+      `echo $$ > /run/client.pid; exec shoal ${line} --bwlimit ${LIMIT}`,
+    ]);
+    await arrivesOn(3 - home);
     ok(await bed.exec(asked, ['sh', '-c', `kill -${signal} $(cat /run/client.pid)`]));
-    expect(await client).toMatchObject({ stdout: '', stderr: '' });
+    expect(await client).toMatchObject({
+      stdout: '',
+      stderr: expect.stringMatching(
+        signal === 'INT' ? /^copying .*\n.* keeps what has arrived .*\n$/ : /^copying .*\n$/,
+      ),
+    });
   }
 
   /** Waits for the end of the last operation of a host. */
@@ -103,6 +116,7 @@ describe.skipIf(!ready.ok)('a database that moves between two hosts', () => {
       .operation('GET /operations/:operation', { params: { operation: id } });
     expect(await Readable.from(lines).toArray()).toMatchObject([
       { operation: { state: 'done' } },
+      ...['copying', 'stopping', 'sent'].map((word) => ({ message: expect.stringContaining(word) })),
       { message: `moved shop_data to h${home}, with shop_db` },
       { drained: { data: { availability: 'drain' } } },
       { result: { data: { converged: true } } },
@@ -124,14 +138,16 @@ describe.skipIf(!ready.ok)('a database that moves between two hosts', () => {
       await bed.stopAgent(old);
       await startReleasedAgent(bed, old);
       await scene.untilAllAlive(bed);
-      ok(await move(home, old));
+      const down = { code: 0, stderr: expect.stringContaining('down for the whole copy') };
+      expect(await move(home, old, '--bwlimit', '1M')).toMatchObject(down);
       await runsOn(old);
       await db.grows(old, count + 5);
       expect(await scene.cli(bed.host(old), 'host', 'drain', `h${old}`, '--with-data')).toMatchObject({
         code: 1,
         err: expect.stringContaining('too old for this command'),
       });
-      ok(await bed.shoal(home, 'host', 'drain', `h${old}`, '--with-data'));
+      expect((await move(home, home, '--bwlimit', '1M')).stderr).toContain('too old for a bandwidth limit');
+      expect(await bed.shoal(home, 'host', 'drain', `h${old}`, '--with-data')).toMatchObject(down);
       await runsOn(home);
       await db.grows(home, count + 10);
     },

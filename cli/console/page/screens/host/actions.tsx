@@ -5,6 +5,7 @@ import { usedOn } from '../../../../../protocol/contract/moves.ts';
 import { call, mesh } from '../../connection/index.ts';
 import { Button, Confirm, listed } from '../../parts/index.ts';
 import { WhatIfResult } from '../map/whatif.tsx';
+import { BandwidthField, limitFlags } from '../volumes/bandwidth.tsx';
 import { drain, forgetDrain, isDraining } from './drain.tsx';
 
 interface Asked {
@@ -60,6 +61,8 @@ function ConfirmAvailability({ host: { name }, to, onClose }: Asked & { to: 'act
 
 function ConfirmDrain({ host: { id, name }, onClose }: Asked) {
   const [withData, setWithData] = useState(false);
+  const [chosen, setChosen] = useState(0);
+  const limit = withData ? chosen : 0;
   const volumes = usedOn(mesh.value!.volumes, id);
   return (
     <Confirm
@@ -67,8 +70,8 @@ function ConfirmDrain({ host: { id, name }, onClose }: Asked) {
       verb="Drain"
       isDanger
       isWide
-      command={['shoal', 'host', 'drain', name, ...(withData ? ['--with-data'] : [])]}
-      run={() => drain(name, withData)}
+      command={['shoal', 'host', 'drain', name, ...(withData ? ['--with-data'] : []), ...limitFlags(limit)]}
+      run={() => drain(name, withData, limit)}
       onClose={onClose}
     >
       <p>The tasks of {name} move to other hosts, and it takes no new ones until you activate it.</p>
@@ -84,11 +87,12 @@ function ConfirmDrain({ host: { id, name }, onClose }: Asked) {
           </span>
           <small>
             {withData
-              ? 'Tasks with data stop while their files are copied, and then start on the new host.'
+              ? 'The files are copied while their tasks run. The tasks stop only for the last changes.'
               : `Otherwise the data stays on ${name}.`}
           </small>
         </label>
       )}
+      {withData && <BandwidthField limit={limit} onChange={setChosen} />}
       {!withData && <WhatIfResult drain={[name]} />}
     </Confirm>
   );

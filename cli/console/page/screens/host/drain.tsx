@@ -1,9 +1,9 @@
 /** Follows a drain that this tab has begun. The agent carries it on if the tab is closed. */
 import { signal } from '@preact/signals';
-import { bytes } from '../../../../../protocol/contract/bytes.ts';
 import type { OperationInfo } from '../../../../../protocol/contract/operations.ts';
 import { call, stream } from '../../connection/index.ts';
 import { Button, messageOf, Notice, Sentence, type Tone } from '../../parts/index.ts';
+import { limitBody } from '../volumes/bandwidth.tsx';
 
 interface Progress {
   tone: Tone;
@@ -38,7 +38,7 @@ export const forgetDrain = (host: string): void => update(host, null);
 export const isDraining = (host: string): boolean => drains.value.get(host)?.tone === 'busy';
 
 /** Resolves once the agent has begun the drain, and fails if it refuses. */
-export const drain = (host: string, withData: boolean): Promise<void> =>
+export const drain = (host: string, withData: boolean, limit: number): Promise<void> =>
   new Promise((begun, refused) => {
     forgetDrain(host);
     const tell = (text: string) => update(host, { told: [...(drains.value.get(host)?.told ?? []), text] });
@@ -46,14 +46,12 @@ export const drain = (host: string, withData: boolean): Promise<void> =>
       update(host, { tone, title, now: [], operation: undefined });
     stream(
       'POST /hosts/:host/drain',
-      { params: { host }, body: { withData } },
+      { params: { host }, body: { withData, ...limitBody(limit) } },
       {
         line(line) {
           begun();
           if ('operation' in line) update(host, { operation: withData ? line.operation : undefined });
           else if ('drained' in line) update(host, { operation: undefined });
-          else if ('copied' in line)
-            update(host, { now: [`${line.copied.volume}: ${bytes(line.copied.bytes)} copied`] });
           else if ('progress' in line) update(host, { now: line.progress });
           else if ('error' in line) finish('bad', line.error.message);
           else if (!('result' in line)) tell(Object.values(line).join(' '));

@@ -1,9 +1,9 @@
 /** Asks before a volume moves, and shows how far its move is. */
 import { useState } from 'preact/hooks';
-import { bytes } from '../../../../../protocol/contract/bytes.ts';
 import type { VolumeInfo } from '../../../../../protocol/contract/volume-info.ts';
 import { call, mesh } from '../../connection/index.ts';
 import { Button, Confirm, Field, listed, messageOf, Notice, Sentence } from '../../parts/index.ts';
+import { BandwidthField, limitFlags } from './bandwidth.tsx';
 import { beginMove, forgetMove, type Move, moves } from './moves.ts';
 import './volumes.css';
 
@@ -13,13 +13,14 @@ export function MoveDialog({ volume, onClose }: { volume: VolumeInfo; onClose: (
     ({ id, state, availability }) => id !== hostId && state === 'alive' && availability === 'active',
   );
   const [to, setTo] = useState(hosts[0]?.name ?? '');
+  const [limit, setLimit] = useState(0);
   const isReady = hosts.some((one) => one.name === to);
   return (
     <Confirm
       title={`Move ${name}`}
       verb="Move the volume"
-      command={['shoal', 'volume', 'move', name, '--to', to || 'HOST']}
-      run={() => beginMove(name, to)}
+      command={['shoal', 'volume', 'move', name, '--to', to || 'HOST', ...limitFlags(limit)]}
+      run={() => beginMove(name, to, limit)}
       isReady={isReady}
       onClose={onClose}
     >
@@ -34,11 +35,12 @@ export function MoveDialog({ volume, onClose }: { volume: VolumeInfo; onClose: (
           </select>
         </Field>
       )}
+      {hosts.length > 0 && <BandwidthField limit={limit} onChange={setLimit} />}
       {usedBy.length > 0 && (
         <p>
-          The tasks of {listed(usedBy)} that use this volume stop.{' '}
-          <strong>They are down for the whole move</strong>, and then start on {to || 'the new host'}. Their
-          other volumes move with them.
+          The files are copied while the tasks of {listed(usedBy)} run. <strong>Then the tasks stop</strong>,
+          the last changes are copied, and the tasks start on {to || 'the new host'}. Their other volumes move
+          with them.
         </p>
       )}
       {!isRemote && (
@@ -55,14 +57,14 @@ export function MoveDialog({ volume, onClose }: { volume: VolumeInfo; onClose: (
   );
 }
 
-function headline(volume: string, { to, outcome, bytes: copied }: Move): string {
+function headline(volume: string, { to, outcome }: Move): string {
   if (outcome === 'moved') return `Moved ${volume} to ${to}.`;
   if (outcome) return `The move of ${volume} to ${to}: ${outcome.message}`;
-  return `Moving ${volume} to ${to}${copied > 0 ? `: ${bytes(copied)} copied` : '…'}`;
+  return `Moving ${volume} to ${to}…`;
 }
 
 function MoveNotice({ volume, move }: { volume: string; move: Move }) {
-  const { operation, outcome, messages } = move;
+  const { operation, outcome, messages, progress } = move;
   const [refusal, setRefusal] = useState('');
   const cancel = () =>
     call('POST /operations/:operation/cancel', { params: { operation } }).catch((error) =>
@@ -72,13 +74,13 @@ function MoveNotice({ volume, move }: { volume: string; move: Move }) {
     <Notice tone={outcome === null ? 'busy' : outcome === 'moved' ? 'ok' : 'bad'}>
       <div class="move">
         <div>
-          {[headline(volume, move), ...messages, ...(refusal && outcome === null ? [refusal] : [])].map(
-            (text) => (
+          {[headline(volume, move), ...messages, ...(outcome === null ? [...progress, refusal] : [])]
+            .filter(Boolean)
+            .map((text) => (
               <p key={text}>
                 <Sentence text={text} />
               </p>
-            ),
-          )}
+            ))}
         </div>
         {outcome === null ? (
           <Button changes onClick={cancel}>

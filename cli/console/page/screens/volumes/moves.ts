@@ -1,11 +1,13 @@
 /** The moves that this tab has begun. They are kept outside the screen, so that one can look elsewhere meanwhile. */
 import { signal } from '@preact/signals';
 import { stream } from '../../connection/index.ts';
+import { limitBody } from './bandwidth.tsx';
 
 export interface Move {
   to: string;
   operation: string;
-  bytes: number;
+  /** what happens now */
+  progress: string[];
   messages: string[];
   /** null while the move runs */
   outcome: 'moved' | Error | null;
@@ -19,21 +21,22 @@ export function forgetMove(volume: string): void {
 }
 
 /** Resolves once the agent has begun the move, and rejects if the agent refuses it at once. */
-export const beginMove = (volume: string, to: string): Promise<void> =>
+export const beginMove = (volume: string, to: string, limit: number): Promise<void> =>
   new Promise((begun, refused) => {
     let move: Move | undefined;
     const note = (news: Partial<Move>): void => {
-      move = { to, operation: '', bytes: 0, messages: [], outcome: null, ...move, ...news };
+      move = { to, operation: '', progress: [], messages: [], outcome: null, ...move, ...news };
       moves.value = { ...moves.value, [volume]: move };
       begun();
     };
     stream(
       'POST /volumes/:volume/move',
-      { params: { volume }, body: { to } },
+      { params: { volume }, body: { to, ...limitBody(limit) } },
       {
         line(line) {
           if ('operation' in line) note({ operation: line.operation.id });
-          else if ('copied' in line) note({ bytes: line.copied.bytes });
+          else if ('progress' in line) note({ progress: line.progress });
+          else if ('note' in line) note({ messages: [...(move?.messages ?? []), line.note] });
           else if ('message' in line) note({ messages: [...(move?.messages ?? []), line.message] });
           else if ('result' in line) note({ outcome: 'moved' });
           else if ('error' in line) note({ outcome: new Error(line.error.message) });

@@ -1,0 +1,43 @@
+/** The part of `volume rm` that deletes what broken moves have left on their targets. */
+import type { VolumeInfo } from '../../protocol/contract/volume-info.ts';
+import { dropPartialMove, withPartialMoves } from '../moves/call-partial.ts';
+import { ApiError, memberOf, type Request } from '../requests/handler.ts';
+
+type PartialMove = NonNullable<VolumeInfo['partialMoves']>[number];
+
+async function movesOf(request: Request, volume: VolumeInfo): Promise<PartialMove[]> {
+  const [found] = await withPartialMoves(memberOf(request), [volume]);
+  return found?.partialMoves ?? [];
+}
+
+/** Returns one line if the files stay. */
+async function drop(request: Request, { name, copies }: VolumeInfo, move: PartialMove): Promise<string[]> {
+  const holders = copies.map(({ hostId }) => hostId);
+  const why = await dropPartialMove(memberOf(request), { volume: name, host: move.hostId }, holders);
+  return why === null ? [] : [`${move.host} keeps an unfinished move of ${name} until ${move.until}: ${why}`];
+}
+
+/**
+ * Deletes the broken move to the host that the request names; null if there is none. A broken move advises this
+ * command, so a whole copy on the same host is spared.
+ */
+export async function removeNamedPartial(request: Request, volume: VolumeInfo) {
+  const named = request.query.get('host');
+  if (named === null) return null;
+  const move = (await movesOf(request, volume)).find(({ host, hostId }) => [host, hostId].includes(named));
+  if (!move) return null;
+  const [kept] = await drop(request, volume, move);
+  if (kept !== undefined) throw new ApiError('UNREACHABLE', kept);
+  const notes = volume.copies
+    .filter(({ hostId }) => hostId === move.hostId)
+    .map(
+      ({ host }) => `only the unfinished move was deleted: repeat the command for the whole copy on ${host}`,
+    );
+  return { removed: volume.name, hosts: [move.host], notes };
+}
+
+/** Deletes all broken moves of a volume, unless the request names a host. Returns notes on those that stay. */
+export async function removeAllPartial(request: Request, volume: VolumeInfo): Promise<string[]> {
+  const moves = request.query.has('host') ? [] : await movesOf(request, volume);
+  return (await Promise.all(moves.map((move) => drop(request, volume, move)))).flat();
+}

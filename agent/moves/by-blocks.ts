@@ -1,0 +1,101 @@
+/** Moves volumes by a mirror: passes while the tasks run, and a last one for what has changed since (rule M10). */
+import { bytes as size } from '../../protocol/contract/bytes.ts';
+import { isNoSpace, type MoveProgress } from '../../protocol/contract/moves.ts';
+import { isUnknownCall } from '../calls/opening.ts';
+import type { Progress } from '../mirror/blocks/sender.ts';
+import { type Mirror, NoMirror, openMirror } from '../mirror/open.ts';
+import { firstLineOf } from '../system/error-text.ts';
+import { dropPartialMove } from './call-partial.ts';
+import { reserveTarget } from './target.ts';
+import { type Moving, progressOf, type Way } from './way.ts';
+
+/** So little changes during a pass this short that another one would gain nothing. */
+const SHORT_PASS_MS = 1_000;
+/** Passes go on while each takes at most this share of the time of the one before. */
+const SHRINKING = 0.75;
+/** The operator is told if the tasks will be down for longer. */
+const LONG_STOP_MS = 10_000;
+
+/** Copies until the passes are short or stop getting shorter. Returns how long the last one took. */
+export async function catchUp(pass: (isFirst: boolean) => Promise<number>): Promise<number> {
+  for (let before = Number.POSITIVE_INFINITY; ; ) {
+    const ms = await pass(before === Number.POSITIVE_INFINITY);
+    if (ms <= SHORT_PASS_MS || ms > SHRINKING * before) return ms;
+    before = ms;
+  }
+}
+
+/** Throws NoMirror if one of the hosts cannot copy blocks, and one line if the target lacks room or refuses. */
+export async function byBlocks(moving: Moving): Promise<Way> {
+  const { member, host, name, volumes, bytesPerSecond, over } = moving;
+  const progress = progressOf(moving);
+  let stage: MoveProgress['stage'] = 'first';
+  let sent = 0;
+  const target = await reserveTarget(member, host, volumes, over.signal).catch((error) => {
+    if (isUnknownCall(error)) throw new NoMirror(`the agent of ${name} is older`);
+    throw new Error(`${name}: ${firstLineOf(error)}`);
+  });
+  target.answered.catch((error) => over.abort(error));
+  const drop = async (dropped: readonly string[]): Promise<void> => {
+    await target.release();
+    for (const volume of dropped) await dropPartialMove(member, { volume, host }, [member.identity.host]);
+  };
+  const onProgress = (now: Progress): void => {
+    sent = now.bytes;
+    progress({ ...now, stage, isKept: true });
+  };
+  const options = { volumes, host, bytesPerSecond, onProgress, signal: over.signal };
+  const mirror = await openMirror(member, { ...options, purpose: 'move' }).catch(async (error) => {
+    const begun = member.partialMoves.list().flatMap((move) => (move.host === host ? move.volume : []));
+    await drop(volumes.filter((volume) => !begun.includes(volume)));
+    throw error;
+  });
+  const endPartial = member.partialMoves.begin(volumes, host);
+
+  async function pass(next: MoveProgress['stage']): Promise<number> {
+    const [start, before] = [performance.now(), sent];
+    stage = next;
+    progress({
+      stage,
+      bytes: sent,
+      doneBytes: 0,
+      totalBytes: next === 'first' ? mirror.totalBytes : 0,
+      isKept: true,
+    });
+    const { bytes } = await mirror.pass(next === 'stopped' ? 'stopped' : 'running');
+    sent = before + bytes;
+    return performance.now() - start;
+  }
+
+  return {
+    whileRunning: () => whileRunning(moving, mirror, pass),
+    async whileStopped(freezes) {
+      await pass('stopped');
+      for (const freeze of freezes) await freeze.check();
+      over.signal.throwIfAborted();
+      await target.install();
+    },
+    sent: () => sent,
+    async close(fault) {
+      await mirror.close().catch(() => undefined);
+      endPartial(fault === undefined);
+      // Files that have filled the target's disk would hurt its other tasks for a day.
+      if (fault !== undefined && isNoSpace(firstLineOf(fault))) await drop(volumes);
+    },
+  };
+}
+
+async function whileRunning(
+  { name, services, bytesPerSecond, tell }: Moving,
+  { totalBytes }: Mirror,
+  pass: (stage: MoveProgress['stage']) => Promise<number>,
+): Promise<void> {
+  tell({ message: `copying ${size(totalBytes)} to ${name}${services && ` without stopping ${services}`}` });
+  const lastMs = await catchUp((isFirst) => pass(isFirst ? 'first' : 'changes'));
+  if (lastMs < LONG_STOP_MS || !services) return;
+  const advice = bytesPerSecond ? 'a higher bandwidth limit' : 'a move at a quieter time, or xfs or btrfs,';
+  const seconds = Math.round(lastMs / 1_000);
+  tell({
+    note: `copying the changes took ${seconds} s, so expect that much downtime: ${advice} shortens it`,
+  });
+}
