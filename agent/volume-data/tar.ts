@@ -3,6 +3,8 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { oneLine } from '../system/error-text.ts';
 
 const KEPT = ['--numeric-owner', '--xattrs', '--xattrs-include=*'];
+/** `tar` otherwise reads and writes 10 KiB at a time. */
+const LARGE_READS = '--blocking-factor=256';
 
 export interface Running {
   child: ChildProcessWithoutNullStreams;
@@ -19,7 +21,7 @@ export const packFolder = (folder: string, mayChange = false): Running =>
  * leading slash, refuses `..`, and makes the links that lead out only at the end.
  */
 export const unpackInto = (folder: string): Running =>
-  run('tar', ['-C', folder, ...KEPT, '--block-number', '-xvpf', '-']);
+  run('tar', ['-C', folder, ...KEPT, LARGE_READS, '--block-number', '-xvpf', '-']);
 
 /** Syncs the folder's file system. Otherwise a power cut could lose files that were reported as saved. */
 export const syncDisk = (folder: string): Promise<void> => run('sync', ['-f', folder]).done;

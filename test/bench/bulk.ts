@@ -60,23 +60,23 @@ export async function bulk(bed: Bed, runs: number, figures: Figures): Promise<vo
   await sh(2, `mkdir ${there}; head -c ${BYTES} /dev/urandom > ${data}/blob`);
   await sh(1, `mkdir ${here}; shoal volume backup b_data > ${here}/data.tar`);
 
-  const nc = `nc -N ${bed.host(2).address} 9000`;
+  const peer = `${bed.host(2).address} 9000`;
   // Each case: the command, and the same work by `nc` on the far host and on this one.
   const cases = {
     backup: [
       'shoal volume backup b_data > /dev/null',
       `tar -C ${data} -cf - . | nc -Nl 9000`,
-      `${nc} -d > /dev/null`,
+      `nc -d ${peer} > /dev/null`,
     ],
     restore: [
       `shoal volume restore new --host h2 --detach < ${here}/data.tar`,
       `nc -dl 9000 | { tar -C ${there} -xf -; sync -f ${there}; cat > /dev/null; }`,
-      `${nc} < ${here}/data.tar`,
+      `nc -N ${peer} < ${here}/data.tar`,
     ],
     cp: [
       `shoal cp ${here}/data.tar b_app:/in`,
       `nc -dl 9000 | tar -C ${there} -xf -`,
-      `tar -C ${here} -cf - data.tar | ${nc}`,
+      `tar -C ${here} -cf - data.tar | nc -N ${peer}`,
     ],
   } as const;
   for (let run = 0; run < runs; run++)

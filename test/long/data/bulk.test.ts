@@ -64,6 +64,8 @@ describe.skipIf(!ready.ok)('bulk data between two hosts', () => {
     expect(await sumOf(near, 'tar -xOf /run/data.tar ./blob')).toBe(sum);
     ok(await sh(far, `rm ${inVolume(far, 'blob')}`));
     ok(await sh(near, `shoal volume restore b_data${far} < /run/data.tar; rm /run/data.tar`));
+    // The command of release 0.2 does not wait for the restarted task.
+    await eventually('the task runs', async () => (await sh(near, `shoal exec b_app${far} true`)).code === 0);
     ok(await sh(near, `shoal cp b_app${far}:/data/blob /run/got`));
     ok(await sh(near, `shoal cp /run/got b_app${far}:/data/back; rm /run/got`));
     expect(await sumOf(far, `cat ${inVolume(far, 'back')}`)).toBe(sum);
