@@ -27,6 +27,8 @@ describe.skipIf(!ready.ok).each([
 
   beforeAll(async () => {
     bed = await scene.mesh(`e2e-moves-${disk}`, 2, { apps: ['postgres'], xfs });
+    // One test fills this disk, so it must not be the machine's.
+    for (const index of xfs) expect(await sh(index, `stat -f -c %T ${volumesOn(index)}`)).toBe('xfs');
     pg = postgresOn(bed);
     await pg.deploy();
     load = pg.load();
