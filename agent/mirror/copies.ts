@@ -103,7 +103,9 @@ async function seize(store: Store, volume: string, purpose: Purpose): Promise<vo
 
 /** The record goes last, so that a crash leaves no files that nothing lists. */
 async function discard(store: Store, volume: string, purpose: Purpose): Promise<void> {
-  await record(store, [volume], purpose, () => ({ copies: [] }));
+  // A copy that has filled the disk must go without a write.
+  if (storedOf(store, volume, purpose)?.copies.length)
+    await record(store, [volume], purpose, () => ({ copies: [] }));
   await removeFolder(homeOf(store, volume, purpose));
   await record(store, [volume], purpose, () => null);
 }

@@ -29,7 +29,8 @@ export async function catchUp(pass: (isFirst: boolean) => Promise<number>): Prom
 export async function byBlocks(moving: Moving): Promise<Way> {
   const { member, host, name, volumes, bytesPerSecond, over } = moving;
   const progress = progressOf(moving);
-  let stage: MoveProgress['stage'] = 'first';
+  /** null before the first pass: a move that is refused has left nothing on the target */
+  let stage: MoveProgress['stage'] | null = null;
   let sent = 0;
   const target = await reserveTarget(member, host, volumes, over.signal).catch((error) => {
     if (isUnknownCall(error)) throw new NoMirror(`the agent of ${name} is older`);
@@ -42,7 +43,7 @@ export async function byBlocks(moving: Moving): Promise<Way> {
   };
   const onProgress = (now: Progress): void => {
     sent = now.bytes;
-    progress({ ...now, stage, isKept: true });
+    if (stage !== null) progress({ ...now, stage, isKept: true });
   };
   const options = { volumes, host, bytesPerSecond, onProgress, signal: over.signal };
   const mirror = await openMirror(member, { ...options, purpose: 'move' }).catch(async (error) => {

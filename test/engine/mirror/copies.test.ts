@@ -121,3 +121,16 @@ it('tells a host that is too old from other failures', async () => {
   await write(['db'], 'rows');
   await expect(openMirror(caller, { volumes: ['db'], host: H2, purpose: 'move' })).rejects.toThrow(NoMirror);
 });
+
+it('deletes the files of a broken copy although the catalog cannot be written, as on a full disk', async () => {
+  await write(['broken'], 'rows');
+  const mirror = await openMirror(h1, { volumes: ['broken'], host: H2, purpose: 'move' });
+  await mirror.pass('running');
+  await mirror.close();
+  const root = await h2.engine.volumeFolder('shoal-mirrors');
+  fs.mkdirSync(join(root, 'catalog.json.new'));
+  expect(fs.readdirSync(join(root, 'move'))).toContain('broken');
+  await removeMirror(h2, 'broken', 'move').catch(() => undefined);
+  fs.rmdirSync(join(root, 'catalog.json.new'));
+  expect(fs.readdirSync(join(root, 'move'))).not.toContain('broken');
+});

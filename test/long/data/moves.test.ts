@@ -79,7 +79,10 @@ describe.skipIf(!ready.ok).each([
     );
     const refused = await shoal(from, `volume move ${pg.volume} --to h${3 - from}`);
     await sh(3 - from, `rm ${folder}/full`);
-    expect(refused).toMatchObject({ code: 1, err: expect.stringMatching(/^shoal: .*room.*\n$/) });
+    expect(refused).toMatchObject({
+      code: 1,
+      err: expect.stringMatching(/^shoal: .*no room for .*: make room there\n$/),
+    });
     expect(await startedAt()).toBe(started);
     expect((await shoal(from, 'volume ls')).out).not.toContain('unfinished');
   });
