@@ -51,6 +51,6 @@ async function keepLogs(folder: string): Promise<void> {
   const to = process.env.SHOAL_TEST_LOGS;
   if (to === undefined || !existsSync(folder)) return;
   const filter = (path: string): boolean =>
-    !path.endsWith('.sock') && !['docker', 'node_modules'].includes(basename(path));
+    !/\.(sock|xfs)$/.test(path) && !['docker', 'node_modules', 'postgres-clients'].includes(basename(path));
   await cp(folder, join(to, basename(folder)), { recursive: true, filter });
 }

@@ -1,6 +1,6 @@
 // Either host of a standby copy loses its power at a random moment, again and again. h1 has xfs, so the two kinds of pause take turns.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Bed } from '../../hosts/bed.ts';
+import { type Bed, ok } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
@@ -24,6 +24,8 @@ describe.skipIf(!available().ok)('a standby of PostgreSQL under pgbench', () => 
   beforeAll(async () => {
     bed = await scene.mesh('long-kills', 2, { apps: ['postgres'], xfs: [1] });
     owner = await postgresOn(bed).deploy(standbyFile());
+    const type = 'stat -f -c %T "$(docker info -f {{.DockerRootDir}})/volumes"';
+    expect(ok(await bed.exec(1, ['sh', '-c', type]))).toBe('xfs');
     load = postgresOn(bed).load();
   });
 
@@ -41,9 +43,10 @@ describe.skipIf(!available().ok)('a standby of PostgreSQL under pgbench', () => 
     const rows = load.rows.splice(0);
     if (victim === 'standby') await bed.raise(keeper);
     const { takenAtMs } = await takeOver(bed, keeper);
+    const raised = bed.raise(owner, { agent: false });
     kept.push(...rowsUpTo(rows, takenAtMs));
     expect(await pg.place()).toBe(keeper);
-    await Promise.all([pg.check(kept), bed.raise(owner)]);
+    await Promise.all([pg.check(kept), raised.then(() => bed.startAgent(owner))]);
 
     const aside = await untilSetAside(bed, owner);
     expect(await pg.place()).toBe(keeper);
