@@ -40,14 +40,17 @@ async function dial(
   let direct: Direct | null = null;
   try {
     await stream.write(encode({ isConnected: socket !== null }));
-    if ((await isConnected(stream)) && socket) direct = { socket, secret: { key, isServer: false } };
+    if ((await isConnected(stream)) && socket) direct = { socket, secret: { key, isServer: true } };
     return direct;
   } finally {
     if (!direct) socket?.destroy();
   }
 }
 
-/** The listening host has the last word, since only it knows that the connection has reached the right program. */
+/**
+ * The listening host has the last word, since only it knows that the connection has reached the right program. Its child
+ * begins the TLS handshake: its agent reads the socket until that child starts, and would swallow earlier bytes.
+ */
 async function listen(
   stream: CallStream,
   second: Extract<SecondConnection, { expect: unknown }>,
@@ -60,7 +63,7 @@ async function listen(
     const socket =
       (await isConnected(stream)) && (await Promise.race([arrival, sleep(ARRIVAL_MS, null, { ref: false })]));
     await stream.write(encode({ isConnected: Boolean(socket) }));
-    if (socket) direct = { socket, secret: { key, isServer: true } };
+    if (socket) direct = { socket, secret: { key, isServer: false } };
     return direct;
   } finally {
     forget();

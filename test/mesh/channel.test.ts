@@ -5,10 +5,12 @@ import { existsSync, readFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import { type Channel, localChannel, openChannel } from '../../agent/bulk/channel.ts';
+import { connectDirectly } from '../../agent/bulk/direct.ts';
+import { startChild } from '../../agent/bulk/process.ts';
 import { secure } from '../../agent/bulk/tls.ts';
 import type { CallStream } from '../../agent/mesh/mesh.ts';
 import type { TestChild } from './channel-child.ts';
-import { closeAll, dialled, newRoot, startNode, until } from './nodes.ts';
+import { closeAll, dialled, happens, newRoot, startNode, until } from './nodes.ts';
 
 const PROGRAM = new URL('./channel-child.ts', import.meta.url);
 const PIECES = [1, 3, 70_000, 2_000_000, 5].map((bytes) => randomBytes(bytes));
@@ -76,6 +78,20 @@ test('data goes encrypted over a connection of its own, and the children end wit
   await Promise.all(pair.map(({ ended }) => ended));
   expect(pids.filter(isRunning)).toEqual([]);
   await expect(pair[0].child.send()).rejects.toThrow('the connection broke');
+});
+
+test.each(['listener', 'dialler'])('the agent of the %s may start its child late', async (late) => {
+  const { inner, call } = await linked();
+  const ends = await Promise.all([call, inner.calls[0]!].map(connectDirectly));
+  const [last, first] = late === 'listener' ? ends : ends.toReversed();
+  const early = startChild<TestChild>(PROGRAM, AGENT, first!);
+  cleanups.push(() => early.end('the test is over'));
+  const { bytesRead } = last!.socket;
+  expect(await happens(() => last!.socket.bytesRead > bytesRead, 1_500)).toBe(false);
+  const other = startChild<TestChild>(PROGRAM, AGENT, last!);
+  cleanups.push(() => other.end('the test is over'));
+  await early.remote.sendCut();
+  await expect(other.remote.receive()).rejects.toThrow('the connection broke');
 });
 
 test('data goes over the call if no other connection can be made, and a crash ends both children', async () => {
