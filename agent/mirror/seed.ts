@@ -13,14 +13,16 @@ const CLONE = 'cp -aT --reflink=always "$1" "$2" 2>/dev/null; find "$2" -type s 
 /**
  * Fills an empty mirror with clones of the files that this host has of the volume: the volume itself, or else its
  * standby. The clones take no room and need not be sent. Errors are ignored, since the first pass compares every block.
+ * Returns true if the mirror may now have clones.
  */
-export async function seed(engine: Engine, store: Store, volume: string, purpose: Purpose): Promise<void> {
+export async function seed(engine: Engine, store: Store, volume: string, purpose: Purpose): Promise<boolean> {
   const folder = dataIn(homeOf(store, volume, purpose));
-  if (purpose === 'standby' || !WITH_REFLINKS.includes(statfsSync(folder).type)) return;
-  if (readdirSync(folder).length > 0) return;
+  if (purpose === 'standby' || !WITH_REFLINKS.includes(statfsSync(folder).type)) return false;
+  if (readdirSync(folder).length > 0) return false;
   let from: string | null = dataIn(homeOf(store, volume, 'standby'));
   if ((await engine.volumes([volume], false)).length > 0)
     from = await engine.volumeFolder(volume).catch(() => null);
-  if (from === null || !existsSync(from)) return;
+  if (from === null || !existsSync(from)) return false;
   await new Promise((resolve) => execFile('sh', ['-c', CLONE, 'sh', `${from}/.`, folder], resolve));
+  return true;
 }

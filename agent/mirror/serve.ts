@@ -11,7 +11,7 @@ import type { Engine } from '../engine/engine.ts';
 import type { Loop } from '../loop/loop.ts';
 import type { CallStream } from '../mesh/mesh.ts';
 import { firstLineOf } from '../system/error-text.ts';
-import type { Catalog } from './blocks/receiver.ts';
+import type { Catalog, Target } from './blocks/receiver.ts';
 import { dataIn } from './home.ts';
 import type { Program } from './program.ts';
 import { seed } from './seed.ts';
@@ -122,8 +122,14 @@ export async function receiveMirror(
     for (const home of homes) store.sessions.set(home, session);
   });
   try {
-    const targets = volumes.map((volume, at) => ({ volume, home: homes[at]!, number: newest(volume) }));
-    for (const { volume, number } of targets) if (number === null) await seed(engine, store, volume, purpose);
+    const targets: Target[] = volumes.map((volume, at) => ({
+      volume,
+      home: homes[at]!,
+      number: newest(volume),
+    }));
+    for (const target of targets)
+      if (target.number === null && (await seed(engine, store, target.volume, purpose)))
+        target.needsAllRoom = purpose === 'move';
     const channel = await connect(catalogOf(store, request, hooks, over.signal));
     over.signal.addEventListener('abort', () => channel.close(), { once: true });
     if (over.signal.aborted) channel.close();

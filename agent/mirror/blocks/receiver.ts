@@ -18,6 +18,8 @@ export interface Target {
   home: string;
   /** number of the newest whole copy; null: there is none */
   number: number | null;
+  /** the copy's files are clones, so each block that differs will take new room */
+  needsAllRoom?: boolean;
 }
 
 export interface ReceiverOptions {
@@ -130,8 +132,8 @@ async function takePass(
 }
 
 /** Returns the bytes by which a copy must grow. */
-const lacking = ({ home }: Target, bytes: number): number =>
-  Math.max(0, bytes - bytesOf(scan(dataIn(home), () => undefined).values()));
+const lacking = ({ home, needsAllRoom }: Target, bytes: number): number =>
+  needsAllRoom ? bytes : Math.max(0, bytes - bytesOf(scan(dataIn(home), () => undefined).values()));
 
 /** File systems need room of their own, and other programs write too. */
 const MARGIN = 1.05;

@@ -91,7 +91,8 @@ describe.skipIf(!ready.ok).each([
     const [from, started] = [await pg.place(), await startedAt()];
     const to = 3 - from;
     const move = `volume move ${pg.volume} --to h${to}`;
-    expect(await shoal(from, `volume rm ${pg.volume} --host h${to}`)).toMatchObject({ code: 0 });
+    // A former copy would give the move a head start.
+    await shoal(from, `volume rm ${pg.volume} --host h${to}`);
     await sh(from, `dd if=/dev/urandom of=${volumesOn(from)}/${pg.volume}/_data/blob bs=1M count=100`);
     const broken = shoal(from, `${move} --bwlimit 10M`);
     await until('most files have arrived', scene.HEAL_MS, async () => (await arrived(to)) > 90 * MIB);
