@@ -43,10 +43,11 @@ describe.skipIf(!available().ok)('a standby of PostgreSQL under pgbench', () => 
     const rows = load.rows.splice(0);
     if (victim === 'standby') await bed.raise(keeper);
     const { takenAtMs } = await takeOver(bed, keeper);
-    const raised = bed.raise(owner, { agent: false });
+    // The former owner boots while the database recovers.
+    await bed.raise(owner, { agent: false });
     kept.push(...rowsUpTo(rows, takenAtMs));
     expect(await pg.place()).toBe(keeper);
-    await Promise.all([pg.check(kept), raised.then(() => bed.startAgent(owner))]);
+    await Promise.all([pg.check(kept), bed.startAgent(owner)]);
 
     const aside = await untilSetAside(bed, owner);
     expect(await pg.place()).toBe(keeper);
