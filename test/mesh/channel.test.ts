@@ -84,6 +84,7 @@ test.each(['listener', 'dialler'])('the agent of the %s may start its child late
   const { inner, call } = await linked();
   const ends = await Promise.all([call, inner.calls[0]!].map(connectDirectly));
   const [last, first] = late === 'listener' ? ends : ends.toReversed();
+  cleanups.push(() => last!.socket.destroy());
   const early = startChild<TestChild>(PROGRAM, AGENT, first!);
   cleanups.push(() => early.end('the test is over'));
   const { bytesRead } = last!.socket;
