@@ -12,7 +12,7 @@ import { running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { visit } from '../../hosts/public/visitor.ts';
 import { prepareResticImage } from '../../hosts/restic.ts';
-import { cli, HEAL_MS, measured, timed, untilAllAlive } from '../../hosts/scenario.ts';
+import { cli, HEAL_MS, measured, timed } from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
 
 const PASSWORD = 'only for tests\n';
@@ -40,10 +40,10 @@ async function runShop(bed: Bed, { to, credentials }: BackupServer): Promise<Rec
     [/^secrets:/m, '$&\n  key: {file: ./key.txt}\n  access: {file: ./access.txt}'],
   ];
   for (const [from, text] of edits) shop.edit('compose.yml', from, text);
-  await shop.deploy('--monitor', '1s');
+  measured('deploy', await timed(() => shop.deploy('--monitor', '1s')));
   for (const item of ['tea', 'rice', 'salt']) await order(old, item);
   const orders = await storedItems(old);
-  await tell(old, 'backups', 'run', 'shop');
+  measured('backup of the shop', await timed(() => tell(old, 'backups', 'run', 'shop')));
   return orders;
 }
 
@@ -52,7 +52,7 @@ describe.skipIf(!available().ok)('the shop comes back in a new mesh', () => {
     ['S3', startS3],
     ['SFTP', startSftp],
   ])('from %s', async (kind, start) => {
-    const bed = await raiseBed({ name: `long-back-${kind.toLowerCase()}`, hosts: 3, agents: true });
+    const bed = await raiseBed({ name: `long-back-${kind.toLowerCase()}`, hosts: 2, agents: true });
     onTestFinished(() => bed.down());
     const server = await start(bed);
     onTestFinished(() => server.close());
@@ -61,10 +61,8 @@ describe.skipIf(!available().ok)('the shop comes back in a new mesh', () => {
     expect(Object.values(orders)).toEqual(['tea', 'rice', 'salt']);
     await bed.kill(1);
 
-    const [operator, worker] = [bed.host(2), bed.host(3)];
+    const operator = bed.host(2);
     await tell(operator, 'init');
-    await tell(worker, 'join', await tell(operator, 'invite', '--role', 'worker'));
-    await untilAllAlive(bed);
     const [password, access] = [join(operator.dir, 'password'), join(operator.dir, 'access')];
     writeFileSync(access, server.credentials);
     const transcript: string[] = [];
@@ -76,12 +74,10 @@ describe.skipIf(!available().ok)('the shop comes back in a new mesh', () => {
       return `${code} ${err}${out}`;
     };
 
-    writeFileSync(password, 'another one');
-    expect(await restore()).toMatch(/^1 .*the password does not open the repository/s);
     writeFileSync(password, PASSWORD);
     expect(await restore()).toMatch(/^1 .*shop_db needs a host that .*node\.labels\.disk *== *ssd/s);
     expect(await tell(operator, 'volume', 'ls')).toContain('no service has a volume yet');
-    await tell(operator, 'host', 'label', 'h3', 'disk=ssd');
+    await tell(operator, 'host', 'label', 'h2', 'disk=ssd');
     measured(
       `restore of the shop from ${kind}`,
       await timed(async () => expect(await restore()).toMatch(/^0 /)),
@@ -89,12 +85,12 @@ describe.skipIf(!available().ok)('the shop comes back in a new mesh', () => {
     console.log(transcript.at(-1));
 
     await expect.poll(() => storedItems(operator), { timeout: HEAL_MS }).toEqual(orders);
-    expect((await order(worker, 'milk')).status).toBe(201);
-    expect(await running(bed, 'shop_db')).toMatchObject([{ host: 3 }]);
+    expect((await order(operator, 'milk')).status).toBe(201);
+    expect(await running(bed, 'shop_db')).toMatchObject([{ host: 2 }]);
     const log = await cli(operator, 'logs', 'shop_db');
     expect(log.out + log.err).toContain('ready to accept connections');
     expect(log.out + log.err).not.toMatch(/initdb|Success\. You can now start/);
-    expect(await restore()).toMatch(/^1 .*shop_db has data on h3.*--keep-data/s);
+    expect(await restore()).toMatch(/^1 .*shop_db has data on h2.*--keep-data/s);
     expect(Object.values(await storedItems(operator))).toContain('milk');
   });
 });

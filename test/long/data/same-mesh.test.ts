@@ -1,4 +1,4 @@
-// Restores from scheduled backups in the mesh that has made them: nothing that exists is overwritten unasked (rules G7, G8).
+// Restores from scheduled backups in the mesh that has made them, with the data on a worker: nothing that exists is overwritten unasked (rules G7, G8).
 import {
   closeSync,
   constants,
@@ -13,12 +13,12 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { BackupInfo } from '../../../protocol/contract/backups.ts';
 import { type BackupServer, startSftp } from '../../hosts/backup-servers.ts';
-import { type Bed, BUSYBOX_IMAGE, until } from '../../hosts/bed.ts';
+import { type Bed, BUSYBOX_IMAGE, ok, prepareImages, raiseBed, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { prepareResticImage } from '../../hosts/restic.ts';
 import { must } from '../../hosts/run.ts';
-import { api, cli, deploy, HEAL_MS, hostsAt, mesh } from '../../hosts/scenario.ts';
+import { api, cli, deploy, HEAL_MS, hostsAt, untilAllAlive } from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
 
 const FILL =
@@ -58,7 +58,11 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
   };
 
   beforeAll(async () => {
-    bed = await mesh('long-same-mesh', 2);
+    bed = await raiseBed({ name: 'long-same-mesh', hosts: 2, agents: true });
+    await prepareImages(bed);
+    await shoal('init');
+    await tell(bed.host(2), 'join', await shoal('invite', '--role', 'worker'));
+    await untilAllAlive(bed);
     server = await startSftp(bed);
     await prepareResticImage(bed);
     const { dir } = bed.host(1);
@@ -125,6 +129,8 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
     expect(await tried('stack', 'restore', 'blgo', ...flags)).toMatch(
       /^1 .*no backup of the stack blgo, only of the stack blog/s,
     );
+    const wrong = flags.with(3, join(bed.host(1).dir, 'token'));
+    expect(await tried('stack', 'restore', 'blog', ...wrong)).toMatch(/^1 .*the password does not open/s);
     expect(await inside('cat /data/note')).toBe('third');
   });
 
@@ -198,6 +204,7 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
   it('brings a removed stack back, and lets the task of an excluded volume wait', async () => {
     await removeStack();
     await shoal('volume', 'rm', 'blog_data', 'blog_cache', folder);
+    ok(await bed.docker(2, 'rmi', '--force', BUSYBOX_IMAGE));
     renameSync(folder, `${folder}.former`);
     mkdirSync(folder);
     writeFileSync(join(folder, 'README'), 'stays');
