@@ -7,13 +7,13 @@ import { bytes as size } from '../../protocol/contract/bytes.ts';
 import { isEmptyFolder } from '../../protocol/contract/empty-folder.ts';
 import { isVolumeName } from '../../protocol/records/volume.ts';
 import { runRestic, stopRestic } from '../backups/restic.ts';
-import { freshFolder, replaceFolder, useFolder } from '../engine/replace-folder.ts';
+import { freshFolder } from '../engine/replace-folder.ts';
 import { roomIn } from '../engine/writing.ts';
 import type { Member } from '../member.ts';
 import type { Operation, Report } from '../operations/operation.ts';
 import { readBody } from '../requests/body.ts';
 import { syncDisk } from '../volume-data/tar.ts';
-import { makeFresh, refuseMounts } from '../volume-data/write.ts';
+import { beginArrival, makeFresh, swap } from '../volume-data/write.ts';
 import { repositoryBody } from './repository-body.ts';
 
 const volumeTarget = z.object({
@@ -59,11 +59,10 @@ async function writeFiles(
   report: Report,
   signal: AbortSignal,
 ): Promise<void> {
-  const arrival = await member.engine.arrive(volume);
+  const arrival = await beginArrival(member.engine, volume, true);
   const { real } = arrival;
   let isWhole = false;
   try {
-    refuseMounts(real);
     if (!mayReplace) refuseData(real);
     const owner = `restore ${volume}`;
     await stopRestic(member, owner);
@@ -96,25 +95,16 @@ async function writeFiles(
     });
     await syncDisk(freshFolder(real));
     signal.throwIfAborted();
-    await swap(member, volume, real, mayReplace);
+    await swap(member.engine, volume, arrival, true, () => {
+      if (mayReplace) return;
+      // A task may have written its first files while restic was running.
+      refuseData(real);
+      keepPlaceholders(real);
+    });
     isWhole = true;
     await syncDisk(real);
   } finally {
     await arrival.end(isWhole);
-  }
-}
-
-async function swap({ engine }: Member, volume: string, real: string, mayReplace: boolean): Promise<void> {
-  const freeze = await engine.freezeVolume(volume, 'stop');
-  try {
-    // A task may have written its first files while restic was running.
-    if (!mayReplace) refuseData(real);
-    if (!mayReplace) keepPlaceholders(real);
-    await freeze.commit();
-    await replaceFolder(real);
-    useFolder(real);
-  } finally {
-    await freeze.release();
   }
 }
 

@@ -88,9 +88,17 @@ const unpackBy = (carrier: Carrier<VolumeCarrier>, folder: string, mayBePlain: b
     return carrier.ended;
   });
 
-export async function swap(engine: Engine, volume: string, { folder, real }: Arrival, isRestore: boolean) {
+/** `whileStopped` runs once the tasks have stopped. If it throws, the former files stay. */
+export async function swap(
+  engine: Engine,
+  volume: string,
+  { folder, real }: Arrival,
+  isRestore: boolean,
+  whileStopped?: () => void,
+) {
   const freeze = await engine.freezeVolume(volume, 'stop');
   try {
+    whileStopped?.();
     await freeze.commit();
     if (!isRestore) markSpare(folder);
     await replaceFolder(real);
@@ -114,7 +122,7 @@ export async function makeFresh(folder: string): Promise<void> {
  * A mount point cannot be renamed. A file system that is mounted below the folder would be emptied together with
  * the former files.
  */
-export function refuseMounts(folder: string): void {
+function refuseMounts(folder: string): void {
   const table = '/proc/self/mountinfo';
   const points = (existsSync(table) ? readFileSync(table, 'utf8').split('\n') : []).map((line) =>
     (line.split(' ')[4] ?? '').replace(/\\(\d{3})/g, (_, code) =>
