@@ -38,6 +38,19 @@ describe('a wrong command line gives one line and exit code 2', () => {
     [['scale', 'web'], "'web': write SERVICE=NUMBER, such as web=3"],
     [['scale', 'web=-1'], "'web=-1': write SERVICE=NUMBER, such as web=3"],
     [['scale'], '<targets> is missing: write shoal scale [options] <targets...>'],
+    [['stack', 'ls'], 'no such command: stack ls; here it is `shoal stacks`'],
+    [
+      ['stack', 'restore', 'shop', '--from', 'backups'],
+      '--from: expected an address such as s3:HOST/BUCKET/PATH, sftp:USER@HOST:/PATH, or a folder that begins with /',
+    ],
+    [
+      ['stack', 'restore', 'shop', '--from', '/mnt'],
+      'there is no terminal to ask for the password: add --password-file FILE',
+    ],
+    [
+      ['volume', 'restore', 'data', '--overwrite'],
+      '--as and --overwrite are for scheduled backups: add --at latest, or --from ADDRESS',
+    ],
     [['rm'], 'name the services to remove, or --stack STACK'],
     [['rm', 'a', '--stack', 'b'], 'give either services or --stack, not both'],
     [

@@ -7,7 +7,7 @@ import {
   type SavedData,
 } from '../../../protocol/commands/refill.ts';
 import type { Repository } from '../../../protocol/contract/backups.ts';
-import { isFolder } from '../../../protocol/contract/folder.ts';
+import { cleanPath, isFolder } from '../../../protocol/contract/folder.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { isFailure } from '../../../protocol/services/find.ts';
@@ -28,7 +28,8 @@ export function operatorOf(request: Request): Member {
 }
 
 async function findData(member: Member, { to }: Repository, volumes: string[]): Promise<DataFindings> {
-  const names = [...new Set([...volumes, ...(isFolder(to) ? [to] : [])])];
+  const folder = isFolder(to) ? cleanPath(to) : null;
+  const names = [...new Set(volumes.concat(folder ?? []))];
   const asked = await askHosts(member, presentHosts(member), LOOK_MS, {
     here: () => member.engine.volumes(names, false),
     there: (stream, peer) => remoteVolumes(stream, peer, names, false),
@@ -42,7 +43,7 @@ async function findData(member: Member, { to }: Repository, volumes: string[]): 
   return {
     filled: Object.fromEntries(volumes.map((name) => [name, holders(name)])),
     heard,
-    able: isFolder(to) ? holders(to) : heard,
+    able: folder === null ? heard : holders(folder),
   };
 }
 

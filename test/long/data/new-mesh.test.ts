@@ -40,7 +40,7 @@ async function runShop(bed: Bed, { to, credentials }: BackupServer): Promise<Rec
     [/^secrets:/m, '$&\n  key: {file: ./key.txt}\n  access: {file: ./access.txt}'],
   ];
   for (const [from, text] of edits) shop.edit('compose.yml', from, text);
-  measured('deploy', await timed(() => shop.deploy('--monitor', '1s')));
+  await shop.deploy('--monitor', '1s');
   for (const item of ['tea', 'rice', 'salt']) await order(old, item);
   const orders = await storedItems(old);
   measured('backup of the shop', await timed(() => tell(old, 'backups', 'run', 'shop')));
@@ -82,7 +82,6 @@ describe.skipIf(!available().ok)('the shop comes back in a new mesh', () => {
       `restore of the shop from ${kind}`,
       await timed(async () => expect(await restore()).toMatch(/^0 /)),
     );
-    console.log(transcript.at(-1));
 
     await expect.poll(() => storedItems(operator), { timeout: HEAL_MS }).toEqual(orders);
     expect((await order(operator, 'milk')).status).toBe(201);

@@ -106,6 +106,8 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
     };
     await shoal('host', 'label', 'h2', 'disk=ssd');
     await deploy(bed, 1, 'blog', JSON.stringify(compose), '--monitor', '1s');
+    const content = Buffer.from('{}').toString('base64');
+    await api(bed.host(1)).call('POST /files', { body: { kind: 'login', name: 'docker.io', content } });
     await inside(FILL);
     writeFileSync(join(folder, 'photo'), 'a photo');
     first = { look: await inside(LOOK), at: (await backUp()).last!.at.replace(/\.\d+Z$/, 'Z') };
@@ -134,10 +136,13 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
     expect(await inside('cat /data/note')).toBe('third');
   });
 
-  it('fills another volume beside the original', async () => {
-    await shoal('volume', 'restore', 'blog_data', '--at', 'latest', '--as', 'beside', '--host', 'h1');
+  it('fills another volume beside the original, here from the repository as a folder', async () => {
+    const from = flags.with(1, `${server.folder}/`).slice(0, 4);
+    expect(await shoal('volume', 'restore', 'blog_data', ...from, '--as', 'beside')).toContain(
+      'beside on h2',
+    );
     const { stdout } = await bed.docker(
-      1,
+      2,
       'run',
       '--rm',
       '-v',
@@ -203,6 +208,7 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
 
   it('brings a removed stack back, and lets the task of an excluded volume wait', async () => {
     await removeStack();
+    await shoal('logout', 'docker.io');
     await shoal('volume', 'rm', 'blog_data', 'blog_cache', folder);
     ok(await bed.docker(2, 'rmi', '--force', BUSYBOX_IMAGE));
     renameSync(folder, `${folder}.former`);
@@ -213,7 +219,7 @@ describe.skipIf(!available().ok)('a restore in the same mesh', () => {
     );
     expect(await shoal('volume', 'ls')).not.toContain('blog_');
     const said = await tried('stack', 'restore', 'blog', ...flags, '--at', first.at);
-    expect(said).toMatch(/^1 .*blog_cache +missing +not in this backup/s);
+    expect(said).toMatch(/^1 .*blog_cache +missing +not in this backup.*login +docker.io +restored/s);
     await expect.poll(() => inside(LOOK), { timeout: HEAL_MS }).toBe(first.look);
     expect(readdirSync(folder).sort()).toEqual(['README', 'photo']);
     expect(await running(bed, 'blog_cache')).toEqual([]);
