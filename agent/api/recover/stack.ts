@@ -9,7 +9,7 @@ import type { HostId } from '../../../protocol/identity.ts';
 import { read } from '../../../protocol/objects/store.ts';
 import { encryption, OVERLAY } from '../../../protocol/objects/types/encryption.ts';
 import { isBuilt } from '../../../protocol/services/options/built.ts';
-import { filledHome } from '../../../protocol/volumes/home.ts';
+import { homeOf } from '../../../protocol/volumes/home.ts';
 import { peerOf } from '../../calls/reach.ts';
 import type { Member } from '../../member.ts';
 import type { Report } from '../../operations/operation.ts';
@@ -134,7 +134,7 @@ async function restoreVolumes(job: Job, steps: readonly Step[], filled: string[]
       report({ step: `restoring ${volume} on ${peerOf(member, host).name}` });
       await fillVolume(member, { repository, saved, volume, host, isShared }, report, cancelled);
       filled.push(volume);
-    } else if (member.loop.read((state) => filledHome(state, volume) !== host))
+    } else if (member.loop.read((state) => homeOf(state, volume) !== host))
       await commandAt(member, { command: 'useVolume', volume, host, isThere: true, isShared });
   }
 }
