@@ -39,7 +39,7 @@ export function reasonIn(errors: string, code: number, { to }: Repository): stri
   if (code === NO_REPOSITORY) return `there is no repository at ${to}`;
   if (code === WRONG_PASSWORD) return `the password does not open the repository at ${to}`;
   if (code === LOCKED)
-    return `another restic has locked the repository at ${to}; the lock of one that was killed ends after 30 minutes`;
+    return `another restic has locked the repository at ${to}; if that one was killed, its lock ends after 30 minutes`;
   const lines = errors.split('\n').flatMap((line) => plain(line).split('\n'));
   const ofSsh = lines.flatMap((line) => /^subprocess ssh: (.*)/.exec(line)?.[1] ?? []);
   if (ofSsh.length > 0 && errors.includes('sftp session'))

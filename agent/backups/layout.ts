@@ -15,13 +15,14 @@ export const pathOf = (volume: string): string =>
 
 const saved = { snapshot: z.string().regex(/^[0-9a-f]{64}$/), path: z.string().startsWith('/') };
 
-/** `host`: the name of the host that had the volume; `takenAt`: the moment of the pause, in Unix ms */
+/** `host`: the name of the host that had the volume; `takenAt`: the moment of the pause, in Unix ms; `isFile`: a bind mount of a single file */
 export const savedVolume = z.object({
   ...saved,
   name: z.string(),
   host: z.string(),
   takenAt: z.number(),
   bytes: z.number(),
+  isFile: z.boolean().optional(),
 });
 
 const manifest = z.object({
@@ -46,11 +47,17 @@ export const tagsOf = ({ kind, at, mesh }: Run): string[] => [`kind=${kind}`, `r
 
 export interface Snapshot extends Run {
   id: string;
+  paths: string[];
   isManifest: boolean;
 }
 
 const listed = z.array(
-  z.object({ id: z.string(), hostname: z.string(), tags: z.array(z.string()).nullish() }),
+  z.object({
+    id: z.string(),
+    hostname: z.string(),
+    paths: z.array(z.string()),
+    tags: z.array(z.string()).nullish(),
+  }),
 );
 
 /** Returns the snapshots that shoal has made, the oldest backup first. Reading needs no right to write. */
@@ -63,23 +70,14 @@ export async function listSnapshots(
   const args = ['snapshots', '--json', '--no-lock', ...(name === undefined ? [] : [`--host=${name}`])];
   return listed
     .parse(JSON.parse(await runRestic(host, repository, args, options)))
-    .flatMap(({ id, hostname, tags }): Snapshot | [] => {
+    .flatMap(({ id, hostname, paths, tags }): Snapshot | [] => {
       const tag = (key: string) => tags?.find((one) => one.startsWith(`${key}=`))?.slice(key.length + 1);
       const [kind, at, mesh] = [tag('kind'), Number(tag('run')), tag('mesh')];
       if ((kind !== 'stack' && kind !== 'volume') || !Number.isSafeInteger(at) || !mesh) return [];
-      return { id, name: hostname, kind, at, mesh, isManifest: tags?.includes(MANIFEST_TAG) === true };
+      return { id, paths, name: hostname, kind, at, mesh, isManifest: tags?.includes(MANIFEST_TAG) === true };
     })
     .sort((a, b) => a.at - b.at);
 }
-
-/** Returns the complete backups, the oldest first. */
-export const listBackups = async (
-  host: ResticHost,
-  repository: Repository,
-  name?: string,
-  signal?: AbortSignal,
-): Promise<Snapshot[]> =>
-  (await listSnapshots(host, repository, name, { signal })).filter(({ isManifest }) => isManifest);
 
 export async function readManifest(
   host: ResticHost,

@@ -4,40 +4,36 @@ import { kindOfAddress } from '../../protocol/contract/backups.ts';
 import type { BackupResult } from '../../protocol/duties/types/backup.ts';
 import { fetchImage } from '../images/fetch.ts';
 import type { Member } from '../member.ts';
-import { inTurns } from '../mirror/turns.ts';
 import { oneLineOf } from '../system/error-text.ts';
 import { NO_REPOSITORY, ResticFailed } from './failure.ts';
 import { listSnapshots, MANIFEST_PATH, MANIFEST_TAG, type Manifest, type Snapshot } from './layout.ts';
 import type { StepOf, StepOptions } from './request.ts';
-import { runRestic } from './restic.ts';
+import { runRestic, stopRestic } from './restic.ts';
 import { AWAIT_LOCK, makeSnapshot } from './snapshot.ts';
 
-/** Two `restic init` at once can both succeed, and leave a key that opens nothing. */
-const createInTurn = inTurns();
+export interface Opened {
+  hasRepository: boolean;
+  /** the start of this step by this host's clock, in Unix ms */
+  at: number;
+}
 
-/**
- * Removes stale locks, and shows a wrong address or password before any task is paused. A repository that is gone is not created
- * again, since its disk may only be unmounted (rule G6).
- */
+/** Removes stale locks, and shows a wrong address or password before any task is paused. No other step of this backup may run here. */
 export async function openRepository(
   member: Member,
-  { repository, run, mayInit }: StepOf<'open'>,
+  { repository, mayInit }: StepOf<'open'>,
   options: StepOptions,
-): Promise<object> {
+): Promise<Opened> {
+  const at = Date.now();
+  // The lock of a restic that an earlier agent has left running would count as stale.
+  await stopRestic(member, options.owner);
   try {
     await runRestic(member, repository, ['unlock'], options);
   } catch (error) {
     if (!(error instanceof ResticFailed) || error.code !== NO_REPOSITORY) throw error;
-    if (!mayInit)
-      throw new Error(
-        `the repository at ${repository.to} is gone: bring it back, or begin a new one with \`shoal backups run --init ${run.name}\``,
-      );
-    await createInTurn(() => runRestic(member, repository, ['init'], options)).catch((failure) =>
-      // Another backup may have created the same repository meanwhile.
-      runRestic(member, repository, ['unlock'], options).catch(() => Promise.reject(failure)),
-    );
+    if (!mayInit) return { hasRepository: false, at };
+    await runRestic(member, repository, ['init'], options);
   }
-  return {};
+  return { hasRepository: true, at };
 }
 
 async function saveImage(member: Member, request: StepOf<'finish'>, image: string, options: StepOptions) {
@@ -79,7 +75,7 @@ export async function finishBackup(
     ...options,
     files,
   });
-  const all = [...found, { ...run, id: last.snapshot, isManifest: true }];
+  const all = [...found, { ...run, id: last.snapshot, paths: [MANIFEST_PATH], isManifest: true }];
   const { gone, warning } = await deleteOld(member, request, all, options);
   return {
     id: last.snapshot,

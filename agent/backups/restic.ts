@@ -1,5 +1,5 @@
 /** Runs one command of unmodified restic in a container of this host. */
-import { randomBytes } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { dirname } from 'node:path/posix';
 import type { Duplex } from 'node:stream';
 import { json } from 'node:stream/consumers';
@@ -7,7 +7,7 @@ import { kindOfAddress, RESTIC_IMAGE, type Repository } from '../../protocol/con
 import { RESTIC_LABEL } from '../../protocol/contract/labels.ts';
 import { shellWord } from '../../protocol/contract/shell-word.ts';
 import { withBody } from '../engine/docker/client.ts';
-import { type Connection, field } from '../engine/docker/connection.ts';
+import { type Connection, field, isStatus } from '../engine/docker/connection.ts';
 import { framesOf } from '../engine/docker/frames.ts';
 import { makePresent } from '../engine/docker/image.ts';
 import { puller } from '../engine/docker/pull.ts';
@@ -22,7 +22,7 @@ import { isOutOfReach, ResticFailed, reasonIn } from './failure.ts';
 export type ResticHost = Pick<Member, 'compose' | 'loop'>;
 
 export interface ResticOptions {
-  /** `source`: a path of this host, or the name of a volume */
+  /** `source`: a path of this host */
   mounts?: { source: string; target: string; isWritable?: boolean }[];
   /** small files by their path, which lie in memory */
   files?: Record<string, string>;
@@ -35,7 +35,16 @@ export interface ResticOptions {
 }
 
 /** The first line of the input writes the secrets, so neither `docker inspect` nor a disk has them (rule G5). */
-const SCRIPT = 'umask 077 && IFS= read -r line && eval "$line" && umask 022 && exec restic "$@"';
+const SCRIPT = `umask 077 && IFS= read -r line && eval "$line" && umask 022 || exit
+exec 3<&0
+restic "$@" <&3 &
+trap 'kill $!; wait' TERM
+wait $!`;
+/**
+ * `restic unlock` takes a lock for stale if it has its own host name and the id of no process. All commands of one owner on one host
+ * have the same host name and a low id above 1, and this line uses those ids up.
+ */
+const SKIP_IDS = 'n=0; while [ $((n += 1)) -le 100 ]; do (:); done\n';
 /** Time for restic to remove its lock. */
 const STOP_SECONDS = 10;
 
@@ -47,11 +56,16 @@ function firstLine({ files, env }: Access): string {
   return `${[...writes, ...exports].join(' && ')}\n`;
 }
 
+function hostnameOf({ loop }: ResticHost, { owner = '' }: ResticOptions): string {
+  const hash = createHash('sha256').update(`${loop.read(({ self }) => self)} ${owner}`);
+  return `shoal-${hash.digest('hex').slice(0, 16)}`;
+}
+
 function bodyOf({ to, image }: Repository, access: Access, args: string[], options: ResticOptions): object {
   const own = kindOfAddress(to) === 'folder' ? [{ source: to, target: FOLDER, isWritable: true }] : [];
   return {
     Image: image ?? RESTIC_IMAGE,
-    Entrypoint: ['sh', '-c', SCRIPT, 'sh'],
+    Entrypoint: ['sh', '-c', args[0] === 'unlock' ? SKIP_IDS + SCRIPT : SCRIPT, 'sh'],
     Cmd: [...access.flags, ...args],
     User: '0',
     Env: ['RESTIC_CACHE_DIR=/tmp/cache'],
@@ -64,8 +78,7 @@ function bodyOf({ to, image }: Repository, access: Access, args: string[], optio
       SecurityOpt: ['no-new-privileges', 'label=disable'],
       Tmpfs: Object.fromEntries(Object.keys(access.files).map((path) => [dirname(path), ''])),
       Mounts: [...own, ...(options.mounts ?? [])].map(({ source, target, isWritable }) => ({
-        Type: source.startsWith('/') ? 'bind' : 'volume',
-        ...{ Source: source, Target: target, ReadOnly: !isWritable },
+        ...{ Type: 'bind', Source: source, Target: target, ReadOnly: !isWritable },
       })),
     },
   };
@@ -79,7 +92,7 @@ function dockerOf({ compose }: ResticHost): Connection {
 const stop = (docker: Connection, id: string): Promise<unknown> =>
   docker
     .call('stop restic', TIMING.removeMs, (engine) => engine.getContainer(id).stop({ t: STOP_SECONDS }))
-    .catch(() => undefined);
+    .catch((error) => (isStatus(error, 304) || isStatus(error, 404) ? undefined : Promise.reject(error)));
 
 /** Stops the commands that an earlier agent has left running. */
 export async function stopRestic(host: ResticHost, owner: string): Promise<void> {
@@ -130,7 +143,8 @@ export async function runRestic(
   const [failed, over] = [new AbortController(), new AbortController()];
   const signal = AbortSignal.any([failed.signal, host.compose.closing, options.signal ?? failed.signal]);
   signal.throwIfAborted();
-  const id = await create(host, repository, bodyOf(repository, access, args, options));
+  const body = { ...bodyOf(repository, access, args, options), Hostname: hostnameOf(host, options) };
+  const id = await create(host, repository, body);
   const post = (action: string, query: Record<string, string> = {}) =>
     ({ method: 'POST', path: `/containers/${id}/${action}`, query }) as const;
   let socket: Duplex | undefined;
@@ -143,7 +157,9 @@ export async function runRestic(
     exit.catch(() => undefined);
     await docker.call('start restic', TIMING.startMs, post('start'));
     signal.throwIfAborted();
-    signal.addEventListener('abort', () => void stop(docker, id), { signal: over.signal });
+    signal.addEventListener('abort', () => void stop(docker, id).catch(() => undefined), {
+      signal: over.signal,
+    });
     const fed = feed(socket, firstLine(access), options.input).catch((error) => failed.abort(error));
     const { output, errors } = await listen(socket, options, failed);
     const code = Number(field(await exit, 'StatusCode'));

@@ -1,7 +1,7 @@
-/** Makes one snapshot of a backup. */
+/** Makes the snapshots of a backup. */
 import { z } from 'zod';
-import { tagsOf } from './layout.ts';
-import type { Step } from './request.ts';
+import { type Manifest, pathOf, tagsOf } from './layout.ts';
+import type { Step, StepOptions } from './request.ts';
 import { type ResticHost, type ResticOptions, runRestic } from './restic.ts';
 
 /** Deleting old backups locks a repository, which several stacks may share. */
@@ -39,4 +39,41 @@ export async function makeSnapshot(
     bytes: made.total_bytes_processed,
     addedBytes: made.data_added_packed,
   };
+}
+
+/** A copy of a volume that nothing writes. */
+export interface Still extends Omit<Manifest['volumes'][number], 'snapshot' | 'path' | 'bytes'> {
+  /** the path of the copy on this host */
+  source: string;
+  /** aborts if the copy is taken away */
+  lost?: AbortSignal;
+}
+
+export interface SavedPart {
+  volumes: Manifest['volumes'];
+  pauseMs: number;
+  addedBytes: number;
+}
+
+/** The copy of a bind mount lies beside its folder, so it may lie in another bind mount. */
+const WITHOUT_COPIES = '--exclude=.*.shoal-snapshot';
+
+export async function saveStills(
+  host: ResticHost,
+  request: Pick<Step, 'repository' | 'run'>,
+  stills: readonly Still[],
+  options: StepOptions,
+): Promise<Omit<SavedPart, 'pauseMs'>> {
+  const part: Omit<SavedPart, 'pauseMs'> = { volumes: [], addedBytes: 0 };
+  for (const { source, lost = options.signal, ...volume } of stills) {
+    const path = pathOf(volume.name);
+    const { addedBytes, ...saved } = await makeSnapshot(host, request, [WITHOUT_COPIES, path], {
+      ...options,
+      mounts: [{ source, target: path }],
+      signal: AbortSignal.any([options.signal, lost]),
+    });
+    part.volumes.push({ ...volume, ...saved, path });
+    part.addedBytes += addedBytes;
+  }
+  return part;
 }

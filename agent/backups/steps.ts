@@ -2,49 +2,66 @@
 import type { BackupResult } from '../../protocol/duties/types/backup.ts';
 import type { Member } from '../member.ts';
 import { readBody } from '../requests/body.ts';
-import { finishBackup, openRepository } from './repository.ts';
-import { stepBody } from './request.ts';
-import { stopRestic } from './restic.ts';
-import { type SavedPart, saveVolumes } from './volumes.ts';
+import { finishBackup, type Opened, openRepository } from './repository.ts';
+import { type Step, type StepOptions, stepBody } from './request.ts';
+import type { SavedPart } from './snapshot.ts';
+import { saveStandbys } from './standbys.ts';
+import { saveVolumes } from './volumes.ts';
 
 export interface StepResults {
-  open: object;
+  open: Opened;
   volumes: SavedPart;
+  standbys: SavedPart;
   finish: Omit<BackupResult, 'pauseMs'>;
 }
 
 interface Running {
-  /** the start of its backup */
+  /** the start of the backup */
   at: number;
   replaced: AbortController;
-  ended: Promise<unknown>;
+  steps: Set<Promise<object>>;
+  /** resolves when the steps of the backup that this one has replaced have ended */
+  ready: Promise<unknown>;
 }
 
-/** The step that runs on this host, by the name of its backup. */
+/** The backups that have steps on this host, by their names. */
 const running = new WeakMap<Member, Map<string, Running>>();
 const REPLACED = 'a later backup of this name has begun';
 
-/** Of two steps with one name the later backup's goes on, since the other one has lost its duty. `body` is untrusted. */
-export function takeStep(member: Member, body: unknown, gone: AbortSignal): Promise<object> {
+function perform(member: Member, request: Step, options: StepOptions): Promise<object> {
+  switch (request.step) {
+    case 'open':
+      return openRepository(member, request, options);
+    case 'volumes':
+      return saveVolumes(member, request, options);
+    case 'standbys':
+      return saveStandbys(member, request, options);
+    case 'finish':
+      return finishBackup(member, request, options);
+  }
+}
+
+/** Of two backups with one name the later one goes on, since the other one has lost its duty. `body` is untrusted. */
+export async function takeStep(member: Member, body: unknown, gone: AbortSignal): Promise<object> {
   const request = readBody(stepBody, body);
   const { name, at } = request.run;
-  const steps = running.get(member) ?? new Map<string, Running>();
-  running.set(member, steps);
-  const earlier = steps.get(name);
-  if (earlier && earlier.at > at) throw new Error(REPLACED);
-  earlier?.replaced.abort(new Error(REPLACED));
-  const replaced = new AbortController();
-  const signal = AbortSignal.any([gone, replaced.signal, member.compose.closing]);
-  const result = (async () => {
-    await earlier?.ended;
-    await stopRestic(member, name);
-    const options = { signal, owner: name };
-    if (request.step === 'open') return openRepository(member, request, options);
-    return request.step === 'volumes'
-      ? saveVolumes(member, request, options)
-      : finishBackup(member, request, options);
-  })();
-  const forget = () => steps.get(name)?.replaced === replaced && steps.delete(name);
-  steps.set(name, { at, replaced, ended: result.then(forget, forget) });
-  return result;
+  const backups = running.get(member) ?? new Map<string, Running>();
+  running.set(member, backups);
+  let own = backups.get(name);
+  if (own && own.at > at) throw new Error(REPLACED);
+  if (own?.at !== at) {
+    own?.replaced.abort(new Error(REPLACED));
+    const ready = Promise.allSettled(own?.steps ?? []);
+    own = { at, replaced: new AbortController(), steps: new Set(), ready };
+    backups.set(name, own);
+  }
+  const signal = AbortSignal.any([gone, own.replaced.signal, member.compose.closing]);
+  const step = own.ready.then(() => perform(member, request, { signal, owner: name }));
+  own.steps.add(step);
+  try {
+    return await step;
+  } finally {
+    own.steps.delete(step);
+    if (own.steps.size === 0 && backups.get(name) === own) backups.delete(name);
+  }
 }

@@ -1,27 +1,20 @@
 /** Saves the volumes of this host. restic reads a copy that was made in one short pause, so the tasks run on meanwhile (rule G2). */
-import { statSync } from 'node:fs';
-import { isFolder } from '../../protocol/contract/folder.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { hostName } from '../../protocol/membership/view.ts';
 import { homeOf } from '../../protocol/volumes/home.ts';
 import type { VolumeFreeze } from '../engine/engine.ts';
 import type { Member } from '../member.ts';
-import { removeMirror, wholeMirror } from '../mirror/copies.ts';
-import { openMirror } from '../mirror/open.ts';
 import { firstLineOf } from '../system/error-text.ts';
 import { freezeByCommands } from '../volume-data/commands.ts';
-import { type Manifest, pathOf } from './layout.ts';
+import { type Copier, fileCopier, folderCopier, isSingleFile } from './copies.ts';
 import type { StepOf, StepOptions } from './request.ts';
-import { makeSnapshot } from './snapshot.ts';
+import { type SavedPart, saveStills } from './snapshot.ts';
 
-export interface SavedPart {
-  volumes: Manifest['volumes'];
-  pauseMs: number;
-  addedBytes: number;
-}
-
-/** Far above the limit of a standby: a backup is rare, and a long pause is better than no backup. */
-const PAUSE_LIMIT_MS = 60_000;
 const COMMAND_MS = 3_600_000;
+const LOOK_MS = 250;
+
+/** the volumes that a backup is copying or reading */
+const busy = new Set<string>();
 
 /** Gives up on a command that hangs. The command itself goes on, since Docker cannot end it. */
 async function awaitCommand<T>(command: Promise<T>, signal: AbortSignal): Promise<T> {
@@ -64,57 +57,47 @@ async function between<T>(
   }
 }
 
+/** A volume has one temporary copy, so its own backup and that of its stack take turns. */
 export async function saveVolumes(
   member: Member,
   request: StepOf<'volumes'>,
   options: StepOptions,
 ): Promise<SavedPart> {
-  const { volumes, commands } = request;
+  const { volumes } = request;
   const { signal } = options;
-  const self = member.identity.host;
-  const file = volumes.find(
-    (name) => isFolder(name) && statSync(name, { throwIfNoEntry: false })?.isDirectory() === false,
-  );
-  if (file)
-    throw new Error(`${file} is no folder: mount its folder, mount it read-only, or name it under exclude`);
-  const mirror = await openMirror(member, {
-    volumes,
-    host: self,
-    purpose: 'snapshot',
-    signal,
-    pauseLimitMs: PAUSE_LIMIT_MS,
-  });
+  const files = volumes.filter(isSingleFile);
+  const folders = volumes.filter((name) => !files.includes(name));
+  while (volumes.some((name) => busy.has(name))) await sleep(LOOK_MS, null, { signal });
+  for (const name of volumes) busy.add(name);
+  const copiers: Copier[] = [];
   try {
-    // Most files are copied first, so that little time passes between the commands.
-    if (commands.length > 0) await mirror.pass('running');
-    const { takenAtMs: takenAt, pauseMs } = await between(member, commands, signal, () =>
-      mirror.pass('frozen'),
-    );
-    const moved = member.loop.read((state) => volumes.find((name) => homeOf(state, name) !== self));
-    if (moved !== undefined) throw new Error(`${moved} has moved to another host meanwhile`);
-    const host = member.loop.read((state) => hostName(state, self));
-    const part: SavedPart = { volumes: [], pauseMs: Math.round(pauseMs), addedBytes: 0 };
-    for (const name of volumes) {
-      const { addedBytes, ...saved } = await saveCopy(member, request, name, options);
-      part.volumes.push({ name, host, takenAt, ...saved });
-      part.addedBytes += addedBytes;
-    }
-    return part;
+    if (folders.length > 0) copiers.push(await folderCopier(member, folders, signal));
+    if (files.length > 0) copiers.push(fileCopier(member, files));
+    return await saveCopies(member, request, copiers, options);
   } finally {
-    for (const name of volumes) await removeMirror(member, name, 'snapshot').catch(() => undefined);
-    await mirror.close();
+    for (const copier of copiers) await copier.remove();
+    for (const name of volumes) busy.delete(name);
   }
 }
 
-async function saveCopy(member: Member, request: StepOf<'volumes'>, volume: string, options: StepOptions) {
-  const copy = await wholeMirror(member, volume, 'snapshot');
-  if (!copy) throw new Error(`the copy of ${volume} was removed before restic could read it`);
-  try {
-    const path = pathOf(volume);
-    const mounts = [{ source: copy.folder, target: path }];
-    const signal = AbortSignal.any([options.signal, copy.lost]);
-    return { path, ...(await makeSnapshot(member, request, [path], { ...options, mounts, signal })) };
-  } finally {
-    copy.release();
-  }
+async function saveCopies(
+  member: Member,
+  request: StepOf<'volumes'>,
+  copiers: readonly Copier[],
+  options: StepOptions,
+): Promise<SavedPart> {
+  const { volumes, commands } = request;
+  const self = member.identity.host;
+  // Most files are copied first, so that little time passes between the commands.
+  for (const copier of commands.length > 0 ? copiers : []) await copier.prepare();
+  const taken: Awaited<ReturnType<Copier['take']>>[] = [];
+  await between(member, commands, options.signal, async () => {
+    for (const copier of copiers) taken.push(await copier.take());
+  });
+  const moved = member.loop.read((state) => volumes.find((name) => homeOf(state, name) !== self));
+  if (moved !== undefined) throw new Error(`${moved} has moved to another host meanwhile`);
+  const host = member.loop.read((state) => hostName(state, self));
+  const stills = taken.flatMap((one) => one.stills.map((still) => ({ ...still, host })));
+  const pauseMs = Math.round(Math.max(0, ...taken.map((one) => one.pauseMs)));
+  return { ...(await saveStills(member, request, stills, options)), pauseMs };
 }

@@ -29,8 +29,8 @@ export async function fillVolume(
   report: Report,
   signal: AbortSignal,
 ): Promise<void> {
-  const { snapshot, path, bytes } = saved;
-  const target = { volume, bytes, mayReplace };
+  const { snapshot, path, bytes, isFile = false } = saved;
+  const target = { volume, bytes, isFile, mayReplace };
   await writeAt(member, host, { repository, snapshot, path, target }, report, signal);
   await commandAt(member, { command: 'useVolume', volume, host, isThere: true, isShared });
 }

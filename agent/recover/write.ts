@@ -1,11 +1,25 @@
 /** Lets restic write a volume or an image on this host. Also serves the call `readBackup`. */
-import { linkSync, mkdirSync, opendirSync, readdirSync, rmSync, statfsSync } from 'node:fs';
+import {
+  existsSync,
+  linkSync,
+  mkdirSync,
+  opendirSync,
+  readdirSync,
+  realpathSync,
+  renameSync,
+  rmdirSync,
+  rmSync,
+  statfsSync,
+  statSync,
+} from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { z } from 'zod';
 import { bytes as size } from '../../protocol/contract/bytes.ts';
 import { isEmptyFolder } from '../../protocol/contract/empty-folder.ts';
+import { isFolder } from '../../protocol/contract/folder.ts';
 import { isVolumeName } from '../../protocol/records/volume.ts';
+import { repositoryBody } from '../backups/request.ts';
 import { runRestic, stopRestic } from '../backups/restic.ts';
 import { freshFolder } from '../engine/replace-folder.ts';
 import { roomIn } from '../engine/writing.ts';
@@ -14,13 +28,14 @@ import type { Operation, Report } from '../operations/operation.ts';
 import { readBody } from '../requests/body.ts';
 import { syncDisk } from '../volume-data/tar.ts';
 import { beginArrival, makeFresh, swap } from '../volume-data/write.ts';
-import { repositoryBody } from './repository-body.ts';
 
 const volumeTarget = z.object({
   volume: z.string().refine(isVolumeName, 'this is no name of a volume'),
   bytes: z.number().nonnegative(),
+  isFile: z.boolean(),
   mayReplace: z.boolean(),
 });
+type VolumeTarget = z.infer<typeof volumeTarget>;
 const wantedBody = z.object({
   repository: repositoryBody,
   snapshot: z.string().regex(/^[0-9a-f]{8,64}$/),
@@ -37,7 +52,8 @@ export const writeFromBackup =
   async (report) => {
     const wanted = readBody(wantedBody, body);
     if ('image' in wanted.target) await writeImage(member, wanted, wanted.target.image, report, signal);
-    else await writeFiles(member, wanted, wanted.target, report, signal);
+    else
+      await (wanted.target.isFile ? writeFile : writeFolder)(member, wanted, wanted.target, report, signal);
     return {};
   };
 
@@ -51,50 +67,57 @@ function pacedLine(report: Report): (line: string) => void {
   };
 }
 
-/** The files are restored and verified beside the volume, and take its place by a rename (rule G8). */
-async function writeFiles(
+const ownerOf = (volume: string): string => `restore ${volume}`;
+
+/** Restores and verifies the files in `source`, which restic sees as `target`. */
+async function restore(
   member: Member,
   { repository, snapshot, path }: Wanted,
-  { volume, bytes, mayReplace }: z.infer<typeof volumeTarget>,
+  { volume, bytes, source, target }: VolumeTarget & { source: string; target: string },
   report: Report,
   signal: AbortSignal,
 ): Promise<void> {
+  refuseFull(source, bytes);
+  const show = pacedLine(report);
+  const flags = ['--no-lock', '--verify', '--sparse', '--json'];
+  await runRestic(
+    member,
+    repository,
+    ['restore', `${snapshot}:${dirname(path)}`, '--target', TARGET, ...flags],
+    {
+      mounts: [{ source, target, isWritable: true }],
+      onOutput(output) {
+        const text = Buffer.from(output).toString();
+        const done = [...text.matchAll(/"bytes_restored":(\d+),/g)].at(-1)?.[1];
+        if (done) show(`restored ${size(Number(done))} of ${size(bytes)} of ${volume}`);
+      },
+      signal,
+      owner: ownerOf(volume),
+    },
+  );
+  await syncDisk(source);
+  signal.throwIfAborted();
+}
+
+/** The files are restored and verified beside the volume, and take its place by a rename (rule G8). */
+async function writeFolder(
+  member: Member,
+  wanted: Wanted,
+  into: VolumeTarget,
+  report: Report,
+  signal: AbortSignal,
+): Promise<void> {
+  const { volume, mayReplace } = into;
   const arrival = await beginArrival(member.engine, volume, true);
   const { real } = arrival;
   let isWhole = false;
   try {
     if (!mayReplace) refuseData(real);
-    const owner = `restore ${volume}`;
-    await stopRestic(member, owner);
+    await stopRestic(member, ownerOf(volume));
     await makeFresh(real);
-    refuseFull(real, bytes);
-    const show = pacedLine(report);
     // restic gives the top folder its owner and mode only if that folder lies below the target.
-    const args = [
-      'restore',
-      `${snapshot}:${dirname(path)}`,
-      '--target',
-      TARGET,
-      '--no-lock',
-      '--verify',
-      '--sparse',
-      '--json',
-    ];
-    await runRestic(member, repository, args, {
-      mounts: [{ source: freshFolder(real), target: join(TARGET, basename(path)), isWritable: true }],
-      onOutput(output) {
-        const done = [
-          ...Buffer.from(output)
-            .toString()
-            .matchAll(/"bytes_restored":(\d+),/g),
-        ].at(-1)?.[1];
-        if (done) show(`restored ${size(Number(done))} of ${size(bytes)} of ${volume}`);
-      },
-      signal,
-      owner,
-    });
-    await syncDisk(freshFolder(real));
-    signal.throwIfAborted();
+    const target = join(TARGET, basename(wanted.path));
+    await restore(member, wanted, { ...into, source: freshFolder(real), target }, report, signal);
     await swap(member.engine, volume, arrival, true, () => {
       if (mayReplace) return;
       // A task may have written its first files while restic was running.
@@ -105,6 +128,41 @@ async function writeFiles(
     await syncDisk(real);
   } finally {
     await arrival.end(isWhole);
+  }
+}
+
+/** Restores the bind mount of a single file. A task that came first has made an empty folder in its place. */
+async function writeFile(
+  member: Member,
+  wanted: Wanted,
+  into: VolumeTarget,
+  report: Report,
+  signal: AbortSignal,
+): Promise<void> {
+  const { volume, mayReplace } = into;
+  if (!isFolder(volume))
+    throw new Error('the backup has a single file, so it needs a path in place of a volume');
+  const real = existsSync(volume) ? realpathSync(volume) : volume;
+  const source = freshFolder(real);
+  await stopRestic(member, ownerOf(volume));
+  rmSync(source, { recursive: true, force: true });
+  mkdirSync(dirname(real), { recursive: true });
+  mkdirSync(source, { mode: 0o700 });
+  try {
+    await restore(member, wanted, { ...into, source, target: TARGET }, report, signal);
+    const freeze = await member.engine.freezeVolume(volume, 'stop');
+    try {
+      const found = statSync(real, { throwIfNoEntry: false });
+      if (found && (found.isDirectory() || !mayReplace)) refuseData(real);
+      await freeze.commit();
+      if (found?.isDirectory()) rmdirSync(real);
+      renameSync(join(source, basename(wanted.path)), real);
+    } finally {
+      await freeze.release();
+    }
+    await syncDisk(dirname(real));
+  } finally {
+    rmSync(source, { recursive: true, force: true });
   }
 }
 

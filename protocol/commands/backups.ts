@@ -1,5 +1,5 @@
 /** The part of a deploy that concerns backups on a schedule: refusals and notes. */
-import { whyLeftOut } from '../backups/contents.ts';
+import { mountedBy, whyLeftOut } from '../backups/contents.ts';
 import { backupPlans, nameOfPlan } from '../backups/plans.ts';
 import { addressFault, type BackupSettings, KEEP_RULES, kindOfAddress } from '../contract/backups.ts';
 import { type Failure, failure } from '../contract/errors.ts';
@@ -15,7 +15,6 @@ import { backupSecretsOf, backupSettingsOf, parseBackupLabel } from '../services
 import { BACKUPS_NEED } from '../services/needs.ts';
 import { isJob, type Service } from '../services/read.ts';
 import type { State } from '../state.ts';
-import { freeSourcesOf, sourcesOf } from '../volumes/of-slot.ts';
 import { sameValue } from '../wire/same.ts';
 import { ShapeError } from '../wire/shape.ts';
 import { keyOf, type Prepared } from './new-files.ts';
@@ -26,7 +25,6 @@ interface Deployed {
 }
 
 const members = (state: State) => knownHosts(state).filter((host) => hostState(state, host) !== 'left');
-const mountedBy = (spec: ServiceSpec): string[] => [...sourcesOf(spec), ...freeSourcesOf(spec)];
 
 export function refuseBackups(state: State, deployed: readonly Deployed[], files: Prepared): Failure | null {
   const kinds = new Map<string, boolean>();
@@ -91,9 +89,10 @@ function mountFault(spec: ServiceSpec, settings: BackupSettings): string | null 
   if (volume !== undefined && sources.length === 0) return 'the service does not mount this volume';
   const why = volume !== undefined && whyLeftOut({ spec }, volume);
   if (why) return `${why}; remove backup`;
-  const outer = sources.find((one) => `${to}/`.startsWith(`${one}/`));
+  const held = sources.filter((one) => whyLeftOut({ spec }, one) === null);
+  const outer = held.find((one) => `${to}/`.startsWith(`${one}/`));
   if (outer) return `it would hold its own repository, which lies in ${outer}: choose another folder`;
-  const hasTasks = !isJob(spec) && sources.some((one) => whyLeftOut({ spec }, one) === null);
+  const hasTasks = !isJob(spec) && held.length > 0;
   return (before ?? after) === undefined || hasTasks
     ? null
     : 'before and after need a service that keeps running and has a volume in the backup';
@@ -133,7 +132,7 @@ const newNotes = (state: State, name: string, { to, password, volume }: BackupSe
     : []),
   ...(volume === undefined && members(state).some((host) => !isOperator(state, host))
     ? [
-        `a worker that has a volume of ${name} gets the password of its backups, which hold all secrets of the stack`,
+        `a worker that has a volume of ${name}, or its standby, gets the password of its backups, which hold all secrets of the stack`,
       ]
     : []),
 ];

@@ -70,6 +70,12 @@ const howToMake = (mount: DataMount): SlotVolume['how'] => {
 /** Names of volumes as a specification has them. */
 export const sourcesOf = (spec: ServiceSpec): string[] => mountsOf(spec).map(({ Source }) => Source);
 
+/** Returns the writable bind mounts that are no volumes, since each host has its own (rule D6). */
+export const systemPathsOf = ({ TaskTemplate }: ServiceSpec): string[] =>
+  (readStored(mounts.check, TaskTemplate.ContainerSpec['Mounts'], mounts.key) ?? []).flatMap((mount) =>
+    mount.Type === 'bind' && !mount.ReadOnly && isSystemPath(mount.Source) ? mount.Source : [],
+  );
+
 /** Names of volumes as a specification has them, by their path in the container. */
 export const sourcesByTarget = (spec: ServiceSpec): Map<string, string> =>
   new Map(mountsOf(spec).map(({ Target, Source }) => [Target, Source]));

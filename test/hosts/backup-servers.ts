@@ -46,15 +46,22 @@ async function serve(
   };
 }
 
-export async function startS3(bed: Bed, port = 9000): Promise<BackupServer> {
+/** `isTls`: the server has a certificate of its own, which the credentials name as their CA. */
+export async function startS3(bed: Bed, port = 9000, isTls = false): Promise<BackupServer> {
   const fetched = await rclone.fetch();
   if (!fetched.ok) throw new Error(fetched.why);
   const [dir, host] = [folderFor(bed, 's3'), outsideOf(bed)];
   mkdirSync(join(dir, 'backups'));
   const flags = ['--addr', `${host}:${port}`, '--auth-key', 'tester,only-for-tests', '--config', '/dev/null'];
+  const [key, certificate] = [join(dir, 'key.pem'), join(dir, 'certificate.pem')];
+  if (isTls) {
+    const request = `req -x509 -newkey ed25519 -nodes -days 2 -subj /CN=s3 -addext subjectAltName=IP:${host}`;
+    await must(['openssl', ...request.split(' '), '-keyout', key, '-out', certificate]);
+    flags.push('--cert', certificate, '--key', key);
+  }
   return {
-    to: `s3:http://${host}:${port}/backups/repository`,
-    credentials: 'AWS_ACCESS_KEY_ID=tester\nAWS_SECRET_ACCESS_KEY=only-for-tests\n',
+    to: `s3:${isTls ? 'https' : 'http'}://${host}:${port}/backups/repository`,
+    credentials: `AWS_ACCESS_KEY_ID=tester\nAWS_SECRET_ACCESS_KEY=only-for-tests\n${isTls ? readFileSync(certificate, 'utf8') : ''}`,
     folder: join(dir, 'backups/repository'),
     close: await serve([rclone.path, 'serve', 's3', dir, ...flags], host, port),
   };

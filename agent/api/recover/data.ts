@@ -11,11 +11,11 @@ import { cleanPath, isFolder } from '../../../protocol/contract/folder.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { isFailure } from '../../../protocol/services/find.ts';
+import { repositoryBody } from '../../backups/request.ts';
 import { askHosts, presentHosts } from '../../calls/ask-hosts.ts';
 import { peerOf } from '../../calls/reach.ts';
 import { remoteVolumes } from '../../calls/volumes.ts';
 import type { Member } from '../../member.ts';
-import { repositoryBody } from '../../recover/repository-body.ts';
 import { ApiError, memberOf, type Request, read } from '../../requests/handler.ts';
 
 const LOOK_MS = 10_000;

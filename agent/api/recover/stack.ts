@@ -8,8 +8,10 @@ import type { RestoredStack, StackItem } from '../../../protocol/contract/recove
 import type { HostId } from '../../../protocol/identity.ts';
 import { read } from '../../../protocol/objects/store.ts';
 import { encryption, OVERLAY } from '../../../protocol/objects/types/encryption.ts';
+import { backupSettingsOf } from '../../../protocol/services/backups.ts';
 import { isBuilt } from '../../../protocol/services/options/built.ts';
 import { homeOf } from '../../../protocol/volumes/home.ts';
+import { isOfSource } from '../../../protocol/volumes/of-slot.ts';
 import { peerOf } from '../../calls/reach.ts';
 import type { Member } from '../../member.ts';
 import type { Report } from '../../operations/operation.ts';
@@ -128,11 +130,17 @@ async function planSteps(job: Job): Promise<{ steps: Step[]; able: HostId[] }> {
 /** Adds each volume to `filled` once it is whole. */
 async function restoreVolumes(job: Job, steps: readonly Step[], filled: string[]): Promise<void> {
   const { member, repository, report, cancelled } = job;
-  for (const { action, saved, host, isShared } of steps) {
+  const hosts = new Map<string, HostId>();
+  // A bind mount that lies in another one comes after it, and replaces the files that came with it.
+  for (const { action, saved, host, isShared } of steps.toSorted((a, b) =>
+    a.saved.name < b.saved.name ? -1 : 1,
+  )) {
     const volume = saved.name;
     if (action === 'fill') {
       report({ step: `restoring ${volume} on ${peerOf(member, host).name}` });
-      await fillVolume(member, { repository, saved, volume, host, isShared }, report, cancelled);
+      const mayReplace = filled.some((outer) => volume.startsWith(`${outer}/`) && hosts.get(outer) === host);
+      await fillVolume(member, { repository, saved, volume, host, isShared, mayReplace }, report, cancelled);
+      hosts.set(volume, host);
       filled.push(volume);
     } else if (member.loop.read((state) => homeOf(state, volume) !== host))
       await commandAt(member, { command: 'useVolume', volume, host, isThere: true, isShared });
@@ -171,6 +179,14 @@ function notesOf({ member, definition, foreign }: Job, steps: readonly Step[]): 
   const notes = steps.flatMap((step) =>
     step.action === 'fill' && step.former ? formerNote(member, step.saved.name, step.former) : [],
   );
+  const withOwn = stored.services.flatMap(({ spec }) =>
+    backupSettingsOf(spec).flatMap(({ volume }) => volume ?? []),
+  );
+  for (const { action, saved } of steps)
+    if (action === 'fill' && withOwn.some((source) => isOfSource(source, saved.name)))
+      notes.push(
+        `${saved.name} also has backups of its own, which may be newer: \`shoal volume restore ${saved.name} --at latest --overwrite\` takes the newest`,
+      );
   if (stored.mesh !== member.identity.mesh)
     notes.push(
       `${stack} keeps its schedules, and this mesh now backs it up too: if the former mesh still runs it, give one of them another address for backups`,

@@ -37,7 +37,7 @@ export function beginVolumeRestore(request: Request): Planned<Answer<RestoredVol
     isCancellable: true,
     async run(report, cancelled) {
       report({ step: `reading the backups of ${original}` });
-      const { repository, saved } = await findVolumeBackup(member, original, choice, cancelled);
+      const { repository, saved, unread } = await findVolumeBackup(member, original, choice, cancelled);
       const { plan } = await planData(member, repository, [], [{ name: volume, hostName: saved.host }]);
       const refill = plan[0]!;
       const host = targetOf(member, volume, refill, given, overwrite);
@@ -48,6 +48,7 @@ export function beginVolumeRestore(request: Request): Planned<Answer<RestoredVol
       await fillVolume(member, { repository, saved, volume, host, mayReplace: overwrite }, report, cancelled);
       const former = refill.action === 'fill' ? refill.former : refill.action === 'keep' && refill.host;
       const notes = former && former !== host ? [formerNote(member, volume, former)] : [];
+      notes.push(...unread.map((why) => `another repository may have a newer backup of ${original}: ${why}`));
       return { data: { volume, host: name, at, bytes: saved.bytes, notes, tasks } };
     },
   };

@@ -167,7 +167,7 @@ describe.skipIf(!available().ok)('backups on a schedule', { timeout: 2 * WAIT_MS
     await notes({ to: sftp.to, credentials: 'keys', schedule: '*/5 * * * * *' }, sftp.credentials);
     const restics = async () => ok(await bed.docker(2, 'ps', '-q', '--filter', 'label=shoal.restic'));
     const id = await until('restic runs on the worker', WAIT_MS, restics);
-    expect((await bed.docker(2, 'inspect', id)).stdout).not.toMatch(/ecret of|PRIVATE/);
+    expect((await bed.docker(2, 'inspect', ...id.split('\n'))).stdout).not.toMatch(/ecret of|PRIVATE/);
     await bed.stopAgent(2, 'SIGKILL');
     await bed.startAgent(2);
     await scene.untilAllAlive(bed);

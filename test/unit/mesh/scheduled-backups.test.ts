@@ -1,10 +1,10 @@
-/** The duty of backups in virtual time. test/long/data/backups.test.ts has restic itself. */
+/** The duty of backups in virtual time. test/long/data/scheduled-backups.test.ts has restic itself. */
 import { describe, expect, it } from 'vitest';
 import { partsOf } from '../../../protocol/backups/contents.ts';
 import { backupInfo } from '../../../protocol/backups/info.ts';
 import { backupPlans, repositoryOf } from '../../../protocol/backups/plans.ts';
 import type { BackupSettings } from '../../../protocol/contract/backups.ts';
-import { BACKUP_LABEL } from '../../../protocol/contract/labels.ts';
+import { BACKUP_LABEL, STANDBY_LABEL } from '../../../protocol/contract/labels.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { BackupJob } from '../../../protocol/duties/types/backup.ts';
 import type { Command } from '../../../protocol/input.ts';
@@ -119,6 +119,39 @@ describe('backups on a schedule', () => {
     expect(parts).toMatchObject([one('shop_data'), one('shop_data.2')]);
     cutPower(mesh.hosts.find((host) => stateOf(host).self === Object(parts[1]).host)!);
     until(() => /^shop_data\.2 is on \S+, whose state is/.test(String(partsOf(state(), plan()))));
+  });
+
+  it('read a standby, unless it is rare, the repository is a folder, or commands must enclose the pause', () => {
+    const { mesh, state, plan, until, give } = shop({ schedule: '0 0 29 2 *' });
+    const s3 = { to: 's3:store.test/bucket', credentials: 'shop_pass', schedule: '0 0 29 2 *' };
+    const deploy = (settings: Partial<BackupSettings>, every = '2s') => {
+      const spec = db(settings);
+      give(
+        deployOf({
+          ...spec,
+          Labels: { ...spec.Labels, [STANDBY_LABEL]: `shop_data:copies=1,every=${every}` },
+        }),
+      );
+      runFor(mesh, 10_000);
+    };
+    const keepers = () => [partsOf(state(), plan())].flat().map((part) => Object(part).standby?.host);
+    deploy(s3);
+    until(() => keepers().every(Boolean));
+    for (const [settings, every] of [[{}], [{ ...s3, before: 'sync' }], [s3, '1h']] as const) {
+      deploy(settings, every);
+      expect(keepers()).toEqual([undefined, undefined]);
+    }
+  });
+
+  it('name the system paths that they leave out', () => {
+    const { info, give } = shop();
+    const spec = db();
+    const paths = ['/etc/letsencrypt', '/etc/localtime', '/var/run/docker.sock'];
+    const Mounts = paths.map((Source) => ({ Type: 'bind', Source, Target: Source }));
+    give(deployOf({ ...spec, TaskTemplate: { ContainerSpec: { Image: 'db', Mounts } } }));
+    expect(info().leftOut).toEqual([
+      { name: '/etc/letsencrypt', why: expect.stringContaining('system path') },
+    ]);
   });
 
   it('are refused with wrong settings', () => {
