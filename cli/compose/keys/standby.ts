@@ -23,7 +23,7 @@ const readIsAuto = (value: Value, scope: Scope): boolean | undefined => {
   return choice && choice === 'auto';
 };
 
-export const STANDBY_KEYS: Keys<VolumeDraft> = {
+export const STANDBY_SETTINGS: Keys<VolumeDraft> = {
   copies: setting('copies', readCount),
   every: setting('everyMs', readTime),
   failover: setting('isAuto', readIsAuto),

@@ -17,7 +17,7 @@ import {
 import { readBackup } from './backup.ts';
 import { readExternal } from './external.ts';
 import { field, honoured, type Key, type Keys, readKeys } from './key.ts';
-import { STANDBY_KEYS } from './standby.ts';
+import { STANDBY_SETTINGS } from './standby.ts';
 
 const readName = (value: Value, scope: Scope): string | undefined => {
   const fault = value.kind === 'scalar' ? mountFault(value.text) : undefined;
@@ -32,7 +32,7 @@ const OWN_KEYS: Keys<VolumeDraft> = {
   backup: field('backup', readBackup),
   same_host: field('isOnSameHost', readFlag),
   shared: field('isShared', readFlag),
-  ...STANDBY_KEYS,
+  ...STANDBY_SETTINGS,
 };
 
 export const VOLUME_KEYS: Keys<VolumeDraft> = {
