@@ -150,6 +150,8 @@ export interface ContainerOptions {
 export interface Attachment {
   network: string;
   address?: string;
+  /** hardware address; absent: the engine chooses one */
+  mac?: string;
   /** short names that the engine's own resolver must pass on to the mesh's DNS */
   leftNames?: string[];
 }

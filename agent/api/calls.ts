@@ -171,6 +171,13 @@ export const CALLS: Record<string, Call> = {
     const { takeStep } = await import('../backups/steps.ts');
     return serveOperation((body) => () => takeStep(started(context), body, stream.closed), stream);
   }),
+  cloneStep: forAdmins('clone the stacks of other hosts', async (context, _request, stream) => {
+    const { takeStep } = await import('../clone/steps.ts');
+    return serveOperation(
+      (body) => (report) => takeStep(started(context), body, report, stream.closed),
+      stream,
+    );
+  }),
   prepareImage: forAdmins('have other hosts pull images', (context, _request, stream) =>
     serveOperation((body) => prepareImage(started(context), body), stream),
   ),

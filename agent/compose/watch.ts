@@ -1,4 +1,4 @@
-/** Waits until the tasks that replace a Compose project run. */
+/** Waits until the tasks that replace a Compose project, or those of a drill, run. */
 import type { LogLine } from '../../protocol/contract/api.ts';
 import { createJobOutput } from '../../protocol/contract/job-output.ts';
 import { shorten } from '../../protocol/contract/shorten.ts';
@@ -54,6 +54,7 @@ export async function untilRunning(
   wanted: readonly Wanted[],
   limits: WaitLimits,
   report: Report,
+  stop: AbortSignal = member.compose.closing,
 ): Promise<void> {
   const over = new AbortController();
   const write = async ({ task, line }: LogLine): Promise<void> =>
@@ -65,15 +66,14 @@ export async function untilRunning(
       () => jobs.close(id, 'broken'),
     );
   try {
-    await watch(member, wanted, limits, (standings) => {
+    await watch(member, wanted, limits, stop, (standings) => {
       for (const id of jobs.begun(standings)) void follow(id);
       report({ progress: troubles(standings), rows: standings.flatMap(rowsOf) });
     });
   } finally {
     // Undoing the replacement removes the containers, and with them the output of a failed job.
     const overAt = performance.now();
-    while (jobs.isAwaited(performance.now() - overAt) && !member.compose.closing.aborted)
-      await delay(LOOK_MS);
+    while (jobs.isAwaited(performance.now() - overAt) && !stop.aborted) await delay(LOOK_MS);
     for (const note of jobs.notes()) report({ note });
     over.abort();
   }
@@ -88,14 +88,14 @@ async function watch(
   member: Member,
   wanted: readonly Wanted[],
   limits: WaitLimits,
+  stop: AbortSignal,
   see: (standings: Standing[]) => void,
 ): Promise<void> {
-  const { closing } = member.compose;
   // The project can only come back now, so a health check is not proof enough.
-  const judgeNow = createWait(wanted, { ...limits, watchesAll: true });
+  const judgeNow = createWait(wanted, { watchesAll: true, ...limits });
   let last: string | undefined;
   for (;;) {
-    closing.throwIfAborted();
+    stop.throwIfAborted();
     const seen = member.loop.read((state) => look(state, wanted));
     const { standings, isOver } = judgeNow(performance.now(), {
       ...seen,
@@ -109,6 +109,6 @@ async function watch(
     const seconds = (limits.timeoutMs ?? DEFAULT_TIMEOUT_MS) / 1000;
     if (isOver)
       throw new Error(`not all tasks ran within ${seconds} s (${last ?? 'containers keep ending'})`);
-    await delay(LOOK_MS, closing);
+    await delay(LOOK_MS, stop);
   }
 }

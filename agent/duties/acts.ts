@@ -4,6 +4,7 @@ import type { StandbyJob } from '../../protocol/contract/standby.ts';
 import type { Outcome } from '../../protocol/duties/duty.ts';
 import type { BackupJob } from '../../protocol/duties/types/backup.ts';
 import type { Parcel } from '../../protocol/duties/types/delivery.ts';
+import type { DrillJob } from '../../protocol/duties/types/drill.ts';
 import type { CheckJob } from '../../protocol/duties/types/image-check.ts';
 import type { Question } from '../../protocol/whatif/trial.ts';
 import { askWhatIf } from '../gather/whatif.ts';
@@ -21,6 +22,8 @@ const ACTS: Record<string, Act> = {
     (await import('../backups/act.ts')).actOnBackup(member, job, signal),
   delivery: async (_, { target, message }: Parcel, signal) =>
     (await import('../notify/deliver.ts')).deliver(target, message, signal),
+  drill: async (member, job: DrillJob, signal) =>
+    (await import('../clone/drill.ts')).actOnDrill(member, job, signal),
   'image-check': ({ engine }, job: CheckJob) => checkTag(engine, job),
   room: async (member, questions: Question[]) => ({ ok: true, result: await askWhatIf(member, questions) }),
   standby: async (member, job: StandbyJob) => ({

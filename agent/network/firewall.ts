@@ -7,6 +7,7 @@ import { addressIn, blockText } from '../../protocol/addresses/range.ts';
 import { METRICS_PORT } from '../../protocol/contract/names.ts';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
 import { BRIDGES, DEVICES, PORT_MARK, quoted, TABLE, TUNNEL, TUNNEL_PORT } from '../system/link-names.ts';
+import { CLONES_IN_BRIDGE, CLONES_IN_ROUTING, FROM_CLONES } from './clones.ts';
 import { encryptedOf, endsOf } from './encrypted-rules.ts';
 import { directLinks } from './links.ts';
 import { BLOCK, blockSetOf, byResident, emptied, setOf } from './nft-text.ts';
@@ -32,6 +33,7 @@ table ip ${TABLE} {
   ${circlesOf(plan)}
   ${translatedOf(plan)}
   ${encryptedOf(plan, links)}
+  ${CLONES_IN_ROUTING}
   chain arriving {
     type filter hook prerouting priority -301; policy accept;
     ${byWrongDevice} drop
@@ -45,6 +47,7 @@ table ip ${TABLE} {
   chain input {
     type filter hook input priority -10; policy accept;
     ${ofStrangers} drop
+    ${FROM_CLONES} goto clone_input
   }
   chain forward {
     type filter hook forward priority -10; policy accept;
@@ -52,6 +55,7 @@ table ip ${TABLE} {
     ct direction reply accept
     ${TO_SERVICES} goto translated
     ${strayReplies(plan)} drop
+    ${FROM_CLONES} goto clone_forward
     ip saddr @enclosed ip daddr ${BLOCK} != @blocks drop
     ${shortWays(plan, links)}
     ct status dnat accept
@@ -72,6 +76,7 @@ table bridge ${TABLE} {
   ${blocksOf(plan)}
   ${circlesOf(plan)}
   ${routedRepliesOf(plan, mac)}
+  ${CLONES_IN_BRIDGE}
   chain forward {
     type filter hook forward priority 0; policy accept;
     ${WITHIN(plan)}

@@ -55,6 +55,8 @@ export const OPERATIONS = [
   'POST /run',
   'POST /run/:service/resume',
   'POST /backups/:name/run',
+  'POST /stacks/:stack/clone',
+  'POST /stacks/:stack/drill',
   'POST /hosts/:host/drain',
   'POST /volumes/:volume/move',
 ] as const;

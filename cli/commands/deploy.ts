@@ -3,6 +3,7 @@
 import type { DeployResult } from '../../protocol/contract/api.ts';
 import { ENCRYPTED_LABEL } from '../../protocol/contract/labels.ts';
 import type { PullChoice, ServiceSpec } from '../../protocol/contract/spec.ts';
+import { stackFault } from '../../protocol/contract/stack-name.ts';
 import { wantedOf } from '../../protocol/contract/standing.ts';
 import { pullOption } from '../arguments/pull-option.ts';
 import { placeOf } from '../compose/read/position.ts';
@@ -36,7 +37,7 @@ type Options = {
 
 /** Reads the compose files. The parser is imported here, since it would slow down every other command. */
 const load = async ({ io }: Context, stack: string | undefined, { file, envFile, profile }: Options) => {
-  const { loadCompose, stackFault } = await import('../compose/load.ts');
+  const { loadCompose } = await import('../compose/load.ts');
   if (stack !== undefined && /\.ya?ml$/i.test(stack))
     throw new UsageError(`${stack} is a file, not the name of a stack: write -f ${stack}`);
   const fault = stack === undefined ? undefined : stackFault(stack);

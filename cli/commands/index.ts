@@ -51,6 +51,8 @@ export const COMMANDS = {
     load: () => import('./volume.ts'),
   },
   backups: { summary: 'list the backups on a schedule, or make one now', load: () => import('./backups.ts') },
+  clone: { summary: 'start an isolated copy of a stack with its data', load: () => import('./clone.ts') },
+  drill: { summary: 'prove that a stack recovers from its backups', load: () => import('./drill.ts') },
   image: { summary: 'list or prune images, or show automatic updates', load: () => import('./image.ts') },
   config: { summary: 'store files that services read', load: () => import('./config.ts') },
   secret: { summary: 'store passwords and keys for services', load: () => import('./secret.ts') },

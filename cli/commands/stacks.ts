@@ -11,13 +11,15 @@ interface Stack {
   services: number;
   running: number;
   desired: number;
+  /** only for a clone: the original stack */
+  cloneOf?: string;
   /** only with scheduled jobs: their number, and how many of them have failed in their last run */
   jobs?: { scheduled: number; failed: number };
 }
 
 const stacksOf = (services: readonly ServiceInfo[]): Stack[] => {
   const stacks = new Map<string, Stack>();
-  for (const { stack: name, running, desired, schedule, lastResult } of services) {
+  for (const { stack: name, running, desired, schedule, lastResult, cloneOf } of services) {
     if (name === null) continue;
     const stack = stacks.get(name) ?? { name, services: 0, running: 0, desired: 0 };
     const { scheduled, failed } = stack.jobs ?? { scheduled: 0, failed: 0 };
@@ -26,6 +28,7 @@ const stacksOf = (services: readonly ServiceInfo[]): Stack[] => {
       services: stack.services + 1,
       running: stack.running + running,
       desired: stack.desired + desired,
+      ...(cloneOf !== undefined && { cloneOf }),
       ...(schedule !== undefined && {
         jobs: { scheduled: scheduled + 1, failed: failed + Number(isFailed(lastResult)) },
       }),
@@ -47,7 +50,7 @@ export const define: CommandModule['define'] = (command, act) => {
       const envelope = await context.call('GET /services', {});
       show(context, { ...envelope, data: stacksOf(envelope.data) }, (stacks) => {
         const rows = stacks.map((stack) => [
-          stack.name,
+          stack.cloneOf === undefined ? stack.name : `${stack.name} (clone of ${stack.cloneOf})`,
           String(stack.services),
           `${stack.running}/${stack.desired}`,
           jobsText(stack),

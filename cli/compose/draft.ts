@@ -1,6 +1,7 @@
 /** The keys of a compose file as typed values, before they become Docker's ServiceSpec. Keys that are not written are absent. */
 
 import type { BackupSettings, Keep } from '../../protocol/contract/backups.ts';
+import type { DrillSettings } from '../../protocol/contract/clones.ts';
 import type { Condition } from '../../protocol/contract/depends-on.ts';
 import type { FileInput } from '../../protocol/contract/files.ts';
 import type { Relabel } from '../../protocol/contract/selinux.ts';
@@ -24,6 +25,7 @@ export interface ProjectDraft {
   configs?: Map<string, FileDraft>;
   secrets?: Map<string, FileDraft>;
   backup?: BackupDraft | undefined;
+  drill?: DrillDraft | undefined;
   /** the secrets that backups use, and that no service needs to mount */
   backupSecrets?: FileUseDraft[];
 }
@@ -46,6 +48,12 @@ export interface BackupDraft {
   after?: BackupCommands;
   exclude?: string[];
   image?: string;
+}
+
+/** `x-shoal: {drill: ...}` of the file. */
+export interface DrillDraft extends Omit<DrillSettings, 'check'> {
+  at: Position;
+  check?: BackupCommands;
 }
 
 /** A config or secret of the file, with one source of its content. */

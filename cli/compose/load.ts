@@ -3,10 +3,11 @@
 import { basename } from 'node:path';
 import type { FileInput } from '../../protocol/contract/files.ts';
 import type { ServiceSpec } from '../../protocol/contract/spec.ts';
+import { stackFault } from '../../protocol/contract/stack-name.ts';
 import { convertService } from './convert/service.ts';
 import type { ProjectDraft } from './draft.ts';
 import { readKeys } from './keys/key.ts';
-import { isReserved, TOP_KEYS } from './keys/top.ts';
+import { TOP_KEYS } from './keys/top.ts';
 import { type Layer, type Origin, scopeOf } from './merge/layer.ts';
 import { readLayers } from './merge/layers.ts';
 import { mergeProjects } from './merge/projects.ts';
@@ -21,6 +22,7 @@ import { takeFilesAlong } from './resolve/beside.ts';
 import { buildsOf, type ImageBuild } from './resolve/builds.ts';
 import { checkService } from './resolve/check.ts';
 import { applyContainerNames, applyLinks } from './resolve/container-names.ts';
+import { resolveDrill } from './resolve/drill.ts';
 import { readEnvFiles } from './resolve/env-files.ts';
 import { readFiles } from './resolve/files.ts';
 import { dropFixedResolvers } from './resolve/fixed-resolvers.ts';
@@ -76,14 +78,6 @@ const folderStack = (folder: string): string =>
     .replace(/[^a-z0-9_-]/g, '')
     .replace(/^[_-]+/, '');
 
-/** Returns one line about a wrong name of a stack, or undefined. The name is part of DNS names, and some of those are reserved. */
-export const stackFault = (name: string): string | undefined => {
-  if (!/^[a-zA-Z0-9]([a-zA-Z0-9_-]*[a-zA-Z0-9])?$/.test(name)) {
-    return `expected a stack's name of letters, digits, - and _ between them, found '${name}'`;
-  }
-  return isReserved(name) ? `the stack's name '${name}' is reserved in DNS; choose another` : undefined;
-};
-
 /** A service without an image was reported already, and is left out. */
 const convertAll = (stack: string, project: ProjectDraft, report: Report): ServiceSpec[] =>
   [...project.services].flatMap(([name, draft]) => {
@@ -123,6 +117,7 @@ export const loadCompose = (options: LoadOptions): Loaded => {
   resolveStartOrder(project, report);
   resolveSchedules(project, report);
   resolveBackups(project, stack, report);
+  resolveDrill(project, stack, report);
   const contents = readFiles(project, stack, { cwd: options.cwd, home, report });
   const services = convertAll(stack, project, report);
   const first = startOf(choice.files[0]!.name);

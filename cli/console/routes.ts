@@ -10,6 +10,7 @@ export const CALLS = [
   'GET /why/:target',
   'GET /volumes',
   'GET /backups',
+  'GET /drills',
   'GET /domains',
   'GET /images',
   'GET /image-updates',
@@ -33,6 +34,7 @@ export const STREAMS = [
   'GET /services/:service/logs',
   'GET /events',
   'POST /backups/:name/run',
+  'POST /stacks/:stack/drill',
   'POST /hosts/:host/drain',
   'POST /volumes/:volume/move',
 ] as const satisfies (keyof Routes)[];

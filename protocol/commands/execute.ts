@@ -26,6 +26,7 @@ import { giveUpCopy, noteGone } from '../volumes/home.ts';
 import { replicaNotes } from '../volumes/replicas.ts';
 import { refuseSeveral, silenceNotes } from '../volumes/search.ts';
 import { awaitStored } from './ack.ts';
+import { refuseClones } from './clones.ts';
 import { refuseApart } from './data-apart.ts';
 import { deploy } from './deploy.ts';
 import { editCluster } from './edit-cluster.ts';
@@ -82,6 +83,7 @@ export function carryOut(state: State, command: Decision): unknown | Failure {
   const findings = 'volumes' in command ? command.volumes : undefined;
   const refusal =
     refuseNow(state, command) ??
+    refuseClones(state, command) ??
     (findings ? (refuseAbsent(state, findings) ?? refuseSeveral(state, findings)) : null) ??
     refuseOtherFolder(state, command) ??
     refuseStandbys(state, command) ??

@@ -54,6 +54,7 @@ export type {
 } from './sessions.ts';
 
 import type { BackupRoutes } from './backups.ts';
+import type { CloneRoutes } from './clones.ts';
 
 export type { EventGap, EventInfo, LogLine } from './streams.ts';
 export type { VolumeInfo } from './volume-info.ts';
@@ -67,6 +68,7 @@ export const API_PREFIX = '/shoal/v1';
 export interface Routes
   extends DomainRoutes,
     BackupRoutes,
+    CloneRoutes,
     HistoryRoutes,
     LocalFileRoutes,
     ImageRoutes,

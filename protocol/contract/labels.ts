@@ -43,6 +43,8 @@ export const UPDATE_LABEL = 'shoal.update'; // rule I1
 export const BACKUP_LABEL = 'shoal.backup'; // rule G1
 /** `x-shoal: {copies: ...}` at its volumes: settings such as `shop_data:copies=1,failover=auto,every=1m`, separated by `;` */
 export const STANDBY_LABEL = 'shoal.copies'; // rule F1
+/** `x-shoal: {drill: ...}` of the file: its settings as JSON, with `timeoutMs` for `timeout` */
+export const DRILL_LABEL = 'shoal.drill'; // rule Q6
 /** `depends_on`: `SERVICE:CONDITION[:restart][:optional]`, separated by commas */
 export const DEPENDS_ON_LABEL = 'shoal.depends-on';
 /** `pull_policy`: `always`, `missing` or `never` */
@@ -90,6 +92,8 @@ export const SCHEDULE_LABEL = 'shoal.schedule'; // rule J5
 export const TIMEZONE_LABEL = 'shoal.timezone';
 /** `x-shoal: {timeout: ...}`: the seconds after which a scheduled task is stopped; 86400 by default */
 export const TIMEOUT_LABEL = 'shoal.timeout';
+/** written by `shoal clone` and `shoal drill`: the original stack. Such containers reach only their clone and DNS. */
+export const CLONE_LABEL = 'shoal.clone'; // rule Q2
 /** written by each deploy: the mount of `docker.sock` leads to the mesh's Docker API */
 export const MESH_SOCKET_LABEL = 'shoal.mesh-socket';
 

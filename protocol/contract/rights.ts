@@ -79,6 +79,9 @@ export const ROUTE_RIGHTS = {
   'GET /backups': 'read',
   'GET /backups/:name': 'read',
   'POST /backups/:name/run': 'admin',
+  'POST /stacks/:stack/clone': 'admin',
+  'POST /stacks/:stack/drill': 'admin',
+  'GET /drills': 'read',
 
   'GET /files/:kind': 'read',
   'POST /files': 'admin',

@@ -43,6 +43,8 @@ export interface ServiceInfo {
   dependsOn?: Dependency[];
   /** while an update runs or has paused: how many of the `desired` tasks run the version that is wanted now; else null */
   updated?: number | null;
+  /** only for a service of a clone: the original stack */
+  cloneOf?: string;
   /** only for a scheduled job, like the next two: its cron expression; `desired` is 0 between its runs */
   schedule?: string;
   /** ISO time; null: no run is scheduled */

@@ -23,6 +23,7 @@ export type TroubleKind =
   | 'image-check'
   | 'backup-late'
   | 'backups-pile-up'
+  | 'drill-failed'
   | 'no-room'
   | 'target-fails'
   | 'certificate'
@@ -35,7 +36,7 @@ export interface Trouble {
   kind: TroubleKind;
   /** critical: something does not serve, or a host is lost; warning: the applications still serve */
   severity: 'critical' | 'warning';
-  subject: { type: 'host' | 'service' | 'domain' | 'target' | 'backup'; name: string };
+  subject: { type: 'host' | 'service' | 'domain' | 'target' | 'backup' | 'drill'; name: string };
   /** what is wrong, such as `shop_web runs 1 of 3 tasks` */
   text: string;
   /** null: not known */

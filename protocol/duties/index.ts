@@ -4,6 +4,7 @@ import type { AnyDuty } from './duty.ts';
 import { alerts } from './types/alerts.ts';
 import { backup } from './types/backup.ts';
 import { delivery } from './types/delivery.ts';
+import { drill } from './types/drill.ts';
 import { imageCheck } from './types/image-check.ts';
 import { imageReturn } from './types/image-return.ts';
 import { room } from './types/room.ts';
@@ -16,4 +17,5 @@ export const DUTIES: AnyDuty[] = [
   imageCheck,
   imageReturn,
   backup,
+  drill,
 ];

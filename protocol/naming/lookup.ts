@@ -95,17 +95,25 @@ function mayBePortOfIdle(zone: Zone, relative: string, client: Client): boolean 
  * first.
  */
 function chooseOwner(node: ZoneNode, client: Client): Owner | undefined {
-  if (node.owners.length <= 1) return node.owners[0];
-  const ranks = node.owners.map(({ subject }) => {
+  const owners = node.owners.filter(({ subject }) => !isHidden(subject, client));
+  if (owners.length <= 1) return owners[0];
+  const ranks = owners.map(({ subject }) => {
     const isApart = 'entry' in subject && !sharesNetwork(client, subject.entry);
     return rankOf(subject, client.stack) + (isApart ? RANK.apart : 0);
   });
   const best = Math.min(...ranks);
-  const rivals = node.owners.filter((_, i) => ranks[i] === best);
+  const rivals = owners.filter((_, i) => ranks[i] === best);
   if (isForeignBare(best) && new Set(rivals.map(({ subject }) => stackOf(subject))).size > 1)
     return undefined;
   return rivals.reduce((one, other) => (idOf(other.subject) < idOf(one.subject) ? other : one));
 }
+
+/** Otherwise a clone would make the original's short names ambiguous, or answer for them once the original is gone (rule Q1). */
+const isHidden = (subject: Subject, { stack }: Client): boolean =>
+  'entry' in subject &&
+  subject.scope === 'bare' &&
+  subject.entry.service.isClone === true &&
+  stackOf(subject) !== stack;
 
 const idOf = (subject: Subject): string => ('entry' in subject ? subject.entry.id : '');
 const stackOf = (subject: Subject) => ('entry' in subject ? subject.entry.service.stack : undefined);

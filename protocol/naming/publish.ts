@@ -27,6 +27,7 @@ import { isDesired, publishedClaim, startingClaim } from '../placement/slots.ts'
 import { RUN } from '../records/claim.ts';
 import { entriesOfService } from '../records/table.ts';
 import { SERVICE_ADDRESSES } from '../services/needs.ts';
+import { cloneOf } from '../services/options/clone.ts';
 import { dnsOf, isLoopback } from '../services/options/dns.ts';
 import { hasNoNetwork, hasOtherNetwork } from '../services/options/network-mode.ts';
 import { isGlobal, portsOf, type Service, shortName } from '../services/read.ts';
@@ -137,6 +138,7 @@ function zoneService(state: State, service: Service): ZoneService {
     ...(stack && { stack }),
     ...(state.config.network && { networks: networksOf(service) }),
     ...(aliases.length > 0 && { aliases }),
+    ...(cloneOf(service.spec) !== undefined && { isClone: true }),
     ...(resolvers.length > 0 && { resolvers }),
     tasks,
     ...(starting.length > 0 && { starting }),

@@ -43,6 +43,8 @@ export interface ZoneService {
   stack?: string;
   /** on the overlay network, only services that share one of these reach each other; absent: all do */
   networks?: string[];
+  /** part of a clone: only the clone's own tasks find it by a name without its stack */
+  isClone?: true;
   /** further names within its stack */
   aliases?: string[];
   /** resolvers that its containers want to be asked for names outside the mesh; absent: those of the host */

@@ -4,6 +4,7 @@ import { addressIn, type Block, blockWith } from '../addresses/range.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import type { Attachment } from '../engine.ts';
 import { claimsOfOrigin } from '../records/table.ts';
+import { cloneOf } from '../services/options/clone.ts';
 import { isOnMeshNetwork } from '../services/options/network-mode.ts';
 import type { Service } from '../services/read.ts';
 import { type Slot, slotService } from '../slot.ts';
@@ -17,6 +18,14 @@ import { ownGuests } from './guests.ts';
 const FIRST = 2;
 const LAST = 239;
 
+/** The hardware addresses of a clone's containers begin with these bytes, by which the firewall knows them (rule Q2). */
+export const CLONE_MAC = '02:5c:10:4e:a1';
+
+const cloneMacOf = (address: string | null): string =>
+  `${CLONE_MAC}:${Number(address?.split('.')[3] ?? 0)
+    .toString(16)
+    .padStart(2, '0')}`;
+
 /** Returns the network and address for the container of an own claim. Undefined: it is not on the network of the mesh. */
 export function attachmentOf(state: State, { spec }: Service, { body }: ClaimEntry): Attachment | undefined {
   const { up } = state.network;
@@ -24,7 +33,12 @@ export function attachmentOf(state: State, { spec }: Service, { body }: ClaimEnt
   // This address was announced to all hosts when the claim was won, and is not used yet.
   const isPromised = body.container === null && body.address !== null && blockWith(body.address) === up.block;
   const address = isPromised ? body.address : freeAddress(state, up.block);
-  return { network: up.name, ...(address !== null && { address }) };
+  const isClone = cloneOf(spec) !== undefined;
+  return {
+    network: up.name,
+    ...(address !== null && { address }),
+    ...(isClone && { mac: cloneMacOf(address) }),
+  };
 }
 
 /** Returns an address for a claim that has just been won. Null: none is free, or there is no overlay network. */

@@ -9,6 +9,7 @@ import { certificate } from './types/certificate.ts';
 import { challenge } from './types/challenge.ts';
 import { config } from './types/config.ts';
 import { domainSettings } from './types/domain-settings.ts';
+import { drillResult } from './types/drill-result.ts';
 import { encryption } from './types/encryption.ts';
 import { madeInvites, removedInvite } from './types/invite.ts';
 import { login } from './types/login.ts';
@@ -41,6 +42,7 @@ export const TYPES: ObjectType[] = [
   target,
   alertPause,
   backupRequest,
+  drillResult,
 ];
 
 /** Undefined for a type that only a later version knows. */

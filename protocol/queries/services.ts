@@ -11,6 +11,7 @@ import { desiredSlots, lastResortIn, type SlotView, viewSlot } from '../placemen
 import { updatedBefore } from '../placement/standings.ts';
 import { RUN } from '../records/claim.ts';
 import { attachmentsOf } from '../services/attachments.ts';
+import { cloneOf } from '../services/options/clone.ts';
 import { modeOf } from '../services/parts.ts';
 import { portsOf, releaseOf, type Service } from '../services/read.ts';
 import { watchTimesOf } from '../services/update-policy.ts';
@@ -51,6 +52,7 @@ export function serviceInfo(state: State, service: Service): ServiceInfo {
     dependsOn: [...service.dependsOn],
     updated: update.update === null ? null : updatedCount(service, views),
     message: troubleOf(state, service, views),
+    ...(cloneOf(service.spec) !== undefined && { cloneOf: cloneOf(service.spec) }),
     ...scheduleInfo(state, service),
   };
 }

@@ -12,6 +12,7 @@ import { DOMAINS, TRUSTED_PROXIES } from '../membership/proxies.ts';
 import { sameValue } from '../wire/same.ts';
 import { isEnclosed } from './attachments.ts';
 import { plainConstraint, storedConstraint } from './constraints/parse.ts';
+import { CLONES } from './options/clone.ts';
 import { OPTION_NEEDS, optionNeedsOf } from './options/index.ts';
 import { hasAnonymousVolumes } from './options/mounts.ts';
 import { isJob, sharedPortsOf } from './parts.ts';
@@ -50,6 +51,9 @@ export const BACKUPS_NEED = 'backups';
 /** Stands for sending and keeping standby copies (rule F2). No service needs it either. */
 export const STANDBYS = 'standbys';
 
+/** Stands for running drills, and for refusing commands that would end the isolation of a clone (rule Q3). No service needs it either. */
+export const DRILLS = 'drills';
+
 /** Need of services that must not reach out of the mesh. */
 const INTERNAL = 'internal';
 
@@ -73,11 +77,12 @@ const NEEDS = [
 
 /** Returns the needs that this host meets. Without the overlay network others could not reach its containers for their ports. */
 export const metNeeds = ({ network, rebalances }: Config): string[] => [
-  ...NEEDS.filter((need) => network !== null || need !== EVERY_HOST),
+  ...NEEDS.filter((need) => network !== null || (need !== EVERY_HOST && need !== CLONES)),
   TRUSTED_PROXIES,
   DUTIES_NEED,
   BACKUPS_NEED,
   STANDBYS,
+  DRILLS,
   ...(rebalances ? [REBALANCING] : []),
   ...(network ? [SERVICE_ADDRESSES] : []),
 ];

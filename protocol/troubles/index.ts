@@ -1,6 +1,8 @@
 /** Lists what is wrong in the mesh now. To add a kind, write its file, and name it here and in `TroubleKind`. */
 
 import { backupPlans } from '../backups/plans.ts';
+import { scheduledDrills } from '../clone/drills.ts';
+import { isDrillStack } from '../contract/clones.ts';
 import { byKey } from '../contract/state.ts';
 import type { Trouble } from '../contract/troubles.ts';
 import { domainsOf } from '../domains/routes.ts';
@@ -15,6 +17,7 @@ import { certificate } from './certificate.ts';
 import { crashing } from './crashing.ts';
 import { diskFull } from './disk-full.ts';
 import { domainFault } from './domain-fault.ts';
+import { drillFailed } from './drill-failed.ts';
 import { engineDown } from './engine-down.ts';
 import type { Check } from './finding.ts';
 import { hostFailed } from './host-failed.ts';
@@ -62,6 +65,7 @@ const OF_SERVICES = {
 };
 const OF_DOMAINS = { certificate: [certificate], routes: [domainFault] };
 const OF_BACKUPS = { backup: [backupTrouble] };
+const OF_DRILLS = { drill: [drillFailed] };
 const OF_TARGETS = { target: [targetFails] };
 
 export function listTroubles(
@@ -81,13 +85,16 @@ export function listTroubles(
     ...knownHosts(state)
       .filter((host) => hostState(state, host) !== 'left')
       .flatMap((host) => find(OF_HOSTS, host, host, { type: 'host', name: hostName(state, host) })),
-    // `shoal run` tells its caller how the command has ended.
+    // `shoal run` tells its caller how the command has ended, and a drill has a result of its own.
     ...reports
-      .filter(({ service }) => !isOneOff(service))
+      .filter(({ service }) => !isOneOff(service) && !isDrillStack(service.stack))
       .flatMap((one) => find(ofServices, one, one.info.id, { type: 'service', name: one.info.name })),
     ...domainsOf(state).flatMap((one) => find(OF_DOMAINS, one, one.name, { type: 'domain', name: one.name })),
     ...backupPlans(state).flatMap((one) =>
       find(OF_BACKUPS, one, one.name, { type: 'backup', name: one.name }),
+    ),
+    ...scheduledDrills(state).flatMap((one) =>
+      find(OF_DRILLS, one, one.name, { type: 'drill', name: one.name }),
     ),
     ...list(state, target).flatMap((one) =>
       find(OF_TARGETS, one, one.id, { type: 'target', name: one.name }),

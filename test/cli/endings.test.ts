@@ -35,6 +35,8 @@ const LINES: Record<keyof typeof COMMANDS, string> = {
   domains: '',
   volume: 'ls',
   backups: '',
+  clone: 'shop staging',
+  drill: '',
   image: 'ls',
   config: 'ls',
   secret: 'ls',

@@ -92,6 +92,7 @@ export async function dryRunFault(
     'GET /services': () => [],
     'GET /jobs': () => [],
     'GET /backups': () => [],
+    'GET /drills': () => [],
     'POST /deploy/plan': ({ body }) => planOn(mesh, body),
   });
   try {

@@ -13,6 +13,7 @@ import { beginRestore } from '../restore/restore.ts';
 import { beginRun, resumeRun } from '../run/run.ts';
 import { backup } from './backup.ts';
 import { backups, planBackupRun } from './backups.ts';
+import { beginClone, beginDrill, clones } from './clones.ts';
 import { beginCopy } from './copy.ts';
 import { domains } from './domains.ts';
 import { planDrain } from './drain.ts';
@@ -48,6 +49,7 @@ export const HANDLERS = {
   ...invites,
   ...backup,
   ...backups,
+  ...clones,
   ...hosts,
   ...services,
   ...localFiles,
@@ -85,6 +87,8 @@ export const OPERATED = {
   'POST /run': (request) => beginRun(request, ownRoutes(HANDLERS, request)),
   'POST /run/:service/resume': (request) => resumeRun(request, ownRoutes(HANDLERS, request)),
   'POST /backups/:name/run': planBackupRun,
+  'POST /stacks/:stack/clone': beginClone,
+  'POST /stacks/:stack/drill': beginDrill,
   'POST /hosts/:host/drain': planDrain,
   'POST /volumes/:volume/move': planVolumeMove,
 } satisfies Record<(typeof OPERATIONS)[number], (request: Request) => Planned<Answer<unknown>, object>>;

@@ -29,6 +29,8 @@ export function createOptions(plan: ContainerPlan, labels: Labels): Record<strin
     Labels: labels,
     ExposedPorts: Object.fromEntries(keys.map((key) => [key, {}])),
     NetworkingConfig: attachment(plan),
+    // Engines before Docker 25 read the hardware address only here.
+    ...(plan.attach?.mac && { MacAddress: plan.attach.mac }),
     HostConfig: {
       ...HostConfig,
       // The agent decides about restarts (rule C11). An engine that restarts containers would work against it.
@@ -44,9 +46,10 @@ export function createOptions(plan: ContainerPlan, labels: Labels): Record<strin
 
 function attachment({ attach }: ContainerPlan): Record<string, unknown> | undefined {
   if (!attach) return undefined;
-  const { network, address, leftNames = [] } = attach;
+  const { network, address, mac, leftNames = [] } = attach;
   const endpoint = {
     ...(address !== undefined && { IPAMConfig: { IPv4Address: address } }),
+    ...(mac !== undefined && { MacAddress: mac }),
     Links: leftNames.map((name) => `${NOBODY}:${name}`),
   };
   return { EndpointsConfig: { [network]: endpoint } };

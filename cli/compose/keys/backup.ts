@@ -14,7 +14,7 @@ import {
 } from '../read/values.ts';
 import { field, type Keys, readKeys } from './key.ts';
 
-const readSome = (what: string) => (value: Value, scope: Scope) =>
+export const readSome = (what: string) => (value: Value, scope: Scope) =>
   readParsed(value, scope, what, (text) => text.trim() || undefined);
 
 const readKept = (value: Value, scope: Scope): number | undefined =>
@@ -39,7 +39,7 @@ function readAddress(value: Value, scope: Scope): string | undefined {
   return fault ? reject(value, scope, fault) : to;
 }
 
-function readCommands(value: Value, scope: Scope): BackupCommands | undefined {
+export function readCommands(value: Value, scope: Scope): BackupCommands | undefined {
   const read = readSome('a command for sh');
   if (value.kind !== 'map') return read(value, scope);
   return new Map(

@@ -1,11 +1,13 @@
 /** The keys at the top of a compose file. */
 
 import { nearest } from '../../../protocol/contract/nearest.ts';
+import { isReserved } from '../../../protocol/contract/stack-name.ts';
 import type { ProjectDraft, ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, isNull, readParsed, type Scope, withDefinition } from '../read/values.ts';
 import { note, problem } from '../report.ts';
 import { readBackup } from './backup.ts';
+import { readDrill } from './drill.ts';
 import { topFiles } from './files.ts';
 import { field, honoured, type Keys, needless, readKeys, refused } from './key.ts';
 import { TOP_NETWORKS } from './networks.ts';
@@ -13,10 +15,6 @@ import { SERVICE_KEYS } from './service.ts';
 import { TOP_VOLUMES } from './volumes.ts';
 
 const STACK_NAME = /^[a-z0-9][a-z0-9_-]*$/;
-
-/** Names that the mesh's DNS uses itself. A service or stack with such a name could not be found. */
-export const isReserved = (name: string): boolean =>
-  name === 'hosts' || name === 'tasks' || /^\d+$/.test(name);
 
 const readServices = (value: Value, draft: ProjectDraft, scope: Scope): void => {
   if (isNull(value)) return;
@@ -50,7 +48,10 @@ const readServices = (value: Value, draft: ProjectDraft, scope: Scope): void => 
 };
 
 /** Settings that only shoal knows. */
-const OWN_KEYS: Keys<ProjectDraft> = { backup: field('backup', readBackup) };
+const OWN_KEYS: Keys<ProjectDraft> = {
+  backup: field('backup', readBackup),
+  drill: field('drill', readDrill),
+};
 
 export const TOP_KEYS: Keys<ProjectDraft> = {
   version: needless('every version of the format is read the same way'),
@@ -73,6 +74,11 @@ export const TOP_KEYS: Keys<ProjectDraft> = {
     const own = entries.filter(([name]) => nearest(name, Object.keys(OWN_KEYS)) !== undefined);
     if (value.kind === 'map') readKeys(OWN_KEYS, { ...value, entries: new Map(own) }, draft, scope);
     if (own.length === 0 || own.length < entries.length)
-      note(scope.report, value.at, scope.key, 'no effect here: the only setting of a stack is backup');
+      note(
+        scope.report,
+        value.at,
+        scope.key,
+        'no effect here: the only settings of a stack are backup and drill',
+      );
   }),
 };

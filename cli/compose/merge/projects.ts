@@ -162,4 +162,5 @@ export const mergeProjects = (base: ProjectDraft, over: ProjectDraft): ProjectDr
   configs: mergeInto(base.configs ?? new Map(), over.configs, (_, later) => later),
   secrets: mergeInto(base.secrets ?? new Map(), over.secrets, (_, later) => later),
   backup: over.backup ?? base.backup,
+  drill: over.drill ?? base.drill,
 });

@@ -1,6 +1,7 @@
 /** Adds DNS aliases to services: their `container_name`, since shoal names containers itself, and the aliases in `links`. */
+
+import { isReserved } from '../../../protocol/contract/stack-name.ts';
 import type { LinkDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
-import { isReserved } from '../keys/top.ts';
 import { note, problem, type Report } from '../report.ts';
 import { missingService } from './profiles.ts';
 

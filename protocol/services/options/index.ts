@@ -1,4 +1,5 @@
 /** All options that containers can have. To add one, write its file and a line here. */
+
 import { namesIn, type ServiceSpec, type TaskTemplate } from '../../contract/spec.ts';
 import type { ContainerOptions, Requirement } from '../../engine.ts';
 import { readStored, ShapeError } from '../../wire/shape.ts';
@@ -11,6 +12,7 @@ import { capAdd } from './cap-add.ts';
 import { capDrop } from './cap-drop.ts';
 import { cgroupNamespace } from './cgroup-namespace.ts';
 import { cgroupParent } from './cgroup-parent.ts';
+import { clone } from './clone.ts';
 import { cpuLimit } from './cpu-limit.ts';
 import { cpuPeriod } from './cpu-period.ts';
 import { cpuQuota } from './cpu-quota.ts';
@@ -74,6 +76,7 @@ export const OPTIONS: readonly Option<unknown>[] = [
   capDrop,
   cgroupNamespace,
   cgroupParent,
+  clone,
   configs,
   cpuLimit,
   cpuPeriod,

@@ -29,7 +29,7 @@ const GROUPS: Record<string, string[]> = {
   ],
   'Services and stacks': ['deploy', 'services', 'stacks', 'jobs'],
   Tasks: ['tasks', 'run', 'exec', 'copy'],
-  Volumes: ['volumes', 'volume-data', 'volume-move', 'backups'],
+  Volumes: ['volumes', 'volume-data', 'volume-move', 'backups', 'drills'],
   'Configs, secrets and images': ['files', 'logins', 'images', 'image-data', 'image-updates'],
   'Networks, DNS and domains': ['networks', 'dns', 'domains', 'unexpose', 'domain-settings'],
   Alerts: ['alerts', 'notify'],

@@ -53,6 +53,8 @@ export const labels = (): Blocks => [
   '## x-shoal at the top of a file',
   rows('setting', 'meaning', {
     backup: 'A map: the whole stack gets [backups on a schedule](../guides/scheduled-backups.md).',
+    drill:
+      'A map: the checks and the schedule of [drills](../guides/clones-and-drills.md#drills-on-a-schedule).',
   }),
   '## x-shoal of a volume',
   rows('setting', 'meaning', {

@@ -27,6 +27,7 @@ const TROUBLES: Record<TroubleKind, string> = {
   'update-stopped': 'An update has paused, or its new task fails or finds no host.',
   'backup-late': 'The last good backup of a stack or volume is too old.',
   'backups-pile-up': 'Three backups in a row could not delete the old ones.',
+  'drill-failed': 'The last drill of a stack with drills on a schedule has failed.',
   'image-check': 'A service gets no automatic updates: its registry keeps failing, or something blocks them.',
   'rolled-back': 'An update has failed and was rolled back. The next version ends this trouble.',
   'no-room':

@@ -1,8 +1,8 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of compose files
 /** Names, variables, merge keys and several files: what concerns more than a single key of a compose file. */
 import { describe, expect, it } from 'vitest';
-import { stackFault } from '../../../cli/compose/load.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { stackFault } from '../../../protocol/contract/stack-name.ts';
 import { load, type Options, withKeys } from './load-text.ts';
 
 const only = (texts: string | string[], options: Options = {}): ServiceSpec => {

@@ -37,6 +37,7 @@ export const MADE: Record<string, [value: unknown, made: object]> = {
   'TaskTemplate.ContainerSpec.Labels.shoal.built': ['sha256:abc', {}],
   'TaskTemplate.ContainerSpec.Labels.shoal.ipc': ['shareable', { HostConfig: { IpcMode: 'shareable' } }],
   'TaskTemplate.ContainerSpec.Labels.shoal.joins': ['network=shop_vpn volumes=shop_app:ro', {}],
+  'TaskTemplate.ContainerSpec.Labels.shoal.clone': ['shop', {}],
   'TaskTemplate.ContainerSpec.Labels.shoal.mesh-socket': ['true', {}],
   'TaskTemplate.ContainerSpec.Labels.shoal.socket': ['read-only', {}],
   'TaskTemplate.ContainerSpec.Labels.shoal.network': ['bridge', { HostConfig: { NetworkMode: 'bridge' } }],

@@ -88,6 +88,7 @@ const LINKS: Partial<Record<Trouble['subject']['type'], (name: string) => string
   domain: (name: string) => links.names({ name }),
   target: links.alerts,
   backup: () => links.volumes(),
+  drill: links.stack,
 };
 
 const ofTrouble = ({ severity, subject, text, cause, done, command }: Trouble): Said => ({

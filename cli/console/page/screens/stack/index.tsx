@@ -20,6 +20,7 @@ import {
 import { tasksByService } from '../../parts/state.tsx';
 import { AutoUpdatesOf } from '../service/auto-updates.tsx';
 import { VolumesOf } from '../service/overview.tsx';
+import { Drills } from '../volumes/drills.tsx';
 import '../service/service.css';
 import { Tasks } from '../service/tasks.tsx';
 import { TroublesOf, Update } from '../service/troubles.tsx';
@@ -53,7 +54,7 @@ function Stacks({ services }: { services: ServiceInfo[] }) {
         <Section
           key={stack ?? ''}
           title={stack ?? 'Without a stack'}
-          note={count(members.length, 'service')}
+          note={`${count(members.length, 'service')}${members[0]?.cloneOf ? `, isolated clone of ${members[0].cloneOf}` : ''}`}
           actions={
             stack && (
               <a href={links.stack(stack)} aria-label={`Open stack ${stack}`}>
@@ -82,6 +83,7 @@ function Stack({ name, services }: { name: string; services: ServiceInfo[] }) {
   return (
     <Page
       {...head}
+      status={services[0]?.cloneOf && <span class="muted">isolated clone of {services[0].cloneOf}</span>}
       actions={
         <a class="button" href={links.logs({ of: `stack:${name}` })}>
           Logs
@@ -102,6 +104,7 @@ function Stack({ name, services }: { name: string; services: ServiceInfo[] }) {
       <AutoUpdatesOf services={services} />
       <VolumesOf services={services} />
       <Backups isShown={({ stack }) => stack === name} />
+      <Drills stack={name} />
     </Page>
   );
 }

@@ -1,4 +1,5 @@
 /** The volumes: where their copies are, which services use them, and their sizes. */
+
 import { useState } from 'preact/hooks';
 import { bytes } from '../../../../../protocol/contract/bytes.ts';
 import { isFolder } from '../../../../../protocol/contract/folder.ts';
@@ -26,6 +27,7 @@ import {
 } from '../../parts/index.ts';
 import { OnlyNamed, ServiceLinks } from '../../parts/named.tsx';
 import { Backups } from './backups.tsx';
+import { Drills } from './drills.tsx';
 import { MoveDialog, MoveNotices } from './move.tsx';
 import { moves } from './moves.ts';
 import { StandbyState, useStandbys } from './standby.tsx';
@@ -175,6 +177,7 @@ export function VolumesScreen({ query }: ScreenProps) {
         />
       </Section>
       <Backups isShown={(one) => name === null || one.volumes.includes(name)} />
+      {name === null && <Drills />}
       {toMove && <MoveDialog volume={toMove} onClose={() => setMoved(null)} />}
     </Page>
   );

@@ -1,0 +1,47 @@
+/** Removes what a clone or a drill has made (rule Q5). */
+import { isFolder } from '../../protocol/contract/folder.ts';
+import { listVolumes, volumeInfo } from '../../protocol/queries/volumes.ts';
+import { cloneOf } from '../../protocol/services/options/clone.ts';
+import { isLostHost } from '../../protocol/volumes/standbys.ts';
+import type { Member } from '../member.ts';
+import { ApiError, commandAt } from '../requests/handler.ts';
+import { firstLineOf } from '../system/error-text.ts';
+import { askStep } from './steps.ts';
+
+/** Deletes these volumes, unless a service names them. Returns a note for each one that stays. */
+export async function removeVolumes(member: Member, names: readonly string[]): Promise<string[]> {
+  const notes: string[] = [];
+  for (const volume of names) {
+    const { copies, services } = member.loop.read((state) => volumeInfo(state, volume));
+    for (const { hostId: host } of services.length > 0 ? [] : copies)
+      try {
+        if (!member.loop.read((state) => isLostHost(state, host)))
+          await askStep(member, host, { step: 'remove', volume });
+        await commandAt(member, { command: 'endVolume', volume, host });
+      } catch (error) {
+        notes.push(`${volume} stays (${firstLineOf(error)}): run \`shoal volume rm ${volume}\``);
+      }
+  }
+  return notes;
+}
+
+/** Removes the stack of a drill with its volumes. Returns a note for each volume that stays. */
+export async function removeDrill(member: Member, stack: string): Promise<string[]> {
+  const { read } = member.loop;
+  const services = read((state) => [...state.services.values()].filter((one) => one.stack === stack));
+  if (services.some(({ spec }) => cloneOf(spec) === undefined))
+    throw new ApiError(
+      'NAME_TAKEN',
+      `drills need the name of the stack ${stack}: deploy that one under another name`,
+    );
+  const { data } =
+    services.length > 0
+      ? await commandAt<{ volumes: string[] }>(member, { command: 'removeStack', stack })
+      : { data: { volumes: [] } };
+  const named = read(listVolumes).flatMap(({ name }) => (name.startsWith(`${stack}_`) ? name : []));
+  // The answer also has the volumes without a name.
+  return removeVolumes(
+    member,
+    [...new Set([...named, ...data.volumes])].filter((name) => !isFolder(name)),
+  );
+}

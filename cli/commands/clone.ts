@@ -1,0 +1,51 @@
+/** `shoal clone STACK NAME`: starts an isolated copy of a stack with its data, and waits until it runs. */
+import { type Command, Option } from 'commander';
+import { type CloneChoice, DATA_SOURCES } from '../../protocol/contract/clones.ts';
+import { type Context, sayJson, tellFreshness } from '../context.ts';
+import { EXIT } from '../failure.ts';
+import { tellClone } from '../output/clone.ts';
+import { showOperation } from '../output/operation.ts';
+import { type ReleaseOptions, settle, withScaleOptions } from '../wait/settle.ts';
+import { type CommandModule, collect } from './command.ts';
+
+type Options = CloneChoice & ReleaseOptions;
+
+async function clone(context: Context, stack: string, as: string, options: Options): Promise<number> {
+  const { from, without, empty, detach } = options;
+  const lines = context.operation('POST /stacks/:stack/clone', {
+    params: { stack },
+    body: { as, from, without, empty },
+  });
+  const answer = await showOperation(context, lines, { cancels: () => true });
+  const { services, ...data } = answer.data;
+  if (!context.json) {
+    tellClone(context, data);
+    context.say(
+      `${as} is a clone of ${stack}: it reaches only itself and DNS. \`shoal rm --stack ${as}\` removes it`,
+    );
+    tellFreshness(context, answer.freshness);
+  }
+  if (!detach) return settle(context, services, options, { ...answer, data });
+  if (context.json) sayJson(context, { ...answer, data });
+  return EXIT.done;
+}
+
+export const withCloneOptions = (command: Command): Command =>
+  command
+    .option('--without <service>', 'leave this service out; repeatable', collect)
+    .option('--empty <volume>', 'start this volume or bind mount without data; repeatable', collect);
+
+export const examples: CommandModule['examples'] = [
+  ['shoal clone shop staging', 'start a copy of shop with its present data'],
+  ['shoal clone shop old --from backup --without proxy', 'look into the last backup'],
+];
+
+export const define: CommandModule['define'] = (command, act) => {
+  command
+    .argument('<stack>', 'the stack to copy')
+    .argument('<name>', 'name of the new stack')
+    .addOption(new Option('--from <source>', 'source of the data (default: live)').choices(DATA_SOURCES));
+  withScaleOptions(withCloneOptions(command)).action((stack: string, as: string, options: Options) =>
+    act((context) => clone(context, stack, as, options)),
+  );
+};

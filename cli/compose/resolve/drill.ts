@@ -1,0 +1,55 @@
+/** Gives each service the label with the settings for the drills of its stack. */
+import { calendar } from '../../../agent/system/calendar.ts';
+import type { DrillSettings } from '../../../protocol/contract/clones.ts';
+import { DRILL_LABEL } from '../../../protocol/contract/labels.ts';
+import { volumeName } from '../convert/mounts.ts';
+import type { ProjectDraft } from '../draft.ts';
+import { problem, type Report } from '../report.ts';
+
+const MOST_CHARACTERS = 4_096;
+
+export function resolveDrill(project: ProjectDraft, stack: string, report: Report): void {
+  const { drill, services, volumes } = project;
+  if (!drill) return;
+  const {
+    at,
+    schedule,
+    timezone,
+    check = new Map<string, string>(),
+    from,
+    timeoutMs,
+    without = [],
+    empty,
+  } = drill;
+  const refuse = (key: string, message: string): void => problem(report, at, `x-shoal.drill.${key}`, message);
+  const faults = {
+    schedule: schedule && calendar.fault(schedule, 'UTC'),
+    timezone: timezone && (schedule ? calendar.fault('@daily', timezone) : 'only with a schedule: remove it'),
+    check: typeof check === 'string' && `name the service that runs it, as in check: {db: COMMAND}`,
+  };
+  for (const [key, fault] of Object.entries(faults)) if (fault) refuse(key, fault);
+  const checks = typeof check === 'string' ? [] : [...check];
+  for (const [name] of checks)
+    if (!services.has(name) || without.includes(name))
+      refuse('check', `'${name}' is no service of the drill`);
+  for (const name of without)
+    if (!services.has(name) && !project.unchosen?.has(name))
+      refuse('without', `'${name}' is no service of the file`);
+  for (const name of empty ?? [])
+    if (!volumes?.has(name) && !name.includes('/'))
+      refuse(
+        'empty',
+        `'${name}' is no volume of the file, no absolute path of a bind mount, and no SERVICE:PATH`,
+      );
+  const settings: DrillSettings = {
+    ...{ schedule, timezone, from, timeoutMs },
+    ...(checks.length > 0 && { check: Object.fromEntries(checks) }),
+    ...(without.length > 0 && { without: without.filter((name) => services.has(name)) }),
+    empty: empty?.map((name) => (volumes?.has(name) ? volumeName(stack, name, volumes) : name)),
+  };
+  const label = JSON.stringify(settings);
+  if (label.length > MOST_CHARACTERS)
+    refuse('check', `over ${MOST_CHARACTERS} characters: move it into a script`);
+  for (const service of services.values())
+    service.deploy = { ...service.deploy, labels: new Map(service.deploy?.labels).set(DRILL_LABEL, label) };
+}

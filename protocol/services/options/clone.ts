@@ -1,0 +1,19 @@
+import { CLONE_LABEL } from '../../contract/labels.ts';
+import type { ServiceSpec } from '../../contract/spec.ts';
+import { text } from '../../wire/shape.ts';
+import type { Option } from './option.ts';
+
+/** Need of the tasks of a clone. Only the firewall of the overlay network cuts them off, so hosts without it do not meet it (rule Q2). */
+export const CLONES = 'clones';
+
+/** This option adds nothing here: `network/address.ts` marks the container, together with its address. */
+export const clone: Option<string> = {
+  key: `TaskTemplate.ContainerSpec.Labels.${CLONE_LABEL}`,
+  check: text(100),
+  toDocker: () => ({}),
+  needs: CLONES,
+};
+
+/** Returns the stack that the service was cloned from; undefined if it is no clone. */
+export const cloneOf = ({ TaskTemplate }: ServiceSpec): string | undefined =>
+  TaskTemplate.ContainerSpec.Labels?.[CLONE_LABEL];

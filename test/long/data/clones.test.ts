@@ -1,0 +1,263 @@
+// Clones and drills of a real PostgreSQL: on an operator host with the machine's Docker, and on a worker with a newer one.
+import { once } from 'node:events';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { Drill, DrillInfo } from '../../../protocol/contract/clones.ts';
+import type { VolumeInfo } from '../../../protocol/contract/volume-info.ts';
+import { type Bed, BUSYBOX_IMAGE, ok, prepareImages, raiseBed, until } from '../../hosts/bed.ts';
+import { type Container, running } from '../../hosts/containers.ts';
+import { tell } from '../../hosts/mesh.ts';
+import { prepareResticImage } from '../../hosts/restic.ts';
+import { run } from '../../hosts/run.ts';
+import * as scene from '../../hosts/scenario.ts';
+import { available } from '../../hosts/setup.ts';
+import { postgresFile, postgresOn, SUMS_AGREE } from './postgres.ts';
+
+const WAIT_MS = 150_000;
+const HOST_PORT = 8_123;
+const CHECK = `psql -U postgres -tAc "${SUMS_AGREE.replaceAll('\n', ' ')}" | grep -x t`;
+
+describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, () => {
+  let bed: Bed;
+  let uploads: string;
+  /** Stands for the mail server of the shop. It listens on the machine's end of the hosts' network. */
+  const mail = createServer((socket) =>
+    socket
+      .on('error', () => undefined)
+      .on('data', (bytes) => mails.push(String(bytes).trim()))
+      .end(),
+  );
+  const mails: string[] = [];
+  let mailAt: string;
+
+  const cli = (...words: string[]) => scene.cli(bed.host(1), ...words);
+  const must = (...words: string[]) => tell(bed.host(1), ...words);
+  const on = (index: number) => ({ placement: { constraints: [`node.hostname==${bed.host(index).name}`] } });
+  const only = async (service: string): Promise<Container> => (await running(bed, service))[0]!;
+  const inside = ({ host, id }: Container, script: string) =>
+    bed.docker(host, 'exec', id, 'sh', '-c', script);
+  const addressOf = async ({ host, id }: Container): Promise<string> =>
+    ok(await bed.docker(host, 'inspect', '-f', '{{.NetworkSettings.Networks.shoal.IPAddress}}', id));
+  const leftovers = async (): Promise<string[]> => {
+    const lists = [1, 2].flatMap((index) => [
+      bed.docker(index, 'volume', 'ls', '-q'),
+      bed.docker(index, 'ps', '-a', '--format', '{{.Names}}'),
+    ]);
+    const texts = [
+      ...(await Promise.all(lists)).map((one) => ok(one)),
+      await must('volume', 'ls'),
+      await must('stacks'),
+    ];
+    return texts.flatMap((text) => text.match(/drill-\S+/g) ?? []);
+  };
+
+  /** Each app sends a mail in its first moment and in its last one. */
+  function file(drill: object = {}, hasStandby = false): string {
+    const send = (word: string) => `echo ${word} $$(cat /uploads/owner) | nc -w 1 ${mailAt}`;
+    const app = (index: number, more: object) => ({
+      image: BUSYBOX_IMAGE,
+      command: [
+        'sh',
+        '-c',
+        `trap '${send('stop')}; exit' TERM; ${send('start')}; while :; do sleep 0.5; done`,
+      ],
+      healthcheck: { test: ['CMD', 'true'], interval: '1s' },
+      deploy: on(index),
+      ...more,
+    });
+    const backup = { to: join(bed.host(1).dir, 'share'), schedule: '0 0 29 2 *', password: 'pass' };
+    const whole = JSON.parse(
+      postgresFile({
+        service: hasStandby ? {} : { deploy: on(2) },
+        volume: { name: 'orders', ...(hasStandby && { 'x-shoal': { copies: 1, every: '5s' } }) },
+        top: {
+          secrets: { pass: { content: 'hush' } },
+          'x-shoal': { backup, drill: { check: { db: CHECK }, ...drill } },
+        },
+      }),
+    );
+    whole.services.app = app(1, { volumes: [`${uploads}:/uploads`] });
+    whole.services.beside = app(2, { volumes: ['/uploads'], tmpfs: ['/tmp'] });
+    return JSON.stringify(whole);
+  }
+
+  /** Returns the names of the targets that the service's task can connect to. */
+  async function reached(service: string): Promise<string[]> {
+    const task = await only(service);
+    const [own, other] = [bed.host(task.host).address, bed.host(3 - task.host).address];
+    const targets = {
+      mail: mailAt,
+      host: `${own} ${HOST_PORT}`,
+      bridge: `${(await addressOf(task)).replace(/\d+$/, '1')} ${HOST_PORT}`,
+      otherHost: `${other} ${HOST_PORT}`,
+      published: `${own} 5432`,
+      otherPublished: `${other} 5432`,
+      original: `${await addressOf(await only('pg_db'))} 5432`,
+      db: 'db 5432',
+    };
+    const tries = Object.entries(targets).map(
+      ([name, at]) => `(nc -w 3 ${at} </dev/null >/dev/null && echo ${name}) &`,
+    );
+    return (await inside(task, `${tries.join(' ')} wait`)).stdout.trim().split('\n').sort();
+  }
+
+  beforeAll(async () => {
+    bed = await raiseBed({ name: 'clones', hosts: 2, agents: true, apps: ['postgres'], newerDocker: [2] });
+    await Promise.all([prepareImages(bed), prepareResticImage(bed), must('init')]);
+    await tell(bed.host(2), 'join', await must('invite', '--role', 'worker'));
+    await scene.untilAllAlive(bed);
+    const machine = bed.host(1).address.replace(/\d+$/, '254');
+    await once(mail.listen(0, machine), 'listening');
+    mailAt = `${machine} ${(mail.address() as AddressInfo).port}`;
+    uploads = join(bed.host(1).dir, 'uploads');
+    for (const folder of [uploads, join(bed.host(1).dir, 'share')]) mkdirSync(folder);
+    writeFileSync(join(uploads, 'owner'), 'shop');
+    for (const index of [1, 2])
+      ok(
+        await bed.docker(
+          index,
+          'run',
+          '-d',
+          '--network=host',
+          BUSYBOX_IMAGE,
+          'httpd',
+          '-f',
+          '-p',
+          String(HOST_PORT),
+        ),
+      );
+    await postgresOn(bed).deploy(file({ empty: ['beside:/uploads'] }));
+  }, 2 * WAIT_MS);
+
+  afterAll(async () => {
+    mail.close();
+    await bed?.down();
+  });
+
+  it('a clone has all rows up to its start, and changes none of the original', async () => {
+    const [pg, staging] = [postgresOn(bed), postgresOn(bed, 'staging')];
+    ok(await inside(await only('pg_beside'), 'echo unnamed >/uploads/owner'));
+    await until('the original has sent its mails', WAIT_MS, async () => mails.length === 2);
+    const load = pg.load();
+    await load.more();
+    const rows = [...load.rows];
+    const made = await cli('clone', 'pg', 'staging');
+    await load.more().finally(load.stop);
+    console.log(made.err, made.out, await must('stacks'), await must('ps', 'staging'));
+    expect(made.code).toBe(0);
+    await staging.check(rows);
+    await staging.sql('truncate ledger');
+    expect(ok(await inside(await only('staging_app'), 'cat /uploads/owner; rm /uploads/owner'))).toBe('shop');
+    expect(ok(await inside(await only('staging_beside'), 'cat /uploads/owner'))).toBe('unnamed');
+    await pg.check(load.rows);
+    expect([readdirSync(uploads), readFileSync(join(uploads, 'owner'), 'utf8')]).toEqual([['owner'], 'shop']);
+    expect(await cli('clone', 'pg', 'staging')).toMatchObject({
+      code: 1,
+      err: expect.stringContaining('exists'),
+    });
+  });
+
+  it('a clone reaches only itself, on both hosts', async () => {
+    for (const name of ['app', 'beside']) expect(await reached(`staging_${name}`)).toEqual(['db']);
+    expect(mails).toHaveLength(2);
+    for (const name of ['app', 'beside']) expect(await reached(`pg_${name}`)).toHaveLength(8);
+    const [app, db] = [await only('staging_app'), await addressOf(await only('staging_db'))];
+    for (const name of ['pg_db', 'db.pg']) ok(await inside(app, `nc -w 3 ${name} 5432 </dev/null`), name);
+    expect((await inside(await only('pg_app'), `nc -w 2 ${db} 5432 </dev/null`)).code).not.toBe(0);
+    for (const index of [1, 2])
+      ok(await bed.exec(index, ['busybox', 'nc', '-w', '3', db, '5432'], { input: '' }));
+    expect(await must('dns', 'db')).not.toContain(db);
+  });
+
+  it('no deploy, update or removal lifts the isolation', async () => {
+    await expect(scene.deploy(bed, 1, 'staging', file())).rejects.toThrow('would end its isolation');
+    const docker = (...words: string[]) =>
+      run([
+        'docker',
+        '-H',
+        `unix://${bed.host(1).shoalSocket}`,
+        'service',
+        'update',
+        '-d',
+        ...words,
+        'staging_app',
+      ]);
+    for (const words of [
+      ['--publish-add', '81:80'],
+      ['--container-label-rm', 'shoal.clone'],
+      ['--mount-add', `type=bind,src=${uploads},dst=/x`],
+    ])
+      expect((await docker(...words)).stderr).toContain('is a clone of pg');
+    ok(await docker('--env-add', 'A=1'));
+    await must('update', 'staging_app', '--env-add', 'B=1', '--monitor', '1s');
+    expect(await reached('staging_app')).toEqual(['db']);
+    const sent = await cli('run', 'staging_app', 'sh', '-c', `echo run | nc -w 2 ${mailAt}`);
+    expect(sent).toMatchObject({ code: 1, err: expect.stringContaining('refused') });
+    await must('rm', '--stack', 'staging');
+    await until(
+      'the clone has stopped',
+      WAIT_MS,
+      async () => (await running(bed, 'staging_beside')).length === 0,
+    );
+    expect(mails).toHaveLength(2);
+    expect((await cli('clone', 'pg', 'staging')).err).toContain('shoal volume rm staging_');
+  });
+
+  it('a drill recovers from the backup, fails by its check, and leaves nothing', async () => {
+    expect(await cli('drill', 'pg')).toMatchObject({ code: 1, err: expect.stringContaining('shoal: ') });
+    expect(await must('drill')).toContain('failed: ');
+    await must('backups', 'run', 'pg');
+    await postgresOn(bed).sql('insert into ledger values (-1)');
+    const passed = await cli('drill', 'pg');
+    console.log(passed.err, passed.out, await must('drill'));
+    expect(passed).toMatchObject({
+      code: 0,
+      out: expect.stringMatching(/pg recovered in \d+ s, data \d+ s old$/m),
+    });
+    const newest =
+      'db=psql -U postgres -tAc "select count(*) from ledger where id = -1" | grep 1 || { echo too old; exit 3; }';
+    expect(await cli('drill', 'pg', '--check', newest)).toMatchObject({
+      code: 1,
+      err: expect.stringContaining('the check in db ended with code 3: too old'),
+    });
+    expect([await leftovers(), mails.length]).toEqual([[], 2]);
+    expect(await must('volume', 'ls')).toContain('staging_orders');
+  });
+
+  it('a scheduled drill outlives its agent, and is an alert when it fails', async () => {
+    const empty = ['beside:/uploads'];
+    await scene.deploy(bed, 1, 'pg', file({ empty, schedule: '*/5 * * * * *', check: { db: 'exit 4' } }));
+    await until('a drill runs', WAIT_MS, async () => (await must('stacks')).includes('drill-'));
+    await bed.stopAgent(1, 'SIGKILL');
+    await bed.startAgent(1);
+    await until('the drill is an alert', WAIT_MS, async () =>
+      /drill of pg has failed.*\n.*code 4/.test((await cli('alerts')).out),
+    );
+    await scene.deploy(bed, 1, 'pg', file({ empty, schedule: '0 0 29 2 *' }));
+    await until('a drill succeeds', WAIT_MS, async () => (await cli('drill', 'pg')).code === 0);
+    const [{ last }]: [DrillInfo] = JSON.parse(await must('drill', '--json')).data;
+    expect(last).toMatchObject({ figures: { checks: 1 }, error: null });
+    expect([(await cli('alerts')).out.includes('drill'), await leftovers()]).toEqual([false, []]);
+  });
+
+  it('a drill recovers from the standby, and from the backup, while the host of the data is down', async () => {
+    await scene.deploy(bed, 1, 'pg', file({ without: ['beside'] }, true));
+    await until('the standby is whole', WAIT_MS, async () => {
+      const { standby }: VolumeInfo = JSON.parse(await must('volume', 'inspect', 'orders', '--json')).data;
+      return standby?.copies[0]?.stage === 'current';
+    });
+    await bed.kill(2);
+    await until('the host has failed', WAIT_MS, async () => (await must('hosts')).includes('failed'));
+    for (const from of ['standby', 'backup']) {
+      const { volumes, checks }: Drill = JSON.parse(await must('drill', 'pg', '--from', from, '--json')).data;
+      expect([checks, volumes.find(({ of }) => of === 'orders')]).toMatchObject([
+        1,
+        { from, host: bed.host(1).name },
+      ]);
+    }
+    await must('volume', 'use', 'orders', bed.host(1).name);
+    await postgresOn(bed).check([{ id: -1, atMs: 0 }]);
+  });
+});

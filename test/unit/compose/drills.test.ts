@@ -1,0 +1,37 @@
+import { expect, it } from 'vitest';
+import { DRILL_LABEL } from '../../../protocol/contract/labels.ts';
+import { load, mistakes } from './load-text.ts';
+
+const file = (settings: string): string => `
+services:
+  db: {image: b, volumes: [data:/data]}
+  web: {image: b}
+volumes: {data: {name: orders}}
+x-shoal: {drill: {${settings}}}`;
+
+it('x-shoal.drill labels all services of a stack', () => {
+  const { services } = load(
+    file('schedule: "@daily", check: {db: ./verify}, timeout: 2m, without: [web], empty: [data]'),
+  );
+  const settings = {
+    schedule: '@daily',
+    check: { db: './verify' },
+    timeoutMs: 120_000,
+    without: ['web'],
+    empty: ['orders'],
+  };
+  expect(services.map(({ Labels }) => JSON.parse(Labels?.[DRILL_LABEL] ?? ''))).toEqual([settings, settings]);
+});
+
+it.each([
+  ['schedule: daily', 'is no cron expression'],
+  ['timezone: UTC', 'only with a schedule'],
+  ['check: ./verify', 'name the service that runs it'],
+  ['check: {dv: ./verify}', "'dv' is no service of the drill"],
+  ['check: {db: ""}', 'a command for sh'],
+  ['without: [wep]', "'wep' is no service of the file"],
+  ['empty: [date]', "'date' is no volume of the file"],
+  ['from: live', 'backup or standby'],
+])('x-shoal.drill refuses %s', (settings, message) => {
+  expect(String(mistakes(file(settings)))).toContain(message);
+});

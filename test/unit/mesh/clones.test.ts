@@ -1,0 +1,168 @@
+/** Clones and drills in virtual time. test/long/data/clones.test.ts has real data and real firewalls. */
+import { describe, expect, it } from 'vitest';
+import { parseRange } from '../../../protocol/addresses/range.ts';
+import { listDrills } from '../../../protocol/clone/drills.ts';
+import { breachOf } from '../../../protocol/clone/isolation.ts';
+import { type ClonePlan, planClone } from '../../../protocol/clone/plan.ts';
+import type { CloneChoice } from '../../../protocol/contract/clones.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import type { Command } from '../../../protocol/input.ts';
+import { listTroubles } from '../../../protocol/troubles/index.ts';
+import { alive, command, commandOk, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
+import { atRest, readyMesh } from './scenario.ts';
+
+const service = (name: string, container: object = {}, more: Partial<ServiceSpec> = {}): ServiceSpec => ({
+  Name: `shop_${name}`,
+  TaskTemplate: { ContainerSpec: { Image: name, ...container } },
+  ...more,
+});
+const volume = (Source: string, more = {}) => ({ Type: 'volume', Source, Target: `/${Source}`, ...more });
+const bind = (Source: string, ReadOnly = false) => ({ Type: 'bind', Source, Target: Source, ReadOnly });
+
+const BACKUP = JSON.stringify([
+  { volume: 'shop_data', to: '/mnt/b', schedule: '0 0 29 2 *', password: 'pass' },
+]);
+const DB = service(
+  'db',
+  { Mounts: [volume('shop_data')] },
+  { Mode: { Replicated: { Replicas: 2 } }, Labels: { 'shoal.backup': BACKUP } },
+);
+const APP = service(
+  'app',
+  {
+    Mounts: [volume('data'), bind('/srv/uploads'), bind('/etc/localtime')],
+    Labels: { 'traefik.enable': 'true', 'shoal.host': 'shop.test' },
+  },
+  {
+    Labels: { 'shoal.depends-on': 'shop_db:service_started', 'traefik.enable': 'true' },
+    Networks: [{ Target: 'shop_default' }, { Target: 'proxy', Aliases: ['www'] }],
+    EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 8080, PublishMode: 'host' }] },
+  },
+);
+
+function shop(services: ServiceSpec[]) {
+  const mesh = readyMesh(2, { range: parseRange('10.200.0.0/16')! });
+  const state = () => stateOf(alive(mesh)[0]!);
+  const give = (order: Command) => commandOk(mesh, alive(mesh)[0]!, order);
+  const refusalOf = (order: Command): string | undefined => {
+    const answer = command(mesh, alive(mesh)[0]!, order);
+    runFor(mesh, 500);
+    return answer.result?.ok === false ? answer.result.failure.message : undefined;
+  };
+  const plan = (choice: CloneChoice = { from: 'live' }, as = 'try') => planClone(state(), 'shop', as, choice);
+  const files = [{ kind: 'secret' as const, name: 'pass', bytes: new Uint8Array(1), isFolder: false }];
+  give({ command: 'deploy', stack: 'shop', services, files });
+  runFor(mesh, 10_000);
+  return { mesh, state, give, refusalOf, plan };
+}
+
+const refusal = (text: string) => ({ message: expect.stringContaining(text) });
+
+describe('a clone', () => {
+  it('has new volumes and networks, inherits nothing that leads out, and stays so', () => {
+    const job = service('mail', { Labels: { 'shoal.schedule': '@daily' } }, { Mode: { ReplicatedJob: {} } });
+    const { give, refusalOf, plan } = shop([DB, APP, job]);
+    const { specs, copies, notes } = plan() as ClonePlan;
+    const names = Object.fromEntries(copies.map((one) => [one.volume, one.as]));
+    expect(names).toMatchObject({
+      shop_data: 'try_data',
+      'shop_data.2': 'try_data.2',
+      '/srv/uploads': 'try_srv-uploads',
+    });
+    expect(new Set(Object.values(names)).size).toBe(4);
+    expect(notes).toEqual([
+      'shop_mail is left out, since it has a schedule',
+      '/etc/localtime of the host is mounted read-only',
+    ]);
+    expect(specs.map((spec) => breachOf(spec, 'try'))).toEqual([undefined, undefined]);
+    expect(JSON.stringify(specs)).not.toMatch(/traefik|shop\.test|8080|shoal\.backup/);
+    const app = specs.find(({ Name }) => Name === 'try_app')!;
+    expect(app.Labels?.['shoal.depends-on']).toBe('try_db:service_started');
+    give({ command: 'deploy', stack: 'try', services: specs, exact: true });
+    expect(plan()).toMatchObject(refusal('the stack try exists'));
+
+    const deploy = (spec: ServiceSpec) => refusalOf({ command: 'deploy', stack: 'try', services: [spec] });
+    const container = (more: object): ServiceSpec => ({
+      ...app,
+      TaskTemplate: { ContainerSpec: { ...app.TaskTemplate.ContainerSpec, ...more } },
+    });
+    expect(deploy({ ...APP, Name: 'try_app' })).toContain('would end its isolation');
+    expect(deploy({ ...service('new'), Name: 'try_new' })).toContain('would end its isolation');
+    expect(deploy({ ...app, EndpointSpec: APP.EndpointSpec })).toContain('publishes a port');
+    expect(deploy({ ...app, Networks: [{ Target: 'shop_default' }] })).toContain(
+      'is on the network shop_default',
+    );
+    expect(deploy(container({ Mounts: [volume('shop_data')] }))).toContain('mounts shop_data');
+    expect(deploy(container({ Mounts: [bind('/srv/uploads')] }))).toContain('mounts /srv/uploads');
+    expect(refusalOf({ command: 'expose', service: 'try_app', routes: [] })).toContain('gets no domain');
+    expect(deploy(container({ Env: ['A=1'] }))).toBeUndefined();
+  });
+
+  it('is refused for a service that reaches its host, and for data without a source', () => {
+    const risky = {
+      'network_mode: host': { Labels: { 'shoal.network': 'host' } },
+      privileged: { Labels: { 'shoal.privileged': 'true' } },
+      "Docker's socket": { Mounts: [bind('/var/run/docker.sock', true)] },
+      'mounts /run of': { Mounts: [bind('/run', true)] },
+      NET_ADMIN: { CapabilityAdd: ['CAP_NET_ADMIN'] },
+    };
+    const { plan } = shop([DB, APP, ...Object.values(risky).map((one, at) => service(`x${at}`, one))]);
+    const without = Object.keys(risky).map((_, at) => `x${at}`);
+    for (const [at, text] of Object.keys(risky).entries())
+      expect(plan({ from: 'live', without: without.toSpliced(at, 1) })).toMatchObject(refusal(text));
+    expect(plan({ from: 'live', without: ['dv'] })).toMatchObject(
+      refusal('no service to leave out named dv'),
+    );
+    expect(plan({ without })).toMatchObject(
+      refusal('data cannot be copied: it has no backup and no standby'),
+    );
+    const choice = { without: [...without, 'app'] };
+    expect(plan(choice)).toMatchObject({ copies: [{ from: 'backup' }, { from: 'backup' }] });
+    expect(plan({ ...choice, from: 'standby' })).toMatchObject(refusal('no volume of shop has a standby'));
+    expect(plan({ ...choice, empty: ['shop_data'] })).toMatchObject(
+      refusal('no volume of shop has a backup'),
+    );
+  });
+});
+
+it('drills come once for each tick, and a failed one is an alert until one succeeds', () => {
+  const drill = (settings: object) =>
+    service('db', {}, { Labels: { 'shoal.drill': JSON.stringify(settings) } });
+  const { mesh, state, give, refusalOf } = shop([drill({})]);
+  const ticks: number[] = [];
+  mesh.world.outside.acts['drill'] = () => {
+    ticks.push(Math.floor(state().wall / 20_000));
+    return { ok: true, result: null };
+  };
+  const deploy = (settings: object): Command => ({
+    command: 'deploy',
+    stack: 'shop',
+    services: [drill(settings)],
+  });
+  expect(refusalOf(deploy({ schedule: 'daily' }))).toContain('is no cron expression');
+  expect(refusalOf(deploy({ chek: {} }))).toContain('no setting of drills');
+  atRest(mesh, 30_000);
+  give(deploy({ schedule: '*/20 * * * * *' }));
+  runUntilTrue(
+    mesh,
+    90_000,
+    () => ticks.length === 3,
+    () => String(ticks),
+  );
+  expect(ticks.map((tick) => tick - ticks[0]!)).toEqual([0, 1, 2]);
+  const end = (error: string | null) => {
+    const figures = error ? null : { recoveredMs: 1, dataAgeMs: 2, checks: 1 };
+    give({
+      command: 'putObject',
+      type: 'drill-result',
+      name: 'shop',
+      value: { at: Math.ceil(state().wall), figures, error },
+    });
+    return listTroubles(state());
+  };
+  expect(end('no rows')).toMatchObject([
+    { kind: 'drill-failed', cause: 'no rows', command: 'shoal drill shop' },
+  ]);
+  expect(end(null)).toEqual([]);
+  expect(listDrills(state())).toMatchObject([{ stack: 'shop', last: { figures: { checks: 1 } } }]);
+});
