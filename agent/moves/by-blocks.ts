@@ -15,6 +15,8 @@ const SHORT_PASS_MS = 1_000;
 const SHRINKING = 0.75;
 /** The operator is told if the tasks will be down for longer. */
 const LONG_STOP_MS = 10_000;
+/** Timeout for a last pass without progress. The time of the pass before it is added, since scans and syncs report none. */
+const STALL_MS = 60_000;
 
 /** Copies until the passes are short or stop getting shorter. Returns how long the last one took. */
 export async function catchUp(pass: (isFirst: boolean) => Promise<number>): Promise<number> {
@@ -31,7 +33,8 @@ export async function byBlocks(moving: Moving): Promise<Way> {
   const progress = progressOf(moving);
   /** null before the first pass: a move that is refused has left nothing on the target */
   let stage: MoveProgress['stage'] | null = null;
-  let sent = 0;
+  let [sent, lastMs] = [0, 0];
+  let stall: NodeJS.Timeout | undefined;
   const target = await reserveTarget(member, host, volumes, over.signal).catch((error) => {
     if (isUnknownCall(error)) throw new NoMirror(`the agent of ${name} is older`);
     throw new Error(`${name}: ${firstLineOf(error)}`);
@@ -43,6 +46,7 @@ export async function byBlocks(moving: Moving): Promise<Way> {
   };
   const onProgress = (now: Progress): void => {
     sent = now.bytes;
+    stall?.refresh();
     if (stage !== null) progress({ ...now, stage, isKept: true });
   };
   const options = { volumes, host, bytesPerSecond, onProgress, signal: over.signal };
@@ -56,22 +60,18 @@ export async function byBlocks(moving: Moving): Promise<Way> {
   async function pass(next: MoveProgress['stage']): Promise<number> {
     const [start, before] = [performance.now(), sent];
     stage = next;
-    progress({
-      stage,
-      bytes: sent,
-      doneBytes: 0,
-      totalBytes: next === 'first' ? mirror.totalBytes : 0,
-      isKept: true,
-    });
+    onProgress({ bytes: sent, doneBytes: 0, totalBytes: next === 'first' ? mirror.totalBytes : 0 });
     const { bytes } = await mirror.pass(next === 'stopped' ? 'stopped' : 'running');
     sent = before + bytes;
-    return performance.now() - start;
+    lastMs = performance.now() - start;
+    return lastMs;
   }
 
   return {
     whileRunning: () => whileRunning(moving, mirror, pass),
     async whileStopped(freezes) {
-      await pass('stopped');
+      stall = abortLater(moving, STALL_MS + lastMs);
+      await pass('stopped').finally(() => clearTimeout(stall));
       for (const freeze of freezes) await freeze.check();
       over.signal.throwIfAborted();
       await target.install();
@@ -84,6 +84,12 @@ export async function byBlocks(moving: Moving): Promise<Way> {
       if (fault !== undefined && isNoSpace(firstLineOf(fault))) await drop(volumes);
     },
   };
+}
+
+/** Otherwise the tasks would stay down for as long as a disk or the data's connection hangs (rule M10). */
+function abortLater({ name, over }: Moving, ms: number): NodeJS.Timeout {
+  const why = `the last pass made no progress for ${Math.round(ms / 1_000)} s, so the tasks start again: check the disks and the network of ${name} and of their host`;
+  return setTimeout(() => over.abort(new Error(why)), ms);
 }
 
 async function whileRunning(
