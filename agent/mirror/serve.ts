@@ -134,8 +134,12 @@ export async function receiveMirror(
     over.signal.addEventListener('abort', () => channel.close(), { once: true });
     if (over.signal.aborted) channel.close();
     void channel.ended.then(finish);
+    // The tar of a backup may be written to the same disk, which must not fill up under the running tasks.
+    const roomFactor = purpose === 'export' ? 2 : 1;
     // The receiver tells the sender of its failures, and the sender closes.
-    channel.child.receive({ targets, hasJournal: purpose === 'standby', host }).catch(session.close);
+    channel.child
+      .receive({ targets, hasJournal: purpose === 'standby', roomFactor, host })
+      .catch(session.close);
     return session;
   } catch (error) {
     await finish();

@@ -26,6 +26,8 @@ export interface ReceiverOptions {
   targets: Target[];
   /** A whole copy stays whole until the next one is (rule M2). Otherwise it is patched in place. */
   hasJournal: boolean;
+  /** The disk must have room for the copy so many times. Default: 1. */
+  roomFactor?: number;
   /** this host's name, for messages */
   host: string;
 }
@@ -61,7 +63,8 @@ export async function receive(link: Duplex, options: ReceiverOptions, catalog: C
     if (message.kind !== 'sizes' || message.bytes.length !== options.targets.length)
       throw new Error(OUT_OF_ORDER);
     for (const { home } of options.targets) unlocks.push(await lock(home, 'receive'));
-    checkRoom(options.targets.map((target, at) => [target, lacking(target, message.bytes[at]!)]));
+    const { targets, roomFactor = 1 } = options;
+    checkRoom(targets.map((target, at) => [target, roomFactor * lacking(target, message.bytes[at]!)]));
     for (const target of options.targets)
       copies.push({ ...target, tree: await indexOf(target, options), isSynced: target.number !== null });
     for (const { tree } of copies)

@@ -10,6 +10,7 @@ import { removeMirror, wholeMirror } from '../../../agent/mirror/copies.ts';
 import { openMirror } from '../../../agent/mirror/open.ts';
 import { serveMirror } from '../../../agent/mirror/serve.ts';
 import { findStore } from '../../../agent/mirror/store.ts';
+import { takeSnapshot } from '../../../agent/volume-data/snapshot.ts';
 import { HOST, MESH } from '../../engine/beds.ts';
 import { bytesBy, change, described, diceOf } from '../../engine/mirror/folders.ts';
 import { H1, H2, hostAround } from '../../engine/mirror/hosts.ts';
@@ -86,6 +87,18 @@ describe.skipIf(!available().ok)('a mirror on a real file system', () => {
     const mirror = await openMirror(h1, { volumes: ['db'], host: H1, purpose: 'snapshot' });
     expect((await mirror.pass('stopped').finally(mirror.close)).bytes).toBeLessThan(STRIPE);
     expect(described((await wholeMirror(h1, 'db', 'snapshot'))!.folder)).toEqual(described(source));
+  });
+
+  it('takes a snapshot for a backup only if its tar would fit too', async () => {
+    const host = hostAround(engineIn('small/own'), dir, H1);
+    const rows = join(await host.engine.volumeFolder('db'), 'rows');
+    const take = (megabytes: number) => {
+      fs.writeFileSync(rows, bytesBy(dice, megabytes * 1e6));
+      return takeSnapshot(host, 'db', new AbortController().signal);
+    };
+    await expect(take(10)).rejects.toThrow('no room for db');
+    await (await take(4)).release();
+    fs.rmSync(join(dir, 'small/own'), { recursive: true });
   });
 
   it('checks the room first, and keeps the former standby when the disk fills up', async () => {
