@@ -34,6 +34,7 @@ import type { Images } from '../images/open.ts';
 import type { EventRing } from '../loop/events.ts';
 import type { Member } from '../member.ts';
 import type { CallStream } from '../mesh/mesh.ts';
+import { serveMirrorCall } from '../mirror/serve.ts';
 import { AS_COUNTS, AS_JSON, serveMove } from '../moves/call-move.ts';
 import { servePartialMoves } from '../moves/call-partial.ts';
 import { moveVolume } from '../moves/move.ts';
@@ -78,9 +79,11 @@ type Call = { needs: 'read'; serve: Serve } | { needs: 'admin'; action: string; 
 const forReaders = (serve: Serve): Call => ({ needs: 'read', serve });
 const forAdmins = (action: string, serve: Serve): Call => ({ needs: 'admin', action, serve });
 
+class StillStarting extends Error {}
+
 function started({ member }: CallContext): Member {
   const found = member();
-  if (!found) throw new Error('its agent is still starting: try again in a few seconds');
+  if (!found) throw new StillStarting('its agent is still starting: try again in a few seconds');
   return found;
 }
 
@@ -144,8 +147,8 @@ export const CALLS: Record<string, Call> = {
   removeStandby: forAdmins('remove the standbys of other hosts', (context, request, stream) =>
     serveRemoveStandby(started(context), request, stream),
   ),
-  mirror: forAdmins('copy volumes to other hosts', async (context, request, stream) =>
-    (await import('../mirror/serve.ts')).serveMirrorCall(started(context), request, stream),
+  mirror: forAdmins('copy volumes to other hosts', (context, request, stream) =>
+    serveMirrorCall(started(context), request, stream),
   ),
   moveVolume: moveCall(AS_COUNTS),
   moveLive: moveCall(AS_JSON),
@@ -220,7 +223,10 @@ export async function serveCall(context: CallContext, from: HostId, stream: Call
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
     context.log('debug', 'a call of another host failed', { from, reason: why });
-    stream.abort(why);
+    // The caller would take a reset for an agent that is too old, and a move would stop its tasks for the whole copy.
+    if (error instanceof StillStarting)
+      await refuse(stream, 'UNREACHABLE', why).catch(() => stream.abort(why));
+    else stream.abort(why);
   } finally {
     clearTimeout(late);
   }

@@ -2,7 +2,7 @@
 import { realpathSync } from 'node:fs';
 import type { HostId } from '../../protocol/identity.ts';
 import { type Channel, localChannel, openChannel } from '../bulk/channel.ts';
-import { begin, CallRefused } from '../calls/opening.ts';
+import { begin, CallRefused, isUnknownCall } from '../calls/opening.ts';
 import { type Caller, peerOf, reach } from '../calls/reach.ts';
 import type { Engine } from '../engine/engine.ts';
 import { missingVolume } from '../engine/missing-volume.ts';
@@ -138,7 +138,7 @@ async function connect(context: Mirroring, options: MirrorOptions): Promise<Chan
     stream.abort('the copy was refused');
     if (!(error instanceof CallRefused)) throw error;
     if (error.message.includes(UNABLE)) throw new NoMirror(error.message);
-    if (error.message.includes('does not know'))
+    if (isUnknownCall(error))
       throw new NoMirror(
         `the agent of ${peer.name} (version ${peer.version}) cannot copy by blocks yet: update it`,
       );

@@ -4,7 +4,7 @@ import { type CallContext, serveCall } from '../../agent/api/calls.ts';
 import { remoteCheckup } from '../../agent/calls/checkup.ts';
 import { remoteEnded } from '../../agent/calls/ended.ts';
 import { remoteExec } from '../../agent/calls/exec.ts';
-import { CallRefused } from '../../agent/calls/opening.ts';
+import { begin, CallRefused } from '../../agent/calls/opening.ts';
 import { remoteRestart } from '../../agent/calls/restart.ts';
 import type { Engine, ExecOptions, ExecOutput, ExecSession } from '../../agent/engine/engine.ts';
 import type { CallStream } from '../../agent/mesh/mesh.ts';
@@ -223,6 +223,15 @@ describe('a peer refuses a call', () => {
     const stopped = await refusal((served) => void serveCall(failing, 'caller', served));
     expect(stopped).toMatchObject({ code: 'NOT_RUNNING', message: 'container box does not run' });
   });
+
+  test.each(['takeVolumes', 'mirror', 'volumeData'])(
+    '%s while its agent starts, which is not too old',
+    async (name) => {
+      const { call, served } = await pairOfCalls();
+      void serveCall(context(), 'caller', served);
+      await expect(begin(call, name, {}, PEER)).rejects.toThrow('still starting: try again');
+    },
+  );
 
   test('if a worker asks for a checkup', async () => {
     const { call, served } = await pairOfCalls();
