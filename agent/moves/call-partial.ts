@@ -3,7 +3,7 @@ import type { VolumeInfo } from '../../protocol/contract/volume-info.ts';
 import type { HostId } from '../../protocol/identity.ts';
 import { hostName } from '../../protocol/membership/view.ts';
 import { integer, list, object, optional, text } from '../../protocol/wire/shape.ts';
-import { askHosts } from '../calls/ask-hosts.ts';
+import { type Asked, askHosts } from '../calls/ask-hosts.ts';
 import { begin, receive, refuse, reply } from '../calls/opening.ts';
 import { volumeName } from '../calls/volumes.ts';
 import type { Member } from '../member.ts';
@@ -43,11 +43,17 @@ const ask = (member: Member, hosts: Iterable<HostId>, request: Wanted) =>
 const holdersOf = (volumes: readonly VolumeInfo[]): HostId[] =>
   volumes.flatMap(({ copies }) => copies.map(({ hostId }) => hostId));
 
+/** A target that has answered knows best: it may have got the whole volume since, or from another source. */
+export function believed(asked: readonly Asked<PartialMove[]>[]): PartialMove[] {
+  const answers = asked.filter((one) => 'answer' in one);
+  return answers.flatMap(({ host: teller, answer: moves }) =>
+    moves.filter(({ host }) => host === teller || !answers.some((one) => one.host === host)),
+  );
+}
+
 /** Adds to each volume the broken moves that the hosts with its copies know of. */
 export async function withPartialMoves(member: Member, volumes: VolumeInfo[]): Promise<VolumeInfo[]> {
-  const moves = (await ask(member, holdersOf(volumes), {})).flatMap((one) =>
-    'answer' in one ? one.answer : [],
-  );
+  const moves = believed(await ask(member, holdersOf(volumes), {}));
   return volumes.map((volume) => {
     const byHost = new Map(moves.flatMap((one) => (one.volume === volume.name ? [[one.host, one]] : [])));
     const partialMoves = [...byHost.values()].map(({ host, untilMs }) => ({

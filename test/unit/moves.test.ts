@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { catchUp } from '../../agent/moves/by-blocks.ts';
+import { believed } from '../../agent/moves/call-partial.ts';
 import { openPartialMoves } from '../../agent/moves/partial-moves.ts';
 
 const HOUR_MS = 3_600_000;
@@ -44,4 +45,15 @@ it('a target deletes a broken move after a day, also if its agent died in it, an
   await later(1);
   expect([moves.list(), removed]).toEqual([[], ['broken']]);
   await expect(moves.drop('slow', 'self')).rejects.toThrow('slow is being moved');
+});
+
+it('a broken move is listed by the word of its target, and by that of its source if the target is silent', () => {
+  const to = (host: string) => ({ volume: 'db', host, untilMs: 1 });
+  const asked = [
+    { host: 'source', answer: [to('has all'), to('silent'), to('not asked'), to('has some')] },
+    { host: 'has all', answer: [] },
+    { host: 'silent', reason: 'it has failed' },
+    { host: 'has some', answer: [to('has some')] },
+  ];
+  expect(believed(asked).map(({ host }) => host)).toEqual(['silent', 'not asked', 'has some']);
 });
