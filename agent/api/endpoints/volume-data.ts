@@ -135,7 +135,11 @@ export function hostOf(state: State, volume: string, action: VolumeRequest['acti
   if (action === 'write') return hostForLost(state, volume) ?? state.self;
   if (lostOn(state, volume) !== null)
     throw new ApiError('NOT_FOUND', `${volume} is lost: no host has its files`);
-  if (found !== null) throw new ApiError('NOT_FOUND', `${volume} has no data yet`);
+  if (found !== null)
+    throw new ApiError(
+      'NOT_FOUND',
+      `${volume} has no data yet: wait until \`shoal ps\` shows its task running`,
+    );
   const known = listVolumes(state).map(({ name }) => name);
   const { code, message } = notFound('volume', volume, known);
   throw new ApiError(code, message);

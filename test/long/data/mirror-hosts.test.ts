@@ -13,6 +13,10 @@ it.skipIf(!available().ok)(
     const db = databaseOn(bed);
     await db.deploy(1, BUSYBOX_IMAGE, 1);
     await until('the database runs', scene.HEAL_MS, db.placeOf);
+    // A container may write for a while before its agent has seen it run, and a backup is refused until then.
+    await until('shoal knows that it runs', scene.HEAL_MS, async () =>
+      / running /.test((await bed.shoal(1, 'ps', 'shop_db')).stdout) ? true : undefined,
+    );
     const count = await db.grows(1, 5);
     const backup = await bed.exec(1, ['sh', '-c', 'shoal volume backup shop_data >/run/shop.tar']);
     expect(backup.code, backup.stderr).toBe(0);
