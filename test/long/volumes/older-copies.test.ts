@@ -10,7 +10,7 @@ describe.skipIf(!available().ok)('copies of a volume on two hosts', () => {
   let bed: Bed;
 
   beforeAll(async () => {
-    bed = await scene.mesh('e2e-copies', 2);
+    bed = await scene.mesh('e2e-older', 2);
   });
 
   afterAll(() => bed?.down());
