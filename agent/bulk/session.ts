@@ -48,7 +48,10 @@ export async function serveBulkSession<T>(
   const isAgreed = wish(request, 'request').bulk && takePlace(stream);
   if (isAgreed) await accept(stream, { bulk: true });
   const direct = isAgreed && (await connectDirectly(stream));
-  if (!direct) return serveSession(() => start(null), stream);
+  if (!direct) {
+    places.delete(stream);
+    return serveSession(() => start(null), stream);
+  }
   const methods = Promise.withResolvers<object>();
   const child = startChild<T & LinkMethods>(program, methods.promise, direct);
   whenClosed(stream, () => child.end(ENDED));

@@ -15,8 +15,10 @@ import { prepareAt } from '../compose/images.ts';
 import type { VolumeFreeze } from '../engine/engine.ts';
 import { markSpare } from '../engine/replace-folder.ts';
 import type { Member } from '../member.ts';
+import { NoMirror } from '../mirror/open.ts';
 import { decide } from '../volume-data/decide.ts';
 import { expectVolume } from '../volume-data/pack.ts';
+import { byBlocks } from './by-blocks.ts';
 import { byTar } from './by-tar.ts';
 import type { MoveNews, Moving, Way } from './way.ts';
 
@@ -148,10 +150,6 @@ async function bringImages({ member, host, name, over, tell }: Moving, volume: s
 
 async function openWay(moving: Moving): Promise<Way> {
   if (moving.volumes.length === 0) return byTar(moving);
-  const [{ byBlocks }, { NoMirror }] = await Promise.all([
-    import('./by-blocks.ts'),
-    import('../mirror/open.ts'),
-  ]);
   return byBlocks(moving).catch((error) => {
     if (!(error instanceof NoMirror)) throw error;
     moving.tell({ note: `the tasks are down for the whole copy, and room is not checked: ${error.message}` });

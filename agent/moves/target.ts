@@ -2,7 +2,6 @@
  * The call `takeVolumes`: the target's side of a move. The target reserves the volumes before anything is copied, and
  * puts their mirrors in their place when the source says so.
  */
-import { open } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { HostId } from '../../protocol/identity.ts';
 import { encode } from '../../protocol/wire/codec.ts';
@@ -13,6 +12,8 @@ import { volumeName } from '../calls/volumes.ts';
 import { freshFolder } from '../engine/replace-folder.ts';
 import type { Member } from '../member.ts';
 import type { CallStream } from '../mesh/mesh.ts';
+import { takeMirror } from '../mirror/copies.ts';
+import { syncFolder } from '../mirror/home.ts';
 import { firstLineOf } from '../system/error-text.ts';
 import type { Arrival } from '../volume-data/arrivals.ts';
 import { noteArrival } from '../volume-data/decide.ts';
@@ -48,7 +49,6 @@ export async function serveTakeVolumes(member: Member, request: unknown, stream:
 
 /** Removes each volume from `arrivals` once its files are in place. */
 async function install(member: Member, arrivals: Map<string, Arrival>): Promise<void> {
-  const { takeMirror } = await import('../mirror/copies.ts');
   for (const [volume, arrival] of arrivals) {
     await takeMirror(member, volume, 'move', freshFolder(arrival.real));
     await swap(member.engine, volume, arrival, false);
@@ -56,8 +56,7 @@ async function install(member: Member, arrivals: Map<string, Arrival>): Promise<
     // The tasks are down, so they do not wait while the files of a former copy are deleted.
     void arrival.end(true);
     // The source gives its copy up after the answer, so the rename must outlast a loss of power.
-    const parent = await open(dirname(arrival.real));
-    await parent.sync().finally(() => parent.close());
+    await syncFolder(dirname(arrival.real));
     await noteArrival(member.loop, volume);
   }
 }

@@ -41,6 +41,7 @@ import { keepVisitingRemoved, standingOf } from '../mesh/gate.ts';
 import { createMesh, type Mesh } from '../mesh/mesh.ts';
 import { type Multicast, openMulticast } from '../mesh/multicast.ts';
 import { createSeeds } from '../mesh/seeds.ts';
+import { removeMirror } from '../mirror/copies.ts';
 import { openPartialMoves } from '../moves/partial-moves.ts';
 import { targetOf } from '../network/checkup.ts';
 import { openFirewallCheck } from '../network/firewall-check.ts';
@@ -242,10 +243,8 @@ function memberOf(
   const compose = openCompose(settings, log);
   const history = openHistory({ dataDir: settings.dataDir, measure: measurer(engine, loop), events, log });
   const stops = [measureLoad(engine, loop, settings), history.close, keepVisitingRemoved(running.mesh, loop)];
-  const partialMoves = openPartialMoves(
-    `${settings.dataDir}/moves.json`,
-    running.identity.host,
-    async (volume) => (await import('../mirror/copies.ts')).removeMirror(running, volume, 'move'),
+  const partialMoves = openPartialMoves(`${settings.dataDir}/moves.json`, running.identity.host, (volume) =>
+    removeMirror(running, volume, 'move'),
   );
   stops.push(partialMoves.close);
   const member: Member = {
