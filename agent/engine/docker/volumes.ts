@@ -154,7 +154,10 @@ export async function removeVolume(
   ms: number,
 ): Promise<void> {
   if (isFolder(name)) return;
-  await removeEnded(connection, owner, name, ms);
+  await removeEnded(connection, owner, name, ms).catch((error) => {
+    // Status 409: the removal of a container is under way already.
+    throw isStatus(error, 409) ? new VolumeInUse(firstLineOf(error)) : error;
+  });
   try {
     await connection.call(`remove volume ${name}`, ms, (docker) => docker.getVolume(name).remove());
   } catch (error) {
@@ -190,9 +193,11 @@ async function removeEnded(connection: Connection, owner: Owner, volume: string,
   if (busy) throw new VolumeInUse(`volume ${volume} is in use by ${nameOf(busy)}`);
   for (const user of users) {
     // The container's other volumes without a name must outlive it.
-    const found = await connection.call<WithMounts>('show a container', ms, (docker) =>
-      docker.getContainer(user.Id).inspect(),
-    );
+    const found = await connection
+      .call<WithMounts>('show a container', ms, (docker) => docker.getContainer(user.Id).inspect())
+      .catch((error) => (isStatus(error, 404) ? null : Promise.reject(error)));
+    // The agent removes the containers of a removed service at the same time.
+    if (!found) continue;
     const unnamed = await unnamedIn({ connection, owner, callMs: ms }, found);
     await removeContainer(
       connection,

@@ -1,0 +1,26 @@
+/** The Docker driver's removal of a volume whose ended container is being removed too, against an engine with fixed answers. */
+import { expect, it } from 'vitest';
+import { CallFailed, type Connection } from '../../agent/engine/docker/connection.ts';
+import { removeVolume } from '../../agent/engine/docker/volumes.ts';
+import { VolumeInUse } from '../../agent/engine/engine.ts';
+import { HOST_LABEL, MESH_LABEL } from '../../protocol/contract/labels.ts';
+
+const Labels = { [MESH_LABEL]: 'mesh', [HOST_LABEL]: 'host' };
+
+/** Lets one call fail, and returns the last call that was made. */
+async function lastCall(failing: string, status: number): Promise<string> {
+  let last = '';
+  async function call(what: string): Promise<unknown> {
+    last = what;
+    if (what === failing) throw new CallFailed('refused', status);
+    if (what === 'list containers') return [{ Id: '527e', Names: ['/db.1'], State: 'exited', Labels }];
+    return { Id: '527e', Config: { Labels }, HostConfig: {}, Mounts: [] };
+  }
+  await removeVolume({ call } as unknown as Connection, { mesh: () => 'mesh', host: 'host' }, 'data', 1_000);
+  return last;
+}
+
+it('goes on if the container is gone, and can be tried again while it is going', async () => {
+  expect(await lastCall('show a container', 404)).toBe('remove volume data');
+  await expect(lastCall('remove container db.1', 409)).rejects.toThrow(VolumeInUse);
+});
