@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { hostName } from '../../protocol/membership/view.ts';
 import type { Member } from '../member.ts';
 import { type WholeMirror, wholeMirror } from '../mirror/copies.ts';
-import { originIn } from '../standby/held.ts';
+import { originIn } from '../standby/origin.ts';
 import type { StepOf, StepOptions } from './request.ts';
 import { type SavedPart, saveStills } from './snapshot.ts';
 

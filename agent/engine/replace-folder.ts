@@ -1,5 +1,13 @@
 /** Replaces all files of a folder at once: a new folder takes its place. */
-import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  type BigIntStats,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 
@@ -11,10 +19,16 @@ export const freshFolder = (folder: string): string => beside(folder, 'new');
 
 const formerFolder = (folder: string): string => beside(folder, 'old');
 
+const replaced = new Map<string, BigIntStats>();
+
+/** Describes the folder that this process has last replaced at this path. */
+export const formerOf = (folder: string): BigIntStats | undefined => replaced.get(folder);
+
 /** Replaces the folder by its staging folder. The old files stay in the former folder until `removeFormer`. */
 export async function replaceFolder(folder: string): Promise<void> {
   const former = formerFolder(folder);
   await rm(former, { recursive: true, force: true });
+  replaced.set(folder, lstatSync(folder, { bigint: true }));
   renameSync(folder, former);
   try {
     renameSync(freshFolder(folder), folder);

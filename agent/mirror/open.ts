@@ -68,9 +68,7 @@ export async function openMirror(context: Mirroring, options: MirrorOptions): Pr
   const { engine } = context;
   const { volumes, signal, bytesPerSecond, pauseLimitMs = PAUSE_LIMIT_MS } = options;
   if (!(await isAble())) throw new NoMirror(`this host ${UNABLE}`);
-  await expectVolumes(engine, volumes);
-  const folders: string[] = [];
-  for (const volume of volumes) folders.push(realpathSync(await engine.volumeFolder(volume)));
+  const folders = await foldersOf(engine, volumes);
   signal?.throwIfAborted();
   const channel = await connect(context, options);
   const { child } = channel;
@@ -109,11 +107,14 @@ export async function openMirror(context: Mirroring, options: MirrorOptions): Pr
   return { totalBytes, pass: (kind) => orClose(pass(kind)), close };
 }
 
-/** The engine would create a missing volume, and its copy would be empty (rule M7). */
-async function expectVolumes(engine: Engine, volumes: readonly string[]): Promise<void> {
+/** Throws if a volume is missing. The engine would create it, and its copy would be empty (rule M7). */
+export async function foldersOf(engine: Engine, volumes: readonly string[]): Promise<string[]> {
   const found = await engine.volumes(volumes, false);
   const missing = volumes.find((volume) => !found.some(({ name }) => name === volume));
   if (missing !== undefined) throw new Error(missingVolume(missing));
+  const folders: string[] = [];
+  for (const volume of volumes) folders.push(realpathSync(await engine.volumeFolder(volume)));
+  return folders;
 }
 
 async function connect(context: Mirroring, options: MirrorOptions): Promise<Channel<Program>> {

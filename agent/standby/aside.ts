@@ -7,7 +7,7 @@ type Volumes = Pick<Engine, 'volumes' | 'volumeFolder' | 'freezeVolume' | 'remov
 
 const hasFiles = (folder: string): boolean => readdirSync(folder).length > 0;
 
-export const hasVolume = async (engine: Pick<Engine, 'volumes'>, name: string): Promise<boolean> =>
+const hasVolume = async (engine: Pick<Engine, 'volumes'>, name: string): Promise<boolean> =>
   (await engine.volumes([name], false)).length > 0;
 
 /**

@@ -9,7 +9,8 @@ import type { CallStream } from '../mesh/mesh.ts';
 import { removeMirror } from '../mirror/copies.ts';
 import { mirrorRequest, serveMirror } from '../mirror/serve.ts';
 import { firstLineOf } from '../system/error-text.ts';
-import { originIn, reportHeld } from './held.ts';
+import { listHeld, reportHeld } from './held.ts';
+import { isOtherFolder, type Origin, originIn } from './origin.ts';
 import { sweepSoon } from './sweep.ts';
 
 /** Any host may call, since volumes may lie on workers. The core takes passes only from the owner. */
@@ -25,12 +26,29 @@ export async function serveStandby(
     return refuse(stream, 'BAD_REQUEST', 'this call takes only standby copies of the calling host');
   const whyNot = (): string | null =>
     member.loop.read((state) => whyNotAccepted(state, from, volumes, origin.line));
-  const why = whyNot();
+  const why = whyNot() ?? (await guardFolders(member, origin));
   if (why !== null) return refuse(stream, 'NOT_ALLOWED', why);
   const report = () => reportHeld(member).catch(() => undefined);
   // A standby may have been deleted from the disk, and the first pass after that may take hours.
   await report();
   await serveMirror(member, request, stream, report, whyNot).finally(() => sweepSoon(member));
+}
+
+/**
+ * Returns why a pass from other folders must not change the standbys, or null. The owner's task may have begun anew, as on a disk that
+ * is not mounted. Once such a folder has files, the core sets the standby aside (rule F6).
+ */
+async function guardFolders(member: Member, pass: Origin): Promise<string | null> {
+  const others = (await listHeld(member)).filter(({ volume, origin }) => isOtherFolder(origin, pass, volume));
+  const [first] = others;
+  if (!first) return null;
+  const isEmpty = (volume: string): boolean => pass.sources.get(volume)?.isEmpty === true;
+  for (const { volume, takenAt } of others)
+    member.standby.orphans.set(volume, { takenAt, newFolder: isEmpty(volume) ? 'empty' : 'filled' });
+  await reportHeld(member);
+  return isEmpty(first.volume)
+    ? `${first.volume} is a new, empty folder on its owner, so the standby keeps its files: is the disk mounted?`
+    : `${first.volume} is another folder than before, so its standby is set aside first`;
 }
 
 export async function serveStandbys(member: Member, stream: CallStream): Promise<void> {

@@ -1,5 +1,6 @@
 /** The memory of one agent about standby copies. A host without any has no timer and no child for them. */
 import { join } from 'node:path';
+import type { HeldCopy } from '../../protocol/contract/standby.ts';
 import type { HostId } from '../../protocol/identity.ts';
 import type { Log } from '../system/log.ts';
 
@@ -20,6 +21,10 @@ export interface Standby {
   sendings: Map<string, Sending>;
   /** the last report of this host's standbys to the core; the next one waits for it */
   report: Promise<unknown>;
+  /** repeats the report while this host has standbys */
+  watch?: NodeJS.Timeout;
+  /** the standbys whose owner now has another folder, by volume */
+  orphans: Map<string, Pick<HeldCopy, 'takenAt' | 'newFolder'>>;
   log: Log;
   closing: AbortSignal;
   close(): void;
@@ -27,12 +32,17 @@ export interface Standby {
 
 export function openStandby(dataDir: string, log: Log): Standby {
   const closed = new AbortController();
-  return {
+  const standby: Standby = {
     takeoversFile: join(dataDir, 'takeovers.json'),
     sendings: new Map(),
     report: Promise.resolve(),
+    orphans: new Map(),
     log,
     closing: closed.signal,
-    close: () => closed.abort(),
+    close() {
+      closed.abort();
+      clearInterval(standby.watch);
+    },
   };
+  return standby;
 }

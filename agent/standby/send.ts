@@ -3,10 +3,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { StandbySend } from '../../protocol/contract/standby.ts';
 import { peerOf } from '../calls/reach.ts';
 import type { Member } from '../member.ts';
-import { type Mirror, openMirror, PauseTooLong } from '../mirror/open.ts';
+import { foldersOf, type Mirror, openMirror, PauseTooLong } from '../mirror/open.ts';
 import { oneLineOf } from '../system/error-text.ts';
-import { noteOf } from './held.ts';
 import type { Sending } from './open.ts';
+import { noteOf, sourceAt } from './origin.ts';
 
 /** An open mirror costs a child on both hosts. It stays open if passes are this frequent, or if the volumes are this large. */
 const OPEN_UP_TO_MS = 10_000;
@@ -43,10 +43,10 @@ export function follow(member: Member, sends: readonly StandbySend[]): void {
 }
 
 async function keepSending(member: Member, sending: Sending): Promise<void> {
-  const { volumes, to: host, everyMs, line, stop } = sending;
+  const { volumes, to: host, everyMs, stop } = sending;
   const { closing, log } = member.standby;
   const signal = AbortSignal.any([stop.signal, closing]);
-  const note = noteOf({ from: member.identity.host, line });
+  let note = '';
   let mirror: Mirror | null = null;
   let failures = 0;
   const close = async (): Promise<void> => {
@@ -57,6 +57,9 @@ async function keepSending(member: Member, sending: Sending): Promise<void> {
     const began = performance.now();
     let waitMs: number;
     try {
+      const before = note;
+      note = await describeOrigin(member, sending);
+      if (note !== before) await close();
       mirror ??= await openMirror(member, {
         volumes,
         host,
@@ -83,6 +86,12 @@ async function keepSending(member: Member, sending: Sending): Promise<void> {
     await sleep(Math.min(waitMs, LONGEST_SLEEP_MS), undefined, { signal, ref: false }).catch(() => undefined);
   }
   await close();
+}
+
+async function describeOrigin({ engine, identity }: Member, { volumes, line }: Sending): Promise<string> {
+  const folders = await foldersOf(engine, volumes);
+  const sources = new Map(folders.map((folder, at) => [volumes[at]!, sourceAt(folder)]));
+  return noteOf({ from: identity.host, line, sources });
 }
 
 /** The core has one error for a set of volumes, so a pass to one host must not clear the error of another. */

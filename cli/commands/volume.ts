@@ -66,9 +66,12 @@ const list = async (context: Context, isMeasured: boolean): Promise<void> => {
         ),
   );
   if (context.json) return;
-  for (const { name, standby } of envelope.data)
+  for (const { name, standby } of envelope.data) {
     if (standby?.isLate && standby.why !== null)
       context.tell(`note: the standby of ${name} is late: ${standby.why}`);
+    for (const { fault } of standby?.copies ?? [])
+      if (fault) context.tell(`note: the standby of ${name} could not start its task: ${fault}`);
+  }
 };
 
 const inspect = async (context: Context, volume: string): Promise<void> => {
@@ -120,7 +123,7 @@ const prune = async (context: Context, isSure: boolean): Promise<number> => {
   const names = free.map(({ name }) => name).filter((name) => !isSetAside(name));
   for (const { name } of context.json ? [] : free.filter((one) => isSetAside(one.name)))
     context.tell(
-      `note: ${name} has writes that a takeover gave up, so only \`shoal volume rm ${name}\` deletes it`,
+      `note: ${name} may have writes that no other copy has, so only \`shoal volume rm ${name}\` deletes it`,
     );
   if (names.length > 0 && !isSure) {
     const what = `the data of ${names.join(', ')}`;
@@ -171,7 +174,7 @@ const forget = async (context: Context, volume: string, host: string | undefined
 export const examples: CommandModule['examples'] = [
   ['shoal volume ls', 'list volumes, and the hosts that have their data'],
   ['shoal volume rm shop_data', 'delete the data of a removed service'],
-  ['shoal volume use shop_data h2', 'choose the copy on h2, if several hosts have one'],
+  ['shoal volume use shop_data h2', 'choose the copy on h2, or let its standby take over'],
   [
     'shoal volume backup shop_data | gzip > data.tgz',
     'save the files of a volume; its tasks pause for a moment',
@@ -235,7 +238,7 @@ export const define: CommandModule['define'] = (command, act) => {
   );
   defineDeletion(command, act);
   defineSaving(command, act);
-  onVolume(command, 'use', 'choose which copy counts')
+  onVolume(command, 'use', 'choose which copy counts, or take over with a standby copy')
     .argument('<host>', 'host that has it')
     .action((volume: string, host: string) => act((context) => use(context, volume, host)));
   onVolume(command, 'forget', 'give up the copy of a lost host, and begin with another one')

@@ -12,7 +12,8 @@ import type { State } from '../state.ts';
 import { copiesOf, filledHome, giveUpCopy, homeOf, writeHome, writeSharing } from '../volumes/home.ts';
 import { giveUpLost, lostOn } from '../volumes/lost.ts';
 import { isRemoteVolume, unnamedUseOf } from '../volumes/of-slot.ts';
-import { takeoverAdvice } from '../volumes/standbys.ts';
+import { standbyRow, takeoverAdvice } from '../volumes/standbys.ts';
+import { mustInstall } from '../volumes/takeover.ts';
 
 type CommandOf<C extends Command['command']> = Extract<Command, { command: C }>;
 
@@ -37,6 +38,12 @@ export function useVolume(
   if (!isVolumeName(volume)) return failure('BAD_REQUEST', `'${volume}' is no name of a volume`);
   const unnamed = refuseUnnamed(state, volume);
   if (unnamed) return unnamed;
+  // A repeated command would end the takeover, and start the task on an older copy or an empty volume there.
+  if (mustInstall(state, volume, host) && standbyRow(state, volume, host)?.held)
+    return failure(
+      'BUSY',
+      `${hostName(state, host)} is taking ${volume} over already: \`shoal ps\` shows what its task waits for`,
+    );
   const isReached = isRemoteVolume(state, volume) && hostState(state, host) === 'alive';
   if (!isThere && !isReached && !holders(state, volume).includes(host))
     return failure(

@@ -81,7 +81,7 @@ export function readStandbyLabel(label: string): Map<string, StandbySettings> | 
   return found;
 }
 
-/** True for a volume with data that a takeover has set aside. Only a command that names such a volume deletes it (rule F5). */
+/** True for a volume with data that was set aside. Only a command that names such a volume deletes it (rule F5). */
 export const isSetAside = (volume: string): boolean => /-aside-\d{8}-\d{6}$/.test(volume);
 
 /** A whole standby copy on this host's disk. */
@@ -92,6 +92,8 @@ export interface HeldCopy {
   line: number;
   /** the moment of the freeze, in Unix ms by the sender's clock */
   takenAt: number;
+  /** set if its owner now has another folder under this name */
+  newFolder?: 'empty' | 'filled' | undefined;
 }
 
 /** Volumes that this host copies in one freeze. */
@@ -108,10 +110,10 @@ export type StandbyJob =
   /** Sends these volumes from now on, and no others. Result: `HeldCopy[]`. */
   | { do: 'follow'; sends: StandbySend[] }
   /**
-   * Renames each standby into its volume's place, and a volume that is there to `aside`. Changes nothing if a standby is missing.
-   * Result: `{ setAside: string[] }`, the names whose former volume was renamed.
+   * Renames the standby into its volume's place, and a volume that is there to `aside`. Changes nothing if the standby is missing.
+   * Result: `{ isKept: boolean }`, true if a volume was renamed.
    */
-  | { do: 'install'; id: number; volumes: { name: string; aside: string; labels?: Record<string, string> }[] }
+  | { do: 'install'; id: number; volume: string; aside: string; labels?: Record<string, string> }
   /** Renames the volume of a former owner. Result: `{ isKept: boolean }`, false if neither name exists. */
   | { do: 'set-aside'; volume: string; as: string }
   /** Makes a volume of a standby that may be the last copy of its data. */
@@ -139,5 +141,7 @@ export interface StandbyInfo {
     takenAt: number | null;
     /** a takeover gives up at most the writes of this time; null: there is no whole copy */
     lostMs: number | null;
+    /** why its host could not start the tasks */
+    fault: string | null;
   }[];
 }

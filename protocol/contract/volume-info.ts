@@ -60,6 +60,8 @@ export interface VolumeInfo {
        * knows the time, so it is null also in the state stream, and if that host does not answer.
        */
       takenAt: string | null;
+      /** only if its host could not start the tasks: the reason */
+      fault?: string;
     }[];
   };
 }
@@ -78,16 +80,17 @@ export function standbyLines({ standby }: VolumeInfo, ageOf: (time: string) => s
   if (!standby) return [];
   const { wanted, isLate, copies } = standby;
   const lines = copies.map((copy): StandbyLine => {
-    const { stage, state, takenAt } = copy;
+    const { stage, state, takenAt, fault } = copy;
     const isBehind = isLate && (stage === 'behind' || stage === 'first');
     const parts = [
       stage === 'former' ? 'former standby' : 'standby',
       takenAt === null ? '' : `${ageOf(takenAt)} old`,
       stage === 'first' ? 'no whole copy yet' : '',
       isBehind ? 'late' : '',
+      fault ? 'no image' : '',
       state === 'alive' ? '' : `host ${state}`,
     ];
-    const tone = isBehind || state !== 'alive' ? 'bad' : TONES[stage];
+    const tone = isBehind || fault || state !== 'alive' ? 'bad' : TONES[stage];
     return { copy, text: parts.filter((part) => part !== '').join(', '), tone };
   });
   const missing = wanted - copies.filter(({ stage }) => stage !== 'former').length;
@@ -108,7 +111,7 @@ export const copyText = (volume: VolumeInfo, copy: VolumeCopy): string => {
   const { unnamed } = volume;
   const parts = [
     unnamed ? `${unnamed.isFormer ? 'former ' : ''}${unnamed.path} of ${unnamed.task}` : '',
-    isSetAside(volume.name) ? 'set aside at a takeover' : '',
+    isSetAside(volume.name) ? 'set aside' : '',
     copy.isMissing ? 'missing on its host' : '',
     copy.isUsed ? '' : 'other copy',
     volume.usedBy.length > 0 || unnamed?.isFormer

@@ -32,10 +32,12 @@ export function pullOf(spec: ServiceSpec): Extract<EngineOp, { op: 'pull' }> {
   return isSpecial ? { ...op, policy } : op;
 }
 
-/** Notes the end of a pull. */
-export function noteFetched(state: State, image: string, isThere: boolean): void {
+/** Notes the end of a pull. `error`: why it has failed. */
+export function noteFetched(state: State, image: string, error: string | null): void {
   const { fetching, images } = state.local;
   fetching.delete(image);
   for (const other of images.keys()) if (!isSeen(state, other)) images.delete(other);
-  if (isThere) images.set(image, state.now);
+  if (error === null) images.set(image, state.now);
+  const kept = state.standbys.pulls.get(image);
+  if (kept) kept.error = error;
 }

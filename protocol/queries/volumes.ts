@@ -78,8 +78,9 @@ const describeStandby = ({
   failover: settings?.isAuto ? 'auto' : 'manual',
   isLate,
   why,
-  copies: copies.map(({ host, hostId, state, stage, takenAt }) => ({
+  copies: copies.map(({ host, hostId, state, stage, takenAt, fault }) => ({
     ...{ host, hostId, state, stage },
+    ...(fault !== null && { fault }),
     takenAt: takenAt === null || stage === 'current' ? null : isoText(takenAt),
   })),
 });

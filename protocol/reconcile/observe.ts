@@ -25,7 +25,7 @@ import { noteStarted } from './record-unnamed.ts';
 import { setDeadline } from './work.ts';
 
 export function onPullFailed(state: State, image: string, reason: string): void {
-  noteFetched(state, image, false);
+  noteFetched(state, image, reason);
   const waiting = [...state.local.work.values()].flatMap((work) => {
     const found = work.phase === 'pulling' ? context(state, work) : undefined;
     if (!found) return [];

@@ -186,7 +186,7 @@ function abandonOld(state: State, work: Work): void {
 
 /** Goes on with all tasks that waited for this image. */
 export function onPulled(state: State, image: string): void {
-  noteFetched(state, image, true);
+  noteFetched(state, image, null);
   for (const work of state.local.work.values()) {
     const wanted = state.services.get(slotService(work.slot));
     const service = wanted && serviceOfWork(state, wanted, work);

@@ -4,7 +4,7 @@
  */
 import { MAX_COPIES } from '../contract/standby.ts';
 import { LAST_DATE_MS } from '../time.ts';
-import { flag, integer, list, nullable, object, text } from '../wire/shape.ts';
+import { flag, integer, list, nullable, object, optional, text } from '../wire/shape.ts';
 import type { RecordKind } from './kind.ts';
 import { isVolumeId } from './volume.ts';
 
@@ -31,6 +31,8 @@ const held = object({
   lostMs: nullable(integer()),
   /** for `failover: auto` while the owner is failed: why this host has not taken over */
   waits: nullable(text(MAX_WHY)),
+  /** why this host could not start the tasks */
+  fault: optional(text(MAX_WHY)),
 });
 export type Standby = ReturnType<typeof held>;
 

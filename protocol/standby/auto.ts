@@ -63,6 +63,8 @@ function whyNotYet(state: State, volume: string, { afterMs, maxAgeMs }: StandbyS
   const turn = ranked.findIndex(({ host }) => host === self);
   if ((ranked[turn]?.lostMs ?? Number.POSITIVE_INFINITY) > maxAgeMs)
     return `the copy is older than max_age (${timeWord(maxAgeMs)})`;
+  const fault = ranked[turn]?.fault;
+  if (fault !== undefined) return fault;
   const failedMs = now - Math.max(since, membership.peers.get(owner)?.stateSince ?? now);
   return failedMs >= afterMs + turn * TURN_MS
     ? null

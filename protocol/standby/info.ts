@@ -13,6 +13,9 @@ import { volumesWithRows } from './write.ts';
 
 type Copy = StandbyInfo['copies'][number];
 
+/** A new plan has three intervals for its first copies, but only this time if something is known to keep them away. */
+const HINDERED_MS = 60_000;
+
 /** Lists the volumes that are to have standbys, or still have one. */
 export function volumesWithStandby(state: State): string[] {
   const asked = setsOf(state, allAskedVolumes(state)).flatMap(({ volumes }) => volumes);
@@ -43,15 +46,15 @@ export function standbyOf(state: State, volume: string): StandbyInfo | null {
   const isHeard = owner !== undefined && !isLostHost(state, owner) && hostState(state, owner) !== 'unknown';
   const about = { settings, volumes: set.volumes, copies };
   if (!settings || !isHeard) return { ...about, isLate: false, why: null };
-  const isDue = plan
-    ? Math.abs(state.wall - plan.since) >= lateMs(plan.everyMs)
-    : !knowsStandbys(state, owner);
+  const why = whyBehind(state, set, owner, plan);
+  const graceMs = Math.min(lateMs(settings.everyMs), why === null ? Number.POSITIVE_INFINITY : HINDERED_MS);
+  const isDue = plan ? Math.abs(state.wall - plan.since) >= graceMs : !knowsStandbys(state, owner);
   const isLate = isDue && copies.filter(({ stage }) => stage === 'current').length < settings.copies;
   const unready = isLate
     ? keepers.find((host) => typeof standbyRow(state, volume, host)?.accepts !== 'number')
     : undefined;
   const ofKeeper = unready && `${hostName(state, unready)} takes no copies: the log of its agent says why`;
-  return { ...about, isLate, why: whyBehind(state, set, owner, plan) ?? ofKeeper ?? null };
+  return { ...about, isLate, why: why ?? ofKeeper ?? null };
 }
 
 function copyInfo(
@@ -61,7 +64,8 @@ function copyInfo(
   isKeeper: boolean,
   held: KnownStandby | undefined,
 ): Copy {
-  const about = { host: hostName(state, host), hostId: host, state: hostState(state, host) };
+  const fault = held?.fault ?? null;
+  const about = { host: hostName(state, host), hostId: host, state: hostState(state, host), fault };
   if (!held) return { ...about, stage: 'first', takenAt: null, lostMs: null };
   const stage = !isKeeper
     ? 'former'

@@ -23,10 +23,7 @@ const MAX_STEM = 98;
 /** The volumes of one takeover have one stamp, and the job of each needs an id of its own. */
 const saltOf = (volume: string): number => hash32(volume) % 2 ** 24;
 
-function volumeOfJob(job: StandbyJob): string {
-  if (job.do === 'install') return job.volumes[0]?.name ?? '';
-  return job.do === 'follow' ? '' : job.volume;
-}
+const volumeOfJob = (job: StandbyJob): string => (job.do === 'follow' ? '' : job.volume);
 
 /** True unless the last job of this volume has just failed. */
 export const mayTry = ({ now, standbys }: State, volume: string): boolean =>
@@ -50,7 +47,7 @@ export function jobFor(state: State, volume: string): StandbyJob | null {
     );
     const labels = mounted.find(({ name }) => name === volume)?.how.labels;
     const id = takeover + saltOf(volume);
-    return { do: 'install', id, volumes: [{ name: volume, aside: aside(), ...(labels && { labels }) }] };
+    return { do: 'install', id, volume, aside: aside(), ...(labels && { labels }) };
   }
   // The data stays in its place until the standby is installed, so that `volume use` can still go back to it.
   const isReplaced = sourceOf(state, volume) !== null || homeOf(state, volume) === null;
@@ -114,11 +111,10 @@ export function onJobEnded(state: State, { token, outcome }: Extract<Event, { ki
 
 function finish(state: State, job: StandbyJob, result: unknown): void {
   if (job.do === 'follow') return noteHeld(state, result as HeldCopy[]);
-  const volume = volumeOfJob(job);
+  const { volume } = job;
   if (job.do !== 'set-aside') state.standbys.held?.delete(volume);
   if (job.do === 'install') {
-    const { setAside } = result as { setAside: string[] };
-    for (const { name, aside } of job.volumes) if (setAside.includes(name)) tellAside(state, name, aside);
+    if ((result as { isKept: boolean }).isKept) tellAside(state, volume, job.aside);
     writeCopy(state, volume, job.id - saltOf(volume));
   } else if (job.do === 'keep') tellAside(state, volume, job.as);
   else if (job.do === 'set-aside') {

@@ -3,18 +3,16 @@ import type { HeldCopy } from '../contract/standby.ts';
 import type { HostId } from '../identity.ts';
 import { clockOffset } from '../membership/clocks.ts';
 import { hostName, hostState, liveHosts } from '../membership/view.ts';
-import { fetchImage } from '../placement/images.ts';
 import type { Standby } from '../records/standby.ts';
 import type { State } from '../state.ts';
 import { LAST_DATE_MS, type Millis } from '../time.ts';
 import { copiesOf, homeOf } from '../volumes/home.ts';
 import { latestHome } from '../volumes/home-row.ts';
 import { isLostHost, planOf, standbyRow, standbysOf } from '../volumes/standbys.ts';
+import { keepImages } from './images.ts';
 import { isWellOn, lateMs, lineOf, setOf, sourceOf } from './sets.ts';
 import { writeOwn } from './write.ts';
 
-/** The engine may lose images, so a keeper looks again after this time. */
-const PULL_EVERY_MS = 30 * 60_000;
 /** A loss that differs by less is the same one, measured again. */
 const SAME_LOSS_MS = 2_000;
 
@@ -22,9 +20,11 @@ const isPlanned = (state: State, volume: string): boolean =>
   planOf(state, volume)?.keepers.includes(state.self) === true;
 
 /** True if the data in use has all that this standby has: it is the same copy, or was moved from it (rule F6). */
-function isCovered(state: State, { volume, from, line }: HeldCopy): boolean {
+function isCovered(state: State, { volume, from, line, newFolder }: HeldCopy): boolean {
   const source = sourceOf(state, volume);
-  if (source?.host === from) return source.since <= line;
+  // An empty folder may give way to the right one again, when its disk is mounted. The agent refuses its passes.
+  if (source?.host === from) return source.since <= line && newFolder !== 'filled';
+  if (newFolder) return false;
   const left = copiesOf(state, volume).find(({ row }) => row.group === from);
   const isMoved = source !== null && latestHome(state.table, volume)?.movedFrom === from;
   return isMoved && left !== undefined && left.body.since <= line;
@@ -51,7 +51,7 @@ export function fateOf(state: State, held: HeldCopy): 'keep' | 'discard' | null 
   if (!source) return null;
   if (isPlanned(state, volume)) return isCovered(state, held) ? null : 'keep';
   if (!isSurplus(state, volume, source.host)) return null;
-  return isCovered(state, held) ? 'discard' : 'keep';
+  return isCovered(state, held) && !held.newFolder ? 'discard' : 'keep';
 }
 
 /** True if passes of the volume's home may change what this host has. */
@@ -95,7 +95,7 @@ function lossOf(state: State, copy: HeldCopy, owner: HostId, before: Standby | n
 }
 
 /** Describes a standby so that its row stays the same while passes come in time (rule F3). */
-function describe(state: State, copy: HeldCopy, before: Standby | null): Standby {
+function describe(state: State, copy: HeldCopy, before: Standby | null): Omit<Standby, 'fault'> {
   const { volume, from, line, takenAt } = copy;
   const exact = { from, line, takenAt, isCurrent: false, lostMs: null, waits: null };
   const home = homeOf(state, volume);
@@ -125,21 +125,8 @@ export function reportStandby(state: State, volume: string): void {
   // The row stands in until the agent has listed its copies, so that it does not stay current for ever.
   const copy = held ? held.get(volume) : before && { volume, ...before };
   const accepts = isOpen(state, volume) ? (sourceOf(state, volume)?.since ?? null) : null;
-  writeOwn(state, volume, { accepts, held: copy ? describe(state, copy, before) : null });
-  if (accepts !== null) keepImages(state, volume);
-}
-
-/** Pulls the images of the volume's tasks, so that a takeover needs no registry. */
-function keepImages(state: State, volume: string): void {
-  const { pulledAt } = state.standbys;
-  for (const [image, at] of pulledAt) if (state.now - at >= PULL_EVERY_MS) pulledAt.delete(image);
-  if (state.local.engine === null) return;
-  for (const { service } of setOf(state, volume).users) {
-    const image = service.spec.TaskTemplate.ContainerSpec.Image;
-    if (pulledAt.has(image)) continue;
-    pulledAt.set(image, state.now);
-    fetchImage(state, service);
-  }
+  const fault = accepts !== null || copy ? keepImages(state, volume) : undefined;
+  writeOwn(state, volume, { accepts, held: copy ? { ...describe(state, copy, before), fault } : null });
 }
 
 /** Takes the agent's list of all whole standbys on this host. */

@@ -15,8 +15,8 @@ export interface StandbysState {
   errors: Map<string, string | null>;
   /** why the last automatic takeover was refused, by volume */
   refusals: Map<string, string>;
-  /** when the images of the kept volumes' tasks were last pulled */
-  pulledAt: Map<string, Millis>;
+  /** the last pull of each image of the kept volumes' tasks: its start, and why it has failed */
+  pulls: Map<string, { at: Millis; error: string | null }>;
   /** since when this host has heard a majority of the mesh without a break, and when it last looked */
   majority: { since: Millis | null; lookedAt: Millis };
 }
@@ -28,6 +28,6 @@ export const createStandbys = (): StandbysState => ({
   failures: new Map(),
   errors: new Map(),
   refusals: new Map(),
-  pulledAt: new Map(),
+  pulls: new Map(),
   majority: { since: null, lookedAt: Number.NEGATIVE_INFINITY },
 });

@@ -49,6 +49,7 @@ export function takeOver(
   }
   const notes = [
     `${hostName(state, host)} takes over ${taken.join(', ')} with its standby copy, which ${loss}`,
+    ...new Set(standbys.flatMap(({ fault }) => fault ?? [])),
   ];
   return { notes: owner === null || isOut(state, owner) ? notes : [...notes, fateOfFormer(state, owner)] };
 }
@@ -74,14 +75,16 @@ function refuseTakeover(state: State, set: VolumeSet, volume: string, host: Host
       'BUSY',
       `${hostName(state, owner)} is alive and has ${volume}, so a takeover would lose writes: \`shoal volume move ${volume} --to ${hostWord(state, host)}\` loses none`,
     );
+  const why = whyNotThere(state, set, volume, host);
+  return why === null ? null : failure('BAD_REQUEST', why);
+}
+
+/** Returns why the tasks of the set could not run on this host after a takeover, or null. */
+export function whyNotThere(state: State, set: VolumeSet, volume: string, host: HostId): string | null {
   for (const one of [...set.volumes, ...set.fixed]) {
     const home = homeOf(state, one);
     if (home === null || home === host || !isCreated(state, one) || hasStandby(state, one, host)) continue;
-    return failure(
-      'BAD_REQUEST',
-      `the tasks of ${volume} also need ${one}, of which ${target} has no standby copy: \`shoal volume forget ${one} --host ${hostWord(state, home)}\` lets that one begin empty`,
-    );
+    return `the tasks of ${volume} also need ${one}, of which ${hostName(state, host)} has no standby copy: \`shoal volume forget ${one} --host ${hostWord(state, home)}\` lets that one begin empty`;
   }
-  const why = whyNoRoom(state, host, set.users);
-  return why === null ? null : failure('BAD_REQUEST', why);
+  return whyNoRoom(state, host, set.users);
 }

@@ -1,4 +1,4 @@
-/** A volume has too few recent standby copies, so the loss of its host would cost more writes than its settings say. */
+/** A volume has too few recent standby copies, or one that could not take over, so the loss of its host would cost more than its settings say. */
 import type { ServiceReport } from '../queries/services.ts';
 import { standbyOf } from '../standby/info.ts';
 import { askedVolumes } from '../standby/sets.ts';
@@ -7,6 +7,16 @@ import { type Check, shoal } from './finding.ts';
 export const standbyLate: Check<ServiceReport> = (state, { service }) => {
   for (const volume of askedVolumes(state, service)) {
     const info = standbyOf(state, volume);
+    const fault = info?.copies.find(({ stage, fault }) => stage === 'current' && fault)?.fault;
+    if (fault && !info?.isLate)
+      return {
+        kind: 'standby-late',
+        severity: 'warning',
+        text: `the standby of ${volume} could not start its task`,
+        cause: fault,
+        done: 'shoal goes on copying, and tries to get the image once a minute',
+        command: shoal('volume', 'ls'),
+      };
     if (!info?.isLate) continue;
     const hasCopy = info.copies.some(({ stage }) => stage !== 'first');
     return {

@@ -46,13 +46,13 @@ export function standbysOf(state: State, volume: string): KnownStandby[] {
   return known.sort((a, b) => a.lostMs - b.lostMs || (a.host < b.host ? -1 : 1));
 }
 
-/** Returns the standby that a takeover should use: the youngest one on a live host, and not on a drained one if there is a choice. */
+/** Returns the standby that a takeover should use: the youngest one on a live host, and if possible on one that can start the tasks. */
 export function bestStandby(state: State, volume: string): KnownStandby | null {
   const home = homeOf(state, volume);
   const live = standbysOf(state, volume).filter(
     ({ host }) => host !== home && liveHosts(state).includes(host),
   );
-  return live.find(({ host }) => !isDrained(state, host)) ?? live[0] ?? null;
+  return live.find(({ host, fault }) => !isDrained(state, host) && !fault) ?? live[0] ?? null;
 }
 
 /** Returns a volume with a standby among those that a task, or a co-located one, has on a host that is to be replaced. */
@@ -77,6 +77,7 @@ export function takeoverAdvice(state: State, volume: string): string | null {
   const best = bestStandby(state, volume);
   if (!best) return null;
   const command = `\`shoal volume use ${volume} ${hostWord(state, best.host)}\``;
+  const fault = best.fault && best.fault !== best.waits ? `; but ${best.fault}` : '';
   const auto = best.waits === null ? '' : `; \`failover: auto\` waits, since ${best.waits}`;
-  return `${command} takes over with a standby copy, and gives up ${lossText(state, volume, best.lostMs)}${auto}`;
+  return `${command} takes over with a standby copy, and gives up ${lossText(state, volume, best.lostMs)}${fault}${auto}`;
 }

@@ -1,12 +1,13 @@
 /** Records that a standby takes the place of a volume, and tells each host what that means for its own copy (rules F4, F5). */
 import type { HostId } from '../identity.ts';
+import { ownerBody } from '../records/table.ts';
 import { MAX_FORGOTTEN, volumeId } from '../records/volume.ts';
 import { writeAt } from '../records/write.ts';
 import { isGlobal, type Service } from '../services/read.ts';
 import type { Slot } from '../slot.ts';
 import type { State } from '../state.ts';
 import type { Millis } from '../time.ts';
-import { copiesOf, holdersOf, homeOf, isSuperseded, lastTakeover, ownCopy } from './home.ts';
+import { copiesOf, holdersOf, homeOf, isSuperseded, lastTakeover } from './home.ts';
 import { latestHome, TAKEOVER } from './home-row.ts';
 import { volumesOf } from './of-slot.ts';
 
@@ -27,12 +28,13 @@ export function writeTakeover(state: State, volume: string, host: HostId): void 
   });
 }
 
-/** True if this host has taken the volume over, and its standby is not in the volume's place yet. */
-export function mustInstall(state: State, volume: string): boolean {
+/** True if the host has taken the volume over, and its standby is not in the volume's place yet. */
+export function mustInstall(state: State, volume: string, host = state.self): boolean {
   const home = latestHome(state.table, volume);
-  if (!home?.isStandby || home.host !== state.self) return false;
-  const isInstalled = ownCopy(state, volume)?.takeover === lastTakeover(state, volume);
-  return !isInstalled && !holdersOf(state, volume).includes(state.self);
+  if (!home?.isStandby || home.host !== host) return false;
+  const isInstalled =
+    ownerBody(state.table, 'copy', volumeId(volume), host, host)?.takeover === lastTakeover(state, volume);
+  return !isInstalled && !holdersOf(state, volume).includes(host);
 }
 
 /** Returns the host whose data the last takeover has given up, as long as that data is in its place. */

@@ -4,9 +4,9 @@ import type { HostId } from '../identity.ts';
 import { members } from '../membership/level.ts';
 import { hostName, hostWord, liveHosts } from '../membership/view.ts';
 import { isOperator } from '../objects/readers.ts';
-import { whyNoRoom } from '../placement/volume-users.ts';
 import type { Slot } from '../slot.ts';
 import { setOf } from '../standby/sets.ts';
+import { whyNotThere } from '../standby/take-over.ts';
 import type { State } from '../state.ts';
 import type { Millis } from '../time.ts';
 import { spanText } from '../trust/certificate.ts';
@@ -28,9 +28,10 @@ export function standbyText(trial: State, slot: Slot, times: StandbyTimes): stri
   if (times.has(best.host) && takenAt === undefined) return null;
   const ageMs = takenAt === undefined ? best.lostMs : Math.max(0, trial.wall - takenAt);
   const copy = `its standby on ${hostName(trial, best.host)} is ${takenAt === undefined ? 'at most ' : ''}${ageText(ageMs)} old`;
-  const { users, settings } = setOf(trial, volume);
-  const noRoom = whyNoRoom(trial, best.host, users);
-  if (noRoom !== null) return `${copy}, but could not take over: ${noRoom}`;
+  const set = setOf(trial, volume);
+  const { settings } = set;
+  const why = best.fault ?? whyNotThere(trial, set, volume, best.host);
+  if (why !== null) return `${copy}, but could not take over: ${why}`;
   const isAuto =
     settings?.isAuto &&
     ageMs <= settings.maxAgeMs &&

@@ -76,20 +76,19 @@ function setAside(host: Host, volume: string, as: string): string | null {
   return null;
 }
 
-function install(host: Host, { id, volumes }: Extract<StandbyJob, { do: 'install' }>): Outcome {
+function install(host: Host, { id, volume, aside }: Extract<StandbyJob, { do: 'install' }>): Outcome {
   const { engine } = host;
-  for (const { name, aside } of engine.installs.has(id) ? [] : volumes) {
-    const standby = engine.standbys.get(name);
-    if (!standby) return { ok: false, error: `no standby of ${name}` };
-    const error = engine.volumes.has(name) ? setAside(host, name, aside) : null;
+  if (!engine.installs.has(id)) {
+    const standby = engine.standbys.get(volume);
+    if (!standby) return { ok: false, error: `no standby of ${volume}` };
+    const error = engine.volumes.has(volume) ? setAside(host, volume, aside) : null;
     if (error !== null) return { ok: false, error };
-    place(host, name, standby.writes);
-    engine.standbys.delete(name);
+    place(host, volume, standby.writes);
+    engine.standbys.delete(volume);
+    engine.installs.add(id);
     countRare(host.world, 'standby installed');
   }
-  engine.installs.add(id);
-  const renamed = volumes.filter(({ aside }) => engine.volumes.has(aside));
-  return { ok: true, result: { setAside: renamed.map(({ name }) => name) } };
+  return { ok: true, result: { isKept: engine.volumes.has(aside) } };
 }
 
 function discard(mesh: Mesh, host: Host, volume: string): void {

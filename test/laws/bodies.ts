@@ -249,6 +249,7 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
           takenAt: few,
           lostMs: fc.option(few),
           waits: fc.option(word),
+          fault: word,
         }),
       ),
     }),

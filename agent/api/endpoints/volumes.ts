@@ -106,6 +106,13 @@ export const volumes = {
 } satisfies Partial<Handlers>;
 
 async function takeOver(request: Request, volume: string, host: HostId): ReturnType<typeof decide> {
+  // The records may still list a standby that was deleted from its disk a moment ago.
+  const member = memberOf(request);
+  if ((await askStandbys(member)).get(host)?.has(volume) === false)
+    throw new ApiError(
+      'NOT_FOUND',
+      `the standby of ${volume} is gone from the disk of ${peerOf(member, host).name}: wait for its owner, or restore a backup`,
+    );
   const answer = await command<{ notes: string[] }>(request, { command: 'takeOver', volume, host });
   return { ...answer, data: { ...read(request, (state) => volumeInfo(state, volume)), ...answer.data } };
 }

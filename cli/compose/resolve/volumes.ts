@@ -43,7 +43,15 @@ function checkStandby(name: string, { standby, options }: VolumeDraft, report: R
       : options?.get('type') === 'tmpfs'
         ? 'a tmpfs volume ends with its task: remove copies'
         : standbyFault({ ...standby, copies });
-  if (fault !== null) problem(report, at, `volumes.${name}.x-shoal`, fault);
+  const key = `volumes.${name}.x-shoal`;
+  if (fault !== null) problem(report, at, key, fault);
+  else if (standby.isAuto === undefined && (standby.afterMs ?? standby.maxAgeMs) !== undefined)
+    note(
+      report,
+      at,
+      key,
+      'after and max_age have no effect, and no standby takes over by itself: add failover: auto',
+    );
 }
 
 /** Turns the mount into a tmpfs mount. Its content ends with the task, so the task need not stay on one host. */

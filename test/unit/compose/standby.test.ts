@@ -20,6 +20,11 @@ it.each([
     expect(service?.TaskTemplate).toEqual(load(file('')).services[0]?.TaskTemplate);
 });
 
+it('tells that after needs failover: auto', () => {
+  expect(JSON.stringify(load(file('copies: 1, after: 30s')).notes)).toContain('add failover: auto');
+  expect(load(file('copies: 1, after: 30s, failover: manual')).notes).toEqual([]);
+});
+
 it('lets a second file change one setting', () => {
   const { services } = load([file('copies: 1, every: 1m'), 'volumes: {data: {x-shoal: {every: 5s}}}']);
   expect(services[0]?.Labels?.['shoal.copies']).toBe('st_data:copies=1,every=5s');

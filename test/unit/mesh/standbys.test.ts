@@ -122,6 +122,27 @@ describe('a standby', () => {
   });
 });
 
+describe('a standby whose owner has another folder', () => {
+  function withNewFolder(newFolder: 'empty' | 'filled') {
+    const { mesh, owner, keeper } = story(2, { copies: 1, everyMs: 600_000 });
+    const copies = [...keeper.engine.standbys.values()].map(({ copy }) => Object.assign(copy, { newFolder }));
+    commandOk(mesh, keeper, { command: 'standbyHeld', copies });
+    runFor(mesh, 5_000);
+    return { mesh, owner, keeper };
+  }
+
+  it('is set aside once that folder has files', () => {
+    expect(asideOn(withNewFolder('filled').keeper)).toHaveLength(2);
+  });
+
+  it('stays while that folder is empty, and is set aside instead of deleted', () => {
+    const { mesh, owner, keeper } = withNewFolder('empty');
+    expect(asideOn(keeper)).toEqual([]);
+    deploy(mesh, owner, db(null));
+    runUntilTrue(mesh, 10_000, () => asideOn(keeper).length === 2);
+  });
+});
+
 describe('a takeover by command', () => {
   it('is named by ps, starts the task on the copy, and the former owner sets its data aside', () => {
     const { mesh, owner, keeper, other } = story(3, MANUAL);
@@ -153,6 +174,16 @@ describe('a takeover by command', () => {
       `${aside} ${owner.name}`,
     );
     expect(standbyOf(stateOf(other), 'data')?.copies).toMatchObject([{ stage: 'current' }]);
+  });
+
+  it('is not ended by the same command while the standby is being installed', () => {
+    const { mesh, owner, keeper, other } = story(3, MANUAL);
+    cutPower(owner);
+    runFor(mesh, 8_000);
+    commandOk(mesh, other, takeOver(keeper));
+    const again = { command: 'useVolume', volume: 'data', host: keeper.name, isThere: true } as const;
+    expect(refusalOf(mesh, other, again)).toContain('is taking data over already');
+    runsOn(mesh, keeper);
   });
 
   it('outlasts a later command on the side of the former owner', () => {

@@ -3,8 +3,10 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, w
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { emptiness } from '../../../agent/engine/folders.ts';
 import { mendFolder } from '../../../agent/engine/replace-folder.ts';
 import { setAside } from '../../../agent/standby/aside.ts';
+import { install } from '../../../agent/standby/install.ts';
 
 let root = '';
 const folderOf = (name: string): string => join(root, name, '_data');
@@ -20,7 +22,9 @@ const nothing = async (): Promise<void> => undefined;
 /** Keeps volumes as Docker does: a volume exists even if its folder `_data` is gone. */
 const engine: Parameters<typeof setAside>[0] = {
   volumes: async (names) =>
-    names.filter((name) => existsSync(join(root, name))).map((name) => ({ name, bytes: null })),
+    names
+      .filter((name) => existsSync(join(root, name)))
+      .map((name) => ({ name, bytes: null, ...emptiness(folderOf(name)) })),
   async volumeFolder(name) {
     if (!existsSync(join(root, name))) mkdirSync(folderOf(name), { recursive: true });
     mendFolder(folderOf(name));
@@ -54,6 +58,17 @@ it.each([0, 1, 2, 3, 4, 5])('goes on after a crash behind step %d', async (done)
 it('makes no volume out of none', async () => {
   expect(await setAside(engine, 'data', 'aside')).toBe(false);
   expect(await engine.volumes(['data', 'aside'], false)).toEqual([]);
+});
+
+it('takes no empty volume for the standby that an earlier try has installed', async () => {
+  const takeoversFile = join(root, 'takeovers.json');
+  writeFileSync(takeoversFile, JSON.stringify([['data', { id: 7, isKept: false }]]));
+  const member = { engine, standby: { takeoversFile } } as Parameters<typeof install>[0];
+  const again = () => install(member, { do: 'install', id: 7, volume: 'data', aside: 'aside' });
+  await engine.volumeFolder('data');
+  await expect(again()).rejects.toThrow('the standby of data is gone');
+  fill('data', 'installed');
+  expect(await again()).toEqual({ isKept: false });
 });
 
 it('leaves both volumes alone if the new name has files', async () => {

@@ -4,9 +4,10 @@ import type { GivenStandby } from '../../../protocol/contract/standby.ts';
 import { standbyLines } from '../../../protocol/contract/volume-info.ts';
 import { volumeInfo } from '../../../protocol/queries/volumes.ts';
 import { listTroubles } from '../../../protocol/troubles/index.ts';
+import { takeoverAdvice } from '../../../protocol/volumes/standbys.ts';
 import { whatIf } from '../../../protocol/whatif/answer.ts';
 import type { StandbyTimes } from '../../../protocol/whatif/standbys.ts';
-import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
+import { boot, cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import { deploy, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
 import { withStandbys } from '../../../sim/workload/standbys.ts';
 import { readyMesh } from '../mesh/scenario.ts';
@@ -51,6 +52,31 @@ it('is a trouble if no host can keep a standby', () => {
     { text: 'data has no standby copy', cause: expect.stringContaining('add a host') },
   ]);
   expect(lines(owner)).toEqual(['a standby has no host']);
+});
+
+it('is a trouble after a minute, not after three intervals, if the first copy cannot come', () => {
+  const { mesh, owner } = story(1, { everyMs: 86_400_000 });
+  runFor(mesh, 60_000);
+  expect(troubles(owner)).toMatchObject([{ text: 'data has no standby copy' }]);
+});
+
+it('is a trouble while its host lacks the image, and does not take over by itself meanwhile', () => {
+  const { mesh, owner, keeper } = story(3, { isAuto: true, afterMs: 10_000 });
+  keeper.engine.images.clear();
+  keeper.engine.trouble.registryDown = true;
+  killAgent(keeper);
+  startAgent(keeper);
+  runUntilTrue(mesh, 30_000, () => troubles(owner).length > 0);
+  const cause = `${keeper.name} cannot get the image of db: the registry does not answer`;
+  expect(troubles(owner)).toMatchObject([{ text: 'the standby of data could not start its task', cause }]);
+  expect(lines(owner)).toEqual(['standby, no image']);
+  expect(whyOf(owner, [owner])).toContain(`could not take over: ${cause}`);
+  cutPower(owner);
+  runFor(mesh, 25_000);
+  expect(keeper.engine.installs.size).toBe(0);
+  expect(takeoverAdvice(stateOf(keeper), 'data')).toContain(`waits, since ${cause}`);
+  keeper.engine.trouble.registryDown = false;
+  runUntilTrue(mesh, 70_000, () => keeper.engine.installs.size > 0);
 });
 
 it('tells how a standby would take over, and promises none that is lost too', () => {

@@ -25,5 +25,6 @@ export const StandbyState = ({ volume, line }: { volume: VolumeInfo; line: Stand
   <>
     <State tone={line.tone}>{line.text}</State>
     {line.tone === 'bad' && volume.standby?.why && <div class="muted">{volume.standby.why}</div>}
+    {line.copy?.fault && <div class="muted">{line.copy.fault}</div>}
   </>
 );

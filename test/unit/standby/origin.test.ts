@@ -1,0 +1,58 @@
+/** A standby knows the folder that it was made from (rule F6). */
+import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { freshFolder, replaceFolder } from '../../../agent/engine/replace-folder.ts';
+import { isOtherFolder, noteOf, type Origin, originIn, sourceAt } from '../../../agent/standby/origin.ts';
+
+let [root, folder] = ['', ''];
+let standby: Origin;
+
+const originNow = (from = 'owner'): Origin =>
+  originIn(noteOf({ from, line: 1, sources: new Map([['data', sourceAt(folder)]]) }))!;
+const isOther = (from?: string): boolean => isOtherFolder(standby, originNow(from), 'data');
+
+function fill(path: string): void {
+  mkdirSync(path);
+  writeFileSync(join(path, 'rows'), 'orders');
+}
+
+function beginAnew(): void {
+  renameSync(folder, join(root, 'unmounted'));
+  fill(folder);
+}
+
+function restore(): Promise<void> {
+  fill(freshFolder(folder));
+  return replaceFolder(folder);
+}
+
+beforeEach(() => {
+  root = mkdtempSync(join(tmpdir(), 'shoal-origin-'));
+  folder = join(root, '_data');
+  fill(folder);
+  standby = originNow();
+});
+afterEach(() => rmSync(root, { recursive: true }));
+
+it('is the same folder whatever its files are', () => {
+  rmSync(join(folder, 'rows'));
+  expect([isOther(), originNow().sources.get('data')?.isEmpty]).toEqual([false, true]);
+});
+
+it('is another folder if the task has begun anew, but not after a move', () => {
+  beginAnew();
+  expect([isOther(), isOther('target')]).toEqual([true, false]);
+});
+
+it('follows a restore over its folder', async () => {
+  await restore();
+  expect(isOther()).toBe(false);
+});
+
+it('does not follow a restore after its folder was lost', async () => {
+  beginAnew();
+  await restore();
+  expect(isOther()).toBe(true);
+});
