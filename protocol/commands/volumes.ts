@@ -12,8 +12,8 @@ import type { State } from '../state.ts';
 import { copiesOf, filledHome, giveUpCopy, homeOf, writeHome, writeSharing } from '../volumes/home.ts';
 import { giveUpLost, lostOn } from '../volumes/lost.ts';
 import { isRemoteVolume, unnamedUseOf } from '../volumes/of-slot.ts';
-import { standbyRow, takeoverAdvice } from '../volumes/standbys.ts';
-import { mustInstall } from '../volumes/takeover.ts';
+import { takeoverAdvice } from '../volumes/standbys.ts';
+import { isTakingOver } from '../volumes/takeover.ts';
 
 type CommandOf<C extends Command['command']> = Extract<Command, { command: C }>;
 
@@ -39,7 +39,7 @@ export function useVolume(
   const unnamed = refuseUnnamed(state, volume);
   if (unnamed) return unnamed;
   // A repeated command would end the takeover, and start the task on an older copy or an empty volume there.
-  if (mustInstall(state, volume, host) && standbyRow(state, volume, host)?.held)
+  if (isTakingOver(state, volume, host))
     return failure(
       'BUSY',
       `${hostName(state, host)} is taking ${volume} over already: \`shoal ps\` shows what its task waits for`,

@@ -10,6 +10,7 @@ import type { Millis } from '../time.ts';
 import { copiesOf, holdersOf, homeOf, isSuperseded, lastTakeover } from './home.ts';
 import { latestHome, TAKEOVER } from './home-row.ts';
 import { volumesOf } from './of-slot.ts';
+import { standbyRow } from './standbys.ts';
 
 /** Gives up all copies of the volume for the standby on `host`. Older hosts obey too, since they read `forgotten`. */
 export function writeTakeover(state: State, volume: string, host: HostId): void {
@@ -36,6 +37,10 @@ export function mustInstall(state: State, volume: string, host = state.self): bo
     ownerBody(state.table, 'copy', volumeId(volume), host, host)?.takeover === lastTakeover(state, volume);
   return !isInstalled && !holdersOf(state, volume).includes(host);
 }
+
+/** True while the host still has the standby that it is to install. */
+export const isTakingOver = (state: State, volume: string, host: HostId): boolean =>
+  mustInstall(state, volume, host) && Boolean(standbyRow(state, volume, host)?.held);
 
 /** Returns the host whose data the last takeover has given up, as long as that data is in its place. */
 export function formerOwner(state: State, volume: string): HostId | undefined {

@@ -4,10 +4,13 @@ import { z } from 'zod';
 import type { VolumeInfo } from '../../../protocol/contract/api.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import type { Command } from '../../../protocol/input.ts';
+import { hostName } from '../../../protocol/membership/view.ts';
 import { listVolumes, volumeInfo } from '../../../protocol/queries/volumes.ts';
 import { findHost, isFailure, notFound } from '../../../protocol/services/find.ts';
 import { hasStandby } from '../../../protocol/standby/take-over.ts';
 import { holdersOf, homeOf } from '../../../protocol/volumes/home.ts';
+import { bestStandby } from '../../../protocol/volumes/standbys.ts';
+import { isTakingOver } from '../../../protocol/volumes/takeover.ts';
 import { type Asked, askHosts } from '../../calls/ask-hosts.ts';
 import { CallRefused } from '../../calls/opening.ts';
 import { peerOf, reach } from '../../calls/reach.ts';
@@ -91,8 +94,8 @@ export const volumes = {
     if (read(request, (state) => hasStandby(state, volume, host))) return takeOver(request, volume, host);
     const [asked] = await look(memberOf(request), [host], [volume]);
     const isThere = asked !== undefined && 'answer' in asked;
-    if (isThere && asked.answer.length === 0)
-      throw new ApiError('NOT_FOUND', `${name} has no volume ${volume}`);
+    if (isThere && asked.answer.length === 0 && !read(request, (state) => isTakingOver(state, volume, host)))
+      throw new ApiError('NOT_FOUND', `${name} has no volume ${volume}${keeperText(request, volume)}`);
     const notes = isThere && asked.answer[0]?.isEmpty ? [`${volume} on ${name} is empty`] : [];
     const chosen = { command: 'useVolume', volume, host, isThere } as const;
     return decide(request, { ...chosen, ...(isShared !== undefined && { isShared }) }, notes);
@@ -104,6 +107,12 @@ export const volumes = {
       ...readBody(hostBody.partial(), request.body),
     }),
 } satisfies Partial<Handlers>;
+
+const keeperText = (request: Request, volume: string): string =>
+  read(request, (state) => {
+    const best = bestStandby(state, volume);
+    return best ? `: its standby is on ${hostName(state, best.host)}` : '';
+  });
 
 async function takeOver(request: Request, volume: string, host: HostId): ReturnType<typeof decide> {
   // The records may still list a standby that was deleted from its disk a moment ago.

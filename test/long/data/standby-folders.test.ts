@@ -1,0 +1,85 @@
+// A standby while the folder of its owner is replaced, and while Docker prunes its host.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type Bed, BUSYBOX_IMAGE, ok, until } from '../../hosts/bed.ts';
+import { running } from '../../hosts/containers.ts';
+import { tell } from '../../hosts/mesh.ts';
+import * as scene from '../../hosts/scenario.ts';
+import { available } from '../../hosts/setup.ts';
+import { untilCopied, untilSetAside, VOLUME, volumesAt } from './standby.ts';
+
+const file = (every: string, image = BUSYBOX_IMAGE): string =>
+  JSON.stringify({
+    services: {
+      db: { image, command: ['sleep', '1000'], stop_grace_period: '1s', volumes: ['data:/data'] },
+    },
+    volumes: { data: { 'x-shoal': { copies: 1, every } } },
+  });
+
+const folderOf = (volume: string): string => `"$(docker volume inspect -f {{.Mountpoint}} ${volume})"`;
+const POLL = { timeout: scene.HEAL_MS, interval: 1_000 };
+
+describe.skipIf(!available().ok)('a standby and the folders of its hosts', () => {
+  let bed: Bed;
+  let [owner, keeper] = [0, 0];
+  const sh = async (index: number, script: string): Promise<string> =>
+    ok(await bed.exec(index, ['sh', '-ec', script]));
+  const listed = async (): Promise<string> => {
+    const { out, err } = await scene.cli(bed.host(owner), 'volume', 'ls');
+    return out + err;
+  };
+
+  beforeAll(async () => {
+    bed = await scene.mesh('long-standby-folders', 2);
+    await scene.deploy(bed, 1, 'pg', file('1s'));
+    owner = (await running(bed, 'pg_db'))[0]!.host;
+    keeper = 3 - owner;
+    await sh(owner, `echo orders >${folderOf(VOLUME)}/rows`);
+    await untilCopied(bed, owner, Date.now());
+  });
+
+  afterAll(() => bed?.down());
+
+  it('follows a restore, and sets nothing aside', async () => {
+    await sh(
+      owner,
+      `shoal volume backup ${VOLUME} >/run/saved.tar; shoal volume restore ${VOLUME} </run/saved.tar`,
+    );
+    await untilCopied(bed, owner, Date.now() + 3_000);
+    expect((await volumesAt(bed.host(keeper))).map(({ name }) => name)).toEqual([VOLUME]);
+  });
+
+  it('stays while the folder is a new, empty one, and is set aside once a task has begun anew in that', async () => {
+    await sh(owner, `data=${folderOf(VOLUME)}; mv $data $data.unmounted; mkdir $data`);
+    await expect.poll(listed, POLL).toContain('is the disk mounted?');
+    await sh(owner, `echo anew >${folderOf(VOLUME)}/rows`);
+    const aside = await untilSetAside(bed, keeper);
+    await untilCopied(bed, owner, Date.now());
+    expect(await sh(keeper, `cat ${folderOf(aside)}/rows`)).toBe('orders');
+  });
+
+  it('tells that its host cannot get the image', async () => {
+    await sh(owner, `docker tag ${BUSYBOX_IMAGE} 127.0.0.1:1/own:1`);
+    await scene.deploy(bed, owner, 'pg', file('1h', '127.0.0.1:1/own:1'));
+    await expect.poll(listed, POLL).toContain(`h${keeper} cannot get the image of pg_db`);
+  });
+
+  it('does not take over just after Docker has deleted it', async () => {
+    const sinceMs = Date.now();
+    await scene.deploy(bed, owner, 'pg', file('2h'));
+    await untilCopied(bed, owner, sinceMs);
+    await sh(keeper, 'docker volume rm shoal-mirrors');
+    const { err } = await scene.cli(bed.host(owner), 'volume', 'use', VOLUME, `h${keeper}`);
+    expect(err).toMatch(/is gone from the disk|has no volume/);
+  });
+
+  it('is missed without a pass or a question when Docker deletes it', async () => {
+    await scene.deploy(bed, owner, 'pg', file('3h'));
+    await untilCopied(bed, owner, 0);
+    await bed.kill(owner);
+    const ps = (): Promise<string> => tell(bed.host(keeper), 'ps');
+    await expect.poll(ps, POLL).toContain('takes over with a standby copy');
+    await sh(keeper, 'docker volume rm shoal-mirrors');
+    await until('ps names no takeover', scene.HEAL_MS, async () => !(await ps()).includes('takes over'));
+    expect((await scene.cli(bed.host(keeper), 'volume', 'use', VOLUME, `h${keeper}`)).code).toBe(1);
+  });
+});
