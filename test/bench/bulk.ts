@@ -4,21 +4,17 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Bed, BUSYBOX_IMAGE, ok } from '../hosts/bed.ts';
 import { formMesh } from '../hosts/mesh.ts';
 import { deploy, untilAllAlive } from '../hosts/scenario.ts';
+import { childrenCpuSeconds, cpuSeconds } from './cost.ts';
 import { type Figures, secondsSince } from './figures.ts';
 
 const BYTES = 500e6;
-const TICKS_PER_S = 100;
 const SIDES = [
   [1, 'client'],
   [2, 'holder'],
 ] as const;
 
 /** Processor seconds of an agent, and of its children that have ended: carriers, `tar` and `sync`. */
-function processorOf(pid: number): { agent: number; children: number } {
-  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ').map(Number);
-  const seconds = (at: number): number => (fields[at]! + fields[at + 1]!) / TICKS_PER_S;
-  return { agent: seconds(11), children: seconds(13) };
-}
+const processorOf = (pid: number) => ({ agent: cpuSeconds(pid), children: childrenCpuSeconds(pid) });
 
 const megabytesOf = (pid: number, key: 'VmRSS' | 'VmHWM'): number =>
   Number(new RegExp(`${key}:\\s*(\\d+)`).exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1_000;

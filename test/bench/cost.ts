@@ -50,6 +50,9 @@ export function costSince(before: Look | undefined, after: Look, minutes: number
 /** CPU time of all threads of a process since its start; 0 if it has ended. */
 export const cpuSeconds = (pid: number): number => ticks(pid) / TICKS_PER_S;
 
+/** CPU time of the children of a process that have ended. */
+export const childrenCpuSeconds = (pid: number): number => ticks(pid, 13) / TICKS_PER_S;
+
 /** CPU time of the living threads of a process, exact to the millisecond. */
 export const cpuMs = (pid: number): number =>
   readdirSync(`/proc/${pid}/task`)
@@ -88,12 +91,13 @@ export const kilobytes = (pid: number, field: string): number =>
     return Number(new RegExp(`^${field}: +(\\d+) kB$`, 'm').exec(text)?.[1] ?? 0);
   }, 0);
 
-const ticks = (pid: number): number =>
+/** `at`: the field with the user time, which the system time follows */
+const ticks = (pid: number, at = 11): number =>
   attempt(() => {
     const text = readFileSync(`/proc/${pid}/stat`, 'utf8');
     // Skip the name in brackets, which may contain spaces.
     const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
-    return Number(fields[11]) + Number(fields[12]);
+    return Number(fields[at]) + Number(fields[at + 1]);
   }, 0);
 
 function bytesOf(pid: number): number {

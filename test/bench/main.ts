@@ -9,6 +9,7 @@ import { setUp } from '../hosts/setup.ts';
 import { apps } from './apps.ts';
 import { bulk } from './bulk.ts';
 import { webConsole } from './console.ts';
+import { DATA_TOOLS, data } from './data.ts';
 import { deploy } from './deploy.ts';
 import { DNS_TOOLS } from './dns/servers.ts';
 import { dns, dnsAlone } from './dns.ts';
@@ -50,6 +51,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   encrypt: { run: encrypt, hosts: 4, tools: NETWORK_TOOLS },
   apps: { run: apps, hosts: 3, runs: 1, tools: NETWORK_TOOLS, images: SHOP_APPS },
   bulk: { run: bulk, hosts: 2, tools: { nc: 'netcat-openbsd' } },
+  data: { run: data, hosts: 2, tools: DATA_TOOLS, images: ['postgres'] },
   'docker-api': { run: dockerApi, hosts: 3 },
   entry: {
     run: entry,
