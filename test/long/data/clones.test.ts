@@ -168,7 +168,8 @@ describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, 
     expect((await inside(await only('pg_app'), `nc -w 2 ${db} 5432 </dev/null`)).code).not.toBe(0);
     for (const index of [1, 2])
       ok(await bed.exec(index, ['busybox', 'nc', '-w', '3', db, '5432'], { input: '' }));
-    expect(await must('dns', 'db')).not.toContain(db);
+    expect(await must('dns', 'db')).toContain(await addressOf(await only('pg_db')));
+    expect(await must('dns', 'db.staging')).toContain(db);
   });
 
   it('no deploy, update or removal lifts the isolation', async () => {
@@ -224,6 +225,58 @@ describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, 
     });
     expect([await leftovers(), mails.length]).toEqual([[], 2]);
     expect(await must('volume', 'ls')).toContain('staging_orders');
+  });
+
+  it('a clone has the data of each replica, its jobs and secrets, and isolates a shared network too', async () => {
+    const idle = {
+      image: BUSYBOX_IMAGE,
+      init: true,
+      command: ['sleep', '9999'],
+      healthcheck: { test: ['CMD', 'true'], interval: '1s' },
+    };
+    const services = {
+      migrate: { image: BUSYBOX_IMAGE, command: ['true'], restart: 'no' },
+      shard: {
+        ...{ ...idle, volumes: ['data:/data'], secrets: ['key'], deploy: { replicas: 2 } },
+        depends_on: { migrate: { condition: 'service_completed_successfully' } },
+      },
+      vpn: idle,
+      sidecar: { ...idle, network_mode: 'service:vpn' },
+      admin: { ...idle, volumes: ['/var/run/docker.sock:/var/run/docker.sock:ro'] },
+    };
+    await scene.deploy(
+      bed,
+      1,
+      'many',
+      JSON.stringify({ services, volumes: { data: {} }, secrets: { key: { content: 'k' } } }),
+    );
+    for (const task of await running(bed, 'many_shard'))
+      ok(await inside(task, 'echo $SHOAL_TASK >/data/mine'));
+    expect((await cli('clone', 'many', 'more')).err).toContain("many_admin mounts Docker's socket");
+    const words = ['clone', 'many', 'more', '--without', 'admin'];
+    ok(await bed.docker(2, 'volume', 'create', 'more_data.2'));
+    expect((await cli(...words)).err).toContain('has a volume more_data.2');
+    ok(await bed.docker(2, 'volume', 'rm', 'more_data.2'));
+    await must(...words);
+    const shards = await running(bed, 'more_shard');
+    expect(shards).toHaveLength(2);
+    for (const task of shards)
+      ok(await inside(task, 'grep -x $SHOAL_TASK /data/mine && grep k /run/secrets/key'));
+    expect([await reached('more_sidecar'), await reached('more_shard')]).toEqual([[''], ['']]);
+    for (const stack of ['many', 'more']) await must('rm', '--stack', stack);
+  });
+
+  it('a drill that is cancelled or hangs leaves nothing, and no second one runs meanwhile', async () => {
+    await must('backups', 'run', 'pg');
+    const first = cli('drill', 'pg', '--check', 'db=sleep 9999');
+    await until('the drill runs', WAIT_MS, async () => (await must('stacks')).includes('drill-'));
+    expect((await cli('drill', 'pg')).err).toContain('runs a drill of pg now');
+    const agent = scene.api(bed.host(1));
+    const { id } = (await agent.call('GET /operations', {})).data.find(({ state }) => state === 'running')!;
+    await agent.call('POST /operations/:operation/cancel', { params: { operation: id } });
+    expect([(await first).code, await leftovers()]).toEqual([1, []]);
+    const hung = await cli('drill', 'pg', '--check', 'db=sleep 9999', '--timeout', '20s');
+    expect([hung.err, await leftovers()]).toEqual([expect.stringContaining('within 20 s'), []]);
   });
 
   it('a scheduled drill outlives its agent, and is an alert when it fails', async () => {

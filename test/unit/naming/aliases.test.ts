@@ -15,3 +15,16 @@ test.each([
 ])('%s, asked from %s, has the same addresses as the service', (name, client) => {
   expect(brief(zone, name, 'A', { client })).toBe('NOERROR 10.0.0.2 172.17.0.2');
 });
+
+test("a clone's short names count only for its own tasks", () => {
+  const own = mesh();
+  const clone = { ...web, id: '99', stack: 'try', fullName: 'try_web', tasks: [], isClone: true as const };
+  applyDelta(own, {
+    serial: 8,
+    services: [
+      ['01', web],
+      ['99', clone],
+    ],
+  });
+  expect(brief(own, `site.${DOMAIN}`, 'A', { client: HERE })).toBe('NOERROR 10.0.0.2 172.17.0.2');
+});
