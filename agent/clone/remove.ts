@@ -1,19 +1,22 @@
 /** Removes what a clone or a drill has made (rule Q5). */
 import { isFolder } from '../../protocol/contract/folder.ts';
+import { tasksOf } from '../../protocol/queries/tasks.ts';
 import { listVolumes, volumeInfo } from '../../protocol/queries/volumes.ts';
 import { cloneOf } from '../../protocol/services/options/clone.ts';
 import { isLostHost } from '../../protocol/volumes/standbys.ts';
 import type { Member } from '../member.ts';
 import { ApiError, commandAt } from '../requests/handler.ts';
 import { firstLineOf } from '../system/error-text.ts';
-import { askStep } from './steps.ts';
+import { askStep, briefly } from './steps.ts';
 
 /** Deletes these volumes, unless a service names them. Returns a note for each one that stays. */
 export async function removeVolumes(member: Member, names: readonly string[]): Promise<string[]> {
   const notes: string[] = [];
   for (const volume of names) {
-    const { copies, services } = member.loop.read((state) => volumeInfo(state, volume));
-    for (const { hostId: host } of services.length > 0 ? [] : copies)
+    const { copies, services, hostId: home } = member.loop.read((state) => volumeInfo(state, volume));
+    // A host records its copy only once the task runs, so the home may have one that is not listed.
+    const hosts = new Set([...copies.map(({ hostId }) => hostId), ...(home === null ? [] : [home])]);
+    for (const host of services.length > 0 ? [] : hosts)
       try {
         if (!member.loop.read((state) => isLostHost(state, host)))
           await askStep(member, host, { step: 'remove', volume });
@@ -34,6 +37,12 @@ export async function removeDrill(member: Member, stack: string): Promise<string
       'NAME_TAKEN',
       `drills need the name of the stack ${stack}: deploy that one under another name`,
     );
+  // An engine finishes a start that it has begun, and would create the volumes after their removal.
+  await briefly(() =>
+    read((state) => services.flatMap((one) => tasksOf(state, one))).some(
+      ({ state, containerId }) => state === 'starting' && !containerId,
+    ),
+  );
   const { data } =
     services.length > 0
       ? await commandAt<{ volumes: string[] }>(member, { command: 'removeStack', stack })

@@ -10,8 +10,10 @@ import { VOLUME_NAME } from '../../protocol/contract/spec.ts';
 import type { HostId } from '../../protocol/identity.ts';
 import { isVolumeName } from '../../protocol/records/volume.ts';
 import { homeOf } from '../../protocol/volumes/home.ts';
+import { usersOf } from '../../protocol/volumes/of-slot.ts';
 import { peerOf, reach } from '../calls/reach.ts';
 import { removeVolumeHere } from '../calls/volumes.ts';
+import { delay } from '../engine/pace.ts';
 import type { Member } from '../member.ts';
 import { installMirror, removeMirror, type WholeMirror, wholeMirror } from '../mirror/copies.ts';
 import { openMirror } from '../mirror/open.ts';
@@ -46,6 +48,13 @@ export const drilled = new Set<string>();
 /** As for a backup: a long pause is better than no copy. */
 const PAUSE_LIMIT_MS = 60_000;
 const MOST_OUTPUT = 500;
+const BRIEF_MS = 10_000;
+const LOOK_MS = 100;
+
+/** Waits while something lasts, for `BRIEF_MS` at most. */
+export async function briefly(lasts: () => boolean): Promise<void> {
+  for (let waitedMs = 0; waitedMs < BRIEF_MS && lasts(); waitedMs += LOOK_MS) await delay(LOOK_MS);
+}
 
 /** Installs all mirrors as new volumes, or none. */
 async function install(member: Member, pairs: Pair[], purpose: 'clone' | 'standby', signal: AbortSignal) {
@@ -130,6 +139,14 @@ async function check({ engine }: Member, container: string, command: string): Pr
   return { code: await session.exitCode(), output: oneLine(output) };
 }
 
+/** Waits until this host has heard that the volume's services are gone. Otherwise it would start their tasks, and create the volume again. */
+async function remove({ engine, loop }: Member, volume: string): Promise<object> {
+  await briefly(() => loop.read((state) => usersOf(state, volume).length > 0));
+  const refusal = await removeVolumeHere(engine, loop.command, volume);
+  if (refusal) throw new Error(refusal.message);
+  return {};
+}
+
 /** `body` is untrusted. */
 export async function takeStep(
   member: Member,
@@ -144,9 +161,7 @@ export async function takeStep(
     return asked.from === 'live'
       ? copyLive(member, asked.volumes, report, signal)
       : copyStandbys(member, asked.volumes, signal);
-  const refusal = await removeVolumeHere(member.engine, member.loop.command, asked.volume);
-  if (refusal) throw new Error(refusal.message);
-  return {};
+  return remove(member, asked.volume);
 }
 
 /** Has a host take a step. Throws one line that names the host. */
