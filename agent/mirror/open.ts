@@ -54,6 +54,8 @@ export interface Pass {
 export interface Mirror {
   /** the room that the volumes took when the mirror was opened */
   totalBytes: number;
+  /** false: the data goes through both agents, which is slow */
+  isDirect: boolean;
   /** Resolves when the other host has synced the pass. One pass at a time; a failed pass closes the mirror. */
   pass(kind: PassKind): Promise<Pass>;
   close(): Promise<void>;
@@ -104,7 +106,7 @@ export async function openMirror(context: Mirroring, options: MirrorOptions): Pr
   }
 
   const totalBytes = await orClose(child.open({ folders, bytesPerSecond }));
-  return { totalBytes, pass: (kind) => orClose(pass(kind)), close };
+  return { totalBytes, isDirect: channel.isDirect, pass: (kind) => orClose(pass(kind)), close };
 }
 
 /** Throws if a volume is missing. The engine would create it, and its copy would be empty (rule M7). */

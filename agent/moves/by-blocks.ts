@@ -18,6 +18,9 @@ const LONG_STOP_MS = 10_000;
 /** Timeout for a last pass without progress. The time of the pass before it is added, since scans and syncs report none. */
 const STALL_MS = 60_000;
 
+const slowNote = (host: string): string =>
+  `no second connection to ${host} could be made, so the copy is several times slower: let firewalls pass new connections to the agents' port`;
+
 /** Copies until the passes are short or stop getting shorter. Returns how long the last one took. */
 export async function catchUp(pass: (isFirst: boolean) => Promise<number>): Promise<number> {
   for (let before = Number.POSITIVE_INFINITY; ; ) {
@@ -55,6 +58,7 @@ export async function byBlocks(moving: Moving): Promise<Way> {
     await drop(volumes.filter((volume) => !begun.includes(volume)));
     throw error;
   });
+  if (!mirror.isDirect) moving.tell({ note: slowNote(name) });
   const endPartial = member.partialMoves.begin(volumes, host);
 
   async function pass(next: MoveProgress['stage']): Promise<number> {
