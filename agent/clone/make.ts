@@ -20,7 +20,7 @@ import { fillVolume } from '../recover/fill.ts';
 import { type FoundBackup, findVolumeBackup } from '../recover/find.ts';
 import { type Answer, ApiError, commandAt } from '../requests/handler.ts';
 import { removeVolumes } from './remove.ts';
-import { askStep } from './steps.ts';
+import { askStep, noFolder } from './steps.ts';
 
 export interface Job {
   member: Member;
@@ -68,11 +68,15 @@ async function fillFromBackups(job: Job, copies: readonly Copy[], made: ClonedVo
     const { volume, as, host, isShared } = copy;
     const isOwn = ({ name }: { name: string }): boolean => name === volume;
     report({ step: `restoring ${volume} from its last backup on ${peerOf(member, host).name}` });
-    const backup =
-      found.find(({ manifest }) => manifest.volumes.some(isOwn)) ??
-      (await findVolumeBackup(member, volume, {}, signal));
-    found.push(backup);
+    let backup = found.find(({ manifest }) => manifest.volumes.some(isOwn));
+    if (!backup) {
+      const { unread, ...newest } = await findVolumeBackup(member, volume, {}, signal);
+      for (const why of unread) report({ note: `another backup of ${volume} is not proved: ${why}` });
+      backup = newest;
+      found.push(backup);
+    }
     const saved = backup.manifest.volumes.find(isOwn)!;
+    if (saved.isFile) throw new ApiError('BAD_REQUEST', noFolder(volume));
     await fillVolume(
       member,
       { repository: backup.repository, saved, volume: as, host, isShared },

@@ -76,10 +76,13 @@ async function install(member: Member, pairs: Pair[], purpose: 'clone' | 'standb
   }
 }
 
+export const noFolder = (path: string): string =>
+  `${shellWord(path)} is no folder: mount its folder, or mount it read-only`;
+
 async function copyLive(member: Member, pairs: Pair[], report: Report, signal: AbortSignal) {
   const volumes = pairs.map(({ volume }) => volume);
   const file = volumes.find((name) => isFolder(name) && statSync(name, { throwIfNoEntry: false })?.isFile());
-  if (file) throw new Error(`${shellWord(file)} is no folder: mount its folder, or mount it read-only`);
+  if (file) throw new Error(noFolder(file));
   const host = member.identity.host;
   const mirror = await openMirror(member, {
     ...{ volumes, host, purpose: 'clone', signal, pauseLimitMs: PAUSE_LIMIT_MS },

@@ -7,14 +7,16 @@ import type { ServiceSpec } from '../contract/spec.ts';
 import { members } from '../membership/level.ts';
 import { hostBody, hostName, liveHosts } from '../membership/view.ts';
 import { networksOf } from '../network/circles.ts';
+import { guestsOf } from '../network/guests.ts';
 import { isOperator } from '../objects/readers.ts';
 import { isOneOff } from '../placement/one-off.ts';
 import { listVolumes } from '../queries/volumes.ts';
 import { findStack, isFailure } from '../services/find.ts';
 import { DRILLS } from '../services/needs.ts';
+import { cloneOf } from '../services/options/clone.ts';
 import { joinsOf } from '../services/options/joins.ts';
 import { mountsOf } from '../services/options/mesh-socket.ts';
-import { type Service, shortName } from '../services/read.ts';
+import { isGlobal, replicasOf, type Service, shortName } from '../services/read.ts';
 import type { State } from '../state.ts';
 import { isOfSource } from '../volumes/of-slot.ts';
 import { hostAccessOf } from './isolation.ts';
@@ -57,13 +59,15 @@ function serviceFault(service: Service, { as, services }: Omit<Cloning, 'stores'
 
 /** Refuses a clone whose stack, services or networks exist. */
 export function refuseTaken(state: State, as: string, specs: readonly ServiceSpec[]): Failure | null {
-  const taken = (what: string): Failure => failure('NAME_TAKEN', `${what}: give the clone another name`);
+  const taken = (what: string, or = ''): Failure =>
+    failure('NAME_TAKEN', `${what}: give the clone another name${or}`);
   const all = [...state.services.values()];
-  if (all.some(({ stack }) => stack === as))
-    return failure(
-      'NAME_TAKEN',
-      `the stack ${as} exists: give the clone another name, or run \`shoal rm --stack ${as}\``,
-    );
+  // DNS ignores case, so `db.Shop` would answer for `db.shop`.
+  const held = all.find(({ stack }) => stack?.toLowerCase() === as.toLowerCase());
+  if (held) {
+    const or = cloneOf(held.spec) === undefined ? '' : `, or run \`shoal rm --stack ${held.stack}\``;
+    return taken(`the stack ${held.stack} exists`, or);
+  }
   const networks = specs.flatMap((spec) => networksOf({ spec, stack: as }));
   for (const service of all) {
     if (specs.some(({ Name }) => Name === service.ownName))
@@ -71,7 +75,24 @@ export function refuseTaken(state: State, as: string, specs: readonly ServiceSpe
     const network = networksOf(service).find((name) => networks.includes(name));
     if (network) return taken(`${service.name} is on a network ${network} already`);
   }
-  return null;
+  const joined = [...guestsOf(state).values()]
+    .flatMap((guest) => guest.networks)
+    .find((name) => networks.includes(name));
+  return joined === undefined ? null : taken(`a container is on a network ${joined} already`);
+}
+
+/** A service without tasks counts as healthy, although nothing has read its data. */
+function refuseIdle(stores: readonly Store[], copies: readonly Copy[]): Failure | null {
+  const idle = stores.find(
+    ({ users, volumes }) =>
+      users.every(({ spec }) => !isGlobal(spec) && replicasOf(spec) === 0) &&
+      volumes.some(({ as }) => copies.some((copy) => copy.as === as)),
+  );
+  if (!idle) return null;
+  const name = shortName(idle.users[0]!);
+  return refuse(
+    `no task would start with ${idle.source}, since ${name} has 0 replicas: scale it up, or leave it out with --without ${name}`,
+  );
 }
 
 /** Older data under a name of the clone would be taken for a copy. */
@@ -154,6 +175,7 @@ export function planClone(state: State, stack: string, as: string, choice: Clone
     schedule ? `${name} is left out, since it has a schedule` : [],
   );
   return (
+    (isDrillStack(as) ? refuseIdle(stores, data.copies) : null) ??
     refuseTaken(state, as, specs) ??
     refuseVolumes(state, stores) ?? {
       specs,

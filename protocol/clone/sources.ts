@@ -4,7 +4,7 @@ import { backupPlans } from '../backups/plans.ts';
 import type { DataSource } from '../contract/clones.ts';
 import { shellWord } from '../contract/shell-word.ts';
 import type { HostId } from '../identity.ts';
-import { hostBody, hostName, hostState, liveHosts } from '../membership/view.ts';
+import { hostName, hostState, liveHosts } from '../membership/view.ts';
 import { bareCandidate } from '../placement/candidates.ts';
 import { unmetConstraint } from '../placement/constraints/expression.ts';
 import { CLONES } from '../services/options/clone.ts';
@@ -26,9 +26,9 @@ export interface Copy {
 /** Returns why a host can run no task of a clone, as the rest of a sentence about it. */
 export function whyUnfit(state: State, host: HostId): string | null {
   if (!liveHosts(state).includes(host)) return `is ${hostState(state, host)}`;
-  if (!hostBody(state, host)?.meets?.includes(CLONES))
+  const { meets, drained, paused } = bareCandidate(state, host);
+  if (!meets.includes(CLONES))
     return 'cannot isolate a clone, since it has an older agent or no overlay network';
-  const { drained, paused } = bareCandidate(state, host);
   return drained || paused ? 'takes no new tasks' : null;
 }
 
@@ -45,6 +45,8 @@ function hostForBackup(state: State, stores: readonly Store[], home: HostId | nu
 }
 
 type Place = Pick<Copy, 'from' | 'host'>;
+
+const NO_SOURCE = 'it has no backup and no standby';
 
 function placeOn(state: State, from: DataSource, host: HostId): Place | string {
   const why = whyUnfit(state, host);
@@ -73,11 +75,17 @@ function savedPlaces(state: State, stores: readonly Store[], preferred: DataSour
       return placeOn(state, 'standby', keeper.host);
     if (standby && (preferred === 'standby' || !saved.has(volume)))
       return 'no live host has a whole standby of it';
-    if (!saved.has(volume)) return 'it has no backup and no standby';
+    if (!saved.has(volume)) return NO_SOURCE;
     const host = hostForBackup(state, stores, homeOf(state, volume));
     return host === undefined ? 'no host suits its services' : { from: 'backup', host };
   };
 }
+
+/** The backup of another stack may exclude the same volume, which says nothing about this one. */
+const isExcluded = (state: State, { source, users }: Store): boolean =>
+  backupPlans(state).some(
+    ({ stack, settings }) => settings.exclude?.includes(source) && users.some((one) => one.stack === stack),
+  );
 
 /** Returns one line if a volume cannot get its data. `from` is absent for a drill without a preference. */
 export function copiesFor(
@@ -88,21 +96,24 @@ export function copiesFor(
 ): { copies: Copy[]; notes: string[] } | string {
   const placeOf =
     from === 'live' ? (name: string) => livePlace(state, name) : savedPlaces(state, stores, from);
-  const excluded =
-    from === 'live' ? [] : backupPlans(state).flatMap(({ settings }) => settings.exclude ?? []);
   const copies: Copy[] = [];
   const notes = stores.filter(isEmpty).map(({ source }) => `${source} starts empty`);
-  for (const { source, isShared, volumes, obstacle } of stores.filter((store) => !isEmpty(store)))
+  for (const store of stores.filter((one) => !isEmpty(one))) {
+    const { source, isShared, volumes, obstacle } = store;
     for (const { name: volume, as } of volumes) {
       if (!obstacle && !isCreated(state, volume) && lostOn(state, volume) === null) {
         notes.push(`${volume} starts empty, since it has no data yet`);
         continue;
       }
       const place = obstacle ?? placeOf(volume);
+      // An excluded volume may have a standby or a backup of its own, whose lack the drill must show.
+      const isUnsaved = from !== 'live' && (place === obstacle || place === NO_SOURCE);
       if (typeof place !== 'string') copies.push({ volume, as, isShared, ...place });
-      else if (excluded.includes(source)) notes.push(`${source} starts empty, since backups exclude it`);
+      else if (isUnsaved && isExcluded(state, store))
+        notes.push(`${source} starts empty, since backups exclude it`);
       else
         return `${source} cannot be copied: ${place}. To start without its data, add --empty ${shellWord(source)}`;
     }
+  }
   return { copies, notes: [...new Set(notes)] };
 }

@@ -1,6 +1,7 @@
 /** Lists the places in which the services of a stack keep data, each with its new volume in a clone (rule Q1). */
 import { isFolder } from '../contract/folder.ts';
 import { withSlot } from '../contract/templates.ts';
+import { desiredSlots } from '../placement/slots.ts';
 import { hash32 } from '../random.ts';
 import { isGlobal, replicasOf, type Service, shortName } from '../services/read.ts';
 import { slotIndex } from '../slot.ts';
@@ -73,14 +74,16 @@ function namedStore(state: State, source: string, as: string, users: Service[]):
 }
 
 function unnamedStores(state: State, service: Service, nameOf: (source: string) => string): Store[] {
-  const all = service.slots
+  const all = desiredSlots(state, service)
     .flatMap((slot) => unnamedFor(state, slot))
     .filter(({ path }) => !isScratchPath(path));
   return [...Map.groupBy(all, ({ path }) => path)].map(([path, found]) => {
     const as = nameOf(`${shortName(service)}${path}`);
-    const newest = new Map(found.map(({ slot, volume }) => [Number(slotIndex(slot)), volume]));
+    const source = `${service.name}:${path}`;
+    const obstacle = obstacleOf(source, [service]);
+    const newest = new Map(found.map(({ slot, volume }) => [obstacle ? 1 : Number(slotIndex(slot)), volume]));
     const volumes = [...newest].map(([index, name]) => ({ name, as: nameOfReplica(as, index) }));
-    return { source: `${service.name}:${path}`, as, isShared: false, users: [service], volumes, path };
+    return { source, as, isShared: false, users: [service], volumes, path, obstacle };
   });
 }
 

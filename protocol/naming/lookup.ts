@@ -57,7 +57,9 @@ function findShort(zone: Zone, name: string, client: Client): Found | undefined 
   // After this SERVFAIL Docker's resolver asks the agent of another host, which may know.
   if (!zone.loaded) return MAY_BE_SERVICE.test(name) ? { kind: 'unloaded' } : undefined;
   // A task that does not run has no name, but its service has one.
-  const isHeld = [name, name.replace(PART, '')].some((known) => zone.nodes.get(known)?.owners.length);
+  const isHeld = [name, name.replace(PART, '')].some((known) =>
+    zone.nodes.get(known)?.owners.some(({ subject }) => !isHidden(subject, client)),
+  );
   // A stack's name has no records, but names below it exist (RFC 8020).
   const isStack = !name.includes('.') && zone.nodes.has(name);
   return isHeld || isStack ? { ...findOurs(zone, name, client), ours: false } : undefined;

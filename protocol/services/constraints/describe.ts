@@ -5,15 +5,18 @@ import type { HostId } from '../../identity.ts';
 import { confirmedLabels } from '../../membership/confirmed.ts';
 import { hostBody, hostName, knownHosts, labelsOf } from '../../membership/view.ts';
 import type { State } from '../../state.ts';
+import { CLONES } from '../options/clone.ts';
 import type { Described } from './parse.ts';
 
 export function describeHost(state: State, host: HostId): Described {
   const body = hostBody(state, host);
+  const meets = body?.meets ?? [];
   return {
     host,
     name: hostName(state, host),
     labels: labelsOf(state, host),
-    meets: body?.meets ?? [],
+    // A host names its needs at its start, before it knows whether its kernel takes the firewall (rule Q2).
+    meets: body?.noOverlay === undefined ? meets : meets.filter((need) => need !== CLONES),
     os: body?.os ?? '',
     arch: body?.arch ?? '',
     engineLabels: body?.engineLabels ?? {},

@@ -1,10 +1,11 @@
 // The agent's rules in a real kernel: the addresses of a service lead to its tasks, on every path that packets take (rules L5, L7).
 import { existsSync } from 'node:fs';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { rulesOf } from '../../../agent/network/firewall.ts';
 import { shortcutOf } from '../../../agent/network/shortcut.ts';
 import { translationRulesOf } from '../../../agent/network/translations.ts';
 import { blockWith } from '../../../protocol/addresses/range.ts';
+import { CLONE_MAC } from '../../../protocol/network/address.ts';
 import type { NetworkPlan } from '../../../protocol/network/plan.ts';
 import type { Translation } from '../../../protocol/network/translations.ts';
 import { available } from '../setup.ts';
@@ -176,6 +177,23 @@ describe.skipIf(!available().ok).each(existsSync(BRIDGED) ? [0, 1] : [0])(
       expect(await client!.ask({ address: WHOLE, keep })).toBe(`${FAR} ${CLIENT}`);
       await lead(only(NEAR), over);
       expect(await client!.ask({ address: WHOLE, keep })).toBe('ECONNRESET');
+    });
+
+    it("a clone's container reaches only DNS before the plan lists it, and others reach what they did (rule Q2)", async () => {
+      const [address, gateway] = ['10.208.1.5', '10.208.1.1'];
+      const clone = await addContainer(a!, address);
+      onTestFinished(clone.end);
+      await clone.sh(`ip link set eth0 address ${CLONE_MAC}:05`);
+      await lead(BOTH);
+      for (const host of [gateway, A.address, B.address]) {
+        expect(await clone.ask({ address: host }), host).toBe('ECONNREFUSED');
+        expect(await client!.ask({ address: host }), host).toMatch(/^192\.0\.2\./);
+      }
+      for (const task of [NEAR, FAR])
+        expect(await clone.ask({ address: task, waitMs: 200 })).toBe('no answer');
+      expect(await clone.ask({ address: gateway, protocol: 'udp', port: 53 })).toBe(
+        `${A.address} ${address}`,
+      );
     });
   },
 );

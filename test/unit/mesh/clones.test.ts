@@ -8,8 +8,9 @@ import type { CloneChoice } from '../../../protocol/contract/clones.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { listTroubles } from '../../../protocol/troubles/index.ts';
+import { cutPower } from '../../../sim/machine/host.ts';
 import { alive, command, commandOk, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
-import { atRest, readyMesh } from './scenario.ts';
+import { atRest, hostOf, readyMesh, runningOn } from './scenario.ts';
 
 const service = (name: string, container: object = {}, more: Partial<ServiceSpec> = {}): ServiceSpec => ({
   Name: `shop_${name}`,
@@ -79,7 +80,10 @@ describe('a clone', () => {
     const app = specs.find(({ Name }) => Name === 'try_app')!;
     expect(app.Labels?.['shoal.depends-on']).toBe('try_db:service_started');
     give({ command: 'deploy', stack: 'try', services: specs, exact: true });
-    expect(plan()).toMatchObject(refusal('the stack try exists'));
+    expect(plan()).toMatchObject(refusal('`shoal rm --stack try`'));
+    expect(plan({ from: 'live' }, 'Shop')).toMatchObject({
+      message: 'the stack shop exists: give the clone another name',
+    });
 
     const deploy = (spec: ServiceSpec) => refusalOf({ command: 'deploy', stack: 'try', services: [spec] });
     const container = (more: object): ServiceSpec => ({
@@ -122,6 +126,70 @@ describe('a clone', () => {
     expect(plan({ ...choice, empty: ['shop_data'] })).toMatchObject(
       refusal('no volume of shop has a backup'),
     );
+  });
+
+  it('keeps off a host whose kernel has refused the firewall', () => {
+    const { mesh, give, plan } = shop([service('web', {}, { Mode: { Replicated: { Replicas: 4 } } })]);
+    const fail = (index: number) => {
+      hostOf(mesh, index).agent!.loop.post({ kind: 'network', up: null, failure: 'nft has failed' });
+      runFor(mesh, 5_000);
+    };
+    fail(2);
+    const before = runningOn(hostOf(mesh, 1)).length;
+    give({ command: 'deploy', stack: 'try', services: (plan() as ClonePlan).specs, exact: true });
+    runFor(mesh, 10_000);
+    expect(runningOn(hostOf(mesh, 1))).toHaveLength(before + 4);
+    fail(1);
+    expect(plan({ from: 'live' }, 'more')).toMatchObject(refusal('needs a host with the overlay network'));
+  });
+
+  it("is refused for a global service's volume without a name, and for a network with a plain container", () => {
+    const Mounts = [{ Type: 'volume', Target: '/data' }];
+    const { mesh, give, plan } = shop([service('cache', { Mounts }, { Mode: { Global: {} } })]);
+    expect(plan()).toMatchObject(refusal('the global service shop_cache has other data on each host'));
+    const choice: CloneChoice = { from: 'live', empty: ['cache:/data'] };
+    expect(plan(choice)).toMatchObject({ copies: [], volumes: ['try_cache-data'] });
+    const guest = { networks: ['try_default'], names: ['tool'], resolvers: [], isEnclosed: false };
+    give({ command: 'setGuest', address: null, guest });
+    runFor(mesh, 1_000);
+    expect(plan(choice)).toMatchObject(refusal('a container is on a network try_default'));
+  });
+});
+
+describe('a drill', () => {
+  const excluding = (...exclude: string[]) => ({
+    'shoal.backup': JSON.stringify([{ to: '/mnt/b', schedule: '0 0 29 2 *', password: 'pass', exclude }]),
+  });
+  const user = (name: string, Labels: Record<string, string>) =>
+    service(name, { Mounts: [volume(`shop_${name}`)] }, { Labels });
+
+  it('starts a volume empty only if its own stack saves it in no way', () => {
+    const Labels = excluding('shop_cache', 'shop_queue');
+    const { mesh, give, plan } = shop([
+      ...['db', 'cache'].map((name) => user(name, Labels)),
+      user('queue', { ...Labels, 'shoal.copies': 'shop_queue:copies=1' }),
+    ]);
+    const keeper = (plan({}) as ClonePlan).copies.find(({ from }) => from === 'standby')?.host;
+    const host = mesh.hosts.find((one) => stateOf(one).self === keeper)!;
+    cutPower(host);
+    runFor(mesh, 30_000);
+    expect(plan({})).toMatchObject(refusal('shop_queue cannot be copied: no live host has a whole standby'));
+    expect(plan({ without: ['queue'] })).toMatchObject({
+      notes: ['shop_cache starts empty, since backups exclude it'],
+    });
+    give({ command: 'removeServices', services: ['shop_queue'] });
+    const other = { ...user('cache', excluding('shop_cache')), Name: 'other_cache' };
+    give({ command: 'deploy', stack: 'other', services: [other] });
+    give({ command: 'deploy', stack: 'shop', services: [DB, user('cache', {})] });
+    runFor(mesh, 10_000);
+    expect(plan({})).toMatchObject(refusal('shop_cache cannot be copied: it has no backup and no standby'));
+  });
+
+  it('is refused if no task would read the data', () => {
+    const { give, plan } = shop([DB]);
+    give({ command: 'scale', service: 'shop_db', replicas: 0 });
+    expect(plan({}, 'drill-0123abcd')).toMatchObject(refusal('db has 0 replicas'));
+    expect(plan({})).toMatchObject({ copies: [{ from: 'backup' }] });
   });
 });
 

@@ -27,4 +27,6 @@ test("a clone's short names count only for its own tasks", () => {
     ],
   });
   expect(brief(own, `site.${DOMAIN}`, 'A', { client: HERE })).toBe('NOERROR 10.0.0.2 172.17.0.2');
+  applyDelta(own, { serial: 9, services: [['01', services[0]!]] });
+  expect(brief(own, 'my.site', 'A', { client: SHOP })).toBe(brief(mesh(), 'my.site', 'A', { client: SHOP }));
 });
