@@ -38,7 +38,7 @@ function ownRepositories(
   throw new ApiError(
     'NOT_FOUND',
     found.find((one) => typeof one === 'string') ??
-      `this mesh has no backup settings for ${subject}: give the backup's address with --from`,
+      `this mesh has no backup settings for ${subject}: check the name, or give the backup's address with --from`,
   );
 }
 

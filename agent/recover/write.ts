@@ -141,7 +141,7 @@ async function writeFile(
 ): Promise<void> {
   const { volume, mayReplace } = into;
   if (!isFolder(volume))
-    throw new Error('the backup has a single file, so it needs a path in place of a volume');
+    throw new Error('it is a single file, which no named volume can take: give a path, or mount its folder');
   const real = existsSync(volume) ? realpathSync(volume) : volume;
   const source = freshFolder(real);
   await stopRestic(member, ownerOf(volume));

@@ -1,6 +1,6 @@
 /** The flags that choose a scheduled backup: its address, password and time. */
 import type { Command } from 'commander';
-import { addressFault } from '../../protocol/contract/backups.ts';
+import { addressFault, kindOfAddress } from '../../protocol/contract/backups.ts';
 import type { BackupChoice } from '../../protocol/contract/recover.ts';
 import type { Context } from '../context.ts';
 import { UsageError } from '../failure.ts';
@@ -40,6 +40,8 @@ export async function readChoice(context: Context, options: ChoiceOptions): Prom
   }
   const fault = addressFault(to);
   if (fault !== null) throw new UsageError(`--from: ${fault}`);
+  if (kindOfAddress(to) !== 'folder' && credentialsFile === undefined)
+    throw new UsageError('S3 and SFTP need credentials: add --credentials-file FILE');
   if (passwordFile === '-' && credentialsFile === '-')
     throw new UsageError('only one of --password-file and --credentials-file can read standard input');
   if (passwordFile === undefined && !context.io.stdin?.isTTY)

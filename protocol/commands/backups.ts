@@ -60,7 +60,7 @@ function secretFault(state: State, spec: ServiceSpec, { ids }: Prepared): string
   for (const name of backupSecretsOf(spec)) {
     const isOfFile = ids.has(keyOf({ kind: 'secret', name }));
     if (!isOfFile && !newestOf(state.table, 'secret', name))
-      return `its backup needs the secret ${name}; \`shoal secret set ${name} FILE\` makes it`;
+      return `its backup needs the secret ${name}; \`shoal secret set --standalone ${name} FILE\` makes it`;
     const older = members(state).find(
       (host) => isOperator(state, host) && !hostBody(state, host)?.meets?.includes(BACKUPS_NEED),
     );

@@ -1,6 +1,7 @@
 /** Endpoints that list the backups on a schedule, and ask for one now. */
 import { randomBytes } from 'node:crypto';
 import { z } from 'zod';
+import { contentsOf } from '../../../protocol/backups/contents.ts';
 import { backupInfo } from '../../../protocol/backups/info.ts';
 import { type BackupPlan, backupPlans } from '../../../protocol/backups/plans.ts';
 import { backupStanding } from '../../../protocol/backups/standing.ts';
@@ -20,6 +21,8 @@ function namedPlan(state: State, { params: { name = '' } }: Request): BackupPlan
   const plans = backupPlans(state);
   const found = plans.find((plan) => plan.name === name);
   if (found) return found;
+  const outer = plans.find((plan) => contentsOf(state, plan).volumes.some((one) => one.name === name));
+  if (outer) throw new ApiError('NOT_FOUND', `${name} is in the backups of ${outer.name}: give that name`);
   const near = hint(name, new Set(plans.map((plan) => plan.name)));
   throw new ApiError(
     'NOT_FOUND',

@@ -93,6 +93,8 @@ describe.skipIf(!available().ok)('backups', { timeout: 300_000 }, () => {
       inside('site_app', 'cat /site/page /uploads/photo /db; ls -A /site /empty; stat -c %u:%g:%a /db');
     const before = await look();
     await backUp('site');
+    await expect(backUp(file)).rejects.toThrow('is in the backups of site');
+    await expect(shoal('stack', 'restore', 'site', '--from', s3.to)).rejects.toThrow('--credentials-file');
     expect(readdirSync(top!).sort()).toEqual(['app.sqlite', 'empty', 'site']);
 
     writeFileSync(file, 'a mistake');

@@ -157,7 +157,7 @@ describe('backups on a schedule', () => {
   it('are refused with wrong settings', () => {
     const mesh = readyMesh(1);
     const wrong: [object, string][] = [
-      [{ password: 'other' }, 'needs the secret other'],
+      [{ password: 'other' }, '`shoal secret set --standalone other FILE`'],
       [{ schedule: 'daily' }, 'is no cron expression'],
       [{ kep: { last: 1 } }, 'has a key that is no setting'],
       [{ keep: {} }, 'keep has no rule'],
