@@ -115,7 +115,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
     },
     perform,
     logs: (name, options) => dockerLogs(connection, observer, name, options, timing.callMs),
-    exec: (name, options) => dockerExec(connection, observer, name, options, timing),
+    exec: (name, options) => dockerExec(starter, name, options),
     checkLogin: (login) => checkLogin(connection, login, timing.callMs),
     readTag: tagReader(connection, timing, logins),
     copy: async (name, options) =>

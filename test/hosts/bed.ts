@@ -173,7 +173,7 @@ function bedOf(name: string): Bed {
       const env = { ...environmentOf(host(index)), ...options.env };
       return runInside(initPid(index), argv, { ...options, env });
     },
-    docker: (index, ...args) => run(['docker', '--host', `unix://${host(index).dockerSocket}`, ...args]),
+    docker: (index, ...args) => runDocker(host(index).dockerSocket, args),
     shoal: (index, ...args) =>
       runInside(initPid(index), ['shoal', ...args], { env: environmentOf(host(index)) }),
     startAgent: (index, { extraFlags = [], env = {}, ...rest } = {}) =>
@@ -286,4 +286,12 @@ function lastLines(file: string): string {
   } catch {
     return '';
   }
+}
+
+/** Repeats an exec that has met the short freeze of a copy. The runtime has then started nothing. */
+async function runDocker(socket: string, args: readonly string[], tries = 10): Promise<Result> {
+  const result = await run(['docker', '--host', `unix://${socket}`, ...args]);
+  const wasFrozen =
+    result.code !== 0 && /cannot exec in a paused container/.test(result.stdout + result.stderr);
+  return wasFrozen && tries > 1 ? runDocker(socket, args, tries - 1) : result;
 }

@@ -6,6 +6,7 @@ import { roomIn } from '../writing.ts';
 import { CallFailed, type Connection } from './connection.ts';
 import { explained } from './exec-fault.ts';
 import { framesOf } from './frames.ts';
+import type { Freezes } from './freezes.ts';
 import type { Observer } from './observe.ts';
 
 /** Docker knows the exit code only a moment after the output has ended, so poll up to this many times. */
@@ -15,14 +16,20 @@ const CODE_PAUSE_MS = 50;
 const SIZE_TRIES = 10;
 const SIZE_PAUSE_MS = 20;
 
+interface Parts {
+  connection: Connection;
+  observer: Observer;
+  timing: Timing;
+  freezes: Pick<Freezes, 'beforeExec'>;
+}
+
 /** Runs a command in one of our containers. Rejects with one line if it cannot start. */
 export async function dockerExec(
-  connection: Connection,
-  observer: Observer,
+  { connection, observer, timing, freezes }: Parts,
   name: string,
   options: ExecOptions,
-  timing: Timing,
 ): Promise<ExecSession> {
+  await freezes.beforeExec();
   const { id, state } = await observer.ours(name);
   if (state !== 'running') throw new CallFailed(`container ${name} does not run`, 409);
   const exec = await connection.call<{ id: string }>('prepare the command', timing.callMs, (docker) =>

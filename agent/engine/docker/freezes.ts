@@ -34,6 +34,8 @@ export interface Freezes {
   refuse(volumes: readonly VolumePlan[]): void;
   /** A freeze waits for the starts that are under way, since the engine does not list their containers yet. */
   during<T>(volumes: readonly VolumePlan[] | undefined, start: Promise<T>): Promise<T>;
+  /** Call this before an exec, which the runtime refuses in a frozen container. Waits for a brief freeze, and delays the next one. */
+  beforeExec(): Promise<void>;
   /** marks a container that was stopped for a copy */
   mark(container: ObservedContainer): ObservedContainer;
   /** takes over the containers that a killed agent left paused or stopped */
@@ -63,10 +65,14 @@ interface Freezer extends Parts {
   halted: Map<string, number>;
   /** resolves when the last brief freeze is over */
   brief?: Promise<void>;
+  /** when the last exec began, by the monotonic clock */
+  execAt?: number;
   isClosing?: true;
 }
 
 const RETRY_MS = 500;
+/** Docker does not tell when the runtime has started the command of an exec. */
+const EXEC_MS = 1_000;
 const WATCHDOG = fileURLToPath(new URL('./watchdog.ts', import.meta.url));
 
 export function volumeFreezes(parts: Parts): Freezes {
@@ -86,6 +92,10 @@ export function volumeFreezes(parts: Parts): Freezes {
     during(volumes, start) {
       starts.set(start, volumes?.map(({ name }) => name) ?? []);
       return start.finally(() => starts.delete(start));
+    },
+    async beforeExec() {
+      await freezer.brief;
+      freezer.execAt = performance.now();
     },
     mark(container) {
       const { id, state, endedAt = 0, stopGraceMs = DEFAULT_GRACE_MS } = container;
@@ -191,6 +201,8 @@ async function freezeWriters(
   for (const volume of volumes) frozen.set(volume, thaw);
   try {
     await startsWith(freezer, volumes);
+    const execMs = (freezer.execAt ?? -Infinity) + EXEC_MS - performance.now();
+    if (execMs > 0) await delay(execMs);
     const users = await usersOf(freezer, volumes, 'pause');
     const found = await Promise.all(
       users.filter(({ State }) => State !== 'paused').map((user) => groupOf(freezer, user)),

@@ -112,6 +112,24 @@ describe.skipIf(without)(`a mirror of Docker volumes${without ? `: ${without}` :
     expect(seen.events.filter((event) => JSON.stringify(event).includes('"unhealthy"'))).toEqual([]);
   });
 
+  it('lets an exec wait for the thaw', async () => {
+    async function exec(): Promise<number> {
+      const session = await host.engine.exec('app.1', {
+        command: ['true'],
+        env: [],
+        tty: false,
+        input: false,
+      });
+      for await (const _ of session.output);
+      return session.exitCode();
+    }
+    const freeze = await host.engine.freezeWriters?.(volumes, 60_000);
+    const during = exec();
+    await sleep(1_000);
+    await freeze?.thaw();
+    expect(await during).toBe(0);
+  });
+
   it('thaws and keeps the former copy if the pause is too long (rule M5)', async () => {
     const former = await wholeMirror(host, 'db', 'standby');
     former?.release();
