@@ -42,6 +42,7 @@ import { serveTakeVolumes } from '../moves/target.ts';
 import { serveOperation } from '../operations/call.ts';
 import { writeFromBackup } from '../recover/write.ts';
 import { serveRemoveStandby, serveStandby, serveStandbys } from '../standby/calls.ts';
+import { serveStandbyFolder } from '../standby/folders.ts';
 import type { Log } from '../system/log.ts';
 import type { Arrivals } from '../volume-data/arrivals.ts';
 import { serveVolumeData } from '../volume-data/call-data.ts';
@@ -111,6 +112,9 @@ export const CALLS: Record<string, Call> = {
   proxy: forReaders(({ domains }, _request, stream) => serveProxy(domains().status(), stream)),
   standby: forReaders((context, request, stream, _caller, from) =>
     serveStandby(started(context), request, stream, from),
+  ),
+  standbyFolder: forReaders((context, request, stream) =>
+    serveStandbyFolder(started(context), request, stream),
   ),
   standbys: forReaders((context, _request, stream) => serveStandbys(started(context), stream)),
   usage: forReaders(({ engine }, _request, stream) => serveUsage(engine, stream)),

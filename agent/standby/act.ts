@@ -3,6 +3,7 @@ import type { StandbyJob } from '../../protocol/contract/standby.ts';
 import type { Member } from '../member.ts';
 import { installMirror, removeMirror } from '../mirror/copies.ts';
 import { setAside } from './aside.ts';
+import { expectSameFolder } from './folders.ts';
 import { listHeld, reportHeld } from './held.ts';
 import { install } from './install.ts';
 import { follow } from './send.ts';
@@ -32,6 +33,7 @@ async function change(member: Member, job: Exclude<StandbyJob, { do: 'follow' }>
         await installMirror(member, job.volume, 'standby', { as: job.as });
       return null;
     case 'discard':
+      await expectSameFolder(member, job.volume);
       await removeMirror(member, job.volume, 'standby');
       return null;
   }

@@ -9,8 +9,9 @@ import type { CallStream } from '../mesh/mesh.ts';
 import { removeMirror } from '../mirror/copies.ts';
 import { mirrorRequest, serveMirror } from '../mirror/serve.ts';
 import { firstLineOf } from '../system/error-text.ts';
-import { listHeld, reportHeld } from './held.ts';
-import { isOtherFolder, type Origin, originIn } from './origin.ts';
+import { guardFolders } from './folders.ts';
+import { reportHeld } from './held.ts';
+import { originIn } from './origin.ts';
 import { sweepSoon } from './sweep.ts';
 
 /** Any host may call, since volumes may lie on workers. The core takes passes only from the owner. */
@@ -32,23 +33,6 @@ export async function serveStandby(
   // A standby may have been deleted from the disk, and the first pass after that may take hours.
   await report();
   await serveMirror(member, request, stream, report, whyNot).finally(() => sweepSoon(member));
-}
-
-/**
- * Returns why a pass from other folders must not change the standbys, or null. The owner's task may have begun anew, as on a disk that
- * is not mounted. Once such a folder has files, the core sets the standby aside (rule F6).
- */
-async function guardFolders(member: Member, pass: Origin): Promise<string | null> {
-  const others = (await listHeld(member)).filter(({ volume, origin }) => isOtherFolder(origin, pass, volume));
-  const [first] = others;
-  if (!first) return null;
-  const isEmpty = (volume: string): boolean => pass.sources.get(volume)?.isEmpty === true;
-  for (const { volume, takenAt } of others)
-    member.standby.orphans.set(volume, { takenAt, newFolder: isEmpty(volume) ? 'empty' : 'filled' });
-  await reportHeld(member);
-  return isEmpty(first.volume)
-    ? `${first.volume} is a new, empty folder on its owner, so the standby keeps its files: is the disk mounted?`
-    : `${first.volume} is another folder than before, so its standby is set aside first`;
 }
 
 export async function serveStandbys(member: Member, stream: CallStream): Promise<void> {

@@ -239,6 +239,7 @@ describe('a worker', () => {
       'platforms',
       'proxy',
       'standby',
+      'standbyFolder',
       'standbys',
       'usage',
     ];

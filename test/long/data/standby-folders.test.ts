@@ -7,12 +7,12 @@ import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
 import { untilCopied, untilSetAside, VOLUME, volumesAt } from './standby.ts';
 
-const file = (every: string, image = BUSYBOX_IMAGE): string =>
+const file = (every: string, image = BUSYBOX_IMAGE, copies = 1): string =>
   JSON.stringify({
     services: {
       db: { image, command: ['sleep', '1000'], stop_grace_period: '1s', volumes: ['data:/data'] },
     },
-    volumes: { data: { 'x-shoal': { copies: 1, every } } },
+    volumes: { data: { 'x-shoal': { copies, every } } },
   });
 
 const folderOf = (volume: string): string => `"$(docker volume inspect -f {{.Mountpoint}} ${volume})"`;
@@ -55,6 +55,28 @@ describe.skipIf(!available().ok)('a standby and the folders of its hosts', () =>
     const aside = await untilSetAside(bed, keeper);
     await untilCopied(bed, owner, Date.now());
     expect(await sh(keeper, `cat ${folderOf(aside)}/rows`)).toBe('orders');
+  });
+
+  it('is deleted when no copy is asked for, unless its owner has got another folder since the last pass', async () => {
+    const asides = async () => (await sh(keeper, 'docker volume ls -q --filter name=-aside-')).split('\n');
+    const mirrors = () => sh(keeper, `ls ${folderOf('shoal-mirrors')}/standby`);
+    const copyOnce = async (): Promise<void> => {
+      const sinceMs = Date.now();
+      await scene.deploy(bed, owner, 'pg', file('4h'));
+      await untilCopied(bed, owner, sinceMs);
+    };
+    const before = await asides();
+    await scene.deploy(bed, owner, 'pg', file('4h', BUSYBOX_IMAGE, 0));
+    await expect.poll(mirrors, POLL).toBe('');
+    expect(await asides()).toEqual(before);
+
+    await copyOnce();
+    await sh(owner, `data=${folderOf(VOLUME)}; mv $data $data.lost; mkdir $data; echo third >$data/rows`);
+    await scene.deploy(bed, owner, 'pg', file('4h', BUSYBOX_IMAGE, 0));
+    await expect.poll(mirrors, POLL).toBe('');
+    const [aside = 'none'] = (await asides()).filter((name) => !before.includes(name));
+    expect(await sh(keeper, `cat ${folderOf(aside)}/rows`)).toBe('anew');
+    await copyOnce();
   });
 
   it('tells that its host cannot get the image', async () => {
