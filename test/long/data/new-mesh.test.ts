@@ -36,7 +36,7 @@ async function runShop(bed: Bed, { to, credentials }: BackupServer): Promise<Rec
   const edits: [string | RegExp, string][] = [
     ['name: shop', `$&\nx-shoal: ${JSON.stringify({ backup })}`],
     ['image: postgres:15', '$&\n    deploy: {placement: {constraints: [node.labels.disk == ssd]}}'],
-    [/replicas: \d/g, 'replicas: 1'],
+    [/replicas: \d/g, 'replicas: 2'],
     [/^secrets:/m, '$&\n  key: {file: ./key.txt}\n  access: {file: ./access.txt}'],
   ];
   for (const [from, text] of edits) shop.edit('compose.yml', from, text);
@@ -49,10 +49,10 @@ async function runShop(bed: Bed, { to, credentials }: BackupServer): Promise<Rec
 
 describe.skipIf(!available().ok)('the shop comes back in a new mesh', () => {
   it.each([
-    ['S3', startS3],
-    ['SFTP', startSftp],
-  ])('from %s', async (kind, start) => {
-    const bed = await raiseBed({ name: `long-back-${kind.toLowerCase()}`, hosts: 2, agents: true });
+    ['S3', 2, startS3],
+    ['SFTP', 1, startSftp],
+  ])('from %s, on %i hosts', async (kind, count, start) => {
+    const bed = await raiseBed({ name: `long-back-${kind.toLowerCase()}`, hosts: 1 + count, agents: true });
     onTestFinished(() => bed.down());
     const server = await start(bed);
     onTestFinished(() => server.close());
@@ -63,6 +63,8 @@ describe.skipIf(!available().ok)('the shop comes back in a new mesh', () => {
 
     const operator = bed.host(2);
     await tell(operator, 'init');
+    const last = bed.host(1 + count);
+    if (count > 1) await tell(last, 'join', await tell(operator, 'invite'));
     const [password, access] = [join(operator.dir, 'password'), join(operator.dir, 'access')];
     writeFileSync(access, server.credentials);
     const transcript: string[] = [];
@@ -77,7 +79,7 @@ describe.skipIf(!available().ok)('the shop comes back in a new mesh', () => {
     writeFileSync(password, PASSWORD);
     expect(await restore()).toMatch(/^1 .*shop_db needs a host that .*node\.labels\.disk *== *ssd/s);
     expect(await tell(operator, 'volume', 'ls')).toContain('no service has a volume yet');
-    await tell(operator, 'host', 'label', 'h2', 'disk=ssd');
+    await tell(operator, 'host', 'label', last.name, 'disk=ssd');
     measured(
       `restore of the shop from ${kind}`,
       await timed(async () => expect(await restore()).toMatch(/^0 /)),
@@ -85,11 +87,11 @@ describe.skipIf(!available().ok)('the shop comes back in a new mesh', () => {
 
     await expect.poll(() => storedItems(operator), { timeout: HEAL_MS }).toEqual(orders);
     expect((await order(operator, 'milk')).status).toBe(201);
-    expect(await running(bed, 'shop_db')).toMatchObject([{ host: 2 }]);
+    expect(await running(bed, 'shop_db')).toMatchObject([{ host: last.index }]);
     const log = await cli(operator, 'logs', 'shop_db');
     expect(log.out + log.err).toContain('ready to accept connections');
     expect(log.out + log.err).not.toMatch(/initdb|Success\. You can now start/);
-    expect(await restore()).toMatch(/^1 .*shop_db has data on h2.*--keep-data/s);
+    expect(await restore()).toMatch(/^1 .*shop_db has data on h\d.*--keep-data/s);
     expect(Object.values(await storedItems(operator))).toContain('milk');
   });
 });
