@@ -26,8 +26,11 @@ describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, 
   const mail = createServer((socket) =>
     socket
       .on('error', () => undefined)
-      .on('data', (bytes) => mails.push(String(bytes).trim()))
-      .end(),
+      .on('data', (bytes) => {
+        mails.push(String(bytes).trim());
+        // An earlier end could make nc exit before it has sent anything.
+        socket.end();
+      }),
   );
   const mails: string[] = [];
   let mailAt: string;
@@ -55,7 +58,7 @@ describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, 
 
   /** Each app sends a mail in its first moment and in its last one. */
   function file(drill: object = {}, hasStandby = false): string {
-    const send = (word: string) => `echo ${word} $$(cat /uploads/owner) | nc -w 1 ${mailAt}`;
+    const send = (word: string) => `echo ${word} $$(cat /uploads/owner) | nc -w 3 ${mailAt}`;
     const app = (index: number, more: object) => ({
       image: BUSYBOX_IMAGE,
       command: [
