@@ -41,7 +41,7 @@ function perform(member: Member, request: Step, options: StepOptions): Promise<o
   }
 }
 
-/** Of two backups with one name the later one goes on, since the other one has lost its duty. `body` is untrusted. */
+/** Runs one step of a backup. A later backup of the same name ends an earlier one, whose host has lost the duty. `body` is untrusted. */
 export async function takeStep(member: Member, body: unknown, gone: AbortSignal): Promise<object> {
   const request = readBody(stepBody, body);
   const { name, at } = request.run;

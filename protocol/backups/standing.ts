@@ -1,4 +1,4 @@
-/** What the mesh remembers of the backups of one plan, and when the next one is due or late (rules G1, G4). */
+/** Reads the stored results of a backup plan, and decides when its next backup is due or late (rules G1, G4). */
 import { hostState } from '../membership/view.ts';
 import { ERROR_LENGTH, readDuty } from '../records/duty.ts';
 import { jobTime, ticksAround } from '../schedules/ticks.ts';

@@ -121,6 +121,15 @@ export type StandbyJob =
   /** Deletes a standby. */
   | { do: 'discard'; volume: string };
 
+/** A host that has or gets a standby copy. */
+export interface StandbyHost {
+  host: string;
+  hostId: HostId;
+  state: HostState;
+  /** first: no whole copy yet; current: younger than three intervals; behind: older; former: gets no more copies */
+  stage: 'first' | 'current' | 'behind' | 'former';
+}
+
 /** The standby copies of a volume. */
 export interface StandbyInfo {
   /** null: no service asks for copies any more */
@@ -131,17 +140,12 @@ export interface StandbyInfo {
   isLate: boolean;
   /** why copies are missing or old, in one line */
   why: string | null;
-  copies: {
-    host: string;
-    hostId: HostId;
-    state: HostState;
-    /** first: no whole copy yet; current: younger than three intervals; behind: older; former: gets no more passes */
-    stage: 'first' | 'current' | 'behind' | 'former';
+  copies: (StandbyHost & {
     /** Unix ms; null: there is no whole copy, or only its host knows the exact time */
     takenAt: number | null;
     /** a takeover gives up at most the writes of this time; null: there is no whole copy */
     lostMs: number | null;
     /** why its host could not start the tasks */
     fault: string | null;
-  }[];
+  })[];
 }

@@ -1,7 +1,7 @@
 /** A volume as the API describes it. */
 import type { HostId } from '../identity.ts';
 import type { HostState } from './hosts.ts';
-import { isSetAside } from './standby.ts';
+import { isSetAside, type StandbyHost } from './standby.ts';
 
 /**
  * A named volume. Each replica of a service has one of its own: `shop_data`, `shop_data.2` ... A writable
@@ -49,12 +49,7 @@ export interface VolumeInfo {
     isLate: boolean;
     /** why copies are missing or old */
     why: string | null;
-    copies: {
-      host: string;
-      hostId: HostId;
-      state: HostState;
-      /** first: no whole copy yet; current: younger than three intervals; behind: older; former: gets no more copies */
-      stage: 'first' | 'current' | 'behind' | 'former';
+    copies: (StandbyHost & {
       /**
        * ISO time in UTC: the copy has all writes up to then. Null before the first whole copy. For a current copy only its host
        * knows the time, so it is null also in the state stream, and if that host does not answer.
@@ -62,7 +57,7 @@ export interface VolumeInfo {
       takenAt: string | null;
       /** only if its host could not start the tasks: the reason */
       fault?: string;
-    }[];
+    })[];
   };
 }
 

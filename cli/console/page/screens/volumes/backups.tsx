@@ -17,6 +17,7 @@ import {
   type Tone,
   useCall,
 } from '../../parts/index.ts';
+import { untilFirstStep } from './first-step.ts';
 
 const REFRESH_MS = 3_000;
 
@@ -30,19 +31,7 @@ const TONES: Record<BackupInfo['state'], Tone> = {
 
 /** Resolves once the request is stored. The table shows the outcome. */
 const begin = (name: string): Promise<void> =>
-  new Promise((begun, refused) => {
-    stream(
-      'POST /backups/:name/run',
-      { params: { name }, body: {} },
-      {
-        line(line) {
-          if ('step' in line) begun();
-          else if ('error' in line) refused(new Error(line.error.message));
-        },
-        end: (error = new Error('the host has sent no answer')) => refused(error),
-      },
-    );
-  });
+  untilFirstStep((listener) => stream('POST /backups/:name/run', { params: { name }, body: {} }, listener));
 
 const remarksOf = ({ error, last, leftOut }: BackupInfo): string[] => [
   ...(error === null ? [] : [`The last try has failed: ${error}`]),

@@ -16,6 +16,7 @@ import {
   Table,
   useCall,
 } from '../../parts/index.ts';
+import { untilFirstStep } from './first-step.ts';
 
 const REFRESH_MS = 3_000;
 
@@ -23,24 +24,15 @@ const REFRESH_MS = 3_000;
 const running = signal<readonly string[]>([]);
 
 /** Resolves at the first step. The table shows the outcome. */
-const begin = (stack: string): Promise<void> =>
-  new Promise((begun, refused) => {
-    running.value = [...running.value, stack];
-    stream(
-      'POST /stacks/:stack/drill',
-      { params: { stack }, body: {} },
-      {
-        line(line) {
-          if ('step' in line) begun();
-          else if ('error' in line) refused(new Error(line.error.message));
-        },
-        end(error = new Error('the host has sent no answer')) {
-          running.value = running.value.filter((one) => one !== stack);
-          refused(error);
-        },
-      },
-    );
-  });
+function begin(stack: string): Promise<void> {
+  running.value = [...running.value, stack];
+  return untilFirstStep(
+    (listener) => stream('POST /stacks/:stack/drill', { params: { stack }, body: {} }, listener),
+    () => {
+      running.value = running.value.filter((one) => one !== stack);
+    },
+  );
+}
 
 function Result({ stack, last }: DrillInfo) {
   if (running.value.includes(stack)) return <State tone="busy">running</State>;
