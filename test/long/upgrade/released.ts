@@ -1,5 +1,5 @@
-// Makes the package of release 0.2 from git's history, once per machine, and runs its agent on test hosts.
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+// Makes the packages of earlier releases from git's history, once per machine, and runs their agents on test hosts.
+import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { REPO } from '../../hosts/agent.ts';
 import type { Bed } from '../../hosts/bed.ts';
@@ -7,42 +7,55 @@ import { must, run } from '../../hosts/run.ts';
 import { type Availability, available } from '../../hosts/setup.ts';
 import { type AgentLaunch, BEDS_DIR } from '../../hosts/state.ts';
 
-const COMMIT = '3940b113';
-const FOLDER = join(BEDS_DIR, '.releases', COMMIT);
-/** the file that `npm pack` makes at that commit */
-export const RELEASED_PACKAGE = join(FOLDER, 'shoal-0.1.0.tgz');
-/** the unpacked program of that file */
-const RELEASED_TREE = join(FOLDER, 'package/dist');
+/** `pack` runs in a checkout of the commit, and writes `file` into `../made`. */
+const RELEASES = {
+  '0.2': { commit: '3940b113', file: 'shoal-0.1.0.tgz', pack: 'npm pack --pack-destination ../made' },
+  '0.3.0': {
+    commit: '8504f90f',
+    file: `shoal-0.3.0-linux-${process.arch}.tgz`,
+    pack: `node_modules/.bin/node cli/install/release.ts ../made --only ${process.arch}`,
+  },
+};
+export type Release = keyof typeof RELEASES;
+
+const CACHE = join(BEDS_DIR, '.releases');
+const folderOf = (name: Release): string => join(CACHE, RELEASES[name].commit);
+/** The path of a release's package. Call `prepareRelease` before you read it. */
+export const packageOf = (name: Release): string => join(folderOf(name), RELEASES[name].file);
+/** the unpacked program of that package */
+export const treeOf = (name: Release): string => join(folderOf(name), 'package/dist');
 /** the command line of that program */
-export const RELEASED_SHOAL = join(RELEASED_TREE, 'cli/shoal');
+export const shoalOf = (name: Release): string => join(treeOf(name), 'cli/shoal');
+
+export const RELEASED_PACKAGE = packageOf('0.2');
+export const RELEASED_SHOAL = shoalOf('0.2');
 
 /** npm compresses as hard as it can, which takes half a minute on an idle core. */
 export const PACK_MS = 900_000;
 
-const MAKE = `set -e
-  mkdir "$2/source" "$2/made"; git -C "$1" archive ${COMMIT} | tar -x -C "$2/source"; cd "$2/source"
-  npm ci --omit=dev --prefer-offline; npm pack --pack-destination ../made
-  cd ../made; tar -xzf *.tgz`;
+/** A build carries its bare commit only if git finds the sources unchanged, so this makes a clone and not an archive. */
+const scriptOf = (name: Release): string => `set -e
+  [ ! -e "$2" ] || exit 0
+  work="$2-work"; rm -rf "$work"; trap 'rm -rf "$work"' EXIT; mkdir -p "$work/made"
+  git clone --quiet --shared --no-checkout "$1" "$work/source"; cd "$work/source"
+  git checkout --quiet --detach ${RELEASES[name].commit}
+  npm ci --omit=dev --prefer-offline; ${RELEASES[name].pack}
+  cd ../made; tar -xzf ${RELEASES[name].file}; mv "$work/made" "$2"`;
 
 /** Makes the package unless it is cached. Without real hosts or the history, it says why. Throws if npm fails. */
-export async function prepareRelease(): Promise<Availability> {
-  const hosts = available();
-  if (!hosts.ok || existsSync(FOLDER)) return hosts;
-  const found = await run(['git', '-C', REPO, 'cat-file', '-e', `${COMMIT}^{commit}`]).catch(() => null);
+export async function prepareRelease(name: Release = '0.2'): Promise<Availability> {
+  const [hosts, folder, { commit }] = [available(), folderOf(name), RELEASES[name]];
+  if (!hosts.ok || existsSync(folder)) return hosts;
+  const found = await run(['git', '-C', REPO, 'cat-file', '-e', `${commit}^{commit}`]).catch(() => null);
   if (found?.code !== 0)
     return {
       ok: false,
-      why: `commit ${COMMIT} is not in this folder's git history: run git fetch --unshallow`,
+      why: `commit ${commit} is not in this folder's git history: run git fetch --unshallow`,
     };
-  mkdirSync(join(FOLDER, '..'), { recursive: true });
-  const work = mkdtempSync(`${FOLDER}-`);
-  try {
-    await must(['sh', '-c', MAKE, 'sh', REPO, work], { env: npmEnv(), timeoutMs: PACK_MS });
-    // Another test file may have made it meanwhile.
-    if (!existsSync(FOLDER)) renameSync(join(work, 'made'), FOLDER);
-  } finally {
-    rmSync(work, { recursive: true, force: true });
-  }
+  mkdirSync(CACHE, { recursive: true });
+  // A second test file waits for the lock, and then finds the folder.
+  const make = ['flock', `${folder}.lock`, 'sh', '-c', scriptOf(name), 'sh', REPO, folder];
+  await must(make, { env: npmEnv(), timeoutMs: PACK_MS });
   return hosts;
 }
 
@@ -62,4 +75,4 @@ export const startReleasedAgent = (
   bed: Bed,
   index: number,
   launch: Partial<AgentLaunch> = {},
-): Promise<void> => bed.startAgent(index, { ...launch, tree: RELEASED_TREE });
+): Promise<void> => bed.startAgent(index, { ...launch, tree: treeOf('0.2') });
