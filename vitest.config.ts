@@ -5,6 +5,7 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { SLOW_TOPICS, VM } from './test/topics.ts';
 
 const CORES = availableParallelism();
 /** Limits that end a test that hangs. Each is many times what a test takes, so that a busy machine fails none. */
@@ -19,7 +20,15 @@ const SLOW = /\/test\/(hosts\/|console\/|sim\/(seeds|rest|bank)\.|cli\/(demo|end
 class SlowestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const isSlow = ({ moduleId }: TestSpecification): number => Number(SLOW.test(moduleId));
-    return (await super.sort(files)).toSorted((a, b) => isSlow(b) - isSlow(a));
+    return (await super.sort(files)).toSorted((a, b) => this.#longMs(b) - this.#longMs(a) || isSlow(b) - isSlow(a));
+  }
+
+  /** The time that a long file took at its last run, or else a guess by its topic. Other files have 0. */
+  #longMs(file: TestSpecification): number {
+    const topic = /\/test\/long\/([^/]+)\//.exec(file.moduleId)?.[1];
+    if (topic === undefined) return 0;
+    const guess = SLOW_TOPICS.includes(topic) ? 120_000 : 60_000;
+    return this.ctx.cache.getTestSpecificationResult(file)?.duration || guess;
   }
 }
 
@@ -42,6 +51,9 @@ const MOCKING = ['test/laws/determinism.test.ts'];
 const waiting = { maxWorkers: CORES + 1, sequence: { groupOrder: 1 } };
 /** Each long test may raise several hosts, so two files at a time are enough for any machine. */
 const long = { maxWorkers: 2, testTimeout: 1_800_000, hookTimeout: 1_800_000, sequence: { groupOrder: 2 } };
+/** Emulated machines need all cores. */
+const alone = { ...long, maxWorkers: 1, sequence: { groupOrder: 3 } };
+const VM_FILES = [`test/long/${VM}/**/*.test.ts`];
 
 export default defineConfig({
   test: {
@@ -58,7 +70,8 @@ export default defineConfig({
       project('engine', ['test/engine/**/*.test.ts'], waiting),
       project('hosts', ['test/hosts/**/*.test.ts'], { ...waiting, testTimeout: 900_000, hookTimeout: 900_000 }),
       project('sim', ['test/sim/**/*.test.ts'], { ...busy, testTimeout: 900_000 }),
-      project('long', ['test/long/*/**/*.test.ts'], long),
+      project('long', ['test/long/*/**/*.test.ts'], { ...long, exclude: VM_FILES }),
+      project('vm', VM_FILES, alone),
     ],
   },
 });

@@ -1,15 +1,30 @@
 /**
  * Runs the tests that the command line chooses (`plan.ts`), in a few runs of vitest. The last lines are the slowest files,
- * all failures with their reasons, a line for each run, and the total: `N passed, N failed`.
+ * all failures with their reasons, a line for each run, the commit with the time, and the total: `N passed, N failed`.
  */
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { ensureChromium } from './console/chromium.ts';
+import { keptFlags, npmSettings, requestOf } from './flags.ts';
+import { isSame, nameOf, type Sources, sourcesOf } from './git.ts';
 import { setUp } from './hosts/setup.ts';
-import { foldersIn, needsHosts, planOf, type Settings } from './plan.ts';
-import { listOf, type Outcome, ofFailures, outcomeOf, slowest, summary, sumOf } from './summary.ts';
+import { type LongPlan, openLongRun, recordsOf } from './long-run.ts';
+import { foldersIn, needsHosts, type Plan, planOf, type Settings } from './plan.ts';
+import { append, filesLeft, runsIn, totalOf } from './record.ts';
+import {
+  durationOf,
+  listOf,
+  type Outcome,
+  ofFailures,
+  outcomeOf,
+  slowest,
+  summary,
+  sumOf,
+  unproved,
+} from './summary.ts';
 
 const ROOT = dirname(import.meta.dirname);
 const started = performance.now();
@@ -31,6 +46,11 @@ function runVitest(args: readonly string[], { env, deadlineMinutes }: Settings):
     stdio: ['ignore', 'inherit', 'inherit'],
     detached: true,
   });
+  // The pipe also closes when this process is killed. Otherwise vitest would go on beside the next run.
+  const guard = spawn('sh', ['-c', 'read -r _; kill -s KILL -- "-$0"', String(child.pid)], {
+    stdio: ['pipe', 'ignore', 'ignore'],
+    detached: true,
+  });
   const end = (signal: NodeJS.Signals): void => {
     if (child.pid !== undefined && child.exitCode === null) process.kill(-child.pid, signal);
   };
@@ -49,10 +69,12 @@ function runVitest(args: readonly string[], { env, deadlineMinutes }: Settings):
   }).finally(() => {
     clearTimeout(timer);
     interrupted.signal.removeEventListener('abort', interrupt);
+    guard.stdin.end();
+    return once(guard, 'exit');
   });
 }
 
-async function runTests(folders: readonly string[], settings: Settings): Promise<Outcome> {
+async function runTests(folders: readonly string[], plan: Plan | LongPlan): Promise<Outcome> {
   const paths = folders.map((name) => `test/${name}/`);
   const run = `vitest run ${paths.join(' ')}`;
   say(`\n> ${run}`);
@@ -60,9 +82,13 @@ async function runTests(folders: readonly string[], settings: Settings): Promise
   const file = join(dir, 'outcome.json');
   try {
     const reporters = ['--reporter=./test/reporter.ts', '--reporter=default'];
-    const env = { ...settings.env, SHOAL_TEST_OUTCOME: file };
-    const code = await runVitest([...reporters, ...paths], { ...settings, env });
-    return outcomeOf(run, file, code);
+    const isLong = 'record' in plan;
+    const env = { ...plan.env, SHOAL_TEST_OUTCOME: file, SHOAL_TEST_RECORD: isLong ? plan.record : '' };
+    const chosen = isLong ? plan.files.filter((one) => paths.some((path) => one.startsWith(path))) : paths;
+    const outcome = outcomeOf(run, file, await runVitest([...reporters, ...chosen], { ...plan, env }));
+    const others = outcome.failures.filter(({ test }) => !test.startsWith('test/'));
+    if (isLong) append(plan.record, { others: interrupted.signal.aborted ? [] : others });
+    return outcome;
   } finally {
     rmSync(dir, { recursive: true, force: true });
   }
@@ -81,12 +107,8 @@ async function prepareBrowser(folders: readonly string[]): Promise<void> {
   if (why !== undefined) say(`left out: tests in a browser, because ${why}`);
 }
 
-async function main(words: readonly string[]): Promise<number> {
-  const plan = planOf(words, foldersIn(import.meta.dirname));
-  if (typeof plan === 'string') {
-    process.stderr.write(`${plan}\n`);
-    return 2;
-  }
+/** Returns the outcome of all runs, and a line for each of them. */
+async function runAll(plan: Plan): Promise<{ total: Outcome; lines: string[] }> {
   await prepareHosts(plan.runs.flat());
   await prepareBrowser(plan.runs.flat());
   const width = Math.max(...plan.runs.map((folders) => folders.join(' ').length));
@@ -102,10 +124,45 @@ async function main(words: readonly string[]): Promise<number> {
     const seconds = ((performance.now() - since) / 1000).toFixed(1);
     lines.push(`${label.padEnd(width)} ${seconds.padStart(6)} s  ${summary(outcome)}`);
   }
-  const total = sumOf(outcomes);
-  say(`\n${slowest(total.files)}`);
-  say(`\n${listOf(total.failures)}\n\n${lines.join('\n')}\n\n${summary(total)}`);
+  return { total: sumOf(outcomes), lines };
+}
+
+/** Prints the last lines, and returns the exit code. */
+function conclude(total: Outcome, lines: readonly string[], sources: Sources, ms: number): number {
+  const skipped = unproved(total.files);
+  if (skipped !== '' && process.env['SHOAL_TEST_SKIPS'] === 'fail')
+    total.failures.push({ test: 'SHOAL_TEST_SKIPS=fail', reason: 'all tests of a file were skipped' });
+  const note = isSame(sources, sourcesOf(ROOT)) ? '' : ', but the sources have changed meanwhile';
+  const last = `${durationOf(ms)} on ${nameOf(sources)}${note}\n${summary(total)}`;
+  const parts = [slowest(total.files), skipped, listOf(total.failures), lines.join('\n'), last];
+  say(`\n${parts.filter(Boolean).join('\n\n')}`);
   return total.failures.length === 0 ? 0 : 1;
+}
+
+function refuse(line: string): number {
+  process.stderr.write(`${line}\n`);
+  return 2;
+}
+
+async function main(args: readonly string[]): Promise<number> {
+  const request = requestOf([...args, ...keptFlags(process.env, npmSettings)]);
+  if (typeof request === 'string') return refuse(request);
+  const isLong = request.words[0] === 'long';
+  const plan = isLong
+    ? openLongRun(ROOT, request, say)
+    : planOf(request.words, foldersIn(import.meta.dirname));
+  if (typeof plan === 'string') return refuse(plan);
+  if (plan === null) return 0;
+  const sources = sourcesOf(ROOT);
+  const { total, lines } = await runAll(plan);
+  const run = 'record' in plan ? runsIn(recordsOf(ROOT)).find(({ path }) => path === plan.record) : undefined;
+  if (run === undefined) return conclude(total, lines, sources, performance.now() - started);
+  const left = filesLeft(run).length;
+  if (left > 0)
+    lines.push(
+      `'npm test long --continue' runs the files that have not passed: ${left} of ${run.files.length}`,
+    );
+  return conclude(totalOf(run), lines, run.sources, run.ms);
 }
 
 process.exitCode = await main(process.argv.slice(2));

@@ -1,5 +1,6 @@
 /** Turns the words after `npm test` into runs of vitest. */
 import { globSync } from 'node:fs';
+import { VM } from './topics.ts';
 
 export interface Settings {
   env: NodeJS.ProcessEnv;
@@ -37,10 +38,13 @@ export function foldersIn(dir: string): string[] {
   return [...new Set(files.map((file) => file.split('/', isLong(file) ? 2 : 1).join('/')))].sort();
 }
 
+export const topicsIn = (folders: readonly string[]): string[] =>
+  folders.filter(isLong).map((folder) => folder.slice(LONG.length));
+
 /** Returns the plan, or one line that says which word is wrong. */
 export function planOf(words: readonly string[], folders: readonly string[]): Plan | string {
   const [first, ...topics] = words;
-  if (first === 'long') return longPlan(topics, folders.filter(isLong));
+  if (first === 'long') return longPlan(topics, topicsIn(folders));
   if (words.includes('long')) return "npm test: 'long' must come first: npm test long [TOPIC...]";
   const usual = folders.filter((name) => !isLong(name));
   const unknown = words.find((word) => word !== 'quick' && !usual.includes(word));
@@ -54,13 +58,18 @@ export function planOf(words: readonly string[], folders: readonly string[]): Pl
   return { runs, env: words.includes('quick') ? FEWER_INPUTS : {}, deadlineMinutes: 60 };
 }
 
-/** All topics share one run, so that a topic with one file does not leave a core idle. */
-function longPlan(topics: readonly string[], folders: readonly string[]): Plan | string {
-  const known = folders.map((folder) => folder.slice(LONG.length));
+/**
+ * The topics share one run, so that a topic with one file does not leave a core idle. Virtual machines come after it,
+ * since emulation needs all cores.
+ */
+function longPlan(topics: readonly string[], known: readonly string[]): Plan | string {
   const unknown = topics.find((topic) => !known.includes(topic));
   if (unknown !== undefined)
     return `npm test long: there is no topic '${unknown}'; choose among ${known.join(', ')}`;
   const chosen = known.filter((topic) => topics.length === 0 || topics.includes(topic));
   if (chosen.length === 0) return 'npm test long: there are no tests in test/long';
-  return { runs: [chosen.map((topic) => LONG + topic)], env: {}, deadlineMinutes: 180 };
+  const runs = [chosen.filter((topic) => topic !== VM), chosen.filter((topic) => topic === VM)]
+    .filter((run) => run.length > 0)
+    .map((run) => run.map((topic) => LONG + topic));
+  return { runs, env: {}, deadlineMinutes: chosen.includes(VM) ? 270 : 180 };
 }

@@ -1,9 +1,15 @@
-/** Writes down for `npm test` how a run of vitest ended, to the file that SHOAL_TEST_OUTCOME names. */
+/**
+ * Writes down for `npm test` how a run of vitest ended, to the file that SHOAL_TEST_OUTCOME names. The result of each
+ * file also goes into the record that SHOAL_TEST_RECORD names.
+ */
 import { writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
-import type { Reporter, SerializedError, TestModule, TestSpecification } from 'vitest/node';
-import type { Failure, FileTime, Outcome } from './summary.ts';
+import type { Reporter, SerializedError, TestModule, TestSpecification, Vitest } from 'vitest/node';
+import { append } from './record.ts';
+import { type Failure, type Outcome, ofFailures, sumOf } from './summary.ts';
+
+const OUTSIDE = 'outside of any test';
 
 /** The line of the test, what was said, and what differs without what is equal. */
 function reasonOf({ name, message, diff, stack = '' }: SerializedError): string {
@@ -29,26 +35,52 @@ function failuresIn(module: TestModule): Failure[] {
   return failures;
 }
 
-function timeOf(module: TestModule): FileTime {
-  const { collectDuration, duration } = module.diagnostic();
-  return { file: relative(process.cwd(), module.moduleId), ms: collectDuration + duration };
-}
+/** True if a file has caused an error that no test has caught. */
+const isOf = (module: TestModule, error: SerializedError): boolean =>
+  error['VITEST_TEST_PATH'] === module.moduleId;
 
-function write(modules: readonly TestModule[], others: readonly Failure[]): void {
+function outcomeOf(module: TestModule, unhandled: readonly SerializedError[]): Outcome {
+  const file = relative(process.cwd(), module.moduleId);
   const count = (state: 'passed' | 'skipped' | 'pending'): number =>
-    modules.reduce((sum, module) => sum + [...module.children.allTests(state)].length, 0);
-  const outcome: Outcome = {
+    [...module.children.allTests(state)].length;
+  const late = unhandled.filter((error) => isOf(module, error));
+  const failures = [
+    ...failuresIn(module),
+    ...late.map((error) => ({ test: `${file} > ${OUTSIDE}`, reason: reasonOf(error) })),
+  ];
+  const { collectDuration, duration } = module.diagnostic();
+  const isSkipped = count('passed') + failures.length === 0;
+  return {
     passed: count('passed'),
     skipped: count('skipped') + count('pending'),
-    failures: [...modules.flatMap(failuresIn), ...others],
-    files: modules.map(timeOf),
+    failures,
+    files: [{ file, ms: collectDuration + duration, ...(isSkipped && { isSkipped }) }],
   };
+}
+
+function record(module: TestModule, unhandled: readonly SerializedError[]): void {
+  const path = process.env['SHOAL_TEST_RECORD'];
+  if (path)
+    append(path, { file: relative(process.cwd(), module.moduleId), outcome: outcomeOf(module, unhandled) });
+}
+
+function write(
+  modules: readonly TestModule[],
+  unhandled: readonly SerializedError[],
+  others: readonly Failure[],
+): void {
+  const outcome = sumOf([...modules.map((module) => outcomeOf(module, unhandled)), ofFailures(...others)]);
   writeFileSync(process.env['SHOAL_TEST_OUTCOME'] ?? '/dev/stdout', JSON.stringify(outcome));
 }
 
 export default class OutcomeReporter implements Reporter {
   readonly #left = new Set<string>();
   readonly #ended: TestModule[] = [];
+  #vitest: Vitest | undefined;
+
+  onInit(vitest: Vitest): void {
+    this.#vitest = vitest;
+  }
 
   onTestRunStart(files: readonly TestSpecification[]): void {
     for (const { moduleId } of files) this.#left.add(moduleId);
@@ -56,18 +88,23 @@ export default class OutcomeReporter implements Reporter {
 
   /** A run that is killed has told what it had found by then. */
   onTestModuleEnd(module: TestModule): void {
+    const unhandled = (this.#vitest?.state.getUnhandledErrors() ?? []) as SerializedError[];
     this.#ended.push(module);
     this.#left.delete(module.moduleId);
-    write(
-      this.#ended,
-      [...this.#left].map((id) => ({ test: relative(process.cwd(), id), reason: 'did not end' })),
-    );
+    record(module, unhandled);
+    const left = [...this.#left].map((id) => ({ test: relative(process.cwd(), id), reason: 'did not end' }));
+    write(this.#ended, unhandled, left);
   }
 
   onTestRunEnd(modules: readonly TestModule[], unhandled: readonly SerializedError[]): void {
+    // An error may have come after the end of its file.
+    for (const module of modules)
+      if (unhandled.some((error) => isOf(module, error))) record(module, unhandled);
+    const others = unhandled.filter((error) => !modules.some((module) => isOf(module, error)));
     write(
       modules,
-      unhandled.map((error) => ({ test: 'outside of any test', reason: reasonOf(error) })),
+      unhandled,
+      others.map((error) => ({ test: OUTSIDE, reason: reasonOf(error) })),
     );
   }
 }

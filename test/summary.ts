@@ -11,6 +11,8 @@ export interface FileTime {
   file: string;
   /** The time of loading, hooks and tests. */
   ms: number;
+  /** Set if all its tests were skipped, so that the file has proved nothing. */
+  isSkipped?: true;
 }
 
 export interface Outcome {
@@ -59,6 +61,19 @@ export function slowest(files: readonly FileTime[]): string {
   const shown = files.toSorted((a, b) => b.ms - a.ms).slice(0, SLOWEST_FILES);
   const lines = shown.map(({ file, ms }) => `${(ms / 1000).toFixed(1).padStart(8)} s  ${file}`);
   return ['slowest files:', ...lines].join('\n');
+}
+
+/** Names the files whose tests were all skipped. */
+export function unproved(files: readonly FileTime[]): string {
+  const lines = files.filter(({ isSkipped }) => isSkipped).map(({ file }) => `    ${file}`);
+  return lines.length === 0
+    ? ''
+    : ['NOT PROVED, since all their tests were skipped:', ...lines.sort()].join('\n');
+}
+
+export function durationOf(ms: number): string {
+  const seconds = Math.round(ms / 1000);
+  return `${Math.floor(seconds / 60)} min ${seconds % 60} s`;
 }
 
 function told({ test, reason }: Failure): string {

@@ -1,6 +1,7 @@
 /** The words after `npm test` choose the folders that run. */
 import { dirname } from 'node:path';
 import { expect, it } from 'vitest';
+import { keptFlags, npmSettings, requestOf } from '../flags.ts';
 import { foldersIn, planOf } from '../plan.ts';
 
 const FOLDERS = ['docs', 'hosts', 'long/network', 'long/volumes', 'new', 'unit'];
@@ -21,6 +22,47 @@ it.each([
   ['quick long', "npm test: 'long' must come first: npm test long [TOPIC...]"],
 ])('npm test %s is refused in one line', (line, said) => {
   expect(planOf(line.split(' '), FOLDERS)).toBe(said);
+});
+
+it('runs virtual machines alone and last, with more time', () => {
+  const folders = [...FOLDERS, 'long/vm'];
+  const runs = [['long/network', 'long/volumes'], ['long/vm']];
+  expect(planOf(['long'], folders)).toMatchObject({ runs, deadlineMinutes: 270 });
+  expect(planOf(['long', 'vm'], folders)).toMatchObject({ runs: [['long/vm']] });
+});
+
+it.each([
+  ['long data', { words: ['long', 'data'], continues: false, isDryRun: false }],
+  ['long --continue', { words: ['long'], continues: true }],
+  ['long --changed', { words: ['long'], changed: null }],
+  ['long --changed HEAD~2', { words: ['long'], changed: 'HEAD~2' }],
+  ['long HEAD~2 --changed', { words: ['long'], changed: 'HEAD~2' }],
+  ['long --changed=v1 --dry-run', { words: ['long'], changed: 'v1', isDryRun: true }],
+])('reads the flags of npm test %s', (line, request) => {
+  expect(requestOf(line.split(' '))).toMatchObject(request);
+});
+
+it.each([
+  ['long --cont', 'there is no flag --cont;'],
+  ['--changed', "--changed goes with 'long'"],
+  ['long --changed --continue', 'takes one commit and nothing else'],
+  ['long data --changed=v1', 'takes one commit and nothing else'],
+])('refuses the flags of npm test %s', (line, said) => {
+  expect(requestOf(line.split(' '))).toContain(said);
+});
+
+it.each([
+  [{ npm_config_changed: 'true' }, ['--changed']],
+  [{ npm_config_changed: 'HEAD~1' }, ['--changed=HEAD~1']],
+  [{ npm_config_continue: 'true', npm_config_dry_run: 'true' }, ['--continue', '--dry-run']],
+  [{ npm_config_resume: 'true', npm_config_change: 'v1' }, ['--resume', '--change=v1']],
+  [{ npm_config_yes: 'true', npm_config_color: 'always', npm_config_nodedir: '/usr', CI: 'true' }, []],
+])('restores the flags that npm has kept as %o', (env, flags) => {
+  expect(keptFlags(env, () => ['yes', 'color', 'dry-run'])).toEqual(flags);
+});
+
+it('asks npm for its own settings', () => {
+  expect(npmSettings()).toEqual(expect.arrayContaining(['yes', 'color']));
 });
 
 it('finds the folders that hold tests', () => {

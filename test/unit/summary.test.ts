@@ -4,7 +4,17 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { listOf, type Outcome, ofFailures, outcomeOf, slowest, summary, sumOf } from '../summary.ts';
+import { begin, filesLeft, pathOf, runsIn } from '../record.ts';
+import {
+  listOf,
+  type Outcome,
+  ofFailures,
+  outcomeOf,
+  slowest,
+  summary,
+  sumOf,
+  unproved,
+} from '../summary.ts';
 
 const ROOT = dirname(dirname(import.meta.dirname));
 const dir = mkdtempSync(join(tmpdir(), 'shoal-summary-'));
@@ -80,6 +90,8 @@ describe('a run of vitest', () => {
         beforeAll(() => { throw new Error('not ready'); });
         it('never runs', () => {});
       });`,
+    'good.test.ts': `it('passes', () => {}); it.skip('is skipped', () => {});`,
+    'skipped.test.ts': `it.skip('is skipped', () => {});`,
     'broken.test.ts': `import './missing.ts';`,
     'late.test.ts': `it('leaves something behind', () => void Promise.reject(new Error('nobody waits')));`,
   };
@@ -89,20 +101,31 @@ describe('a run of vitest', () => {
     for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, name), text);
     const file = join(dir, 'real.json');
     const reporter = join(ROOT, 'test/reporter.ts');
+    begin(dir, { topics: [], files: Object.keys(files), sources: { commit: '', changes: '' } });
     const { status } = spawnSync(
       join(ROOT, 'node_modules/.bin/vitest'),
       ['run', '--root', dir, '--globals', `--reporter=${reporter}`],
-      { env: { ...process.env, SHOAL_TEST_OUTCOME: file } },
+      { cwd: dir, env: { ...process.env, SHOAL_TEST_OUTCOME: file, SHOAL_TEST_RECORD: pathOf(dir, []) } },
     );
     outcome = outcomeOf('run', file, status ?? 1);
   }, 120_000);
 
   it('has all its tests counted', () => {
-    expect(outcome).toMatchObject({ passed: 2, skipped: 2 });
+    expect(outcome).toMatchObject({ passed: 3, skipped: 4 });
+  });
+
+  it('names the files whose tests were all skipped', () => {
+    expect(unproved(outcome.files).split('\n').slice(1)).toEqual(['    skipped.test.ts']);
+  });
+
+  it('records as passed only a file with a passed test and no error', () => {
+    expect(runsIn(dir).flatMap(filesLeft)).toEqual(
+      Object.keys(files).filter((name) => name !== 'good.test.ts'),
+    );
   });
 
   it('has a time for each file', () => {
-    expect(outcome.files).toHaveLength(3);
+    expect(outcome.files).toHaveLength(5);
     expect(outcome.files.find(({ file }) => file.endsWith('tests.test.ts'))?.ms).toBeGreaterThan(0);
   });
 

@@ -1,0 +1,96 @@
+/**
+ * The sources of each topic of test/long, for `npm test long --changed`. A path that ends with `/` is a folder.
+ *
+ * A source that no row names picks all topics, so the parts that every test uses are in no row. A source that one row
+ * names must be in the row of each topic that depends on it. Helpers and pages of the manual need no row, if a test
+ * imports them or names their path.
+ */
+const VOLUMES = [
+  'agent/bulk/',
+  'agent/copy/',
+  'agent/mirror/',
+  'agent/moves/',
+  'agent/volume-data/',
+  'cli/backup/',
+  'cli/copy/',
+];
+const BACKUPS = ['agent/backups/', 'agent/recover/', 'cli/recover/', 'protocol/backups/'];
+const STANDBYS = ['agent/standby/', 'protocol/standby/'];
+const DOMAINS = ['agent/domains/', 'cli/domains/', 'protocol/domains/'];
+const IMAGES = ['agent/images/', 'cli/build/', 'protocol/images/'];
+const NETWORK = ['agent/network/', 'protocol/network/'];
+const INSTALL = ['cli/bundle/', 'cli/install/', 'cli/provision/', 'cli/ssh/'];
+
+export const TOPICS: Readonly<Record<string, readonly string[]>> = {
+  apps: ['examples/', ...VOLUMES, ...DOMAINS, ...IMAGES, ...NETWORK],
+  console: [
+    'cli/console/',
+    'cli/demo/',
+    'cli/ssh/',
+    'agent/history/',
+    'protocol/whatif/',
+    'protocol/autoupdate/',
+    ...VOLUMES,
+    ...STANDBYS,
+  ],
+  data: [
+    'examples/',
+    'agent/clone/',
+    'protocol/clone/',
+    ...VOLUMES,
+    ...BACKUPS,
+    ...STANDBYS,
+    ...DOMAINS,
+    ...IMAGES,
+    ...NETWORK,
+  ],
+  deploy: ['examples/', ...IMAGES, ...NETWORK],
+  'docker-api': ['agent/docker-api/', ...IMAGES, ...NETWORK, ...INSTALL],
+  domains: [...DOMAINS, ...NETWORK],
+  duties: ['agent/docker-api/', 'agent/notify/', 'protocol/autoupdate/', ...IMAGES],
+  engine: [],
+  failures: [...IMAGES, ...NETWORK],
+  hostile: ['agent/docker-api/'],
+  images: ['agent/bulk/', 'agent/docker-api/', ...IMAGES],
+  machines: [...VOLUMES],
+  network: [...NETWORK, ...INSTALL],
+  'test-hosts': [],
+  trust: ['examples/', 'agent/docker-api/', ...VOLUMES, ...DOMAINS, ...NETWORK, ...INSTALL],
+  upgrade: [
+    'examples/',
+    'docs/install.md',
+    'agent/docker-api/',
+    'cli/console/',
+    ...VOLUMES,
+    ...DOMAINS,
+    ...NETWORK,
+    ...INSTALL,
+  ],
+  vm: [
+    'README.md',
+    'package.json',
+    'package-lock.json',
+    'agent/startup/',
+    'agent/system/',
+    ...NETWORK,
+    ...INSTALL,
+  ],
+  volumes: [
+    'agent/docker-api/',
+    'examples/',
+    'agent/compose/',
+    ...VOLUMES,
+    ...BACKUPS,
+    ...STANDBYS,
+    ...DOMAINS,
+  ],
+};
+
+/** The topic that runs alone, after the others. Only its row and its imports pick it, and its row spares no other topic. */
+export const VM = 'vm';
+
+/** No long test depends on these. */
+export const UNTESTED = ['.ci/', '.github/', '.gitignore', 'LICENSE', 'biome.json', 'docs/'];
+
+/** The files of these topics start first, until vitest knows the time of each file. */
+export const SLOW_TOPICS = ['data', 'network', 'upgrade'];

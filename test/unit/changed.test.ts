@@ -1,0 +1,61 @@
+/** `npm test long --changed` picks the topics that a change touches. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { topicsOf, usedBy } from '../changed.ts';
+import { foldersIn, topicsIn } from '../plan.ts';
+import { SLOW_TOPICS, TOPICS, UNTESTED, VM } from '../topics.ts';
+
+const ROOT = join(import.meta.dirname, '../..');
+const known = topicsIn(foldersIn(join(ROOT, 'test')));
+const uses = new Map([...known, VM].map((topic) => [topic, usedBy(ROOT, topic)]));
+const picked = (...files: string[]): string[] => [...topicsOf(files, uses).keys()];
+const allButVm = known.filter((topic) => topic !== VM);
+
+it('has a row for each topic, and only paths that exist', () => {
+  expect(Object.keys(TOPICS).sort()).toEqual([...uses.keys()].sort());
+  expect(known).toEqual(expect.arrayContaining(SLOW_TOPICS));
+  const paths = [...Object.values(TOPICS).flat(), ...UNTESTED];
+  expect(paths.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
+});
+
+it.each([
+  ['agent/notify/new.ts', ['duties']],
+  ['test/long/machines/machines.test.ts', ['machines']],
+  ['test/long/machines/new.sh', ['machines']],
+  ['docs/guides/docker-cli-and-traefik.md', ['docker-api']],
+  ['README.md', [VM]],
+])('%s picks %s', (file, topics) => {
+  expect(picked(file)).toEqual(topics);
+});
+
+it('picks no topic for docs, other tests and the runner', () => {
+  const docs = ['docs/how-it-works.md', 'docs/images/new.png', 'agent/network/README.md'];
+  expect(picked(...docs, 'test/hosts/daily.test.ts', 'test/style/rule.ts', 'test/all.ts')).toEqual([]);
+});
+
+it.each(['agent/new/part.ts', 'protocol/state.ts', 'vitest.config.ts'])(
+  '%s, which no row names, picks all topics but vm',
+  (file) => {
+    expect(picked(file).filter((topic) => topic !== VM)).toEqual(allButVm);
+    expect(picked('agent/new/part.ts')).not.toContain(VM);
+  },
+);
+
+it('picks all topics for a source that only the row of vm names', () => {
+  expect(picked('package.json').sort()).toEqual([...uses.keys()].sort());
+});
+
+it.each([
+  ['test/long/upgrade/released.ts', 'trust'],
+  ['test/hosts/cgroups.ts', 'machines'],
+  ['test/hosts/apps/python/setup.sh', 'apps'],
+])('the helper %s picks its users, such as %s, and not all topics', (file, topic) => {
+  expect(picked(file)).toContain(topic);
+  expect(picked(file)).not.toContain('hostile');
+});
+
+it('gives one reason for each topic, and counts the other files', () => {
+  const reasons = topicsOf(['agent/notify/a.ts', 'agent/notify/b.ts'], uses);
+  expect([...reasons.values()]).toEqual(['agent/notify/a.ts is among its sources (and 1 more)']);
+});
