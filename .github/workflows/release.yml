@@ -1,4 +1,4 @@
-# A tag such as v0.3.0 makes the packages, and a draft release with them.
+# A tag such as v0.3.0 makes the packages. If the long topics and seeds 1 to 500 pass, it makes a draft release with them.
 name: release
 
 on:
@@ -9,6 +9,11 @@ permissions:
   contents: read
 
 jobs:
+  long:
+    uses: ./.github/workflows/long.yml
+    with:
+      first-seed: '1'
+
   package:
     # Each package is made on its own processor, so that it can be started there.
     strategy:
@@ -43,7 +48,7 @@ jobs:
           if-no-files-found: error
 
   draft:
-    needs: package
+    needs: [long, package]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
