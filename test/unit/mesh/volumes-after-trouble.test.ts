@@ -1,9 +1,20 @@
-/** A task finds its data after a partition, a move, or a failed update (rules D23, D8). */
+/** A task finds its data after a partition, a move, a leave, or a failed update (rules D23, D8). */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { hostState } from '../../../protocol/membership/view.ts';
 import { halt, running } from '../../../sim/engine/engine.ts';
-import type { Host } from '../../../sim/machine/host.ts';
-import { commandOk, deploy, heal, type Mesh, runFor, serviceSpec, split } from '../../../sim/mesh/mesh.ts';
+import { cutPower, type Host } from '../../../sim/machine/host.ts';
+import {
+  commandOk,
+  deploy,
+  heal,
+  type Mesh,
+  runFor,
+  runUntilTrue,
+  serviceSpec,
+  split,
+  stateOf,
+} from '../../../sim/mesh/mesh.ts';
 import { BROKEN, imageModel } from '../../../sim/workload/images.ts';
 import { atRest, hostOf, readyMesh } from './scenario.ts';
 
@@ -40,6 +51,33 @@ it('a deploy on a host that is cut off does not undo a move on the other side', 
   heal(mesh);
   atRest(mesh, 60_000);
   expect(namesOf(runners(mesh))).toEqual([to.name]);
+});
+
+/** Lets the home of a new volume leave while its task starts, which takes a second there. */
+function leaveWhileStarting(): { mesh: Mesh; home: Host; other: Host } {
+  const mesh = readyMesh(2, { image: () => ({ startMs: 1_000 }) });
+  deploy(mesh, hostOf(mesh, 1), db());
+  const isStarting = ({ engine }: Host): boolean => engine.busy.size > 0;
+  runUntilTrue(mesh, 5_000, () => mesh.hosts.some(isStarting));
+  const home = mesh.hosts.find(isStarting)!;
+  const other = mesh.hosts.find((host) => host !== home)!;
+  other.engine.images.add('web:1');
+  commandOk(mesh, home, { command: 'leave', force: true });
+  return { mesh, home, other };
+}
+
+it('a volume that its home creates while it leaves is not created a second time', () => {
+  const { mesh, home } = leaveWhileStarting();
+  runFor(mesh, 20_000);
+  expect(namesOf(mesh.hosts.filter(({ engine }) => engine.volumes.has('data')))).toEqual([home.name]);
+});
+
+it('another host creates the volume if its home has left without it', () => {
+  const { mesh, home, other } = leaveWhileStarting();
+  runUntilTrue(mesh, 200, () => hostState(stateOf(other), home.id) === 'left');
+  cutPower(home);
+  runFor(mesh, 20_000);
+  expect(namesOf(runners(mesh))).toEqual([other.name]);
 });
 
 it('a task that has rolled back after a failed update follows its volume to another host', () => {
