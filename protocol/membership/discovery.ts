@@ -35,8 +35,8 @@ export const ANNOUNCE_MS = 10 * 60_000;
 /** Time that a host has after its start to connect to hosts that have not moved. */
 const FIRST_MS = 2_000;
 /**
- * While no host is missing, a host that has heard this many announcements skips its own. Otherwise every host
- * would hear every other host.
+ * While no host is missing, a host that has heard this many hosts skips its own announcement. Otherwise every
+ * host would hear every other host.
  */
 const ENOUGH_HEARD = 16;
 const DIAL = { perSecond: 1 / 3, atOnce: 1 };
@@ -52,9 +52,9 @@ export function seekMissing(state: State): void {
   const pauseMs =
     since === null ? ANNOUNCE_MS : feelerEveryMs(state.now - since) * Math.max(1, liveHosts(state).length);
   if (state.now - discovery.announcedAt < pauseMs) return;
-  const isNeedless = since === null && discovery.heardSinceTurn >= ENOUGH_HEARD;
+  const isNeedless = since === null && discovery.heardSinceTurn.size >= ENOUGH_HEARD;
   discovery.announcedAt = state.now;
-  discovery.heardSinceTurn = 0;
+  discovery.heardSinceTurn.clear();
   if (isNeedless) return;
   emit(state, { kind: 'seek', announcement: announce(state), linked: linkedAddresses(state) });
   warnOnce(state);
@@ -111,7 +111,7 @@ export function hearAnnouncement(state: State, announcement: Uint8Array, address
   const found = readAnnouncement(state, announcement);
   if (!found || found.host === state.self || isRemovedHost(state.table, found.host)) return;
   state.membership.discovery.heardAny = true;
-  state.membership.discovery.heardSinceTurn += 1;
+  state.membership.discovery.heardSinceTurn.add(found.host);
   const { host, port } = found;
   // A connection to a missing host is left over from its old address. A known host that has left but still announces
   // itself has lost its own record of leaving.

@@ -139,8 +139,8 @@ interface DiscoveryState {
   announcedAt: Millis;
   /** true if another member was heard by multicast: the hosts would find each other after a move */
   heardAny: boolean;
-  /** announcements heard since this host's last turn to announce itself */
-  heardSinceTurn: number;
+  /** hosts that have announced themselves since this host's last turn to do so */
+  heardSinceTurn: Set<HostId>;
   isWarned: boolean;
 }
 
@@ -193,7 +193,12 @@ export interface MembershipState {
 
 export const createMembership = (): MembershipState => ({
   twin: createTwin(),
-  discovery: { announcedAt: Number.NEGATIVE_INFINITY, heardAny: false, heardSinceTurn: 0, isWarned: false },
+  discovery: {
+    announcedAt: Number.NEGATIVE_INFINITY,
+    heardAny: false,
+    heardSinceTurn: new Set(),
+    isWarned: false,
+  },
   startedAt: 0,
   incarnation: 0,
   isAway: false,

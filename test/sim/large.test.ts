@@ -17,7 +17,10 @@ describe('a mesh of 36 hosts', () => {
     for (const host of hosts) {
       // Their turns come after each other, as those of hosts that have started at different times.
       const { discovery } = stateOf(host).membership;
-      Object.assign(discovery, { heardSinceTurn: 0, announcedAt: discovery.announcedAt - ANNOUNCE_MS });
+      Object.assign(discovery, {
+        heardSinceTurn: new Set(),
+        announcedAt: discovery.announcedAt - ANNOUNCE_MS,
+      });
       discovery.announcedAt += 30_000 + 1_000 * hosts.indexOf(host);
     }
     runFor(mesh, 45_000);

@@ -1,7 +1,12 @@
 /** Hosts dial missing members that announce themselves by multicast (rule V8). */
 import { beforeEach, expect, it } from 'vitest';
 import type { Effect } from '../../../protocol/effect.ts';
-import { discoveryText, hearAnnouncement, seekMissing } from '../../../protocol/membership/discovery.ts';
+import {
+  ANNOUNCE_MS,
+  discoveryText,
+  hearAnnouncement,
+  seekMissing,
+} from '../../../protocol/membership/discovery.ts';
 import type { State } from '../../../protocol/state.ts';
 import { decode, encode } from '../../../protocol/wire/codec.ts';
 import { cutPower } from '../../../sim/machine/host.ts';
@@ -40,6 +45,14 @@ it('an announcement makes hosts dial a missing member from time to time, but nev
   expect(heardBy(state, said)).toEqual([]);
   runFor(mesh, 5_000);
   expect(heardBy(state, said)).toHaveLength(1);
+});
+
+it('a host keeps its turn however often one other host has announced itself', () => {
+  const state = stateOf(hostOf(mesh, 1));
+  for (let i = 0; i < 100; i++) heardBy(state, said);
+  state.membership.discovery.announcedAt -= ANNOUNCE_MS;
+  seekMissing(state);
+  expect(state.out.effects.map(({ kind }) => kind)).toContain('seek');
 });
 
 it('an announcement of a stranger is ignored', () => {
