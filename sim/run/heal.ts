@@ -49,8 +49,11 @@ export function healCore(mesh: Mesh, rest: string[]): void {
     breakForGood(mesh, host, how === 'frozen' && hasMovedUnheard(core, host) ? 'off' : how);
   }
   endLoneTwins(mesh, core);
-  for (const host of core) if (!host.hasJoined && host !== core[0]) join(mesh, host);
-  for (const host of core) if (host.isOlder && (isStranded(core, host) || mayHoldVoid(mesh))) renew(host);
+  // The first host of the core may itself be one whose join was cut short.
+  const member = core.find(({ hasJoined }) => hasJoined) ?? core[0];
+  for (const host of core) if (!host.hasJoined && host !== member) join(mesh, host);
+  for (const host of core)
+    if (host.isOlder && (isStranded(core, host) || mayHoldVoid(mesh) || holdsVoidLease(mesh))) renew(host);
   forgetLost(mesh, core);
 }
 
@@ -132,6 +135,8 @@ function mendHost(host: Host, staysDown: boolean): void {
 function forgetLost(mesh: Mesh, core: Host[]): void {
   const there = core.filter((host) => !isLeaving(host));
   const away = mesh.hosts.filter((host) => !there.includes(host));
+  // The machine that lost the power may since have left its key to a copy.
+  const machines = [...mesh.hosts, ...mesh.retired.keys()];
   for (const [key, row] of mesh.acknowledged) {
     const isIn = (rows: ReadonlyMap<RowKey, Row>): boolean => {
       const held = rows.get(key);
@@ -141,7 +146,7 @@ function forgetLost(mesh: Mesh, core: Host[]): void {
     if (there.some(({ disk }) => isIn(disk.rows))) continue;
     const isExcused =
       away.some(({ disk }) => isIn(disk.rows) || isRemovedIn(disk.rows, row)) ||
-      mesh.hosts.some(({ disk }) => isIn(disk.lost));
+      machines.some(({ disk }) => isIn(disk.lost));
     if (isExcused) mesh.acknowledged.delete(key);
   }
 }
@@ -153,6 +158,15 @@ const mayHoldVoid = (mesh: Mesh): boolean =>
     .filter(([, row]) => row.kind === 'member' || !endsWithEpoch(row))
     .some(([key, { origin, seq }]) =>
       revokersOf(mesh, origin).some(({ disk }) => disk.rows.get(key)?.seq !== seq),
+    );
+
+/** True if a disk holds the lease of a removed host. An older host knows no leases, and keeps it until it is upgraded. */
+const holdsVoidLease = (mesh: Mesh): boolean =>
+  mesh.hosts
+    .flatMap(({ disk }) => [...disk.rows.values()])
+    .some(
+      ({ kind, origin }) =>
+        kind === 'lease' && mesh.hosts.some((host) => host.id === origin && isRemoved(mesh, host)),
     );
 
 /** Returns the hosts that have revoked this key. A row that they lacked then is void (rule T8). */
