@@ -28,7 +28,7 @@ export interface Hooked extends Pick<Received, 'peer' | 'at'> {
 
 export type Receiver = Awaited<ReturnType<typeof startReceiver>>;
 
-export async function startReceiver(address = '127.0.0.1') {
+export async function startReceiver(address = '127.0.0.1', wantedPort = 0) {
   const got: Received[] = [];
   const server = createServer(async (request, response) => {
     const { method = '', url: path = '', headers, socket } = request;
@@ -37,7 +37,7 @@ export async function startReceiver(address = '127.0.0.1') {
     got.push({ method, path, headers, body, peer, at: performance.now() });
     receiver.answer(response);
   });
-  await once(server.listen(0, address), 'listening');
+  await once(server.listen(wantedPort, address), 'listening');
   const { port } = server.address() as AddressInfo;
   const receiver = {
     url: `http://${address}:${port}`,

@@ -1,17 +1,21 @@
 /**
  * The data that users have stored with each release opens whole: the disk of a host, a backup and an invite.
+ * From 0.3.0 on, the disk also has a standby, an alert target and a revocation. `long/upgrade/repository.test.ts` opens its restic repository.
  * `stored/make.ts` has made them with agents of that release, and noted what their command line answered.
  */
 import { execFileSync } from 'node:child_process';
-import { globSync, readFileSync, rmSync } from 'node:fs';
+import { globSync, readFileSync, readlinkSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { HostInfo, ServiceDetail, TaskInfo } from '../../protocol/contract/api.ts';
+import type { HostInfo, ServiceDetail, TaskInfo, VolumeInfo } from '../../protocol/contract/api.ts';
+import { aboutLossOf, type Receiver, startReceiver } from '../receivers.ts';
 import { createHost, endAll, type Host, on, startAgent, until, volumeFolder } from './hosts.ts';
-import { RELEASES } from './stored/releases.ts';
+import { LEDGER, RECEIVER_PORT, RELEASES } from './stored/releases.ts';
 
 interface Answers {
   invite: string;
+  /** the invite that admitted the removed host, and one that it made */
+  revokedInvites?: string[];
   /** documents of `--json` for each command */
   answers: Record<string, { data: unknown }>;
 }
@@ -62,12 +66,18 @@ afterAll(async () => {
   for (const id of hostIds) rmSync(`/dev/shm/shoal-${id}`, { recursive: true, force: true });
 });
 
-describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet }) => {
+describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet, prints }) => {
   const folder = join(import.meta.dirname, 'stored', release);
-  const { invite, answers }: Answers = JSON.parse(readFileSync(join(folder, 'answers.json'), 'utf8'));
+  const {
+    invite,
+    revokedInvites = [],
+    answers,
+  }: Answers = JSON.parse(readFileSync(join(folder, 'answers.json'), 'utf8'));
   const commandsOf = (word: string): string[] => Object.keys(answers).filter((it) => it.startsWith(word));
   /** The first release has no secrets, configs, volumes or domains. */
   const isRich = 'secret ls' in answers;
+  /** Release 0.3.0 added standbys, alert targets and revocations. */
+  const hasStandby = 'notify ls' in answers;
   const hostNamed = async (name: string, dir = name): Promise<Host> => ({
     ...(await createHost(`${dir}-${release}`)),
     name,
@@ -75,18 +85,22 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet }
 
   let ant: Host;
   /** texts of the files, as they were before today's agent started */
-  let stored: { identity: string; root: string };
+  let stored: { identity: string | null; root: string | null };
+  let receiver: Receiver;
 
   beforeAll(async () => {
     ant = await hostNamed('ant');
     execFileSync('tar', ['-xzf', join(folder, 'data.tar.gz'), '-C', ant.dir]);
-    const textOf = (pattern: string): string =>
-      readFileSync(globSync(join(ant.dir, 'data', pattern))[0] ?? '', 'utf8');
+    const textOf = (pattern: string): string | null =>
+      globSync(join(ant.dir, 'data', pattern)).map((file) => readFileSync(file, 'utf8'))[0] ?? null;
     stored = { identity: textOf('identity.json'), root: textOf('root-*.key') };
+    receiver = await startReceiver(`${subnet}.1`, RECEIVER_PORT);
     // The invite names this address, which no other program has.
     await startAgent(ant, ['--listen', `${subnet}.1:7946`, '--socket', ant.socket]);
     hostIds.push(...((await json(ant, 'hosts')).data as HostInfo[]).map(({ id }) => id));
   });
+
+  afterAll(() => receiver?.close());
 
   /** Compares the kinds of data that release 0.2 added with its answers. */
   async function expectNewerKinds(host: Host): Promise<void> {
@@ -108,7 +122,7 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet }
   }
 
   describe('the disk of a host', () => {
-    it('has the identity of the host and the root key of the mesh', async () => {
+    it('has the identity of the host and the root key, if the mesh has one', async () => {
       const { keys } = JSON.parse((await on(ant, 'backup', '--keys', '-')).out).backup;
       expect(keys).toEqual(stored);
     });
@@ -145,9 +159,9 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet }
     });
 
     it('tells the release of hosts that have not come back', async () => {
-      const old = release === '0.1.0' ? '0.1' : release;
-      expect((await on(ant, 'version')).out).toMatch(
-        new RegExp(`agents differ in version: [\\d.]+ \\(\\S+\\): ant; ${old} \\(prints 0.1.0\\): bee, cat`),
+      const { out } = await on(ant, 'version');
+      expect(/agents differ in version: [\d.]+ \(\S+\): ant; (.*): bee, cat/.exec(out)?.[1], out).toBe(
+        prints,
       );
     });
 
@@ -181,6 +195,70 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet }
     await expect.poll(async () => missingIn(await json(ant, command), answers[command])).toEqual([]);
   });
 
+  describe.runIf(hasStandby)('what release 0.3.0 added', () => {
+    async function startStored(name: string, number: number): Promise<Host> {
+      const host = await hostNamed(name);
+      execFileSync('tar', ['-xzf', join(folder, `${name}.tar.gz`), '-C', host.dir]);
+      await startAgent(host, ['--listen', `${subnet}.${number}:7946`, '--socket', host.socket]);
+      return host;
+    }
+
+    it('an alert target is told of a host that has not come back', async () => {
+      expect((await json(ant, 'notify ls')).data).toMatchObject([
+        { name: 'team', kind: 'webhook', exposedTo: ['eel'] },
+      ]);
+      await until(
+        'it is told',
+        async () => aboutLossOf('bee', receiver.hooked('/hook'), 'firing').length > 0,
+      );
+      expect(aboutLossOf('eel', receiver.hooked('/hook'), 'firing')).toEqual([]);
+    });
+
+    it('a standby is listed, and takes over with its data', async () => {
+      const vault = ({ data }: { data: unknown }) =>
+        (data as VolumeInfo[]).find(({ name }) => name === 'vault_data');
+      const [copy] = vault(await json(ant, 'volume ls'))?.standby?.copies ?? [];
+      expect(copy?.host).toBe('ant');
+      // A further pass may have ended between the answer and the end of the agents.
+      const answered = vault(answers['volume ls']!)?.standby?.copies[0]?.takenAt;
+      expect(Date.parse(copy?.takenAt ?? '')).toBeGreaterThanOrEqual(Date.parse(answered ?? ''));
+      // The alert above has shown that the owner counts as failed.
+      const used = await on(ant, 'volume', 'use', 'vault_data', 'ant');
+      expect(used, used.err).toMatchObject({ code: 0 });
+      await until('its task reads the last row', async () => {
+        const { out } = await on(ant, 'exec', 'vault_db', 'sh', '-c', 'cat $MOUNT_DATA/ledger');
+        return out === `${LEDGER}the last row\n`;
+      });
+      const data = volumeFolder(ant, 'vault_data');
+      expect([readlinkSync(join(data, 'link')), statSync(join(data, 'ledger')).mode & 0o777]).toEqual([
+        'ledger',
+        0o640,
+      ]);
+    });
+
+    it('a revoked host stays out, with its invites and what it has signed since', async () => {
+      // cat was away during the removal, and has taken a later change from eel.
+      const [cat, eel] = await Promise.all([startStored('cat', 3), startStored('eel', 4)]);
+      await until('it has left', async () =>
+        (await on(eel, 'hosts')).err.includes('was removed from the mesh'),
+      );
+      const [admitting = '', own = ''] = revokedInvites;
+      const refusalOf = async (revoked: string): Promise<string> => {
+        let said = '';
+        await until('it has finished leaving', async () => {
+          said = (await on(eel, 'join', revoked)).err;
+          return !said.includes('is joining or leaving');
+        });
+        return said;
+      };
+      expect(await refusalOf(admitting)).toContain('its invite was revoked');
+      expect(await refusalOf(own)).toContain('its invite comes from a host that was removed');
+      expect(settings(await json(ant, 'hosts'))).toEqual(settings(answers['hosts']!));
+      const configsOf = async (host: Host) => (await on(host, 'config', 'ls')).out.match(/\w+-removal/g);
+      for (const host of [cat, ant]) await expect.poll(() => configsOf(host)).toEqual(['before-removal']);
+    });
+  });
+
   it('an invite lets a host in', async () => {
     const dog = await hostNamed('dog');
     await startAgent(dog);
@@ -200,7 +278,8 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet }
       ).data;
       return rows.map(({ name, action, error }) => `${name}: ${error ?? action}`);
     };
-    const lost = isRich ? ['blog_data: impossible'] : [];
+    const volumes = [...(isRich ? ['blog_data'] : []), ...(hasStandby ? ['vault_data'] : [])];
+    const lost = volumes.map((name) => `${name}: impossible`);
     expect((await restore()).filter((row) => !/: (create|update)$/.test(row))).toEqual(lost);
     expect((await restore()).filter((row) => !row.endsWith(': same'))).toEqual(lost);
     hostIds.push(...((await json(fresh, 'hosts')).data as HostInfo[]).map(({ id }) => id));
@@ -210,5 +289,8 @@ describe.each(RELEASES)('the data of commit $commit', ({ name: release, subnet }
     if (!isRich) return;
     expect(await on(fresh, 'volume', 'forget', 'blog_data')).toMatchObject({ code: 0 });
     await expectNewerKinds(fresh);
+    if (!hasStandby) return;
+    expect(await on(fresh, 'notify', 'test', 'team')).toMatchObject({ code: 0 });
+    expect(receiver.hooked('/hook').filter(({ state }) => state === 'test')).toHaveLength(1);
   });
 });

@@ -1,13 +1,15 @@
 /**
  * Makes the test data of a release again: what a host keeps on its disk, a backup, an invite, and the answers of that
  * release. Check its commit out, run `npm ci` there, and give its folder: `node test/cli/stored/make.ts 0.2 FOLDER`.
- * For 0.2 it also needs the commands docker and openssl.
+ * From 0.2 on it also needs the commands docker and openssl. `test/long/upgrade/make-repository.ts` makes the restic repository.
  */
-import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { type ChildProcess, execFileSync } from 'node:child_process';
+import { appendFileSync, cpSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import type { VolumeInfo } from '../../../protocol/contract/api.ts';
+import { aboutLossOf, startReceiver } from '../../receivers.ts';
 import { createHost, endAgent, endAll, type Host, startAgent, until, volumeFolder } from '../hosts.ts';
-import { RELEASES } from './releases.ts';
+import { LEDGER, RECEIVER_PORT, RELEASES } from './releases.ts';
 
 const release = RELEASES.find(({ name }) => name === process.argv[2]);
 if (!release) throw new Error(`name a release: ${RELEASES.map(({ name }) => name).join(' or ')}`);
@@ -19,6 +21,13 @@ const SERVICES = ['web', 'everywhere', 'changed', 'job'];
 
 const shoal = (host: Host, ...args: string[]): string =>
   execFileSync(launcher, ['--socket', host.socket, ...args], { encoding: 'utf8' });
+
+/** The store then holds no address or port that anything else may have. */
+const start = (host: Host, number: number): Promise<ChildProcess> =>
+  startAgent(host, ['--listen', `${release.subnet}.${number}:7946`, '--socket', host.socket], PLAIN);
+
+const saveDisk = (host: Host, file: string): unknown =>
+  execFileSync('tar', ['-czf', join(target, file), '-C', host.dir, 'data']);
 
 /** Stores the kinds of data that 0.2 added, and returns the commands that show them. */
 function storeNewerKinds(ant: Host, bee: Host): string[] {
@@ -54,15 +63,60 @@ function storeNewerKinds(ant: Host, bee: Host): string[] {
   return [...inspections, ...lists, 'history blog_db', 'history blog_site', 'history shop_changed'];
 }
 
+/** Gives ant a standby of bee's volume: a first copy, and a change to it. */
+async function storeStandby(ant: Host, bee: Host): Promise<void> {
+  const deploy = ['--socket', ant.socket, 'deploy', '-f', join(import.meta.dirname, 'compose-0.3.0.yml')];
+  for (const WHERE of ['== bee', '!= cat'])
+    execFileSync(launcher, [...deploy, 'vault'], { env: { ...process.env, WHERE } });
+  const folder = volumeFolder(bee, 'vault_data');
+  symlinkSync('ledger', join(folder, 'link'));
+  for (const text of [LEDGER, 'the last row\n']) {
+    appendFileSync(join(folder, 'ledger'), text, { mode: 0o640 });
+    const since = Date.now();
+    await until('ant has a newer standby', async () => {
+      const volumes: VolumeInfo[] = JSON.parse(shoal(ant, 'volume', 'ls', '--json')).data;
+      const copy = volumes.find(({ name }) => name === 'vault_data')?.standby?.copies[0];
+      return copy?.host === 'ant' && Date.parse(copy.takenAt ?? '') > since;
+    });
+  }
+}
+
+/** Lets eel join and set a config. Then an alert target is told of its loss, and ant removes it while cat is away. Returns its invites. */
+async function storeRevocation(ant: Host, eel: Host, catAgent: ChildProcess): Promise<string[]> {
+  const agent = await start(eel, 4);
+  const admitting = shoal(ant, 'invite', '--expires', '7000d').trim();
+  shoal(eel, 'join', admitting);
+  const own = shoal(eel, 'invite', '--expires', '7000d').trim();
+  writeFileSync(join(eel.dir, 'config'), 'set by eel\n');
+  shoal(eel, 'config', 'set', 'before-removal', join(eel.dir, 'config'));
+  await until('ant has the config', async () => shoal(ant, 'config', 'ls').includes('before-removal'));
+  shoal(ant, 'notify', 'add', '--name', 'team', `${receiver.url}/hook`);
+  await endAgent(agent, 'SIGKILL');
+  await until('the loss of eel is told', async () => aboutLossOf('eel', receiver.hooked('/hook')).length > 0);
+  await endAgent(catAgent, 'SIGTERM');
+  shoal(ant, 'host', 'remove', '--force', 'eel');
+  return [admitting, own];
+}
+
+/** Saves the disks of eel and cat. Neither has heard of the removal, and both have a later change by eel. No other agent may run. */
+async function saveUnaware(eel: Host, cat: Host): Promise<void> {
+  const agents = await Promise.all([start(eel, 4), start(cat, 3)]);
+  await until('eel takes a change', async () =>
+    Boolean(shoal(eel, 'config', 'set', 'after-removal', join(eel.dir, 'config'))),
+  );
+  await until('cat has it', async () => shoal(cat, 'config', 'ls').includes('after-removal'));
+  for (const agent of agents) await endAgent(agent, 'SIGTERM');
+  for (const host of [eel, cat]) saveDisk(host, `${host.name}.tar.gz`);
+}
+
+const receiver = await startReceiver(`${release.subnet}.1`, RECEIVER_PORT);
 try {
   const hosts: Host[] = [];
   const agents = [];
   for (const [index, name] of ['ant', 'bee', 'cat'].entries()) {
     const host = { ...(await createHost(name)), launcher };
     hosts.push(host);
-    // The store then holds no address or port that anything else may have.
-    const where = ['--listen', `${release.subnet}.${index + 1}:7946`, '--socket', host.socket];
-    agents.push(await startAgent(host, where, PLAIN));
+    agents.push(await start(host, index + 1));
   }
   const [ant, bee, cat] = hosts as [Host, Host, Host];
 
@@ -85,18 +139,27 @@ try {
   await until('all know that cat is drained', async () => hosts.every(isAt));
   const isFirst = release.name === '0.1.0';
   const more = isFirst ? [] : storeNewerKinds(ant, bee);
+  const eel = isFirst || release.name === '0.2' ? null : { ...(await createHost('eel')), launcher };
+  if (eel) await storeStandby(ant, bee);
+  const revokedInvites = eel ? await storeRevocation(ant, eel, agents.pop()!) : undefined;
+  if (eel) more.push('notify ls', 'inspect vault_db');
 
-  rmSync(target, { recursive: true, force: true });
-  mkdirSync(target);
+  mkdirSync(target, { recursive: true });
+  rmSync(join(target, 'backup.json'), { force: true });
   // Only a backup with keys has secrets.
   shoal(ant, 'backup', ...(isFirst ? [] : ['--keys']), join(target, 'backup.json'));
   const commands = ['hosts', 'services', 'ps', ...SERVICES.map((name) => `inspect shop_${name}`), ...more];
   const answers = Object.fromEntries(
     commands.map((command) => [command, JSON.parse(shoal(ant, ...command.split(' '), '--json'))]),
   );
-  writeFileSync(join(target, 'answers.json'), `${JSON.stringify({ invite, answers }, undefined, 1)}\n`);
+  writeFileSync(
+    join(target, 'answers.json'),
+    `${JSON.stringify({ invite, revokedInvites, answers }, undefined, 1)}\n`,
+  );
   for (const agent of agents) await endAgent(agent, 'SIGTERM');
-  execFileSync('tar', ['-czf', join(target, 'data.tar.gz'), '-C', ant.dir, 'data']);
+  saveDisk(ant, 'data.tar.gz');
+  if (eel) await saveUnaware(eel, cat);
 } finally {
+  receiver.close();
   await endAll();
 }
