@@ -20,7 +20,7 @@ import { sameValue } from '../wire/same.ts';
 import { hasEndedBadly } from './awaited.ts';
 import { candidatesOf, itemOf } from './candidates.ts';
 import { firstRefusal } from './constraints/index.ts';
-import { configStamp, isGivenUp, updateFailures } from './rollout-rows.ts';
+import { configStamp, isGivenUp, rolloutAllows, updateFailures } from './rollout-rows.ts';
 import { desiredSlots, type SlotView, viewSlot } from './slots.ts';
 import { taskName } from './task-name.ts';
 
@@ -130,7 +130,15 @@ export function isAnyShaky(state: State, service: Service, watch: Watch): boolea
   const noted = updateFailures(state, service).slots;
   const tolerates =
     updatePolicyOf(service).onFailure !== 'wait' && !isGivenUp(service, noted.size, slots.length);
-  return slots.some((slot) => isShaky(watch, slot) && !(tolerates && noted.has(slot)));
+  return slots.some(
+    (slot) => isShaky(watch, slot) && !(tolerates && noted.has(slot)) && !awaitsTurn(state, service, slot),
+  );
+}
+
+/** True if the old task has the slot again, as after a drain was undone. No new task can recover there before the update reaches it. */
+function awaitsTurn(state: State, service: Service, slot: Slot): boolean {
+  const { holder, older } = viewSlot(state, service, slot);
+  return holder === undefined && older.length > 0 && !rolloutAllows(state, service, slot);
 }
 
 /** Returns true while old tasks run on beside their successors, so that they serve again if those fail. */

@@ -2,8 +2,9 @@
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { viewsOf } from '../../../protocol/placement/watch.ts';
+import { entriesOf } from '../../../protocol/records/table.ts';
 import { isTooEarlyToVerify, updateStatus } from '../../../protocol/swarm/update-status.ts';
-import { type Mesh, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
+import { commandOk, type Mesh, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
 import { imagesOf, infoOf, release, releaseMesh, service } from './releases.ts';
 import { atRest, hostOf, idsOf } from './scenario.ts';
 
@@ -120,4 +121,25 @@ it('an update goes on once a failed task has recovered', () => {
   failures = 0;
   runUntilTrue(mesh, 60_000, () => infoOf(mesh, 'web')?.update === null);
   expect(imagesOf(mesh, 'web')).toEqual(['web:2', 'web:2']);
+});
+
+it('an update goes on after a task of a drained host has failed to start elsewhere, and the drain was undone', () => {
+  const mesh = serving(3);
+  const first = hostOf(mesh, 1);
+  const state = stateOf(first);
+  const last = viewsOf(state, [...state.services.values()][0]!).at(-1)!;
+  const host = mesh.hosts.find(({ id }) => id === last.holder?.row.origin)!.name;
+  const hasFailed = (): boolean =>
+    entriesOf(state.table, 'claim', last.slot).some(({ body }) => body.lastFailure);
+  release(mesh, first, [service('web:2', 3)]);
+  runUntilTrue(mesh, 5_000, () => imagesOf(mesh, 'web').includes('web:2'));
+  for (const { engine } of mesh.hosts) engine.trouble.failing = 1;
+  commandOk(mesh, first, { command: 'setAvailability', host, availability: 'drain' });
+  runUntilTrue(mesh, 5_000, hasFailed);
+  commandOk(mesh, first, { command: 'setAvailability', host, availability: 'active' });
+  for (const { engine } of mesh.hosts) engine.trouble.failing = 0;
+  runUntilTrue(mesh, 90_000, () => dockerState(mesh) === 'completed');
+  // A container that the engine could not remove is tried again after a pause.
+  atRest(mesh, 120_000);
+  expect(imagesOf(mesh, 'web')).toEqual(Array(3).fill('web:2'));
 });
