@@ -27,6 +27,7 @@ import { log, type State } from '../state.ts';
 import { failWork } from './failed.ts';
 import { dropEndedFormer, onContainer } from './observe.ts';
 import { keepNew } from './put-back.ts';
+import { restOfDelayMs } from './restart-policy.ts';
 import { adoptUnclaimed, runsUnknownService } from './sweep.ts';
 import { pull } from './work.ts';
 
@@ -80,8 +81,9 @@ function matchClaim(state: State, entry: ClaimEntry): void {
   state.local.work.set(id, work);
   const ended = mine.find((c) => c.name === work.container && c.state === 'exited');
   if (ended) onContainer(state, ended);
-  // The host had won the slot, but the agent ended before it started a container: do that now.
-  else if (entry.body.container === null) setPhase(work, 'waiting', state.now);
+  // The host had won the slot, but the agent ended before it started a container: do that once its delay is over.
+  else if (entry.body.container === null)
+    setPhase(work, 'waiting', state.now + restOfDelayMs(service.spec, entry.body, state.wall));
   else failWork(state, work, entry, { kind: 'container-lost' });
 }
 

@@ -4,6 +4,7 @@
  */
 
 import type { RestartPolicy, ServiceSpec } from '../contract/spec.ts';
+import type { ClaimBody } from '../records/claim.ts';
 import { isJob } from '../services/read.ts';
 import { scheduleOf } from '../services/schedule.ts';
 import { fromNanos, type Millis } from '../time.ts';
@@ -48,4 +49,11 @@ export function pauseMs(policy: RestartPolicy | undefined, backOffMs: Millis, ke
   if (policy?.Delay === undefined) return backOffMs;
   const delayMs = fromNanos(policy.Delay);
   return keepsFailing ? Math.max(delayMs, backOffMs) : delayMs;
+}
+
+/** Returns what is left of a policy's own delay when the agent starts. A pause that only grew with failures ends then. */
+export function restOfDelayMs(spec: ServiceSpec, { reason, since }: ClaimBody, wall: Millis): Millis {
+  if (reason?.kind !== 'starts-again') return 0;
+  const delayMs = fromNanos(restartPolicyOf(spec)?.Delay ?? 0);
+  return Math.max(0, delayMs - Math.max(0, wall - since));
 }

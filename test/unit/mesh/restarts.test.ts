@@ -5,7 +5,7 @@ import { tasksOf } from '../../../protocol/queries/tasks.ts';
 import { whyService } from '../../../protocol/queries/why.ts';
 import { startAllowanceMs } from '../../../protocol/reconcile/plan.ts';
 import { type ImageModel, running } from '../../../sim/engine/engine.ts';
-import type { Host } from '../../../sim/machine/host.ts';
+import { type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {
   commandOk,
   deploy,
@@ -103,6 +103,19 @@ describe('restart policy', () => {
     const gaps = others.map((at, i) => at - (others[i - 1] ?? first));
     expect(gaps.length).toBeGreaterThanOrEqual(3);
     for (const gap of gaps) expect(Math.abs(gap - 8_200)).toBeLessThan(700);
+  });
+
+  it('a restart of the agent neither ends the delay nor begins it again', () => {
+    const mesh = readyMesh(1, { image });
+    const host = hostOf(mesh, 1);
+    deploy(mesh, host, job('bad', { Delay: 60 * SECOND }));
+    runFor(mesh, 30_000);
+    killAgent(host);
+    startAgent(host);
+    runFor(mesh, 30_000);
+    expect(starts(mesh)).toBe(1);
+    runFor(mesh, 5_000);
+    expect(starts(mesh)).toBe(2);
   });
 
   it.each([
