@@ -56,7 +56,7 @@ export interface CallContext extends CheckupContext {
   /** undefined while the agent starts */
   member(): Member | undefined;
   /** ended containers of a service that this host still has */
-  endedOf(service: string): EndedContainer[];
+  endedOf(service: string, signal: AbortSignal): Promise<EndedContainer[]>;
   /** true if that host has the operator role */
   isOperator(host: HostId): boolean;
   /** replaces the container of a task on this host; null: the restart has begun */

@@ -1,7 +1,9 @@
 /** The call `ended`: which ended containers of a service another host still has. */
-import type { EndedContainer } from '../../protocol/queries/ended.ts';
+import { type EndedContainer, endedContainers } from '../../protocol/queries/ended.ts';
 import { decode } from '../../protocol/wire/codec.ts';
 import { integer, list, object, optional, text } from '../../protocol/wire/shape.ts';
+import { delay } from '../engine/pace.ts';
+import type { Loop } from '../loop/loop.ts';
 import type { CallStream } from '../mesh/mesh.ts';
 import { begin, type Peer, reply } from './opening.ts';
 
@@ -21,13 +23,27 @@ const answer = object({
   ),
 });
 
+const LOOK_MS = 50;
+
+/** An agent that has just started waits for its engine's list: that always comes, or the engine counts as down. */
+export async function ownEnded(
+  read: Loop['read'],
+  service: string,
+  signal: AbortSignal,
+): Promise<EndedContainer[]> {
+  while (!signal.aborted && read(({ local }) => !local.hasInventory && local.engineDown === ''))
+    await delay(LOOK_MS, signal);
+  return read((state) => endedContainers(state, service));
+}
+
 export async function serveEnded(
-  endedOf: (service: string) => EndedContainer[],
+  endedOf: (service: string, signal: AbortSignal) => Promise<EndedContainer[]>,
   options: unknown,
   stream: CallStream,
 ): Promise<void> {
   const { service } = request(options, 'request');
-  await reply(stream, { containers: endedOf(service).slice(0, MOST) });
+  const containers = await endedOf(service, stream.closed);
+  await reply(stream, { containers: containers.slice(0, MOST) });
 }
 
 /** Throws CallRefused when the other agent is too old for this call, or one line when the stream breaks. */

@@ -3,13 +3,13 @@
 import type { HostId } from '../../protocol/identity.ts';
 import { hostName, hostState, knownHosts } from '../../protocol/membership/view.ts';
 import { taskName } from '../../protocol/placement/task-name.ts';
-import { awayWithTasks, type EndedContainer, endedContainers } from '../../protocol/queries/ended.ts';
+import { awayWithTasks, type EndedContainer } from '../../protocol/queries/ended.ts';
 import { claimsOfOrigin } from '../../protocol/records/table.ts';
 import type { Service } from '../../protocol/services/read.ts';
 import { slotService } from '../../protocol/slot.ts';
 import type { State } from '../../protocol/state.ts';
 import { taskIdOf } from '../../protocol/task-id.ts';
-import { remoteEnded } from '../calls/ended.ts';
+import { ownEnded, remoteEnded } from '../calls/ended.ts';
 import { CallRefused } from '../calls/opening.ts';
 import { peerOf, reach } from '../calls/reach.ts';
 import type { Member } from '../member.ts';
@@ -88,7 +88,7 @@ async function endedOn(
   host: HostId,
   signal: AbortSignal,
 ): Promise<EndedContainer[]> {
-  if (host === member.identity.host) return member.loop.read((state) => endedContainers(state, service));
+  if (host === member.identity.host) return ownEnded(member.loop.read, service, signal);
   const late = AbortSignal.any([signal, AbortSignal.timeout(ASK_MS)]);
   const stream = await reach(member, host, late);
   const tooLate = new Promise<never>((_, reject) => {

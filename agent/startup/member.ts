@@ -4,9 +4,9 @@ import { addressIn } from '../../protocol/addresses/range.ts';
 import { defaultConfig } from '../../protocol/config.ts';
 import { decodeMessage } from '../../protocol/gossip/validate.ts';
 import type { Event } from '../../protocol/input.ts';
-import { endedContainers } from '../../protocol/queries/ended.ts';
 import type { HostCrypto } from '../../protocol/trust/sealing.ts';
 import { type CallContext, serveCall } from '../api/calls.ts';
+import { ownEnded } from '../calls/ended.ts';
 import { restartHere } from '../calls/restart.ts';
 import { removeVolumeHere } from '../calls/volumes.ts';
 import { openCompose } from '../compose/open.ts';
@@ -327,7 +327,8 @@ function openMesh(
     ...sources,
     isOperator,
     member: () => parts.member,
-    endedOf: (service) => inbox.read?.((state) => endedContainers(state, service)) ?? [],
+    endedOf: async (service, signal) =>
+      parts.isWorking && inbox.read ? ownEnded(inbox.read, service, signal) : [],
     targetOf: (host, echoPort) => inbox.read?.((state) => targetOf(state, host, echoPort)) ?? null,
     restart: (slot) => restartHere(inbox.command, slot),
     removeVolume: (volume) => removeVolumeHere(sources.engine, inbox.command, volume),

@@ -32,7 +32,7 @@ const never: Engine['exec'] = async () => {
 };
 
 const context = (exec: Engine['exec'] = never, isOperator = true): CallContext => ({
-  endedOf: () => [],
+  endedOf: async () => [],
   member: () => undefined,
   domains: () => expect.unreachable('no proxy may be asked'),
   images: { list: () => expect.unreachable(), prune: () => expect.unreachable() },

@@ -1,5 +1,6 @@
 /** The last ended container of each slot stays on its host, so that its output can be read. */
 import { describe, expect, it } from 'vitest';
+import { ownEnded } from '../../../agent/calls/ended.ts';
 import type { ObservedContainer } from '../../../protocol/engine.ts';
 import { claimsOfHost } from '../../../protocol/membership/endpoints.ts';
 import { awayWithTasks, endedContainers } from '../../../protocol/queries/ended.ts';
@@ -71,6 +72,17 @@ it('an ended container survives restarts of the agent and of the engine', () => 
   atRest(mesh, 60_000);
   expect(running(host.engine)).toHaveLength(1);
   expect(namesOf(ended(host))).toEqual([name]);
+});
+
+it('an agent that is asked before its engine has listed the containers still names the ended one', async () => {
+  const { mesh, host, first } = meshAfterCrash();
+  const [service = ''] = stateOf(host).services.keys();
+  killAgent(host);
+  startAgent(host);
+  expect(stateOf(host).local.hasInventory).toBe(false);
+  const asked = ownEnded((query) => query(stateOf(host)), service, new AbortController().signal);
+  atRest(mesh, 30_000);
+  expect(await asked).toMatchObject([{ container: first }]);
 });
 
 describe('an ended container is removed', () => {
