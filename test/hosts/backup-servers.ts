@@ -20,7 +20,7 @@ export interface BackupServer {
   close(): Promise<void>;
 }
 
-const rclone = condaProgram('rclone', '1.73');
+export const rclone = condaProgram('rclone', '1.73');
 
 const folderFor = (bed: Bed, kind: string): string => mkdtempSync(join(dirname(bed.host(1).dir), `${kind}-`));
 

@@ -24,7 +24,7 @@ export async function mesh(name: string, hosts: number, more: Partial<BedOptions
 }
 
 /** Finds a free name, so that two runs of the tests on one machine do not disturb each other. */
-function freeName(name: string): string {
+export function freeName(name: string): string {
   try {
     checkNotInUse(name);
     return name;

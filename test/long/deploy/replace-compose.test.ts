@@ -1,10 +1,10 @@
 // examples/shop runs under the real Docker Compose, and shoal replaces it. `npm test long volumes` has the failures.
 import { expect, it, onTestFinished } from 'vitest';
-import { startCustomers } from './apps/customers.ts';
-import { copyExample } from './apps/examples.ts';
-import { lostOrders, SHOP_APPS } from './apps/shop.ts';
-import { compose, composeAvailable, livesOf, projectOf } from './compose.ts';
-import { measured, mesh, timed } from './scenario.ts';
+import { startCustomers } from '../../hosts/apps/customers.ts';
+import { copyExample } from '../../hosts/apps/examples.ts';
+import { lostOrders, SHOP_APPS } from '../../hosts/apps/shop.ts';
+import { compose, composeAvailable, livesOf, projectOf } from '../../hosts/compose.ts';
+import { measured, mesh, timed } from '../../hosts/scenario.ts';
 
 const ready = await composeAvailable();
 if (!ready.ok) console.warn(`left out: the replacement of a Compose project, because ${ready.why}`);
