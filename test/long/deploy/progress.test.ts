@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { LAUNCHER } from '../../cli/hosts.ts';
 import { shoal } from '../../cli/run.ts';
-import { type Bed, ok, WEB_IMAGE } from '../../hosts/bed.ts';
+import { type Bed, ok, until, WEB_IMAGE } from '../../hosts/bed.ts';
 import { compose, composeAvailable } from '../../hosts/compose.ts';
 import { type Registry, registryAvailable, registryOf } from '../../hosts/registry.ts';
 import { type Relay, relayOf } from '../../hosts/registry-relay.ts';
@@ -16,6 +16,10 @@ import * as scene from '../../hosts/scenario.ts';
 const ready = await registryAvailable();
 const hasCompose = await composeAvailable();
 if (!ready.ok) console.warn(`left out: the progress of a wait, because ${ready.why}`);
+
+/** An engine downloads three layers at a time. Four tests pull at once, and the last one would get no byte for a minute. */
+const MORE_DOWNLOADS = `mkdir -p /etc/docker && mount -t tmpfs tmpfs /etc/docker &&
+  echo '{"max-concurrent-downloads": 10}' >/etc/docker/daemon.json`;
 
 describe.skipIf(!ready.ok).concurrent('a wait', () => {
   let bed: Bed;
@@ -51,15 +55,17 @@ describe.skipIf(!ready.ok).concurrent('a wait', () => {
   }
 
   /** Returns all that a real terminal gets. */
-  async function deployOnTerminal(cwd: string, flags = ''): Promise<string> {
-    const line = `cd ${cwd} && CI= TERM=xterm ${LAUNCHER} --socket ${bed.host(1).shoalSocket} deploy ${flags}`;
-    const { stdout } = await run(['script', '-qec', line, '/dev/null']);
+  async function deployOnTerminal(cwd: string): Promise<string> {
+    const line = `cd ${cwd} && CI= TERM=xterm ${LAUNCHER} --socket ${bed.host(1).shoalSocket} deploy`;
+    const { stdout } = await run(['script', '-qec', line, '/dev/null'], { timeoutMs: 2 * scene.HEAL_MS });
     console.log(JSON.stringify(stdout.slice(-1500)));
     return stdout;
   }
 
   beforeAll(async () => {
     bed = await scene.mesh('progress', 2);
+    ok(await bed.exec(2, ['sh', '-c', MORE_DOWNLOADS]));
+    process.kill(bed.enginePid(2), 'SIGHUP');
     registry = registryOf(bed, 5000);
     [slow, stalling] = [relayOf(bed, registry, 5010), relayOf(bed, registry, 5011)];
     await Promise.all([registry.start(), slow.start(), stalling.start()]);
@@ -79,19 +85,56 @@ describe.skipIf(!ready.ok).concurrent('a wait', () => {
     expect(err.match(/^slow_web\.1 on \S+: pulling, \S+, [\d.]+ of [\d.]+ MiB$/gm)?.length).toBeGreaterThan(
       5,
     );
-  }, 240_000);
+  });
 
   it('shows a pull in a table on a terminal, and runs out when the bytes stall', async () => {
     const cwd = write('stall', { web: { image: `${stalling.address}/stall` } }, 7);
     await push(cwd, 'stall');
     stalling.behave({ bytesPerSecond: 100_000 });
-    const shown = await deployOnTerminal(cwd, '--timeout 10s');
-    expect(shown).toMatch(/NAME +HOST +STATE +MESSAGE\r\n.*\r\nstall_web\.1 +\S+ +pulling .* of [\d.]+ MiB/);
+    const onTerminal = deployOnTerminal(cwd);
+    await until('the first bytes have come', scene.HEAL_MS, async () => {
+      const { data } = await scene.api(bed.host(1)).call('GET /tasks', { query: { activity: true } });
+      return data.some(({ name, activity }) => name === 'stall_web.1' && activity?.detail?.includes(' of '));
+    });
     stalling.behave({ bytesPerSecond: 0 });
-    const { code, err } = await deploy(cwd);
+    const [shown, { code, err }] = await Promise.all([onTerminal, deploy(cwd)]);
+    expect(shown).toMatch(/NAME +HOST +STATE +MESSAGE\r\n.*\r\nstall_web\.1 +\S+ +pulling .* of [\d.]+ MiB/);
     expect(code).toBe(1);
     expect(err).toMatch(/^shoal: not all tasks run after .* pulls .* of [\d.]+ MiB/m);
-  }, 240_000);
+  });
+
+  it('shows the last line of a task that does not become healthy', async () => {
+    const command = ['sh', '-c', 'echo no database yet; exec sleep 1000'];
+    const healthcheck = { test: 'false', interval: '5s', start_period: '5m' };
+    const { err } = await deploy(write('sick', { web: { image: WEB_IMAGE, command, healthcheck } }));
+    expect(err).toMatch(/^shoal: .*not healthy yet, last line: no database yet/m);
+  });
+
+  it.skipIf(!hasCompose.ok)('shows the pull and the failing job of a replacement', async () => {
+    const web = { image: WEB_IMAGE, stop_grace_period: '1s' };
+    await compose(bed, 2, write('old', { web }), 'up', '--detach');
+    const migrate = { image: `${slow.address}/old`, command: ['sh', '-c', 'echo one; echo two; exit 3'] };
+    const depends_on = { migrate: { condition: 'service_completed_successfully' } };
+    const cwd = write('old', { migrate, web: { ...web, depends_on } }, 2);
+    await push(cwd, 'old');
+    const { code, err } = await deploy(cwd, '--replace-compose');
+    expect(code).toBe(1);
+    expect(err).toMatch(/\/old\S* on \S+: pulling, [\d.]+ of [\d.]+ MiB$/m);
+    expect(err).toMatch(/^old_migrate\.1 \| one$/m);
+  });
+
+  it.skipIf(!hasCompose.ok)('of a replacement runs out when its pull stalls, and stops nothing', async () => {
+    const stuck = relayOf(bed, registry, 5012);
+    await stuck.start();
+    stuck.behave({ bytesPerSecond: 0 });
+    await compose(bed, 2, write('stuck', { web: { image: WEB_IMAGE } }), 'up', '--detach');
+    const cwd = write('stuck', { web: { image: `${stuck.address}/stuck` } }, 1);
+    await push(cwd, 'stuck');
+    const { code, err } = await deploy(cwd, '--replace-compose');
+    stuck.behave({});
+    expect(code).toBe(1);
+    expect(err).toContain('no bytes of the images came for 60 s, so nothing was stopped');
+  });
 
   it("prints a job's output, of that run alone", async () => {
     const stack = (script: string) =>
@@ -108,56 +151,10 @@ describe.skipIf(!ready.ok).concurrent('a wait', () => {
     expect(await outputOf('echo three; echo four; exit 3')).toEqual([1, 'three', 'four']);
     expect(await outputOf("printf '\\033[2Jfive\\n'")).toEqual([0, 'five']);
     expect(await outputOf("printf '\\033[2Jfive\\n'")).toEqual([0]);
-  }, 240_000);
-
-  it.skipIf(!hasCompose.ok)(
-    'shows the pull and the failing job of a replacement',
-    async () => {
-      const web = { image: WEB_IMAGE, stop_grace_period: '1s' };
-      await compose(bed, 2, write('old', { web }), 'up', '--detach');
-      const migrate = { image: `${slow.address}/old`, command: ['sh', '-c', 'echo one; echo two; exit 3'] };
-      const depends_on = { migrate: { condition: 'service_completed_successfully' } };
-      const cwd = write('old', { migrate, web: { ...web, depends_on } }, 2);
-      await push(cwd, 'old');
-      const { code, err } = await deploy(cwd, '--replace-compose');
-      expect(code).toBe(1);
-      expect(err).toMatch(/\/old\S* on \S+: pulling, [\d.]+ of [\d.]+ MiB$/m);
-      expect(err).toMatch(/^old_migrate\.1 \| one$/m);
-    },
-    240_000,
-  );
-
-  it.skipIf(!hasCompose.ok)(
-    'of a replacement runs out when its pull stalls, and stops nothing',
-    async () => {
-      const stuck = relayOf(bed, registry, 5012);
-      await stuck.start();
-      stuck.behave({ bytesPerSecond: 0 });
-      await compose(bed, 2, write('stuck', { web: { image: WEB_IMAGE } }), 'up', '--detach');
-      const cwd = write('stuck', { web: { image: `${stuck.address}/stuck` } }, 1);
-      await push(cwd, 'stuck');
-      const { code, err } = await deploy(cwd, '--replace-compose');
-      stuck.behave({});
-      expect(code).toBe(1);
-      expect(err).toContain('no bytes of the images came for 60 s, so nothing was stopped');
-    },
-    240_000,
-  );
-
-  it('shows the last line of a task that does not become healthy', async () => {
-    const command = ['sh', '-c', 'echo no database yet; exec sleep 1000'];
-    const healthcheck = { test: 'false', interval: '5s', start_period: '5m' };
-    const { err } = await deploy(
-      write('sick', { web: { image: WEB_IMAGE, command, healthcheck } }),
-      '--timeout',
-      '20s',
-    );
-    expect(err).toMatch(/^shoal: .*not healthy yet, last line: no database yet/m);
-  }, 240_000);
+  });
 
   it('shows the bytes of a built image on its way between hosts', {
     concurrent: false,
-    timeout: 240_000,
   }, async () => {
     const cwd = write('built', { web: { build: '.' } }, 10);
     ok(await bed.exec(1, 'tc qdisc replace dev eth0 root tbf rate 6mbit burst 64k latency 100ms'.split(' ')));
