@@ -10,7 +10,9 @@ import { dirname, join } from 'node:path';
 import { ensureChromium } from './console/chromium.ts';
 import { keptFlags, npmSettings, requestOf } from './flags.ts';
 import { isSame, nameOf, type Sources, sourcesOf } from './git.ts';
-import { setUp } from './hosts/setup.ts';
+import { abandonedBeds } from './hosts/abandoned.ts';
+import { available, setUp } from './hosts/setup.ts';
+import { tearDown } from './hosts/teardown.ts';
 import { type LongPlan, openLongRun, recordsOf } from './long-run.ts';
 import { foldersIn, needsHosts, type Plan, planOf, type Settings } from './plan.ts';
 import { append, filesLeft, runsIn, totalOf } from './record.ts';
@@ -107,10 +109,20 @@ async function prepareBrowser(folders: readonly string[]): Promise<void> {
   if (why !== undefined) say(`left out: tests in a browser, because ${why}`);
 }
 
+/** Takes down the hosts that killed tests have left, since they would slow down all later tests. */
+async function clearHosts(folders: readonly string[]): Promise<void> {
+  if (!folders.some(needsHosts) || !available().ok) return;
+  for (const name of abandonedBeds()) {
+    say(`taking down bed ${name}, which an interrupted test has left`);
+    await tearDown(name).catch((error) => say(`bed ${name} stays: ${error}`));
+  }
+}
+
 /** Returns the outcome of all runs, and a line for each of them. */
 async function runAll(plan: Plan): Promise<{ total: Outcome; lines: string[] }> {
   await prepareHosts(plan.runs.flat());
   await prepareBrowser(plan.runs.flat());
+  await clearHosts(plan.runs.flat());
   const width = Math.max(...plan.runs.map((folders) => folders.join(' ').length));
   const outcomes: Outcome[] = [];
   const lines: string[] = [];
@@ -120,6 +132,7 @@ async function runAll(plan: Plan): Promise<{ total: Outcome; lines: string[] }> 
     const outcome = interrupted.signal.aborted
       ? ofFailures({ test: label, reason: 'interrupted' })
       : await runTests(folders, plan);
+    await clearHosts(folders);
     outcomes.push(outcome);
     const seconds = ((performance.now() - since) / 1000).toFixed(1);
     lines.push(`${label.padEnd(width)} ${seconds.padStart(6)} s  ${summary(outcome)}`);

@@ -117,6 +117,7 @@ export async function raiseBed(options: BedOptions): Promise<Bed> {
     name,
     subnet,
     owner: { pid: process.pid, startTicks: startTicksOf(process.pid) },
+    isOfTest: process.env.VITEST !== undefined,
     groups: [],
     hosts: indexes.map((index) => ({
       index,

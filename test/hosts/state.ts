@@ -46,6 +46,8 @@ const bedState = z.object({
   subnet: z.number(),
   /** The process that raised the bed, with its start time in kernel ticks, since PIDs are used again. */
   owner: z.object({ pid: z.number(), startTicks: z.string() }),
+  /** true: a test has raised the bed, so it is not meant to outlive its owner */
+  isOfTest: z.boolean().optional(),
   /** Two hosts hear each other if they share a group; hosts in no group hear all. Empty: no partition. */
   groups: z.array(z.array(z.number())),
   hosts: z.array(hostState),

@@ -36,11 +36,12 @@ export function checkNotInUse(name: string): void {
   }
 }
 
-/** Returns when a process started, in kernel ticks since boot. Empty: there is no such process. */
+/** Returns when a process started, in kernel ticks since boot. Empty: it has ended, even if it was not reaped yet. */
 export function startTicksOf(pid: number): string {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19] ?? '';
+    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+    return fields[0] === 'Z' ? '' : (fields[19] ?? '');
   } catch {
     return '';
   }

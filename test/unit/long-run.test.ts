@@ -5,6 +5,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type Request, requestOf } from '../flags.ts';
+import { isAbandoned } from '../hosts/abandoned.ts';
+import { startTicksOf } from '../hosts/teardown.ts';
 import { type LongPlan, openLongRun, recordsOf } from '../long-run.ts';
 import { append, runsIn, totalOf } from '../record.ts';
 import { type Outcome, ofFailures, summary } from '../summary.ts';
@@ -142,4 +144,12 @@ describe('--changed', () => {
     expect(open('--changed', 'HEAD')).toMatchObject({ files: [A, B] });
     expect(open('--changed', 'data')).toContain("'data' is no commit");
   });
+});
+
+it('a bed is abandoned only if a test has raised it and has ended', () => {
+  const running = { pid: process.pid, startTicks: startTicksOf(process.pid) };
+  expect(isAbandoned({ isOfTest: true, owner: ENDED })).toBe(true);
+  expect(isAbandoned({ isOfTest: true, owner: running })).toBe(false);
+  expect(isAbandoned({ isOfTest: false, owner: ENDED })).toBe(false);
+  expect(isAbandoned({ owner: ENDED })).toBe(false);
 });
