@@ -227,7 +227,10 @@ describe.skipIf(without)(`docker engine in trouble${without ? ` (skipped: ${with
   });
 
   test('adopts a container whose creation was not answered in time', async () => {
-    await connect({ createMs: 2_000 });
+    await connect({ createMs: 5_000 });
+    // The first container is created twice, since it shows the engine's limit for logs.
+    await start(plan('first.1', 'sleep 1000'));
+    await stop('first.1');
     const hits = proxy.hits();
     proxy.rule((_, path) => (path.includes('/containers/create') ? 'hideAnswer' : 'pass'));
     const container = await start(plan('slow.1', 'sleep 1000'));
