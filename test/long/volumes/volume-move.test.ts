@@ -39,33 +39,27 @@ describe.skipIf(!ready.ok)('a database that moves between two hosts', () => {
     await until('files arrive', scene.HEAL_MS, async () => (await megabytes()) > before + 10);
   }
 
-  it('keeps every row, also when either host loses its power in the middle', async () => {
+  it('keeps every row when its host loses its power in the middle', async () => {
     await db.deploy(1, BUSYBOX_IMAGE, 1);
-    const first = await until('the database runs', scene.HEAL_MS, db.placeOf);
-    const second = 3 - first;
-    let count = await db.grows(first, 5);
-    const moved = await move(second, second);
-    expect(moved.code, moved.stderr).toBe(0);
-    await runsOn(second);
-    count = await db.grows(second, count);
+    const home = await until('the database runs', scene.HEAL_MS, db.placeOf);
+    const other = 3 - home;
+    let count = await db.grows(home, 5);
 
     // Enough to copy that the power fails in the middle.
-    ok(await bed.exec(second, ['sh', '-c', `dd if=/dev/urandom of=${MORE} bs=1M count=300`]));
-    for (const lost of [first, second]) {
-      const broken = move(second, first, '--bwlimit', LIMIT);
-      await arrivesOn(first);
-      await bed.kill(lost);
-      expect((await broken).code).not.toBe(0);
-      await bed.raise(lost);
-      await runsOn(second);
-      count = await db.grows(second, (await db.grows(second, count)) + 5);
-    }
+    ok(await bed.exec(home, ['sh', '-c', `dd if=/dev/urandom of=${MORE} bs=1M count=300`]));
+    const broken = move(home, other, '--bwlimit', LIMIT);
+    await arrivesOn(other);
+    await bed.kill(home);
+    expect((await broken).code).not.toBe(0);
+    await bed.raise(home);
+    await runsOn(home);
+    count = await db.grows(home, (await db.grows(home, count)) + 5);
 
     await scene.untilAllAlive(bed);
-    const back = await move(first, first);
-    expect(back.code, back.stderr).toBe(0);
-    await runsOn(first);
-    await db.grows(first, count + 5);
+    const again = await move(other, other);
+    expect(again.code, again.stderr).toBe(0);
+    await runsOn(other);
+    await db.grows(other, count + 5);
   });
 
   /** Gives a command on one host, and sends it a signal while the files of the database are copied. */
