@@ -55,7 +55,8 @@ export interface RaiseOptions {
   agent?: boolean;
 }
 
-export interface Bed {
+/** What every bed can do, also one of virtual machines. */
+export interface Hosts {
   readonly name: string;
   host(index: number): Host;
   hosts(): Host[];
@@ -68,6 +69,20 @@ export interface Bed {
   /** Runs the shoal CLI inside a host, with its agent. */
   shoal(index: number, ...args: string[]): Promise<Result>;
 
+  /** Loss of power: every process ends at once, without a farewell. Disks stay; /run is lost. */
+  kill(index: number): Promise<void>;
+  /** Switches the power on again. */
+  raise(index: number): Promise<void>;
+  /** Pulls the cable out and plugs it in, at the far end. */
+  cut(index: number): Promise<void>;
+  heal(index: number): Promise<void>;
+
+  /** Ends and deletes the whole bed. May be called more than once. */
+  down(): Promise<void>;
+}
+
+/** A bed of hosts that share this machine's kernel. */
+export interface Bed extends Hosts {
   startAgent(index: number, launch?: Partial<AgentLaunch>): Promise<void>;
   /** Ends only the agent, by its PID. Default signal: SIGTERM. */
   stopAgent(index: number, signal?: NodeJS.Signals): Promise<void>;
@@ -79,13 +94,7 @@ export interface Bed {
   stopEngine(index: number, signal?: NodeJS.Signals): Promise<void>;
   enginePid(index: number): number;
 
-  /** Loss of power: first the link goes down, then every process ends at once. Disks stay; /run is lost. */
-  kill(index: number): Promise<void>;
-  /** Switches the power on again. */
   raise(index: number, options?: RaiseOptions): Promise<void>;
-  /** Pulls the cable out and plugs it in, at the far end. */
-  cut(index: number): Promise<void>;
-  heal(index: number): Promise<void>;
   /**
    * Lets only hosts with a common group hear each other; hosts in no group hear all. Groups may overlap: [[1, 3], [3,
    * 2]] cuts 1 from 2 only. Replaces the last partition.
@@ -95,39 +104,53 @@ export interface Bed {
   healAll(): Promise<void>;
   /** Sets the probability, 0 to 1, that a packet to this host is lost on arrival. */
   loss(index: number, probability: number): Promise<void>;
-
-  /** Ends and deletes the whole bed. May be called more than once. */
-  down(): Promise<void>;
 }
 
-/** Raises a bed with all hosts on and their engines answering. Remains of a crashed run with the same name are removed first. */
-export async function raiseBed(options: BedOptions): Promise<Bed> {
-  const { name = 'shoal', hosts, agents = false, flags = [], apps = [], xfs = [] } = options;
+/** Reserves a subnet and stores a bed whose hosts are off. Remains of a crashed run with the same name are removed first. */
+export async function createBed(
+  name: string,
+  hosts: number,
+  { isVirtual = false, more = (_index: number): Partial<states.HostState> => ({}) },
+): Promise<states.BedState> {
   if (!Number.isInteger(hosts) || hosts < 1 || hosts > 99) throw new Error(`${hosts} hosts: ask for 1 to 99`);
   checkNotInUse(name);
   await tearDown(name);
-  const indexes = Array.from({ length: hosts }, (_, at) => at + 1);
-  const { newerDocker = process.env.SHOAL_TEST_DOCKER === 'newer' ? indexes : [] } = options;
-  const { containerdStore = process.env.SHOAL_TEST_DOCKER === 'containerd' ? indexes : [] } = options;
-  if (newerDocker.length + containerdStore.length > 0) await fetchNewerDocker();
   const subnet = states.takeSubnet(name);
   mkdirSync(states.bedDir(name), { recursive: true });
-  const agent = agents ? { agent: { extraFlags: flags, env: {} } } : {};
   states.save({
     name,
+    isVirtual,
     subnet,
     owner: { pid: process.pid, startTicks: startTicksOf(process.pid) },
     isOfTest: process.env.VITEST !== undefined,
     groups: [],
-    hosts: indexes.map((index) => ({
+    hosts: upTo(hosts).map((index) => ({
       index,
       address: network.firstAddress(subnet, index),
-      newerDocker: newerDocker.includes(index) || containerdStore.includes(index),
-      containerdStore: containerdStore.includes(index),
+      newerDocker: false,
       cut: false,
       loss: 0,
-      ...agent,
+      ...more(index),
     })),
+  });
+  return states.load(name);
+}
+
+const upTo = (count: number): number[] => Array.from({ length: count }, (_, at) => at + 1);
+
+/** Raises a bed with all hosts on and their engines answering. */
+export async function raiseBed(options: BedOptions): Promise<Bed> {
+  const { name = 'shoal', hosts, agents = false, flags = [], apps = [], xfs = [] } = options;
+  const indexes = upTo(hosts);
+  const { newerDocker = process.env.SHOAL_TEST_DOCKER === 'newer' ? indexes : [] } = options;
+  const { containerdStore = process.env.SHOAL_TEST_DOCKER === 'containerd' ? indexes : [] } = options;
+  if (newerDocker.length + containerdStore.length > 0) await fetchNewerDocker();
+  const { subnet } = await createBed(name, hosts, {
+    more: (index) => ({
+      newerDocker: newerDocker.includes(index) || containerdStore.includes(index),
+      containerdStore: containerdStore.includes(index),
+      ...(agents && { agent: { extraFlags: flags, env: {} } }),
+    }),
   });
   const bed = bedOf(name);
   try {
@@ -147,12 +170,13 @@ export async function raiseBed(options: BedOptions): Promise<Bed> {
 
 /** Returns a bed that another command raised. Throws when there is none of that name. */
 export function attachBed(name = 'shoal'): Bed {
-  states.load(name);
+  if (states.load(name).isVirtual)
+    throw new Error(`bed ${name} has virtual machines: do that inside one, with 'npm run hosts -- in 1'`);
   return bedOf(name);
 }
 
 /** Loads `shoal/busybox:test` and `shoal/web:test` on every host, with the same ids everywhere. */
-export async function prepareImages(bed: Bed): Promise<void> {
+export async function prepareImages(bed: Hosts): Promise<void> {
   const sockets = bed
     .status()
     .filter((it) => it.on)
@@ -261,7 +285,7 @@ async function applyFaults(state: states.BedState, only?: number): Promise<void>
   await allOf(on.map((index) => network.applyFaults(state, index, initPidOf(state, index))));
 }
 
-function statusOf(state: states.BedState): HostStatus[] {
+export function statusOf(state: states.BedState): HostStatus[] {
   return state.hosts.map(({ index, cut, loss }) => {
     const on = isOn(state, index);
     return {

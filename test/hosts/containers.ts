@@ -1,7 +1,7 @@
 // Asks the engines of a bed over their sockets, which is faster than starting a docker CLI each time.
 import { request } from 'node:http';
 import { z } from 'zod';
-import type { Bed, Host } from './bed.ts';
+import type { Host, Hosts } from './bed.ts';
 import { HEAL_MS } from './run.ts';
 
 /** One container of one host, running or not. */
@@ -28,7 +28,7 @@ const listed = z.array(
 );
 
 /** Lists every container of every host that has power. */
-export async function containersOf(bed: Bed): Promise<Container[]> {
+export async function containersOf(bed: Hosts): Promise<Container[]> {
   const on = bed.status().filter((status) => status.on);
   const lists = await Promise.all(on.map(({ host }) => containersOn(host)));
   return lists.flat();
@@ -48,7 +48,7 @@ async function containersOn(host: Host): Promise<Container[]> {
 }
 
 /** Lists the running containers of one service, by its full name. */
-export async function running(bed: Bed, service: string): Promise<Container[]> {
+export async function running(bed: Hosts, service: string): Promise<Container[]> {
   const all = await containersOf(bed);
   return all.filter((one) => one.running && one.labels['shoal.service'] === service);
 }
@@ -79,7 +79,7 @@ const event = z.object({
  * Lists starts and ends of containers on all hosts since `sinceMs`, by default since their engines started. An engine
  * keeps only the last 256 events, so two complete lists may differ although nothing has happened.
  */
-export async function happeningsOf(bed: Bed, sinceMs = 0): Promise<Happening[]> {
+export async function happeningsOf(bed: Hosts, sinceMs = 0): Promise<Happening[]> {
   const all = await Promise.all(bed.hosts().map((host) => happenings(host, sinceMs)));
   return all.flat();
 }

@@ -1,13 +1,16 @@
 // The command for trying out a bed by hand: npm run hosts -- up 5
 import { existsSync } from 'node:fs';
 import { Command, CommanderError } from 'commander';
+import { loadApps } from './apps/images.ts';
 import { ALL_APPS, APPS } from './apps/recipes.ts';
-import { attachBed, type Bed, environmentOf, prepareImages, raiseBed } from './bed.ts';
+import { attachBed, type Bed, environmentOf, type Hosts, prepareImages, raiseBed } from './bed.ts';
 import { formMesh } from './mesh.ts';
-import { initPidOf, runOnTerminal } from './power.ts';
+import { initPidOf, onTerminal, runOnTerminal } from './power.ts';
 import { setUp } from './setup.ts';
 import { bedDir, load } from './state.ts';
 import { tearDown } from './teardown.ts';
+import { onMachine } from './vm/line.ts';
+import { attachMachines, raiseMachines, setUpMachines, shellOf, USER } from './vm/machines.ts';
 
 const HINTS = `try:
   npm run hosts -- ps                    what every host does
@@ -16,6 +19,11 @@ const HINTS = `try:
   npm run hosts -- kill 3                power loss; raise 3 brings it back
   npm run hosts -- partition 1,2 3,4,5   nobody hears the other side; heal ends it
   npm run hosts -- down                  takes all of it down`;
+const LAPTOP_HINT =
+  '  npm run hosts -- laptop shoal hosts    a command on a laptop whose ssh knows the machines';
+
+// npm changes to the repository's folder, and tells the caller's by INIT_CWD.
+const CALLERS_FOLDER = process.env.INIT_CWD ?? process.cwd();
 
 const program = new Command('npm run hosts --')
   .description('Real Docker hosts on this machine, joined by cables that can be pulled.')
@@ -26,6 +34,8 @@ const program = new Command('npm run hosts --')
 
 const bedName = (): string => String(program.opts().name);
 const bed = (): Bed => attachBed(bedName());
+const isVirtual = (): boolean => load(bedName()).isVirtual === true;
+const hosts = (): Hosts => (isVirtual() ? attachMachines(bedName()) : bed());
 
 /** Reads a host's number, as `3` or `h3`. */
 function number(text: string): number {
@@ -34,7 +44,7 @@ function number(text: string): number {
   return Number(found);
 }
 
-type UpOptions = { agents: boolean; network?: string; apps?: true; containerd?: string };
+type UpOptions = { agents: boolean; network?: string; apps?: true; containerd?: string; vm?: true };
 
 /** A wrong command line: exit code 2. */
 class UsageError extends Error {}
@@ -46,27 +56,63 @@ program
   .option('--network <kind>', 'of the containers: vxlan, host-gw or none')
   .option('--containerd <hosts>', 'as 2,3: these have a newer Docker with the containerd image store')
   .option('--apps', `with images of ${ALL_APPS.join(', ')}, made once from Debian's packages`)
+  .option(
+    '--vm',
+    'virtual machines with Debian 13, set up by `shoal host add`; with --no-agents they have no Docker',
+  )
   .description('raise hosts, each with an agent, in one mesh')
   .action(async (count: string, options: UpOptions) => {
-    const { agents, network } = options;
     if (existsSync(`${bedDir(bedName())}/bed.json`)) {
       throw new Error(`bed ${bedName()} is up: take it down first, or give --name NAME before 'up'`);
     }
-    const containerdStore = options.containerd?.split(',').map(number);
-    if (containerdStore?.some((index) => index > number(count)))
-      throw new UsageError(`--containerd ${options.containerd}: there are only ${count} hosts`);
-    const stores = containerdStore && { containerdStore };
-    const ready = await setUp(console.log);
+    const size = number(count);
+    if (options.vm && options.containerd !== undefined)
+      throw new UsageError(
+        "--containerd: virtual machines have Debian's Docker, so leave out one of the flags",
+      );
+    if (options.vm && options.apps && !options.agents)
+      throw new UsageError(
+        '--apps: virtual machines without agents have no Docker, so leave out one of the flags',
+      );
+    const ready = await (options.vm ? setUpMachines : setUp)(console.log);
     if (!ready.ok) throw new Error(ready.why);
     const started = performance.now();
-    const flags = ['--rebalance', 'on', ...(network === undefined ? [] : ['--network', network])];
-    const apps = options.apps ? ALL_APPS : [];
-    if (options.apps) console.log(`images: ${apps.map((app) => APPS[app].tags[0]).join(' ')}`);
-    const raised = await raiseBed({ name: bedName(), hosts: number(count), agents, flags, apps, ...stores });
-    await prepareImages(raised);
-    if (agents) await formMesh(raised);
-    console.log(`${count} hosts up in ${((performance.now() - started) / 1000).toFixed(1)} s\n${HINTS}`);
+    if (options.apps) console.log(`images: ${ALL_APPS.map((app) => APPS[app].tags[0]).join(' ')}`);
+    await (options.vm ? upMachines : upHosts)(size, options);
+    const hints = options.vm ? HINTS.replace(/^.* partition .*$/m, LAPTOP_HINT) : HINTS;
+    console.log(`${count} hosts up in ${((performance.now() - started) / 1000).toFixed(1)} s\n${hints}`);
   });
+
+const networkFlags = ({ network }: UpOptions): string[] =>
+  network === undefined ? [] : ['--network', network];
+
+async function upHosts(size: number, options: UpOptions): Promise<void> {
+  const { agents } = options;
+  const containerdStore = options.containerd?.split(',').map(number);
+  if (containerdStore?.some((index) => index > size))
+    throw new UsageError(`--containerd ${options.containerd}: there are only ${size} hosts`);
+  const stores = containerdStore && { containerdStore };
+  const flags = ['--rebalance', 'on', ...networkFlags(options)];
+  const apps = options.apps ? ALL_APPS : [];
+  const raised = await raiseBed({ name: bedName(), hosts: size, agents, flags, apps, ...stores });
+  await prepareImages(raised);
+  if (agents) await formMesh(raised);
+}
+
+async function upMachines(size: number, options: UpOptions): Promise<void> {
+  console.log('booting; without KVM that takes a minute, and each `shoal host add` some more');
+  const raised = await raiseMachines(bedName(), size);
+  const logins = raised.hosts().map(({ address }) => `${USER}@${address}`);
+  if (!options.agents) return console.log(`logins: ${logins.join(' ')}`);
+  for (const login of logins) {
+    const add = ['shoal', 'host', 'add', login, '--install-packages', '--', ...networkFlags(options)];
+    if ((await onTerminal(add, shellOf(raised.laptop))) !== 0)
+      throw new Error(`${login} was not added: look at it with 'npm run hosts -- in', or take the bed down`);
+  }
+  await prepareImages(raised);
+  const sockets = raised.hosts().map(({ dockerSocket }) => dockerSocket);
+  if (options.apps) await loadApps(ALL_APPS, sockets);
+}
 
 program
   .command('in')
@@ -77,36 +123,54 @@ program
   .action(async (text: string, command: string[]) => {
     const index = number(text);
     const argv = command.length > 0 ? command : ['bash'];
-    const env = environmentOf(bed().host(index));
-    // npm changes to the repository's folder, and tells the caller's by INIT_CWD.
-    const cwd = process.env.INIT_CWD ?? process.cwd();
-    process.exitCode = await runOnTerminal(initPidOf(load(bedName()), index), argv, env, cwd);
+    const [host, initPid] = [hosts().host(index), initPidOf(load(bedName()), index)];
+    process.exitCode = await (isVirtual()
+      ? onTerminal(onMachine(host, argv, ...(process.stdin.isTTY ? ['-qt'] : [])))
+      : runOnTerminal(initPid, argv, environmentOf(host), CALLERS_FOLDER));
+  });
+
+program
+  .command('laptop')
+  .argument('[command...]', 'a shell unless given')
+  .passThroughOptions()
+  .description('run a command on the laptop of virtual machines')
+  .action(async (command: string[]) => {
+    if (!isVirtual())
+      throw new Error(`bed ${bedName()} has no laptop: raise it with 'up --vm', or use 'in 1'`);
+    const argv = ['env', '-C', CALLERS_FOLDER, ...(command.length > 0 ? command : ['bash'])];
+    process.exitCode = await onTerminal(argv, shellOf(attachMachines(bedName()).laptop));
   });
 
 program
   .command('kill')
   .argument('<host>')
   .description('power loss')
-  .action((text: string) => bed().kill(number(text)));
+  .action((text: string) => hosts().kill(number(text)));
 
 program
   .command('raise')
   .argument('<host>')
   .option('--address <address>', 'come back at another address of the subnet')
   .description('power on again')
-  .action((text: string, options: { address?: string }) => bed().raise(number(text), options));
+  .action((text: string, options: { address?: string }) =>
+    options.address === undefined ? hosts().raise(number(text)) : bed().raise(number(text), options),
+  );
 
 program
   .command('cut')
   .argument('<host>')
   .description('pull the cable')
-  .action((text: string) => bed().cut(number(text)));
+  .action((text: string) => hosts().cut(number(text)));
 
 program
   .command('heal')
   .argument('[host]', 'plug in its cable; without: all cables, no partition, no losses')
   .description('mend the network')
-  .action((text?: string) => (text === undefined ? bed().healAll() : bed().heal(number(text))));
+  .action(async (text?: string) => {
+    if (text !== undefined) await hosts().heal(number(text));
+    else if (!isVirtual()) await bed().healAll();
+    else for (const { index } of hosts().hosts()) await hosts().heal(index);
+  });
 
 program
   .command('partition')
@@ -157,12 +221,14 @@ program
   });
 
 async function printStatus(): Promise<void> {
-  const rows = bed()
+  const rows = hosts()
     .status()
     .map(async ({ host, on, cut, loss, agentPid }) => {
-      const running = on ? (await bed().docker(host.index, 'ps', '--quiet')).stdout.trim().split('\n') : [];
+      const ask = async (...argv: string[]): Promise<string> =>
+        on && !(cut && isVirtual()) ? (await hosts().exec(host.index, argv)).stdout.trim() : '';
+      const running = (await ask('docker', 'ps', '--quiet')).split('\n');
       const cable = [cut ? 'out' : 'in', ...(loss > 0 ? [`loses ${loss}`] : [])].join(', ');
-      const agent = agentPid === undefined ? '-' : String(agentPid);
+      const agent = String((isVirtual() ? await ask('systemctl', 'is-active', 'shoal') : agentPid) || '-');
       return [
         host.name,
         host.address,

@@ -51,6 +51,14 @@ export async function joinNetwork(state: BedState, index: number, initPid: numbe
   if (!host.cut) await ip([`link set ${link} up`]);
 }
 
+/** Makes the link of a virtual machine: a tap device on the bridge. */
+export async function addTap(state: BedState, index: number): Promise<void> {
+  const link = linkOf(state.subnet, index);
+  await removeLink(state.subnet, index);
+  await ip([`tuntap add ${link} mode tap`, `link set ${link} master ${bridgeOf(state.subnet)}`]);
+  if (!hostStateOf(state, index).cut) await setCable(state.subnet, index, 'up');
+}
+
 /** Pulls out or plugs in the cable at the bridge. */
 export async function setCable(subnet: number, index: number, position: 'up' | 'down'): Promise<void> {
   await ip([`link set ${linkOf(subnet, index)} ${position}`]);
@@ -109,12 +117,12 @@ export function bridgeOf(subnet: number): string {
   return `shoal${subnet}`;
 }
 
-function linkOf(subnet: number, index: number): string {
+export function linkOf(subnet: number, index: number): string {
   return `shoal${subnet}h${index}`;
 }
 
 /** Makes a hardware address that is the same after every power on, so that the other hosts' rules and caches stay right. */
-function macOf(subnet: number, index: number): string {
+export function macOf(subnet: number, index: number): string {
   return `02:77:00:00:${hex(subnet)}:${hex(index)}`;
 }
 

@@ -62,7 +62,7 @@ async function unpackPackages(work: string): Promise<void> {
 }
 
 /** Returns the mirror that this machine uses. */
-async function debianArchive(): Promise<string> {
+export async function debianArchive(): Promise<string> {
   const format = ['--format', '$(REPO_URI)'];
   const listed = await must(['apt-get', 'indextargets', ...format, 'Created-By: Packages', 'Label: Debian']);
   const [archive = ''] = listed.split('\n');

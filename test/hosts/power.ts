@@ -106,7 +106,12 @@ export function runOnTerminal(
   env: Record<string, string>,
   cwd: string,
 ): Promise<number> {
-  const [command = '', ...args] = [...enter(initPid), 'env', '-C', cwd, ...argv];
+  return onTerminal([...enter(initPid), 'env', '-C', cwd, ...argv], env);
+}
+
+/** Runs a command on this terminal. Resolves with its exit code. */
+export function onTerminal(argv: readonly string[], env: Record<string, string> = {}): Promise<number> {
+  const [command = '', ...args] = argv;
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, { stdio: 'inherit', env: { ...PLAIN_ENV, ...env } });
     child.on('error', reject);
@@ -168,7 +173,8 @@ function enter(initPid: number): string[] {
   return ['nsenter', '--target', String(initPid), '--mount', '--uts', '--net', '--pid'];
 }
 
-function marker(bedName: string, index: number | ''): string {
+/** Returns the word by which a host's first process is found. */
+export function marker(bedName: string, index: number | ''): string {
   return `shoal-bed/${bedName}/${index}`;
 }
 
@@ -176,10 +182,11 @@ function isInit(pid: number, mark: string): boolean {
   return markOf(pid) === mark && isRunning(pid);
 }
 
-/** Returns the mark of a first process: the word after `sh -c SCRIPT`. */
+/** Returns the mark of a first process: the word after `sh -c SCRIPT`, or the name of a virtual machine. */
 function markOf(pid: number): string {
-  const [shell, option, , mark = ''] = read(`/proc/${pid}/cmdline`).split('\0');
-  return shell === 'sh' && option === '-c' ? mark : '';
+  const [program = '', option, value = '', next = ''] = read(`/proc/${pid}/cmdline`).split('\0');
+  if (program.startsWith('qemu-system-') && option === '-name') return value;
+  return program === 'sh' && option === '-c' ? next : '';
 }
 
 /** True if a process runs. A dead one that was not reaped yet does not. */

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { type Client, createClient } from '../../cli/client/client.ts';
 import type { HostInfo, ServiceInfo, TaskInfo } from '../../protocol/contract/api.ts';
 import { type Ran, shoal } from '../cli/run.ts';
-import { type Bed, type BedOptions, type Host, prepareImages, raiseBed, until } from './bed.ts';
+import { type Bed, type BedOptions, type Host, type Hosts, prepareImages, raiseBed, until } from './bed.ts';
 import { type Container, running } from './containers.ts';
 import { formMesh, tell } from './mesh.ts';
 import { answering, endpointsAt } from './names.ts';
@@ -40,7 +40,7 @@ export const api = (host: Host): Client => createClient(host.shoalSocket);
 
 /** Deploys a compose file, given as text, on one host. Fails unless all of it runs. */
 export async function deploy(
-  bed: Bed,
+  bed: Hosts,
   index: number,
   stack: string,
   compose: string,

@@ -28,7 +28,7 @@ const hostState = z.object({
   newerDocker: z.boolean(),
   /** true: its Docker keeps images in the containerd image store */
   containerdStore: z.boolean().optional(),
-  /** The host's first process while it has power; absent when it is off. */
+  /** The host's first process, or its QEMU, while it has power; absent when it is off. */
   initPid: z.number().optional(),
   enginePid: z.number().optional(),
   agentPid: z.number().optional(),
@@ -42,6 +42,8 @@ const hostState = z.object({
 
 const bedState = z.object({
   name: z.string(),
+  /** true: the hosts are virtual machines */
+  isVirtual: z.boolean().optional(),
   /** Third byte of the subnet 10.77.x.0/24. */
   subnet: z.number(),
   /** The process that raised the bed, with its start time in kernel ticks, since PIDs are used again. */

@@ -1,11 +1,13 @@
 // Takes a bed down, even if the run that raised it was killed halfway.
-import { existsSync, readFileSync } from 'node:fs';
-import { cp, rm } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { basename, dirname } from 'node:path';
 import { removeCgroups } from './cgroups.ts';
 import { removeBridge } from './network.ts';
 import { findInits, powerOff } from './power.ts';
+import { must } from './run.ts';
 import { bedDir, load, releaseSubnet, subnetsOf } from './state.ts';
+import { hangUp } from './vm/line.ts';
 
 /**
  * Ends every process of a bed, and deletes its links, control groups and folder. It finds them by the name alone, so
@@ -14,6 +16,7 @@ import { bedDir, load, releaseSubnet, subnetsOf } from './state.ts';
 export async function tearDown(name: string): Promise<void> {
   const folder = bedDir(name);
   await Promise.all(findInits(name).map((init) => powerOff(name, init)));
+  await hangUp(folder);
   for (const subnet of subnetsOf(name)) await removeBridge(subnet);
   await removeCgroups(name);
   await keepLogs(folder);
@@ -47,11 +50,15 @@ export function startTicksOf(pid: number): string {
   }
 }
 
+const NOT_KEPT = ['*.sock', '*.xfs', '*.raw', 'docker', 'node_modules', 'postgres-clients'];
+
 /** With `SHOAL_TEST_LOGS`, copies the logs, events and stores of a bed to that folder, so that failures can be examined. */
 async function keepLogs(folder: string): Promise<void> {
   const to = process.env.SHOAL_TEST_LOGS;
   if (to === undefined || !existsSync(folder)) return;
-  const filter = (path: string): boolean =>
-    !/\.(sock|xfs)$/.test(path) && !['docker', 'node_modules', 'postgres-clients'].includes(basename(path));
-  await cp(folder, join(to, basename(folder)), { recursive: true, filter });
+  mkdirSync(to, { recursive: true });
+  // tar also copies names that are not UTF-8.
+  const copy = 'from=$1; shift; tar -c -C "$from" "$@" | tar -x -C "$0"';
+  const excluded = NOT_KEPT.map((pattern) => `--exclude=${pattern}`);
+  await must(['sh', '-c', copy, to, dirname(folder), ...excluded, basename(folder)]);
 }

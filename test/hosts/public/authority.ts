@@ -5,7 +5,7 @@ import { writeFileSync } from 'node:fs';
 import type { ServerResponse } from 'node:http';
 import { createServer, request } from 'node:https';
 import { selfSigned } from '../../self-signed.ts';
-import { type Bed, until } from '../bed.ts';
+import { type Hosts, until } from '../bed.ts';
 import { HEAL_MS } from '../run.ts';
 import { outsideOf } from './dns.ts';
 import { visit } from './visitor.ts';
@@ -30,7 +30,7 @@ export interface Authority {
 
 /** Takes `port` and the next two. `validSeconds`: lifetime of its certificates. */
 export async function startAuthority(
-  bed: Bed,
+  bed: Hosts,
   port = 14_000,
   validSeconds = 90 * 86_400,
 ): Promise<Authority> {

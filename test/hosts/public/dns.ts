@@ -2,12 +2,12 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { decode, encode } from 'dns-packet';
-import { type Bed, ok } from '../bed.ts';
+import { type Hosts, ok } from '../bed.ts';
 import { gatewayOf } from '../network.ts';
 import { load } from '../state.ts';
 
 /** The machine's address in the network of the bed. */
-export const outsideOf = (bed: Bed): string => gatewayOf(load(bed.name).subnet);
+export const outsideOf = (bed: Hosts): string => gatewayOf(load(bed.name).subnet);
 
 export interface PublicDns {
   /** the address of each name; other names do not exist */
@@ -17,7 +17,7 @@ export interface PublicDns {
   close(): void;
 }
 
-export async function startPublicDns(bed: Bed): Promise<PublicDns> {
+export async function startPublicDns(bed: Hosts): Promise<PublicDns> {
   const records = new Map<string, string>();
   const socket = createSocket('udp4', (packet, from) => {
     const { id, questions } = decode(packet);

@@ -2,7 +2,7 @@
 import { cpSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { TESTED_CADDY } from '../../../protocol/contract/domains.ts';
-import { type Bed, ok } from '../bed.ts';
+import { type Hosts, ok } from '../bed.ts';
 import { condaProgram } from '../conda.ts';
 import { must, run } from '../run.ts';
 
@@ -15,13 +15,13 @@ export const OLD_CADDY = '/usr/bin/caddy';
 /** Runs `app.mjs`. */
 export const APP_IMAGE = 'shoal/app:test';
 
-export async function prepareCaddyImage(bed: Bed, image = CADDY_IMAGE, program = CADDY): Promise<void> {
+export async function prepareCaddyImage(bed: Hosts, image = CADDY_IMAGE, program = CADDY): Promise<void> {
   const fetched = await testedCaddy.fetch();
   if (!fetched.ok) throw new Error(fetched.why);
   await importProgram(bed, image, { '/usr/bin/caddy': program });
 }
 
-export async function preparePublicImages(bed: Bed): Promise<void> {
+export async function preparePublicImages(bed: Hosts): Promise<void> {
   await prepareCaddyImage(bed);
   await importProgram(bed, APP_IMAGE, {
     '/node': process.execPath,
@@ -30,7 +30,7 @@ export async function preparePublicImages(bed: Bed): Promise<void> {
 }
 
 /** `files`: sources by their place in the image. These places together are its command. */
-async function importProgram(bed: Bed, image: string, files: Record<string, string>): Promise<void> {
+async function importProgram(bed: Hosts, image: string, files: Record<string, string>): Promise<void> {
   const dir = mkdtempSync(join(bed.host(1).dir, 'image-'));
   const [program = ''] = Object.values(files);
   // A program without libraries may still need the loader, which ldd then names only for the shell.

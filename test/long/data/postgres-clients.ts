@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Bed } from '../../hosts/bed.ts';
+import type { Hosts } from '../../hosts/bed.ts';
 import { HEAL_MS, must, PLAIN_ENV, until } from '../../hosts/run.ts';
 import { bedDir } from '../../hosts/state.ts';
 
@@ -35,7 +35,7 @@ export interface Load {
 let lastId = 0;
 
 /** Unpacks the image for its client programs, so the machine needs no PostgreSQL. Returns the start of a command that runs one. */
-async function clientsOf(bed: Bed): Promise<string[]> {
+async function clientsOf(bed: Hosts): Promise<string[]> {
   const root = join(bedDir(bed.name), 'postgres-clients');
   const script = `id=$(docker create ${IMAGE}); mkdir -p "$0.new"
     docker export $id | tar -x -C "$0.new" --exclude usr/share; docker rm --volumes $id; mv "$0.new" "$0"`;
@@ -44,21 +44,21 @@ async function clientsOf(bed: Bed): Promise<string[]> {
   return ['chroot', root];
 }
 
-const hostsWithPower = (bed: Bed) => bed.status().flatMap(({ on, host }) => (on ? host : []));
+const hostsWithPower = (bed: Hosts) => bed.status().flatMap(({ on, host }) => (on ? host : []));
 
 /** The published port of any host. A host that loses its power closes no connection, so the timeouts are short. */
-function addressOf(bed: Bed): string {
+function addressOf(bed: Hosts): string {
   const hosts = hostsWithPower(bed).map(({ address }) => address);
   const timeouts = 'connect_timeout=2 tcp_user_timeout=2000 keepalives_idle=1 keepalives_interval=1';
   return `host=${hosts.join(',')} port=${PORT} user=postgres dbname=postgres sslmode=disable gssencmode=disable ${timeouts}`;
 }
 
-export async function measureTps(bed: Bed, seconds: number): Promise<number> {
+export async function measureTps(bed: Hosts, seconds: number): Promise<number> {
   const said = await must([...(await clientsOf(bed)), ...PGBENCH, `--time=${seconds}`, addressOf(bed)]);
   return Number(/^tps = ([\d.]+)/m.exec(said)?.[1]);
 }
 
-export function startLoad(bed: Bed, rate: number): Load {
+export function startLoad(bed: Hosts, rate: number): Load {
   const rows: Row[] = [];
   const stopped = new AbortController();
   const clients = clientsOf(bed);

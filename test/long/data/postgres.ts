@@ -1,5 +1,5 @@
 // A real PostgreSQL on the hosts of a bed, and checks that its data is whole. The bed needs `apps: ['postgres']`.
-import { type Bed, ok, until } from '../../hosts/bed.ts';
+import { type Hosts, ok, until } from '../../hosts/bed.ts';
 import { type Container, running } from '../../hosts/containers.ts';
 import { deploy, HEAL_MS } from '../../hosts/scenario.ts';
 import { IMAGE, type Load, measureTps, PORT, type Row, startLoad } from './postgres-clients.ts';
@@ -38,6 +38,8 @@ export interface Postgres {
   service: string;
   /** Deploys the stack and fills pgbench's tables, with 15 MB for each step of `scale`. Returns the host's index. */
   deploy(file?: string, scale?: number): Promise<number>;
+  /** Only fills the tables, of a stack that runs. */
+  prepare(scale?: number): Promise<void>;
   /** Waits until exactly one host with power runs the database and it answers. Returns that host's index. */
   place(): Promise<number>;
   sql(text: string): Promise<string>;
@@ -49,7 +51,7 @@ export interface Postgres {
   check(rows?: readonly Row[]): Promise<void>;
 }
 
-export function postgresOn(bed: Bed, stack = 'pg'): Postgres {
+export function postgresOn(bed: Hosts, stack = 'pg'): Postgres {
   const service = `${stack}_db`;
   const exec = ({ host, id }: Container, program: string, ...args: string[]) =>
     bed.docker(host, 'exec', id, program, ...LOGIN, ...args);
@@ -62,15 +64,19 @@ export function postgresOn(bed: Bed, stack = 'pg'): Postgres {
     ok(await exec(await find(), program, ...args), program);
   const sql = (text: string): Promise<string> => must('psql', '-qAt', '-c', text);
   const place = async (): Promise<number> => (await find()).host;
+  const prepare = async (scale = 1): Promise<void> => {
+    await must('pgbench', '--initialize', '--init-steps=dtGvp', `--scale=${scale}`, 'postgres');
+    await sql('create table ledger (id bigint primary key)');
+  };
   return {
+    prepare,
     volume: `${stack}_data`,
     service,
     place,
     sql,
     async deploy(file = postgresFile(), scale = 1) {
       await deploy(bed, 1, stack, file, '--timeout', '3m');
-      await must('pgbench', '--initialize', '--init-steps=dtGvp', `--scale=${scale}`, 'postgres');
-      await sql('create table ledger (id bigint primary key)');
+      await prepare(scale);
       return place();
     },
     load: ({ rate = 50 } = {}) => startLoad(bed, rate),

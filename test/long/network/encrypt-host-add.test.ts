@@ -3,10 +3,11 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { REPO } from '../../hosts/agent.ts';
 import { type Bed, ok, raiseBed } from '../../hosts/bed.ts';
+import type { Laptop } from '../../hosts/laptop.ts';
 import { PLAIN_ENV, run } from '../../hosts/run.ts';
 import { available } from '../../hosts/setup.ts';
 import { PACK_MS } from '../upgrade/released.ts';
-import { type Laptop, makeLaptop, makeServer, withoutSshd } from '../upgrade/ssh-hosts.ts';
+import { makeLaptop, makeServer, withoutSshd } from '../upgrade/ssh-hosts.ts';
 
 /** This range is for examples, and stays on the bed's bridge. */
 const publicOf = (host: number): string => `203.0.113.${host}`;

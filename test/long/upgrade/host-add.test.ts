@@ -11,6 +11,7 @@ import { copyExample } from '../../hosts/apps/examples.ts';
 import { SHOP_APPS } from '../../hosts/apps/shop.ts';
 import { type Bed, ok, type Result, raiseBed } from '../../hosts/bed.ts';
 import { containersOf } from '../../hosts/containers.ts';
+import type { Laptop } from '../../hosts/laptop.ts';
 import { type Authority, startAuthority } from '../../hosts/public/authority.ts';
 import { type PublicDns, startPublicDns } from '../../hosts/public/dns.ts';
 import { CADDY_IMAGE, prepareCaddyImage } from '../../hosts/public/images.ts';
@@ -18,7 +19,7 @@ import { visit } from '../../hosts/public/visitor.ts';
 import { ready } from '../../hosts/public/world.ts';
 import { must, PLAIN_ENV, type RunOptions, run } from '../../hosts/run.ts';
 import { PACK_MS } from './released.ts';
-import { type Laptop, makeLaptop, makeServer, PASSWORD, withoutSshd } from './ssh-hosts.ts';
+import { makeLaptop, makeServer, PASSWORD, withoutSshd } from './ssh-hosts.ts';
 
 const NEWER = 'abcdef01';
 const WITH_PASSWORD = { input: `${PASSWORD}\n` };

@@ -1,8 +1,7 @@
 // Gives new hosts a real sshd and a real sudo, and makes a user's laptop from which to reach them.
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { findSshd } from '../../cli/sshd-program.ts';
 import { type Bed, type Host, ok } from '../../hosts/bed.ts';
+import { createLaptop, type Laptop } from '../../hosts/laptop.ts';
 import { must, PLAIN_ENV } from '../../hosts/run.ts';
 import { furnish } from './fresh-host.ts';
 
@@ -10,14 +9,6 @@ export const PASSWORD = "it's only a $test";
 
 const sshd = await findSshd();
 export const withoutSshd = 'why' in sshd ? sshd.why : undefined;
-
-export interface Laptop {
-  dir: string;
-  /** variables for commands: a home of their own, and an ssh that knows the hosts */
-  env: Record<string, string>;
-  /** all command lines that ssh was given */
-  sshLines(): string;
-}
 
 /** Gives the host its own /etc, for its users. */
 const OWN_ETC = `set -e
@@ -45,21 +36,11 @@ install -m 644 $laptop/user.pub /run/authorized_keys
 LD_LIBRARY_PATH=$(echo \${sshd%/*/*}/lib/*-linux-gnu) $sshd -f /dev/null -h $laptop/host -E /run/sshd.log \\
   -o AuthorizedKeysFile=/run/authorized_keys -o PasswordAuthentication=no -o KbdInteractiveAuthentication=no`;
 
+/** Makes a laptop that also holds the sudo of its servers. */
 export async function makeLaptop(dir: string): Promise<Laptop> {
-  mkdirSync(join(dir, 'bin'), { recursive: true });
-  for (const key of ['host', 'user'])
-    await must(['ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', join(dir, key)]);
+  const laptop = await createLaptop(dir);
   await must(['env', '-C', dir, 'sh', '-c', 'apt-get download sudo && dpkg-deb --extract sudo_*.deb sudo']);
-  writeFileSync(join(dir, 'known'), `* ${readFileSync(join(dir, 'host.pub'), 'utf8')}`);
-  const client = [`IdentityFile ${dir}/user`, `UserKnownHostsFile ${dir}/known`, 'IdentityAgent none'];
-  writeFileSync(join(dir, 'ssh_config'), `${client.join('\n')}\n`);
-  const ssh = `#!/bin/sh\nprintf '%s\\n' "$*" >>${dir}/lines\nexec /usr/bin/ssh -F ${dir}/ssh_config "$@"\n`;
-  writeFileSync(join(dir, 'bin/ssh'), ssh, { mode: 0o755 });
-  return {
-    dir,
-    env: { HOME: dir, PATH: `${dir}/bin:${PLAIN_ENV.PATH}` },
-    sshLines: () => readFileSync(join(dir, 'lines'), 'utf8'),
-  };
+  return laptop;
 }
 
 /** Makes a host a new server with folders of its own, two users and an sshd. */

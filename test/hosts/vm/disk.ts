@@ -1,0 +1,55 @@
+// The disks of virtual machines: one that is made once from Debian's packages, and a copy of it for each machine.
+import { createHash } from 'node:crypto';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Laptop } from '../laptop.ts';
+import { debianArchive } from '../newer-docker.ts';
+import { must } from '../run.ts';
+import { BEDS_DIR, type Host } from '../state.ts';
+
+const SCRIPT = join(import.meta.dirname, 'build.sh');
+const BUILD_MS = 1_800_000;
+const recipe = createHash('sha256').update(readFileSync(SCRIPT)).digest('hex').slice(0, 16);
+
+/** Holds `kernel`, `initrd` and `disk`. A changed script gives another folder, so they are made again. */
+export const SYSTEM = join(BEDS_DIR, '.vm', recipe);
+
+export const diskOf = (host: Host): string => join(host.dir, 'disk.raw');
+
+/** Makes the system unless it is kept, and announces that in one line. */
+export async function buildSystem(say: (line: string) => void): Promise<void> {
+  if (existsSync(SYSTEM)) return;
+  say(`making a disk with Debian 13 in ${SYSTEM}, once (800 MB, some minutes)`);
+  mkdirSync(join(SYSTEM, '..'), { recursive: true });
+  const work = mkdtempSync(`${SYSTEM}-`);
+  // On other systems than Debian, mmdebstrap chooses the mirror.
+  const mirror = await debianArchive().catch(() => []);
+  try {
+    // Its mounts end with its namespace, even if it is killed.
+    await must(['unshare', '--mount', 'sh', SCRIPT, work, mirror].flat(), { timeoutMs: BUILD_MS });
+    // Another run may have been faster.
+    if (!existsSync(SYSTEM)) renameSync(work, SYSTEM);
+  } finally {
+    await must(['rm', '-rf', '--one-file-system', work]);
+  }
+}
+
+/** Gives a machine its disk, with what a provider writes there: name, address, name server and keys. */
+export async function makeDisk(host: Host, gateway: string, laptop: Laptop): Promise<void> {
+  const files = {
+    hostname: `${host.name}\n`,
+    hosts: `127.0.0.1 localhost\n127.0.1.1 ${host.name}\n`,
+    'resolv.conf': `nameserver ${gateway}\n`,
+    'systemd/network/cable.network': `[Match]\nName=en*\n[Network]\nAddress=${host.address}/24\nGateway=${gateway}\n`,
+    'ssh/authorized_keys': readFileSync(join(laptop.dir, 'user.pub'), 'utf8'),
+    'ssh/host_key': readFileSync(join(laptop.dir, 'host'), 'utf8'),
+  };
+  mkdirSync(host.dir, { recursive: true });
+  await must(['cp', '--sparse=always', join(SYSTEM, 'disk'), diskOf(host)]);
+  const commands = Object.entries(files).map(([path, text], at) => {
+    const source = join(host.dir, `etc-${at}`);
+    writeFileSync(source, text, { mode: path === 'ssh/host_key' ? 0o600 : 0o644 });
+    return `write ${source} /etc/${path}\n`;
+  });
+  await must(['debugfs', '-w', '-f', '-', diskOf(host)], { input: commands.join('') });
+}

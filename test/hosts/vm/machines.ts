@@ -1,0 +1,146 @@
+// A bed of virtual machines with Debian 13: their own kernel, systemd, cgroup v2, AppArmor, WireGuard and page cache.
+// They begin as new servers without Docker, and get all else from the bed's laptop, as a user's do.
+import { join } from 'node:path';
+import { REPO } from '../agent.ts';
+import { createBed, type Hosts, statusOf } from '../bed.ts';
+import { createLaptop, type Laptop, laptopIn } from '../laptop.ts';
+import * as network from '../network.ts';
+import { findInits, initPidOf, isOn, powerOff } from '../power.ts';
+import { messageOf, type Result, type RunOptions, run, until } from '../run.ts';
+import { type Availability, setUp } from '../setup.ts';
+import * as states from '../state.ts';
+import { tearDown } from '../teardown.ts';
+import { buildSystem, makeDisk } from './disk.ts';
+import { connect, hangUp, laptopDirOf, onMachine } from './line.ts';
+import { consoleOf, QEMU, startQemu } from './qemu.ts';
+
+/** Longest wait for anything on a virtual machine. An emulated one is about twenty times slower than this machine. */
+export const SLOW_MS = 900_000;
+/** The user of each machine, who has sudo without a password. */
+export const USER = 'debian';
+
+const TOOLS = {
+  [QEMU]: 'qemu-system-x86',
+  mmdebstrap: 'mmdebstrap',
+  'dpkg-scanpackages': 'dpkg-dev',
+  debugfs: 'e2fsprogs',
+  ssh: 'openssh-client',
+};
+
+export interface Machines extends Hosts {
+  readonly laptop: Laptop;
+  /** Runs a line of the shell on the laptop, where `shoal` is that of this clone. */
+  type(line: string, options?: RunOptions): Promise<Result>;
+  /** Lets systemd shut a machine down and start it again, and waits until it answers. */
+  reboot(index: number): Promise<void>;
+}
+
+/** Installs QEMU and makes the disk, unless they are there. */
+export async function setUpMachines(say: (line: string) => void): Promise<Availability> {
+  if (process.arch !== 'x64') return { ok: false, why: 'virtual machines need an x86_64 processor here' };
+  const ready = await setUp(say, TOOLS);
+  if (ready.ok) await buildSystem(say);
+  return ready;
+}
+
+/** Raises new machines, and waits until they answer by ssh. Call `setUpMachines` first. */
+export async function raiseMachines(name: string, hosts: number): Promise<Machines> {
+  const { subnet } = await createBed(name, hosts, { isVirtual: true });
+  const machines = attachMachines(name);
+  try {
+    await network.raiseBridge(subnet);
+    const laptop = await createLaptop(machines.laptop.dir);
+    for (const host of machines.hosts()) await makeDisk(host, network.gatewayOf(subnet), laptop);
+    for (const { index } of machines.hosts()) await powerOn(name, index);
+    for (const { index } of machines.hosts()) await untilUp(name, index);
+  } catch (error) {
+    await machines.down();
+    throw new Error(`bed ${name} did not come up: ${messageOf(error)}`, { cause: error });
+  }
+  return machines;
+}
+
+/** Returns the variables of the laptop's shell. */
+export const shellOf = ({ env }: Laptop): Record<string, string> => ({
+  ...env,
+  PATH: [join(REPO, 'cli'), env['PATH']].join(':'),
+});
+
+/** Returns the machines that this or another command has raised. */
+export function attachMachines(name: string): Machines {
+  const state = () => states.load(name);
+  const host = (index: number) => states.hostOf(state(), index);
+  const laptop = laptopIn(laptopDirOf(host(1)));
+  const exec: Machines['exec'] = async (index, argv, { cwd = '/', env = {}, ...options } = {}) => {
+    initPidOf(state(), index);
+    const variables = Object.entries(env).map((pair) => pair.join('='));
+    const command = onMachine(host(index), ['env', '-C', cwd, ...variables, ...argv]);
+    return run(command, { timeoutMs: SLOW_MS, ...options });
+  };
+  return {
+    name,
+    laptop,
+    host,
+    exec,
+    hosts: () => state().hosts.map(({ index }) => host(index)),
+    status: () => statusOf(state()),
+    docker: (index, ...args) =>
+      run(['docker', '--host', `unix://${host(index).dockerSocket}`, ...args], { timeoutMs: SLOW_MS }),
+    shoal: (index, ...args) => exec(index, ['shoal', ...args]),
+    type: (line, options = {}) =>
+      run(['bash', '-c', line], {
+        timeoutMs: SLOW_MS,
+        ...options,
+        env: { ...shellOf(laptop), ...options.env },
+      }),
+    kill: async (index) => {
+      await powerOff(name, { index, pid: initPidOf(state(), index) });
+      await hangUp(host(index).dir);
+    },
+    raise: async (index) => {
+      await powerOn(name, index);
+      await untilUp(name, index);
+    },
+    reboot: async (index) => {
+      const bootId = async () => (await exec(index, ['cat', '/proc/sys/kernel/random/boot_id'])).stdout;
+      const before = await bootId();
+      await exec(index, ['systemctl', 'reboot']);
+      await hangUp(host(index).dir);
+      await until(`h${index} has booted`, SLOW_MS, async () => !['', before].includes(await bootId()));
+      await untilUp(name, index);
+    },
+    cut: (index) => setCable(name, index, true),
+    heal: (index) => setCable(name, index, false),
+    down: () => tearDown(name),
+  };
+}
+
+async function powerOn(name: string, index: number): Promise<void> {
+  const state = states.load(name);
+  if (isOn(state, index)) throw new Error(`h${index} is on: kill it first`);
+  await network.addTap(state, index);
+  await startQemu(state, index);
+  states.update(name, index, (it) => {
+    it.initPid = findInits(name).find((init) => init.index === index)?.pid;
+  });
+}
+
+/** A machine whose cable is out cannot answer, so this does not wait for it. */
+async function untilUp(name: string, index: number): Promise<void> {
+  const state = states.load(name);
+  if (states.hostStateOf(state, index).cut) return;
+  await until(`h${index} answers by ssh (see ${consoleOf(state, index)})`, SLOW_MS, () => {
+    initPidOf(state, index);
+    return connect(states.hostOf(state, index));
+  });
+}
+
+async function setCable(name: string, index: number, out: boolean): Promise<void> {
+  states.update(name, index, (it) => {
+    it.cut = out;
+  });
+  const state = states.load(name);
+  await network.setCable(state.subnet, index, out ? 'down' : 'up');
+  if (out) await hangUp(states.hostOf(state, index).dir);
+  else if (isOn(state, index)) await untilUp(name, index);
+}

@@ -1,0 +1,41 @@
+// The power of one virtual machine: its process of QEMU. When that is killed, the machine loses what it has not synced.
+import { accessSync, constants } from 'node:fs';
+import { join } from 'node:path';
+import { linkOf, macOf } from '../network.ts';
+import { marker } from '../power.ts';
+import { must } from '../run.ts';
+import { type BedState, hostOf } from '../state.ts';
+import { diskOf, SYSTEM } from './disk.ts';
+
+export const QEMU = 'qemu-system-x86_64';
+
+/** Without KVM, an old processor is the quickest to emulate that runs Node.js. */
+function processor(): string[] {
+  try {
+    accessSync('/dev/kvm', constants.R_OK | constants.W_OK);
+    return ['-accel', 'kvm', '-cpu', 'host'];
+  } catch {
+    return ['-accel', 'tcg', '-cpu', 'Nehalem'];
+  }
+}
+
+/** The file with what a machine has printed on its console since it got power. */
+export const consoleOf = (state: BedState, index: number): string =>
+  join(hostOf(state, index).dir, 'console.log');
+
+/** Switches a machine on, with one core and 2 GB. Its tap device must exist. `findInits` finds it by its name. */
+export async function startQemu(state: BedState, index: number): Promise<void> {
+  const { name, subnet } = state;
+  await must([
+    ...[QEMU, '-name', marker(name, index), '-daemonize', '-nodefaults', '-display', 'none'],
+    ...['-machine', 'q35', ...processor(), '-smp', '1', '-m', '2048', '-device', 'virtio-rng-pci'],
+    ...['-kernel', join(SYSTEM, 'kernel'), '-initrd', join(SYSTEM, 'initrd')],
+    // With random addresses the emulator would translate each program again at each start.
+    ...['-append', 'root=/dev/vda rw console=ttyS0 quiet mitigations=off norandmaps'],
+    ...['-serial', `file:${consoleOf(state, index)}`],
+    // What the machine has handed to its disk outlives QEMU in this machine's page cache, so QEMU need not sync it.
+    ...['-drive', `file=${diskOf(hostOf(state, index))},format=raw,if=virtio,cache=unsafe`],
+    ...['-netdev', `tap,id=net,ifname=${linkOf(subnet, index)},script=no,downscript=no`],
+    ...['-device', `virtio-net-pci,netdev=net,romfile=,mac=${macOf(subnet, index)}`],
+  ]);
+}
