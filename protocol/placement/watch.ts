@@ -122,7 +122,8 @@ export function isRecent(state: State, service: Service, watch: Watch, slot: Slo
 }
 
 /** Returns true if the new task of a slot has failed, and has not recovered. */
-export const isShaky = ({ slots }: Watch, slot: Slot): boolean => (slots.get(slot)?.recoveryMs ?? 0) > 0;
+export const isShaky = (state: State, service: Service, { slots }: Watch, slot: Slot): boolean =>
+  (slots.get(slot)?.recoveryMs ?? 0) > 0 && !awaitsTurn(state, service, slot);
 
 /** Returns true if a new task has failed and not recovered, unless the service's update settings tolerate that. */
 export function isAnyShaky(state: State, service: Service, watch: Watch): boolean {
@@ -130,13 +131,11 @@ export function isAnyShaky(state: State, service: Service, watch: Watch): boolea
   const noted = updateFailures(state, service).slots;
   const tolerates =
     updatePolicyOf(service).onFailure !== 'wait' && !isGivenUp(service, noted.size, slots.length);
-  return slots.some(
-    (slot) => isShaky(watch, slot) && !(tolerates && noted.has(slot)) && !awaitsTurn(state, service, slot),
-  );
+  return slots.some((slot) => isShaky(state, service, watch, slot) && !(tolerates && noted.has(slot)));
 }
 
 /** True if the old task has the slot again, as after a drain was undone. No new task can recover there before the update reaches it. */
-function awaitsTurn(state: State, service: Service, slot: Slot): boolean {
+export function awaitsTurn(state: State, service: Service, slot: Slot): boolean {
   const { holder, older } = viewSlot(state, service, slot);
   return holder === undefined && older.length > 0 && !rolloutAllows(state, service, slot);
 }

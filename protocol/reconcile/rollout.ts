@@ -139,7 +139,10 @@ function noteFailures(state: State, service: Service, { views, policy, watch }: 
   const known = updateFailures(state, service);
   const news = views
     // The claim of another host may still show a failure that `forgetRecovered` would forget again at once.
-    .filter(({ slot }) => !known.slots.has(slot) && (policy.onFailure !== 'wait' || isShaky(watch, slot)))
+    .filter(
+      ({ slot }) =>
+        !known.slots.has(slot) && (policy.onFailure !== 'wait' || isShaky(state, service, watch, slot)),
+    )
     .map((view) => ({ slot: view.slot, why: failureOf(state, service, watch, view) }))
     .filter(({ why }) => why !== null);
   const [first] = news;
@@ -154,7 +157,7 @@ function noteFailures(state: State, service: Service, { views, policy, watch }: 
 function forgetRecovered(state: State, service: Service, watch: Watch): void {
   const own = ownUpdate(state, service);
   if (own?.generation !== service.generation || own.failed?.config !== watch.config) return;
-  const slots = own.failed.slots.filter((slot) => isShaky(watch, slot));
+  const slots = own.failed.slots.filter((slot) => isShaky(state, service, watch, slot));
   if (!sameValue(slots, own.failed.slots))
     writeUpdate(state, service, { failed: slots.length > 0 ? { ...own.failed, slots } : undefined });
 }

@@ -7,7 +7,7 @@ import { lastFailureText } from '../claims/texts.ts';
 import { versionBefore } from '../placement/return.ts';
 import { wantedClaims } from '../placement/rollout-rows.ts';
 import type { SlotView } from '../placement/slots.ts';
-import { viewsOf } from '../placement/watch.ts';
+import { awaitsTurn, viewsOf } from '../placement/watch.ts';
 import { ageOf, updateInfo } from '../queries/update.ts';
 import { RUN } from '../records/claim.ts';
 import { isComplete } from '../records/rollout.ts';
@@ -96,6 +96,7 @@ function whyPaused(
   if (!isStopped && onFailure !== 'wait') return null;
   const [failed] = views
     .filter(({ holder }) => holder?.body.run !== RUN.healthy)
+    .filter(({ slot }) => isStopped || !awaitsTurn(state, service, slot))
     .flatMap(({ slot }) => wantedClaims(state, service, slot).flatMap(({ body }) => body.lastFailure ?? []));
   if (failed) return `a new task has failed: ${lastFailureText(state, failed)}`;
   return isStopped ? 'a new task has failed' : null;

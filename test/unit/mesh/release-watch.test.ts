@@ -138,6 +138,8 @@ it('an update goes on after a task of a drained host has failed to start elsewhe
   runUntilTrue(mesh, 5_000, hasFailed);
   commandOk(mesh, first, { command: 'setAvailability', host, availability: 'active' });
   for (const { engine } of mesh.hosts) engine.trouble.failing = 0;
+  runFor(mesh, 3_000);
+  expect([infoOf(mesh, 'web')?.update, dockerState(mesh)]).toEqual(['updating', 'updating']);
   runUntilTrue(mesh, 90_000, () => dockerState(mesh) === 'completed');
   // A container that the engine could not remove is tried again after a pause.
   atRest(mesh, 120_000);
