@@ -52,8 +52,13 @@ export function pauseMs(policy: RestartPolicy | undefined, backOffMs: Millis, ke
 }
 
 /** Returns what is left of a policy's own delay when the agent starts. A pause that only grew with failures ends then. */
-export function restOfDelayMs(spec: ServiceSpec, { reason, since }: ClaimBody, wall: Millis): Millis {
-  if (reason?.kind !== 'starts-again') return 0;
+export function restOfDelayMs(
+  spec: ServiceSpec,
+  { reason, since, address }: ClaimBody,
+  wall: Millis,
+): Millis {
+  // The claim gets its address when the delay is over, and `since` moves then.
+  if (reason?.kind !== 'starts-again' || address !== null) return 0;
   const delayMs = fromNanos(restartPolicyOf(spec)?.Delay ?? 0);
   return Math.max(0, delayMs - Math.max(0, wall - since));
 }

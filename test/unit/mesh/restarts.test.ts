@@ -1,5 +1,6 @@
 // Containers that end: restart policies and crash loops.
 import { describe, expect, it } from 'vitest';
+import { parseRange } from '../../../protocol/addresses/range.ts';
 import type { RestartPolicy, ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
 import { whyService } from '../../../protocol/queries/why.ts';
@@ -115,6 +116,20 @@ describe('restart policy', () => {
     runFor(mesh, 30_000);
     expect(starts(mesh)).toBe(1);
     runFor(mesh, 5_000);
+    expect(starts(mesh)).toBe(2);
+  });
+
+  it('a delay that is over does not begin again if the agent dies before the next start', () => {
+    const mesh = readyMesh(1, { image, range: parseRange('10.208.0.0/21')! });
+    const host = hostOf(mesh, 1);
+    deploy(mesh, host, job('bad', { Delay: 60 * SECOND }));
+    runFor(mesh, 30_000);
+    const isStarting = () => [...stateOf(host).local.work.values()].some(({ phase }) => phase === 'starting');
+    runUntilTrue(mesh, 60_000, isStarting);
+    runFor(mesh, 10);
+    killAgent(host);
+    startAgent(host);
+    runFor(mesh, 10_000);
     expect(starts(mesh)).toBe(2);
   });
 
