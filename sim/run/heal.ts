@@ -160,10 +160,10 @@ const mayHoldVoid = (mesh: Mesh): boolean =>
       revokersOf(mesh, origin).some(({ disk }) => disk.rows.get(key)?.seq !== seq),
     );
 
-/** True if a disk holds the lease of a removed host. An older host knows no leases, and keeps it until it is upgraded. */
+/** True if an older host holds the lease of a removed host. It knows no leases, and keeps it until it is upgraded. */
 const holdsVoidLease = (mesh: Mesh): boolean =>
   mesh.hosts
-    .flatMap(({ disk }) => [...disk.rows.values()])
+    .flatMap(({ isOlder, disk }) => (isOlder ? [...disk.rows.values()] : []))
     .some(
       ({ kind, origin }) =>
         kind === 'lease' && mesh.hosts.some((host) => host.id === origin && isRemoved(mesh, host)),
