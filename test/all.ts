@@ -15,7 +15,7 @@ import { available, setUp } from './hosts/setup.ts';
 import { tearDown } from './hosts/teardown.ts';
 import { type LongPlan, openLongRun, recordsOf } from './long-run.ts';
 import { foldersIn, needsHosts, type Plan, planOf, type Settings } from './plan.ts';
-import { append, filesLeft, runsIn, totalOf } from './record.ts';
+import { append, filesLeft, runsIn, stateOf, totalOf } from './record.ts';
 import {
   durationOf,
   listOf,
@@ -158,7 +158,7 @@ function refuse(line: string): number {
 }
 
 async function main(args: readonly string[]): Promise<number> {
-  const request = requestOf([...args, ...keptFlags(process.env, npmSettings)]);
+  const request = requestOf([...args, ...(args[0] === 'long' ? keptFlags(process.env, npmSettings) : [])]);
   if (typeof request === 'string') return refuse(request);
   const isLong = request.words[0] === 'long';
   const plan = isLong
@@ -175,6 +175,8 @@ async function main(args: readonly string[]): Promise<number> {
     lines.push(
       `'npm test long --continue' runs the files that have not passed: ${left} of ${run.files.length}`,
     );
+  for (const file of run.hadFailed)
+    if (stateOf(run, file) === 'passed') lines.push(`passed only after it had failed: ${file}`);
   return conclude(totalOf(run), lines, run.sources, run.ms);
 }
 

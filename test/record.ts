@@ -18,7 +18,8 @@ export interface Choice {
 type Entry =
   /** The run begins or goes on, in this process. */
   | { runner: { pid: number; startTicks: string } }
-  | { file: string; outcome: Outcome }
+  /** `sources`: those of the clone when the file ended */
+  | { file: string; outcome: Outcome; sources: Sources }
   /** Vitest has ended, with these failures that belong to no file. */
   | { others: Failure[] };
 
@@ -26,6 +27,8 @@ export interface LongRun extends Choice {
   path: string;
   /** The last result of each file. */
   results: Map<string, Outcome>;
+  /** The files that have failed in any part of the run. */
+  hadFailed: Set<string>;
   others: Failure[];
   runner?: { pid: number; startTicks: string };
   /** The time of the last line. */
@@ -56,13 +59,28 @@ function parsed<T>(line: string): T[] {
   }
 }
 
+/** A result on other sources proves nothing of this run's, so its file counts as not ended. */
+function addResult(run: LongRun, { file, outcome, sources }: Extract<Entry, { file: string }>): void {
+  if (!isSame(sources, run.sources)) return;
+  run.results.set(file, outcome);
+  if (outcome.failures.length > 0) run.hadFailed.add(file);
+}
+
 function read(path: string): LongRun[] {
   const [first = '', ...lines] = readFileSync(path, 'utf8').split('\n');
   return parsed<Choice>(first).map((choice) => {
-    const run: LongRun = { ...choice, path, results: new Map(), others: [], at: 0, ms: 0 };
+    const run: LongRun = {
+      ...choice,
+      path,
+      results: new Map(),
+      hadFailed: new Set(),
+      others: [],
+      at: 0,
+      ms: 0,
+    };
     for (const entry of lines.flatMap(parsed<Entry & { at: number }>)) {
-      if ('runner' in entry) Object.assign(run, { runner: entry.runner, others: [], at: entry.at });
-      else if ('file' in entry) run.results.set(entry.file, entry.outcome);
+      if ('runner' in entry) Object.assign(run, { runner: entry.runner, at: entry.at });
+      else if ('file' in entry) addResult(run, entry);
       else run.others.push(...entry.others);
       run.ms += entry.at - run.at;
       run.at = entry.at;

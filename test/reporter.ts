@@ -6,6 +6,7 @@ import { writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import type { Reporter, SerializedError, TestModule, TestSpecification, Vitest } from 'vitest/node';
+import { sourcesOf } from './git.ts';
 import { append } from './record.ts';
 import { type Failure, type Outcome, ofFailures, sumOf } from './summary.ts';
 
@@ -60,8 +61,9 @@ function outcomeOf(module: TestModule, unhandled: readonly SerializedError[]): O
 
 function record(module: TestModule, unhandled: readonly SerializedError[]): void {
   const path = process.env['SHOAL_TEST_RECORD'];
-  if (path)
-    append(path, { file: relative(process.cwd(), module.moduleId), outcome: outcomeOf(module, unhandled) });
+  if (!path) return;
+  const file = relative(process.cwd(), module.moduleId);
+  append(path, { file, outcome: outcomeOf(module, unhandled), sources: sourcesOf(process.cwd()) });
 }
 
 function write(

@@ -1,4 +1,4 @@
-# A tag such as v0.3.0 makes the packages. If the long topics and seeds 1 to 500 pass, it makes a draft release with them.
+# A tag such as v1.2.3 makes the packages. If the long topics and seeds 1 to 500 pass, it makes a draft release with them.
 name: release
 
 on:

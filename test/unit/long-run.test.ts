@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type Request, requestOf } from '../flags.ts';
+import { sourcesOf } from '../git.ts';
 import { isAbandoned } from '../hosts/abandoned.ts';
 import { startTicksOf } from '../hosts/teardown.ts';
 import { type LongPlan, openLongRun, recordsOf } from '../long-run.ts';
@@ -51,7 +52,8 @@ const open = (...args: string[]) =>
 function play(args: string[], results: Record<string, Outcome>, at = Date.now()): LongPlan {
   const plan = open(...args) as LongPlan;
   append(plan.record, { runner: ENDED }, at);
-  for (const [file, outcome] of Object.entries(results)) append(plan.record, { file, outcome }, at + 60_000);
+  for (const [file, outcome] of Object.entries(results))
+    append(plan.record, { file, outcome, sources: sourcesOf(root) }, at + 60_000);
   return plan;
 }
 
@@ -81,7 +83,16 @@ describe('--continue', () => {
     expect(runsIn(recordsOf(root)).map((run) => [summary(totalOf(run)), run.ms])).toEqual([
       ['8 passed, 0 failed', 120_000],
     ]);
+    expect(runsIn(recordsOf(root))[0]?.hadFailed).toEqual(new Set([B]));
     expect(open('--continue')).toMatchObject({ files: [], runs: [] });
+  });
+
+  it('runs a file again that has passed while the sources were changed', () => {
+    const { record } = play(['data'], { [A]: PASSED });
+    write(B, 'mended');
+    append(record, { file: B, outcome: PASSED, sources: sourcesOf(root) });
+    write(B, B);
+    expect(open('--continue')).toMatchObject({ files: [B] });
   });
 
   it('keeps to the topics of its run, also after a run of others', () => {
@@ -95,10 +106,10 @@ describe('--continue', () => {
   });
 
   it('keeps a failure that belongs to no file', () => {
-    const { record } = play(['vm'], { [D]: PASSED });
+    const { record } = play(['data'], { [A]: PASSED });
     append(record, { others: FAILED.failures });
-    open('--continue');
-    expect(runsIn(recordsOf(root)).map((run) => summary(totalOf(run)))).toEqual(['2 passed, 1 failed']);
+    play(['--continue'], { [B]: PASSED });
+    expect(runsIn(recordsOf(root)).map((run) => summary(totalOf(run)))).toEqual(['4 passed, 1 failed']);
   });
 
   it.each([
