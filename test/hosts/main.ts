@@ -10,7 +10,7 @@ import { setUp } from './setup.ts';
 import { bedDir, load } from './state.ts';
 import { tearDown } from './teardown.ts';
 import { onMachine } from './vm/line.ts';
-import { attachMachines, raiseMachines, setUpMachines, shellOf, USER } from './vm/machines.ts';
+import { attachMachines, onLaptop, raiseMachines, setUpMachines, USER } from './vm/machines.ts';
 
 const HINTS = `try:
   npm run hosts -- ps                    what every host does
@@ -106,7 +106,7 @@ async function upMachines(size: number, options: UpOptions): Promise<void> {
   if (!options.agents) return console.log(`logins: ${logins.join(' ')}`);
   for (const login of logins) {
     const add = ['shoal', 'host', 'add', login, '--install-packages', '--', ...networkFlags(options)];
-    if ((await onTerminal(add, shellOf(raised.laptop))) !== 0)
+    if ((await onTerminal(onLaptop(raised.laptop, add))) !== 0)
       throw new Error(`${login} was not added: look at it with 'npm run hosts -- in', or take the bed down`);
   }
   await prepareImages(raised);
@@ -138,7 +138,7 @@ program
     if (!isVirtual())
       throw new Error(`bed ${bedName()} has no laptop: raise it with 'up --vm', or use 'in 1'`);
     const argv = ['env', '-C', CALLERS_FOLDER, ...(command.length > 0 ? command : ['bash'])];
-    process.exitCode = await onTerminal(argv, shellOf(attachMachines(bedName()).laptop));
+    process.exitCode = await onTerminal(onLaptop(attachMachines(bedName()).laptop, argv));
   });
 
 program

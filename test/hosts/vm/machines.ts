@@ -6,7 +6,7 @@ import { createBed, type Hosts, statusOf } from '../bed.ts';
 import { createLaptop, type Laptop, laptopIn } from '../laptop.ts';
 import * as network from '../network.ts';
 import { findInits, initPidOf, isOn, powerOff } from '../power.ts';
-import { messageOf, type Result, type RunOptions, run, until } from '../run.ts';
+import { messageOf, type Result, run, until } from '../run.ts';
 import { type Availability, setUp } from '../setup.ts';
 import * as states from '../state.ts';
 import { tearDown } from '../teardown.ts';
@@ -15,7 +15,7 @@ import { connect, hangUp, laptopDirOf, onMachine } from './line.ts';
 import { consoleOf, QEMU, startQemu } from './qemu.ts';
 
 /** Longest wait for anything on a virtual machine. An emulated one is about twenty times slower than this machine. */
-export const SLOW_MS = 900_000;
+export const SLOW_MS = 1_500_000;
 /** The user of each machine, who has sudo without a password. */
 export const USER = 'debian';
 
@@ -29,8 +29,8 @@ const TOOLS = {
 
 export interface Machines extends Hosts {
   readonly laptop: Laptop;
-  /** Runs a line of the shell on the laptop, where `shoal` is that of this clone. */
-  type(line: string, options?: RunOptions): Promise<Result>;
+  /** Runs a line of the shell on the laptop. */
+  type(line: string): Promise<Result>;
   /** Lets systemd shut a machine down and start it again, and waits until it answers. */
   reboot(index: number): Promise<void>;
 }
@@ -60,11 +60,18 @@ export async function raiseMachines(name: string, hosts: number): Promise<Machin
   return machines;
 }
 
-/** Returns the variables of the laptop's shell. */
-export const shellOf = ({ env }: Laptop): Record<string, string> => ({
-  ...env,
-  PATH: [join(REPO, 'cli'), env['PATH']].join(':'),
-});
+/** An agent of this machine would get the laptop's commands, so it is hidden. */
+const WITHOUT_AGENT = `for folder in /run/shoal /opt/shoal; do [ ! -d $folder ] || mount -t tmpfs tmpfs $folder || exit; done
+exec "$@"`;
+
+/** Returns the command that runs `argv` on the laptop, where `shoal` is that of this clone. */
+export function onLaptop(laptop: Laptop, argv: readonly string[]): string[] {
+  const all = { ...laptop.env, PATH: `${join(REPO, 'cli')}:${laptop.env['PATH']}` };
+  return ['unshare', '--mount', 'sh', '-c', WITHOUT_AGENT, 'sh', 'env', ...assignments(all), ...argv];
+}
+
+const assignments = (env: Record<string, string>): string[] =>
+  Object.entries(env).map((pair) => pair.join('='));
 
 /** Returns the machines that this or another command has raised. */
 export function attachMachines(name: string): Machines {
@@ -73,8 +80,7 @@ export function attachMachines(name: string): Machines {
   const laptop = laptopIn(laptopDirOf(host(1)));
   const exec: Machines['exec'] = async (index, argv, { cwd = '/', env = {}, ...options } = {}) => {
     initPidOf(state(), index);
-    const variables = Object.entries(env).map((pair) => pair.join('='));
-    const command = onMachine(host(index), ['env', '-C', cwd, ...variables, ...argv]);
+    const command = onMachine(host(index), ['env', '-C', cwd, ...assignments(env), ...argv]);
     return run(command, { timeoutMs: SLOW_MS, ...options });
   };
   return {
@@ -87,12 +93,7 @@ export function attachMachines(name: string): Machines {
     docker: (index, ...args) =>
       run(['docker', '--host', `unix://${host(index).dockerSocket}`, ...args], { timeoutMs: SLOW_MS }),
     shoal: (index, ...args) => exec(index, ['shoal', ...args]),
-    type: (line, options = {}) =>
-      run(['bash', '-c', line], {
-        timeoutMs: SLOW_MS,
-        ...options,
-        env: { ...shellOf(laptop), ...options.env },
-      }),
+    type: (line) => run(onLaptop(laptop, ['bash', '-c', line]), { timeoutMs: SLOW_MS }),
     kill: async (index) => {
       await powerOff(name, { index, pid: initPidOf(state(), index) });
       await hangUp(host(index).dir);
