@@ -10,7 +10,7 @@ import { compose, composeAvailable } from '../../hosts/compose.ts';
 import { running } from '../../hosts/containers.ts';
 import { dockerAt, reaching } from '../../hosts/docker-cli.ts';
 import * as scene from '../../hosts/scenario.ts';
-import { prepareRelease, RELEASED_SHOAL, startReleasedAgent } from '../upgrade/released.ts';
+import { prepareRelease, shoalOf, startReleasedAgent } from '../upgrade/released.ts';
 
 const PROJECT = `services: {db: {image: "${WEB_IMAGE}", environment: {PASSWORD: hush-hush}, stop_grace_period: 1s,
   deploy: {placement: {constraints: [node.hostname == h2]}}}}`;
@@ -79,9 +79,9 @@ describe.skipIf(!composed.ok)('callers', () => {
     await scene.untilAllAlive(bed);
     await asAlice('scale', '--detach', 'shop_db=0');
     await expect
-      .poll(async () => (await lastEvent(2, 'service.updated', RELEASED_SHOAL))?.text)
+      .poll(async () => (await lastEvent(2, 'service.updated', shoalOf('0.2')))?.text)
       .toMatch(/by an operator on h1 \(alice\)$/);
-    ok(await bed.exec(2, [RELEASED_SHOAL, 'rm', 'shop_db']));
+    ok(await bed.exec(2, [shoalOf('0.2'), 'rm', 'shop_db']));
     await expect
       .poll(() => lastEvent(1, 'service.removed'))
       .toMatchObject({ by: 'h2', caller: null, seenBy: ['h1', 'h2'] });

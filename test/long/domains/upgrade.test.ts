@@ -7,7 +7,7 @@ import { OLD_CADDY, prepareCaddyImage } from '../../hosts/public/images.ts';
 import { visit } from '../../hosts/public/visitor.ts';
 import { ready, untilDomain } from '../../hosts/public/world.ts';
 import { deploy, HEAL_MS } from '../../hosts/scenario.ts';
-import { prepareRelease, RELEASED_SHOAL, startReleasedAgent } from '../upgrade/released.ts';
+import { prepareRelease, shoalOf, startReleasedAgent } from '../upgrade/released.ts';
 
 const released = ready.ok ? await prepareRelease() : ready;
 const FORMER_IMAGE = 'caddy:2.11';
@@ -34,7 +34,7 @@ it.skipIf(!released.ok)(
     await startReleasedAgent(bed, 1);
     await tell(host, 'init');
     await deploy(bed, 1, 'shop', 'services: {web: {image: "shoal/web:test"}}', '--detach');
-    ok(await bed.exec(1, [RELEASED_SHOAL, 'expose', '--detach', 'shop_web', 'http://a.test']));
+    ok(await bed.exec(1, [shoalOf('0.2'), 'expose', '--detach', 'shop_web', 'http://a.test']));
     await untilAnswer('/');
     const [id = ''] = await proxy();
 

@@ -20,7 +20,7 @@ import { openNamespace } from '../../hosts/kernel/namespaces.ts';
 import { HEAL_MS } from '../../hosts/run.ts';
 import { available } from '../../hosts/setup.ts';
 import { type Internet, type Machine, openInternet, shOn } from '../../hosts/shapes.ts';
-import { PACK_MS, prepareRelease, RELEASED_SHOAL } from '../upgrade/released.ts';
+import { PACK_MS, prepareRelease, shoalOf } from '../upgrade/released.ts';
 
 type Bare = Host & Machine & { agent?: ChildProcess };
 
@@ -102,7 +102,7 @@ describe.skipIf(!available().ok)('join', () => {
   }, async (test) => {
     const release = await prepareRelease();
     if (!release.ok) test.skip(release.why);
-    const hosts = [await bare(), await bare(RELEASED_SHOAL), await bare()] as const;
+    const hosts = [await bare(), await bare(shoalOf('0.2')), await bare()] as const;
     const addresses = await Promise.all(hosts.map((host) => internet.putBehindNat(host, true)));
     await Promise.all(hosts.map((host, at) => start(host, '--advertise', addresses[at] ?? '')));
     await form(...hosts);

@@ -1,12 +1,12 @@
 /** Invites between today's agents and those of release 0.2, on loopback. Each test goes on where the last has ended. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createHost, endAll, type Host, inviteOf, on, startAgent, until } from '../../cli/hosts.ts';
-import { prepareRelease, RELEASED_SHOAL } from '../upgrade/released.ts';
+import { prepareRelease, shoalOf } from '../upgrade/released.ts';
 
 const ready = await prepareRelease();
 
 async function started(name: string): Promise<Host> {
-  const host = { ...(await createHost(name)), ...(name.startsWith('old') && { launcher: RELEASED_SHOAL }) };
+  const host = { ...(await createHost(name)), ...(name.startsWith('old') && { launcher: shoalOf('0.2') }) };
   await startAgent(host, ['--socket', host.socket, '--engine', 'none']);
   return host;
 }

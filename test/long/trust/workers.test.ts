@@ -8,7 +8,7 @@ import { running } from '../../hosts/containers.ts';
 import { dockerAt } from '../../hosts/docker-cli.ts';
 import { run } from '../../hosts/run.ts';
 import * as scene from '../../hosts/scenario.ts';
-import { PACK_MS, prepareRelease, RELEASED_SHOAL, startReleasedAgent } from '../upgrade/released.ts';
+import { PACK_MS, prepareRelease, shoalOf, startReleasedAgent } from '../upgrade/released.ts';
 import { makeLaptop, makeServer, withoutSshd } from '../upgrade/ssh-hosts.ts';
 
 const ready = await prepareRelease();
@@ -29,7 +29,7 @@ const labelled = (...labels: string[]) => ({ extraFlags: labels.flatMap((label) 
 
 describe.skipIf(!ready.ok)('a worker with labels of its own', () => {
   let bed: Bed;
-  let program = RELEASED_SHOAL;
+  let program = shoalOf('0.2');
 
   const shoal = (args: string[], input = '') => bed.exec(OPERATOR, [program, ...args], { input });
   const deploy = async (name: string, constraint: string, ...more: string[]) => {
@@ -51,7 +51,7 @@ describe.skipIf(!ready.ok)('a worker with labels of its own', () => {
       startReleasedAgent(bed, WORKER, labelled('vault=yes')),
     ]);
     ok(await shoal(['init']));
-    ok(await bed.exec(WORKER, [RELEASED_SHOAL, 'join', ok(await shoal(['invite', '--role', 'worker']))]));
+    ok(await bed.exec(WORKER, [shoalOf('0.2'), 'join', ok(await shoal(['invite', '--role', 'worker']))]));
   });
 
   afterAll(() => bed?.down());

@@ -16,7 +16,7 @@ import { HEAL_MS } from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
 import { load } from '../../hosts/state.ts';
 import { dockerRun, FAKE_SYSTEMD, furnish, OWN, UNIT, variant } from './fresh-host.ts';
-import { npmEnv, PACK_MS, prepareRelease, RELEASED_PACKAGE } from './released.ts';
+import { npmEnv, PACK_MS, packageOf, prepareRelease } from './released.ts';
 
 const ready = available();
 const release = await prepareRelease();
@@ -222,7 +222,7 @@ describe.skipIf(!ready.ok)('a package', () => {
   }
 
   it.skipIf(!release.ok)('upgrades 0.2 and goes back to it, and touches no container', async () => {
-    ok(await install(RELEASED_PACKAGE, '--init', '--start', '--', '--label', 'disk=ssd'));
+    ok(await install(packageOf('0.2'), '--init', '--start', '--', '--label', 'disk=ssd'));
     ok(await inside(first, 'shoal deploy -f - shop', [], WEB));
     const [old, before, since] = [await agentAt(first), await containersOf(bed), Date.now()];
     const expectRunning = async (agent: typeof old, folder: string): Promise<void> => {
@@ -248,7 +248,7 @@ describe.skipIf(!ready.ok)('a package', () => {
     for (const wayBack of ['sh /opt/shoal/current/cli/install/install.sh "$@"', LINE]) {
       expect(ok(await install(pack, '--start'))).toContain(`the agent of ${TODAY} runs`);
       await expectRunning({ ...old, version: VERSION, build: BUILD }, `${VERSION}-${BUILD}`);
-      ok(await inside(first, wayBack, [RELEASED_PACKAGE, '--start']));
+      ok(await inside(first, wayBack, [packageOf('0.2'), '--start']));
       await expectRunning(old, '0.1.0');
     }
     expect(await containersOf(bed)).toEqual(before);

@@ -13,7 +13,7 @@ import { visit } from '../../hosts/public/visitor.ts';
 import { ready as hasCaddy } from '../../hosts/public/world.ts';
 import { must } from '../../hosts/run.ts';
 import * as scene from '../../hosts/scenario.ts';
-import { prepareRelease, RELEASED_SHOAL, startReleasedAgent } from './released.ts';
+import { prepareRelease, shoalOf, startReleasedAgent } from './released.ts';
 
 const ready = hasCaddy.ok ? await prepareRelease() : hasCaddy;
 if (!ready.ok) console.warn(`left out: objects in a mesh with a host of release 0.2, because ${ready.why}`);
@@ -63,7 +63,7 @@ describe.skipIf(!ready.ok)('a mesh with a host of release 0.2', () => {
   let tree: string;
 
   const shoal = async (index: number, args: string[], input = '') =>
-    ok(await bed.exec(index, [index === RELEASED ? RELEASED_SHOAL : 'shoal', ...args], { input }));
+    ok(await bed.exec(index, [index === RELEASED ? shoalOf('0.2') : 'shoal', ...args], { input }));
   const api = (index: number) => scene.api(bed.host(index));
   const backupOf = async (index: number) =>
     (await api(index).call('GET /backup', { query: { keys: true } })).data;

@@ -27,9 +27,6 @@ export const treeOf = (name: Release): string => join(folderOf(name), 'package/d
 /** the command line of that program */
 export const shoalOf = (name: Release): string => join(treeOf(name), 'cli/shoal');
 
-export const RELEASED_PACKAGE = packageOf('0.2');
-export const RELEASED_SHOAL = shoalOf('0.2');
-
 /** npm compresses as hard as it can, which takes half a minute on an idle core. */
 export const PACK_MS = 900_000;
 

@@ -6,7 +6,7 @@ import { type Bed, BUSYBOX_IMAGE, ok } from '../../hosts/bed.ts';
 import { HEAL_MS } from '../../hosts/run.ts';
 import * as scene from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
-import { prepareRelease, RELEASED_SHOAL, startReleasedAgent } from './released.ts';
+import { prepareRelease, shoalOf, startReleasedAgent } from './released.ts';
 
 const STACK = `services: {web: {image: "${BUSYBOX_IMAGE}", command: [sleep, "1000"], stop_grace_period: 1s}}`;
 const ON_H2 = `image: "${BUSYBOX_IMAGE}", command: [sleep, "1000"], deploy: {placement: {constraints: [node.hostname==h2]}}`;
@@ -68,11 +68,11 @@ describe.skipIf(!available().ok)('restore and run', () => {
   it.skipIf(!released.ok)(
     "the command line of 0.2 works with today's agent, and the reverse says what to do",
     async () => {
-      expect(ok(await type(1, `${RELEASED_SHOAL} run web -- echo hello`))).toBe('hello');
+      expect(ok(await type(1, `${shoalOf('0.2')} run web -- echo hello`))).toBe('hello');
       await bed.stopAgent(2);
       await startReleasedAgent(bed, 2);
       await scene.untilAllAlive(bed);
-      ok(await type(2, `${RELEASED_SHOAL} backup old.json`));
+      ok(await type(2, `${shoalOf('0.2')} backup old.json`));
       // The old agent refuses a large request before it has arrived.
       ok(
         await type(1, 'for n in 1 2 3 4 5 6; do head -c 300000 /dev/urandom | shoal config set c$n -; done'),
