@@ -56,7 +56,8 @@ export function updateStatus(
     (isComplete(state.table, service.id, service.generation) ||
       views.every(({ holder }) => holder?.body.run === RUN.healthy));
   const why = isDone ? null : whyPaused(state, service, views, update === 'paused');
-  if (why !== null) return status(`${prefix}paused`, progress ?? why);
+  // Until the steward has noted a failure, the progress only counts the replaced tasks.
+  if (why !== null) return status(`${prefix}paused`, update === 'paused' ? (progress ?? why) : why);
   const completedAt = Math.max(startedAt, ...firstHealthyAt(views)) + SETTLE_MS;
   if (!isDone || state.wall < completedAt)
     return status(isRollback ? 'rollback_started' : 'updating', progress ?? `${word} in progress`);

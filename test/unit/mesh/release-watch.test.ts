@@ -3,7 +3,11 @@ import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { viewsOf } from '../../../protocol/placement/watch.ts';
 import { entriesOf } from '../../../protocol/records/table.ts';
-import { isTooEarlyToVerify, updateStatus } from '../../../protocol/swarm/update-status.ts';
+import {
+  isTooEarlyToVerify,
+  type UpdateStatus,
+  updateStatus,
+} from '../../../protocol/swarm/update-status.ts';
 import { commandOk, type Mesh, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
 import { imagesOf, infoOf, release, releaseMesh, service } from './releases.ts';
 import { atRest, hostOf, idsOf } from './scenario.ts';
@@ -17,11 +21,13 @@ function serving(replicas: number, over: Partial<ServiceSpec> = {}): Mesh {
 
 const oldOnes = (mesh: Mesh): number => imagesOf(mesh, 'web').filter((image) => image === 'web:1').length;
 
-function dockerState(mesh: Mesh): string | undefined {
+function dockerStatus(mesh: Mesh): UpdateStatus | undefined {
   const state = stateOf(hostOf(mesh, 2));
   const [web] = state.services.values();
-  return web && updateStatus(state, web, viewsOf(state, web))?.State;
+  return web && updateStatus(state, web, viewsOf(state, web));
 }
+
+const dockerState = (mesh: Mesh): string | undefined => dockerStatus(mesh)?.State;
 
 it.each([
   [1, 'fail-0.3'],
@@ -121,6 +127,14 @@ it('an update goes on once a failed task has recovered', () => {
   failures = 0;
   runUntilTrue(mesh, 60_000, () => infoOf(mesh, 'web')?.update === null);
   expect(imagesOf(mesh, 'web')).toEqual(['web:2', 'web:2']);
+});
+
+it('the docker command is told the failure as soon as an update counts as paused', () => {
+  const mesh = serving(1);
+  for (const { engine } of mesh.hosts) engine.trouble.failing = 1;
+  release(mesh, hostOf(mesh, 1), [service('web:2', 1)]);
+  runUntilTrue(mesh, 30_000, () => dockerState(mesh) === 'paused');
+  expect(dockerStatus(mesh)?.Message).toMatch(/has failed: .*server error/);
 });
 
 it('an update goes on after a task of a drained host has failed to start elsewhere, and the drain was undone', () => {
