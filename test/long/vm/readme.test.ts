@@ -5,18 +5,18 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { quote } from '../../../cli/provision/shell.ts';
 import { REPO } from '../../hosts/agent.ts';
 import { loadApps } from '../../hosts/apps/images.ts';
-import { type Host, ok, type Result } from '../../hosts/bed.ts';
+import { ok, type Result } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { type Authority, PUBLIC_TOOLS, startAuthority } from '../../hosts/public/authority.ts';
 import { type PublicDns, startPublicDns } from '../../hosts/public/dns.ts';
 import { CADDY_IMAGE, prepareCaddyImage } from '../../hosts/public/images.ts';
 import { visit } from '../../hosts/public/visitor.ts';
-import { must } from '../../hosts/run.ts';
+import { must, until } from '../../hosts/run.ts';
 import { setUp } from '../../hosts/setup.ts';
 import { type Machines, raiseMachines, SLOW_MS, setUpMachines, USER } from '../../hosts/vm/machines.ts';
 import { postgresOn } from '../data/postgres.ts';
 import { npmEnv, packageOf, prepareRelease } from '../upgrade/released.ts';
-import { MEMORY_BYTES, pageAt, SECRET, SHOP_APPS, writeShop } from './shop.ts';
+import { databaseAt, MEMORY_BYTES, pageAt, SECRET, SHOP_APPS, writeShop } from './shop.ts';
 
 let ready = await setUpMachines(console.warn);
 if (ready.ok) ready = await setUp(console.warn, PUBLIC_TOOLS);
@@ -33,7 +33,7 @@ const DOMAIN = 'shop.example.com';
 
 /** Lists what an installation leaves on a host: files, units, processes, containers, devices, routes and rules. */
 const TRACES = `ls -d /opt/shoal /var/lib/shoal /run/shoal /etc/default/shoal /usr/local/bin/shoal 2>/dev/null
-{ systemctl list-unit-files; ps -eo args; docker ps --all; docker network ls; ip link; ip rule; nft list ruleset
+{ systemctl list-unit-files; ps --deselect --ppid 2 -o args; docker ps --all; docker network ls; ip link; ip rule; nft list ruleset
   cat /root/.bashrc; } 2>/dev/null | grep 'shoa[l]' | grep -v 'ls -d'
 ip route show table all proto 250`;
 
@@ -44,6 +44,8 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
   /** that of the laptop's shell after the README's first line */
   let PATH: string;
   let hasFailed = false;
+  /** all lines that commands have written to standard error */
+  const told: string[] = [];
 
   const login = (index: number): string => `${USER}@${bed.host(index).address}`;
   /** Types a line on the laptop, with the machines' logins in place of the README's. */
@@ -54,27 +56,31 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     const result = await bed.type(`PATH=${quote(PATH)}; ${ours}`);
     const seconds = Math.round((performance.now() - since) / 1000);
     console.info(`$ ${ours}\n${result.stderr}${result.stdout}(${seconds} s)`);
+    told.push(...result.stderr.split('\n'));
     return result;
   }
   const done = async (line: string): Promise<string> => ok(await typed(line), line);
+  /** An emulated machine may outlast a command's wait. Types the line again while the command advises that. */
+  async function awaited(line: string): Promise<string> {
+    const last = await until(line, SLOW_MS, async () => {
+      const result = await typed(line);
+      return /shoal keeps trying|does not answer: run this again/.test(result.stderr) ? undefined : result;
+    });
+    return ok(last, line);
+  }
   const inside = async (index: number, script: string): Promise<string> =>
     ok(await bed.exec(index, ['sh', '-c', script]), script);
   const poll = <T>(read: () => Promise<T>) => expect.poll(read, { timeout: SLOW_MS, interval: 5_000 });
-  const idsOf = async (service: string): Promise<string[]> =>
-    (await running(bed, service)).map(({ id }) => id.slice(0, 12)).toSorted();
-  const askOften = async (host: Host): Promise<string[]> =>
-    [...new Set(await Promise.all(Array.from({ length: 16 }, () => pageAt(host))))].toSorted();
 
-  /** Waits until one task of the site runs on each host, and the port of each host leads to both and to nothing else. */
-  async function untilServed(): Promise<void> {
-    await poll(async () => {
-      const ids = await idsOf('shop_web').catch(() => []);
-      const answers = await Promise.all(bed.hosts().map(askOften));
-      return ids.length === 2 && answers.every((seen) => `${seen}` === `${ids}`)
-        ? 'served'
-        : { ids, answers };
-    }).toBe('served');
-  }
+  /** Waits until each host's ports lead to its own task of the site, and to the database on h1. */
+  const untilServed = (hosts = bed.hosts()) =>
+    poll(async () => {
+      const tasks = await running(bed, 'shop_web');
+      const answers = await Promise.all(
+        hosts.map(async (host) => [await pageAt(host), await databaseAt(host)]),
+      );
+      expect(answers).toEqual(tasks.map(({ id }) => [id.slice(0, 12), 'answers']));
+    }).toBeUndefined();
 
   async function untilHttps(): Promise<void> {
     for (const { address } of bed.hosts()) {
@@ -134,10 +140,14 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
   });
 
   it.each([
-    { index: 1, line: ADD_FIRST, says: /h1 is the first host of the mesh/ },
-    { index: 2, line: ADD_SECOND, says: /h2 has joined .*\nthe paths to and from 1 other host are ok/ },
+    { index: 1, line: ADD_FIRST, says: /^h1 is (the first host|a member) of the mesh/ },
+    {
+      index: 2,
+      line: ADD_SECOND,
+      says: /^h2 (has joined|is a member) .*\nthe paths to and from 1 other host are ok/,
+    },
   ])('give h$index Docker, and an agent that systemd runs', async ({ index, line, says }) => {
-    expect(await done(line)).toMatch(says);
+    expect(await awaited(line)).toMatch(says);
     expect(await inside(index, 'systemctl is-enabled shoal; systemctl is-active shoal')).toBe(
       'enabled\nactive',
     );
@@ -150,15 +160,12 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
       bed.hosts().map(({ dockerSocket }) => dockerSocket),
     );
     writeShop(bed.laptop.dir);
-    await done(DEPLOY);
+    await awaited(DEPLOY);
     await untilServed();
     for (const host of bed.hosts()) expect(await pageAt(host, '/secret')).toBe(SECRET);
   });
 
-  it('run PostgreSQL beside it, under AppArmor and a memory limit', async () => {
-    writeShop(bed.laptop.dir, { hasDatabase: true });
-    // Its first start takes an emulated machine longer than the 60 s that a deploy waits by default.
-    await done(`${DEPLOY.replace(/ *#.*/, '')} --timeout 20m`);
+  it('run its PostgreSQL under AppArmor and a memory limit', async () => {
     const confinement = 'cat /sys/fs/cgroup/memory.max /proc/self/attr/current';
     expect(await done(`shoal exec shop_db sh -c 'getent hosts web && ${confinement}'`)).toMatch(
       new RegExp(`^([\\d.]+ +web\\n)+${MEMORY_BYTES}\\ndocker-default \\(enforce\\)$`),
@@ -170,14 +177,14 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     // Only the test needs this command, since it can reach neither Let's Encrypt nor Caddy's registry.
     await prepareCaddyImage(bed);
     await done(`shoal domains set --image ${CADDY_IMAGE} ${authority.flags.join(' ')}`);
-    await done(EXPOSE);
+    await awaited(EXPOSE);
     await untilHttps();
   });
 
   it("encrypt their network with the kernel's WireGuard", async () => {
     const install = /`(apt install .*wireguard-tools)`/.exec(textOf('docs/guides/encryption.md'))?.[1];
     await Promise.all(bed.hosts().map(({ index }) => inside(index, `${install} --yes`)));
-    expect(await done('shoal network encrypt on')).toContain('all 2 hosts is encrypted');
+    expect(await done('shoal network encrypt on --timeout 20m')).toContain('all 2 hosts is encrypted');
     await untilSound();
     const received = async () => Number((await inside(1, 'wg show shoalwg transfer')).split('\t')[1]);
     const before = await received();
@@ -222,11 +229,11 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     expect(await inside(2, TRACES)).toMatch(/^\/opt\/shoal$.*shoalwg/ms);
     expect(await done(`ssh ${login(2)} sudo shoal uninstall --yes`)).toContain('nothing of shoal is left');
     expect(await inside(2, TRACES)).toBe('');
-    await poll(() => askOften(bed.host(1))).toEqual(await idsOf('shop_web'));
+    await untilServed([bed.host(1)]);
   });
 
   it('take a host of 0.3.0, and upgrade it without replacing a container', async () => {
-    expect(await done(`shoal host add ${login(2)} --package ${packageOf('0.3.0')}`)).toContain(
+    expect(await awaited(`shoal host add ${login(2)} --package ${packageOf('0.3.0')}`)).toContain(
       'with shoal 0.3.0 (8504f90f)',
     );
     await untilServed();
@@ -234,18 +241,21 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     const containers = () =>
       Promise.all([1, 2].map((index) => inside(index, 'docker ps --quiet --no-trunc')));
     const before = await containers();
-    expect(await done('shoal host upgrade --all')).toContain(`h2 is back with ${VERSION}`);
+    expect(await done('shoal host upgrade --all --timeout 20m')).toContain(`h2 is back with ${VERSION}`);
     expect(await containers()).toEqual(before);
     expect(await inside(2, 'ls /opt/shoal')).toMatch(new RegExp(`^${VERSION}\\S+\\ncurrent$`));
     await untilServed();
     await untilSound();
   });
 
-  it('have blamed no firewall, since they have none', async ({ skip }) => {
-    const blames = "journalctl --unit shoal --output cat | grep --count 'firewall of this host' || true";
-    const counts = await Promise.all(bed.hosts().map(({ index }) => inside(index, blames)));
-    // `it.fails` would itself fail on machines that are fast enough.
-    skip(`${counts}` !== '0,0', 'expected failure: a slow host takes a late answer for a firewall');
-    expect(counts).toEqual(['0', '0']);
+  it.for([
+    ['a firewall', 'firewall of this host'],
+    ['a dead agent', 'does not answer: run this again'],
+  ])('have never taken their slowness for %s', async ([, words = ''], { skip }) => {
+    const logs = await Promise.all(bed.hosts().map(({ index }) => inside(index, 'journalctl --unit shoal')));
+    const wrong = [...told, ...logs.join('\n').split('\n')].filter((line) => line.includes(words));
+    // The probes of shoal have fixed limits. `it.fails` would itself fail on machines that are fast enough for them.
+    skip(wrong.length > 0, `expected failure on slow hosts: ${wrong[0]?.slice(0, 200)}`);
+    expect(wrong).toEqual([]);
   });
 });

@@ -1,13 +1,17 @@
 // A user's own project for the virtual machines: nginx on two hosts, and PostgreSQL with a volume.
+import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { join } from 'node:path';
 import { visit } from '../../hosts/public/visitor.ts';
 import type { Host } from '../../hosts/state.ts';
 import { postgresFile } from '../data/postgres.ts';
+import { PORT as DATABASE_PORT } from '../data/postgres-clients.ts';
 
 export const SHOP_APPS = ['nginx', 'postgres'] as const;
 export const SECRET = 'open sesame';
 const PORT = 8080;
+const ASK_MS = 30_000;
 export const MEMORY_BYTES = 500 * 2 ** 20;
 
 /** Answers with the container's id, and shows the secret. */
@@ -18,7 +22,7 @@ const SITE = `server {
 }`;
 
 /** Writes the project into the folder `shop` of a home. Each health check costs an emulated machine seconds, so they are rare. */
-export function writeShop(home: string, { hasDatabase = false } = {}): void {
+export function writeShop(home: string): void {
   const web = {
     image: 'nginx',
     ports: [`${PORT}:80`],
@@ -38,19 +42,31 @@ export function writeShop(home: string, { hasDatabase = false } = {}): void {
     placement: { constraints: ['node.hostname==h1'] },
     resources: { limits: { memory: `${MEMORY_BYTES}` } },
   };
-  const file = hasDatabase ? JSON.parse(postgresFile({ service: { healthcheck, deploy } })) : {};
+  const file = JSON.parse(postgresFile({ service: { healthcheck, deploy } }));
   const files = {
     'compose.yaml': JSON.stringify({ ...file, ...top, services: { ...file.services, web } }),
     'password.txt': SECRET,
     'site.conf': SITE,
   };
-  mkdirSync(join(home, 'shop'), { recursive: true });
+  mkdirSync(join(home, 'shop'));
   for (const [name, text] of Object.entries(files)) writeFileSync(join(home, 'shop', name), text);
 }
 
 /** Asks a host's published port. Returns the text, or why there is none. */
 export const pageAt = ({ address }: Host, path = '/'): Promise<string> =>
-  visit(address, `http://${address}:${PORT}${path}`, { signal: AbortSignal.timeout(30_000) }).then(
+  visit(address, `http://${address}:${PORT}${path}`, { signal: AbortSignal.timeout(ASK_MS) }).then(
     ({ text }) => text,
     String,
   );
+
+/** PostgreSQL answers this request for TLS with `N`. */
+const SSL_REQUEST = Buffer.from('0000000804d2162f', 'hex');
+
+/** Asks the database by a host's published port. Returns `answers`, or what came instead. */
+export async function databaseAt({ address }: Host): Promise<string> {
+  const socket = connect(DATABASE_PORT, address);
+  socket.write(SSL_REQUEST);
+  const said = await once(socket, 'data', { signal: AbortSignal.timeout(ASK_MS) }).then(String, String);
+  socket.destroy();
+  return said === 'N' ? 'answers' : said;
+}
