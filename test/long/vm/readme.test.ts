@@ -34,7 +34,7 @@ const DOMAIN = 'shop.example.com';
 /** Lists what an installation leaves on a host: files, units, processes, containers, devices, routes and rules. */
 const TRACES = `ls -d /opt/shoal /var/lib/shoal /run/shoal /etc/default/shoal /usr/local/bin/shoal 2>/dev/null
 { systemctl list-unit-files; ps --deselect --ppid 2 -o args; docker ps --all; docker network ls; ip link; ip rule; nft list ruleset
-  cat /root/.bashrc; } 2>/dev/null | grep 'shoa[l]' | grep -v 'ls -d'
+  cat ~/.bashrc; } 2>/dev/null | grep 'shoa[l]' | grep -v 'ls -d'
 ip route show table all proto 250`;
 
 describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
@@ -210,14 +210,14 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
       for (const { index } of bed.hosts()) await inside(index, lazy);
       await load.more(20);
       await done('echo kept | shoal config set last-word -');
-      await inside(1, 'echo lost >/root/unsynced');
+      await inside(1, 'echo lost >~/unsynced');
       await load.more(5);
       await Promise.all([bed.kill(1), bed.kill(2)]);
     } finally {
       await load.stop();
     }
     await Promise.all([bed.raise(1), bed.raise(2)]);
-    expect(await inside(1, 'cat /root/unsynced || true')).toBe('');
+    expect(await inside(1, 'cat ~/unsynced || true')).toBe('');
     await untilServed();
     await untilHttps();
     await poll(() => db.check(load.rows)).toBeUndefined();
