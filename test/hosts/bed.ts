@@ -55,7 +55,7 @@ export interface RaiseOptions {
   agent?: boolean;
 }
 
-/** What every bed can do, also one of virtual machines. */
+/** The operations of every bed, also of one with virtual machines. */
 export interface Hosts {
   readonly name: string;
   host(index: number): Host;

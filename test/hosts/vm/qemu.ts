@@ -33,7 +33,7 @@ export async function startQemu(state: BedState, index: number): Promise<void> {
     // With random addresses the emulator would translate each program again at each start.
     ...['-append', 'root=/dev/vda rw console=ttyS0 quiet mitigations=off norandmaps'],
     ...['-serial', `file:${consoleOf(state, index)}`],
-    // What the machine has handed to its disk outlives QEMU in this machine's page cache, so QEMU need not sync it.
+    // Writes to the disk outlive QEMU in this machine's page cache, so QEMU need not sync them.
     ...['-drive', `file=${diskOf(hostOf(state, index))},format=raw,if=virtio,cache=unsafe`],
     ...['-netdev', `tap,id=net,ifname=${linkOf(subnet, index)},script=no,downscript=no`],
     ...['-device', `virtio-net-pci,netdev=net,romfile=,mac=${macOf(subnet, index)}`],

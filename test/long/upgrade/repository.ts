@@ -1,4 +1,4 @@
-// What the maker and the test of the stored restic repository share.
+// Shared parts of the maker and the test of the stored restic repository.
 import { join } from 'node:path';
 import { REPO } from '../../hosts/agent.ts';
 
