@@ -6,16 +6,20 @@ import { expect, test } from 'vitest';
 import { runSim } from './run-sim.ts';
 
 const SEEDS = 60;
+/** A second process plays the first seeds again. */
+const REPEATED = 10;
 
 /** `SEED DIGEST` of each seed that was played. */
 const digestsIn = (text: string): string[] => text.split('\n').filter((line) => /^\d+ \d+$/.test(line));
 
 const failuresIn = (text: string): string[] => text.split('\n').filter((line) => line.startsWith('seed '));
 
-test(`${SEEDS} fixed seeds hold every invariant, and end with the same digests in two processes`, async () => {
-  const args = `--seeds ${SEEDS} --hosts 5 --minutes 1 --jobs 1 --digests --no-shrink`.split(' ');
-  const [one, two] = await Promise.all([runSim(...args), runSim(...args)]);
+const play = (seeds: number) =>
+  runSim(...`--seeds ${seeds} --hosts 5 --minutes 1 --jobs 1 --digests --no-shrink`.split(' '));
+
+test(`${SEEDS} fixed seeds hold every invariant, and ${REPEATED} end with the same digests in another process`, async () => {
+  const [one, two] = await Promise.all([play(SEEDS), play(REPEATED)]);
   expect(digestsIn(one.stdout)).toHaveLength(SEEDS);
-  expect(digestsIn(two.stdout)).toEqual(digestsIn(one.stdout));
+  expect(digestsIn(two.stdout)).toEqual(digestsIn(one.stdout).slice(0, REPEATED));
   expect(failuresIn(one.stderr)).toEqual([]);
 });

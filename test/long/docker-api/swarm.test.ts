@@ -1,5 +1,5 @@
-// The newest docker command drives a mesh of real hosts, and Debian's does so through failures. The transcripts are in
-// test/hosts/swarm.
+// Debian's docker command and the newest drive a mesh of real hosts. The transcripts in test/hosts/swarm have the
+// commands and their output.
 
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, it } from 'vitest';
@@ -9,6 +9,7 @@ import { registryAvailable, registryOf } from '../../hosts/registry.ts';
 import { restore } from '../../hosts/restore.ts';
 import { mesh } from '../../hosts/scenario.ts';
 import { available } from '../../hosts/setup.ts';
+import { replay } from '../../hosts/swarm/replay.ts';
 import { play } from '../../hosts/swarm/transcript.ts';
 
 const newer = await newerAvailable();
@@ -29,9 +30,15 @@ describe.skipIf(!available().ok)('the docker command on three hosts', () => {
   afterAll(() => bed?.down());
 
   for (const name of ['nodes', 'services', 'stacks']) {
+    it(`manages ${name} with Debian's version`, () => play(bed, name, DEBIAN));
     it(`manages ${name} with the newest version`, ({ skip }) =>
       newer.ok ? play(bed, name, NEWEST) : skip(newer.why));
   }
+
+  it('answers captured requests with the statuses and fields of Swarm', () => replay(bed, 'captured.jsonl'));
+
+  it('answers captured requests about containers, images and events as an engine does', () =>
+    replay(bed, 'captured-engine.jsonl'));
 
   it('waits until a stack is deployed, and until it is removed', ({ skip }) =>
     newer.ok ? play(bed, 'waiting', NEWEST) : skip(newer.why));

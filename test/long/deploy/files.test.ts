@@ -6,12 +6,12 @@ import { Readable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { TLSSocket } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { shoal } from '../cli/run.ts';
-import { type Bed, type Host, ok, until } from './bed.ts';
-import { ANSWER_MS, endpointsAt } from './names.ts';
-import { run } from './run.ts';
-import * as scene from './scenario.ts';
-import { available } from './setup.ts';
+import { shoal } from '../../cli/run.ts';
+import { type Bed, type Host, ok, until } from '../../hosts/bed.ts';
+import { ANSWER_MS, endpointsAt } from '../../hosts/names.ts';
+import { run } from '../../hosts/run.ts';
+import * as scene from '../../hosts/scenario.ts';
+import { available } from '../../hosts/setup.ts';
 
 const ready = available();
 const REPLICAS = 3;
