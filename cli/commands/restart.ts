@@ -7,7 +7,7 @@ import type { TaskInfo } from '../../protocol/contract/api.ts';
 import { hasRestarted, isRestartable, notRestartedText } from '../../protocol/contract/restarting.ts';
 import { type Context, sayJson, show } from '../context.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
-import { orLast } from '../wait/converge.ts';
+import { orLast } from '../wait/look.ts';
 import { type WaitOptions, withWaitOptions } from '../wait/settle.ts';
 import { type CommandModule, NAMES } from './command.ts';
 

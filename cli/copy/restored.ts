@@ -7,8 +7,8 @@ import { type Context, sayJson, show } from '../context.ts';
 import { EXIT } from '../failure.ts';
 import { span } from '../output/output.ts';
 import { taskLine } from '../output/task-line.ts';
-import { orLast } from '../wait/converge.ts';
 import { detachable } from '../wait/detachable.ts';
+import { orLast } from '../wait/look.ts';
 import type { WaitOptions } from '../wait/settle.ts';
 
 const POLL_MS = 250;

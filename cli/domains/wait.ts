@@ -1,11 +1,11 @@
 /** Waits until domains are served, and shows the progress. Ctrl-C ends only the wait. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Envelope } from '../../protocol/contract/api.ts';
 import { type DomainInfo, faultLines } from '../../protocol/contract/domains.ts';
 import { type Context, sayJson, show } from '../context.ts';
 import { EXIT } from '../failure.ts';
 import { oneLine } from '../output/output.ts';
 import { detachable } from '../wait/detachable.ts';
+import { lookUntil } from '../wait/look.ts';
 import type { WaitOptions } from '../wait/settle.ts';
 import { domainTable } from './table.ts';
 
@@ -26,18 +26,19 @@ const watch = (
 ): Promise<DomainInfo[]> =>
   detachable(
     context,
-    async (progress) => {
-      for (const end = performance.now() + timeoutMs; ; await sleep(LOOK_MS)) {
-        const domains = (await context.call('GET /domains', {})).data.filter(({ name }) =>
-          names.includes(name),
-        );
-        const waiting = domains.filter((one) =>
-          isOld(one, replaces) ? one.order !== 'refused' : one.state === 'waiting',
-        );
-        if (waiting.length === 0 || performance.now() > end) return domains;
-        progress.show([...waiting.map(waitLine), ...faultLines(waiting).map(oneLine)]);
-      }
-    },
+    (progress) =>
+      lookUntil(
+        async () => (await context.call('GET /domains', {})).data.filter(({ name }) => names.includes(name)),
+        (domains) => {
+          const waiting = domains.filter((one) =>
+            isOld(one, replaces) ? one.order !== 'refused' : one.state === 'waiting',
+          );
+          if (waiting.length > 0)
+            progress.show([...waiting.map(waitLine), ...faultLines(waiting).map(oneLine)]);
+          return waiting.length === 0;
+        },
+        { timeoutMs, everyMs: LOOK_MS },
+      ),
     'shoal domains',
   );
 

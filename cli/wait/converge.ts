@@ -7,8 +7,8 @@ import type { Standing, Wanted } from '../../protocol/contract/standing.ts';
 import { rowsOf } from '../../protocol/contract/wait-rows.ts';
 import { createWait, type Look, type WaitLimits } from '../../protocol/contract/waiting.ts';
 import type { Context } from '../context.ts';
-import { CommandError } from '../failure.ts';
 import { harmless } from '../output/harmless.ts';
+import { orLast } from './look.ts';
 import type { WaitDisplay } from './wait-display.ts';
 
 const POLL_MS = 250;
@@ -24,17 +24,6 @@ const look = async (context: Context): Promise<Answers> => {
 };
 
 const ageOf = (time: string): number => Date.now() - Date.parse(time);
-
-/** Returns `last` when the agent does not answer: it may be restarting or slow, which is no failure of the service. */
-export const orLast = async <T>(look: Promise<T>, last: T): Promise<T> => {
-  try {
-    return await look;
-  } catch (error) {
-    if (error instanceof CommandError && (error.code === 'TIMED_OUT' || error.code === 'UNREACHABLE'))
-      return last;
-    throw error;
-  }
-};
 
 const printOutput = async (context: Context, service: string, abandon: AbortSignal, display: WaitDisplay) => {
   const query = { follow: true, untilEnd: true, latest: true };

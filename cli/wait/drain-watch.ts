@@ -5,8 +5,8 @@ import { containersOn, type Drain, isEmpty, type Left, leftLines } from '../../p
 import type { Context } from '../context.ts';
 import { CommandError } from '../failure.ts';
 import { harmless } from '../output/harmless.ts';
-import { orLast } from './converge.ts';
 import { detachable } from './detachable.ts';
+import { orLast } from './look.ts';
 
 const POLL_MS = 250;
 

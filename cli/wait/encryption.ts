@@ -1,11 +1,11 @@
 /** Waits until the hosts follow the setting for encryption, and tells what is encrypted. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Envelope } from '../../protocol/contract/api.ts';
 import { type EncryptionInfo, mixedText, slowText } from '../../protocol/contract/encryption.ts';
 import type { Context } from '../context.ts';
 import { CommandError } from '../failure.ts';
 import { count, oneLine } from '../output/output.ts';
 import { detachable } from './detachable.ts';
+import { lookUntil } from './look.ts';
 
 const LOOK_MS = 250;
 
@@ -23,13 +23,15 @@ const isMoving = ({ pairs, hosts }: EncryptionInfo): boolean =>
 export const awaitChangeover = (context: Context, timeoutMs: number): Promise<Envelope<EncryptionInfo>> =>
   detachable(
     context,
-    async (progress) => {
-      for (const end = performance.now() + timeoutMs; ; await sleep(LOOK_MS)) {
-        const envelope = await context.call('GET /networks/encryption', {});
-        if (!isMoving(envelope.data) || performance.now() > end) return envelope;
-        progress.show([`waiting for ${count(envelope.data.openPairs, 'pair')} of hosts`]);
-      }
-    },
+    (progress) =>
+      lookUntil(
+        () => context.call('GET /networks/encryption', {}),
+        ({ data }) => {
+          if (isMoving(data)) progress.show([`waiting for ${count(data.openPairs, 'pair')} of hosts`]);
+          return !isMoving(data);
+        },
+        { timeoutMs, everyMs: LOOK_MS },
+      ),
     'shoal network ls',
   );
 

@@ -8,7 +8,7 @@ import { CommandError, EXIT } from '../failure.ts';
 import { logPrinter } from '../output/log-printer.ts';
 import { oneLine, span } from '../output/output.ts';
 import { endOnInterrupt } from '../process/interrupt.ts';
-import { orLast } from './converge.ts';
+import { orLast } from './look.ts';
 
 const POLL_MS = 250;
 /** timeout for an agent that restarts, and for a host that takes the run */

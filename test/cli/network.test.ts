@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { EncryptionInfo } from '../../protocol/contract/encryption.ts';
-import { type FakeAgent, startFakeAgent } from './fake-agent.ts';
+import { type FakeAgent, SILENCE, startFakeAgent } from './fake-agent.ts';
 import { shoal } from './run.ts';
 
 const DONE: EncryptionInfo = {
@@ -26,7 +26,7 @@ beforeAll(async () => {
 });
 afterAll(() => agent.close());
 
-function encrypt(answers: EncryptionInfo[], ...flags: string[]) {
+function encrypt(answers: (EncryptionInfo | typeof SILENCE)[], ...flags: string[]) {
   agent.answers['POST /networks/encryption'] = () => OPEN;
   agent.answers['GET /networks/encryption'] = () => (answers.length > 1 ? answers.shift() : answers[0]);
   return shoal(['network', 'encrypt', 'on', ...flags], { socket: agent.socket });
@@ -36,6 +36,13 @@ it('waits for the last pair, and names hosts with wireguard-go', async () => {
   const { code, out, err } = await encrypt([OPEN, DONE]);
   expect([code, out]).toEqual([0, expect.stringContaining('all 2 hosts is encrypted')]);
   expect(err).toContain('note: h2 has no WireGuard in the kernel');
+});
+
+it('asks a slow agent again, and fails only if it is silent when the time is up', async () => {
+  const { code, out } = await encrypt([SILENCE, DONE]);
+  expect([code, out]).toEqual([0, expect.stringContaining('all 2 hosts is encrypted')]);
+  const late = await encrypt([SILENCE], '--timeout', '0');
+  expect([late.out, late.err]).toEqual(['', expect.stringContaining('did not answer GET')]);
 });
 
 it.each([[[]], [['--json']]])('ends with 1 and names a pair that has not changed over %j', async (flags) => {
