@@ -72,13 +72,16 @@ describe.skipIf(!ready.ok).each([
 
   it.runIf(xfs.length > 0)('refuses a target without room before anything stops', async () => {
     const [from, started] = [await pg.place(), await startedAt()];
-    const folder = volumesOn(3 - from);
+    const [folder, large] = [volumesOn(3 - from), `${volumesOn(from)}/${pg.volume}/_data/large`];
+    // The volume grows instead of the disk filling up: a host with a full disk is refused before the room is counted.
+    await sh(from, `fallocate -l 3G ${large}`);
     await sh(
       3 - from,
-      `fallocate -l $(($(df --output=avail -B1 ${folder} | tail -1) - ${10 * MIB})) ${folder}/full`,
+      `fallocate -l $(($(df --output=avail -B1 ${folder} | tail -1) - ${2048 * MIB})) ${folder}/full`,
     );
     const refused = await shoal(from, `volume move ${pg.volume} --to h${3 - from}`);
     await sh(3 - from, `rm ${folder}/full`);
+    await sh(from, `rm ${large}`);
     expect(refused).toMatchObject({
       code: 1,
       err: expect.stringMatching(/^shoal: .*no room for .*: make room there\n$/),
