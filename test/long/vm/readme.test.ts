@@ -30,6 +30,7 @@ const README =
 /** The third host is added like the second, and two cores bear no third machine. */
 const [SET_UP = '', ADD_FIRST = '', ADD_SECOND = '', , DEPLOY = '', EXPOSE = ''] = README;
 const DOMAIN = 'shop.example.com';
+const OUTLASTED = /shoal keeps trying|does not answer: run this again|did not answer GET /;
 
 /** Lists what an installation leaves on a host: files, units, processes, containers, devices, routes and rules. */
 const TRACES = `ls -d /opt/shoal /var/lib/shoal /run/shoal /etc/default/shoal /usr/local/bin/shoal 2>/dev/null
@@ -59,12 +60,11 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     told.push(...result.stderr.split('\n'));
     return result;
   }
-  const done = async (line: string): Promise<string> => ok(await typed(line), line);
-  /** An emulated machine may outlast a command's wait. Types the line again while the command advises that. */
-  async function awaited(line: string): Promise<string> {
+  /** An emulated machine may outlast a command's wait. Types the line again until it ends for another reason. */
+  async function done(line: string): Promise<string> {
     const last = await until(line, SLOW_MS, async () => {
       const result = await typed(line);
-      return /shoal keeps trying|does not answer: run this again/.test(result.stderr) ? undefined : result;
+      return OUTLASTED.test(result.stderr) ? undefined : result;
     });
     return ok(last, line);
   }
@@ -147,7 +147,7 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
       says: /^h2 (has joined|is a member) .*\nthe paths to and from 1 other host are ok/,
     },
   ])('give h$index Docker, and an agent that systemd runs', async ({ index, line, says }) => {
-    expect(await awaited(line)).toMatch(says);
+    expect(await done(line)).toMatch(says);
     expect(await inside(index, 'systemctl is-enabled shoal; systemctl is-active shoal')).toBe(
       'enabled\nactive',
     );
@@ -160,7 +160,7 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
       bed.hosts().map(({ dockerSocket }) => dockerSocket),
     );
     writeShop(bed.laptop.dir);
-    await awaited(DEPLOY);
+    await done(DEPLOY);
     await untilServed();
     for (const host of bed.hosts()) expect(await pageAt(host, '/secret')).toBe(SECRET);
   });
@@ -177,7 +177,7 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
     // Only the test needs this command, since it can reach neither Let's Encrypt nor Caddy's registry.
     await prepareCaddyImage(bed);
     await done(`shoal domains set --image ${CADDY_IMAGE} ${authority.flags.join(' ')}`);
-    await awaited(EXPOSE);
+    await done(EXPOSE);
     await untilHttps();
   });
 
@@ -233,7 +233,7 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
   });
 
   it('take a host of 0.3.0, and upgrade it without replacing a container', async () => {
-    expect(await awaited(`shoal host add ${login(2)} --package ${packageOf('0.3.0')}`)).toContain(
+    expect(await done(`shoal host add ${login(2)} --package ${packageOf('0.3.0')}`)).toContain(
       'with shoal 0.3.0 (8504f90f)',
     );
     await untilServed();
@@ -251,6 +251,7 @@ describe.skipIf(!ready.ok)('two new servers and a laptop', () => {
   it.for([
     ['a firewall', 'firewall of this host'],
     ['a dead agent', 'does not answer: run this again'],
+    ['a hanging agent', 'did not answer GET '],
   ])('have never taken their slowness for %s', async ([, words = ''], { skip }) => {
     const logs = await Promise.all(bed.hosts().map(({ index }) => inside(index, 'journalctl --unit shoal')));
     const wrong = [...told, ...logs.join('\n').split('\n')].filter((line) => line.includes(words));
