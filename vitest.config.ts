@@ -51,9 +51,9 @@ const MOCKING = ['test/laws/determinism.test.ts'];
 const waiting = { maxWorkers: CORES + 1, sequence: { groupOrder: 1 } };
 /** Each long test may raise several hosts, so two files at a time are enough for any machine. */
 const long = { maxWorkers: 2, testTimeout: 1_800_000, hookTimeout: 1_800_000, sequence: { groupOrder: 2 } };
-/** Emulated machines need all cores. */
+/** Emulated machines need all cores, and so do dozens of agents that join at once. */
 const alone = { ...long, maxWorkers: 1, sequence: { groupOrder: 3 } };
-const VM_FILES = [`test/long/${VM}/**/*.test.ts`];
+const ALONE = [`test/long/${VM}/**/*.test.ts`, 'test/long/network/crowd.test.ts'];
 
 export default defineConfig({
   test: {
@@ -70,8 +70,8 @@ export default defineConfig({
       project('engine', ['test/engine/**/*.test.ts'], waiting),
       project('hosts', ['test/hosts/**/*.test.ts'], { ...waiting, testTimeout: 900_000, hookTimeout: 900_000 }),
       project('sim', ['test/sim/**/*.test.ts'], { ...busy, testTimeout: 900_000 }),
-      project('long', ['test/long/*/**/*.test.ts'], { ...long, exclude: VM_FILES }),
-      project('vm', VM_FILES, alone),
+      project('long', ['test/long/*/**/*.test.ts'], { ...long, exclude: ALONE }),
+      project('alone', ALONE, alone),
     ],
   },
 });
