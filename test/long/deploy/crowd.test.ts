@@ -1,5 +1,5 @@
 // Replaces twenty replicas while clients keep asking for them by name. SHOAL_TEST_REQUESTS sets the least number of
-// requests. test/hosts/daily.test.ts does the same with three replicas.
+// requests. daily.test.ts does the same with three replicas.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Bed, until } from '../../hosts/bed.ts';
 import * as scene from '../../hosts/scenario.ts';

@@ -1,14 +1,14 @@
 // Agents may die, but their containers run on, and containers of others are never touched.
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { type Bed, type Host, ok, until } from './bed.ts';
-import { type Container, containersOf, happenings, happeningsOf } from './containers.ts';
-import { endpointsAt } from './names.ts';
-import { giveResolver, namesOnHost, WORLD } from './resolver.ts';
-import { restore } from './restore.ts';
-import * as scene from './scenario.ts';
-import { available } from './setup.ts';
-import { startTraffic } from './traffic.ts';
-import { expectFlawless, NEW, newerTree, OLD, skewAt, upgrade } from './upgrade.ts';
+import { type Bed, type Host, ok, until } from '../../hosts/bed.ts';
+import { type Container, containersOf, happenings, happeningsOf } from '../../hosts/containers.ts';
+import { endpointsAt } from '../../hosts/names.ts';
+import { giveResolver, namesOnHost, WORLD } from '../../hosts/resolver.ts';
+import { restore } from '../../hosts/restore.ts';
+import * as scene from '../../hosts/scenario.ts';
+import { available } from '../../hosts/setup.ts';
+import { startTraffic } from '../../hosts/traffic.ts';
+import { expectFlawless, NEW, newerTree, OLD, skewAt, upgrade } from '../../hosts/upgrade.ts';
 
 const ready = available();
 

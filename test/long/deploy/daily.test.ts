@@ -1,13 +1,13 @@
 // A day with a mesh of five real hosts: deploying, changing, asking for names, and every command on every host.
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { type Bed, type Host, ok, until } from './bed.ts';
-import { happeningsOf, running } from './containers.ts';
-import { ask } from './names.ts';
-import { namesFrom, placed } from './reach.ts';
-import { restore } from './restore.ts';
-import * as scene from './scenario.ts';
-import { available } from './setup.ts';
-import { startTraffic, startTrafficInside } from './traffic.ts';
+import { type Bed, type Host, ok, until } from '../../hosts/bed.ts';
+import { happeningsOf, running } from '../../hosts/containers.ts';
+import { ask } from '../../hosts/names.ts';
+import { namesFrom, placed } from '../../hosts/reach.ts';
+import { restore } from '../../hosts/restore.ts';
+import * as scene from '../../hosts/scenario.ts';
+import { available } from '../../hosts/setup.ts';
+import { startTraffic, startTrafficInside } from '../../hosts/traffic.ts';
 
 const ready = available();
 
