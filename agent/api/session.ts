@@ -14,7 +14,7 @@ import {
 import type { HostId } from '../../protocol/identity.ts';
 import { isFailure } from '../../protocol/services/find.ts';
 import { CallRefused, type Peer } from '../calls/opening.ts';
-import { peerOf, reach } from '../calls/reach.ts';
+import { isAnswering, peerOf, reach } from '../calls/reach.ts';
 import type { Engine, ExecSession } from '../engine/engine.ts';
 import { roomIn } from '../engine/writing.ts';
 import { findRunning } from '../gather/containers.ts';
@@ -53,6 +53,9 @@ interface Place {
   where: string;
 }
 
+/** A listing can go on without a busy host, but a session cannot. So it waits longer for a host that is not known to be down. */
+const BUSY_HOST_MS = 10_000;
+
 /** Starts a session on another host. Throws ApiError. */
 export async function beginThere<Session = ExecSession>(
   member: Member,
@@ -60,7 +63,8 @@ export async function beginThere<Session = ExecSession>(
   begin: (stream: CallStream, peer: Peer) => Promise<Session>,
 ): Promise<Session> {
   const over = new AbortController();
-  const stream = await reach(member, hostId, over.signal).catch((error) => {
+  const ms = isAnswering(member, hostId) ? BUSY_HOST_MS : undefined;
+  const stream = await reach(member, hostId, over.signal, ms).catch((error) => {
     throw new ApiError('UNREACHABLE', `${host}, ${where}, cannot be reached: ${firstLineOf(error)}`);
   });
   try {

@@ -18,14 +18,19 @@ const REACH_MS = 2_000;
  * Opens the call. The timeout covers only the opening; the call itself lasts until `signal` aborts, which may take
  * days.
  */
-export async function reach(member: Caller, host: HostId, signal: AbortSignal): Promise<CallStream> {
+export async function reach(
+  member: Caller,
+  host: HostId,
+  signal: AbortSignal,
+  ms = REACH_MS,
+): Promise<CallStream> {
   const late = new AbortController();
-  const timer = setTimeout(() => late.abort(), REACH_MS);
+  const timer = setTimeout(() => late.abort(), ms);
   try {
     const opening = member.mesh.call(host, AbortSignal.any([signal, late.signal]));
     return await Promise.race([opening, rejectedBy(late.signal)]);
   } catch (error) {
-    throw late.signal.aborted ? new Error(`no answer within ${REACH_MS / 1000} s`) : error;
+    throw late.signal.aborted ? new Error(`no answer within ${ms / 1000} s`) : error;
   } finally {
     clearTimeout(timer);
   }

@@ -1,8 +1,11 @@
 /** A session that one host serves to another. */
-import { expect, it, vi } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { beginThere } from '../../agent/api/session.ts';
 import { serveSession } from '../../agent/calls/exec.ts';
 import type { ExecSession } from '../../agent/engine/engine.ts';
+import type { Member } from '../../agent/member.ts';
 import type { CallStream } from '../../agent/mesh/mesh.ts';
+import { createTable } from '../../protocol/records/table.ts';
 
 it('is closed if its caller has left while it began', async () => {
   const gone = new AbortController();
@@ -14,4 +17,25 @@ it('is closed if its caller has left while it began', async () => {
   };
   await serveSession(begin, stream as unknown as CallStream);
   expect(close).toHaveBeenCalledOnce();
+});
+
+it.each([
+  ['begins on a busy host that takes five seconds to answer', 'alive', 'begun'],
+  [
+    'does not wait so long for a failed host',
+    'failed',
+    'h2, where web.1 runs, cannot be reached: no answer within 2 s',
+  ],
+])('%s', async (_name, verdict, outcome) => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const state = { table: createTable(), membership: { peers: new Map([['h2', { state: verdict }]]) } };
+  const member = {
+    loop: { read: (query: (state: unknown) => unknown) => query(state) },
+    mesh: { call: () => new Promise((opened) => setTimeout(opened, 5_000, {})) },
+  } as unknown as Member;
+  const place = { hostId: 'h2', host: 'h2', subject: 'web.1', where: 'where web.1 runs' };
+  const begun = beginThere(member, place, async () => 'begun').catch((error: Error) => error.message);
+  await vi.runAllTimersAsync();
+  expect(await begun).toBe(outcome);
 });
