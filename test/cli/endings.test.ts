@@ -1,9 +1,9 @@
 /** Every command ends with an exit code of shoal and never with a stack trace, wherever its output goes. */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { COMMANDS } from '../../cli/commands/index.ts';
-import { createHost, deploy, endAll, type Host, LAUNCHER, on, startAgent, until } from './hosts.ts';
+import { createHost, deploy, endAll, type Host, LAUNCHER, on, startAgent } from './hosts.ts';
 import { type Ran, shoal } from './run.ts';
 
 /** arguments for each command */
@@ -81,9 +81,17 @@ const argsOf = (name: string, line: string): string[] => {
 beforeAll(async () => {
   host = await createHost('endings');
   await startAgent(host);
-  await on(host, 'init');
-  await deploy(host, 'web', 'replicated', 'echo up; exec sleep 1000');
-  await until('its log has a line', async () => (await on(host, 'logs', 'test_web')).out !== '');
+  const made = await on(host, 'init');
+  expect(made.code, made.err).toBe(0);
+  const deployed = await deploy(host, 'web', 'replicated', 'echo up; exec sleep 1000');
+  expect(deployed.code, deployed.err).toBe(0);
+  const hasLine = async () =>
+    expect(await on(host, 'logs', 'test_web')).toEqual({
+      code: 0,
+      out: 'test_web.1@endings | up\n',
+      err: '',
+    });
+  await vi.waitFor(hasLine, { timeout: 60_000 });
   await on(host, 'backup', join(host.dir, 'kept.json'));
   for (const [name, line] of withJson)
     alone.set(name, shoal(argsOf(name, line), { socket: join(host.dir, 'none.sock') }));
