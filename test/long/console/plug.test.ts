@@ -31,6 +31,9 @@ test.skipIf(why)('the plug of the serving host is pulled, and the host comes bac
   onTestFinished(() => browser.close());
   const page = await openLink(browser, /^http:\S+$/m.exec(out)![0]);
   expect(await servingHost(page)).toBe('ant');
+  // On one machine the kernel still answers for a host without power, so only its tasks show the loss.
+  // A busy mesh may leave a host empty until it rebalances.
+  await page.locator('[aria-label="ant"] [data-task] .tone-ok').first().waitFor({ timeout: 300_000 });
 
   await page.getByRole('button', { name: 'Pull the plug: ant' }).click();
   await expect.poll(() => servingHost(page)).not.toBe('ant');
