@@ -53,7 +53,7 @@ interface Place {
   where: string;
 }
 
-/** A listing can go on without a busy host, but a session cannot. So it waits longer for a host that is not known to be down. */
+/** A listing can go on without a busy host, but a session cannot. So it waits longer for a linked host that is not known to be down. */
 const BUSY_HOST_MS = 10_000;
 
 /** Starts a session on another host. Throws ApiError. */
