@@ -26,14 +26,18 @@ test.skipIf(why)('the plug of the serving host is pulled, and the host comes bac
       out += chunk;
     });
   await expect.poll(() => out, { timeout: 300_000 }).toContain('Ctrl-C removes all of it.');
-  const ping = () => createClient(/SHOAL_SOCKET=(\S+)/.exec(out)![1]!).call('GET /ping', {});
+  const client = createClient(/SHOAL_SOCKET=(\S+)/.exec(out)![1]!);
+  const ping = () => client.call('GET /ping', {});
   const browser = await launchBrowser();
   onTestFinished(() => browser.close());
   const page = await openLink(browser, /^http:\S+$/m.exec(out)![0]);
   expect(await servingHost(page)).toBe('ant');
   // On one machine the kernel still answers for a host without power, so only its tasks show the loss.
-  // A busy mesh may leave a host empty until it rebalances.
-  await page.locator('[aria-label="ant"] [data-task] .tone-ok').first().waitFor({ timeout: 300_000 });
+  // A busy host may bid too late for all replicas, so a global service gives it a task.
+  const { data: web } = await client.call('GET /services/:service', { params: { service: 'demo_web' } });
+  const everywhere = { ...web.spec, Name: 'everywhere', Labels: {}, Mode: { Global: {} } };
+  await client.call('POST /deploy', { body: { services: [everywhere] } });
+  await page.locator('[aria-label="ant"] [data-task^="everywhere."] .tone-ok').waitFor();
 
   await page.getByRole('button', { name: 'Pull the plug: ant' }).click();
   await expect.poll(() => servingHost(page)).not.toBe('ant');
