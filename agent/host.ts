@@ -3,8 +3,8 @@
 import type { Range } from '../protocol/addresses/range.ts';
 import type { Membership, Ping } from '../protocol/contract/api.ts';
 import type { InviteNote } from '../protocol/objects/types/invite.ts';
+import type { KeyFiles } from './base/keys/keys.ts';
 import type { Member } from './member.ts';
-import type { KeyFiles } from './trust/keys.ts';
 
 export interface EntryOptions {
   /** the address of a NAT router that forwards to this host */

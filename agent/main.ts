@@ -3,17 +3,17 @@
  * after it.
  */
 
-import { startApi } from './api/server.ts';
-import { serveServices } from './http/for-services.ts';
-import { startHttp } from './http/server.ts';
-import { isAddressKept } from './joining/advertised.ts';
-import type { Settings } from './settings.ts';
+import type { Settings } from './base/settings.ts';
+import { outwardDevice, ownAddress } from './base/system/address.ts';
+import { textOf } from './base/system/error-text.ts';
+import { createLog, type Log } from './base/system/log.ts';
+import { isAddressKept } from './features/joining/advertised.ts';
+import { startApi } from './serve/api/server.ts';
+import { serveServices } from './serve/http/for-services.ts';
+import { startHttp } from './serve/http/server.ts';
 import { checkWritable, claimDataDir, makePrivate } from './startup/data-dir.ts';
 import { createHost } from './startup/host.ts';
 import { helpText, readSettings, SettingsError } from './startup/settings.ts';
-import { outwardDevice, ownAddress } from './system/address.ts';
-import { textOf } from './system/error-text.ts';
-import { createLog, type Log } from './system/log.ts';
 
 const MIN_NODE_MAJOR = 24;
 

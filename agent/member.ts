@@ -1,22 +1,23 @@
 /** The running parts of a member of a mesh. `startup/member.ts` makes and connects them. */
-import type { ComposeHost } from './compose/open.ts';
-import type { Dns } from './dns/server.ts';
-import type { Domains } from './domains/open.ts';
-import type { History } from './history/open.ts';
-import type { Images } from './images/open.ts';
-import type { Transfers } from './images/transfers.ts';
-import type { Advertised } from './joining/advertised.ts';
+
+import type { Identity } from './base/keys/keys.ts';
+import type { Operations } from './between/operations/registry.ts';
+import type { PartialMoves } from './data/move/partial-moves.ts';
+import type { ComposeHost } from './data/replace-compose/open.ts';
+import type { Standby } from './data/standby/open.ts';
+import type { Arrivals } from './data/volumes/arrivals.ts';
+import type { Dns } from './drivers/dns/server.ts';
+import type { Mesh } from './drivers/mesh/mesh.ts';
+import type { FirewallCheck } from './drivers/network/firewall-check.ts';
+import type { Network } from './drivers/network/network.ts';
+import type { Domains } from './features/domains/open.ts';
+import type { History } from './features/history/open.ts';
+import type { Images } from './features/images/open.ts';
+import type { Transfers } from './features/images/transfers.ts';
+import type { Advertised } from './features/joining/advertised.ts';
 import type { EventRing } from './loop/events.ts';
 import type { Loop } from './loop/loop.ts';
 import type { RetirableEngine } from './loop/retire.ts';
-import type { Mesh } from './mesh/mesh.ts';
-import type { PartialMoves } from './moves/partial-moves.ts';
-import type { FirewallCheck } from './network/firewall-check.ts';
-import type { Network } from './network/network.ts';
-import type { Operations } from './operations/registry.ts';
-import type { Standby } from './standby/open.ts';
-import type { Identity } from './trust/keys.ts';
-import type { Arrivals } from './volume-data/arrivals.ts';
 
 export interface Member {
   loop: Loop;

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import type { Readable } from 'node:stream';
 import type { Envelope, Freshness } from '../protocol/contract/api.ts';
 import { CALLER_NAME } from '../protocol/contract/rights.ts';
-import { savedLine } from '../protocol/contract/saved-line.ts';
+import { savedLine } from '../protocol/shared/saved-line.ts';
 import { type Client, createClient, DEFAULT_SOCKET } from './client/client.ts';
 import { asCaller, bySocket, type Way } from './client/way.ts';
 import { currentOf, type Remembered, readContexts } from './contexts/store.ts';

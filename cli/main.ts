@@ -1,7 +1,7 @@
 /** Runs a command line: loads only the module of its command and turns the result into an exit code. */
 
 import { Command, CommanderError } from 'commander';
-import { wordHint } from '../protocol/contract/nearest.ts';
+import { wordHint } from '../protocol/shared/nearest.ts';
 import { OTHER_WORDS } from './arguments/other-words.ts';
 import { usageText } from './arguments/usage.ts';
 import { type CommandEntry, exampleText, type Job } from './commands/command.ts';

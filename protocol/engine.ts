@@ -1,8 +1,9 @@
 /**
  * The core's requests to a container engine, and the engine's reports. Results are events, never promises.
  */
-import type { Relabel } from './contract/selinux.ts';
+
 import type { Healthcheck } from './contract/spec.ts';
+import type { Relabel } from './shared/selinux.ts';
 import type { Millis } from './time.ts';
 
 /** Names one claim: `${slot}|${generation}`. The container has it in the label `shoal.claim`. */
@@ -42,7 +43,7 @@ export interface ContainerPlan {
   /** replaces the image's command */
   args?: string[];
   env: string[];
-  /** labels of the service and of the task; the engine adds the owner's (`agent/engine/owner.ts`) */
+  /** labels of the service and of the task; the engine adds the owner's (`agent/drivers/engine/owner.ts`) */
   labels: Record<string, string>;
   ports: PortPlan[];
   volumes?: VolumePlan[];

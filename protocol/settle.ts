@@ -5,6 +5,7 @@
 
 import { carryOut } from './commands/execute.ts';
 import { advanceReleases } from './commands/release.ts';
+import { reviewStandbys } from './data/standby/review.ts';
 import { runDuties } from './duties/run.ts';
 import { releaseAside, retryOrphans } from './gossip/apply.ts';
 import { collectTombstones } from './gossip/collect.ts';
@@ -55,7 +56,6 @@ import { advanceWorks } from './reconcile/work.ts';
 import { groupSlots } from './services/groups.ts';
 import { isUnchanged, liveServices, readService, type Service } from './services/read.ts';
 import { type Slot, slotService } from './slot.ts';
-import { reviewStandbys } from './standby/review.ts';
 import { type State, startTimer } from './state.ts';
 import type { Millis } from './time.ts';
 

@@ -2,6 +2,7 @@
 
 import type { CommandsState } from './commands/state.ts';
 import type { Config } from './config.ts';
+import type { StandbysState } from './data/standby/state.ts';
 import type { DutiesState } from './duties/state.ts';
 import type { Effect, Meta } from './effect.ts';
 import type { GossipState } from './gossip/state.ts';
@@ -21,7 +22,6 @@ import type { Groups } from './services/groups.ts';
 import type { Service } from './services/read.ts';
 import type { Calendar } from './services/schedule.ts';
 import type { Slot } from './slot.ts';
-import type { StandbysState } from './standby/state.ts';
 import type { Hlc, Millis } from './time.ts';
 import type { HostCrypto } from './trust/sealing.ts';
 
@@ -173,3 +173,6 @@ export const log = (
   text: string,
   data: Record<string, unknown> = {},
 ): void => emit(state, { kind: 'log', level, text, data });
+
+/** Reads the state between two steps. The query must not change it. */
+export type ReadState = <T>(query: (state: State) => T) => T;

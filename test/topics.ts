@@ -6,19 +6,19 @@
  * imports them or names their path.
  */
 const VOLUMES = [
-  'agent/bulk/',
-  'agent/copy/',
-  'agent/mirror/',
-  'agent/moves/',
-  'agent/volume-data/',
+  'agent/between/bulk/',
+  'agent/features/copy/',
+  'agent/data/mirror/',
+  'agent/data/move/',
+  'agent/data/tar/',
   'cli/backup/',
   'cli/copy/',
 ];
-const BACKUPS = ['agent/backups/', 'agent/recover/', 'cli/recover/', 'protocol/backups/'];
-const STANDBYS = ['agent/standby/', 'protocol/standby/'];
-const DOMAINS = ['agent/domains/', 'cli/domains/', 'protocol/domains/'];
-const IMAGES = ['agent/images/', 'cli/build/', 'protocol/images/'];
-const NETWORK = ['agent/network/', 'protocol/network/'];
+const BACKUPS = ['agent/data/backups/', 'agent/data/restore/', 'cli/recover/', 'protocol/data/backups/'];
+const STANDBYS = ['agent/data/standby/', 'protocol/data/standby/'];
+const DOMAINS = ['agent/features/domains/', 'cli/domains/', 'protocol/domains/'];
+const IMAGES = ['agent/features/images/', 'cli/build/', 'protocol/images/'];
+const NETWORK = ['agent/drivers/network/', 'protocol/network/'];
 const INSTALL = ['cli/bundle/', 'cli/install/', 'cli/provision/', 'cli/ssh/'];
 
 export const TOPICS: Readonly<Record<string, readonly string[]>> = {
@@ -27,7 +27,7 @@ export const TOPICS: Readonly<Record<string, readonly string[]>> = {
     'cli/console/',
     'cli/demo/',
     'cli/ssh/',
-    'agent/history/',
+    'agent/features/history/',
     'protocol/whatif/',
     'protocol/autoupdate/',
     ...VOLUMES,
@@ -35,8 +35,8 @@ export const TOPICS: Readonly<Record<string, readonly string[]>> = {
   ],
   data: [
     'examples/',
-    'agent/clone/',
-    'protocol/clone/',
+    'agent/data/clone/',
+    'protocol/data/clone/',
     ...VOLUMES,
     ...BACKUPS,
     ...STANDBYS,
@@ -45,21 +45,21 @@ export const TOPICS: Readonly<Record<string, readonly string[]>> = {
     ...NETWORK,
   ],
   deploy: ['examples/', ...IMAGES, ...NETWORK],
-  'docker-api': ['agent/docker-api/', ...IMAGES, ...NETWORK, ...INSTALL],
+  'docker-api': ['agent/serve/docker-api/', ...IMAGES, ...NETWORK, ...INSTALL],
   domains: [...DOMAINS, ...NETWORK],
-  duties: ['agent/docker-api/', 'agent/notify/', 'protocol/autoupdate/', ...IMAGES],
+  duties: ['agent/serve/docker-api/', 'agent/drivers/notify/', 'protocol/autoupdate/', ...IMAGES],
   engine: [],
   failures: [...IMAGES, ...NETWORK],
-  hostile: ['agent/docker-api/'],
-  images: ['agent/bulk/', 'agent/docker-api/', ...IMAGES],
+  hostile: ['agent/serve/docker-api/'],
+  images: ['agent/between/bulk/', 'agent/serve/docker-api/', ...IMAGES],
   machines: [...VOLUMES],
   network: [...NETWORK, ...INSTALL],
   'test-hosts': [],
-  trust: ['examples/', 'agent/docker-api/', ...VOLUMES, ...DOMAINS, ...NETWORK, ...INSTALL],
+  trust: ['examples/', 'agent/serve/docker-api/', ...VOLUMES, ...DOMAINS, ...NETWORK, ...INSTALL],
   upgrade: [
     'examples/',
     'docs/install.md',
-    'agent/docker-api/',
+    'agent/serve/docker-api/',
     'cli/console/',
     ...VOLUMES,
     ...DOMAINS,
@@ -71,14 +71,14 @@ export const TOPICS: Readonly<Record<string, readonly string[]>> = {
     'package.json',
     'package-lock.json',
     'agent/startup/',
-    'agent/system/',
+    'agent/base/system/',
     ...NETWORK,
     ...INSTALL,
   ],
   volumes: [
-    'agent/docker-api/',
+    'agent/serve/docker-api/',
     'examples/',
-    'agent/compose/',
+    'agent/data/replace-compose/',
     ...VOLUMES,
     ...BACKUPS,
     ...STANDBYS,

@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import type { MeshEvent } from '../../protocol/events.ts';
 import { hlcWall } from '../../protocol/time.ts';
 import { integer, nullable, object, text } from '../../protocol/wire/shape.ts';
-import type { Log } from '../system/log.ts';
+import type { Log } from '../base/system/log.ts';
 
 export interface EventRing {
   add(event: MeshEvent): void;

@@ -6,7 +6,6 @@
 
 import { createAgent, type Restored, step } from '../../protocol/agent.ts';
 import type { Config } from '../../protocol/config.ts';
-import { failure } from '../../protocol/contract/errors.ts';
 import type { Outcome } from '../../protocol/duties/duty.ts';
 import type { CommandResult, Effect, LinkTarget, Meta } from '../../protocol/effect.ts';
 import type { EngineEvent, EngineOp } from '../../protocol/engine.ts';
@@ -20,10 +19,11 @@ import type { ZoneDelta } from '../../protocol/naming/zone-view.ts';
 import type { NetworkPlan } from '../../protocol/network/plan.ts';
 import { NOTICES } from '../../protocol/notices.ts';
 import { type Row, type RowKey, rowKey } from '../../protocol/records/row.ts';
-import type { State } from '../../protocol/state.ts';
+import { failure } from '../../protocol/shared/errors.ts';
+import type { ReadState, State } from '../../protocol/state.ts';
 import type { Millis } from '../../protocol/time.ts';
 import type { HostCrypto } from '../../protocol/trust/sealing.ts';
-import { calendar as systemCalendar } from '../system/calendar.ts';
+import { calendar as systemCalendar } from '../base/system/calendar.ts';
 import { joinBatches } from './batch.ts';
 
 export interface Batch {
@@ -65,8 +65,7 @@ export interface Drivers {
 export interface Loop {
   post(event: Event): void;
   command(command: Command, done: (result: CommandResult) => void): void;
-  /** reads the core's state between turns; must not change it */
-  read<T>(query: (state: State) => T): T;
+  read: ReadState;
   /** no further turn runs; nothing is persisted any more */
   stop(): void;
 }

@@ -7,8 +7,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClaimId, EngineEvent } from '../../protocol/engine.ts';
 import { stopGraceOf } from '../../protocol/reconcile/plan.ts';
 import type { State } from '../../protocol/state.ts';
-import type { Engine } from '../engine/engine.ts';
-import type { Log } from '../system/log.ts';
+import type { Log } from '../base/system/log.ts';
+import type { Engine } from '../drivers/engine/engine.ts';
 import type { Loop } from './loop.ts';
 
 export interface RetirableEngine extends Engine {

@@ -10,7 +10,7 @@ import { decodeRow, encodeRow } from '../../protocol/gossip/validate.ts';
 import { type Row, rowKey } from '../../protocol/records/row.ts';
 import { decode, encode } from '../../protocol/wire/codec.ts';
 import { integer, object } from '../../protocol/wire/shape.ts';
-import type { Log } from '../system/log.ts';
+import type { Log } from '../base/system/log.ts';
 import type { Batch } from './loop.ts';
 
 const ROW = 'row!';

@@ -2,7 +2,7 @@
  * Timers for the core that never fire early. An early timer would find nothing due, and the core would check again
  * only at its next input.
  */
-import { LONGEST_TIMER_MS } from '../engine/pace.ts';
+import { LONGEST_TIMER_MS } from '../base/waiting.ts';
 
 /** Runs the function once `performance.now` has advanced by `ms`. Node's own timers may fire a millisecond before that. */
 export function notBefore(ms: number, run: () => void): void {

@@ -4,7 +4,7 @@
  */
 import type { Row } from '../../protocol/records/row.ts';
 import { decode } from '../../protocol/wire/codec.ts';
-import type { Log } from '../system/log.ts';
+import type { Log } from '../base/system/log.ts';
 import type { Drivers } from './loop.ts';
 
 export function traced(drivers: Drivers, log: Log): Drivers {

@@ -5,13 +5,13 @@ import { type Config, defaultConfig } from '../../protocol/config.ts';
 import { nonceAt } from '../../protocol/membership/twin.ts';
 import { encodeChain, verifyChain } from '../../protocol/trust/certificate.ts';
 import type { HostCrypto } from '../../protocol/trust/sealing.ts';
-import { resolverOfContainers } from '../dns/local.ts';
-import type { Dns } from '../dns/server.ts';
+import type { Identity } from '../base/keys/keys.ts';
+import type { Settings } from '../base/settings.ts';
+import { readBootId } from '../base/system/boot.ts';
+import { BUILD, VERSION } from '../base/system/version.ts';
+import { resolverOfContainers } from '../drivers/dns/local.ts';
+import type { Dns } from '../drivers/dns/server.ts';
 import type { Held } from '../loop/store.ts';
-import type { Settings } from '../settings.ts';
-import { readBootId } from '../system/boot.ts';
-import { BUILD, VERSION } from '../system/version.ts';
-import type { Identity } from '../trust/keys.ts';
 
 export function restoredOf(settings: Settings, identity: Identity, crypto: HostCrypto, held: Held): Restored {
   return {

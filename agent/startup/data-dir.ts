@@ -1,7 +1,7 @@
 /** Checks the folders of this host's state: they must be writable and used by one agent alone. */
 import { accessSync, chmodSync, constants, existsSync, mkdirSync, realpathSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { claim } from '../system/claim.ts';
+import { claim } from '../base/system/claim.ts';
 import { SettingsError } from './settings.ts';
 
 const REASONS: Readonly<Record<string, string>> = {

@@ -2,20 +2,20 @@
 import { performance } from 'node:perf_hooks';
 import { encodeMessage } from '../../protocol/gossip/validate.ts';
 import type { Message } from '../../protocol/message.ts';
-import type { Dns } from '../dns/server.ts';
-import type { Engine } from '../engine/engine.ts';
-import type { Heartbeat } from '../heartbeat/index.ts';
+import { raiseStarts } from '../base/system/boot.ts';
+import type { Log } from '../base/system/log.ts';
+import type { Dns } from '../drivers/dns/server.ts';
+import type { Engine } from '../drivers/engine/engine.ts';
+import type { Heartbeat } from '../drivers/heartbeat/index.ts';
+import type { Mesh } from '../drivers/mesh/mesh.ts';
+import type { Multicast } from '../drivers/mesh/multicast.ts';
+import { probeTcp } from '../drivers/mesh/probe.ts';
+import type { Seeds } from '../drivers/mesh/seeds.ts';
+import type { Network } from '../drivers/network/network.ts';
 import type { EventRing } from '../loop/events.ts';
 import type { Drivers } from '../loop/loop.ts';
 import type { Store } from '../loop/store.ts';
 import { notBefore } from '../loop/timer.ts';
-import type { Mesh } from '../mesh/mesh.ts';
-import type { Multicast } from '../mesh/multicast.ts';
-import { probeTcp } from '../mesh/probe.ts';
-import type { Seeds } from '../mesh/seeds.ts';
-import type { Network } from '../network/network.ts';
-import { raiseStarts } from '../system/boot.ts';
-import type { Log } from '../system/log.ts';
 
 export function createDrivers(parts: {
   store: Store;

@@ -1,8 +1,8 @@
-import type { Engine } from '../engine/engine.ts';
+import type { Settings } from '../base/settings.ts';
+import { diskSpaces } from '../base/system/disks.ts';
+import { everySeconds } from '../base/system/periodic.ts';
+import type { Engine } from '../drivers/engine/engine.ts';
 import type { Loop } from '../loop/loop.ts';
-import type { Settings } from '../settings.ts';
-import { diskSpaces } from '../system/disks.ts';
-import { everySeconds } from '../system/periodic.ts';
 
 const LOAD_EVERY_S = 5;
 

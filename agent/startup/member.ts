@@ -3,101 +3,60 @@
 import { addressIn } from '../../protocol/addresses/range.ts';
 import { defaultConfig } from '../../protocol/config.ts';
 import { decodeMessage } from '../../protocol/gossip/validate.ts';
-import type { Event } from '../../protocol/input.ts';
-import type { HostCrypto } from '../../protocol/trust/sealing.ts';
-import { type CallContext, serveCall } from '../api/calls.ts';
-import { ownEnded } from '../calls/ended.ts';
-import { restartHere } from '../calls/restart.ts';
-import { removeVolumeHere } from '../calls/volumes.ts';
-import { openCompose } from '../compose/open.ts';
-import { resumeReplacements } from '../compose/replace.ts';
-import { keepNamesOpen, openDns, resolverOfContainers, subnetFollower } from '../dns/local.ts';
-import type { Dns } from '../dns/server.ts';
-import { withDrain } from '../domains/drain.ts';
-import { type Domains, openDomains } from '../domains/open.ts';
-import { actFor } from '../duties/acts.ts';
-import { type Connection, connectDocker } from '../engine/docker/connection.ts';
-import type { Count } from '../engine/docker/pull.ts';
-import { type Engine, localDocker, openEngine } from '../engine/engine.ts';
-import { loginsFrom, placesOf } from '../files/from-core.ts';
-import { withFiles } from '../files/with-files.ts';
-import { type Heartbeat, startHeartbeat } from '../heartbeat/index.ts';
-import { measurer } from '../history/measure.ts';
-import { openHistory } from '../history/open.ts';
-import { fetchImage } from '../images/fetch.ts';
-import { type Images, openImages } from '../images/open.ts';
-import { withTransfers } from '../images/transfers.ts';
-import { withMesh } from '../images/with-mesh.ts';
-import { type Advertised, openAdvertised } from '../joining/advertised.ts';
-import { openGate } from '../joining/let-in.ts';
+import type { Identity } from '../base/keys/keys.ts';
+import { createNodeCrypto } from '../base/keys/node-crypto.ts';
+import { createSealing } from '../base/keys/sealing.ts';
+import type { Settings } from '../base/settings.ts';
+import { countStart } from '../base/system/boot.ts';
+import { checkListen } from '../base/system/listen.ts';
+import type { Log } from '../base/system/log.ts';
+import { keepMemorySmall } from '../base/system/memory.ts';
+import { ownEnded } from '../between/calls/ended.ts';
+import { restartHere } from '../between/calls/restart.ts';
+import { openOperations } from '../between/operations/registry.ts';
+import { removeMirror } from '../data/mirror/copies.ts';
+import { removeLeftSnapshots } from '../data/mirror/snapshot.ts';
+import { openPartialMoves } from '../data/move/partial-moves.ts';
+import { openCompose } from '../data/replace-compose/open.ts';
+import { resumeReplacements } from '../data/replace-compose/replace.ts';
+import { openStandby } from '../data/standby/open.ts';
+import { removeVolumeHere } from '../data/volumes/call-volumes.ts';
+import { keepNamesOpen, openDns, resolverOfContainers } from '../drivers/dns/local.ts';
+import type { Dns } from '../drivers/dns/server.ts';
+import { type Heartbeat, startHeartbeat } from '../drivers/heartbeat/index.ts';
+import { keepVisitingRemoved, standingOf } from '../drivers/mesh/gate.ts';
+import { createMesh, type Mesh } from '../drivers/mesh/mesh.ts';
+import { type Multicast, openMulticast } from '../drivers/mesh/multicast.ts';
+import { createSeeds } from '../drivers/mesh/seeds.ts';
+import { targetOf } from '../drivers/network/checkup.ts';
+import { openFirewallCheck } from '../drivers/network/firewall-check.ts';
+import { openFlatNetwork } from '../drivers/network/open.ts';
+import { watchRuleChanges } from '../drivers/network/rule-changes.ts';
+import { type Domains, openDomains } from '../features/domains/open.ts';
+import { measurer } from '../features/history/measure.ts';
+import { openHistory } from '../features/history/open.ts';
+import { fetchImage } from '../features/images/fetch.ts';
+import { openAdvertised } from '../features/joining/advertised.ts';
+import { openGate } from '../features/joining/let-in.ts';
 import { openEventRing } from '../loop/events.ts';
 import { createInbox } from '../loop/inbox.ts';
-import { createLoop, type Drivers, type Loop } from '../loop/loop.ts';
-import { retirable } from '../loop/retire.ts';
+import { createLoop, type Drivers } from '../loop/loop.ts';
 import { type Held, openStore } from '../loop/store.ts';
 import { traced } from '../loop/trace.ts';
 import type { Member } from '../member.ts';
-import { keepVisitingRemoved, standingOf } from '../mesh/gate.ts';
-import { createMesh, type Mesh } from '../mesh/mesh.ts';
-import { type Multicast, openMulticast } from '../mesh/multicast.ts';
-import { createSeeds } from '../mesh/seeds.ts';
-import { removeMirror } from '../mirror/copies.ts';
-import { openPartialMoves } from '../moves/partial-moves.ts';
-import { targetOf } from '../network/checkup.ts';
-import { openFirewallCheck } from '../network/firewall-check.ts';
-import type { Network } from '../network/network.ts';
-import { openFlatNetwork } from '../network/open.ts';
-import { watchRuleChanges } from '../network/rule-changes.ts';
-import { openOperations } from '../operations/registry.ts';
-import type { Settings } from '../settings.ts';
-import { openStandby } from '../standby/open.ts';
-import { countStart } from '../system/boot.ts';
-import { checkListen } from '../system/listen.ts';
-import type { Log } from '../system/log.ts';
-import { keepMemorySmall } from '../system/memory.ts';
-import { everySeconds } from '../system/periodic.ts';
-import type { Identity } from '../trust/keys.ts';
-import { createNodeCrypto } from '../trust/node-crypto.ts';
-import { createSealing } from '../trust/sealing.ts';
-import { withArrivals } from '../volume-data/arrivals.ts';
-import { noteArrival } from '../volume-data/decide.ts';
-import { removeLeftSnapshots } from '../volume-data/snapshot.ts';
+import { type CallContext, serveCall } from '../serve/api/calls.ts';
+import { actFor } from '../serve/duties.ts';
 import { configOf, restoredOf } from './core-start.ts';
 import { createDrivers } from './drivers.ts';
+import { connectOwnDocker, openEngineAndImages, runEngine } from './engine.ts';
 import { measureLoad } from './measure-load.ts';
+import type { Parts } from './parts.ts';
 
-const SUBNETS_EVERY_S = 10;
 /**
  * All heartbeats carry this epoch, and only the count of starts orders them: the store's epoch may fall back when the
  * store is lost twice.
  */
 const HEARTBEAT_EPOCH = 0;
-
-/** All that the parts of a member are made from. */
-interface Parts {
-  settings: Settings;
-  identity: Identity;
-  crypto: HostCrypto;
-  address: Advertised;
-  log: Log;
-  /** input of the loop; dropped until the loop runs, as nothing has asked for it yet */
-  inbox: {
-    post(event: Event): void;
-    read: Loop['read'] | null;
-    command: Loop['command'] | null;
-    turned(): void;
-    /** gets an image from another host */
-    fetchImage: ((image: string, count: Count) => Promise<void>) | null;
-  };
-  /** null until all parts run */
-  member?: Member;
-  /** false while this host joins */
-  isWorking: boolean;
-  /** ends the membership (rules V6, T2) */
-  quit: Drivers['quit'];
-  /** run in reverse order */
-  closers: (() => Promise<void>)[];
-}
 
 /** Starts all parts. If one cannot start, closes those that are open and throws. */
 export async function startMember(
@@ -242,7 +201,11 @@ function memberOf(
   const { loop, engine, dns, network, events } = running;
   const compose = openCompose(settings, log);
   const history = openHistory({ dataDir: settings.dataDir, measure: measurer(engine, loop), events, log });
-  const stops = [measureLoad(engine, loop, settings), history.close, keepVisitingRemoved(running.mesh, loop)];
+  const stops = [
+    measureLoad(engine, loop, settings),
+    history.close,
+    keepVisitingRemoved(running.mesh, loop.read),
+  ];
   const partialMoves = openPartialMoves(`${settings.dataDir}/moves.json`, running.identity.host, (volume) =>
     removeMirror(running, volume, 'move'),
   );
@@ -273,47 +236,6 @@ function memberOf(
     },
   };
   return member;
-}
-
-/** Null if the engine is no Docker on this machine. */
-function connectOwnDocker({ settings, closers }: Parts): Connection | null {
-  const target = localDocker(settings.engine);
-  const docker = target && connectDocker(target);
-  closers.push(async () => docker?.close());
-  return docker;
-}
-
-function openEngineAndImages(parts: Parts, docker: Connection | null): Pick<Member, 'engine' | 'images'> {
-  const { settings, identity, inbox, log, closers } = parts;
-  const images = withTransfers(openImages(settings, inbox, log));
-  closers.push(async () => images.close());
-  const withImages = withMesh(
-    withDrain(openOwnEngine(parts, images), docker, inbox),
-    images,
-    async (image, count) => {
-      if (!inbox.fetchImage) throw new Error('the agent is still starting');
-      await inbox.fetchImage(image, count);
-    },
-  );
-  const inner = retirable(withFiles(withImages, placesOf(settings, identity.host, inbox)));
-  const engine = withArrivals(inner, `${settings.dataDir}/arrivals.json`, (volume) =>
-    noteArrival(inbox, volume),
-  );
-  closers.push(() => engine.close());
-  return { engine, images };
-}
-
-function openOwnEngine({ settings, identity, inbox, log }: Parts, images: Images): Engine {
-  const owner = { mesh: () => identity.mesh, host: identity.host };
-  const options = {
-    processDir: `${settings.dataDir}/containers`,
-    pausedFile: `${settings.dataDir}/paused.json`,
-    agentSocket: settings.socket,
-    logins: loginsFrom(inbox),
-    watchArrival: images.watch,
-    log: (line: string) => log('info', line),
-  };
-  return openEngine(settings.engine, owner, options);
 }
 
 function openMesh(
@@ -381,17 +303,4 @@ function openHeartbeat({ settings, identity, log, inbox }: Parts): Promise<Heart
     report: (report) => inbox.post({ kind: 'heartbeat', report }),
     warn: (line) => log('warn', line),
   });
-}
-
-/** Passes the engine's events to the loop, until the returned function is called. */
-function runEngine(engine: Engine, loop: Loop, dns: Dns, network: Network | null): () => void {
-  const followSubnets = subnetFollower(dns);
-  engine.start((event) => {
-    // The first container creates its bridge and may ask for names at once.
-    if (event.event === 'started') followSubnets(event.container.address);
-    // A starting engine rewrites the firewall.
-    if (event.event === 'up') network?.look();
-    loop.post({ kind: 'engine', event });
-  });
-  return everySeconds(SUBNETS_EVERY_S, () => followSubnets());
 }

@@ -10,15 +10,15 @@ import { parseArgs } from 'node:util';
 import { parse as parseYaml } from 'yaml';
 import { z } from 'zod';
 import { isPrivate, parseRange, RANGE_BITS, type Range } from '../../protocol/addresses/range.ts';
-import { hint } from '../../protocol/contract/nearest.ts';
 import type { Address } from '../../protocol/identity.ts';
-import { HOST_ONLY, LINK_LOCAL } from '../dns/link-local.ts';
-import { readEngineUrl } from '../engine/url.ts';
-import { GROUP } from '../mesh/multicast.ts';
-import { MTU } from '../network/underlay.ts';
-import type { Settings } from '../settings.ts';
-import { outwardDevice, ownAddress } from '../system/address.ts';
-import { TUNNEL_PORT } from '../system/link-names.ts';
+import { hint } from '../../protocol/shared/nearest.ts';
+import type { Settings } from '../base/settings.ts';
+import { outwardDevice, ownAddress } from '../base/system/address.ts';
+import { TUNNEL_PORT } from '../base/system/link-names.ts';
+import { HOST_ONLY, LINK_LOCAL } from '../drivers/dns/link-local.ts';
+import { readEngineUrl } from '../drivers/engine/url.ts';
+import { GROUP } from '../drivers/mesh/multicast.ts';
+import { MTU } from '../drivers/network/underlay.ts';
 
 export class SettingsError extends Error {}
 

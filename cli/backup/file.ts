@@ -2,12 +2,8 @@
 import { hash } from 'node:crypto';
 import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from 'node:fs';
 import type { Backup } from '../../protocol/contract/api.ts';
-import {
-  type BackupDocument,
-  documentOf,
-  faultOfDocument,
-  MAX_RESTORE_BYTES,
-} from '../../protocol/contract/backup-file.ts';
+import type { BackupDocument } from '../../protocol/contract/backup.ts';
+import { documentOf, faultOfDocument, MAX_RESTORE_BYTES } from '../../protocol/shared/backup-file.ts';
 import { placeOf } from '../compose/read/position.ts';
 import { CommandError } from '../failure.ts';
 import { readTextFile, STDIN, TextFileError } from '../text/text-file.ts';

@@ -4,11 +4,11 @@
  */
 
 import { Readable } from 'node:stream';
-import { sharedLayers } from '../../protocol/contract/image-archive.ts';
-import { familiarImage } from '../../protocol/contract/image-name.ts';
-import { BUILT_ID_LABEL, BUILT_LABEL } from '../../protocol/contract/labels.ts';
-import { isFor, machineOf } from '../../protocol/contract/platform.ts';
 import type { ServiceSpec } from '../../protocol/contract/spec.ts';
+import { sharedLayers } from '../../protocol/shared/image-archive.ts';
+import { familiarImage } from '../../protocol/shared/image-name.ts';
+import { BUILT_ID_LABEL, BUILT_LABEL } from '../../protocol/shared/labels.ts';
+import { isFor, machineOf } from '../../protocol/shared/platform.ts';
 import type { ImageBuild } from '../compose/resolve/builds.ts';
 import type { Context, Io } from '../context.ts';
 import { joinCopy } from '../copy/there.ts';

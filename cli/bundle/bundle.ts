@@ -14,16 +14,16 @@ const ROOT = join(import.meta.dirname, '../..');
 export const PROGRAMS = [
   'cli/main',
   'agent/main',
-  'agent/bulk/client-carrier',
-  'agent/copy/carrier',
-  'agent/images/carrier',
-  'agent/volume-data/carrier',
-  'agent/dns/worker',
-  'agent/heartbeat/worker',
-  'agent/domains/acme/worker',
-  'agent/engine/docker/mesh-socket/keeper',
-  'agent/engine/docker/watchdog',
-  'agent/mirror/program',
+  'agent/between/bulk/client-carrier',
+  'agent/features/copy/carrier',
+  'agent/features/images/carrier',
+  'agent/data/tar/carrier',
+  'agent/drivers/dns/worker',
+  'agent/drivers/heartbeat/worker',
+  'agent/features/domains/acme/worker',
+  'agent/drivers/engine/docker/mesh-socket/keeper',
+  'agent/drivers/engine/docker/watchdog',
+  'agent/data/mirror/program',
 ];
 
 /** Files that programs start or read. */

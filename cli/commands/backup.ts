@@ -2,8 +2,8 @@
 
 import { resolve } from 'node:path';
 import type { Backup } from '../../protocol/contract/api.ts';
-import { bytes } from '../../protocol/contract/bytes.ts';
-import { titleOf } from '../../protocol/contract/files.ts';
+import { bytes } from '../../protocol/shared/bytes.ts';
+import { titleOf } from '../../protocol/shared/files.ts';
 import { type Context, sayJson, tellFreshness } from '../context.ts';
 import { escaped } from '../output/harmless.ts';
 import { count } from '../output/output.ts';

@@ -1,10 +1,10 @@
 /** `shoal deploy [-f FILE]... [STACK]`: translates compose files, deploys their services, and waits until they run. */
 
 import type { DeployResult } from '../../protocol/contract/api.ts';
-import { ENCRYPTED_LABEL } from '../../protocol/contract/labels.ts';
 import type { PullChoice, ServiceSpec } from '../../protocol/contract/spec.ts';
-import { stackFault } from '../../protocol/contract/stack-name.ts';
-import { wantedOf } from '../../protocol/contract/standing.ts';
+import { ENCRYPTED_LABEL } from '../../protocol/shared/labels.ts';
+import { stackFault } from '../../protocol/shared/stack-name.ts';
+import { wantedOf } from '../../protocol/shared/standing.ts';
 import { pullOption } from '../arguments/pull-option.ts';
 import { placeOf } from '../compose/read/position.ts';
 import { ComposeError, type Remark } from '../compose/report.ts';

@@ -1,8 +1,9 @@
 /** `shoal domains [ls|set|cert|retry]`: shows the domains, and says where their certificates come from. */
 import { resolve } from 'node:path';
-import { AUTHORITIES, type DomainSettings, TESTED_IMAGE } from '../../protocol/contract/domains.ts';
-import { familiarImage } from '../../protocol/contract/image-name.ts';
-import { cleanName } from '../../protocol/contract/route.ts';
+import type { DomainSettings } from '../../protocol/contract/domains.ts';
+import { AUTHORITIES, TESTED_IMAGE } from '../../protocol/shared/domains.ts';
+import { familiarImage } from '../../protocol/shared/image-name.ts';
+import { cleanName } from '../../protocol/shared/route.ts';
 import { type Context, show } from '../context.ts';
 import { certificateText, domainTable } from '../domains/table.ts';
 import { untilServed } from '../domains/wait.ts';

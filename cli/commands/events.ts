@@ -1,7 +1,7 @@
 /** `shoal events [-f]`: prints what happened in the mesh and why, as seen by all hosts that answer. */
 
 import type { EventGap, EventInfo } from '../../protocol/contract/api.ts';
-import { toneOfEvent } from '../../protocol/contract/event-tone.ts';
+import { toneOfEvent } from '../../protocol/shared/event-tone.ts';
 import { type Context, writeTo } from '../context.ts';
 import { escaped } from '../output/harmless.ts';
 import { oneLine, type Style } from '../output/output.ts';

@@ -1,5 +1,5 @@
 /** `shoal expose SERVICE NAME...`: gives a service domains, and waits until they are served. */
-import { isWildcard, type Route, readRoutes, routeText } from '../../protocol/contract/route.ts';
+import { isWildcard, type Route, readRoutes, routeText } from '../../protocol/shared/route.ts';
 import type { Context } from '../context.ts';
 import { untilServed } from '../domains/wait.ts';
 import { UsageError } from '../failure.ts';

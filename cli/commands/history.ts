@@ -1,7 +1,7 @@
 /** `shoal history SERVICE`: lists the versions of a service that `shoal rollback --to` can go back to. */
 import type { VersionInfo } from '../../protocol/contract/api.ts';
-import { pinnedText } from '../../protocol/contract/image-name.ts';
-import { isImageGone } from '../../protocol/contract/images.ts';
+import { pinnedText } from '../../protocol/shared/image-name.ts';
+import { isImageGone } from '../../protocol/shared/images.ts';
 import { type Context, show } from '../context.ts';
 import { CommandError } from '../failure.ts';
 import { since } from '../output/output.ts';

@@ -1,7 +1,7 @@
 /** `shoal job ls|run`: lists the jobs that have a schedule, or runs one now. */
-import { calendar } from '../../agent/system/calendar.ts';
-import { isFailed, jobFault, lastEnded, resultText } from '../../protocol/contract/job-words.ts';
+import { calendar } from '../../agent/base/system/calendar.ts';
 import type { JobInfo, JobRun } from '../../protocol/contract/jobs.ts';
+import { isFailed, jobFault, lastEnded, resultText } from '../../protocol/shared/job-words.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT } from '../failure.ts';
 import { type Style, span } from '../output/output.ts';

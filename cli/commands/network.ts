@@ -1,6 +1,7 @@
 /** `shoal network ls|encrypt`: lists the networks, and turns encryption between hosts on or off. */
 import { Argument } from 'commander';
-import { type ListedNetwork, mixedText, type Traffic } from '../../protocol/contract/encryption.ts';
+import type { ListedNetwork, Traffic } from '../../protocol/contract/encryption.ts';
+import { mixedText } from '../../protocol/shared/encryption.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT } from '../failure.ts';
 import { oneLine } from '../output/output.ts';

@@ -1,13 +1,13 @@
 /** `shoal notify`: adds, lists, removes, tests and pauses the targets of alerts. No output contains an address. */
 import { text as readText } from 'node:stream/consumers';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { FILE_NAME } from '../../protocol/contract/files.ts';
 import {
   type ListedTarget,
   LONGEST_PAUSE_MS,
   TARGET_KINDS,
   type TargetKind,
 } from '../../protocol/contract/notify.ts';
+import { FILE_NAME } from '../../protocol/shared/files.ts';
 import { type Context, show } from '../context.ts';
 import { EXIT, UsageError } from '../failure.ts';
 import { askHidden } from '../files/read.ts';

@@ -1,7 +1,7 @@
 /** `shoal ps [NAME...] [-a]`: lists tasks. */
 
 import type { TaskInfo, TaskState } from '../../protocol/contract/api.ts';
-import { imageText } from '../../protocol/contract/image-name.ts';
+import { imageText } from '../../protocol/shared/image-name.ts';
 import { type Context, show } from '../context.ts';
 import { type Style, since } from '../output/output.ts';
 import { tellIfScheduled } from '../output/schedule-hint.ts';

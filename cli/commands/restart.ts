@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TaskInfo } from '../../protocol/contract/api.ts';
-import { hasRestarted, isRestartable, notRestartedText } from '../../protocol/contract/restarting.ts';
+import { hasRestarted, isRestartable, notRestartedText } from '../../protocol/shared/restarting.ts';
 import { type Context, sayJson, show } from '../context.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
 import { orLast } from '../wait/look.ts';

@@ -1,8 +1,9 @@
 /** `shoal restore FILE`: gives a backup to the agent, and shows what is back and what is still missing. */
 import { resolve } from 'node:path';
 import type { Envelope } from '../../protocol/contract/api.ts';
-import { isMissing, type Restored, type RestoreRequest } from '../../protocol/contract/restore.ts';
-import { savedLine } from '../../protocol/contract/saved-line.ts';
+import type { Restored, RestoreRequest } from '../../protocol/contract/restore.ts';
+import { isMissing } from '../../protocol/shared/restore.ts';
+import { savedLine } from '../../protocol/shared/saved-line.ts';
 import { type Context, sayJson, tellFreshness } from '../context.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
 import { showOperation } from '../output/operation.ts';

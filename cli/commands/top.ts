@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Envelope, UsageInfo } from '../../protocol/contract/api.ts';
-import { bytes } from '../../protocol/contract/bytes.ts';
+import { bytes } from '../../protocol/shared/bytes.ts';
 import { type Context, show } from '../context.ts';
 import { drawHistory } from '../output/history.ts';
 import { freshnessLine, mille, oneLine } from '../output/output.ts';

@@ -1,10 +1,10 @@
 /** `shoal volume ls|inspect|rm|prune|use|forget|backup|restore|move`: commands for the data of services. */
 import type { Command } from 'commander';
 import type { Envelope, VolumeInfo } from '../../protocol/contract/api.ts';
-import { bytes } from '../../protocol/contract/bytes.ts';
-import { isFolder } from '../../protocol/contract/folder.ts';
-import { isSetAside } from '../../protocol/contract/standby.ts';
-import { copyText, standbyLines } from '../../protocol/contract/volume-info.ts';
+import { bytes } from '../../protocol/shared/bytes.ts';
+import { isFolder } from '../../protocol/shared/folder.ts';
+import { isSetAside } from '../../protocol/shared/standby.ts';
+import { copyText, standbyLines } from '../../protocol/shared/volume-info.ts';
 import { type Context, sayJson, show } from '../context.ts';
 import { bandwidthOption } from '../copy/moving.ts';
 import { backupVolume, moveVolume } from '../copy/volume.ts';

@@ -2,9 +2,8 @@
 
 import type { BackupSettings, Keep } from '../../protocol/contract/backups.ts';
 import type { DrillSettings } from '../../protocol/contract/clones.ts';
-import type { Condition } from '../../protocol/contract/depends-on.ts';
 import type { FileInput } from '../../protocol/contract/files.ts';
-import type { Relabel } from '../../protocol/contract/selinux.ts';
+import type { Condition } from '../../protocol/contract/services.ts';
 import type {
   Healthcheck,
   PortConfig,
@@ -13,6 +12,7 @@ import type {
   UpdateConfig,
 } from '../../protocol/contract/spec.ts';
 import type { StandbySettings } from '../../protocol/contract/standby.ts';
+import type { Relabel } from '../../protocol/shared/selinux.ts';
 import type { Lookup } from './read/interpolate.ts';
 import type { Position } from './read/position.ts';
 

@@ -3,7 +3,7 @@
 import { basename } from 'node:path';
 import type { FileInput } from '../../protocol/contract/files.ts';
 import type { ServiceSpec } from '../../protocol/contract/spec.ts';
-import { stackFault } from '../../protocol/contract/stack-name.ts';
+import { stackFault } from '../../protocol/shared/stack-name.ts';
 import { convertService } from './convert/service.ts';
 import type { ProjectDraft } from './draft.ts';
 import { readKeys } from './keys/key.ts';

@@ -1,6 +1,7 @@
 /** The parts that `volume move` and `host drain --with-data` share. */
 import { InvalidArgumentError, Option } from 'commander';
-import { type Copied, keptText, LEAST_BYTES_PER_SECOND } from '../../protocol/contract/moves.ts';
+import type { Copied } from '../../protocol/contract/moves.ts';
+import { keptText, LEAST_BYTES_PER_SECOND } from '../../protocol/shared/moves.ts';
 import { parseBytes } from '../compose/read/amount.ts';
 import type { Context } from '../context.ts';
 

@@ -31,7 +31,7 @@ export interface Contained {
 
 /**
  * Lists the running containers below an agent's data folder, from the process engine's own files
- * (agent/engine/README.md).
+ * (agent/drivers/engine/README.md).
  */
 export const containedIn = (dataDir: string): Contained[] => {
   const root = join(dataDir, 'containers');

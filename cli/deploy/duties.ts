@@ -1,7 +1,8 @@
 /** Refuses to give a schedule, automatic updates, backups or drills to an older agent. That agent would run the job at once, and ignore the rest. */
-import { STAYS_OUT } from '../../protocol/contract/auto-update.ts';
-import { BACKUP_LABEL, DRILL_LABEL, SCHEDULE_LABEL, UPDATE_LABEL } from '../../protocol/contract/labels.ts';
+
 import type { ServiceSpec } from '../../protocol/contract/spec.ts';
+import { STAYS_OUT } from '../../protocol/shared/auto-update.ts';
+import { BACKUP_LABEL, DRILL_LABEL, SCHEDULE_LABEL, UPDATE_LABEL } from '../../protocol/shared/labels.ts';
 import type { Context } from '../context.ts';
 import { CommandError } from '../failure.ts';
 

@@ -1,7 +1,8 @@
 /** Asks the agent, before a deploy, whether the tasks would get the files that bind mounts name on this machine. */
 import { opendirSync, type Stats, statSync } from 'node:fs';
-import { isEmptyFolder } from '../../protocol/contract/empty-folder.ts';
-import { inodeOf, type LocalFile, type LocalFileRoutes } from '../../protocol/contract/local-files.ts';
+import type { LocalFile, LocalFileRoutes } from '../../protocol/contract/local-files.ts';
+import { isEmptyFolder } from '../../protocol/shared/empty-folder.ts';
+import { inodeOf } from '../../protocol/shared/local-files.ts';
 import type { BindSource } from '../compose/resolve/folders.ts';
 import type { Context } from '../context.ts';
 import { CommandError } from '../failure.ts';

@@ -1,5 +1,6 @@
 /** Shows domains: one row for each route, and their faults below. */
-import { type CertificateInfo, type DomainInfo, faultLines } from '../../protocol/contract/domains.ts';
+import type { CertificateInfo, DomainInfo } from '../../protocol/contract/domains.ts';
+import { faultLines } from '../../protocol/shared/domains.ts';
 import { count, oneLine, type Style } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';
 

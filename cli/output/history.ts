@@ -1,6 +1,8 @@
 /** The tables of `shoal top --since`: mean and peak usage of hosts and services, busiest first. */
-import { bytes } from '../../protocol/contract/bytes.ts';
-import { type HistoryInfo, percent, summaryOf, type UsageSeries } from '../../protocol/contract/history.ts';
+
+import type { HistoryInfo, UsageSeries } from '../../protocol/contract/history.ts';
+import { bytes } from '../../protocol/shared/bytes.ts';
+import { percent, summaryOf } from '../../protocol/shared/history.ts';
 import { oneLine, type Style, span } from './output.ts';
 import { table } from './table.ts';
 

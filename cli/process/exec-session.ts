@@ -7,7 +7,7 @@ import {
   execFrameReader,
   exitCodeOf,
   resizeFrame,
-} from '../../protocol/contract/exec-frames.ts';
+} from '../../protocol/shared/exec-frames.ts';
 import { type Io, type Sink, type Source, writeTo } from '../context.ts';
 import { CommandError } from '../failure.ts';
 import { harmlessChunks } from '../output/harmless.ts';

@@ -1,7 +1,7 @@
 /** `shoal host add`: brings a machine from SSH and sudo to a member of the mesh. Each step is left out if it is done already. */
 
 import type { HostInfo, Ping } from '../../protocol/contract/api.ts';
-import { WIREGUARD_PORT } from '../../protocol/contract/encryption.ts';
+import { WIREGUARD_PORT } from '../../protocol/shared/encryption.ts';
 import { type Context, sayJson } from '../context.ts';
 import { readContexts, rememberHost } from '../contexts/store.ts';
 import { CommandError, EXIT } from '../failure.ts';

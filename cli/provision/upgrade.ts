@@ -1,7 +1,7 @@
 /** `shoal host upgrade`: checks all hosts, then upgrades one after the other, and stops at the first that does not come back. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HostInfo } from '../../protocol/contract/api.ts';
-import { hint } from '../../protocol/contract/nearest.ts';
+import { hint } from '../../protocol/shared/nearest.ts';
 import { type Context, sayJson } from '../context.ts';
 import { CommandError, EXIT, UsageError } from '../failure.ts';
 import type { Package, Processor } from '../install/archive.ts';

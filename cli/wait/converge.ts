@@ -1,11 +1,12 @@
 /** Waits until deployed services run. Asks the agent repeatedly and returns its last answer. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { endNotes } from '../../protocol/contract/end-notes.ts';
-import { createJobOutput } from '../../protocol/contract/job-output.ts';
-import type { Standing, Wanted } from '../../protocol/contract/standing.ts';
-import { rowsOf } from '../../protocol/contract/wait-rows.ts';
-import { createWait, type Look, type WaitLimits } from '../../protocol/contract/waiting.ts';
+import type { Wanted } from '../../protocol/contract/results.ts';
+import { endNotes } from '../../protocol/shared/end-notes.ts';
+import { createJobOutput } from '../../protocol/shared/job-output.ts';
+import type { Standing } from '../../protocol/shared/standing.ts';
+import { rowsOf } from '../../protocol/shared/wait-rows.ts';
+import { createWait, type Look, type WaitLimits } from '../../protocol/shared/waiting.ts';
 import type { Context } from '../context.ts';
 import { harmless } from '../output/harmless.ts';
 import { orLast } from './look.ts';

@@ -1,7 +1,8 @@
 /** Waits for a drained host when no operation does: the agent that was asked has restarted, or is of 0.2. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HostInfo } from '../../protocol/contract/api.ts';
-import { containersOn, type Drain, isEmpty, type Left, leftLines } from '../../protocol/contract/moves.ts';
+import type { Drain, Left } from '../../protocol/contract/moves.ts';
+import { containersOn, isEmpty, leftLines } from '../../protocol/shared/moves.ts';
 import type { Context } from '../context.ts';
 import { CommandError } from '../failure.ts';
 import { harmless } from '../output/harmless.ts';

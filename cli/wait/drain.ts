@@ -1,12 +1,7 @@
 /** `shoal host drain`: asks the agent to drain a host, and shows what it does. */
 import type { Envelope, HostInfo } from '../../protocol/contract/api.ts';
-import {
-  type Copied,
-  type Drain,
-  type Drained,
-  leftText,
-  stayingLines,
-} from '../../protocol/contract/moves.ts';
+import type { Copied, Drain, Drained } from '../../protocol/contract/moves.ts';
+import { leftText, stayingLines } from '../../protocol/shared/moves.ts';
 import { type Context, sayJson, show } from '../context.ts';
 import { limitOf, watchMoves } from '../copy/moving.ts';
 import { AgentTooOld, CommandError, EXIT } from '../failure.ts';

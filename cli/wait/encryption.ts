@@ -1,6 +1,7 @@
 /** Waits until the hosts follow the setting for encryption, and tells what is encrypted. */
 import type { Envelope } from '../../protocol/contract/api.ts';
-import { type EncryptionInfo, mixedText, slowText } from '../../protocol/contract/encryption.ts';
+import type { EncryptionInfo } from '../../protocol/contract/encryption.ts';
+import { mixedText, slowText } from '../../protocol/shared/encryption.ts';
 import type { Context } from '../context.ts';
 import { CommandError } from '../failure.ts';
 import { count, oneLine } from '../output/output.ts';

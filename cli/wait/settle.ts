@@ -1,10 +1,11 @@
 /** Waits until services run as specified and shows the progress. Ctrl-C ends only the wait. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { Envelope } from '../../protocol/contract/api.ts';
-import { doneText, shortfallOf } from '../../protocol/contract/end-words.ts';
-import type { Standing, Wanted } from '../../protocol/contract/standing.ts';
-import { shownState, taskText } from '../../protocol/contract/wait-rows.ts';
-import { DEFAULT_TIMEOUT_MS } from '../../protocol/contract/waiting.ts';
+import type { Wanted } from '../../protocol/contract/results.ts';
+import { doneText, shortfallOf } from '../../protocol/shared/end-words.ts';
+import type { Standing } from '../../protocol/shared/standing.ts';
+import { shownState, taskText } from '../../protocol/shared/wait-rows.ts';
+import { DEFAULT_TIMEOUT_MS } from '../../protocol/shared/waiting.ts';
 import { taskTable } from '../commands/ps.ts';
 import { type Context, sayJson } from '../context.ts';
 import { EXIT } from '../failure.ts';

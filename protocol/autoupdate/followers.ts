@@ -1,5 +1,5 @@
 /** Finds the services that an automatic update changes, and the order among them. */
-import type { Dependency } from '../contract/depends-on.ts';
+import type { Dependency } from '../contract/services.ts';
 import { idOfName, type Service } from '../services/read.ts';
 import type { State } from '../state.ts';
 

@@ -1,9 +1,10 @@
 /** Tells why a service never gets a digest automatically: it has had that digest before (rule I4). */
-import { digestOf } from '../contract/image-name.ts';
+
 import { MOST_REFUSED, refusedInBackup } from '../services/auto-release.ts';
 import { versionsOf } from '../services/history.ts';
 import { droppedImage } from '../services/next-release.ts';
 import type { Service } from '../services/read.ts';
+import { digestOf } from '../shared/image-name.ts';
 import type { State } from '../state.ts';
 import { checksOf, type LastCheck } from './checks.ts';
 import { imageOf, type UpdateSet } from './sets.ts';

@@ -1,13 +1,15 @@
 /** Finds the services that get the new images of one tag together, and says why some may not (rule I1). */
-import { readSettings, STAYS_OUT, type UpdateSettings } from '../contract/auto-update.ts';
-import { readDependsOn } from '../contract/depends-on.ts';
-import { familiarImage, isImageId, withoutDigest } from '../contract/image-name.ts';
-import { DEPENDS_ON_LABEL, ONE_OFF_LABEL, PULL_POLICY_LABEL, UPDATE_LABEL } from '../contract/labels.ts';
-import { type ServiceSpec, STACK_LABEL } from '../contract/spec.ts';
+import type { UpdateSettings } from '../contract/auto-update.ts';
+import type { ServiceSpec } from '../contract/spec.ts';
+import { writesData } from '../data/volumes/of-slot.ts';
 import { isBuilt } from '../services/options/built.ts';
 import { isJob, type Service } from '../services/read.ts';
+import { readSettings, STAYS_OUT } from '../shared/auto-update.ts';
+import { readDependsOn } from '../shared/depends-on.ts';
+import { familiarImage, isImageId, withoutDigest } from '../shared/image-name.ts';
+import { DEPENDS_ON_LABEL, ONE_OFF_LABEL, PULL_POLICY_LABEL, UPDATE_LABEL } from '../shared/labels.ts';
+import { STACK_LABEL } from '../shared/spec.ts';
 import type { State } from '../state.ts';
-import { writesData } from '../volumes/of-slot.ts';
 
 interface Specified {
   spec: ServiceSpec;

@@ -1,10 +1,11 @@
 /** Explains a claim to people in one line: its reasons in words, with host names. */
+
+import { withMissingAdvice } from '../data/volumes/advice.ts';
 import { hostName } from '../membership/view.ts';
 import { type Failed, isAfterFailure, type Reason } from '../reasons/reason.ts';
 import { type Names, wordsFor } from '../reasons/words.ts';
 import { type ClaimBody, RUN } from '../records/claim.ts';
 import type { State } from '../state.ts';
-import { withMissingAdvice } from '../volumes/advice.ts';
 
 const namesIn = (state: State, times = 1): Names => ({
   host: (id) => hostName(state, id),

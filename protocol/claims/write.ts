@@ -1,12 +1,12 @@
 /** Reads and writes this host's own claims. */
 
-import { shorten } from '../contract/shorten.ts';
 import type { Lines } from '../reasons/older.ts';
 import { type Failed, isFailed, MAX_TEXT } from '../reasons/reason.ts';
 import { type ClaimBody, MAX_DIGESTS, MAX_LINE, RUN } from '../records/claim.ts';
 import type { Generation } from '../records/generation.ts';
 import { entryOf } from '../records/table.ts';
 import { writeRow } from '../records/write.ts';
+import { shorten } from '../shared/shorten.ts';
 import type { Slot } from '../slot.ts';
 import type { State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';

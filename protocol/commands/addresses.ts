@@ -1,6 +1,5 @@
 /** Gives deployed services their addresses, and says which clients still get the addresses of containers (rules L3, L4). */
 import { chooseBlock } from '../addresses/service-block.ts';
-import { METRICS_LABEL } from '../contract/labels.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { hostBody, hostName, liveHosts } from '../membership/view.ts';
 import { blockOf } from '../network/lease.ts';
@@ -8,6 +7,7 @@ import { ADDRESSES_GROUP, canHaveAddresses, saysDnsrr, storedBlock } from '../se
 import { SERVICE_ADDRESSES } from '../services/needs.ts';
 import { liveServices, type Service } from '../services/read.ts';
 import { writeGroup } from '../services/write.ts';
+import { METRICS_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
 
 /** Returns the blocks that services have. `giveAddresses` adds to them, so that a deploy reads them only once. */

@@ -1,6 +1,5 @@
 /** Gives services a new image in the order of `depends_on`, with stamps that lose against every command of an operator (rule I2). */
 import { dependenciesAmong, followersOf } from '../autoupdate/followers.ts';
-import { digestOf } from '../contract/image-name.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { HOST_PORTS_GROUP, TASK_GROUP } from '../records/generation.ts';
 import { writingAsOf } from '../records/write.ts';
@@ -9,6 +8,7 @@ import { NEXT_GROUP } from '../services/next-release.ts';
 import type { Service } from '../services/read.ts';
 import { groupRow } from '../services/rows.ts';
 import { beginCommand, misfitOf, writeGroup } from '../services/write.ts';
+import { digestOf } from '../shared/image-name.ts';
 import type { State } from '../state.ts';
 import type { Hlc } from '../time.ts';
 import { forced } from './followers.ts';

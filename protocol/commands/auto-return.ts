@@ -1,7 +1,5 @@
 /** Takes an automatic update back as a whole once one of its services has failed (rule I3). */
 import { imageOf, runsToEnd } from '../autoupdate/sets.ts';
-import { pinnedText } from '../contract/image-name.ts';
-import { shorten } from '../contract/shorten.ts';
 import { hasEndedBadly } from '../placement/awaited.ts';
 import { obstacleToReturn } from '../placement/return.ts';
 import { isStopped, updateFailures, wantedClaims } from '../placement/rollout-rows.ts';
@@ -17,6 +15,8 @@ import { keptGenerations } from '../services/history.ts';
 import { droppedImage } from '../services/next-release.ts';
 import type { Service } from '../services/read.ts';
 import { updatePolicyOf } from '../services/update-policy.ts';
+import { pinnedText } from '../shared/image-name.ts';
+import { shorten } from '../shared/shorten.ts';
 import type { State } from '../state.ts';
 import { stampedAt } from '../time.ts';
 import { lastStamp } from './auto-release.ts';

@@ -2,14 +2,15 @@
 import { checksOf } from '../autoupdate/checks.ts';
 import { refusalOf } from '../autoupdate/refused.ts';
 import { BY_DIGEST, faultOf, imageOf, refusalText, setsAmong, updateSets } from '../autoupdate/sets.ts';
-import { type Failure, failure } from '../contract/errors.ts';
-import { digestOf, pinnedText } from '../contract/image-name.ts';
+import type { Failure } from '../contract/errors.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import type { Command } from '../input.ts';
 import { currentGeneration, returnedGeneration } from '../records/generation.ts';
 import { ENDED_GROUP, REFUSED_GROUP } from '../services/auto-release.ts';
 import type { Service } from '../services/read.ts';
 import { writeGroup } from '../services/write.ts';
+import { failure } from '../shared/errors.ts';
+import { digestOf, pinnedText } from '../shared/image-name.ts';
 import type { State } from '../state.ts';
 import { isFixed, type Settled } from './pin.ts';
 

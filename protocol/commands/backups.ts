@@ -1,19 +1,23 @@
 /** The part of a deploy that concerns backups on a schedule: refusals and notes. */
-import { mountedBy, whyLeftOut } from '../backups/contents.ts';
-import { backupPlans, nameOfPlan } from '../backups/plans.ts';
-import { addressFault, type BackupSettings, KEEP_RULES, kindOfAddress } from '../contract/backups.ts';
-import { type Failure, failure } from '../contract/errors.ts';
-import { FILE_NAME } from '../contract/files.ts';
-import { imageFault } from '../contract/image-name.ts';
-import { BACKUP_LABEL } from '../contract/labels.ts';
-import { escapeBreaks } from '../contract/line-breaks.ts';
-import { type ServiceSpec, STACK_LABEL } from '../contract/spec.ts';
+
+import { type BackupSettings, KEEP_RULES } from '../contract/backups.ts';
+import type { Failure } from '../contract/errors.ts';
+import type { ServiceSpec } from '../contract/spec.ts';
+import { mountedBy, whyLeftOut } from '../data/backups/contents.ts';
+import { backupPlans, nameOfPlan } from '../data/backups/plans.ts';
 import { hostBody, hostName, hostState, knownHosts } from '../membership/view.ts';
 import { newestOf } from '../objects/files/versions.ts';
 import { isOperator } from '../objects/readers.ts';
 import { backupSecretsOf, backupSettingsOf, parseBackupLabel } from '../services/backups.ts';
 import { BACKUPS_NEED } from '../services/needs.ts';
 import { isJob, type Service } from '../services/read.ts';
+import { addressFault, kindOfAddress } from '../shared/backups.ts';
+import { failure } from '../shared/errors.ts';
+import { FILE_NAME } from '../shared/files.ts';
+import { imageFault } from '../shared/image-name.ts';
+import { BACKUP_LABEL } from '../shared/labels.ts';
+import { escapeBreaks } from '../shared/line-breaks.ts';
+import { STACK_LABEL } from '../shared/spec.ts';
 import type { State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
 import { ShapeError } from '../wire/shape.ts';

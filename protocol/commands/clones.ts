@@ -1,14 +1,17 @@
 /** Refuses commands that would end the isolation of a clone (rule Q3), and wrong settings for drills. */
-import { drillShape } from '../clone/drills.ts';
-import { breachOf } from '../clone/isolation.ts';
-import { type Failure, failure } from '../contract/errors.ts';
-import { DRILL_LABEL } from '../contract/labels.ts';
-import { type ServiceSpec, STACK_LABEL } from '../contract/spec.ts';
+
+import type { Failure } from '../contract/errors.ts';
+import type { ServiceSpec } from '../contract/spec.ts';
+import { drillShape } from '../data/clone/drills.ts';
+import { breachOf } from '../data/clone/isolation.ts';
+import { specsAfter } from '../data/volumes/search.ts';
 import type { Command } from '../input.ts';
 import { findService, isFailure } from '../services/find.ts';
 import { cloneOf } from '../services/options/clone.ts';
+import { failure } from '../shared/errors.ts';
+import { DRILL_LABEL } from '../shared/labels.ts';
+import { STACK_LABEL } from '../shared/spec.ts';
 import type { State } from '../state.ts';
-import { specsAfter } from '../volumes/search.ts';
 import { sameValue } from '../wire/same.ts';
 import { ShapeError } from '../wire/shape.ts';
 

@@ -1,19 +1,20 @@
 /** Refuses a deploy of tasks that could never reach their data (rule D9). Otherwise they would wait for ever. */
 
-import { type Failure, failure } from '../contract/errors.ts';
-import { isFolder } from '../contract/folder.ts';
+import type { Failure } from '../contract/errors.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
+import { homeOf, isCreated } from '../data/volumes/home.ts';
+import { isLostHome } from '../data/volumes/lost.ts';
+import { decideSharing, nameOfReplica, remoteVolumesOf, sourcesOf } from '../data/volumes/of-slot.ts';
+import { specsAfter } from '../data/volumes/search.ts';
 import type { HostId } from '../identity.ts';
 import type { Command } from '../input.ts';
 import { hostBody, hostName, knownHosts } from '../membership/view.ts';
 import { bareCandidate } from '../placement/candidates.ts';
 import { unmetConstraint } from '../placement/constraints/expression.ts';
 import { isGlobal, replicasOf } from '../services/read.ts';
+import { failure } from '../shared/errors.ts';
+import { isFolder } from '../shared/folder.ts';
 import type { State } from '../state.ts';
-import { homeOf, isCreated } from '../volumes/home.ts';
-import { isLostHome } from '../volumes/lost.ts';
-import { decideSharing, nameOfReplica, remoteVolumesOf, sourcesOf } from '../volumes/of-slot.ts';
-import { specsAfter } from '../volumes/search.ts';
 
 interface Data {
   volume: string;

@@ -1,9 +1,12 @@
 /** Deploys the services of a stack: creates new ones, changes those that differ, and removes others if `prune` is set. */
 
 import type { DeployResult } from '../contract/api.ts';
-import { type Failure, failure } from '../contract/errors.ts';
-import { type ServiceSpec, STACK_LABEL } from '../contract/spec.ts';
-import { makesVersion } from '../contract/standing.ts';
+import type { Failure } from '../contract/errors.ts';
+import type { ServiceSpec } from '../contract/spec.ts';
+import { volumeNotes } from '../data/volumes/notes.ts';
+import { replicaNotes } from '../data/volumes/replicas.ts';
+import { silenceNotes, type VolumeFindings } from '../data/volumes/search.ts';
+import { noteShares } from '../data/volumes/strangers.ts';
 import type { Command } from '../input.ts';
 import { encryptedOf } from '../network/needs-encryption.ts';
 import { isOneOff } from '../placement/one-off.ts';
@@ -27,11 +30,10 @@ import {
   writeGroup,
   writePin,
 } from '../services/write.ts';
+import { failure } from '../shared/errors.ts';
+import { STACK_LABEL } from '../shared/spec.ts';
+import { makesVersion } from '../shared/standing.ts';
 import type { State } from '../state.ts';
-import { volumeNotes } from '../volumes/notes.ts';
-import { replicaNotes } from '../volumes/replicas.ts';
-import { silenceNotes, type VolumeFindings } from '../volumes/search.ts';
-import { noteShares } from '../volumes/strangers.ts';
 import { sameValue } from '../wire/same.ts';
 import { addressNotes, giveAddresses, takenBlocks } from './addresses.ts';
 import { endAutoUpdates, refuseAutoUpdates, refusedNotes, restoreRefused } from './auto-updates.ts';

@@ -1,10 +1,11 @@
 /** Creates or changes a config or secret for a Docker client. New content goes to all services that use the file. */
-import { type Failure, failure } from '../contract/errors.ts';
+import type { Failure } from '../contract/errors.ts';
 import type { Command } from '../input.ts';
 import { changedAt, detailsOf, writeDetails } from '../objects/files/details.ts';
 import { newestOf } from '../objects/files/versions.ts';
 import { rowMisfit } from '../records/write.ts';
 import { isFailure } from '../services/find.ts';
+import { failure } from '../shared/errors.ts';
 import type { State } from '../state.ts';
 import { nameTaken, STALE } from '../swarm/objects.ts';
 import { sameValue } from '../wire/same.ts';

@@ -1,18 +1,20 @@
 /** Keeps a deploy from starting a task on an empty volume unnoticed, while its data may exist under another name or on another host (rule D20). */
-import { type Failure, failure } from '../contract/errors.ts';
-import { isFolder } from '../contract/folder.ts';
-import { repositoryOf } from '../contract/image-name.ts';
+import type { Failure } from '../contract/errors.ts';
 import type { DeployResult } from '../contract/results.ts';
-import { type ServiceSpec, STACK_LABEL } from '../contract/spec.ts';
+import type { ServiceSpec } from '../contract/spec.ts';
+import { homeOf, isCreated } from '../data/volumes/home.ts';
+import { sourcesByTarget, sourcesOf } from '../data/volumes/of-slot.ts';
+import { filledHosts, specsAfter, type VolumeFindings } from '../data/volumes/search.ts';
 import type { Command } from '../input.ts';
 import { hostName } from '../membership/view.ts';
 import { isOneOff } from '../placement/one-off.ts';
 import { listVolumes } from '../queries/volumes.ts';
 import { isGlobal, type Service, shortName } from '../services/read.ts';
+import { failure } from '../shared/errors.ts';
+import { isFolder } from '../shared/folder.ts';
+import { repositoryOf } from '../shared/image-name.ts';
+import { STACK_LABEL } from '../shared/spec.ts';
 import type { State } from '../state.ts';
-import { homeOf, isCreated } from '../volumes/home.ts';
-import { sourcesByTarget, sourcesOf } from '../volumes/of-slot.ts';
-import { filledHosts, specsAfter, type VolumeFindings } from '../volumes/search.ts';
 import { imageIn, serviceNamed } from './pin.ts';
 
 /** Refuses a deploy with an `external` volume that no host has, as Compose does. A misspelt name would start a database empty. */

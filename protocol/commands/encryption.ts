@@ -1,6 +1,6 @@
 /** Turns encryption between hosts on or off, and refuses networks that ask for it while the mesh cannot give it. */
-import { fewOf, mixedText } from '../contract/encryption.ts';
-import { type Failure, failure } from '../contract/errors.ts';
+
+import type { Failure } from '../contract/errors.ts';
 import { happened } from '../events.ts';
 import { isStarting } from '../membership/unproven.ts';
 import { changeoverOf, obstacleOf } from '../network/changeover.ts';
@@ -9,6 +9,8 @@ import { networksNeedingEncryption } from '../network/needs-encryption.ts';
 import { put } from '../objects/store.ts';
 import { encryption } from '../objects/types/encryption.ts';
 import { encryptionInfo, unmetText } from '../queries/encryption.ts';
+import { fewOf, mixedText } from '../shared/encryption.ts';
+import { failure } from '../shared/errors.ts';
 import type { State } from '../state.ts';
 
 /** `value` may come from a backup, so `put` checks its shape. */

@@ -1,8 +1,15 @@
 /** Executes a command by writing rows. The answer waits for the disk, and briefly for neighbours (rule R9). */
 
-import { type Failure, failure } from '../contract/errors.ts';
+import type { Failure } from '../contract/errors.ts';
 import type { DeployResult } from '../contract/results.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
+import { noteHeld } from '../data/standby/keeper.ts';
+import { noteSent } from '../data/standby/sender.ts';
+import { takeOver } from '../data/standby/take-over.ts';
+import { noteArrived } from '../data/volumes/arrived.ts';
+import { giveUpCopy, noteGone } from '../data/volumes/home.ts';
+import { replicaNotes } from '../data/volumes/replicas.ts';
+import { refuseSeveral, silenceNotes } from '../data/volumes/search.ts';
 import type { Command, RequestId } from '../input.ts';
 import { invariant } from '../invariants.ts';
 import { clockOffsets } from '../membership/clocks.ts';
@@ -16,15 +23,9 @@ import { findService, findStack, isFailure } from '../services/find.ts';
 import { readService, type Service, scaledTo } from '../services/read.ts';
 import { scheduleFault } from '../services/schedule.ts';
 import { beginCommand, removeService, writeMode } from '../services/write.ts';
-import { noteHeld } from '../standby/keeper.ts';
-import { noteSent } from '../standby/sender.ts';
-import { takeOver } from '../standby/take-over.ts';
+import { failure } from '../shared/errors.ts';
 import { emit, type State } from '../state.ts';
 import { hlcTick, hlcWall } from '../time.ts';
-import { noteArrived } from '../volumes/arrived.ts';
-import { giveUpCopy, noteGone } from '../volumes/home.ts';
-import { replicaNotes } from '../volumes/replicas.ts';
-import { refuseSeveral, silenceNotes } from '../volumes/search.ts';
 import { awaitStored } from './ack.ts';
 import { refuseClones } from './clones.ts';
 import { refuseApart } from './data-apart.ts';

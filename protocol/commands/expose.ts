@@ -1,7 +1,5 @@
 /** Adds domains to services and removes them. Refuses a domain that another service has (rule E4). */
-import { type Failure, failure } from '../contract/errors.ts';
-import { DEFAULT_PORT_LABEL, DOMAINS_LABEL, EXPOSED_LABEL } from '../contract/labels.ts';
-import { type Route, readRoutes, routeKey, routeText } from '../contract/route.ts';
+import type { Failure } from '../contract/errors.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import {
   clash,
@@ -18,6 +16,9 @@ import { findService, isFailure, notFound } from '../services/find.ts';
 import { hasNoNetwork } from '../services/options/network-mode.ts';
 import { type Service, sharedPortsOf } from '../services/read.ts';
 import { writeLabel } from '../services/write.ts';
+import { failure } from '../shared/errors.ts';
+import { DEFAULT_PORT_LABEL, DOMAINS_LABEL, EXPOSED_LABEL } from '../shared/labels.ts';
+import { type Route, readRoutes, routeKey, routeText } from '../shared/route.ts';
 import type { State } from '../state.ts';
 
 const labelOf = (routes: readonly Route[]): string => routes.map(routeText).join(', ');

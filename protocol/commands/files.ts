@@ -1,9 +1,8 @@
 /** Gives services the versions of their configs and secrets, and removes such files. */
 
 import type { DeployResult } from '../contract/api.ts';
-import { type Failure, failure } from '../contract/errors.ts';
+import type { Failure } from '../contract/errors.ts';
 import type { FileKind } from '../contract/files.ts';
-import { hint } from '../contract/nearest.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { happened } from '../events.ts';
 import { type Use, usesOf, withVersions } from '../files/uses.ts';
@@ -17,6 +16,8 @@ import { changesOf } from '../services/changes.ts';
 import { notFound } from '../services/find.ts';
 import { GROUPS, isJob, type Service } from '../services/read.ts';
 import { writeChanges } from '../services/write.ts';
+import { failure } from '../shared/errors.ts';
+import { hint } from '../shared/nearest.ts';
 import type { State } from '../state.ts';
 import { restartAfterDeploy } from './followers.ts';
 import { keyOf, type Prepared, prepareFiles } from './new-files.ts';

@@ -6,10 +6,10 @@
 import type { DeployResult } from '../contract/api.ts';
 import type { Failure } from '../contract/errors.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
-import { makesVersion } from '../contract/standing.ts';
 import { isFailure } from '../services/find.ts';
 import { nextReleaseOf } from '../services/next-release.ts';
 import { idOfName, readService, type Service } from '../services/read.ts';
+import { makesVersion } from '../shared/standing.ts';
 import type { State } from '../state.ts';
 import { awaitedBy, isWaitingFor, writeRelease } from './release.ts';
 

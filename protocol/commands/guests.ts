@@ -1,9 +1,10 @@
 /** Adds, changes and removes this host's plain containers on attachable networks (rule A4). */
-import { type Failure, failure } from '../contract/errors.ts';
+import type { Failure } from '../contract/errors.ts';
 import { freeAddress } from '../network/address.ts';
 import { blockOf, leasesOf } from '../network/lease.ts';
 import { type GuestBody, lease } from '../records/lease.ts';
 import { rowMisfit, writeRow } from '../records/write.ts';
+import { failure } from '../shared/errors.ts';
 import type { State } from '../state.ts';
 import { readStored } from '../wire/shape.ts';
 

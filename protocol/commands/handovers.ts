@@ -1,11 +1,11 @@
 /** Gives the unnamed volumes of Compose's containers to the slots that replace them, so that these start on this host (rule D17). */
 import type { DeployResult } from '../contract/results.ts';
+import type { Handover } from '../data/volumes/compose-project.ts';
 import { learnService } from '../placement/standings.ts';
 import { recordUnnamed } from '../reconcile/record-unnamed.ts';
 import { isGlobal, readService } from '../services/read.ts';
 import { slotOf } from '../slot.ts';
 import type { State } from '../state.ts';
-import type { Handover } from '../volumes/compose-project.ts';
 
 export function recordHandovers(
   state: State,

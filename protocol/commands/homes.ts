@@ -3,8 +3,20 @@
  * follows at once would create a volume.
  */
 
-import { isFolder } from '../contract/folder.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
+import { homeOf, isCreated, writeHome, writeSharing } from '../data/volumes/home.ts';
+import {
+  decideSharing,
+  hasVolumes,
+  heldSharing,
+  remoteVolumesOf,
+  sourcesOf,
+  usersOf,
+  volumesOf,
+} from '../data/volumes/of-slot.ts';
+import type { VolumeFindings } from '../data/volumes/search.ts';
+import { areStrangers } from '../data/volumes/strangers.ts';
+import { succeededBy } from '../data/volumes/writers.ts';
 import type { HostId } from '../identity.ts';
 import { bareCandidate, itemOf } from '../placement/candidates.ts';
 import { expression } from '../placement/constraints/expression.ts';
@@ -18,21 +30,9 @@ import { volumeOfId } from '../records/volume.ts';
 import { groupSlots, leaderOf } from '../services/groups.ts';
 import { isGlobal, readService, type Service } from '../services/read.ts';
 import { isServiceRow } from '../services/rows.ts';
+import { isFolder } from '../shared/folder.ts';
 import { type Slot, slotService } from '../slot.ts';
 import type { State } from '../state.ts';
-import { homeOf, isCreated, writeHome, writeSharing } from '../volumes/home.ts';
-import {
-  decideSharing,
-  hasVolumes,
-  heldSharing,
-  remoteVolumesOf,
-  sourcesOf,
-  usersOf,
-  volumesOf,
-} from '../volumes/of-slot.ts';
-import type { VolumeFindings } from '../volumes/search.ts';
-import { areStrangers } from '../volumes/strangers.ts';
-import { succeededBy } from '../volumes/writers.ts';
 
 /**
  * Call this after the rows of a command were written. `found`: hosts that have a volume already, which is its home then (rule D3).

@@ -1,6 +1,5 @@
 /** Writes an operator's settings for a host: its labels and its availability. */
-import { type Failure, failure } from '../contract/errors.ts';
-import { NAME_LABEL, ROLE_LABEL } from '../contract/labels.ts';
+import type { Failure } from '../contract/errors.ts';
 import { happened } from '../events.ts';
 import type { Command } from '../input.ts';
 import { availabilityOf, hostName, hostState, knownHosts, labelsOf } from '../membership/view.ts';
@@ -10,6 +9,8 @@ import { isWorker } from '../records/member.ts';
 import { MAX_LABEL_LENGTH } from '../records/node.ts';
 import { rowMisfit, writeAt } from '../records/write.ts';
 import { findHost, isFailure } from '../services/find.ts';
+import { failure } from '../shared/errors.ts';
+import { NAME_LABEL, ROLE_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
 import { type NodeSpec, nodeVersion, roleOf } from '../swarm/nodes.ts';
 import { type Labels, STALE } from '../swarm/objects.ts';

@@ -1,9 +1,10 @@
 /** Takes this host out of its mesh. The last live host needs `force`, since the mesh ends with it. */
 
-import { type Failure, failure } from '../contract/errors.ts';
+import type { Failure } from '../contract/errors.ts';
 import type { Command } from '../input.ts';
 import { hostBody, hostName, hostState, knownHosts, liveHosts } from '../membership/view.ts';
 import { writeRow } from '../records/write.ts';
+import { failure } from '../shared/errors.ts';
 import type { State } from '../state.ts';
 
 const MAX_NAMED = 3;

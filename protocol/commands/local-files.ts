@@ -1,9 +1,10 @@
 /** Keeps a task from getting an empty folder in place of files that the machine of the command line has (rule D6). */
 
-import { type Failure, failure } from '../contract/errors.ts';
+import type { Failure } from '../contract/errors.ts';
 import type { LocalFile } from '../contract/local-files.ts';
 import type { DeployResult } from '../contract/results.ts';
-import { shellWord } from '../contract/shell-word.ts';
+import { filledHome, homeOf, isCreated } from '../data/volumes/home.ts';
+import { sourcesOf } from '../data/volumes/of-slot.ts';
 import type { HostId } from '../identity.ts';
 import type { Command } from '../input.ts';
 import { hostName } from '../membership/view.ts';
@@ -14,10 +15,10 @@ import { isFailure } from '../services/find.ts';
 import { nextReleaseOf } from '../services/next-release.ts';
 import { requirementsOf } from '../services/options/index.ts';
 import { isGlobal, readService, type Service } from '../services/read.ts';
+import { failure } from '../shared/errors.ts';
+import { shellWord } from '../shared/shell-word.ts';
 import { slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
-import { filledHome, homeOf, isCreated } from '../volumes/home.ts';
-import { sourcesOf } from '../volumes/of-slot.ts';
 import { copyOf } from './dry-run.ts';
 import { carryOut } from './execute.ts';
 import { putInPlace } from './release.ts';

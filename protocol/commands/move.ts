@@ -1,7 +1,8 @@
 /** Moves the home of volumes to a host that has just got a copy of their files. */
 
-import { type Failure, failure } from '../contract/errors.ts';
-import { isFolder } from '../contract/folder.ts';
+import type { Failure } from '../contract/errors.ts';
+import { homeOf, isCreated, isSuperseded, writeHome } from '../data/volumes/home.ts';
+import { mustInstall } from '../data/volumes/takeover.ts';
 import { happened } from '../events.ts';
 import type { HostId } from '../identity.ts';
 import { hostName, hostState, liveHosts } from '../membership/view.ts';
@@ -10,9 +11,9 @@ import type { Candidate } from '../placement/constraints/filter.ts';
 import { scoreOf } from '../placement/score.ts';
 import { usersWith, whyNoRoom } from '../placement/volume-users.ts';
 import { isFailure } from '../services/find.ts';
+import { failure } from '../shared/errors.ts';
+import { isFolder } from '../shared/folder.ts';
 import type { State } from '../state.ts';
-import { homeOf, isCreated, isSuperseded, writeHome } from '../volumes/home.ts';
-import { mustInstall } from '../volumes/takeover.ts';
 import { refuseUnnamed } from './volumes.ts';
 
 /** Volumes that move together, since their tasks need all of them. */

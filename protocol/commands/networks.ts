@@ -1,14 +1,15 @@
 /** Makes and removes networks. */
 
 import type { NetworkInput } from '../contract/backup.ts';
-import { asksForEncryption } from '../contract/encryption.ts';
-import { type Failure, failure } from '../contract/errors.ts';
-import { ATTACHABLE_LABEL } from '../contract/labels.ts';
+import type { Failure } from '../contract/errors.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { happened } from '../events.ts';
 import { put, read, remove } from '../objects/store.ts';
 import { network } from '../objects/types/network.ts';
 import { attachableOf } from '../services/attachments.ts';
+import { asksForEncryption } from '../shared/encryption.ts';
+import { failure } from '../shared/errors.ts';
+import { ATTACHABLE_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
 import { BUILT_IN, meshNetworksOf } from '../swarm/networks.ts';
 import { inUse, missing } from '../swarm/objects.ts';

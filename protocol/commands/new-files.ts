@@ -1,12 +1,13 @@
 /** Checks the files of a command, and chooses the versions that they become. Nothing is written before the whole command is checked. */
 
-import { type Failure, failure } from '../contract/errors.ts';
-import { MOST_BYTES, MOST_STACK_BYTES } from '../contract/files.ts';
+import type { Failure } from '../contract/errors.ts';
 import { type Content, readContent, writeVersion } from '../objects/files/content.ts';
 import { unneededVersions } from '../objects/files/needed.ts';
 import { newestOf, type Version, versions } from '../objects/files/versions.ts';
 import { FILE_TYPES } from '../objects/index.ts';
 import { newId, removeService } from '../services/write.ts';
+import { failure } from '../shared/errors.ts';
+import { MOST_BYTES, MOST_STACK_BYTES } from '../shared/files.ts';
 import type { State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
 

@@ -1,12 +1,13 @@
 /** Stores and removes objects of the types that need no checks besides those of their declaration, and the setting for encryption. */
 
-import { type Failure, failure } from '../contract/errors.ts';
+import type { Failure } from '../contract/errors.ts';
 import type { Command } from '../input.ts';
 import { typeNamed } from '../objects/index.ts';
 import { list, put, remove } from '../objects/store.ts';
 import type { ObjectType } from '../objects/type.ts';
 import { encryption } from '../objects/types/encryption.ts';
 import { isFailure, notFound } from '../services/find.ts';
+import { failure } from '../shared/errors.ts';
 import type { State } from '../state.ts';
 import { setEncryption } from './encryption.ts';
 

@@ -2,15 +2,16 @@
  * Refuses a deploy that would give a service a new bind mount or volume in place of the one with its data (rules D6, D20).
  * This happens when `./data` is deployed from a checkout at another path, or when the key of a volume is renamed.
  */
-import { type Failure, failure } from '../contract/errors.ts';
-import { isFolder } from '../contract/folder.ts';
+import type { Failure } from '../contract/errors.ts';
+import { homeOf, isCreated } from '../data/volumes/home.ts';
+import { sourcesByTarget, sourcesOf } from '../data/volumes/of-slot.ts';
+import { filledHosts, specsAfter } from '../data/volumes/search.ts';
 import type { Command } from '../input.ts';
 import { hostName } from '../membership/view.ts';
 import { isGlobal } from '../services/read.ts';
+import { failure } from '../shared/errors.ts';
+import { isFolder } from '../shared/folder.ts';
 import type { State } from '../state.ts';
-import { homeOf, isCreated } from '../volumes/home.ts';
-import { sourcesByTarget, sourcesOf } from '../volumes/of-slot.ts';
-import { filledHosts, specsAfter } from '../volumes/search.ts';
 import { howToKeep } from './empty-start.ts';
 import { serviceNamed } from './pin.ts';
 

@@ -3,10 +3,10 @@
  * would run different releases once the tag moves.
  */
 
-import { digestOf, familiarImage, isImageId, withoutDigest } from '../contract/image-name.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { runningClaims } from '../placement/slots.ts';
 import type { Service } from '../services/read.ts';
+import { digestOf, familiarImage, isImageId, withoutDigest } from '../shared/image-name.ts';
 import type { State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
 

@@ -3,6 +3,7 @@
  * `start-first`, engines leave out one of its options, or its ports answer no IPv6 clients.
  */
 import type { ServiceSpec } from '../contract/spec.ts';
+import { isExclusive } from '../data/volumes/replacement.ts';
 import { usesOf } from '../files/uses.ts';
 import { hostName, knownHosts, liveHosts } from '../membership/view.ts';
 import { hasKey } from '../objects/keys.ts';
@@ -12,7 +13,6 @@ import { unmetConstraint, unmetEverywhere } from '../placement/constraints/expre
 import { confirmAdvice, unconfirmed } from '../services/constraints/confirmed.ts';
 import { isGlobal } from '../services/read.ts';
 import type { State } from '../state.ts';
-import { isExclusive } from '../volumes/replacement.ts';
 import { droppedOptionNotes } from './dropped-options.ts';
 import { ipv6Notes } from './ports.ts';
 

@@ -1,7 +1,5 @@
 /** Stores the platforms of a command's images, and refuses an image that no host can run (rule N23). */
-import { type Failure, failure } from '../contract/errors.ts';
-import { digestOf, familiarImage, withoutDigest } from '../contract/image-name.ts';
-import { emulatorNames, fits, machineOf, platformOf } from '../contract/platform.ts';
+import type { Failure } from '../contract/errors.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { hostBody, hostState, knownHosts } from '../membership/view.ts';
 import { runningClaims } from '../placement/slots.ts';
@@ -12,6 +10,9 @@ import { containerOptions } from '../services/options/index.ts';
 import { MOST_IMAGES, MOST_PLATFORMS, PLATFORMS_GROUP, storedPlatforms } from '../services/platforms.ts';
 import { isGlobal, type Service } from '../services/read.ts';
 import { writeGroup } from '../services/write.ts';
+import { failure } from '../shared/errors.ts';
+import { digestOf, familiarImage, withoutDigest } from '../shared/image-name.ts';
+import { emulatorNames, fits, machineOf, platformOf } from '../shared/platform.ts';
 import type { State } from '../state.ts';
 import type { Millis } from '../time.ts';
 import { sameValue } from '../wire/same.ts';

@@ -1,11 +1,12 @@
 /** Settles on which hosts the ports of deployed services open, and refuses a port that another service has (rule E1). */
-import { type Failure, failure } from '../contract/errors.ts';
+import type { Failure } from '../contract/errors.ts';
 import type { PortConfig, ServiceSpec } from '../contract/spec.ts';
 import { hostBody, hostName, liveHosts } from '../membership/view.ts';
 import { isOneOff } from '../placement/one-off.ts';
 import { EVERY_HOST } from '../services/needs.ts';
 import { isOnMeshNetwork } from '../services/options/network-mode.ts';
 import { portsOf, sharedPortsOf } from '../services/read.ts';
+import { failure } from '../shared/errors.ts';
 import type { State } from '../state.ts';
 
 /**

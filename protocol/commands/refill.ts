@@ -1,7 +1,12 @@
 /** Decides which volumes of a backup are filled, and on which hosts. Data that exists is never overwritten (rule G7). */
-import { type Failure, failure } from '../contract/errors.ts';
+import type { Failure } from '../contract/errors.ts';
 import type { DeployResult } from '../contract/results.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
+import { homeOf, isCreated, writeHome } from '../data/volumes/home.ts';
+import { isOnEachHost } from '../data/volumes/known.ts';
+import { isLostHome } from '../data/volumes/lost.ts';
+import { usersOf } from '../data/volumes/of-slot.ts';
+import { isLostHost, takeoverAdvice } from '../data/volumes/standbys.ts';
 import type { HostId } from '../identity.ts';
 import { hostName } from '../membership/view.ts';
 import { hostForLost, hostsFor } from '../placement/lost-data.ts';
@@ -9,12 +14,8 @@ import { isFailure } from '../services/find.ts';
 import { groupSlots } from '../services/groups.ts';
 import { readService } from '../services/read.ts';
 import { beginCommand } from '../services/write.ts';
+import { failure } from '../shared/errors.ts';
 import type { State } from '../state.ts';
-import { homeOf, isCreated, writeHome } from '../volumes/home.ts';
-import { isOnEachHost } from '../volumes/known.ts';
-import { isLostHome } from '../volumes/lost.ts';
-import { usersOf } from '../volumes/of-slot.ts';
-import { isLostHost, takeoverAdvice } from '../volumes/standbys.ts';
 import { copyOf } from './dry-run.ts';
 import { carryOut } from './execute.ts';
 import { loseVolume } from './restore.ts';

@@ -2,10 +2,9 @@
  * Holds the new release of a service back until the new releases of its dependencies meet their conditions, and
  * then puts it in place (rule C27).
  */
-import { readDependsOn } from '../contract/depends-on.ts';
-import { DEPENDS_ON_LABEL } from '../contract/labels.ts';
+
 import type { ServiceSpec } from '../contract/spec.ts';
-import { makesVersion } from '../contract/standing.ts';
+import { isOfSource, sourcesOf } from '../data/volumes/of-slot.ts';
 import { tellRows } from '../events/rows.ts';
 import type { HostId } from '../identity.ts';
 import { hostsWithout, obeys } from '../membership/level.ts';
@@ -19,9 +18,11 @@ import { type Awaited, NEXT_GROUP, type NextRelease, type NextValue } from '../s
 import { modeOf } from '../services/parts.ts';
 import { GROUPS, idOfName, readService, type Service } from '../services/read.ts';
 import { beginCommand, groupsToWrite, writeChanges, writeGroup, writeMode } from '../services/write.ts';
+import { readDependsOn } from '../shared/depends-on.ts';
+import { DEPENDS_ON_LABEL } from '../shared/labels.ts';
+import { makesVersion } from '../shared/standing.ts';
 import type { State } from '../state.ts';
 import { type Hlc, stampedAt } from '../time.ts';
-import { isOfSource, sourcesOf } from '../volumes/of-slot.ts';
 import { sameValue } from '../wire/same.ts';
 import { withExposed } from './expose.ts';
 import { chooseHomes } from './homes.ts';

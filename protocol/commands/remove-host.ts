@@ -1,6 +1,7 @@
 /** Removes hosts for good, and revokes their keys (rules T2, T8). */
 
-import { type Failure, failure } from '../contract/errors.ts';
+import type { Failure } from '../contract/errors.ts';
+import { lostHomeNotes } from '../data/volumes/advice.ts';
 import { revoke } from '../gossip/revoke.ts';
 import type { HostId } from '../identity.ts';
 import type { Command } from '../input.ts';
@@ -12,8 +13,8 @@ import { takeOverFinished } from '../placement/finished.ts';
 import { removalOf } from '../records/node.ts';
 import { writeAt } from '../records/write.ts';
 import { findHost, isFailure } from '../services/find.ts';
+import { failure } from '../shared/errors.ts';
 import type { State } from '../state.ts';
-import { lostHomeNotes } from '../volumes/advice.ts';
 import { freeRemoteVolumes, remoteVolumesAt } from './volumes.ts';
 
 export function removeHosts(

@@ -1,7 +1,6 @@
 /** Finds the services whose containers a deploy renews, and completes the results of commands that make releases. */
 import type { DeployResult } from '../contract/results.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
-import { makesVersion } from '../contract/standing.ts';
 import type { Command } from '../input.ts';
 import { hasEndedBadly } from '../placement/awaited.ts';
 import { wantedClaims } from '../placement/rollout-rows.ts';
@@ -9,6 +8,7 @@ import { desiredSlots } from '../placement/slots.ts';
 import { nextReleaseOf } from '../services/next-release.ts';
 import { GROUPS, readService, releaseOf, type Service } from '../services/read.ts';
 import { groupsToWrite, writeGroup } from '../services/write.ts';
+import { makesVersion } from '../shared/standing.ts';
 import type { State } from '../state.ts';
 import { DROPPED, type Renewal } from './release.ts';
 

@@ -1,10 +1,12 @@
 /** Checks, before anything stops, that a deploy starts on all the data of the Compose project that it replaces (rule D17). */
-import { readDependsOn } from '../contract/depends-on.ts';
-import { type Failure, failure } from '../contract/errors.ts';
-import { isFolder, isSystemPath } from '../contract/folder.ts';
-import { DEPENDS_ON_LABEL } from '../contract/labels.ts';
+
+import type { Failure } from '../contract/errors.ts';
 import type { DeployPlan } from '../contract/results.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
+import { type ComposeContainer, type Handover, isUnnamed } from '../data/volumes/compose-project.ts';
+import { decideSharing, sourcesOf } from '../data/volumes/of-slot.ts';
+import { specsAfter, type VolumeFindings } from '../data/volumes/search.ts';
+import { isScratchPath } from '../data/volumes/unnamed.ts';
 import type { Command } from '../input.ts';
 import { hostName } from '../membership/view.ts';
 import { runningClaims } from '../placement/slots.ts';
@@ -12,11 +14,11 @@ import { isFailure } from '../services/find.ts';
 import { joinsOf } from '../services/options/joins.ts';
 import { isAnonymous, type Mount, mounts } from '../services/options/mounts.ts';
 import { isGlobal, replicasOf } from '../services/read.ts';
+import { readDependsOn } from '../shared/depends-on.ts';
+import { failure } from '../shared/errors.ts';
+import { isFolder, isSystemPath } from '../shared/folder.ts';
+import { DEPENDS_ON_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
-import { type ComposeContainer, type Handover, isUnnamed } from '../volumes/compose-project.ts';
-import { decideSharing, sourcesOf } from '../volumes/of-slot.ts';
-import { specsAfter, type VolumeFindings } from '../volumes/search.ts';
-import { isScratchPath } from '../volumes/unnamed.ts';
 import { readStored } from '../wire/shape.ts';
 import { planDeploy } from './dry-run.ts';
 import { serviceNamed } from './pin.ts';

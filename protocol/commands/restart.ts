@@ -1,10 +1,11 @@
 /** Replaces the container of one task of this host. `gates/make-way.ts` decides whether the old one stops first. */
 
 import { ownClaim } from '../claims/write.ts';
-import { type Failure, failure } from '../contract/errors.ts';
+import type { Failure } from '../contract/errors.ts';
 import { isWantedIn } from '../placement/rollout-rows.ts';
 import { taskName } from '../placement/task-name.ts';
 import { replaceContainer } from '../reconcile/work.ts';
+import { failure } from '../shared/errors.ts';
 import { type Slot, slotService } from '../slot.ts';
 import type { State } from '../state.ts';
 

@@ -1,11 +1,12 @@
 /** Writes what a backup knows beside specifications: lost volumes (rule D22), and which service succeeds which (rule D16). */
+
+import { writeHome, writeSharing } from '../data/volumes/home.ts';
+import { lostHome } from '../data/volumes/lost.ts';
+import { SUCCEEDS_GROUP } from '../data/volumes/writers.ts';
 import type { Command } from '../input.ts';
 import { idOfName } from '../services/read.ts';
 import { writeGroup } from '../services/write.ts';
 import type { State } from '../state.ts';
-import { writeHome, writeSharing } from '../volumes/home.ts';
-import { lostHome } from '../volumes/lost.ts';
-import { SUCCEEDS_GROUP } from '../volumes/writers.ts';
 
 export function loseVolume(
   state: State,

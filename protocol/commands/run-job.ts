@@ -1,6 +1,6 @@
 /** Asks for a run of a scheduled job now. The request is due like a tick, so the auction places it. */
 
-import { type Failure, failure } from '../contract/errors.ts';
+import type { Failure } from '../contract/errors.ts';
 import type { JobRequested } from '../contract/jobs.ts';
 import { specifiedSlots } from '../placement/slots.ts';
 import { jobInfo } from '../queries/jobs.ts';
@@ -10,6 +10,7 @@ import { findService, isFailure } from '../services/find.ts';
 import { isGlobal } from '../services/read.ts';
 import { RUN_NOW_GROUP } from '../services/schedule.ts';
 import { writeGroup } from '../services/write.ts';
+import { failure } from '../shared/errors.ts';
 import type { State } from '../state.ts';
 import { hlcWall, isoText } from '../time.ts';
 

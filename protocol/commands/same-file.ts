@@ -2,9 +2,8 @@
  * `docker stack deploy` and `shoal deploy` write one compose file in different forms. A service of a stack keeps each stored part
  * that means the same as the given one. Otherwise a switch between the commands would replace containers (rule A2).
  */
-import { familiarImage } from '../contract/image-name.ts';
-import { MESH_SOCKET_LABEL } from '../contract/labels.ts';
-import { type PortConfig, type ServiceSpec, STACK_LABEL } from '../contract/spec.ts';
+
+import type { PortConfig, ServiceSpec } from '../contract/spec.ts';
 import { filePlans } from '../files/uses.ts';
 import { networksOf } from '../network/circles.ts';
 import { attachmentsOf } from '../services/attachments.ts';
@@ -13,6 +12,9 @@ import { driverOf, type Mount, mounts } from '../services/options/mounts.ts';
 import { portsOf } from '../services/parts.ts';
 import { shortName } from '../services/read.ts';
 import { isAbsent } from '../services/unapplied.ts';
+import { familiarImage } from '../shared/image-name.ts';
+import { MESH_SOCKET_LABEL } from '../shared/labels.ts';
+import { STACK_LABEL } from '../shared/spec.ts';
 import { meaningOf } from '../swarm/go-json.ts';
 import { shownEndpoint, shownPolicy } from '../swarm/shown-spec.ts';
 import { readStored } from '../wire/shape.ts';

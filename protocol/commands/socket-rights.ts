@@ -1,9 +1,10 @@
 /** Tells operators what a service may do through `docker.sock`, and refuses a limit that would not hold (rule A3). */
-import { cleanPath } from '../contract/folder.ts';
-import { ENGINE_SOCKET_LABEL, SOCKET_LABEL } from '../contract/labels.ts';
+
 import type { ServiceSpec } from '../contract/spec.ts';
 import { asksReadOnly, isDockerSocket, mountsOf } from '../services/options/mesh-socket.ts';
 import type { Mount } from '../services/options/mounts.ts';
+import { cleanPath } from '../shared/folder.ts';
+import { ENGINE_SOCKET_LABEL, SOCKET_LABEL } from '../shared/labels.ts';
 
 const labelsOf = (spec: ServiceSpec) => spec.TaskTemplate.ContainerSpec.Labels;
 

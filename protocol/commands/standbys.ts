@@ -1,22 +1,23 @@
 /** Refuses a deploy that asks for standby copies which could never take over, and tells what the hosts cannot give it yet (rule F1). */
-import { type Failure, failure } from '../contract/errors.ts';
-import { isFolder } from '../contract/folder.ts';
-import { STANDBY_LABEL } from '../contract/labels.ts';
+import type { Failure } from '../contract/errors.ts';
 import type { DeployResult } from '../contract/results.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
-import { readStandbyLabel } from '../contract/standby.ts';
+import { chooseKeepers, knowsStandbys, whyTooFew } from '../data/standby/choose.ts';
+import { askedVolumes, setsOf, type VolumeSet } from '../data/standby/sets.ts';
+import { homeOf } from '../data/volumes/home.ts';
+import { madeOf, sourcesOf } from '../data/volumes/of-slot.ts';
+import { specsAfter } from '../data/volumes/search.ts';
+import { planOf } from '../data/volumes/standbys.ts';
 import type { Command } from '../input.ts';
 import { members } from '../membership/level.ts';
 import { hostName } from '../membership/view.ts';
 import { isOperator } from '../objects/readers.ts';
 import { isGlobal } from '../services/read.ts';
-import { chooseKeepers, knowsStandbys, whyTooFew } from '../standby/choose.ts';
-import { askedVolumes, setsOf, type VolumeSet } from '../standby/sets.ts';
+import { failure } from '../shared/errors.ts';
+import { isFolder } from '../shared/folder.ts';
+import { STANDBY_LABEL } from '../shared/labels.ts';
+import { readStandbyLabel } from '../shared/standby.ts';
 import type { State } from '../state.ts';
-import { homeOf } from '../volumes/home.ts';
-import { madeOf, sourcesOf } from '../volumes/of-slot.ts';
-import { specsAfter } from '../volumes/search.ts';
-import { planOf } from '../volumes/standbys.ts';
 
 export function refuseStandbys(state: State, command: Command): Failure | null {
   // Do not check a restore: its services have run before.

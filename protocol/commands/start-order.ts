@@ -1,10 +1,11 @@
 /** Checks what services wait for before they start (rules C25, C40). */
 
-import { findCircle, readDependsOn } from '../contract/depends-on.ts';
-import { type Failure, failure } from '../contract/errors.ts';
-import { DEPENDS_ON_LABEL } from '../contract/labels.ts';
+import type { Failure } from '../contract/errors.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { joinsOf } from '../services/options/joins.ts';
+import { findCircle, readDependsOn } from '../shared/depends-on.ts';
+import { failure } from '../shared/errors.ts';
+import { DEPENDS_ON_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
 
 /** Refuses services that depend on an unknown one, or that wait for each other in a circle. */

@@ -1,9 +1,10 @@
 /**
  * Commands that wait until neighbours have confirmed their rows (rule R9), and the reason why a read-only host refuses commands.
  */
-import { type Failure, failure } from '../contract/errors.ts';
+import type { Failure } from '../contract/errors.ts';
 import type { HostId } from '../identity.ts';
 import type { RequestId } from '../input.ts';
+import { failure } from '../shared/errors.ts';
 
 interface PendingAck {
   request: RequestId;

@@ -3,9 +3,7 @@
  * digest (rule N4).
  */
 import { asksUpdates } from '../autoupdate/sets.ts';
-import { type Failure, failure } from '../contract/errors.ts';
-import { digestOf, familiarImage, imageFault, registryIn, repositoryOf } from '../contract/image-name.ts';
-import { PULL_POLICY_LABEL } from '../contract/labels.ts';
+import type { Failure } from '../contract/errors.ts';
 import type { PullChoice, ServiceSpec } from '../contract/spec.ts';
 import type { Command } from '../input.ts';
 import { runningClaims } from '../placement/slots.ts';
@@ -13,6 +11,9 @@ import { checkStored } from '../services/check.ts';
 import { findService, isFailure } from '../services/find.ts';
 import { isBuilt } from '../services/options/built.ts';
 import type { Service } from '../services/read.ts';
+import { failure } from '../shared/errors.ts';
+import { digestOf, familiarImage, imageFault, registryIn, repositoryOf } from '../shared/image-name.ts';
+import { PULL_POLICY_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
 import { imageIn, isFixed, isOfTag, serviceNamed } from './pin.ts';
 

@@ -1,9 +1,10 @@
 /** Changes one service, and rolls its containers back to an earlier version. */
 
 import type { DeployResult } from '../contract/api.ts';
-import { type Failure, failure } from '../contract/errors.ts';
-import { BUILT_ID_LABEL } from '../contract/labels.ts';
+import type { Failure } from '../contract/errors.ts';
 import type { ContainerTemplate, ServiceChange, ServiceSpec, TaskTemplate } from '../contract/spec.ts';
+import { replicaNotes } from '../data/volumes/replicas.ts';
+import { silenceNotes } from '../data/volumes/search.ts';
 import { happened } from '../events.ts';
 import type { Command } from '../input.ts';
 import { changesOf } from '../services/changes.ts';
@@ -14,9 +15,9 @@ import { NEXT_GROUP } from '../services/next-release.ts';
 import { isGlobal, type Service, scaledTo } from '../services/read.ts';
 import { scheduleFault } from '../services/schedule.ts';
 import { misfitOf, writeChanges, writePin } from '../services/write.ts';
+import { failure } from '../shared/errors.ts';
+import { BUILT_ID_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
-import { replicaNotes } from '../volumes/replicas.ts';
-import { silenceNotes } from '../volumes/search.ts';
 import { swapNotes } from './empty-start.ts';
 import { refuseLostFiles } from './files.ts';
 import { settleTag } from './pin.ts';

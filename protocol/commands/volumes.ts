@@ -1,6 +1,11 @@
 /** Carries out operators' decisions about the copies of a volume (rules D3, D5). */
 
-import { type Failure, failure } from '../contract/errors.ts';
+import type { Failure } from '../contract/errors.ts';
+import { copiesOf, filledHome, giveUpCopy, homeOf, writeHome, writeSharing } from '../data/volumes/home.ts';
+import { giveUpLost, lostOn } from '../data/volumes/lost.ts';
+import { isRemoteVolume, unnamedUseOf } from '../data/volumes/of-slot.ts';
+import { takeoverAdvice } from '../data/volumes/standbys.ts';
+import { isTakingOver } from '../data/volumes/takeover.ts';
 import type { HostId } from '../identity.ts';
 import type { Command } from '../input.ts';
 import { hostName, hostState } from '../membership/view.ts';
@@ -8,12 +13,8 @@ import { isRemovedHost } from '../records/merge.ts';
 import { idsOf } from '../records/table.ts';
 import { isVolumeName, volumeOfId } from '../records/volume.ts';
 import { findHost, isFailure, notFound } from '../services/find.ts';
+import { failure } from '../shared/errors.ts';
 import type { State } from '../state.ts';
-import { copiesOf, filledHome, giveUpCopy, homeOf, writeHome, writeSharing } from '../volumes/home.ts';
-import { giveUpLost, lostOn } from '../volumes/lost.ts';
-import { isRemoteVolume, unnamedUseOf } from '../volumes/of-slot.ts';
-import { takeoverAdvice } from '../volumes/standbys.ts';
-import { isTakingOver } from '../volumes/takeover.ts';
 
 type CommandOf<C extends Command['command']> = Extract<Command, { command: C }>;
 

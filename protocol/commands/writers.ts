@@ -1,15 +1,8 @@
 /** Notes at a deploy which services a new one succeeds, and tells of other containers that write the deployed volumes (rule D16). */
 import type { ServiceSpec } from '../contract/spec.ts';
-import { hostName } from '../membership/view.ts';
-import { isOneOff } from '../placement/one-off.ts';
-import { specifiedSlots } from '../placement/slots.ts';
-import { readService, type Service } from '../services/read.ts';
-import { writeGroup } from '../services/write.ts';
-import { slotService } from '../slot.ts';
-import type { State } from '../state.ts';
-import { homeOf } from '../volumes/home.ts';
-import { sourcesOf } from '../volumes/of-slot.ts';
-import type { VolumeFindings } from '../volumes/search.ts';
+import { homeOf } from '../data/volumes/home.ts';
+import { sourcesOf } from '../data/volumes/of-slot.ts';
+import type { VolumeFindings } from '../data/volumes/search.ts';
 import {
   isPartner,
   SUCCEEDS_GROUP,
@@ -17,7 +10,14 @@ import {
   soleWriterOf,
   succeededBy,
   whyBlocked,
-} from '../volumes/writers.ts';
+} from '../data/volumes/writers.ts';
+import { hostName } from '../membership/view.ts';
+import { isOneOff } from '../placement/one-off.ts';
+import { specifiedSlots } from '../placement/slots.ts';
+import { readService, type Service } from '../services/read.ts';
+import { writeGroup } from '../services/write.ts';
+import { slotService } from '../slot.ts';
+import type { State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
 
 /** Lists the services of a stack that the deployed file no longer has. */

@@ -111,3 +111,13 @@ export interface LocateRequest {
 
 /** found: the host has its files · lost: its tasks wait · settled: tasks have it already, or an operator has let them start empty */
 export type Located = 'found' | 'lost' | 'settled';
+
+/** The file that `shoal backup` writes. */
+export interface BackupDocument {
+  /** `shoal backup` */
+  format: string;
+  version: number;
+  /** checksum of `JSON.stringify(backup)` in hexadecimal, so the layout of the file does not count */
+  sha256: string;
+  backup: Backup;
+}

@@ -1,9 +1,6 @@
 /** Backups on a schedule: their repositories, their settings, and their state as the API shows it. */
 import type { OperationLine } from './operations.ts';
 
-export const TESTED_RESTIC = '0.18.1';
-export const RESTIC_IMAGE = `restic/restic:${TESTED_RESTIC}`;
-
 /** A repository of restic, with the content of its secrets. */
 export interface Repository {
   to: string;
@@ -14,7 +11,6 @@ export interface Repository {
 
 /** The rules of `restic forget`, each with its flag `--keep-RULE`. */
 export const KEEP_RULES = ['last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly'] as const;
-export const MOST_KEPT = 100_000;
 export type Keep = Partial<Record<(typeof KEEP_RULES)[number], number | undefined>>;
 
 /** One entry of a service's label `shoal.backup`. */
@@ -36,29 +32,6 @@ export interface BackupSettings {
   before?: string | undefined;
   after?: string | undefined;
 }
-
-export const kindOfAddress = (to: string): 's3' | 'sftp' | 'folder' =>
-  to.startsWith('s3:') ? 's3' : to.startsWith('sftp:') ? 'sftp' : 'folder';
-
-const FORMS = {
-  s3: /^s3:(https?:\/\/)?[\w[][\w.:[\]-]*\/[\w.-]+(\/.*)?$/,
-  sftp: /^sftp:(\/\/\w[\w.-]*@[\w[][\w.:[\]-]*\/|\w[\w.-]*@\w[\w.-]*:).+$/,
-  folder: /^(\/(?!\.\.?(\/|$))[^/]+)+\/?$/,
-};
-const EXAMPLES = {
-  s3: 's3:s3.amazonaws.com/BUCKET/PATH or s3:https://HOST:PORT/BUCKET/PATH',
-  sftp: 'sftp:USER@HOST:/PATH or sftp://USER@HOST:PORT//PATH',
-  folder: 's3:HOST/BUCKET/PATH, sftp:USER@HOST:/PATH, or a folder that begins with /',
-};
-
-/** Returns what is wrong with the address of a repository, or null. The line omits the address, which may contain a password. */
-export function addressFault(to: string): string | null {
-  const kind = kindOfAddress(to);
-  return FORMS[kind].test(to) && to.length <= 500 ? null : `expected an address such as ${EXAMPLES[kind]}`;
-}
-
-export const keepText = (keep: Keep | null): string =>
-  keep ? KEEP_RULES.flatMap((rule) => (keep[rule] ? `${rule} ${keep[rule]}` : [])).join(', ') : 'all';
 
 interface BackupRun {
   /** restic's id of the snapshot with the manifest */

@@ -1,15 +1,10 @@
 /** Clones, which are isolated copies of a stack with its data, and drills, which prove with a clone that the data can be recovered. */
 import type { OperationLine } from './operations.ts';
-import type { Wanted } from './standing.ts';
+import type { Wanted } from './results.ts';
 
 export const SAVED_SOURCES = ['backup', 'standby'] as const;
 export const DATA_SOURCES = ['live', ...SAVED_SOURCES] as const;
 export type DataSource = (typeof DATA_SOURCES)[number];
-
-export const DRILL_TIMEOUT_MS = 300_000;
-
-/** The stacks of drills have such names, and no clone of a user may have one. */
-export const isDrillStack = (name: string | null): boolean => /^drill-[0-9a-f]{8}$/.test(name ?? '');
 
 export interface CloneChoice {
   /** `live`: the present files. Otherwise the kind of copy to prefer where a volume has both. */
@@ -90,13 +85,3 @@ export interface CloneRoutes {
   /** Lists the stacks that have settings for drills or have had a drill, with the last result. */
   'GET /drills': { out: DrillInfo[] };
 }
-
-function roughly(ms: number): string {
-  const seconds = Math.ceil(ms / 1_000);
-  if (seconds < 120) return `${seconds} s`;
-  if (seconds < 7_200) return `${Math.round(seconds / 60)} min`;
-  return seconds < 172_800 ? `${Math.round(seconds / 3_600)} h` : `${Math.round(seconds / 86_400)} d`;
-}
-
-export const figuresText = ({ recoveredMs, dataAgeMs, checks }: DrillFigures): string =>
-  `recovered in ${roughly(recoveredMs)}, data ${roughly(dataAgeMs)} old${checks === 0 ? ', not checked' : ''}`;

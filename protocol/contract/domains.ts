@@ -1,15 +1,5 @@
 /** The API of domains. */
 
-/** Directories of the certificate authorities that have a short name. */
-export const AUTHORITIES = {
-  letsencrypt: 'https://acme-v02.api.letsencrypt.org/directory',
-  staging: 'https://acme-staging-v02.api.letsencrypt.org/directory',
-} as const;
-
-/** The Caddy that the tests run. A mesh gets it with its first domain, and keeps it through upgrades of shoal (rule E9). */
-export const TESTED_CADDY = '2.11.2';
-export const TESTED_IMAGE = `caddy:${TESTED_CADDY}`;
-
 export interface DomainRoutes {
   /** Lists the domains with their routes, certificates and faults. Asks the proxies of all hosts, and public DNS. */
   'GET /domains': { out: DomainInfo[] };
@@ -81,16 +71,4 @@ export interface EntryInfo {
   /** number of services whose addresses were tried; absent in answers of agents before 0.3 */
   addresses?: number;
   faults: string[];
-}
-
-/** Returns one line for each fault, prefixed with all names that have this fault. */
-export function faultLines(all: readonly { name: string; faults: readonly string[] }[]): string[] {
-  const found = all.flatMap(({ name, faults }) => faults.map((fault) => ({ name, fault })));
-  return [...Map.groupBy(found, ({ fault }) => fault)].map(
-    ([fault, owners]) =>
-      `${owners
-        .map(({ name }) => name)
-        .sort()
-        .join(', ')}: ${fault}`,
-  );
 }

@@ -1,5 +1,5 @@
 /** Every error code of the API, with its HTTP status. */
-const TABLE = {
+export const ERROR_STATUS = {
   BAD_REQUEST: 400,
   BAD_SPEC: 400,
   NOT_FOUND: 404,
@@ -19,14 +19,10 @@ const TABLE = {
   INTERNAL: 500,
 } as const;
 
-export type ErrorCode = keyof typeof TABLE;
+export type ErrorCode = keyof typeof ERROR_STATUS;
 
 /** An error. `message` is one line for the user: what is wrong, where, and how to fix it. */
 export interface Failure {
   code: ErrorCode;
   message: string;
 }
-
-export const isErrorCode = (text: string): text is ErrorCode => Object.hasOwn(TABLE, text);
-export const failure = (code: ErrorCode, message: string): Failure => ({ code, message });
-export const httpStatus = (code: ErrorCode): number => TABLE[code];

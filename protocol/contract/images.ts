@@ -1,6 +1,5 @@
 /** The API of the images on hosts. */
 import type { AutoUpdateInfo } from './auto-update.ts';
-import type { VersionInfo } from './results.ts';
 import type { ServiceSpec } from './spec.ts';
 
 export interface ImageRoutes {
@@ -50,9 +49,3 @@ export interface ImageInfo {
   /** services with a version that names the image */
   services: string[];
 }
-
-/** True if the image of a version was built, and all hosts say that they lack it (rule N22). */
-export const isImageGone = ({ image, builtId }: VersionInfo, { images, silent }: ImageList): boolean =>
-  builtId !== undefined &&
-  silent.length === 0 &&
-  !images.some(({ id, names }) => id === builtId || names.includes(image));

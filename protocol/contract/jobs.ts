@@ -46,3 +46,5 @@ export interface JobRequested {
   /** a tick that falls due before the run begins takes its place, so a run may have a later time */
   scheduledAt: string;
 }
+
+export type RunOutcome = Exclude<JobRun['result'], 'running'>;

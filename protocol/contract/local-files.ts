@@ -30,6 +30,3 @@ export interface LocalFile {
   /** `DEVICE:INODE:BIRTH`, by which the agent tells whether it sees the same file as the client */
   inode: string;
 }
-
-export const inodeOf = ({ dev, ino, birthtimeMs }: Record<'dev' | 'ino' | 'birthtimeMs', number>): string =>
-  `${dev}:${ino}:${birthtimeMs}`;

@@ -5,7 +5,6 @@ import type { Failure } from './errors.ts';
 import type { FileInput } from './files.ts';
 import type { DeployPlan, DeployResult } from './results.ts';
 import type { PullChoice, ServiceSpec } from './spec.ts';
-import type { WaitRow } from './wait-rows.ts';
 
 export interface OperationRoutes {
   /** Lists the operations that run on this agent, and the last ones that have ended, oldest first. */
@@ -76,4 +75,16 @@ export interface Replacement {
   unnamed: { task: string; path: string; volume: string }[];
   /** plans in a dry run */
   services: DeployResult[] | DeployPlan[];
+}
+
+export interface WaitRow {
+  /** a service, a task or an image */
+  name: string;
+  host: string | null;
+  state: string;
+  message: string | null;
+  /** text that changes often, such as a count of bytes */
+  detail: string | null;
+  /** `watch`: nothing is missing but the end of a watch */
+  kind: 'done' | 'watch' | 'wait' | 'failure';
 }

@@ -1,8 +1,8 @@
 /** The routes that bring a stack or a volume back from a scheduled backup. */
 import type { Repository } from './backups.ts';
 import type { OperationLine } from './operations.ts';
+import type { Wanted } from './results.ts';
 import type { RestoredTask } from './sessions.ts';
-import type { Wanted } from './standing.ts';
 
 export interface RecoverRoutes {
   /**

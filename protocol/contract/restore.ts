@@ -1,5 +1,5 @@
 /** The route that restores a backup, and its result. */
-import type { BackupDocument } from './backup-file.ts';
+import type { BackupDocument } from './backup.ts';
 import type { FileKind } from './files.ts';
 import type { OperationLine } from './operations.ts';
 
@@ -41,6 +41,3 @@ export interface Restored {
   /** reason why a restored service cannot start */
   waits: string | null;
 }
-
-export const isMissing = ({ action, error, waits }: Restored): boolean =>
-  action === 'impossible' || error !== null || waits !== null;

@@ -1,4 +1,5 @@
 /** Answers of the API about changes and versions of services. */
+import type { ServiceSpec } from './spec.ts';
 
 export interface Monitor {
   /** how long the new tasks of this command are watched, in place of `UpdateConfig.Monitor` */
@@ -88,4 +89,9 @@ export interface ReplacementInfo {
   volumes: string[];
   /** whether new containers get the files of volumes without a name; null: the tasks have no such volumes */
   unnamed: 'kept' | 'empty' | null;
+}
+
+export interface Wanted {
+  result: DeployResult;
+  spec: ServiceSpec;
 }

@@ -10,8 +10,6 @@ export interface Caller {
   right: Right;
 }
 
-export const allows = (held: Right, needed: Right): boolean => held === 'admin' || needed === 'read';
-
 /** With the value `read`, this header lowers the right of one request. No header raises a right. */
 export const RIGHT_HEADER = 'x-shoal-right';
 export const CALLER_HEADER = 'x-shoal-caller';

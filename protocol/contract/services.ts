@@ -1,9 +1,8 @@
 /** Answers of the API about services and their tasks. */
 
 import type { HostId } from '../identity.ts';
-import type { Dependency } from './depends-on.ts';
 import type { Reserved } from './hosts.ts';
-import type { RunOutcome } from './job-words.ts';
+import type { RunOutcome } from './jobs.ts';
 import type { ServiceSpec } from './spec.ts';
 
 export interface ServiceInfo {
@@ -119,4 +118,17 @@ export interface Activity {
   detail?: string | undefined;
   /** grows while the image is downloaded or unpacked, and begins again with each attempt */
   moves?: number | undefined;
+}
+
+export const CONDITIONS = ['service_started', 'service_healthy', 'service_completed_successfully'] as const;
+export type Condition = (typeof CONDITIONS)[number];
+
+export interface Dependency {
+  /** whole name of the other service, with its stack */
+  service: string;
+  condition: Condition;
+  /** restart when an operator's update has replaced the other service's tasks */
+  restart: boolean;
+  /** false: start even if the other service fails or does not exist */
+  required: boolean;
 }

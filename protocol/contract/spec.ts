@@ -114,16 +114,6 @@ export interface PortConfig {
   [key: string]: unknown;
 }
 
-export const STACK_LABEL = 'com.docker.stack.namespace';
-/** label with the image as written in the compose file, as `docker stack deploy` sets it */
-export const IMAGE_LABEL = 'com.docker.stack.image';
-
-/**
- * Splits the path of a key into its names. Options that Docker's specification has no key for are labels, such as
- * `ContainerSpec.Labels.shoal.pid`; there `shoal.pid` is one name.
- */
-export const namesIn = (path: string): string[] => path.split(/(?<!\.shoal)\./);
-
 /** Values of `--pull`, which takes the place of `pull_policy` for the lookups of one command. */
 export const PULL_CHOICES = ['always', 'missing', 'never'] as const;
 export type PullChoice = (typeof PULL_CHOICES)[number];
@@ -143,6 +133,3 @@ export interface ServiceChange {
   /** version that the client has read; another present version gives STALE_VERSION (rule R4) */
   version?: number;
 }
-
-/** Docker's names for volumes, with room for the number of a replica. */
-export const VOLUME_NAME = /^[a-zA-Z0-9][\w.-]{0,99}$/;

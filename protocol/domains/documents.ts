@@ -1,11 +1,12 @@
 /** Reads and stores the objects of domains: settings, the ACME account, orders and certificates. */
 
-import { AUTHORITIES, type DomainSettings, TESTED_IMAGE } from '../contract/domains.ts';
+import type { DomainSettings } from '../contract/domains.ts';
 import type { DomainKind } from '../contract/files.ts';
 import type { Command } from '../input.ts';
 import { FILE_TYPES } from '../objects/index.ts';
 import { read } from '../objects/store.ts';
 import type { ValueOf } from '../objects/type.ts';
+import { AUTHORITIES, TESTED_IMAGE } from '../shared/domains.ts';
 import type { State } from '../state.ts';
 
 type Document<K extends DomainKind> = ValueOf<(typeof FILE_TYPES)[K]>;

@@ -1,7 +1,6 @@
 /** Decides which host orders the certificate of a name, and when (rules E6, E7). */
-import { AUTHORITIES } from '../contract/domains.ts';
-import { type DomainKind, isDomainKind } from '../contract/files.ts';
-import { isWildcard } from '../contract/route.ts';
+
+import type { DomainKind } from '../contract/files.ts';
 import type { HostId } from '../identity.ts';
 import { knowsDomains } from '../membership/proxies.ts';
 import { responsibleFor } from '../membership/responsible.ts';
@@ -11,6 +10,9 @@ import { isHere } from '../objects/files/content.ts';
 import { newestOf, type Version, versions } from '../objects/files/versions.ts';
 import { hasKey } from '../objects/keys.ts';
 import { isOperator } from '../objects/readers.ts';
+import { AUTHORITIES } from '../shared/domains.ts';
+import { isDomainKind } from '../shared/files.ts';
+import { isWildcard } from '../shared/route.ts';
 import type { State } from '../state.ts';
 import type { Millis } from '../time.ts';
 import {

@@ -3,10 +3,10 @@
  * keeps it (rule E4).
  */
 
-import { DEFAULT_PORT_LABEL, DOMAINS_LABEL, EXPOSED_LABEL, ONE_OFF_LABEL } from '../contract/labels.ts';
-import { HTTP_PORT, isPortText, type Route, readRoutes, routeKey } from '../contract/route.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { portsOf, type Service } from '../services/read.ts';
+import { DEFAULT_PORT_LABEL, DOMAINS_LABEL, EXPOSED_LABEL, ONE_OFF_LABEL } from '../shared/labels.ts';
+import { HTTP_PORT, isPortText, type Route, readRoutes, routeKey } from '../shared/route.ts';
 import type { State } from '../state.ts';
 
 export interface ServiceRoute extends Route {

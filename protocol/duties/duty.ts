@@ -18,7 +18,7 @@ interface Turn<About, Memory, Notes> {
 
 /**
  * `Memory` is stored on all hosts, and must fit into one row. `Notes` may be changed in place, and last while this host has the
- * duty. A `Job` is a call to the outside, which `agent/duties/acts.ts` makes.
+ * duty. A `Job` is a call to the outside, which `agent/serve/duties.ts` makes.
  */
 export interface Duty<
   About extends Subject = Subject,

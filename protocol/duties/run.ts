@@ -1,8 +1,9 @@
 /** Does the duties of this host: asks each what is due, hands its job to the agent, and stores the outcome. */
-import { shorten } from '../contract/shorten.ts';
+
 import { isEverybodyHeard } from '../membership/view.ts';
 import { type DutyBody, dutyId, ERROR_LENGTH, MAX_TURN, readDuty, turnsOf } from '../records/duty.ts';
 import { writeRow } from '../records/write.ts';
+import { shorten } from '../shared/shorten.ts';
 import { emit, log, type State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
 import type { Outcome } from './duty.ts';

@@ -3,7 +3,8 @@
  * rows, so each reports them with the same id and stamp.
  */
 
-import { ROLE_LABEL } from '../contract/labels.ts';
+import { SHARES_GROUP } from '../data/volumes/strangers.ts';
+import { SUCCEEDS_GROUP } from '../data/volumes/writers.ts';
 import { happened } from '../events.ts';
 import type { HostId } from '../identity.ts';
 import { demotionAdvice } from '../membership/demoted.ts';
@@ -20,11 +21,10 @@ import { PLATFORMS_GROUP } from '../services/platforms.ts';
 import { GROUPS, readService } from '../services/read.ts';
 import { groupRowBy, isServiceRow } from '../services/rows.ts';
 import { RUN_NOW_GROUP } from '../services/schedule.ts';
+import { ROLE_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
 import { type Hlc, hlcFromWall, stampText } from '../time.ts';
 import { decodeChain } from '../trust/certificate.ts';
-import { SHARES_GROUP } from '../volumes/strangers.ts';
-import { SUCCEEDS_GROUP } from '../volumes/writers.ts';
 import { tellInvite } from './invites.ts';
 import { groupName, serviceName } from './names.ts';
 import { tellOverwritten } from './overwritten.ts';

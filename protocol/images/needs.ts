@@ -1,7 +1,5 @@
 /** Finds the images that the versions of services need, and tells whether this host knows all of them (rule N22). */
 
-import { digestOf, familiarImage } from '../contract/image-name.ts';
-import { BUILT_ID_LABEL } from '../contract/labels.ts';
 import { settingsOf } from '../domains/documents.ts';
 import { hostState, isEverybodyHeard, knownHosts, liveHosts } from '../membership/view.ts';
 import { TASK_GROUP } from '../records/generation.ts';
@@ -10,6 +8,8 @@ import { isOfThePast, PREVIOUS_GROUP } from '../services/history.ts';
 import { pinnedTask } from '../services/parts.ts';
 import { liveServices } from '../services/read.ts';
 import { groupRow, serviceRows } from '../services/rows.ts';
+import { digestOf, familiarImage } from '../shared/image-name.ts';
+import { BUILT_ID_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
 
 export interface Need {

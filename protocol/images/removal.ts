@@ -1,8 +1,8 @@
 /** Decides which images a host removes (rule N22). */
 import type { Tunables } from '../config.ts';
-import { familiarImage, repositoryOf } from '../contract/image-name.ts';
 import type { ImageInfo } from '../contract/images.ts';
 import { type DiskSpace, diskLoad } from '../load.ts';
+import { familiarImage, repositoryOf } from '../shared/image-name.ts';
 import type { Millis } from '../time.ts';
 import type { Need } from './needs.ts';
 

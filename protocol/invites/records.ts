@@ -1,5 +1,5 @@
 /** Stores which invites were made and which were removed, and forgets both after their end. */
-import { type Failure, failure } from '../contract/errors.ts';
+import type { Failure } from '../contract/errors.ts';
 import { collectorOf } from '../gossip/collect.ts';
 import type { HostId } from '../identity.ts';
 import { agreedWall } from '../membership/clocks.ts';
@@ -7,6 +7,7 @@ import { hostState, isOnlyMember, knownHosts } from '../membership/view.ts';
 import { list, namesakesOf, put, read, remove } from '../objects/store.ts';
 import { type InviteNote, MOST_INVITES, madeInvites, removedInvite } from '../objects/types/invite.ts';
 import { beginCommand } from '../services/write.ts';
+import { failure } from '../shared/errors.ts';
 import type { State } from '../state.ts';
 import { rotationOf } from '../swarm/rotation.ts';
 import { usesOfMember } from './uses.ts';

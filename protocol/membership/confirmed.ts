@@ -1,8 +1,8 @@
 /** The attributes of a worker that operators have set or confirmed, as opposed to those of its own record (rule S3). */
 
-import { CONFIRMED_PREFIX } from '../contract/labels.ts';
 import type { HostId } from '../identity.ts';
 import { isWorker } from '../records/member.ts';
+import { CONFIRMED_PREFIX } from '../shared/labels.ts';
 import type { State } from '../state.ts';
 import { labelsOf, operatorLabels } from './view.ts';
 

@@ -1,9 +1,9 @@
 /** `docker node demote` sets a label, while rights come from a host's certificate. A demoted host stays an operator until it is removed. */
 
-import { ROLE_LABEL } from '../contract/labels.ts';
 import type { HostId } from '../identity.ts';
 import { isWorker } from '../records/member.ts';
 import { isRemovedHost } from '../records/merge.ts';
+import { ROLE_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
 import { hostName, hostWord, knownHosts, labelsOf } from './view.ts';
 

@@ -1,7 +1,8 @@
 /** The level of the mesh: the lowest that all members have. Features that every host must obey wait for their level (rule K6). */
 
-import { type Failure, failure } from '../contract/errors.ts';
+import type { Failure } from '../contract/errors.ts';
 import type { HostId } from '../identity.ts';
+import { failure } from '../shared/errors.ts';
 import type { State } from '../state.ts';
 import { hostBody, hostName, hostState, knownHosts } from './view.ts';
 

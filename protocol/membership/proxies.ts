@@ -1,7 +1,7 @@
 /** Tells which hosts serve domains. */
 
-import { INGRESS_LABEL } from '../contract/labels.ts';
 import type { HostId } from '../identity.ts';
+import { INGRESS_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
 import { confirmedLabels } from './confirmed.ts';
 import { hostBody, labelsOf } from './view.ts';

@@ -1,8 +1,6 @@
 /** The membership as the rest of the core reads it: which hosts exist, their verdicts, labels and addresses. */
 
 import type { HostState } from '../contract/api.ts';
-import { CONFIRMED_PREFIX } from '../contract/labels.ts';
-import { shellWord } from '../contract/shell-word.ts';
 import type { HostId } from '../identity.ts';
 import type { Load } from '../load.ts';
 import type { HostBody } from '../records/host.ts';
@@ -10,6 +8,8 @@ import { isLabelGroup, labelKey } from '../records/label.ts';
 import { isRemovedHost } from '../records/merge.ts';
 import type { Availability } from '../records/node.ts';
 import { entriesOf, latest } from '../records/table.ts';
+import { CONFIRMED_PREFIX } from '../shared/labels.ts';
+import { shellWord } from '../shared/shell-word.ts';
 import { IDS, isListed, revised } from '../sorted-list.ts';
 import type { State } from '../state.ts';
 import { createRings } from './rings.ts';

@@ -1,6 +1,7 @@
 /** Derives the addresses of a service from the state, for DNS and for the kernel (rule L3). */
 import { MOST_SLOT_ADDRESSES } from '../addresses/service-block.ts';
 import { claimStatus } from '../claims/status.ts';
+import { volumesOf, writesVolumes } from '../data/volumes/of-slot.ts';
 import type { HostId } from '../identity.ts';
 import { hostName } from '../membership/view.ts';
 import { leasesOf } from '../network/lease.ts';
@@ -14,7 +15,6 @@ import { saysDnsrr, saysVip } from '../services/addresses.ts';
 import { isGlobal, type Service } from '../services/read.ts';
 import { type Slot, slotIndex, slotOf } from '../slot.ts';
 import type { State } from '../state.ts';
-import { volumesOf, writesVolumes } from '../volumes/of-slot.ts';
 import { plainAddress } from './entries.ts';
 import { slotTasks, takingTasks } from './leads.ts';
 import type { ZoneAddresses, ZoneService, ZoneSlot } from './zone-view.ts';

@@ -1,8 +1,9 @@
 /** Judges how far the hosts follow the setting for encryption, and names the hosts that cannot. */
-import { fewOf, type HostEncryption, INSTALL_TEXT } from '../contract/encryption.ts';
+import type { HostEncryption } from '../contract/encryption.ts';
 import type { HostId } from '../identity.ts';
 import { obeys, refuseBelowLevel } from '../membership/level.ts';
 import { hostName, hostState, knownHosts, viewOf } from '../membership/view.ts';
+import { fewOf, INSTALL_TEXT } from '../shared/encryption.ts';
 import type { State } from '../state.ts';
 import { isEncrypted } from './encrypted.ts';
 import { pairEncryption, wireGuardOf } from './encryption.ts';

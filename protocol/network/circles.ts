@@ -4,11 +4,11 @@
  */
 
 import { ipv4Bytes, parseIpv4 } from '../addresses/subnet.ts';
-import { METRICS_LABEL } from '../contract/labels.ts';
 import { RUN } from '../records/claim.ts';
 import { entriesOf, entriesOfService } from '../records/table.ts';
 import { attachmentsOf, isEnclosed } from '../services/attachments.ts';
 import { portsOf, type Service } from '../services/read.ts';
+import { METRICS_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
 import { fromNanos, type Millis } from '../time.ts';
 import { startingHere } from './address.ts';

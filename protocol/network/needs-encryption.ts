@@ -1,11 +1,11 @@
 /** Finds the networks that have Docker's option `encrypted`. They may exist only while the mesh encrypts. */
 
-import { asksForEncryption } from '../contract/encryption.ts';
-import { ENCRYPTED_LABEL } from '../contract/labels.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { list } from '../objects/store.ts';
 import { network } from '../objects/types/network.ts';
 import { attachmentsOf } from '../services/attachments.ts';
+import { asksForEncryption } from '../shared/encryption.ts';
+import { ENCRYPTED_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
 
 /** Lists the networks of a service that its compose file calls `encrypted`. */

@@ -1,8 +1,8 @@
 /** Warns of an overlay network whose packets may cross the internet, while encryption is off. */
 
-import { ENCRYPT_COMMAND } from '../contract/encryption.ts';
-import { isPublic } from '../contract/public-address.ts';
 import { addressOf, hostName, liveHosts } from '../membership/view.ts';
+import { ENCRYPT_COMMAND } from '../shared/encryption.ts';
+import { isPublic } from '../shared/public-address.ts';
 import type { State } from '../state.ts';
 import { isEncrypted } from './encrypted.ts';
 import { blockOf } from './lease.ts';

@@ -1,6 +1,5 @@
 /** Decides which hosts may read a sealed object, and passes its key on to new hosts (rule S1). */
 
-import { titleOf } from '../contract/files.ts';
 import { usesOf } from '../files/uses.ts';
 import type { HostId } from '../identity.ts';
 import { knowsDomains } from '../membership/proxies.ts';
@@ -10,6 +9,7 @@ import { OBJECT_GROUP } from '../records/object.ts';
 import { confirmAdvice, unconfirmed } from '../services/constraints/confirmed.ts';
 import type { Service } from '../services/read.ts';
 import { beginCommand } from '../services/write.ts';
+import { titleOf } from '../shared/files.ts';
 import type { State } from '../state.ts';
 import { readVersion, versions } from './files/versions.ts';
 import type { Held } from './formats/format.ts';

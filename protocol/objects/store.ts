@@ -1,6 +1,7 @@
 /** Lists, reads, writes and removes the objects of any type. Writes belong into a command, after `beginCommand`. */
-import { type Failure, failure } from '../contract/errors.ts';
+import type { Failure } from '../contract/errors.ts';
 import type { Row } from '../records/row.ts';
+import { failure } from '../shared/errors.ts';
 import type { State } from '../state.ts';
 import { encode } from '../wire/codec.ts';
 import { sameValue } from '../wire/same.ts';

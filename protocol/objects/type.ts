@@ -1,6 +1,7 @@
 /** The declaration of a type of object. `index.ts` lists all types, and `store.ts` reads and writes their objects. */
-import { FILE_NAME } from '../contract/files.ts';
+
 import type { HostId } from '../identity.ts';
+import { FILE_NAME } from '../shared/files.ts';
 import type { State } from '../state.ts';
 import type { Check } from '../wire/shape.ts';
 

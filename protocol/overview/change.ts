@@ -1,5 +1,6 @@
 /** Compares two overviews. An entry that has not changed is the same object in both, so nothing is compared twice. */
-import { byKey, type ListChange, type MeshState, STATE_LISTS, type StateChange } from '../contract/state.ts';
+import type { ListChange, MeshState, StateChange } from '../contract/state.ts';
+import { byKey, STATE_LISTS } from '../shared/state.ts';
 import { sameValue } from '../wire/same.ts';
 
 interface Entry {

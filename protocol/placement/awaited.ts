@@ -2,7 +2,7 @@
 
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
-import type { Condition } from '../contract/depends-on.ts';
+import type { Condition } from '../contract/services.ts';
 import { type ClaimBody, RUN } from '../records/claim.ts';
 import { type Awaited, NEXT_GROUP, type NextRelease } from '../services/next-release.ts';
 import { idOfName, type Service } from '../services/read.ts';

@@ -1,11 +1,11 @@
 /** Pulls images during the bid delay (rule C6), and only once for many tasks that start together. */
 
-import { PULL_POLICY_LABEL } from '../contract/labels.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import type { EngineOp } from '../engine.ts';
 import { isBuilt } from '../services/options/built.ts';
 import { containerOptions } from '../services/options/index.ts';
 import type { Service } from '../services/read.ts';
+import { PULL_POLICY_LABEL } from '../shared/labels.ts';
 import { emit, type State } from '../state.ts';
 import type { Millis } from '../time.ts';
 

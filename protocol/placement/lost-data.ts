@@ -1,13 +1,14 @@
 /** Finds the hosts on which the files of a lost volume are of use to its tasks (rule D22). */
-import { isFolder } from '../contract/folder.ts';
+
+import { homeOf, homesElsewhere } from '../data/volumes/home.ts';
+import { isLostHome, lostOn } from '../data/volumes/lost.ts';
+import { usersOf, volumesOf } from '../data/volumes/of-slot.ts';
 import type { HostId } from '../identity.ts';
 import { hostName, liveHosts } from '../membership/view.ts';
 import { idsOf } from '../records/table.ts';
 import { volumeOfId } from '../records/volume.ts';
+import { isFolder } from '../shared/folder.ts';
 import type { State } from '../state.ts';
-import { homeOf, homesElsewhere } from '../volumes/home.ts';
-import { isLostHome, lostOn } from '../volumes/lost.ts';
-import { usersOf, volumesOf } from '../volumes/of-slot.ts';
 import { bareCandidate } from './candidates.ts';
 import { unmetConstraint } from './constraints/expression.ts';
 

@@ -3,11 +3,11 @@
  * migration. If its container could not even start, each other host tries once (rule D13).
  */
 
-import { ONE_OFF_LABEL } from '../contract/labels.ts';
 import type { HostId } from '../identity.ts';
 import { type ClaimBody, RUN } from '../records/claim.ts';
 import { entriesOf } from '../records/table.ts';
 import { isJob, type Service } from '../services/read.ts';
+import { ONE_OFF_LABEL } from '../shared/labels.ts';
 import type { Slot } from '../slot.ts';
 import type { State } from '../state.ts';
 

@@ -4,7 +4,7 @@
  * change. So a waiting service costs nothing in between.
  */
 
-import type { Condition, Dependency } from '../contract/depends-on.ts';
+import type { Condition, Dependency } from '../contract/services.ts';
 import type { ReasonOf } from '../reasons/reason.ts';
 import { type ClaimBody, ranTerm } from '../records/claim.ts';
 import type { Generation } from '../records/generation.ts';

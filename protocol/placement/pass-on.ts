@@ -2,12 +2,13 @@
  * Hands volumes on a file server to another host when this host is their home and cannot run their task. Only
  * the host that wrote last knows that the writing has stopped (rule D7).
  */
+
+import { holdersOf, homeOf, writeHome } from '../data/volumes/home.ts';
+import { remoteVolumesOf, usersOf } from '../data/volumes/of-slot.ts';
 import type { Service } from '../services/read.ts';
 import { beginCommand } from '../services/write.ts';
 import { type Slot, slotService, splitClaimId } from '../slot.ts';
 import type { State } from '../state.ts';
-import { holdersOf, homeOf, writeHome } from '../volumes/home.ts';
-import { remoteVolumesOf, usersOf } from '../volumes/of-slot.ts';
 import { candidatesOf, dataElsewhere, itemOf } from './candidates.ts';
 import type { Candidate } from './constraints/filter.ts';
 import { firstRefusal } from './constraints/index.ts';

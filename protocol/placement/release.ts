@@ -6,6 +6,7 @@
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
 import type { Work } from '../claims/work.ts';
+import { isOnGivenUpData } from '../data/volumes/takeover.ts';
 import { hostState, isDrained, isEverybodyHeard } from '../membership/view.ts';
 import type { Reason } from '../reasons/reason.ts';
 import { RUN } from '../records/claim.ts';
@@ -13,7 +14,6 @@ import { ownRun } from '../schedules/runs.ts';
 import { isGlobal, type Service } from '../services/read.ts';
 import { claimId } from '../slot.ts';
 import type { State } from '../state.ts';
-import { isOnGivenUpData } from '../volumes/takeover.ts';
 import { candidatesOf, itemOf } from './candidates.ts';
 import { firstRefusal } from './constraints/index.ts';
 import { successorOf } from './moves.ts';

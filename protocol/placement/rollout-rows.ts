@@ -1,6 +1,8 @@
 /** Reads from the rows of all stewards which slots may move to the wanted generation (rule C9). */
 
 import type { ClaimEntry } from '../claims/order.ts';
+import { replacementOf } from '../data/volumes/replacement.ts';
+import { handsOver } from '../data/volumes/unnamed.ts';
 import { RUN } from '../records/claim.ts';
 import type { Generation } from '../records/generation.ts';
 import { isWorker } from '../records/member.ts';
@@ -12,8 +14,6 @@ import { groupRow } from '../services/rows.ts';
 import { configGroupOf, updatePolicyOf } from '../services/update-policy.ts';
 import type { Slot } from '../slot.ts';
 import type { State } from '../state.ts';
-import { replacementOf } from '../volumes/replacement.ts';
-import { handsOver } from '../volumes/unnamed.ts';
 
 export function allowedSlots(state: State, service: Service): Set<Slot> {
   const slots = new Set<Slot>();

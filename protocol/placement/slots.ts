@@ -2,6 +2,7 @@
 
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import { claimStatus, isAwaited, isLastResort } from '../claims/status.ts';
+import { isAwayFromData } from '../data/volumes/home.ts';
 import type { HostId } from '../identity.ts';
 import { isUnattended } from '../membership/endpoints.ts';
 import { availabilityOf, isDrained, liveHosts } from '../membership/view.ts';
@@ -12,7 +13,6 @@ import { type DueTask, dueTasks } from '../schedules/due.ts';
 import { isGlobal, replicasOf, type Service } from '../services/read.ts';
 import { type Slot, slotIndex, slotOf } from '../slot.ts';
 import type { State } from '../state.ts';
-import { isAwayFromData } from '../volumes/home.ts';
 import { bareCandidate, itemOf } from './candidates.ts';
 import { expression } from './constraints/expression.ts';
 import { isAtWork } from './one-off.ts';

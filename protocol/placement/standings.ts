@@ -5,7 +5,7 @@
 
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
-import type { Dependency } from '../contract/depends-on.ts';
+import type { Dependency } from '../contract/services.ts';
 import { isOutdated } from '../membership/verdict.ts';
 import { hostBody } from '../membership/view.ts';
 import { RUN } from '../records/claim.ts';

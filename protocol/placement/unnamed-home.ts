@@ -1,4 +1,7 @@
 /** Keeps a slot on the host that has its volumes without a name, for as long as that host is there and may run it (rule D19). */
+
+import { homesElsewhere } from '../data/volumes/home.ts';
+import { unnamedFor } from '../data/volumes/unnamed.ts';
 import type { HostId } from '../identity.ts';
 import { hostBody, hostState, isDrained } from '../membership/view.ts';
 import { isRemovedHost } from '../records/merge.ts';
@@ -8,8 +11,6 @@ import { slotsWith } from '../services/groups.ts';
 import { isGlobal, type Service } from '../services/read.ts';
 import { type Slot, slotService } from '../slot.ts';
 import type { State } from '../state.ts';
-import { homesElsewhere } from '../volumes/home.ts';
-import { unnamedFor } from '../volumes/unnamed.ts';
 
 /** Returns the host that the slot stays on, unless that is `host` itself or the slot may run anywhere. */
 export function unnamedElsewhere(

@@ -1,12 +1,13 @@
 /** Finds the tasks that go to another host with a volume, and asks whether that host could run them. */
+
+import { homeOf } from '../data/volumes/home.ts';
+import { foldersReadBy, usersOf, volumesOf } from '../data/volumes/of-slot.ts';
 import type { HostId } from '../identity.ts';
 import { hostName } from '../membership/view.ts';
 import { slotsWith } from '../services/groups.ts';
 import { isGlobal, type Service } from '../services/read.ts';
 import { type Slot, slotService } from '../slot.ts';
 import type { State } from '../state.ts';
-import { homeOf } from '../volumes/home.ts';
-import { foldersReadBy, usersOf, volumesOf } from '../volumes/of-slot.ts';
 import { bareCandidate, candidatesOf, itemOf, reserve } from './candidates.ts';
 import type { Candidate } from './constraints/filter.ts';
 import { firstRefusal } from './constraints/index.ts';

@@ -3,6 +3,11 @@
 import { refusedDigests } from '../autoupdate/refused.ts';
 import { updateSets } from '../autoupdate/sets.ts';
 import type { BackupHost, BackupService, BackupVolume, NetworkInput } from '../contract/api.ts';
+import { filledHome } from '../data/volumes/home.ts';
+import { isGivenUpSince, lostHome } from '../data/volumes/lost.ts';
+import { heldSharing, unnamedUseOf } from '../data/volumes/of-slot.ts';
+import { allUnnamed } from '../data/volumes/unnamed.ts';
+import { succeededBy } from '../data/volumes/writers.ts';
 import { hostName, knownHosts, operatorLabels } from '../membership/view.ts';
 import { list } from '../objects/store.ts';
 import { network } from '../objects/types/network.ts';
@@ -13,11 +18,6 @@ import { volumeId } from '../records/volume.ts';
 import { serviceRows } from '../services/rows.ts';
 import { slotService } from '../slot.ts';
 import type { State } from '../state.ts';
-import { filledHome } from '../volumes/home.ts';
-import { isGivenUpSince, lostHome } from '../volumes/lost.ts';
-import { heldSharing, unnamedUseOf } from '../volumes/of-slot.ts';
-import { allUnnamed } from '../volumes/unnamed.ts';
-import { succeededBy } from '../volumes/writers.ts';
 import { listVolumes } from './volumes.ts';
 
 /** Lists the services. One-off commands (`shoal run`) are left out, since a restore would run them again. */

@@ -1,6 +1,5 @@
 /** Describes the domains as far as the rows tell. The agent adds what proxies and DNS answer. */
 import type { CertificateInfo } from '../contract/domains.ts';
-import { isWildcard } from '../contract/route.ts';
 import type { KnownDomain } from '../contract/state.ts';
 import { type Certificate, certificateOf, type Order } from '../domains/documents.ts';
 import { dueAt, isOrdered, ordererOf, orderOf, overdueSince } from '../domains/orders.ts';
@@ -8,6 +7,7 @@ import { type Domain, domainsOf, type ServiceRoute } from '../domains/routes.ts'
 import { hostName } from '../membership/view.ts';
 import { backendOf } from '../network/backends.ts';
 import { versions } from '../objects/files/versions.ts';
+import { isWildcard } from '../shared/route.ts';
 import type { State } from '../state.ts';
 import { isoText, LAST_DATE_MS, type Millis } from '../time.ts';
 import { serviceInfo } from './services.ts';

@@ -1,5 +1,5 @@
 /** Encryption between hosts as the API shows it, and its faults. */
-import { ENCRYPT_COMMAND, type EncryptionInfo, fewOf, WIREGUARD_PORT } from '../contract/encryption.ts';
+import type { EncryptionInfo } from '../contract/encryption.ts';
 import type { HostId } from '../identity.ts';
 import { isStarting } from '../membership/unproven.ts';
 import { hostName, hostState } from '../membership/view.ts';
@@ -8,6 +8,7 @@ import { leasesOf } from '../network/lease.ts';
 import { networksNeedingEncryption } from '../network/needs-encryption.ts';
 import { list } from '../objects/store.ts';
 import { encryption } from '../objects/types/encryption.ts';
+import { ENCRYPT_COMMAND, fewOf, WIREGUARD_PORT } from '../shared/encryption.ts';
 import type { State } from '../state.ts';
 import { hlcWall } from '../time.ts';
 

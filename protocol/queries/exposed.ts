@@ -1,9 +1,9 @@
 /** Tells operators what removed hosts could read (rule S2). */
 import type { FileKind } from '../contract/files.ts';
-import { shellWord } from '../contract/shell-word.ts';
 import { readDocument } from '../domains/documents.ts';
 import { exposedTargets, exposedTo } from '../objects/exposed.ts';
 import { versions } from '../objects/files/versions.ts';
+import { shellWord } from '../shared/shell-word.ts';
 import type { State } from '../state.ts';
 
 const removed = (hosts: string[]): string =>

@@ -3,11 +3,11 @@
  * image on each host (rule N5).
  */
 
-import { digestOf } from '../contract/image-name.ts';
 import type { HostId } from '../identity.ts';
 import { hostName } from '../membership/view.ts';
 import { runningClaims } from '../placement/slots.ts';
 import type { Service } from '../services/read.ts';
+import { digestOf } from '../shared/image-name.ts';
 import type { State } from '../state.ts';
 
 const SHOWN = 12;

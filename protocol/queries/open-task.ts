@@ -3,7 +3,11 @@
 import type { ClaimEntry } from '../claims/order.ts';
 import { lastFailureText, reasonText } from '../claims/texts.ts';
 import type { TaskInfo } from '../contract/api.ts';
-import { digestOf, withoutDigest } from '../contract/image-name.ts';
+import { isOut, lostHomeAdvice, volumesAt } from '../data/volumes/advice.ts';
+import { homesElsewhere } from '../data/volumes/home.ts';
+import { whyLost } from '../data/volumes/lost.ts';
+import { volumesOf } from '../data/volumes/of-slot.ts';
+import { takeoverAdvice, volumeToTakeOver } from '../data/volumes/standbys.ts';
 import { hostName, hostState, knownHosts } from '../membership/view.ts';
 import { lastFailure } from '../placement/auction.ts';
 import { unmetEverywhere } from '../placement/constraints/expression.ts';
@@ -16,14 +20,10 @@ import { taskName } from '../placement/task-name.ts';
 import { hasQueue } from '../placement/turns.ts';
 import { RUN } from '../records/claim.ts';
 import { concurrencyOf, reservationsOf, type Service } from '../services/read.ts';
+import { digestOf, withoutDigest } from '../shared/image-name.ts';
 import { type Slot, slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
 import { isoText } from '../time.ts';
-import { isOut, lostHomeAdvice, volumesAt } from '../volumes/advice.ts';
-import { homesElsewhere } from '../volumes/home.ts';
-import { whyLost } from '../volumes/lost.ts';
-import { volumesOf } from '../volumes/of-slot.ts';
-import { takeoverAdvice, volumeToTakeOver } from '../volumes/standbys.ts';
 
 /** Tells how the auction of a slot would end now. */
 export type Forecast = (slot: Slot) => Nomination | undefined;

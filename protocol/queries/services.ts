@@ -2,8 +2,6 @@
 
 import { reasonText } from '../claims/texts.ts';
 import type { ServiceDetail, ServiceInfo, TaskInfo } from '../contract/api.ts';
-import { digestOf, withoutDigest } from '../contract/image-name.ts';
-import { jobFault, lastEnded } from '../contract/job-words.ts';
 import { lostPort } from '../network/entries.ts';
 import { hasEndedBadly } from '../placement/awaited.ts';
 import { formerInSlot } from '../placement/rollout-rows.ts';
@@ -15,6 +13,8 @@ import { cloneOf } from '../services/options/clone.ts';
 import { modeOf } from '../services/parts.ts';
 import { portsOf, releaseOf, type Service } from '../services/read.ts';
 import { watchTimesOf } from '../services/update-policy.ts';
+import { digestOf, withoutDigest } from '../shared/image-name.ts';
+import { jobFault, lastEnded } from '../shared/job-words.ts';
 import type { Slot } from '../slot.ts';
 import type { State } from '../state.ts';
 import { isoText, type Millis } from '../time.ts';

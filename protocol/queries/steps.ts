@@ -1,9 +1,9 @@
-/** Says what the tasks of this host do before they serve. No row tells other hosts, so they ask (agent/calls/activity.ts). */
+/** Says what the tasks of this host do before they serve. No row tells other hosts, so they ask (agent/between/calls/activity.ts). */
 
 import { ownClaim } from '../claims/write.ts';
-import { withoutDigest } from '../contract/image-name.ts';
 import { serviceOfWork } from '../reconcile/put-back.ts';
 import { RUN } from '../records/claim.ts';
+import { withoutDigest } from '../shared/image-name.ts';
 import { type Slot, slotService } from '../slot.ts';
 import type { State } from '../state.ts';
 import type { Millis } from '../time.ts';

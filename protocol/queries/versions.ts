@@ -2,6 +2,9 @@
 import type { Difference, ReplacementInfo, VersionInfo } from '../contract/results.ts';
 import type { Right } from '../contract/rights.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
+import { sourcesOf } from '../data/volumes/of-slot.ts';
+import { needsHostPort, replacementOf } from '../data/volumes/replacement.ts';
+import { startsFirst, unnamedOf } from '../data/volumes/unnamed.ts';
 import { desiredSlots } from '../placement/slots.ts';
 import type { Made } from '../services/changes.ts';
 import { differencesOf } from '../services/differences.ts';
@@ -10,9 +13,6 @@ import { isJob } from '../services/parts.ts';
 import type { Service } from '../services/read.ts';
 import { updatePolicyOf } from '../services/update-policy.ts';
 import type { State } from '../state.ts';
-import { sourcesOf } from '../volumes/of-slot.ts';
-import { needsHostPort, replacementOf } from '../volumes/replacement.ts';
-import { startsFirst, unnamedOf } from '../volumes/unnamed.ts';
 
 export function detailedHistory(state: State, service: Service, right: Right): VersionInfo[] {
   const versions = versionsOf(state, service.id);

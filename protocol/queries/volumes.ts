@@ -1,16 +1,11 @@
 /** Describes volumes for operators: where their data is, and which services use it. */
 
 import type { VolumeInfo } from '../contract/api.ts';
-import { isFolder } from '../contract/folder.ts';
 import type { StandbyInfo } from '../contract/standby.ts';
-import { hostName, hostState } from '../membership/view.ts';
-import { isRemovedHost } from '../records/merge.ts';
-import { standbyOf } from '../standby/info.ts';
-import type { State } from '../state.ts';
-import { isoText } from '../time.ts';
-import { copiesOf, filledHome, homeOf, homeSince } from '../volumes/home.ts';
-import { isOnEachHost, namesOfVolumes } from '../volumes/known.ts';
-import { lostOn } from '../volumes/lost.ts';
+import { standbyOf } from '../data/standby/info.ts';
+import { copiesOf, filledHome, homeOf, homeSince } from '../data/volumes/home.ts';
+import { isOnEachHost, namesOfVolumes } from '../data/volumes/known.ts';
+import { lostOn } from '../data/volumes/lost.ts';
 import {
   isOfSource,
   isRemoteVolume,
@@ -19,7 +14,12 @@ import {
   sourcesOf,
   unnamedUseOf,
   usersOf,
-} from '../volumes/of-slot.ts';
+} from '../data/volumes/of-slot.ts';
+import { hostName, hostState } from '../membership/view.ts';
+import { isRemovedHost } from '../records/merge.ts';
+import { isFolder } from '../shared/folder.ts';
+import type { State } from '../state.ts';
+import { isoText } from '../time.ts';
 
 /** Volumes that have data, or a host that is to create them. */
 export const listVolumes = (state: State): VolumeInfo[] =>

@@ -2,7 +2,7 @@
  * Why a task waits, failed or was given up, as data in its claim. The code decides by `kind`; words.ts makes
  * sentences for people (rule C20).
  */
-import { CONDITIONS } from '../contract/depends-on.ts';
+import { CONDITIONS } from '../contract/services.ts';
 import type { HostId } from '../identity.ts';
 import { flag, integer, type OneKind, object, oneKind, oneOf, optional, text } from '../wire/shape.ts';
 

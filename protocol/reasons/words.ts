@@ -1,5 +1,5 @@
 /** Turns reasons into sentences, for answers of the API, events and logs. */
-import type { Condition } from '../contract/depends-on.ts';
+import type { Condition } from '../contract/services.ts';
 import type { HostId } from '../identity.ts';
 import type { Reason, ReasonOf } from './reason.ts';
 

@@ -5,6 +5,7 @@
 
 import type { Work } from '../claims/work.ts';
 import { ownClaim } from '../claims/write.ts';
+import { hasVolumes } from '../data/volumes/of-slot.ts';
 import type { ObservedContainer } from '../engine.ts';
 import { RUN } from '../records/claim.ts';
 import { entriesOf } from '../records/table.ts';
@@ -12,7 +13,6 @@ import { isJob, type Service } from '../services/read.ts';
 import { slotService } from '../slot.ts';
 import type { State } from '../state.ts';
 import { untilRoundMs } from '../time.ts';
-import { hasVolumes } from '../volumes/of-slot.ts';
 import { onContainer } from './observe.ts';
 
 /** Returns true if the claim of this new container is left to `writeGathered`. */

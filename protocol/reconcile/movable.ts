@@ -1,15 +1,15 @@
 /** Decides which services may have their tasks moved although no operator asked for it (rule C43). */
 
-import { REBALANCE_LABEL } from '../contract/labels.ts';
+import { hasVolumes } from '../data/volumes/of-slot.ts';
+import { replacementOf } from '../data/volumes/replacement.ts';
+import { unnamedFor } from '../data/volumes/unnamed.ts';
 import { isOneOff } from '../placement/one-off.ts';
 import { viewSlot } from '../placement/slots.ts';
 import { RUN } from '../records/claim.ts';
 import { hasAnonymousVolumes } from '../services/options/mounts.ts';
 import { isGlobal, isJob, type Service } from '../services/read.ts';
+import { REBALANCE_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
-import { hasVolumes } from '../volumes/of-slot.ts';
-import { replacementOf } from '../volumes/replacement.ts';
-import { unnamedFor } from '../volumes/unnamed.ts';
 import { hasOldRows } from './rollout.ts';
 
 export function isMovable(state: State, service: Service): boolean {

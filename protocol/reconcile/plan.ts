@@ -1,15 +1,9 @@
 /** Turns the specification of a service and a slot into the container to create. */
 
 import type { Work } from '../claims/work.ts';
-import {
-  JOINED_LABEL,
-  NODE_LABEL,
-  ONE_OFF_LABEL,
-  SERVICE_ID_LABEL,
-  SERVICE_LABEL,
-  TASK_LABEL,
-} from '../contract/labels.ts';
-import { relabelsOf } from '../contract/selinux.ts';
+import { hasData } from '../data/volumes/home.ts';
+import { freeVolumesOf, type SlotVolume, volumesOf } from '../data/volumes/of-slot.ts';
+import { soleWriterOf } from '../data/volumes/writers.ts';
 import type { ContainerOptions, ContainerPlan, ObservedContainer, PortPlan, VolumePlan } from '../engine.ts';
 import { filePlans } from '../files/uses.ts';
 import { hostName } from '../membership/view.ts';
@@ -19,13 +13,19 @@ import { dnsOf } from '../services/options/dns.ts';
 import { containerOptions } from '../services/options/index.ts';
 import { isRemote, type Mount } from '../services/options/mounts.ts';
 import { hostPortsOf, isGlobal, type Service, shortName } from '../services/read.ts';
+import {
+  JOINED_LABEL,
+  NODE_LABEL,
+  ONE_OFF_LABEL,
+  SERVICE_ID_LABEL,
+  SERVICE_LABEL,
+  TASK_LABEL,
+} from '../shared/labels.ts';
+import { relabelsOf } from '../shared/selinux.ts';
 import { claimId, slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
 import { taskIdOf } from '../task-id.ts';
 import { fromNanos, isoText, type Millis } from '../time.ts';
-import { hasData } from '../volumes/home.ts';
-import { freeVolumesOf, type SlotVolume, volumesOf } from '../volumes/of-slot.ts';
-import { soleWriterOf } from '../volumes/writers.ts';
 import { type Joined, joinedText, withJoined } from './joined.ts';
 import { type Fill, filledOptions, filler } from './templates.ts';
 import { unnamedPlan } from './unnamed-plan.ts';

@@ -1,6 +1,8 @@
 /** Records the volumes without a name that this host's containers have, and marks those that their slot has left behind (rules D18, D19). */
 import type { ClaimEntry } from '../claims/order.ts';
 import { ownClaim } from '../claims/write.ts';
+import { sourcesOf } from '../data/volumes/of-slot.ts';
+import { allUnnamed, type Unnamed, unnamedOf } from '../data/volumes/unnamed.ts';
 import type { ObservedContainer, UnnamedVolume } from '../engine.ts';
 import { ofTask } from '../events/tasks.ts';
 import { happened } from '../events.ts';
@@ -16,8 +18,6 @@ import { writeRow } from '../records/write.ts';
 import type { Service } from '../services/read.ts';
 import { type Slot, slotService, splitClaimId } from '../slot.ts';
 import type { State } from '../state.ts';
-import { sourcesOf } from '../volumes/of-slot.ts';
-import { allUnnamed, type Unnamed, unnamedOf } from '../volumes/unnamed.ts';
 import { sameValue } from '../wire/same.ts';
 
 const keptOf = ({ unnamed = [] }: ObservedContainer): UnnamedVolume[] => unnamed.filter((one) => one.isKept);

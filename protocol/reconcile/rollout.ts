@@ -4,7 +4,6 @@
  */
 
 import { claimStatus } from '../claims/status.ts';
-import { shorten } from '../contract/shorten.ts';
 import { claimsOfHost, isUnattended } from '../membership/endpoints.ts';
 import { responsibleFor } from '../membership/responsible.ts';
 import { liveHosts } from '../membership/view.ts';
@@ -39,6 +38,7 @@ import { entriesOfService, ownerBody } from '../records/table.ts';
 import { writeRow } from '../records/write.ts';
 import type { Service } from '../services/read.ts';
 import { type UpdatePolicy, updatePolicyOf } from '../services/update-policy.ts';
+import { shorten } from '../shared/shorten.ts';
 import { type Slot, slotService } from '../slot.ts';
 import { lookAgainAt, type State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';

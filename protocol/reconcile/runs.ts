@@ -3,7 +3,6 @@
 import type { ClaimEntry } from '../claims/order.ts';
 import { reasonText } from '../claims/texts.ts';
 import type { Work } from '../claims/work.ts';
-import { shorten } from '../contract/shorten.ts';
 import { ofTask } from '../events/tasks.ts';
 import { happened } from '../events.ts';
 import { claimsOfHost } from '../membership/endpoints.ts';
@@ -21,6 +20,7 @@ import { jobTime, ticksAround } from '../schedules/ticks.ts';
 import { SCHEDULES } from '../services/needs.ts';
 import type { Service } from '../services/read.ts';
 import type { Schedule } from '../services/schedule.ts';
+import { shorten } from '../shared/shorten.ts';
 import { claimId, type Slot, slotIndex, slotOf, splitClaimId } from '../slot.ts';
 import { lookAgainAt, type State } from '../state.ts';
 import { isoText, type Millis } from '../time.ts';

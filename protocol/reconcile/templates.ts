@@ -1,9 +1,9 @@
 /** Fills in the templates of a service for one task, on the host that creates the container. */
 import type { Work } from '../claims/work.ts';
-import { fillTemplates, type TaskFacts } from '../contract/templates.ts';
 import type { ContainerOptions } from '../engine.ts';
 import { hostName } from '../membership/view.ts';
 import type { Service } from '../services/read.ts';
+import { fillTemplates, type TaskFacts } from '../shared/templates.ts';
 import { slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
 

@@ -1,12 +1,12 @@
 /** Tells the engine which volumes without a name a new container takes over (rule D18). */
 import type { Work } from '../claims/work.ts';
-import { OTHER_WRITERS_LABEL } from '../contract/labels.ts';
+import { unnamedFor } from '../data/volumes/unnamed.ts';
 import type { UnnamedPlan, UnnamedVolume } from '../engine.ts';
 import { isOneOff } from '../placement/one-off.ts';
 import { isGlobal, isJob, type Service, shortName } from '../services/read.ts';
+import { OTHER_WRITERS_LABEL } from '../shared/labels.ts';
 import { claimId, slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
-import { unnamedFor } from '../volumes/unnamed.ts';
 import { containersWithUnnamed, isFormer } from './record-unnamed.ts';
 
 export function unnamedPlan(state: State, service: Service, { slot, generation }: Work): UnnamedPlan {

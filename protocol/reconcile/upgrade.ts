@@ -3,7 +3,6 @@
  * the upgrade would keep new secrets from them, and undo their rollbacks (rules S3, T12).
  */
 
-import { CONFIRMED_PREFIX } from '../contract/labels.ts';
 import { usesOf } from '../files/uses.ts';
 import type { HostId } from '../identity.ts';
 import { NODE_LABELS } from '../membership/confirmed.ts';
@@ -23,6 +22,7 @@ import { ENGINE_LABELS } from '../services/constraints/engine-label.ts';
 import { attributeOf } from '../services/constraints/parse.ts';
 import { goneBack } from '../services/history.ts';
 import { liveServices, readService, type Service } from '../services/read.ts';
+import { CONFIRMED_PREFIX } from '../shared/labels.ts';
 import type { State } from '../state.ts';
 
 /** A row of the mesh without a value, which says that the workers have been confirmed. */

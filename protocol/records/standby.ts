@@ -2,7 +2,7 @@
  * A host's part in the standby copies of a volume: where it sends them, or the one that it keeps (rule F2). Older hosts do not read this
  * kind, so they never take a standby for the data.
  */
-import { MAX_COPIES } from '../contract/standby.ts';
+import { MAX_COPIES } from '../shared/standby.ts';
 import { LAST_DATE_MS } from '../time.ts';
 import { flag, integer, list, nullable, object, optional, text } from '../wire/shape.ts';
 import type { RecordKind } from './kind.ts';

@@ -1,6 +1,6 @@
 /** The home of a volume: the host on which its data lives. The record outlives the service and the host (rule D1). */
 
-import { cleanPath, isFolder } from '../contract/folder.ts';
+import { cleanPath, isFolder } from '../shared/folder.ts';
 import { LAST_DATE_MS } from '../time.ts';
 import { flag, integer, list, nullable, object, optional, pair, text } from '../wire/shape.ts';
 import { escapeSlashes, unescapeSlashes } from './escape.ts';

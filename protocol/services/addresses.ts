@@ -1,9 +1,9 @@
 /** Tells which services have addresses that outlive their containers, and reads the row that gives them (rule L3). */
 import type { Block } from '../addresses/range.ts';
 import { isServiceBlock } from '../addresses/service-block.ts';
-import { ONE_OFF_LABEL } from '../contract/labels.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { latest, type Table } from '../records/table.ts';
+import { ONE_OFF_LABEL } from '../shared/labels.ts';
 import { hasOtherNetwork } from './options/network-mode.ts';
 import { isJob } from './parts.ts';
 

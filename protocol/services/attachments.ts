@@ -1,7 +1,7 @@
 /** Reads which networks a service is on. */
 
-import { ATTACHABLE_LABEL, INTERNAL_OPTION } from '../contract/labels.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
+import { ATTACHABLE_LABEL, INTERNAL_OPTION } from '../shared/labels.ts';
 
 interface Attachment {
   network: string;

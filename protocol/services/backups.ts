@@ -1,7 +1,8 @@
 /** Reads the label `shoal.backup` of a service: a list of settings, as JSON. */
-import { type BackupSettings, MOST_KEPT } from '../contract/backups.ts';
-import { BACKUP_LABEL, ONE_OFF_LABEL } from '../contract/labels.ts';
+import type { BackupSettings } from '../contract/backups.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
+import { MOST_KEPT } from '../shared/backups.ts';
+import { BACKUP_LABEL, ONE_OFF_LABEL } from '../shared/labels.ts';
 import { integer, list, object, optional, text } from '../wire/shape.ts';
 
 const count = optional(integer(1, MOST_KEPT));

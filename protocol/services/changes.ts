@@ -1,5 +1,6 @@
 /** Describes how two specifications differ. Values of variables, commands and labels may be secret, so they are left out. */
 
+import type { ContainerTemplate, PortConfig, ServiceSpec, TaskTemplate } from '../contract/spec.ts';
 import {
   ATTACHABLE_LABEL,
   BACKUP_LABEL,
@@ -21,14 +22,8 @@ import {
   SOCKET_LABEL,
   STANDBY_LABEL,
   UPDATE_LABEL,
-} from '../contract/labels.ts';
-import {
-  type ContainerTemplate,
-  IMAGE_LABEL,
-  type PortConfig,
-  type ServiceSpec,
-  type TaskTemplate,
-} from '../contract/spec.ts';
+} from '../shared/labels.ts';
+import { IMAGE_LABEL } from '../shared/spec.ts';
 import { sameValue } from '../wire/same.ts';
 import { createParts } from './options/created.ts';
 import { isGlobal, isJob, portsOf, replicasOf } from './parts.ts';

@@ -1,11 +1,11 @@
 /** Checks whether shoal can run a specification. */
 
-import { readSettings, STAYS_OUT } from '../contract/auto-update.ts';
-import { imageFault } from '../contract/image-name.ts';
-import { INTERNAL_OPTION, REBALANCE_LABEL, UPDATE_LABEL } from '../contract/labels.ts';
-import { escapeBreaks } from '../contract/line-breaks.ts';
-import { MAX_PORTS } from '../contract/ports.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
+import { readSettings, STAYS_OUT } from '../shared/auto-update.ts';
+import { imageFault } from '../shared/image-name.ts';
+import { INTERNAL_OPTION, REBALANCE_LABEL, UPDATE_LABEL } from '../shared/labels.ts';
+import { escapeBreaks } from '../shared/line-breaks.ts';
+import { MAX_PORTS } from '../shared/ports.ts';
 import {
   type Check,
   dictionary,

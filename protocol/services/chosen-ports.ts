@@ -1,7 +1,7 @@
 /** Tells which port numbers the mesh has chosen. Docker's clients find these in `Endpoint`, and not in `Spec`. */
 
-import { CHOSEN_PORTS_LABEL } from '../contract/labels.ts';
 import type { PortConfig, ServiceSpec } from '../contract/spec.ts';
+import { CHOSEN_PORTS_LABEL } from '../shared/labels.ts';
 import { portsOf } from './parts.ts';
 
 /** Swarm chooses ports from this number on. */

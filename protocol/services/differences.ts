@@ -1,9 +1,10 @@
 /** Lists what differs between two specifications, with old and new values. */
 
-import { HIDDEN, looksSecret } from '../contract/passwords.ts';
 import type { Difference } from '../contract/results.ts';
-import { shorten } from '../contract/shorten.ts';
-import { IMAGE_LABEL, type ServiceSpec } from '../contract/spec.ts';
+import type { ServiceSpec } from '../contract/spec.ts';
+import { HIDDEN, looksSecret } from '../shared/passwords.ts';
+import { shorten } from '../shared/shorten.ts';
+import { IMAGE_LABEL } from '../shared/spec.ts';
 import { sameValue } from '../wire/same.ts';
 import { inWords } from './changes.ts';
 import { isObject } from './parts.ts';

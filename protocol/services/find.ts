@@ -1,7 +1,8 @@
 /** Finds services and hosts by the names that operators type. An error message suggests the nearest name. */
-import { type Failure, failure } from '../contract/errors.ts';
-import { hint } from '../contract/nearest.ts';
+import type { Failure } from '../contract/errors.ts';
 import { hostName, hostState, knownHosts } from '../membership/view.ts';
+import { failure } from '../shared/errors.ts';
+import { hint } from '../shared/nearest.ts';
 import type { State } from '../state.ts';
 import { type Service, shortName } from './read.ts';
 

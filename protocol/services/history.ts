@@ -5,7 +5,6 @@
  */
 
 import type { VersionInfo } from '../contract/api.ts';
-import { BUILT_ID_LABEL } from '../contract/labels.ts';
 import type { PortConfig, ServiceSpec } from '../contract/spec.ts';
 import { hostName } from '../membership/view.ts';
 import {
@@ -19,6 +18,7 @@ import {
 import { type Return, returnFrom } from '../records/rollout.ts';
 import { latest, type Table } from '../records/table.ts';
 import { rowMisfit } from '../records/write.ts';
+import { BUILT_ID_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
 import { isoText, LAST_DATE_MS } from '../time.ts';
 import { sameValue } from '../wire/same.ts';

@@ -6,9 +6,9 @@
  */
 
 import type { Config } from '../config.ts';
-import { NEEDS_LABEL, ONE_OFF_LABEL } from '../contract/labels.ts';
 import type { ServiceSpec, TaskTemplate } from '../contract/spec.ts';
 import { DOMAINS, TRUSTED_PROXIES } from '../membership/proxies.ts';
+import { NEEDS_LABEL, ONE_OFF_LABEL } from '../shared/labels.ts';
 import { sameValue } from '../wire/same.ts';
 import { isEnclosed } from './attachments.ts';
 import { plainConstraint, storedConstraint } from './constraints/parse.ts';

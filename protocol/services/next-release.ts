@@ -2,8 +2,9 @@
  * The release that a deploy has asked for, and that waits for the new releases of the services that it depends
  * on (rule C27). It stands in a field group of its own, so the service keeps its present specification meanwhile.
  */
-import { CONDITIONS, type Dependency } from '../contract/depends-on.ts';
+
 import { MOST_CALLER_CHARACTERS } from '../contract/rights.ts';
+import { CONDITIONS, type Dependency } from '../contract/services.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import type { HostId } from '../identity.ts';
 import { currentGeneration } from '../records/generation.ts';

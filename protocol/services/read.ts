@@ -1,9 +1,8 @@
 /** Joins the field groups of a service into one object, and derives its name, generation and version. */
 
 import type { Block } from '../addresses/range.ts';
-import { type Dependency, readDependsOn } from '../contract/depends-on.ts';
-import { DEPENDS_ON_LABEL } from '../contract/labels.ts';
-import { type PortConfig, type ServiceSpec, STACK_LABEL, type TaskTemplate } from '../contract/spec.ts';
+import type { Dependency } from '../contract/services.ts';
+import type { PortConfig, ServiceSpec, TaskTemplate } from '../contract/spec.ts';
 import type { Requirement } from '../engine.ts';
 import { hash32 } from '../random.ts';
 import {
@@ -19,6 +18,9 @@ import { isLabelGroup, labelKey } from '../records/label.ts';
 import { timesReturned } from '../records/rollout.ts';
 import { REMOVED, type ServiceBody } from '../records/service.ts';
 import { entriesOf, hasEntry, idsOf, latest, type Table } from '../records/table.ts';
+import { readDependsOn } from '../shared/depends-on.ts';
+import { DEPENDS_ON_LABEL } from '../shared/labels.ts';
+import { STACK_LABEL } from '../shared/spec.ts';
 import { type Slot, slotOf } from '../slot.ts';
 import { hlcWall, type Millis, stampedAt, stampText } from '../time.ts';
 import { canHaveAddresses, storedBlock } from './addresses.ts';

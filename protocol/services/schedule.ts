@@ -1,9 +1,9 @@
 /** The schedule of a job. Its labels are part of the task template, so they arrive in one row with the need (rule J5). */
 
-import { ONE_OFF_LABEL, SCHEDULE_LABEL, TIMEOUT_LABEL, TIMEZONE_LABEL } from '../contract/labels.ts';
-import { escapeBreaks } from '../contract/line-breaks.ts';
 import type { ServiceSpec, TaskTemplate } from '../contract/spec.ts';
 import { MAX_RUN_TASKS } from '../records/run.ts';
+import { ONE_OFF_LABEL, SCHEDULE_LABEL, TIMEOUT_LABEL, TIMEZONE_LABEL } from '../shared/labels.ts';
+import { escapeBreaks } from '../shared/line-breaks.ts';
 import type { Millis } from '../time.ts';
 import { isJob, portsOf, replicasOf } from './parts.ts';
 

@@ -1,6 +1,6 @@
 /** The texts of a service that may have templates: variables, the host name, labels of containers, and mounts. */
 import type { TaskTemplate } from '../contract/spec.ts';
-import { hasTemplate, mountFault, templateFault } from '../contract/templates.ts';
+import { hasTemplate, mountFault, templateFault } from '../shared/templates.ts';
 import { isObject } from './parts.ts';
 
 const mountsIn = ({ ContainerSpec }: TaskTemplate): Record<string, unknown>[] => {

@@ -1,14 +1,6 @@
 /** Turns a specification of a Docker client into the stored form. `shown-spec.ts` goes the other way. */
-import { type Failure, failure } from '../contract/errors.ts';
-import {
-  DEFAULT_PORT_LABEL,
-  ENCRYPTED_LABEL,
-  EXTERNAL_LABEL,
-  INTERNAL_OPTION,
-  NETWORK_LABEL,
-  SELINUX_LABEL,
-} from '../contract/labels.ts';
-import { IMAGE_LABEL, type ServiceSpec } from '../contract/spec.ts';
+import type { Failure } from '../contract/errors.ts';
+import type { ServiceSpec } from '../contract/spec.ts';
 import { usesOf, withVersions } from '../files/uses.ts';
 import { saysVip } from '../services/addresses.ts';
 import { attachmentsOf } from '../services/attachments.ts';
@@ -16,6 +8,16 @@ import { checkSpec } from '../services/check.ts';
 import { chosenPortsOf, withoutChosenPorts, withPorts } from '../services/chosen-ports.ts';
 import { isFailure } from '../services/find.ts';
 import { isObject, portsOf } from '../services/parts.ts';
+import { failure } from '../shared/errors.ts';
+import {
+  DEFAULT_PORT_LABEL,
+  ENCRYPTED_LABEL,
+  EXTERNAL_LABEL,
+  INTERNAL_OPTION,
+  NETWORK_LABEL,
+  SELINUX_LABEL,
+} from '../shared/labels.ts';
+import { IMAGE_LABEL } from '../shared/spec.ts';
 import type { State } from '../state.ts';
 import { integer, list, object, optional, readStored, text } from '../wire/shape.ts';
 import { meaningOf } from './go-json.ts';

@@ -1,6 +1,5 @@
 /** Hosts as nodes of a swarm. */
 import type { HostState } from '../contract/api.ts';
-import { NAME_LABEL, ROLE_LABEL } from '../contract/labels.ts';
 import type { HostId } from '../identity.ts';
 import { demotionText, isDemotedOperator } from '../membership/demoted.ts';
 import { isEngineGone } from '../membership/endpoints.ts';
@@ -17,6 +16,7 @@ import {
 import { chainOf, isWorker } from '../records/member.ts';
 import type { Availability } from '../records/node.ts';
 import { entriesOf } from '../records/table.ts';
+import { NAME_LABEL, ROLE_LABEL } from '../shared/labels.ts';
 import type { State } from '../state.ts';
 import { hlcWall, type Millis } from '../time.ts';
 import { decodeChain } from '../trust/certificate.ts';

@@ -1,6 +1,7 @@
 /** The common parts of all objects of Docker's swarm API: ids, versions, times, and how clients name them. */
-import { type Failure, failure } from '../contract/errors.ts';
+import type { Failure } from '../contract/errors.ts';
 import { hashText } from '../random.ts';
+import { failure } from '../shared/errors.ts';
 import type { State } from '../state.ts';
 import { isoText, type Millis } from '../time.ts';
 

@@ -3,10 +3,10 @@
  * had heard of, so no clocks are compared, and hosts that joined earlier stay.
  */
 
-import { ROTATED_PREFIX } from '../contract/labels.ts';
 import { labelGroup } from '../records/label.ts';
 import { latest } from '../records/table.ts';
 import { writeAt } from '../records/write.ts';
+import { ROTATED_PREFIX } from '../shared/labels.ts';
 import type { State } from '../state.ts';
 import type { Hlc } from '../time.ts';
 import type { Certificate, Role } from '../trust/certificate.ts';

@@ -3,20 +3,15 @@
  * send zero for absent values. So each value whose default is not zero is written out.
  */
 
-import { INTERNAL_OPTION, MESH_SOCKET_LABEL, NETWORK_LABEL } from '../contract/labels.ts';
-import {
-  type ServiceMode,
-  type ServiceSpec,
-  STACK_LABEL,
-  type TaskTemplate,
-  type UpdateConfig,
-} from '../contract/spec.ts';
+import type { ServiceMode, ServiceSpec, TaskTemplate, UpdateConfig } from '../contract/spec.ts';
 import { READABLE, usesOf } from '../files/uses.ts';
 import { networksOf } from '../network/circles.ts';
 import { attachmentsOf } from '../services/attachments.ts';
 import { withoutChosenPorts } from '../services/chosen-ports.ts';
 import { isOnMeshNetwork } from '../services/options/network-mode.ts';
 import { concurrencyOf, isGlobal, isJob, portsOf, replicasOf } from '../services/read.ts';
+import { INTERNAL_OPTION, MESH_SOCKET_LABEL, NETWORK_LABEL } from '../shared/labels.ts';
+import { STACK_LABEL } from '../shared/spec.ts';
 import type { State } from '../state.ts';
 import { BUILT_IN } from './networks.ts';
 import { idFromName } from './objects.ts';

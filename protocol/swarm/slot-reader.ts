@@ -2,12 +2,13 @@
  * Reads the tasks of many slots of one service. Explaining why a slot is pending takes an auction, so equal
  * pending slots share one auction.
  */
+
+import { sourcesOf } from '../data/volumes/of-slot.ts';
 import { claimedTasks } from '../queries/tasks.ts';
 import { entriesOf } from '../records/table.ts';
 import { isGlobal, type Service } from '../services/read.ts';
 import type { Slot } from '../slot.ts';
 import type { State } from '../state.ts';
-import { sourcesOf } from '../volumes/of-slot.ts';
 
 type Tasks = ReturnType<typeof claimedTasks>;
 

@@ -1,6 +1,6 @@
 /** The last good backup of a stack or volume is too old (rule G4), or its repository keeps growing. */
-import type { BackupPlan } from '../backups/plans.ts';
-import { backupStanding } from '../backups/standing.ts';
+import type { BackupPlan } from '../data/backups/plans.ts';
+import { backupStanding } from '../data/backups/standing.ts';
 import { isoText } from '../time.ts';
 import { type Check, shoal } from './finding.ts';
 

@@ -1,5 +1,5 @@
 /** The last drill of a stack with a schedule has failed (rule Q6). */
-import { type DrillPlan, lastDrill } from '../clone/drills.ts';
+import { type DrillPlan, lastDrill } from '../data/clone/drills.ts';
 import { type Check, shoal } from './finding.ts';
 
 export const drillFailed: Check<DrillPlan> = (state, { name }) => {

@@ -1,7 +1,7 @@
 /** The form of a check, and the words that several checks share. */
 import type { ServiceInfo, TaskInfo } from '../contract/services.ts';
-import { shellWord } from '../contract/shell-word.ts';
 import type { Trouble } from '../contract/troubles.ts';
+import { shellWord } from '../shared/shell-word.ts';
 import type { State } from '../state.ts';
 
 type Finding = Omit<Trouble, 'key' | 'subject'>;

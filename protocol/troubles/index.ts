@@ -1,16 +1,16 @@
 /** Lists what is wrong in the mesh now. To add a kind, write its file, and name it here and in `TroubleKind`. */
 
-import { backupPlans } from '../backups/plans.ts';
-import { scheduledDrills } from '../clone/drills.ts';
-import { isDrillStack } from '../contract/clones.ts';
-import { byKey } from '../contract/state.ts';
 import type { Trouble } from '../contract/troubles.ts';
+import { backupPlans } from '../data/backups/plans.ts';
+import { scheduledDrills } from '../data/clone/drills.ts';
 import { domainsOf } from '../domains/routes.ts';
 import { hostName, hostState, knownHosts } from '../membership/view.ts';
 import { list } from '../objects/store.ts';
 import { target } from '../objects/types/target.ts';
 import { isOneOff } from '../placement/one-off.ts';
 import { type ServiceReport, serviceReport } from '../queries/services.ts';
+import { isDrillStack } from '../shared/clones.ts';
+import { byKey } from '../shared/state.ts';
 import type { State } from '../state.ts';
 import { backupTrouble } from './backups.ts';
 import { certificate } from './certificate.ts';

@@ -1,7 +1,8 @@
 /** A volume has too few recent standby copies, or one that could not take over, so the loss of its host would cost more than its settings say. */
+
+import { standbyOf } from '../data/standby/info.ts';
+import { askedVolumes } from '../data/standby/sets.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { standbyOf } from '../standby/info.ts';
-import { askedVolumes } from '../standby/sets.ts';
 import { type Check, shoal } from './finding.ts';
 
 export const standbyLate: Check<ServiceReport> = (state, { service }) => {

@@ -1,11 +1,11 @@
 /** A task cannot run, since the host with its data is away or the data is lost. */
 
+import { homesElsewhere } from '../data/volumes/home.ts';
+import { lostVolumesOf } from '../data/volumes/lost.ts';
+import { bestStandby, volumeToTakeOver } from '../data/volumes/standbys.ts';
 import { hostName, isDrained, liveHosts } from '../membership/view.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { slotOf } from '../slot.ts';
-import { homesElsewhere } from '../volumes/home.ts';
-import { lostVolumesOf } from '../volumes/lost.ts';
-import { bestStandby, volumeToTakeOver } from '../volumes/standbys.ts';
 import { type Check, severityOf, shoal, taskText } from './finding.ts';
 import { missingTasks } from './late.ts';
 

@@ -2,8 +2,9 @@
  * The text that a new host joins with. It holds all that the host needs to prove itself to any member,
  * offline.
  */
-import { escapeBreaks } from '../contract/line-breaks.ts';
+
 import type { MeshId } from '../identity.ts';
+import { escapeBreaks } from '../shared/line-breaks.ts';
 import type { Millis } from '../time.ts';
 import { fromBase64url, toBase64url } from '../wire/base64url.ts';
 import { decode, encode } from '../wire/codec.ts';

@@ -1,6 +1,6 @@
 /** Answers what the loss or the drain of hosts would do. Each case is a trial on a copy of the state, and is compared with today. */
 
-import { type Failure, failure } from '../contract/errors.ts';
+import type { Failure } from '../contract/errors.ts';
 import type { Dark, WhatIf, WhatIfCase, WhatIfTask } from '../contract/whatif.ts';
 import { type Domain, domainsOf } from '../domains/routes.ts';
 import type { HostId } from '../identity.ts';
@@ -10,6 +10,7 @@ import { isOperator } from '../objects/readers.ts';
 import { desiredSlots } from '../placement/slots.ts';
 import { whyNoRun } from '../queries/job-room.ts';
 import { findHost, isFailure } from '../services/find.ts';
+import { failure } from '../shared/errors.ts';
 import type { State } from '../state.ts';
 import { darkIn } from './dark.ts';
 import type { ImageCopies } from './images.ts';

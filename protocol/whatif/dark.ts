@@ -1,6 +1,7 @@
 /** Finds the services, domains and published ports at which no task would answer. */
 import type { ClaimEntry } from '../claims/order.ts';
 import type { Dark } from '../contract/whatif.ts';
+import { remoteVolumesOf } from '../data/volumes/of-slot.ts';
 import type { Domain } from '../domains/routes.ts';
 import { hasProxy } from '../membership/proxies.ts';
 import { hostState, isDrained, knownHosts } from '../membership/view.ts';
@@ -10,7 +11,6 @@ import { entriesOf } from '../records/table.ts';
 import { isGlobal, isJob, portsOf, type Service } from '../services/read.ts';
 import { slotService } from '../slot.ts';
 import type { State } from '../state.ts';
-import { remoteVolumesOf } from '../volumes/of-slot.ts';
 import { type Fate, isRunning } from './tasks.ts';
 
 /** A task that is still starting counts, unless it has failed before. */

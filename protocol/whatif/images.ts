@@ -1,11 +1,12 @@
 /** Tells which hosts could get an image that no registry provides. */
-import { digestOf } from '../contract/image-name.ts';
+
 import type { HostId } from '../identity.ts';
 import { hostName, liveHosts } from '../membership/view.ts';
 import { pullOf } from '../placement/images.ts';
 import type { ClaimBody } from '../records/claim.ts';
 import { entriesOfService } from '../records/table.ts';
 import type { Service } from '../services/read.ts';
+import { digestOf } from '../shared/image-name.ts';
 import type { State } from '../state.ts';
 
 /** The copies that hosts have reported, by image. `hasDigest`: the copy has come from a registry. */

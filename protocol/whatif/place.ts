@@ -1,4 +1,7 @@
 /** Runs the auctions of all open slots of a trial, with the filters, the scores and the order of real auctions. */
+
+import { homeOf } from '../data/volumes/home.ts';
+import { hasVolumes, remoteVolumesOf } from '../data/volumes/of-slot.ts';
 import type { HostId } from '../identity.ts';
 import { isDrained, liveHosts } from '../membership/view.ts';
 import { candidatesOf, itemOf } from '../placement/candidates.ts';
@@ -14,8 +17,6 @@ import { removeRow } from '../records/table.ts';
 import { isGlobal, type Service } from '../services/read.ts';
 import { slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
-import { homeOf } from '../volumes/home.ts';
-import { hasVolumes, remoteVolumesOf } from '../volumes/of-slot.ts';
 import { IMAGE_FILTER, type ImageCopies, imageMissing } from './images.ts';
 import { asHost, ownTable } from './trial.ts';
 

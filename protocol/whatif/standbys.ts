@@ -1,17 +1,18 @@
 /** Tells what the standby copy of a task's data would do in a trial. */
-import { timeWord } from '../contract/auto-update.ts';
+
+import { setOf } from '../data/standby/sets.ts';
+import { whyNotThere } from '../data/standby/take-over.ts';
+import { homeOf } from '../data/volumes/home.ts';
+import { bestStandby, isLostHost, volumeToTakeOver } from '../data/volumes/standbys.ts';
 import type { HostId } from '../identity.ts';
 import { members } from '../membership/level.ts';
 import { hostName, hostWord, liveHosts } from '../membership/view.ts';
 import { isOperator } from '../objects/readers.ts';
+import { timeWord } from '../shared/auto-update.ts';
 import type { Slot } from '../slot.ts';
-import { setOf } from '../standby/sets.ts';
-import { whyNotThere } from '../standby/take-over.ts';
 import type { State } from '../state.ts';
 import type { Millis } from '../time.ts';
 import { spanText } from '../trust/certificate.ts';
-import { homeOf } from '../volumes/home.ts';
-import { bestStandby, isLostHost, volumeToTakeOver } from '../volumes/standbys.ts';
 
 /** The times of the whole standbys, by host and volume, as their hosts have just told them. */
 export type StandbyTimes = ReadonlyMap<HostId, ReadonlyMap<string, Millis>>;

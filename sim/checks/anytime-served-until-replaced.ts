@@ -1,5 +1,7 @@
 import { claimText } from '../../protocol/claims/texts.ts';
 import type { ServiceSpec } from '../../protocol/contract/spec.ts';
+import { isExclusive } from '../../protocol/data/volumes/replacement.ts';
+import { isOnGivenUpData } from '../../protocol/data/volumes/takeover.ts';
 import type { HostId } from '../../protocol/identity.ts';
 import { addressOf, hostBody, hostState, isDrained } from '../../protocol/membership/view.ts';
 import { candidatesOf, itemOf } from '../../protocol/placement/candidates.ts';
@@ -16,8 +18,6 @@ import { ownRun } from '../../protocol/schedules/runs.ts';
 import { GROUPS, replicasOf, type Service } from '../../protocol/services/read.ts';
 import { slotIndex, slotService } from '../../protocol/slot.ts';
 import type { State } from '../../protocol/state.ts';
-import { isExclusive } from '../../protocol/volumes/replacement.ts';
-import { isOnGivenUpData } from '../../protocol/volumes/takeover.ts';
 import { decode } from '../../protocol/wire/codec.ts';
 import type { Host } from '../machine/host.ts';
 import type { Mesh } from '../mesh/mesh.ts';

@@ -1,3 +1,4 @@
+import { isAwayFromData } from '../../protocol/data/volumes/home.ts';
 import { hostName } from '../../protocol/membership/view.ts';
 import { type ClaimBody, RUN } from '../../protocol/records/claim.ts';
 import { KINDS } from '../../protocol/records/index.ts';
@@ -5,7 +6,6 @@ import type { Entry } from '../../protocol/records/kind.ts';
 import { rowKey } from '../../protocol/records/row.ts';
 import { entriesOf } from '../../protocol/records/table.ts';
 import { slotService } from '../../protocol/slot.ts';
-import { isAwayFromData } from '../../protocol/volumes/home.ts';
 import { decode } from '../../protocol/wire/codec.ts';
 import type { Host } from '../machine/host.ts';
 import type { Check } from './check.ts';

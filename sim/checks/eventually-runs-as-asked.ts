@@ -1,6 +1,6 @@
-import { familiarImage, withoutDigest } from '../../protocol/contract/image-name.ts';
 import { formerInSlot } from '../../protocol/placement/rollout-rows.ts';
 import { hostPortsOf } from '../../protocol/services/read.ts';
+import { familiarImage, withoutDigest } from '../../protocol/shared/image-name.ts';
 import { claimId, slotService, splitClaimId } from '../../protocol/slot.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { standIns } from './admitted.ts';

@@ -1,8 +1,8 @@
-import { isSetAside } from '../../protocol/contract/standby.ts';
-import { standbyOf, volumesWithStandby } from '../../protocol/standby/info.ts';
-import { sourceOf } from '../../protocol/standby/sets.ts';
-import { volumesWithRows } from '../../protocol/standby/write.ts';
-import { homeOf, isSuperseded } from '../../protocol/volumes/home.ts';
+import { standbyOf, volumesWithStandby } from '../../protocol/data/standby/info.ts';
+import { sourceOf } from '../../protocol/data/standby/sets.ts';
+import { volumesWithRows } from '../../protocol/data/standby/write.ts';
+import { homeOf, isSuperseded } from '../../protocol/data/volumes/home.ts';
+import { isSetAside } from '../../protocol/shared/standby.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';

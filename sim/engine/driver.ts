@@ -1,4 +1,4 @@
-/** The agent's driver for the simulated engine: connection, events and inventories. It behaves like `agent/engine`. */
+/** The agent's driver for the simulated engine: connection, events and inventories. It behaves like `agent/drivers/engine`. */
 import type { EngineEvent, ObservedContainer } from '../../protocol/engine.ts';
 import { nextFraction } from '../../protocol/random.ts';
 import { call, inTurn } from './calls.ts';

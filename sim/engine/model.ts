@@ -84,7 +84,7 @@ export interface Request {
 }
 
 /**
- * Timeouts and intervals of the driver, as in `agent/engine/timing.ts`, but the long timeouts are cut to a
+ * Timeouts and intervals of the driver, as in `agent/drivers/engine/timing.ts`, but the long timeouts are cut to a
  * quarter.
  */
 interface DriverTiming {

@@ -1,5 +1,5 @@
 /** The agent's calendar in virtual time. croner reads the clock for a default that these calls never use. */
-import { calendar } from '../../agent/system/calendar.ts';
+import { calendar } from '../../agent/base/system/calendar.ts';
 import type { Calendar } from '../../protocol/services/schedule.ts';
 
 const STOPPED_CLOCK = new Proxy(Date, {

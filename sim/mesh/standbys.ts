@@ -1,11 +1,11 @@
-/** Does the work of `agent/standby/`: makes the passes, and carries out the core's jobs. It trusts the core, so that checks find its faults. */
+/** Does the work of `agent/data/standby/`: makes the passes, and carries out the core's jobs. It trusts the core, so that checks find its faults. */
 
 import type { HeldCopy, StandbyJob, StandbySend } from '../../protocol/contract/standby.ts';
+import { whyNotAccepted } from '../../protocol/data/standby/keeper.ts';
+import { homeOf } from '../../protocol/data/volumes/home.ts';
+import { writtenBy } from '../../protocol/data/volumes/written.ts';
 import type { Outcome } from '../../protocol/duties/duty.ts';
 import type { HostId } from '../../protocol/identity.ts';
-import { whyNotAccepted } from '../../protocol/standby/keeper.ts';
-import { homeOf } from '../../protocol/volumes/home.ts';
-import { writtenBy } from '../../protocol/volumes/written.ts';
 import type { EngineModel } from '../engine/model.ts';
 import { runningPlans } from '../engine/writers.ts';
 import { hasAll, type Writes, write, writesIn } from '../engine/writes.ts';

@@ -10,7 +10,7 @@ const PARTS = [
   'sim',
   'agent/loop/loop.ts',
   'agent/loop/batch.ts',
-  'agent/system/calendar.ts',
+  'agent/base/system/calendar.ts',
   'test/script',
   'test/unit/mesh',
   'package.json',

@@ -1,8 +1,8 @@
-/** Moves a volume to another host, in the steps of `agent/moves/move.ts` (rule D14). */
+/** Moves a volume to another host, in the steps of `agent/data/move/move.ts` (rule D14). */
 import { planMove } from '../../protocol/commands/move.ts';
+import { writtenBy } from '../../protocol/data/volumes/written.ts';
 import { isFailure } from '../../protocol/services/find.ts';
 import type { Millis } from '../../protocol/time.ts';
-import { writtenBy } from '../../protocol/volumes/written.ts';
 import { halt } from '../engine/engine.ts';
 import { runningPlans } from '../engine/writers.ts';
 import { hasAll, writesIn } from '../engine/writes.ts';

@@ -1,7 +1,8 @@
 /** Deploys a scheduled job, and asks for runs of it. Its ticks end within two minutes, so that the mesh can come to rest. */
-import { SCHEDULE_LABEL, TIMEOUT_LABEL } from '../../protocol/contract/labels.ts';
+
 import type { ServiceSpec } from '../../protocol/contract/spec.ts';
 import { nextBelow } from '../../protocol/random.ts';
+import { SCHEDULE_LABEL, TIMEOUT_LABEL } from '../../protocol/shared/labels.ts';
 import type { Millis } from '../../protocol/time.ts';
 import { virtualCalendar } from '../machine/calendar.ts';
 import { TRUE_WALL_MS } from '../machine/clocks.ts';

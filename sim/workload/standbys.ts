@@ -1,9 +1,11 @@
 /** Deploys services whose volumes have standby copies, loses their owners, and takes over. */
-import { STANDBY_LABEL } from '../../protocol/contract/labels.ts';
+
 import type { ServiceSpec } from '../../protocol/contract/spec.ts';
-import { type GivenStandby, standbyLabel } from '../../protocol/contract/standby.ts';
+import type { GivenStandby } from '../../protocol/contract/standby.ts';
+import { writtenBy } from '../../protocol/data/volumes/written.ts';
 import { nextBelow } from '../../protocol/random.ts';
-import { writtenBy } from '../../protocol/volumes/written.ts';
+import { STANDBY_LABEL } from '../../protocol/shared/labels.ts';
+import { standbyLabel } from '../../protocol/shared/standby.ts';
 import { runningPlans } from '../engine/writers.ts';
 import { chance, wait } from '../faults/draws.ts';
 import { type Mesh, serviceSpec } from '../mesh/mesh.ts';

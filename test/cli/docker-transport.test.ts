@@ -13,10 +13,10 @@ import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { json, text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { addressOf, socketPaths } from '../../agent/engine/docker/mesh-socket/paths.ts';
+import { addressOf, socketPaths } from '../../agent/drivers/engine/docker/mesh-socket/paths.ts';
 import { createHost, endAll, type Host, on, startAgent, until } from './hosts.ts';
 
-const KEEPER = join(import.meta.dirname, '../../agent/engine/docker/mesh-socket/keeper.ts');
+const KEEPER = join(import.meta.dirname, '../../agent/drivers/engine/docker/mesh-socket/keeper.ts');
 
 /** Both hosts share the engine. */
 let operator: Host;

@@ -11,8 +11,9 @@ import {
   type ServiceInfo,
   type TaskInfo,
 } from '../../protocol/contract/api.ts';
-import { type ErrorCode, failure, httpStatus } from '../../protocol/contract/errors.ts';
+import type { ErrorCode } from '../../protocol/contract/errors.ts';
 import type { Kept } from '../../protocol/effect.ts';
+import { failure, httpStatus } from '../../protocol/shared/errors.ts';
 
 export interface Asked {
   method: string;

@@ -1,4 +1,4 @@
-/** The scrape configuration, alerts and dashboard of agent/http, with a real agent and, if installed, a real Prometheus. */
+/** The scrape configuration, alerts and dashboard of agent/serve/http, with a real agent and, if installed, a real Prometheus. */
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { freePorts } from '../../cli/demo/ports.ts';
 import { createHost, deploy, endAgent, endAll, type Host, on, startAgent, until } from './hosts.ts';
 
-const FOLDER = join(import.meta.dirname, '../../agent/http');
+const FOLDER = join(import.meta.dirname, '../../agent/serve/http');
 const read = (name: string): string => readFileSync(join(FOLDER, name), 'utf8');
 const MANUAL = read('../../docs/operate/monitoring.md');
 const QUERIES: string[] = JSON.parse(read('dashboard.json')).panels.flatMap(

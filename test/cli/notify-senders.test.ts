@@ -1,7 +1,7 @@
 /** Each sender of alerts before a receiver on loopback: the form, the limits, users' text, and faults. */
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { deliver } from '../../agent/notify/deliver.ts';
-import { readTarget } from '../../agent/notify/target.ts';
+import { deliver } from '../../agent/drivers/notify/deliver.ts';
+import { readTarget } from '../../agent/drivers/notify/target.ts';
 import type { AlertItem, AlertMessage, TargetKind } from '../../protocol/contract/notify.ts';
 import { MAIL_LOGIN, type Receiver, startMailServer, startReceiver } from '../receivers.ts';
 

@@ -1,7 +1,7 @@
 /** Text from users and containers cannot steer a terminal, and a pipe gets log lines unchanged and whole. */
 import { Readable } from 'node:stream';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { wholeLines } from '../../agent/gather/whole-lines.ts';
+import { wholeLines } from '../../agent/features/gather/whole-lines.ts';
 import { harmlessChunks } from '../../cli/output/harmless.ts';
 import { tree } from '../../cli/output/output.ts';
 import { type FakeAgent, host, refuse, startFakeAgent, WRITTEN } from './fake-agent.ts';

@@ -2,8 +2,8 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { initMesh, makeInvite } from '../../agent/trust/membership-files.ts';
-import { createNodeCrypto } from '../../agent/trust/node-crypto.ts';
+import { initMesh, makeInvite } from '../../agent/base/keys/membership-files.ts';
+import { createNodeCrypto } from '../../agent/base/keys/node-crypto.ts';
 import { createClient } from '../../cli/client/client.ts';
 import { createHost, endAgent, endAll, LAUNCHER, on, until } from './hosts.ts';
 

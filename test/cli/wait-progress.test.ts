@@ -1,9 +1,9 @@
 /** The progress lines of a deploy in a log, and its timeout while an image is pulled. */
 import { expect, it } from 'vitest';
 import { plainLines } from '../../cli/wait/wait-display.ts';
+import type { WaitRow } from '../../protocol/contract/operations.ts';
 import type { ServiceSpec } from '../../protocol/contract/spec.ts';
-import type { WaitRow } from '../../protocol/contract/wait-rows.ts';
-import { createWait, type WaitLimits } from '../../protocol/contract/waiting.ts';
+import { createWait, type WaitLimits } from '../../protocol/shared/waiting.ts';
 import { service, task } from './fake-agent.ts';
 
 const row = (over: Partial<WaitRow>): WaitRow => ({

@@ -4,7 +4,7 @@ import { afterEach, expect, test } from 'vitest';
 import { IN_DOUBT } from '../../cli/console/messages.ts';
 import { CALLS, STREAMS } from '../../cli/console/routes.ts';
 import { ROUTE_RIGHTS } from '../../protocol/contract/rights.ts';
-import { STATE_LISTS } from '../../protocol/contract/state.ts';
+import { STATE_LISTS } from '../../protocol/shared/state.ts';
 import { freshness, refuse, SILENCE, startFakeAgent, WRITTEN } from '../cli/fake-agent.ts';
 import { startConsole } from './harness.ts';
 import { readyTab } from './tab.ts';

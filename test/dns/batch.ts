@@ -1,7 +1,7 @@
 /** Sends many packets at once to a server that answers in the order of the questions, as a server with one thread does. */
 import { createSocket } from 'node:dgram';
 import { connect } from 'node:net';
-import { createDeframer, frame } from '../../agent/dns/framing.ts';
+import { createDeframer, frame } from '../../agent/drivers/dns/framing.ts';
 
 const DEADLINE_MS = 60_000;
 const ID_BYTES = 2;

@@ -3,8 +3,8 @@
  * not supported.
  */
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { frame } from '../../agent/dns/framing.ts';
-import { type Dns, startDns } from '../../agent/dns/server.ts';
+import { frame } from '../../agent/drivers/dns/framing.ts';
+import { type Dns, startDns } from '../../agent/drivers/dns/server.ts';
 import type { ZoneService } from '../../protocol/naming/zone-view.ts';
 import { DOMAIN, hosts, question, service, services, task } from '../unit/naming/mesh.ts';
 import { askTcp, askUdp, countReplies, dig, digMissing, startUpstream, type Upstream } from './client.ts';

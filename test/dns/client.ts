@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { connect, createServer, type Server } from 'node:net';
 import { promisify } from 'node:util';
 import { type Decoded, decode, encode } from 'dns-packet';
-import { createDeframer, frame } from '../../agent/dns/framing.ts';
+import { createDeframer, frame } from '../../agent/drivers/dns/framing.ts';
 
 export const digMissing = (() => {
   try {

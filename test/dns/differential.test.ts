@@ -5,9 +5,9 @@
 import type { Socket } from 'node:dgram';
 import { decode } from 'dns-packet';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Forwarder } from '../../agent/dns/forward.ts';
-import { createResponder } from '../../agent/dns/respond.ts';
-import { openUdp } from '../../agent/dns/udp.ts';
+import type { Forwarder } from '../../agent/drivers/dns/forward.ts';
+import { createResponder } from '../../agent/drivers/dns/respond.ts';
+import { openUdp } from '../../agent/drivers/dns/udp.ts';
 import { relativeTo } from '../../protocol/naming/name.ts';
 import { CLASS_IN, OPCODE_MASK, parseQuery, QTYPE } from '../../protocol/naming/wire.ts';
 import { DOMAIN, mesh, question } from '../unit/naming/mesh.ts';

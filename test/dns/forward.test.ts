@@ -1,11 +1,11 @@
 /** Names outside the mesh: what upstreams are asked, which answers are believed, and which names are never sent out. */
 import { decode } from 'dns-packet';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
-import { createForwarder, type Forwarder } from '../../agent/dns/forward.ts';
-import { frame } from '../../agent/dns/framing.ts';
-import { createResponder } from '../../agent/dns/respond.ts';
-import { type Dns, startDns } from '../../agent/dns/server.ts';
-import { chooseUpstreams, isAtSite } from '../../agent/dns/upstreams.ts';
+import { createForwarder, type Forwarder } from '../../agent/drivers/dns/forward.ts';
+import { frame } from '../../agent/drivers/dns/framing.ts';
+import { createResponder } from '../../agent/drivers/dns/respond.ts';
+import { type Dns, startDns } from '../../agent/drivers/dns/server.ts';
+import { chooseUpstreams, isAtSite } from '../../agent/drivers/dns/upstreams.ts';
 import { applyDelta, createZone } from '../../protocol/naming/zone.ts';
 import { type Ask, DOMAIN, hosts, mesh, question, send, services } from '../unit/naming/mesh.ts';
 import { askTcp, askUdp, startUpstream, type Upstream } from './client.ts';

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { localSubnets } from '../../agent/dns/local.ts';
+import { localSubnets } from '../../agent/drivers/dns/local.ts';
 
 test.each([
   ["Docker's own bridge", 'docker0', null, true],

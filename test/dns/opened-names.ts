@@ -4,8 +4,8 @@
  */
 import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LINK_LOCAL, removeLinkLocal } from '../../agent/dns/link-local.ts';
-import { keepNamesOpen, openDns } from '../../agent/dns/local.ts';
+import { LINK_LOCAL, removeLinkLocal } from '../../agent/drivers/dns/link-local.ts';
+import { keepNamesOpen, openDns } from '../../agent/drivers/dns/local.ts';
 
 const rules = (): number =>
   execFileSync('iptables', ['-S'], { encoding: 'utf8' }).split('shoal-names').length - 1;

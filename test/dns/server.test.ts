@@ -3,8 +3,8 @@ import { fork } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { afterEach, expect, test, vi } from 'vitest';
-import { frame } from '../../agent/dns/framing.ts';
-import { type Dns, type DnsOptions, startDns } from '../../agent/dns/server.ts';
+import { frame } from '../../agent/drivers/dns/framing.ts';
+import { type Dns, type DnsOptions, startDns } from '../../agent/drivers/dns/server.ts';
 import { DOMAIN, hosts, question, services } from '../unit/naming/mesh.ts';
 import { askTcp, askUdp } from './client.ts';
 

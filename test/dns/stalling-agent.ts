@@ -1,5 +1,5 @@
 /** Runs DNS in a process whose main thread stalls for as long as it is asked to, and then reports what DNS counted. */
-import { startDns } from '../../agent/dns/server.ts';
+import { startDns } from '../../agent/drivers/dns/server.ts';
 import { DOMAIN, hosts, services } from '../unit/naming/mesh.ts';
 
 const listen = [{ address: '127.0.0.1', port: 0 }];

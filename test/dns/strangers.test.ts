@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { createStrangers } from '../../agent/dns/strangers.ts';
+import { createStrangers } from '../../agent/drivers/dns/strangers.ts';
 
 test('a network of strangers gets its share, then every second answer empty, and later its share again', () => {
   let nowMs = 0;

@@ -2,10 +2,10 @@
 import { createSocket, type Socket } from 'node:dgram';
 import koffi from 'koffi';
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import { createBatch } from '../../agent/dns/batch.ts';
-import { AF_INET, nameOf } from '../../agent/dns/datagrams.ts';
-import type { Respond } from '../../agent/dns/respond.ts';
-import { openUdp } from '../../agent/dns/udp.ts';
+import { createBatch } from '../../agent/drivers/dns/batch.ts';
+import { AF_INET, nameOf } from '../../agent/drivers/dns/datagrams.ts';
+import type { Respond } from '../../agent/drivers/dns/respond.ts';
+import { openUdp } from '../../agent/drivers/dns/udp.ts';
 
 const ADDRESS = '127.0.0.1';
 const FAR = '198.51.100.1';

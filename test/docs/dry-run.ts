@@ -5,7 +5,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parse } from 'yaml';
-import { contentOf } from '../../agent/requests/file-input.ts';
+import { contentOf } from '../../agent/features/inputs/file-input.ts';
 import { parseRange } from '../../protocol/addresses/range.ts';
 import { planDeploy } from '../../protocol/commands/dry-run.ts';
 import { tagsToRead } from '../../protocol/commands/tags.ts';

@@ -3,10 +3,10 @@ import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { HANDLERS } from '../../agent/api/endpoints/index.ts';
-import { OPERATIONS, STREAMS, UPGRADES } from '../../agent/requests/handler.ts';
+import { HANDLERS } from '../../agent/serve/api/endpoints/index.ts';
 import { readSettings } from '../../agent/startup/settings.ts';
-import * as LABELS from '../../protocol/contract/labels.ts';
+import { OPERATIONS, STREAMS, UPGRADES } from '../../protocol/contract/route-kinds.ts';
+import * as LABELS from '../../protocol/shared/labels.ts';
 import { ROOT } from '../style/tree.ts';
 import { routesOf } from './contract.ts';
 import { CONFIG_EXAMPLE } from './pages/agent.ts';

@@ -1,4 +1,4 @@
-import { openEngine } from '../../agent/engine/engine.ts';
+import { openEngine } from '../../agent/drivers/engine/engine.ts';
 import type { ContainerPlan } from '../../protocol/engine.ts';
 import { HOST, MESH } from './beds.ts';
 

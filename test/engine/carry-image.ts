@@ -1,7 +1,7 @@
-import { expectDone } from '../../agent/engine/copy.ts';
-import type { Engine } from '../../agent/engine/engine.ts';
-import { giveImage } from '../../agent/images/give.ts';
-import { takeImage } from '../../agent/images/take.ts';
+import { expectDone } from '../../agent/drivers/engine/copy.ts';
+import type { Engine } from '../../agent/drivers/engine/engine.ts';
+import { giveImage } from '../../agent/features/images/give.ts';
+import { takeImage } from '../../agent/features/images/take.ts';
 
 /** Moves an image between engines as agents do, without the layers in `chains`. Returns the bytes that travelled. */
 export async function carryImage(

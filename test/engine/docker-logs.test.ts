@@ -1,7 +1,7 @@
 /** Logs that an engine cannot read or breaks off. A mock server answers as Docker engines do. */
 import { createServer, type ServerResponse } from 'node:http';
 import { afterEach, describe, expect, test } from 'vitest';
-import { openEngine } from '../../agent/engine/engine.ts';
+import { openEngine } from '../../agent/drivers/engine/engine.ts';
 import { HOST, KINDS, MESH, plan, QUICK } from './beds.ts';
 import { raiseDockerd, type TestDockerd } from './dockerd.ts';
 import { isInventory, record, started } from './record.ts';

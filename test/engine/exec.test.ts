@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Engine, ExecOptions, ExecSession } from '../../agent/engine/engine.ts';
+import type { Engine, ExecOptions, ExecSession } from '../../agent/drivers/engine/engine.ts';
 import { type Bed, KINDS, plan } from './beds.ts';
 import { isInventory, type Recorder, record, started } from './record.ts';
 

@@ -1,8 +1,8 @@
 /** An image on its way from one host to another: whole or not at all. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { Engine, ExecSession } from '../../agent/engine/engine.ts';
-import { giveImage } from '../../agent/images/give.ts';
-import { takeImage } from '../../agent/images/take.ts';
+import type { Engine, ExecSession } from '../../agent/drivers/engine/engine.ts';
+import { giveImage } from '../../agent/features/images/give.ts';
+import { takeImage } from '../../agent/features/images/take.ts';
 import { dockerBed } from './beds.ts';
 import { carryImage } from './carry-image.ts';
 import { TEST_IMAGE, whyNoDockerd } from './dockerd.ts';

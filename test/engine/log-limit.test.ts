@@ -1,8 +1,8 @@
 /** The limit for logs (rule N21), before a connection that merges log settings as Docker does. */
 
 import { expect, test } from 'vitest';
-import type { Connection } from '../../agent/engine/docker/connection.ts';
-import { logLimiter } from '../../agent/engine/docker/log-limit.ts';
+import type { Connection } from '../../agent/drivers/engine/docker/connection.ts';
+import { logLimiter } from '../../agent/drivers/engine/docker/log-limit.ts';
 import { answering } from './requests.ts';
 
 const config = (Type: string, Config: Record<string, string> = {}) => ({ Type, Config });

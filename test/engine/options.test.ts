@@ -1,6 +1,6 @@
 /** A real dockerd takes everything that the registry of container options makes of a specification. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { Engine } from '../../agent/engine/engine.ts';
+import type { Engine } from '../../agent/drivers/engine/engine.ts';
 import type { EngineEvent } from '../../protocol/engine.ts';
 import { containerOptions } from '../../protocol/services/options/index.ts';
 import { MADE, specWith } from '../unit/services/option-values.ts';

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { type Engine, openEngine } from '../../agent/engine/engine.ts';
+import { type Engine, openEngine } from '../../agent/drivers/engine/engine.ts';
 import type { ContainerPlan } from '../../protocol/engine.ts';
 import { HOST, MESH, plan, QUICK } from './beds.ts';
 import { eventually } from './dockerd.ts';

@@ -5,10 +5,10 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { type Connection, connectDocker } from '../../agent/engine/docker/connection.ts';
-import { makePresent } from '../../agent/engine/docker/image.ts';
-import { puller } from '../../agent/engine/docker/pull.ts';
-import { TIMING } from '../../agent/engine/timing.ts';
+import { type Connection, connectDocker } from '../../agent/drivers/engine/docker/connection.ts';
+import { makePresent } from '../../agent/drivers/engine/docker/image.ts';
+import { puller } from '../../agent/drivers/engine/docker/pull.ts';
+import { TIMING } from '../../agent/drivers/engine/timing.ts';
 import { eventually } from './dockerd.ts';
 
 let dir: string;

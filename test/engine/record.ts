@@ -1,4 +1,4 @@
-import type { Engine } from '../../agent/engine/engine.ts';
+import type { Engine } from '../../agent/drivers/engine/engine.ts';
 import type { EngineEvent, ObservedContainer } from '../../protocol/engine.ts';
 
 /** Collects what an engine reports, and waits for it with a deadline. */

@@ -1,9 +1,9 @@
 /** The Docker driver's removal of a volume whose ended container is being removed too, against an engine with fixed answers. */
 import { expect, it } from 'vitest';
-import { CallFailed, type Connection } from '../../agent/engine/docker/connection.ts';
-import { removeVolume } from '../../agent/engine/docker/volumes.ts';
-import { VolumeInUse } from '../../agent/engine/engine.ts';
-import { HOST_LABEL, MESH_LABEL } from '../../protocol/contract/labels.ts';
+import { CallFailed, type Connection } from '../../agent/drivers/engine/docker/connection.ts';
+import { removeVolume } from '../../agent/drivers/engine/docker/volumes.ts';
+import { VolumeInUse } from '../../agent/drivers/engine/engine.ts';
+import { HOST_LABEL, MESH_LABEL } from '../../protocol/shared/labels.ts';
 
 const Labels = { [MESH_LABEL]: 'mesh', [HOST_LABEL]: 'host' };
 

@@ -1,6 +1,6 @@
 /** Lets a stand-in for the engine see the request that a call of dockerode would send. */
-import { dockerOver, type EngineCall, type EngineRequest } from '../../agent/engine/docker/client.ts';
-import type { Connection } from '../../agent/engine/docker/connection.ts';
+import { dockerOver, type EngineCall, type EngineRequest } from '../../agent/drivers/engine/docker/client.ts';
+import type { Connection } from '../../agent/drivers/engine/docker/connection.ts';
 
 /** Returns a connection's `call` whose requests go to `answer`. */
 export const answering =

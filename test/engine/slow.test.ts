@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { afterEach, expect, it } from 'vitest';
-import { connectDocker } from '../../agent/engine/docker/connection.ts';
-import { expectOpen } from '../../agent/engine/docker/leaving.ts';
-import { openEngine } from '../../agent/engine/engine.ts';
-import { TIMING } from '../../agent/engine/timing.ts';
+import { connectDocker } from '../../agent/drivers/engine/docker/connection.ts';
+import { expectOpen } from '../../agent/drivers/engine/docker/leaving.ts';
+import { openEngine } from '../../agent/drivers/engine/engine.ts';
+import { TIMING } from '../../agent/drivers/engine/timing.ts';
 import { isDown, isInventory, record } from './record.ts';
 
 let server: Server;

@@ -1,7 +1,7 @@
 /** The Docker driver's look for other writers, against an engine that lists no container (rule D16). */
 import { expect, it } from 'vitest';
-import type { Connection } from '../../agent/engine/docker/connection.ts';
-import { guardStarts } from '../../agent/engine/docker/writers.ts';
+import type { Connection } from '../../agent/drivers/engine/docker/connection.ts';
+import { guardStarts } from '../../agent/drivers/engine/docker/writers.ts';
 import type { ContainerPlan } from '../../protocol/engine.ts';
 
 const planOf = (service: string): ContainerPlan => ({

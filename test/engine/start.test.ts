@@ -1,12 +1,12 @@
 /** Starts whose name the engine refuses, before a connection that answers as Docker does. */
 import { expect, test } from 'vitest';
-import { CallFailed, type Connection } from '../../agent/engine/docker/connection.ts';
-import { volumeFreezes } from '../../agent/engine/docker/freezes.ts';
-import { logLimiter } from '../../agent/engine/docker/log-limit.ts';
-import type { Holder, Observer } from '../../agent/engine/docker/observe.ts';
-import { pauseBook } from '../../agent/engine/docker/pauses.ts';
-import { startContainer } from '../../agent/engine/docker/start.ts';
-import { TIMING } from '../../agent/engine/timing.ts';
+import { CallFailed, type Connection } from '../../agent/drivers/engine/docker/connection.ts';
+import { volumeFreezes } from '../../agent/drivers/engine/docker/freezes.ts';
+import { logLimiter } from '../../agent/drivers/engine/docker/log-limit.ts';
+import type { Holder, Observer } from '../../agent/drivers/engine/docker/observe.ts';
+import { pauseBook } from '../../agent/drivers/engine/docker/pauses.ts';
+import { startContainer } from '../../agent/drivers/engine/docker/start.ts';
+import { TIMING } from '../../agent/drivers/engine/timing.ts';
 import type { ObservedContainer } from '../../protocol/engine.ts';
 import { HOST, MESH, plan } from './beds.ts';
 

@@ -2,10 +2,10 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { type Connection, connectDocker } from '../../agent/engine/docker/connection.ts';
-import { router } from '../../agent/engine/docker/registry-route.ts';
-import { tagReader } from '../../agent/engine/docker/tags.ts';
-import { TIMING } from '../../agent/engine/timing.ts';
+import { type Connection, connectDocker } from '../../agent/drivers/engine/docker/connection.ts';
+import { router } from '../../agent/drivers/engine/docker/registry-route.ts';
+import { tagReader } from '../../agent/drivers/engine/docker/tags.ts';
+import { TIMING } from '../../agent/drivers/engine/timing.ts';
 
 const [OLD, NEW] = ['1', '2'].map((letter) => `sha256:${letter.repeat(64)}`) as [string, string];
 const Platforms = [

@@ -7,11 +7,11 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { withBody } from '../../agent/engine/docker/client.ts';
-import { connectDocker, type DockerTarget } from '../../agent/engine/docker/connection.ts';
-import { dialDocker } from '../../agent/engine/docker/dial.ts';
-import { readCertificates } from '../../agent/engine/docker/tls.ts';
-import { readEngineUrl } from '../../agent/engine/url.ts';
+import { withBody } from '../../agent/drivers/engine/docker/client.ts';
+import { connectDocker, type DockerTarget } from '../../agent/drivers/engine/docker/connection.ts';
+import { dialDocker } from '../../agent/drivers/engine/docker/dial.ts';
+import { readCertificates } from '../../agent/drivers/engine/docker/tls.ts';
+import { readEngineUrl } from '../../agent/drivers/engine/url.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'shoal-tls-'));
 const asked: string[] = [];

@@ -1,12 +1,13 @@
 /** The agent's routes that a restore uses, on a simulated host. Routes that would ask Docker, a registry or another host have stand-ins. */
 
-import { HANDLERS } from '../../agent/api/endpoints/index.ts';
-import { type OwnRoutes, ownRoutes } from '../../agent/api/own-routes.ts';
-import { beginRestore } from '../../agent/api/restore/restore.ts';
+import { ApiError } from '../../agent/base/api-error.ts';
+import type { OwnRoutes } from '../../agent/between/operations/own-routes.ts';
+import { beginRestore } from '../../agent/data/mesh-backup/restore.ts';
+import { readBody } from '../../agent/features/inputs/body.ts';
+import { deployBody } from '../../agent/features/inputs/deploy-body.ts';
 import type { Loop } from '../../agent/loop/loop.ts';
-import { readBody } from '../../agent/requests/body.ts';
-import { deployBody } from '../../agent/requests/deploy-body.ts';
-import { ApiError, command, type Handlers, type Request } from '../../agent/requests/handler.ts';
+import { HANDLERS } from '../../agent/serve/api/endpoints/index.ts';
+import { command, type Handlers, ownRoutes, type Request } from '../../agent/serve/requests/handler.ts';
 import type { Restored } from '../../protocol/contract/restore.ts';
 import type { Host } from '../../sim/machine/host.ts';
 import { stateOf } from '../../sim/mesh/mesh.ts';

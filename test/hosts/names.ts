@@ -3,7 +3,7 @@ import { get } from 'node:http';
 import { connect, isIP } from 'node:net';
 import { type Decoded, decode, encode } from 'dns-packet';
 import { z } from 'zod';
-import { createDeframer, frame } from '../../agent/dns/framing.ts';
+import { createDeframer, frame } from '../../agent/drivers/dns/framing.ts';
 import type { Host } from './bed.ts';
 
 /** Time in which a live agent or container answers, even while other hosts boot on the same machine. */

@@ -3,7 +3,7 @@ import { createSocket } from 'node:dgram';
 import { get } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { probeTcp } from '../../agent/mesh/probe.ts';
+import { probeTcp } from '../../agent/drivers/mesh/probe.ts';
 import { type Bed, type Host, ok, until } from './bed.ts';
 import { running } from './containers.ts';
 import { gatewayOf } from './network.ts';

@@ -1,12 +1,12 @@
 /** The faults that `npm run fuzz` has found, each as a small input. */
 import { hash } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { readRestore } from '../../agent/api/restore/request.ts';
+import { readRestore } from '../../agent/data/mesh-backup/request.ts';
 import type { Backup } from '../../protocol/contract/backup.ts';
-import { documentOf } from '../../protocol/contract/backup-file.ts';
 import { decodeMessage } from '../../protocol/gossip/validate.ts';
 import { leftNames } from '../../protocol/naming/left-names.ts';
 import { checkSpec } from '../../protocol/services/check.ts';
+import { documentOf } from '../../protocol/shared/backup-file.ts';
 import { fromNanos } from '../../protocol/time.ts';
 import { decodeChain, encodeChain } from '../../protocol/trust/certificate.ts';
 import { formatInvite, parseInvite } from '../../protocol/trust/invite.ts';

@@ -1,13 +1,13 @@
 /** Calls between agents over real links: a command with input and output, and peers that do not know or allow a call. */
 import { afterEach, describe, expect, test } from 'vitest';
-import { type CallContext, serveCall } from '../../agent/api/calls.ts';
-import { remoteCheckup } from '../../agent/calls/checkup.ts';
-import { remoteEnded } from '../../agent/calls/ended.ts';
-import { remoteExec } from '../../agent/calls/exec.ts';
-import { begin, CallRefused } from '../../agent/calls/opening.ts';
-import { remoteRestart } from '../../agent/calls/restart.ts';
-import type { Engine, ExecOptions, ExecOutput, ExecSession } from '../../agent/engine/engine.ts';
-import type { CallStream } from '../../agent/mesh/mesh.ts';
+import { remoteCheckup } from '../../agent/between/calls/checkup.ts';
+import { remoteEnded } from '../../agent/between/calls/ended.ts';
+import { remoteExec } from '../../agent/between/calls/exec.ts';
+import { begin, CallRefused } from '../../agent/between/calls/opening.ts';
+import { remoteRestart } from '../../agent/between/calls/restart.ts';
+import type { Engine, ExecOptions, ExecOutput, ExecSession } from '../../agent/drivers/engine/engine.ts';
+import type { CallStream } from '../../agent/drivers/mesh/mesh.ts';
+import { type CallContext, serveCall } from '../../agent/serve/api/calls.ts';
 import { decode, encode } from '../../protocol/wire/codec.ts';
 import { closeAll, fullMesh, newRoot, startNode, type TestNode, until } from './nodes.ts';
 

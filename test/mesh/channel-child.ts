@@ -2,9 +2,9 @@
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import type { Duplex } from 'node:stream';
-import { serveChannel } from '../../agent/bulk/child.ts';
-import { receivePayload, sendPayload, sendPiece } from '../../agent/bulk/payload.ts';
-import type { Remote } from '../../agent/bulk/remote.ts';
+import { serveChannel } from '../../agent/between/bulk/child.ts';
+import { receivePayload, sendPayload, sendPiece } from '../../agent/between/bulk/payload.ts';
+import type { Remote } from '../../agent/between/bulk/remote.ts';
 
 const methodsOf = (link: Duplex, agent: Remote<{ pieces(): Uint8Array[] }>) => ({
   async send(): Promise<void> {

@@ -4,11 +4,11 @@ import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
-import { type Channel, localChannel, openChannel } from '../../agent/bulk/channel.ts';
-import { connectDirectly } from '../../agent/bulk/direct.ts';
-import { startChild } from '../../agent/bulk/process.ts';
-import { secure } from '../../agent/bulk/tls.ts';
-import type { CallStream } from '../../agent/mesh/mesh.ts';
+import { type Channel, localChannel, openChannel } from '../../agent/between/bulk/channel.ts';
+import { connectDirectly } from '../../agent/between/bulk/direct.ts';
+import { startChild } from '../../agent/between/bulk/process.ts';
+import { secure } from '../../agent/between/bulk/tls.ts';
+import type { CallStream } from '../../agent/drivers/mesh/mesh.ts';
 import type { TestChild } from './channel-child.ts';
 import { closeAll, dialled, happens, newRoot, startNode, until } from './nodes.ts';
 

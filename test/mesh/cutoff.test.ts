@@ -1,6 +1,6 @@
 /** The connections of a key that is revoked while they are open. */
 import { afterEach, expect, test } from 'vitest';
-import type { Standing } from '../../agent/mesh/cutoff.ts';
+import type { Standing } from '../../agent/drivers/mesh/cutoff.ts';
 import { bytesOf, closeAll, dialled, floodStands, fullMesh, newRoot, startNode } from './nodes.ts';
 
 afterEach(closeAll);

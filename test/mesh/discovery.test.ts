@@ -1,8 +1,8 @@
 /** Discovery on loopback: announcements to a whole network, and names that lead to members. */
 import { createSocket } from 'node:dgram';
 import { afterEach, expect, it } from 'vitest';
-import { GROUP, type Multicast, openMulticast } from '../../agent/mesh/multicast.ts';
-import { createSeeds } from '../../agent/mesh/seeds.ts';
+import { GROUP, type Multicast, openMulticast } from '../../agent/drivers/mesh/multicast.ts';
+import { createSeeds } from '../../agent/drivers/mesh/seeds.ts';
 import { readSettings } from '../../agent/startup/settings.ts';
 import type { Address } from '../../protocol/identity.ts';
 import { until } from './nodes.ts';

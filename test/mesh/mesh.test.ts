@@ -1,14 +1,14 @@
 import { connect, createServer } from 'node:net';
 import type { Libp2p } from '@libp2p/interface';
 import { afterEach, describe, expect, test } from 'vitest';
-import { toMultiaddr } from '../../agent/mesh/address.ts';
-import { frame } from '../../agent/mesh/frame-stream.ts';
-import { createGossip, FLOOD_TOPIC } from '../../agent/mesh/gossip.ts';
-import { CALL_PROTOCOL } from '../../agent/mesh/mesh.ts';
-import { createNode } from '../../agent/mesh/node.ts';
-import { FRAMES_PROTOCOL } from '../../agent/mesh/outbox.ts';
-import { probeTcp } from '../../agent/mesh/probe.ts';
-import { generateKeys } from '../../agent/trust/node-crypto.ts';
+import { generateKeys } from '../../agent/base/keys/node-crypto.ts';
+import { toMultiaddr } from '../../agent/drivers/mesh/address.ts';
+import { frame } from '../../agent/drivers/mesh/frame-stream.ts';
+import { createGossip, FLOOD_TOPIC } from '../../agent/drivers/mesh/gossip.ts';
+import { CALL_PROTOCOL } from '../../agent/drivers/mesh/mesh.ts';
+import { createNode } from '../../agent/drivers/mesh/node.ts';
+import { FRAMES_PROTOCOL } from '../../agent/drivers/mesh/outbox.ts';
+import { probeTcp } from '../../agent/drivers/mesh/probe.ts';
 import {
   bytesOf,
   cable,

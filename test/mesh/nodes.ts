@@ -1,15 +1,15 @@
 /** Starts nodes of several meshes in this process on 127.0.0.1, each with a record of what it received. */
 
 import { connect, createServer, type Socket } from 'node:net';
-import type { Gate } from '../../agent/mesh/admission.ts';
+import { sha256 } from '../../agent/base/keys/node-crypto.ts';
+import type { Gate } from '../../agent/drivers/mesh/admission.ts';
 import {
   type CallStream,
   createMesh,
   type Mesh,
   type MeshOptions,
   type Target,
-} from '../../agent/mesh/mesh.ts';
-import { sha256 } from '../../agent/trust/node-crypto.ts';
+} from '../../agent/drivers/mesh/mesh.ts';
 import type { Certificate } from '../../protocol/trust/certificate.ts';
 import { keyId } from '../../protocol/trust/crypto.ts';
 import { crypto, issue, makeRoot, type Party } from '../unit/trust/chains.ts';

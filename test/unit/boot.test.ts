@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { countStart, raiseStarts } from '../../agent/system/boot.ts';
+import { countStart, raiseStarts } from '../../agent/base/system/boot.ts';
 
 it('each start has a higher number than all before it, whatever the clock shows', () => {
   const dir = mkdtempSync(join(tmpdir(), 'starts-'));

@@ -20,7 +20,7 @@ it('has a row for each topic, and only paths that exist', () => {
 });
 
 it.each([
-  ['agent/notify/new.ts', ['duties']],
+  ['agent/drivers/notify/new.ts', ['duties']],
   ['test/long/machines/machines.test.ts', ['machines']],
   ['test/long/machines/new.sh', ['machines']],
   ['docs/guides/docker-cli-and-traefik.md', ['docker-api']],
@@ -30,7 +30,7 @@ it.each([
 });
 
 it('picks no topic for docs, other tests and the runner', () => {
-  const docs = ['docs/how-it-works.md', 'docs/images/new.png', 'agent/network/README.md'];
+  const docs = ['docs/how-it-works.md', 'docs/images/new.png', 'agent/drivers/network/README.md'];
   expect(picked(...docs, 'test/hosts/ended.test.ts', 'test/style/rule.ts', 'test/all.ts')).toEqual([]);
 });
 
@@ -56,6 +56,6 @@ it.each([
 });
 
 it('gives one reason for each topic, and counts the other files', () => {
-  const reasons = topicsOf(['agent/notify/a.ts', 'agent/notify/b.ts'], uses);
-  expect([...reasons.values()]).toEqual(['agent/notify/a.ts is among its sources (and 1 more)']);
+  const reasons = topicsOf(['agent/drivers/notify/a.ts', 'agent/drivers/notify/b.ts'], uses);
+  expect([...reasons.values()]).toEqual(['agent/drivers/notify/a.ts is among its sources (and 1 more)']);
 });

@@ -2,12 +2,12 @@
 import { Readable } from 'node:stream';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { DockerError, forAdmins } from '../../agent/docker-api/handler.ts';
-import { filtersOf, hasLabels, timeOf } from '../../agent/docker-api/input.ts';
-import { routerOf } from '../../agent/docker-api/router.ts';
-import { frameOf } from '../../agent/docker-api/streams.ts';
-import { splitVersion } from '../../agent/docker-api/version.ts';
-import { framesOf } from '../../agent/engine/docker/frames.ts';
+import { framesOf } from '../../agent/drivers/engine/docker/frames.ts';
+import { DockerError, forAdmins } from '../../agent/serve/docker-api/handler.ts';
+import { filtersOf, hasLabels, timeOf } from '../../agent/serve/docker-api/input.ts';
+import { routerOf } from '../../agent/serve/docker-api/router.ts';
+import { frameOf } from '../../agent/serve/docker-api/streams.ts';
+import { splitVersion } from '../../agent/serve/docker-api/version.ts';
 
 const SEEDED = { seed: 1, numRuns: 300 };
 const word = fc.string({ unit: 'grapheme', minLength: 1 }).filter((text) => text !== '__proto__');

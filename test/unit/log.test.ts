@@ -1,7 +1,7 @@
 import { Writable } from 'node:stream';
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { createLog } from '../../agent/system/log.ts';
+import { createLog } from '../../agent/base/system/log.ts';
 
 const terminal = (write: (text: string) => Error | null): NodeJS.WriteStream =>
   Object.assign(new Writable({ write: (bytes, _, done) => done(write(String(bytes))) }), {

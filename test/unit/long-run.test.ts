@@ -60,7 +60,7 @@ function play(args: string[], results: Record<string, Outcome>, at = Date.now())
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'shoal-long-run-'));
   said = [];
-  for (const file of [A, B, C, D, 'agent/notify/mail.ts']) write(file, file);
+  for (const file of [A, B, C, D, 'agent/drivers/notify/mail.ts']) write(file, file);
   write('.gitignore', '.test-runs/\n');
   git('init', '--initial-branch', 'main');
   commit();
@@ -148,9 +148,9 @@ describe('--changed', () => {
   it('counts the commits of the branch, untracked files, and the old name of a moved file', () => {
     git('switch', '--create', 'work');
     write('docs/new.md');
-    git('mv', 'agent/notify/mail.ts', 'docs/mail.ts');
+    git('mv', 'agent/drivers/notify/mail.ts', 'docs/mail.ts');
     commit();
-    write('agent/clone/new.ts');
+    write('agent/data/clone/new.ts');
     expect(open('--changed')).toMatchObject({ files: [A, B, C] });
     expect(open('--changed', 'HEAD')).toMatchObject({ files: [A, B] });
     expect(open('--changed', 'data')).toContain("'data' is no commit");

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { constantParts } from '../../agent/system/memory.ts';
+import { constantParts } from '../../agent/base/system/memory.ts';
 
 const part = (range: string, rights: string, path: string, anonymous = 0, swap = 0): string =>
   `${range} ${rights} 00000000 fe:00 4711          ${path}

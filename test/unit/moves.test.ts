@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { catchUp } from '../../agent/moves/by-blocks.ts';
-import { believed } from '../../agent/moves/call-partial.ts';
-import { openPartialMoves } from '../../agent/moves/partial-moves.ts';
+import { catchUp } from '../../agent/data/move/by-blocks.ts';
+import { believed } from '../../agent/data/move/call-partial.ts';
+import { openPartialMoves } from '../../agent/data/move/partial-moves.ts';
 
 const HOUR_MS = 3_600_000;
 

@@ -2,8 +2,8 @@
 import { once } from 'node:events';
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import type { Report } from '../../agent/operations/operation.ts';
-import { openOperations } from '../../agent/operations/registry.ts';
+import type { Report } from '../../agent/between/operations/operation.ts';
+import { openOperations } from '../../agent/between/operations/registry.ts';
 
 function begun(isCancellable = true) {
   const operations = openOperations(() => undefined);

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { openEngine } from '../../agent/engine/engine.ts';
+import { openEngine } from '../../agent/drivers/engine/engine.ts';
 import { retirable, stopOwnContainers } from '../../agent/loop/retire.ts';
 import type { ServiceSpec } from '../../protocol/contract/spec.ts';
 import type { ContainerPlan, EngineEvent, EngineOp } from '../../protocol/engine.ts';

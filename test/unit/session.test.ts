@@ -1,10 +1,10 @@
 /** A session that one host serves to another. */
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { beginThere } from '../../agent/api/session.ts';
-import { serveSession } from '../../agent/calls/exec.ts';
-import type { ExecSession } from '../../agent/engine/engine.ts';
+import { serveSession } from '../../agent/between/calls/exec.ts';
+import type { ExecSession } from '../../agent/drivers/engine/engine.ts';
+import type { CallStream } from '../../agent/drivers/mesh/mesh.ts';
 import type { Member } from '../../agent/member.ts';
-import type { CallStream } from '../../agent/mesh/mesh.ts';
+import { beginThere } from '../../agent/serve/api/session.ts';
 import { createTable } from '../../protocol/records/table.ts';
 
 it('is closed if its caller has left while it began', async () => {

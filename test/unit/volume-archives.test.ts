@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { afterAll, beforeEach, expect, it } from 'vitest';
-import { expectDone } from '../../agent/engine/copy.ts';
-import { openEngine } from '../../agent/engine/engine.ts';
-import { withArrivals } from '../../agent/volume-data/arrivals.ts';
-import { FAILED_TRAILER, startSum } from '../../agent/volume-data/trailer.ts';
-import { writeVolume } from '../../agent/volume-data/write.ts';
+import { FAILED_TRAILER, startSum } from '../../agent/between/bulk/trailer.ts';
+import { writeVolume } from '../../agent/data/tar/write.ts';
+import { withArrivals } from '../../agent/data/volumes/arrivals.ts';
+import { expectDone } from '../../agent/drivers/engine/copy.ts';
+import { openEngine } from '../../agent/drivers/engine/engine.ts';
 import type { ContainerPlan, EngineEvent } from '../../protocol/engine.ts';
 
 const dir = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'shoal-archives-')));

@@ -5,9 +5,9 @@ import {
   SELINUX_LABEL,
   SHARED_LABEL,
   STANDBY_LABEL,
-} from '../../../protocol/contract/labels.ts';
-import { isSocketPath } from '../../../protocol/contract/socket.ts';
-import { standbyLabel } from '../../../protocol/contract/standby.ts';
+} from '../../../protocol/shared/labels.ts';
+import { isSocketPath } from '../../../protocol/shared/socket.ts';
+import { standbyLabel } from '../../../protocol/shared/standby.ts';
 import type { MountDraft, ProjectDraft, ServiceDraft, VolumeDraft } from '../draft.ts';
 import { isMade } from '../resolve/volumes.ts';
 

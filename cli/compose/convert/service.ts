@@ -2,8 +2,20 @@
  * Translates a service into Docker's ServiceSpec, like `docker stack deploy`. The same file always gives the same
  * bytes: keys have a fixed order, maps are sorted, and absent keys stay absent. So a second deploy changes nothing.
  */
-import { dependsOnText } from '../../../protocol/contract/depends-on.ts';
-import { familiarImage } from '../../../protocol/contract/image-name.ts';
+
+import type {
+  ContainerTemplate,
+  Healthcheck,
+  Placement,
+  ResourceAmount,
+  RestartPolicy,
+  ServiceMode,
+  ServiceSpec,
+  TaskTemplate,
+  UpdateConfig,
+} from '../../../protocol/contract/spec.ts';
+import { dependsOnText } from '../../../protocol/shared/depends-on.ts';
+import { familiarImage } from '../../../protocol/shared/image-name.ts';
 import {
   ATTACHABLE_LABEL,
   CREATE_LABEL,
@@ -17,21 +29,8 @@ import {
   PULL_POLICY_LABEL,
   REBALANCE_LABEL,
   UPDATE_LABEL,
-} from '../../../protocol/contract/labels.ts';
-import {
-  type ContainerTemplate,
-  type Healthcheck,
-  IMAGE_LABEL,
-  namesIn,
-  type Placement,
-  type ResourceAmount,
-  type RestartPolicy,
-  type ServiceMode,
-  type ServiceSpec,
-  STACK_LABEL,
-  type TaskTemplate,
-  type UpdateConfig,
-} from '../../../protocol/contract/spec.ts';
+} from '../../../protocol/shared/labels.ts';
+import { IMAGE_LABEL, namesIn, STACK_LABEL } from '../../../protocol/shared/spec.ts';
 import type {
   DependencyDraft,
   DeployDraft,

@@ -1,6 +1,6 @@
 /** Docker's specification has no keys for these options, so they are labels. `protocol/services/options/` applies them. */
 
-import { JOINS_LABEL, LABEL_PREFIX } from '../../../protocol/contract/labels.ts';
+import { JOINS_LABEL, LABEL_PREFIX } from '../../../protocol/shared/labels.ts';
 import type { ServiceDraft, ShareDraft } from '../draft.ts';
 
 export const sharesAsLabels = (

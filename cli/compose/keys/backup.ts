@@ -1,5 +1,6 @@
 /** Reads `x-shoal.backup` of the file or of a volume. `resolve/backups.ts` checks it against the services. */
-import { addressFault, KEEP_RULES, type Keep, MOST_KEPT } from '../../../protocol/contract/backups.ts';
+import { KEEP_RULES, type Keep } from '../../../protocol/contract/backups.ts';
+import { addressFault, MOST_KEPT } from '../../../protocol/shared/backups.ts';
 import type { BackupCommands, BackupDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import {

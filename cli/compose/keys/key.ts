@@ -3,8 +3,8 @@
  * difference with Docker is ignored without a message.
  */
 
-import { CREATE_LABEL } from '../../../protocol/contract/labels.ts';
-import { nearest } from '../../../protocol/contract/nearest.ts';
+import { CREATE_LABEL } from '../../../protocol/shared/labels.ts';
+import { nearest } from '../../../protocol/shared/nearest.ts';
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, isNull, type Scope, within } from '../read/values.ts';

@@ -1,7 +1,7 @@
 /** Reads `x-shoal` of a service: settings that only shoal knows. */
 
-import { ENGINE_SOCKET_LABEL, MESH_SOCKET_LABEL, SOCKET_LABEL } from '../../../protocol/contract/labels.ts';
-import { nearest } from '../../../protocol/contract/nearest.ts';
+import { ENGINE_SOCKET_LABEL, MESH_SOCKET_LABEL, SOCKET_LABEL } from '../../../protocol/shared/labels.ts';
+import { nearest } from '../../../protocol/shared/nearest.ts';
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, readFlag, readText, type Scope, within } from '../read/values.ts';

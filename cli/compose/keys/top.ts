@@ -1,7 +1,7 @@
 /** The keys at the top of a compose file. */
 
-import { nearest } from '../../../protocol/contract/nearest.ts';
-import { isReserved } from '../../../protocol/contract/stack-name.ts';
+import { nearest } from '../../../protocol/shared/nearest.ts';
+import { isReserved } from '../../../protocol/shared/stack-name.ts';
 import type { ProjectDraft, ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, isNull, readParsed, type Scope, withDefinition } from '../read/values.ts';

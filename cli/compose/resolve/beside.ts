@@ -4,8 +4,8 @@
  * run the service.
  */
 import { resolve } from 'node:path';
-import { MOST_BYTES as MOST_OF_KIND } from '../../../protocol/contract/files.ts';
-import { isSystemPath } from '../../../protocol/contract/folder.ts';
+import { MOST_BYTES as MOST_OF_KIND } from '../../../protocol/shared/files.ts';
+import { isSystemPath } from '../../../protocol/shared/folder.ts';
 import type { FileDraft, MountDraft, ProjectDraft } from '../draft.ts';
 import { type Packed, packPath, TooLarge } from '../read/folder.ts';
 import { note, type Report } from '../report.ts';

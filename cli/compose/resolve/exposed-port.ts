@@ -1,7 +1,7 @@
 /** Chooses the port of `expose` that domains lead to if they name no port and the service publishes none. */
 
-import { DOMAINS_LABEL } from '../../../protocol/contract/labels.ts';
-import { HTTP_PORT, readRoutes, routeText } from '../../../protocol/contract/route.ts';
+import { DOMAINS_LABEL } from '../../../protocol/shared/labels.ts';
+import { HTTP_PORT, readRoutes, routeText } from '../../../protocol/shared/route.ts';
 import type { ServiceDraft } from '../draft.ts';
 import { note, type Report } from '../report.ts';
 

@@ -1,11 +1,11 @@
 /** Makes a job of each service that has a schedule, and refuses the keys that need a container between its runs. */
-import { calendar } from '../../../agent/system/calendar.ts';
+import { calendar } from '../../../agent/base/system/calendar.ts';
 import {
   DOMAINS_LABEL,
   SCHEDULE_LABEL,
   TIMEOUT_LABEL,
   TIMEZONE_LABEL,
-} from '../../../protocol/contract/labels.ts';
+} from '../../../protocol/shared/labels.ts';
 import type { ProjectDraft, ServiceDraft } from '../draft.ts';
 import { addOption } from '../keys/key.ts';
 import type { Position } from '../read/position.ts';

@@ -4,7 +4,7 @@ import type { WebSocket } from 'ws';
 import { z } from 'zod';
 import type { ExecRequest } from '../../../protocol/contract/api.ts';
 import type { Failure } from '../../../protocol/contract/errors.ts';
-import { EXEC_FRAME, execFrame, resizeFrame } from '../../../protocol/contract/exec-frames.ts';
+import { EXEC_FRAME, execFrame, resizeFrame } from '../../../protocol/shared/exec-frames.ts';
 import { CommandError } from '../../failure.ts';
 import type { Request, ToPage, ToServer } from '../messages.ts';
 import { CALLS, STREAMS } from '../routes.ts';

@@ -1,8 +1,9 @@
 /** Opens and ends incidents as troubles come and go, and writes their messages into the journal (rules U5, U6). */
-import { shorten } from '../../contract/shorten.ts';
+
 import type { Trouble } from '../../contract/troubles.ts';
 import { hostName, hostState, knownHosts, liveHosts } from '../../membership/view.ts';
 import { hashText } from '../../random.ts';
+import { shorten } from '../../shared/shorten.ts';
 import type { State } from '../../state.ts';
 import { follows, type Group, grouped, isEffect, isOfStoppedUpdate } from './causes.ts';
 import {

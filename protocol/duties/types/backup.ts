@@ -1,5 +1,5 @@
 /** Begins the backup of a stack or volume at each tick and at an operator's request, until one has succeeded (rule G1). */
-import { type BackupPlan, backupPlans } from '../../backups/plans.ts';
+import { type BackupPlan, backupPlans } from '../../data/backups/plans.ts';
 import {
   BACKUPS,
   type BackupMemory,
@@ -7,14 +7,14 @@ import {
   firstSeen,
   MOST_LISTED,
   ticksOf,
-} from '../../backups/standing.ts';
-import { shorten } from '../../contract/shorten.ts';
+} from '../../data/backups/standing.ts';
 import { hostBody } from '../../membership/view.ts';
 import { read } from '../../objects/store.ts';
 import { backupRequest } from '../../objects/types/backup-request.ts';
 import { ERROR_LENGTH, readDuty } from '../../records/duty.ts';
 import { jobTime } from '../../schedules/ticks.ts';
 import { BACKUPS_NEED } from '../../services/needs.ts';
+import { shorten } from '../../shared/shorten.ts';
 import type { Duty } from '../duty.ts';
 
 export interface BackupJob {

@@ -1,5 +1,5 @@
 /** Begins the drill of a stack after each tick. A drill that fails has ended too; one whose host dies is begun again (rule Q6). */
-import { type DrillPlan, drillTicks, scheduledDrills, stackSince } from '../../clone/drills.ts';
+import { type DrillPlan, drillTicks, scheduledDrills, stackSince } from '../../data/clone/drills.ts';
 import { hostBody } from '../../membership/view.ts';
 import { jobTime } from '../../schedules/ticks.ts';
 import { DRILLS } from '../../services/needs.ts';

@@ -1,5 +1,5 @@
 /** One host finds the tasks that would have no room after the loss of one more host. `troubles/no-room.ts` shows them. */
-import { shorten } from '../../contract/shorten.ts';
+
 import type { WhatIf } from '../../contract/whatif.ts';
 import type { HostId } from '../../identity.ts';
 import { hostState, knownHosts, liveHosts } from '../../membership/view.ts';
@@ -7,6 +7,7 @@ import type { Subject } from '../../records/duty.ts';
 import { describeHost } from '../../services/constraints/describe.ts';
 import { isMet, parseConstraint } from '../../services/constraints/parse.ts';
 import type { Service } from '../../services/read.ts';
+import { shorten } from '../../shared/shorten.ts';
 import type { State } from '../../state.ts';
 import type { Millis } from '../../time.ts';
 import { MOST_SHORTAGES, SHORTAGE_LENGTH, SHORTAGES, type Shortage } from '../../troubles/no-room.ts';

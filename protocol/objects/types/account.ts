@@ -1,5 +1,5 @@
 /** The ACME account of the mesh. */
-import { MOST_BYTES } from '../../contract/files.ts';
+import { MOST_BYTES } from '../../shared/files.ts';
 import { object } from '../../wire/shape.ts';
 import { type ObjectType, OPERATORS } from '../type.ts';
 import { DOMAIN_NAMES, moment, pem } from './shapes.ts';

@@ -1,6 +1,7 @@
 /** The certificate of a domain, with its private key. */
-import { MOST_BYTES } from '../../contract/files.ts';
+
 import { hasProxy } from '../../membership/proxies.ts';
+import { MOST_BYTES } from '../../shared/files.ts';
 import { nullable, object, text } from '../../wire/shape.ts';
 import type { ObjectType } from '../type.ts';
 import { order } from './order.ts';

@@ -1,5 +1,5 @@
 /** The public part of the ACME account, with which every proxy can answer challenges. */
-import { MOST_BYTES } from '../../contract/files.ts';
+import { MOST_BYTES } from '../../shared/files.ts';
 import { object, text } from '../../wire/shape.ts';
 import type { ObjectType } from '../type.ts';
 import { DOMAIN_NAMES } from './shapes.ts';

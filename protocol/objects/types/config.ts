@@ -1,5 +1,5 @@
 /** A file or folder that containers get. A service names the version that it uses. */
-import { MOST_BYTES } from '../../contract/files.ts';
+import { MOST_BYTES } from '../../shared/files.ts';
 import { type ObjectType, PLAIN_NAMES } from '../type.ts';
 import { content as shape } from './shapes.ts';
 

@@ -1,5 +1,5 @@
 /** The settings for all domains that operators have set. Unset values use the defaults of this version of shoal. */
-import { MOST_BYTES } from '../../contract/files.ts';
+import { MOST_BYTES } from '../../shared/files.ts';
 import { list, nullable, object, optional, text } from '../../wire/shape.ts';
 import type { ObjectType } from '../type.ts';
 import { DOMAIN_NAMES, pem, url } from './shapes.ts';

@@ -1,5 +1,5 @@
 /** The login for a registry, as JSON. Every host may have to pull an image. */
-import { MOST_BYTES, REGISTRY_NAME } from '../../contract/files.ts';
+import { MOST_BYTES, REGISTRY_NAME } from '../../shared/files.ts';
 import { ALL_HOSTS, type ObjectType, PLAIN_NAMES } from '../type.ts';
 import { content as shape } from './shapes.ts';
 

@@ -1,6 +1,7 @@
 /** An ACME order that is under way, by the name of its domain. After a restore, orders are placed again. */
-import { MOST_BYTES } from '../../contract/files.ts';
+
 import { hasProxy } from '../../membership/proxies.ts';
+import { MOST_BYTES } from '../../shared/files.ts';
 import { flag, integer, nullable, object, optional, text } from '../../wire/shape.ts';
 import type { ObjectType } from '../type.ts';
 import { DOMAIN_NAMES, moment, pem, url } from './shapes.ts';

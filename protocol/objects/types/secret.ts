@@ -1,8 +1,9 @@
 /** A config that is encrypted. A worker reads only the versions that its tasks may need (rule S3). */
-import { MOST_BYTES } from '../../contract/files.ts';
+
 import { usesOf } from '../../files/uses.ts';
 import type { HostId } from '../../identity.ts';
 import { unconfirmed } from '../../services/constraints/confirmed.ts';
+import { MOST_BYTES } from '../../shared/files.ts';
 import type { State } from '../../state.ts';
 import { type ObjectType, PLAIN_NAMES } from '../type.ts';
 import { content as shape } from './shapes.ts';

@@ -1,5 +1,5 @@
 /** Checks that several types share. */
-import { DOMAIN_NAME } from '../../contract/route.ts';
+import { DOMAIN_NAME } from '../../shared/route.ts';
 import { LAST_DATE_MS } from '../../time.ts';
 import { bytes, dictionary, flag, integer, object, text } from '../../wire/shape.ts';
 import { PLAIN_NAMES } from '../type.ts';

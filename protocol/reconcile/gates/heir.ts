@@ -1,6 +1,6 @@
-import { CLAIM_LABEL } from '../../contract/labels.ts';
+import { whyBlocked, writerOf } from '../../data/volumes/writers.ts';
+import { CLAIM_LABEL } from '../../shared/labels.ts';
 import { claimId, slotService } from '../../slot.ts';
-import { whyBlocked, writerOf } from '../../volumes/writers.ts';
 import { containerPlan } from '../plan.ts';
 import type { Gate } from './gate.ts';
 

@@ -6,6 +6,9 @@
 
 import type { Work } from '../../claims/work.ts';
 import { ownClaim, updateClaim } from '../../claims/write.ts';
+import { writtenVolumesOf } from '../../data/volumes/of-slot.ts';
+import { replacementOf } from '../../data/volumes/replacement.ts';
+import { handsOver } from '../../data/volumes/unnamed.ts';
 import type { ObservedContainer } from '../../engine.ts';
 import { release } from '../../placement/auction.ts';
 import { publishedClaim } from '../../placement/slots.ts';
@@ -16,9 +19,6 @@ import type { Service } from '../../services/read.ts';
 import { claimId, type Slot, slotService, splitClaimId } from '../../slot.ts';
 import type { State } from '../../state.ts';
 import type { Millis } from '../../time.ts';
-import { writtenVolumesOf } from '../../volumes/of-slot.ts';
-import { replacementOf } from '../../volumes/replacement.ts';
-import { handsOver } from '../../volumes/unnamed.ts';
 import { failWork } from '../failed.ts';
 import { stopGraceOf } from '../plan.ts';
 import { type Gate, waitFor } from './gate.ts';

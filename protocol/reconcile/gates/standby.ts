@@ -1,7 +1,7 @@
-import { shorten } from '../../contract/shorten.ts';
+import { volumesOf } from '../../data/volumes/of-slot.ts';
+import { formerOwner, mustInstall } from '../../data/volumes/takeover.ts';
 import { hostWord } from '../../membership/view.ts';
-import { volumesOf } from '../../volumes/of-slot.ts';
-import { formerOwner, mustInstall } from '../../volumes/takeover.ts';
+import { shorten } from '../../shared/shorten.ts';
 import { type Gate, waitFor } from './gate.ts';
 
 const MAX_ERROR = 200;

@@ -5,14 +5,14 @@
 import type { ClaimEntry } from '../../claims/order.ts';
 import { claimStatus } from '../../claims/status.ts';
 import { updateClaim } from '../../claims/write.ts';
+import { replacementOf } from '../../data/volumes/replacement.ts';
+import { handsOver } from '../../data/volumes/unnamed.ts';
 import { isUnattended } from '../../membership/endpoints.ts';
 import { hostBody } from '../../membership/view.ts';
 import { RUN } from '../../records/claim.ts';
 import { entriesOf } from '../../records/table.ts';
 import { UPDATES } from '../../services/needs.ts';
 import type { State } from '../../state.ts';
-import { replacementOf } from '../../volumes/replacement.ts';
-import { handsOver } from '../../volumes/unnamed.ts';
 import type { Gate } from './gate.ts';
 
 /** `make-way.ts` handles old containers that write volumes, since a rollback may restart them. */

@@ -1,4 +1,4 @@
-import { sourcesOf, writesVolumes } from '../../volumes/of-slot.ts';
+import { sourcesOf, writesVolumes } from '../../data/volumes/of-slot.ts';
 import type { Gate } from './gate.ts';
 
 /** Keeps the younger of two services with one name off the older one's volumes, also while that one restarts (rules R3, D16). */

@@ -1,10 +1,10 @@
+import { isCreated } from '../../data/volumes/home.ts';
+import { volumesOf } from '../../data/volumes/of-slot.ts';
 import { hostState } from '../../membership/view.ts';
 import { latest } from '../../records/table.ts';
 import { volumeId } from '../../records/volume.ts';
 import { isGlobal } from '../../services/read.ts';
 import type { State } from '../../state.ts';
-import { isCreated } from '../../volumes/home.ts';
-import { volumesOf } from '../../volumes/of-slot.ts';
 import { type Gate, waitFor } from './gate.ts';
 
 /**

@@ -1,10 +1,10 @@
 /** Judges a worker by what operators have said of it, since its own record can say anything (rule S3). */
 
-import { CONFIRMED_PREFIX } from '../../contract/labels.ts';
-import { shellWord } from '../../contract/shell-word.ts';
 import type { HostId } from '../../identity.ts';
 import { confirmedLabels, confirmedOf, NODE_LABELS, under } from '../../membership/confirmed.ts';
 import { hostWord, knownHosts } from '../../membership/view.ts';
+import { CONFIRMED_PREFIX } from '../../shared/labels.ts';
+import { shellWord } from '../../shared/shell-word.ts';
 import type { State } from '../../state.ts';
 import { describeHost, roleIn } from './describe.ts';
 import { ENGINE_LABELS } from './engine-label.ts';

@@ -1,9 +1,9 @@
 /** Returns the facts about a host that constraints can name. */
 
-import { ROLE_LABEL } from '../../contract/labels.ts';
 import type { HostId } from '../../identity.ts';
 import { confirmedLabels } from '../../membership/confirmed.ts';
 import { hostBody, hostName, knownHosts, labelsOf } from '../../membership/view.ts';
+import { ROLE_LABEL } from '../../shared/labels.ts';
 import type { State } from '../../state.ts';
 import { CLONES } from '../options/clone.ts';
 import type { Described } from './parse.ts';

@@ -1,4 +1,4 @@
-import { NEEDS_LABEL } from '../../contract/labels.ts';
+import { NEEDS_LABEL } from '../../shared/labels.ts';
 import type { Subject } from './parse.ts';
 
 /** Only shoal itself writes this constraint (`services/needs.ts`), so error messages do not offer it. */

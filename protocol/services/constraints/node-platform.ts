@@ -1,4 +1,4 @@
-import { fits } from '../../contract/platform.ts';
+import { fits } from '../../shared/platform.ts';
 import type { Subject } from './parse.ts';
 
 export const nodeOs: Subject = {

@@ -3,8 +3,8 @@
  * in the list below.
  */
 
-import { NEEDS_LABEL } from '../../contract/labels.ts';
 import type { HostId } from '../../identity.ts';
+import { NEEDS_LABEL } from '../../shared/labels.ts';
 import { engineLabel } from './engine-label.ts';
 import { needs } from './needs.ts';
 import { nodeHostname } from './node-hostname.ts';

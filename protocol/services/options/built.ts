@@ -1,5 +1,5 @@
-import { BUILT_ID_LABEL } from '../../contract/labels.ts';
 import type { ServiceSpec } from '../../contract/spec.ts';
+import { BUILT_ID_LABEL } from '../../shared/labels.ts';
 import { text } from '../../wire/shape.ts';
 import type { Option } from './option.ts';
 

@@ -1,6 +1,6 @@
-import { CREATE_LABEL } from '../../contract/labels.ts';
 import type { ServiceSpec } from '../../contract/spec.ts';
 import type { ContainerOptions } from '../../engine.ts';
+import { CREATE_LABEL } from '../../shared/labels.ts';
 import { type Check, ShapeError } from '../../wire/shape.ts';
 import { isObject } from '../parts.ts';
 import type { Option } from './option.ts';

@@ -1,5 +1,5 @@
 /** The configs and secrets of a service. `protocol/files/` finds their content, and the agent mounts it. */
-import { FILE_NAME } from '../../contract/files.ts';
+import { FILE_NAME } from '../../shared/files.ts';
 import { type Check, integer, list, object, optional, ShapeError, text } from '../../wire/shape.ts';
 import type { Option } from './option.ts';
 

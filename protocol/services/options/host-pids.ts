@@ -1,4 +1,4 @@
-import { PID_LABEL } from '../../contract/labels.ts';
+import { PID_LABEL } from '../../shared/labels.ts';
 import { oneOf } from '../../wire/shape.ts';
 import type { Option } from './option.ts';
 

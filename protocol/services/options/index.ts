@@ -1,7 +1,8 @@
 /** All options that containers can have. To add one, write its file and a line here. */
 
-import { namesIn, type ServiceSpec, type TaskTemplate } from '../../contract/spec.ts';
+import type { ServiceSpec, TaskTemplate } from '../../contract/spec.ts';
 import type { ContainerOptions, Requirement } from '../../engine.ts';
+import { namesIn } from '../../shared/spec.ts';
 import { readStored, ShapeError } from '../../wire/shape.ts';
 import { isObject } from '../parts.ts';
 import { isAbsent } from '../unapplied.ts';

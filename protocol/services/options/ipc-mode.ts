@@ -1,4 +1,4 @@
-import { IPC_LABEL } from '../../contract/labels.ts';
+import { IPC_LABEL } from '../../shared/labels.ts';
 import { oneOf } from '../../wire/shape.ts';
 import type { Option } from './option.ts';
 

@@ -1,5 +1,5 @@
-import { JOINS_LABEL } from '../../contract/labels.ts';
 import type { ServiceSpec } from '../../contract/spec.ts';
+import { JOINS_LABEL } from '../../shared/labels.ts';
 import { type Check, readStored, ShapeError, text } from '../../wire/shape.ts';
 import type { Option } from './option.ts';
 

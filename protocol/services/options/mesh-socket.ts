@@ -1,6 +1,6 @@
-import { ENGINE_SOCKET_LABEL, MESH_SOCKET_LABEL, SOCKET_LABEL } from '../../contract/labels.ts';
-import { isSocketPath } from '../../contract/socket.ts';
 import type { ServiceSpec } from '../../contract/spec.ts';
+import { ENGINE_SOCKET_LABEL, MESH_SOCKET_LABEL, SOCKET_LABEL } from '../../shared/labels.ts';
+import { isSocketPath } from '../../shared/socket.ts';
 import { oneOf } from '../../wire/shape.ts';
 import type { Mount } from './mounts.ts';
 import type { Option } from './option.ts';

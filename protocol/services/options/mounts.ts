@@ -1,8 +1,9 @@
-import { cleanPath, isOnServer, isSystemPath, PROPAGATIONS } from '../../contract/folder.ts';
-import { type TaskTemplate, VOLUME_NAME } from '../../contract/spec.ts';
-import { hasTemplate, withSlot } from '../../contract/templates.ts';
+import type { TaskTemplate } from '../../contract/spec.ts';
 import type { Requirement, VolumePlan } from '../../engine.ts';
 import { isVolumeName } from '../../records/volume.ts';
+import { cleanPath, isOnServer, isSystemPath, PROPAGATIONS } from '../../shared/folder.ts';
+import { VOLUME_NAME } from '../../shared/spec.ts';
+import { hasTemplate, withSlot } from '../../shared/templates.ts';
 import {
   type Check,
   dictionary,

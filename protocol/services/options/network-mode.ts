@@ -1,5 +1,5 @@
-import { NETWORK_LABEL } from '../../contract/labels.ts';
 import type { ServiceSpec } from '../../contract/spec.ts';
+import { NETWORK_LABEL } from '../../shared/labels.ts';
 import { oneOf } from '../../wire/shape.ts';
 import { joinsOf } from './joins.ts';
 import type { Option } from './option.ts';

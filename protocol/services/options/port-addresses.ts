@@ -1,4 +1,4 @@
-import { PORT_ADDRESSES_LABEL } from '../../contract/labels.ts';
+import { PORT_ADDRESSES_LABEL } from '../../shared/labels.ts';
 import { type Check, ShapeError } from '../../wire/shape.ts';
 import type { Option } from './option.ts';
 

@@ -1,4 +1,4 @@
-import { PRIVILEGED_LABEL } from '../../contract/labels.ts';
+import { PRIVILEGED_LABEL } from '../../shared/labels.ts';
 import { oneOf } from '../../wire/shape.ts';
 import type { Option } from './option.ts';
 

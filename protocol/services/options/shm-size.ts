@@ -1,4 +1,4 @@
-import { SHM_SIZE_LABEL } from '../../contract/labels.ts';
+import { SHM_SIZE_LABEL } from '../../shared/labels.ts';
 import { type Check, ShapeError } from '../../wire/shape.ts';
 import type { Option } from './option.ts';
 

@@ -1,4 +1,4 @@
-import { ULIMIT_NAMES } from '../../contract/ulimit-names.ts';
+import { ULIMIT_NAMES } from '../../shared/ulimit-names.ts';
 import { type Check, integer, list, object, oneOf, ShapeError } from '../../wire/shape.ts';
 import type { Option } from './option.ts';
 

@@ -3,7 +3,7 @@
  * the argument `plain` it takes datagrams one by one.
  */
 import type { Worker } from 'node:worker_threads';
-import { startDns } from '../../../agent/dns/server.ts';
+import { startDns } from '../../../agent/drivers/dns/server.ts';
 import { DOMAIN, serviceAt, wholeDelta } from './zone.ts';
 
 export type Order = { kind: 'busy' } | { kind: 'die' } | { kind: 'change'; shift: number };

@@ -3,11 +3,11 @@ import { constants } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { scratchBytes, writeTick } from '../../../agent/history/file.ts';
-import { TICK_MS } from '../../../agent/history/point.ts';
+import { scratchBytes, writeTick } from '../../../agent/features/history/file.ts';
+import { TICK_MS } from '../../../agent/features/history/point.ts';
 import { createClient } from '../../../cli/client/client.ts';
 import type { Routes } from '../../../protocol/contract/api.ts';
-import { summaryOf } from '../../../protocol/contract/history.ts';
+import { summaryOf } from '../../../protocol/shared/history.ts';
 import type { Host } from '../../cli/hosts.ts';
 import { type Bed, seriousFindings } from '../harness.ts';
 

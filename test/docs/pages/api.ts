@@ -1,14 +1,16 @@
 /** The page of the HTTP API, from the routes and types of protocol/contract/ with their comments. */
-import { isOperation, isUpgrade, STREAMS } from '../../../agent/requests/handler.ts';
+import { isOperation, isUpgrade } from '../../../agent/serve/requests/handler.ts';
 import { API_PREFIX } from '../../../protocol/contract/api.ts';
-import { type ErrorCode, httpStatus } from '../../../protocol/contract/errors.ts';
-import { EXEC_FRAME, EXEC_PROTOCOL } from '../../../protocol/contract/exec-frames.ts';
+import type { ErrorCode } from '../../../protocol/contract/errors.ts';
 import {
   CALLER_HEADER,
   MOST_CALLER_CHARACTERS,
   RIGHT_HEADER,
   ROUTE_RIGHTS,
 } from '../../../protocol/contract/rights.ts';
+import { STREAMS } from '../../../protocol/contract/route-kinds.ts';
+import { httpStatus } from '../../../protocol/shared/errors.ts';
+import { EXEC_FRAME, EXEC_PROTOCOL } from '../../../protocol/shared/exec-frames.ts';
 import { declarationOf, type Route, routesOf, typesIn } from '../contract.ts';
 import { type Blocks, code, fenced, linkTo, plain, table } from '../markdown.ts';
 import { stateStream } from './state-stream.ts';

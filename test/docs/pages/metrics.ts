@@ -1,5 +1,5 @@
 /** The page of metrics, from the registry that `/metrics` prints. */
-import { registry } from '../../../agent/http/metrics.ts';
+import { registry } from '../../../agent/serve/http/metrics.ts';
 import { type Blocks, code, fenced, sentence, table } from '../markdown.ts';
 
 function row(metric: ReturnType<typeof registry.getMetricsAsArray>[number]): string[] {

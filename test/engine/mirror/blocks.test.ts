@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import koffi from 'koffi';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
-import { setXattr } from '../../../agent/mirror/blocks/linux.ts';
-import { BLOCK, newKey, STRIPE } from '../../../agent/mirror/blocks/sums.ts';
-import { BLANK, type Change, type Entry, Tree } from '../../../agent/mirror/blocks/tree.ts';
+import { setXattr } from '../../../agent/data/mirror/blocks/linux.ts';
+import { BLOCK, newKey, STRIPE } from '../../../agent/data/mirror/blocks/sums.ts';
+import { BLANK, type Change, type Entry, Tree } from '../../../agent/data/mirror/blocks/tree.ts';
 import { bytesBy, described, diceOf, keepingTime } from './folders.ts';
 import { age, Pair, play } from './pair.ts';
 

@@ -3,17 +3,17 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { refuse } from '../../../agent/calls/opening.ts';
-import { openEngine } from '../../../agent/engine/engine.ts';
+import { refuse } from '../../../agent/between/calls/opening.ts';
 import {
   installMirror,
   listMirrors,
   removeMirror,
   takeMirror,
   wholeMirror,
-} from '../../../agent/mirror/copies.ts';
-import { NoMirror, openMirror, PauseTooLong } from '../../../agent/mirror/open.ts';
-import { serveMirror } from '../../../agent/mirror/serve.ts';
+} from '../../../agent/data/mirror/copies.ts';
+import { NoMirror, openMirror, PauseTooLong } from '../../../agent/data/mirror/open.ts';
+import { serveMirror } from '../../../agent/data/mirror/serve.ts';
+import { openEngine } from '../../../agent/drivers/engine/engine.ts';
 import { HOST, MESH } from '../beds.ts';
 import { H1, H2, hostAround } from './hosts.ts';
 

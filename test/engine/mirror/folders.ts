@@ -8,8 +8,8 @@ import {
   setTimes,
   setXattr,
   xattrNames,
-} from '../../../agent/mirror/blocks/linux.ts';
-import { BLOCK, STRIPE } from '../../../agent/mirror/blocks/sums.ts';
+} from '../../../agent/data/mirror/blocks/linux.ts';
+import { BLOCK, STRIPE } from '../../../agent/data/mirror/blocks/sums.ts';
 
 /** Returns an integer below its argument. */
 export type Dice = (below: number) => number;

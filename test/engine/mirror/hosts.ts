@@ -1,8 +1,8 @@
 /** The part of an agent that mirrors need, around a real engine. */
 import { join } from 'node:path';
-import type { Engine } from '../../../agent/engine/engine.ts';
-import type { CallStream } from '../../../agent/mesh/mesh.ts';
-import { withArrivals } from '../../../agent/volume-data/arrivals.ts';
+import { withArrivals } from '../../../agent/data/volumes/arrivals.ts';
+import type { Engine } from '../../../agent/drivers/engine/engine.ts';
+import type { CallStream } from '../../../agent/drivers/mesh/mesh.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import type { State } from '../../../protocol/state.ts';
 import { decode } from '../../../protocol/wire/codec.ts';

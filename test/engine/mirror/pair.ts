@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { Duplex, Transform } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, vi } from 'vitest';
-import { applyJournal, patchSteps } from '../../../agent/mirror/blocks/journal.ts';
-import { receive } from '../../../agent/mirror/blocks/receiver.ts';
-import { Sender } from '../../../agent/mirror/blocks/sender.ts';
-import { dataIn } from '../../../agent/mirror/home.ts';
+import { applyJournal, patchSteps } from '../../../agent/data/mirror/blocks/journal.ts';
+import { receive } from '../../../agent/data/mirror/blocks/receiver.ts';
+import { Sender } from '../../../agent/data/mirror/blocks/sender.ts';
+import { dataIn } from '../../../agent/data/mirror/home.ts';
 import { change, described, diceOf } from './folders.ts';
 
 /** Lets the changes so far look old, so that their stamps count. The wait outlasts a tick of the kernel's clock. */

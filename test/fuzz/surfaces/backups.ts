@@ -1,7 +1,7 @@
 /** Backups, most of them with a valid checksum, through the command's reader, the agent's restore and the core's steps. */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ApiError } from '../../../agent/requests/handler.ts';
+import { ApiError } from '../../../agent/base/api-error.ts';
 import { backupText, readForRestore } from '../../../cli/backup/file.ts';
 import { CommandError } from '../../../cli/failure.ts';
 import type { Backup } from '../../../protocol/contract/backup.ts';

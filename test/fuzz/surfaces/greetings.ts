@@ -1,9 +1,9 @@
 /** The notes of a handshake, with certificates and passes, through the greeting and the judgement of invites. */
 import { rmSync } from 'node:fs';
-import { openGate } from '../../../agent/joining/let-in.ts';
-import type { Gate } from '../../../agent/mesh/admission.ts';
-import type { CallStream } from '../../../agent/mesh/frame-stream.ts';
-import { greetAsDialer, greetAsListener, type Judge } from '../../../agent/mesh/greeting.ts';
+import type { Gate } from '../../../agent/drivers/mesh/admission.ts';
+import type { CallStream } from '../../../agent/drivers/mesh/frame-stream.ts';
+import { greetAsDialer, greetAsListener, type Judge } from '../../../agent/drivers/mesh/greeting.ts';
+import { openGate } from '../../../agent/features/joining/let-in.ts';
 import { signPass } from '../../../protocol/invites/pass.ts';
 import type { Random } from '../../../protocol/random.ts';
 import type { State } from '../../../protocol/state.ts';

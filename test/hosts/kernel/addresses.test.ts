@@ -1,9 +1,9 @@
 // The agent's rules in a real kernel: the addresses of a service lead to its tasks, on every path that packets take (rules L5, L7).
 import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { rulesOf } from '../../../agent/network/firewall.ts';
-import { shortcutOf } from '../../../agent/network/shortcut.ts';
-import { translationRulesOf } from '../../../agent/network/translations.ts';
+import { rulesOf } from '../../../agent/drivers/network/firewall.ts';
+import { shortcutOf } from '../../../agent/drivers/network/shortcut.ts';
+import { translationRulesOf } from '../../../agent/drivers/network/translations.ts';
 import { blockWith } from '../../../protocol/addresses/range.ts';
 import { CLONE_MAC } from '../../../protocol/network/address.ts';
 import type { NetworkPlan } from '../../../protocol/network/plan.ts';

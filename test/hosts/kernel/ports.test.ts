@@ -1,6 +1,6 @@
 // The rules for ports in a real kernel: a packet that meets them while they are replaced costs no connection (rule E3).
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { portRulesOf } from '../../../agent/network/ports.ts';
+import { portRulesOf } from '../../../agent/drivers/network/ports.ts';
 import { blockWith } from '../../../protocol/addresses/range.ts';
 import type { Entry } from '../../../protocol/network/entries.ts';
 import { available } from '../setup.ts';

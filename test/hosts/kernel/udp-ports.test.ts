@@ -1,6 +1,6 @@
 // The agent's rules in a real kernel: a UDP client that keeps its source port follows a published port's service (rule E3).
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { portRulesOf } from '../../../agent/network/ports.ts';
+import { portRulesOf } from '../../../agent/drivers/network/ports.ts';
 import { blockWith } from '../../../protocol/addresses/range.ts';
 import type { Entry } from '../../../protocol/network/entries.ts';
 import { available } from '../setup.ts';
@@ -9,7 +9,7 @@ import { addContainer, type Namespace, openNamespace, type Place, wireHost } fro
 const HOST: Place = { block: blockWith('10.208.1.0')!, address: '192.0.2.1', mac: '02:00:00:00:00:01' };
 const CLIENT: Place = { block: blockWith('10.208.2.0')!, address: '192.0.2.2', mac: '02:00:00:00:00:02' };
 const [OLD, NEW] = ['10.208.1.2', '10.208.1.3'];
-const FLOWS = new URL('../../../agent/network/stale-flows.ts', import.meta.url);
+const FLOWS = new URL('../../../agent/drivers/network/stale-flows.ts', import.meta.url);
 const MASQUERADE = `table ip out {
   chain out { type nat hook postrouting priority 90; oifname eth0 ip saddr 10.208.1.0/24 masquerade; }
 }`;

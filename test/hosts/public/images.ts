@@ -1,7 +1,7 @@
 // Makes images of programs of this machine, with their libraries, and with busybox for health checks.
 import { cpSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { TESTED_CADDY } from '../../../protocol/contract/domains.ts';
+import { TESTED_CADDY } from '../../../protocol/shared/domains.ts';
 import { type Hosts, ok } from '../bed.ts';
 import { condaProgram } from '../conda.ts';
 import { must, run } from '../run.ts';

@@ -2,10 +2,11 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { connectDocker } from '../../../agent/engine/docker/connection.ts';
-import { dockerCounters } from '../../../agent/engine/docker/counters.ts';
-import { localDocker } from '../../../agent/engine/engine.ts';
-import { type HistoryInfo, summaryOf } from '../../../protocol/contract/history.ts';
+import { connectDocker } from '../../../agent/drivers/engine/docker/connection.ts';
+import { dockerCounters } from '../../../agent/drivers/engine/docker/counters.ts';
+import { localDocker } from '../../../agent/drivers/engine/engine.ts';
+import type { HistoryInfo } from '../../../protocol/contract/history.ts';
+import { summaryOf } from '../../../protocol/shared/history.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { BUSYBOX_IMAGE, WEB_IMAGE } from '../../hosts/images.ts';

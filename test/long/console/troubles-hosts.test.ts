@@ -1,7 +1,7 @@
 /** On real Docker the map tells of faults that leave all tasks running, and a restart keeps the order that its confirmation names. */
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { TUNNEL_PORT } from '../../../agent/system/link-names.ts';
+import { TUNNEL_PORT } from '../../../agent/base/system/link-names.ts';
 import { confirm, endOf, openDialog } from '../../console/changes.ts';
 import { ensureChromium } from '../../console/chromium.ts';
 import { launchBrowser, openLink, type RunningConsole, startConsole } from '../../console/harness.ts';

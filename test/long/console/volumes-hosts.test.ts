@@ -1,7 +1,8 @@
 /** The screen of volumes and the stream's troubles on real Docker, which also measures sizes. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { applyChange, type MeshState } from '../../../protocol/contract/state.ts';
+import type { MeshState } from '../../../protocol/contract/state.ts';
 import type { Trouble } from '../../../protocol/contract/troubles.ts';
+import { applyChange } from '../../../protocol/shared/state.ts';
 import { launchBrowser, openLink, startConsole } from '../../console/harness.ts';
 import { readyTab } from '../../console/tab.ts';
 import { type Bed, BUSYBOX_IMAGE, until } from '../../hosts/bed.ts';

@@ -1,6 +1,6 @@
 // Measures `whatif` with 100 hosts and 2,000 tasks, and how long the agent's other work has to wait meanwhile.
 import { expect, it } from 'vitest';
-import { inSlices } from '../../../agent/gather/whatif.ts';
+import { inSlices } from '../../../agent/data/standby/whatif.ts';
 import type { WhatIf } from '../../../protocol/contract/whatif.ts';
 import { hostBody } from '../../../protocol/membership/view.ts';
 import { bidBody } from '../../../protocol/placement/auction.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { BackupInfo } from '../../../protocol/contract/backups.ts';
-import { RESTIC_IMAGE } from '../../../protocol/contract/backups.ts';
+import { RESTIC_IMAGE } from '../../../protocol/shared/backups.ts';
 import { type BackupServer, startS3 } from '../../hosts/backup-servers.ts';
 import { type Bed, BUSYBOX_IMAGE, ok, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';

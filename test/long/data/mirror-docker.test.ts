@@ -7,16 +7,16 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { freezeGroups, freezerOf } from '../../../agent/engine/docker/cgroup-freezer.ts';
-import { installMirror, wholeMirror } from '../../../agent/mirror/copies.ts';
-import { openMirror, PauseTooLong } from '../../../agent/mirror/open.ts';
+import { installMirror, wholeMirror } from '../../../agent/data/mirror/copies.ts';
+import { openMirror, PauseTooLong } from '../../../agent/data/mirror/open.ts';
+import { freezeGroups, freezerOf } from '../../../agent/drivers/engine/docker/cgroup-freezer.ts';
 import { dockerBed, plan } from '../../engine/beds.ts';
 import { TEST_IMAGE, whyNoDockerd } from '../../engine/dockerd.ts';
 import { H1, hostAround } from '../../engine/mirror/hosts.ts';
 import { isInventory, type Recorder, record } from '../../engine/record.ts';
 
 // The test's engine has a pid namespace of its own, so its pids mean nothing here.
-vi.mock(import('../../../agent/engine/docker/cgroup-freezer.ts'), async (original) => {
+vi.mock(import('../../../agent/drivers/engine/docker/cgroup-freezer.ts'), async (original) => {
   const real = await original();
   const { readdirSync } = await import('node:fs');
   const pids = (): number[] => readdirSync('/proc').map(Number).filter(Boolean);

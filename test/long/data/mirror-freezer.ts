@@ -1,5 +1,5 @@
 /** Stands for an agent that freezes a cgroup, says so, and never thaws it. Arguments: the freezer's file, and the limit in ms. */
-import { freezeGroups } from '../../../agent/engine/docker/cgroup-freezer.ts';
+import { freezeGroups } from '../../../agent/drivers/engine/docker/cgroup-freezer.ts';
 
 const [file = '', limitMs = ''] = process.argv.slice(2);
 await freezeGroups([file], Number(limitMs));

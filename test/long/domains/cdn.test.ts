@@ -1,6 +1,6 @@
 // Domains behind a stand-in for Cloudflare, with real Caddy and a real ACME server. Each test goes on where the last one ended.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { TESTED_IMAGE } from '../../../protocol/contract/domains.ts';
+import { TESTED_IMAGE } from '../../../protocol/shared/domains.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { type Authority, startAuthority } from '../../hosts/public/authority.ts';

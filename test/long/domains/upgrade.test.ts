@@ -1,6 +1,6 @@
 // The proxy of a host of release 0.2 through an upgrade. Debian's Caddy 2.6 stands for that release's image (rule E9).
 import { expect, it, onTestFinished } from 'vitest';
-import { TESTED_IMAGE } from '../../../protocol/contract/domains.ts';
+import { TESTED_IMAGE } from '../../../protocol/shared/domains.ts';
 import { ok, prepareImages, raiseBed, until } from '../../hosts/bed.ts';
 import { tell } from '../../hosts/mesh.ts';
 import { OLD_CADDY, prepareCaddyImage } from '../../hosts/public/images.ts';

@@ -1,8 +1,8 @@
 /** More cases of automatic updates in virtual time: other update policies, failed migrations and checks, rollbacks. */
 import { describe, expect, it } from 'vitest';
-import { DEPENDS_ON_LABEL, SCHEDULE_LABEL, UPDATE_LABEL } from '../../../protocol/contract/labels.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { listServices } from '../../../protocol/queries/services.ts';
+import { DEPENDS_ON_LABEL, SCHEDULE_LABEL, UPDATE_LABEL } from '../../../protocol/shared/labels.ts';
 import { listTroubles } from '../../../protocol/troubles/index.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { die } from '../../../sim/engine/hands.ts';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
-import { type Engine, openEngine } from '../../../agent/engine/engine.ts';
-import type { Timing } from '../../../agent/engine/timing.ts';
+import { type Engine, openEngine } from '../../../agent/drivers/engine/engine.ts';
+import type { Timing } from '../../../agent/drivers/engine/timing.ts';
 import type { ContainerPlan } from '../../../protocol/engine.ts';
 import { HOST, MESH, plan, QUICK } from '../../engine/beds.ts';
 import {

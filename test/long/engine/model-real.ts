@@ -1,5 +1,5 @@
-import { type Engine, openEngine } from '../../../agent/engine/engine.ts';
-import type { Timing } from '../../../agent/engine/timing.ts';
+import { type Engine, openEngine } from '../../../agent/drivers/engine/engine.ts';
+import type { Timing } from '../../../agent/drivers/engine/timing.ts';
 import type { EngineOp } from '../../../protocol/engine.ts';
 import type { Outage } from '../../../sim/engine/engine.ts';
 import type { LostAnswer } from '../../../sim/engine/trouble.ts';

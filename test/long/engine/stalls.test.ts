@@ -1,9 +1,9 @@
 /** A real dockerd that stands still for moments, as on a host that swaps. */
 import { expect, it } from 'vitest';
-import { connectDocker } from '../../../agent/engine/docker/connection.ts';
-import { expectOpen } from '../../../agent/engine/docker/leaving.ts';
-import { delay } from '../../../agent/engine/pace.ts';
-import { TIMING } from '../../../agent/engine/timing.ts';
+import { delay } from '../../../agent/base/waiting.ts';
+import { connectDocker } from '../../../agent/drivers/engine/docker/connection.ts';
+import { expectOpen } from '../../../agent/drivers/engine/docker/leaving.ts';
+import { TIMING } from '../../../agent/drivers/engine/timing.ts';
 import { raiseDockerd, whyNoDockerd } from '../../engine/dockerd.ts';
 
 it.skipIf(whyNoDockerd())('an engine that stalls is never taken for one that is ending', async () => {

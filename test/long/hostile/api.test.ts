@@ -2,7 +2,7 @@
 import { request } from 'node:http';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { API_PREFIX } from '../../../protocol/contract/api.ts';
-import { EXEC_PROTOCOL } from '../../../protocol/contract/exec-frames.ts';
+import { EXEC_PROTOCOL } from '../../../protocol/shared/exec-frames.ts';
 import { type Bed, endAll, expectUnharmed, startBed, under } from '../../hostile/bed.ts';
 import { crowd } from '../../hostile/crowd.ts';
 

@@ -1,8 +1,8 @@
 /** Heartbeats among noise, forgeries, and old datagrams that are sent again, changed or not. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { createPairKeys } from '../../../agent/heartbeat/keys.ts';
-import { type Identity, loadIdentity } from '../../../agent/trust/keys.ts';
+import { type Identity, loadIdentity } from '../../../agent/base/keys/keys.ts';
+import { createPairKeys } from '../../../agent/drivers/heartbeat/keys.ts';
 import { idPrefix, sealPacket } from '../../../protocol/heartbeat/packet.ts';
 import { type Agent, type Bed, endAll, expectUnharmed, startBed, under } from '../../hostile/bed.ts';
 import { shoot } from '../../hostile/datagrams.ts';

@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection, Libp2p } from '@libp2p/interface';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { GREETING_PROTOCOL } from '../../../agent/mesh/greeting.ts';
-import { CALL_PROTOCOL } from '../../../agent/mesh/mesh.ts';
-import { FRAMES_PROTOCOL } from '../../../agent/mesh/outbox.ts';
-import { loadIdentity } from '../../../agent/trust/keys.ts';
+import { loadIdentity } from '../../../agent/base/keys/keys.ts';
+import { GREETING_PROTOCOL } from '../../../agent/drivers/mesh/greeting.ts';
+import { CALL_PROTOCOL } from '../../../agent/drivers/mesh/mesh.ts';
+import { FRAMES_PROTOCOL } from '../../../agent/drivers/mesh/outbox.ts';
 import { encodeMessage } from '../../../protocol/gossip/validate.ts';
 import { encode } from '../../../protocol/wire/codec.ts';
 import {

@@ -5,7 +5,7 @@ import type { Connection, Libp2p } from '@libp2p/interface';
 import { tcp } from '@libp2p/tcp';
 import { createLibp2p } from 'libp2p';
 import { vi } from 'vitest';
-import { toMultiaddr } from '../../../agent/mesh/address.ts';
+import { toMultiaddr } from '../../../agent/drivers/mesh/address.ts';
 
 export function createStranger(mesh: string): Promise<Libp2p> {
   return createLibp2p({

@@ -5,7 +5,7 @@ import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { openEngine } from '../../../agent/engine/engine.ts';
+import { openEngine } from '../../../agent/drivers/engine/engine.ts';
 import { shoal } from '../../cli/run.ts';
 import { carryImage } from '../../engine/carry-image.ts';
 import { REPO } from '../../hosts/agent.ts';

@@ -1,6 +1,6 @@
 // Published ports obey the administrator's rules in DOCKER-USER as a port of `docker run -p` does, with an old Docker and a new one.
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { probeTcp } from '../../../agent/mesh/probe.ts';
+import { probeTcp } from '../../../agent/drivers/mesh/probe.ts';
 import { type Bed, ok, until, WEB_IMAGE } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';

@@ -3,7 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { createVerifier, sha256 } from '../../../agent/trust/node-crypto.ts';
+import { createVerifier, sha256 } from '../../../agent/base/keys/node-crypto.ts';
 import { createClient } from '../../../cli/client/client.ts';
 import { parseInvite } from '../../../protocol/trust/invite.ts';
 import {

@@ -1,6 +1,6 @@
 // The overlay network beside systemd-networkd, a VPN, a second device and a changing MTU. Plain routing rules stand in for Tailscale.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { probeTcp } from '../../../agent/mesh/probe.ts';
+import { probeTcp } from '../../../agent/drivers/mesh/probe.ts';
 import { type Bed, ok, until, WEB_IMAGE } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { gatewayOf } from '../../hosts/network.ts';

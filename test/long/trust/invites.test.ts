@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { createVerifier, sha256 } from '../../../agent/trust/node-crypto.ts';
+import { createVerifier, sha256 } from '../../../agent/base/keys/node-crypto.ts';
 import type { HostInfo } from '../../../protocol/contract/hosts.ts';
 import type { InviteInfo } from '../../../protocol/contract/invites.ts';
 import { formatInvite, parseInvite } from '../../../protocol/trust/invite.ts';

@@ -2,7 +2,7 @@
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { TESTED_IMAGE } from '../../../protocol/contract/domains.ts';
+import { TESTED_IMAGE } from '../../../protocol/shared/domains.ts';
 import { decode, encode } from '../../../protocol/wire/codec.ts';
 import { REPO } from '../../hosts/agent.ts';
 import { type Bed, ok, prepareImages, raiseBed } from '../../hosts/bed.ts';

@@ -11,8 +11,8 @@ interface Border {
   noNode?: true;
 }
 
-/** files that the command line shares with the agent: types, errors and frames of the API, specifications, image names */
-const CONTRACT = 'protocol/contract/';
+/** files that the command line shares with the agent: the routes with their types, and pure helpers */
+const SHARED = /^protocol\/(contract|shared)\//;
 
 /** the package's manifest, from which the version is read */
 const MANIFEST = 'package.json';
@@ -27,7 +27,7 @@ const within =
 /** The console's page runs in a browser, and shares only its messages and routes with its server. */
 const PAGE = 'cli/console/page/';
 const PAGE_BORDER: Border = {
-  files: (path) => /^cli\/console\/(page\/|[^/]+$)/.test(path) || path.startsWith(CONTRACT),
+  files: (path) => /^cli\/console\/(page\/|[^/]+$)/.test(path) || SHARED.test(path),
   packages: ['@preact/signals', '@xterm/addon-fit', '@xterm/xterm', 'preact', 'uplot'],
   noNode: true,
 };
@@ -36,13 +36,14 @@ const BORDERS: Record<string, Border> = {
   // The command line imports few packages, since libp2p and others would slow down its start.
   cli: {
     // The calendar loads its library only for a compose file that has a schedule.
-    files: (path) => within('cli')(path) || path.startsWith(CONTRACT) || path === 'agent/system/calendar.ts',
+    files: (path) => within('cli')(path) || SHARED.test(path) || path === 'agent/base/system/calendar.ts',
     packages: ['commander', 'rolldown', 'tar-stream', 'ws', 'yaml', 'zod'],
   },
   agent: { files: (path) => within('agent', 'protocol')(path) || path === MANIFEST },
   sim: {
     files: (path) =>
-      within('sim', 'protocol')(path) || ['agent/loop/loop.ts', 'agent/system/calendar.ts'].includes(path),
+      within('sim', 'protocol')(path) ||
+      ['agent/loop/loop.ts', 'agent/base/system/calendar.ts'].includes(path),
     packages: [],
   },
   protocol: { files: within('protocol'), packages: [], noNode: true },

@@ -54,7 +54,7 @@ export const layers: Rule = {
 
 /** Folder of a file within `top`; undefined for files beside the folders, which all may use. */
 const folderOf = (path: string, top: string): string | undefined =>
-  new RegExp(`^${top}/([^/]+)/`).exec(path)?.[1];
+  new RegExp(`^${top}/((?:(?<=^protocol/)data/)?[^/]+)/`).exec(path)?.[1];
 
 /** Code beside the agent's folders would be a way round their order, so only types and the entry point lie there. */
 const looseCode = (tree: Tree): string[] =>

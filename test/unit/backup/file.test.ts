@@ -3,7 +3,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeEach, expect, it } from 'vitest';
-import { differences } from '../../../agent/api/restore/difference.ts';
+import { differences } from '../../../agent/data/mesh-backup/difference.ts';
 import { readBackup, writeBackup } from '../../../cli/backup/file.ts';
 import type { Backup } from '../../../protocol/contract/api.ts';
 

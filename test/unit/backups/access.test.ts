@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { accessTo } from '../../../agent/backups/access.ts';
-import { reasonIn } from '../../../agent/backups/failure.ts';
+import { accessTo } from '../../../agent/data/backups/access.ts';
+import { reasonIn } from '../../../agent/data/backups/failure.ts';
 
 const at = (to: string, credentials: string | null) => ({ to, password: 'hush', credentials });
 const pem = (kind: string): string => `-----BEGIN ${kind}-----\nAAAA\n-----END ${kind}-----`;

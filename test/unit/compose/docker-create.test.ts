@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { createOptions } from '../../../agent/engine/docker/create.ts';
+import { createOptions } from '../../../agent/drivers/engine/docker/create.ts';
 import { containerOptions } from '../../../protocol/services/options/index.ts';
 import { load, withKeys } from './load-text.ts';
 

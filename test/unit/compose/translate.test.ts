@@ -2,7 +2,7 @@
 /** Names, variables, merge keys and several files: what concerns more than a single key of a compose file. */
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { stackFault } from '../../../protocol/contract/stack-name.ts';
+import { stackFault } from '../../../protocol/shared/stack-name.ts';
 import { load, type Options, withKeys } from './load-text.ts';
 
 const only = (texts: string | string[], options: Options = {}): ServiceSpec => {

@@ -1,6 +1,6 @@
 /** The advice of `shoal domains` about an address in DNS that belongs to no host. */
 import { expect, it } from 'vitest';
-import { type Answers, judgeAnswers } from '../../../agent/domains/in-front.ts';
+import { type Answers, judgeAnswers } from '../../../agent/features/domains/in-front.ts';
 
 const [OTHER, CLOUDFLARE] = ['203.0.113.9', '104.16.0.1'];
 const answer = (status: number, headers = {}) => ({ status, headers, text: status === 200 ? 'mesh' : '' });

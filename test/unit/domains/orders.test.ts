@@ -1,10 +1,9 @@
 /** Which host orders a certificate and when, and which hosts can read its key. */
 import { describe, expect, it } from 'vitest';
-import { newKey } from '../../../agent/domains/acme/keys.ts';
-import { problemIn, RateLimit, Refusal } from '../../../agent/domains/acme/problem.ts';
-import { askedOrder } from '../../../agent/domains/acme/retry.ts';
-import { obtainInThread } from '../../../agent/domains/acme/thread.ts';
-import { AUTHORITIES } from '../../../protocol/contract/domains.ts';
+import { newKey } from '../../../agent/features/domains/acme/keys.ts';
+import { problemIn, RateLimit, Refusal } from '../../../agent/features/domains/acme/problem.ts';
+import { askedOrder } from '../../../agent/features/domains/acme/retry.ts';
+import { obtainInThread } from '../../../agent/features/domains/acme/thread.ts';
 import {
   type Certificate,
   ONLY,
@@ -16,6 +15,7 @@ import { dueNames, spentDocuments } from '../../../protocol/domains/orders.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { versionsOf } from '../../../protocol/objects/files/versions.ts';
 import { freshness } from '../../../protocol/queries/hosts.ts';
+import { AUTHORITIES } from '../../../protocol/shared/domains.ts';
 import {
   addHost,
   commandOk,

@@ -1,9 +1,9 @@
 /** A login is stored if the registry takes it, or if nobody could ask the registry. */
 
 import { afterEach, expect, it, vi } from 'vitest';
-import { checkLogin } from '../../../agent/engine/docker/check-login.ts';
-import { CallFailed, type Connection } from '../../../agent/engine/docker/connection.ts';
-import { loginFor } from '../../../agent/engine/docker/registry-login.ts';
+import { checkLogin } from '../../../agent/drivers/engine/docker/check-login.ts';
+import { CallFailed, type Connection } from '../../../agent/drivers/engine/docker/connection.ts';
+import { loginFor } from '../../../agent/drivers/engine/docker/registry-login.ts';
 import { answering } from '../../engine/requests.ts';
 
 const login = { registry: 'a.test:5000', username: 'ann', password: 'pass' };

@@ -1,9 +1,9 @@
 /** SELinux labels, from the compose file to Docker's create call. */
 import { tmpdir } from 'node:os';
 import { expect, it } from 'vitest';
-import { confinementIn, withLabels } from '../../../agent/engine/docker/confinement.ts';
-import { relabelsOf } from '../../../protocol/contract/selinux.ts';
+import { confinementIn, withLabels } from '../../../agent/drivers/engine/docker/confinement.ts';
 import type { ContainerPlan } from '../../../protocol/engine.ts';
+import { relabelsOf } from '../../../protocol/shared/selinux.ts';
 import { load, withKeys } from '../compose/load-text.ts';
 
 it.each([

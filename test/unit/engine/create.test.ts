@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { createOptions } from '../../../agent/engine/docker/create.ts';
-import { rulesFor } from '../../../agent/engine/docker/host-names.ts';
+import { createOptions } from '../../../agent/drivers/engine/docker/create.ts';
+import { rulesFor } from '../../../agent/drivers/engine/docker/host-names.ts';
 import type { ContainerPlan } from '../../../protocol/engine.ts';
 
 const plan: ContainerPlan = {

@@ -1,6 +1,6 @@
 /** The output of health checks that is reported with a container. */
 import { expect, test } from 'vitest';
-import { fromInspected } from '../../../agent/engine/docker/observe.ts';
+import { fromInspected } from '../../../agent/drivers/engine/docker/observe.ts';
 
 type Check = [exitCode: number, output: string];
 

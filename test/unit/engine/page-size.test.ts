@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { pageBytes, pageBytesIn } from '../../../agent/engine/process/page-size.ts';
+import { pageBytes, pageBytesIn } from '../../../agent/drivers/engine/process/page-size.ts';
 
 const notes = (...numbers: bigint[]): Buffer => Buffer.from(BigUint64Array.from(numbers).buffer);
 

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { requirementChecker } from '../../../agent/engine/requirements.ts';
+import { requirementChecker } from '../../../agent/drivers/engine/requirements.ts';
 import { requirementsOf } from '../../../protocol/services/options/index.ts';
 import { load, withKeys } from '../compose/load-text.ts';
 

@@ -1,10 +1,10 @@
 /** Volumes without a name are not deleted unsaid (rule D18), against stubs of Docker and of the agent. */
 
 import { expect, it } from 'vitest';
-import type { Connection } from '../../../agent/engine/docker/connection.ts';
-import { removeContainer } from '../../../agent/engine/docker/stop.ts';
-import { borrowsData, withUnnamed } from '../../../agent/engine/docker/unnamed.ts';
-import { withUnnamedNotes } from '../../../agent/gather/unnamed-notes.ts';
+import type { Connection } from '../../../agent/drivers/engine/docker/connection.ts';
+import { removeContainer } from '../../../agent/drivers/engine/docker/stop.ts';
+import { borrowsData, withUnnamed } from '../../../agent/drivers/engine/docker/unnamed.ts';
+import { withUnnamedNotes } from '../../../agent/features/gather/unnamed-notes.ts';
 import type { Member } from '../../../agent/member.ts';
 import type { ContainerPlan } from '../../../protocol/engine.ts';
 import { answering } from '../../engine/requests.ts';

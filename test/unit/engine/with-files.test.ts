@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { openNone } from '../../../agent/engine/none.ts';
-import { withFiles } from '../../../agent/files/with-files.ts';
+import { openNone } from '../../../agent/drivers/engine/none.ts';
+import { withFiles } from '../../../agent/drivers/files/with-files.ts';
 import type { Confinement, EngineEvent } from '../../../protocol/engine.ts';
 
 function open(configs: string, secrets: string) {

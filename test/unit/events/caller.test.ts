@@ -1,6 +1,6 @@
 /** Events name the caller of a command. */
 import { expect, it } from 'vitest';
-import { createStory } from '../../../agent/gather/event-story.ts';
+import { createStory } from '../../../agent/features/gather/event-story.ts';
 import { readEvent } from '../../../agent/loop/events.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { MeshEvent } from '../../../protocol/events.ts';

@@ -1,6 +1,6 @@
 /** Events that the core derives from rows. */
 import { describe, expect, it } from 'vitest';
-import { createStory } from '../../../agent/gather/event-story.ts';
+import { createStory } from '../../../agent/features/gather/event-story.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { MeshEvent } from '../../../protocol/events.ts';
 import type { Command } from '../../../protocol/input.ts';

@@ -3,7 +3,7 @@ import { appendFileSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { createStory } from '../../../agent/gather/event-story.ts';
+import { createStory } from '../../../agent/features/gather/event-story.ts';
 import { eventFiles, openEventRing } from '../../../agent/loop/events.ts';
 import type { MeshEvent } from '../../../protocol/events.ts';
 import { hlcFromWall } from '../../../protocol/time.ts';

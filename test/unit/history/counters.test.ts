@@ -3,9 +3,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import type { Counters } from '../../../agent/engine/counters.ts';
-import { readCgroup } from '../../../agent/engine/docker/cgroup.ts';
-import { figuresOf } from '../../../agent/history/rates.ts';
+import type { Counters } from '../../../agent/drivers/engine/counters.ts';
+import { readCgroup } from '../../../agent/drivers/engine/docker/cgroup.ts';
+import { figuresOf } from '../../../agent/features/history/rates.ts';
 
 const ID = 'ab'.repeat(32);
 const MAIN = { pid: 42, startedMs: 1, hasOwnNetwork: true };

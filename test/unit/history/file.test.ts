@@ -1,10 +1,17 @@
 /** The file of past usage in virtual time, compared with a plain list of all samples. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { type File, readRange, scratchBytes, writeTick } from '../../../agent/history/file.ts';
-import { MOST_SERIES } from '../../../agent/history/layout.ts';
-import { joined, type Point, pointOf, type Sample, summed, TICK_MS } from '../../../agent/history/point.ts';
-import { rangeOf, timesOf } from '../../../agent/history/range.ts';
+import { type File, readRange, scratchBytes, writeTick } from '../../../agent/features/history/file.ts';
+import { MOST_SERIES } from '../../../agent/features/history/layout.ts';
+import {
+  joined,
+  type Point,
+  pointOf,
+  type Sample,
+  summed,
+  TICK_MS,
+} from '../../../agent/features/history/point.ts';
+import { rangeOf, timesOf } from '../../../agent/features/history/range.ts';
 
 const [HOUR, DAY] = [240, 5_760];
 const START = Date.UTC(2027, 0, 1) / TICK_MS;

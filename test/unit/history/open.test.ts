@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { openHistory } from '../../../agent/history/open.ts';
-import { rangeOf } from '../../../agent/history/range.ts';
+import { openHistory } from '../../../agent/features/history/open.ts';
+import { rangeOf } from '../../../agent/features/history/range.ts';
 import type { MeshEvent } from '../../../protocol/events.ts';
 
 it('warns once while its file cannot be written, then keeps figures and restarts again', async () => {

@@ -1,6 +1,5 @@
 /** Alerts in virtual time: what is told, when, and how often (rules U1 to U8). */
 import { expect, it } from 'vitest';
-import { DOMAINS_LABEL, SCHEDULE_LABEL } from '../../../protocol/contract/labels.ts';
 import type { Target } from '../../../protocol/contract/notify.ts';
 import type { ServiceSpec, TaskTemplate } from '../../../protocol/contract/spec.ts';
 import { FLAPPING_MS } from '../../../protocol/duties/alerts/patience.ts';
@@ -8,6 +7,7 @@ import { hostOfDuty } from '../../../protocol/duties/host.ts';
 import { alerts } from '../../../protocol/duties/types/alerts.ts';
 import { deliveryOf } from '../../../protocol/duties/types/delivery.ts';
 import { writeRow } from '../../../protocol/records/write.ts';
+import { DOMAINS_LABEL, SCHEDULE_LABEL } from '../../../protocol/shared/labels.ts';
 import { listTroubles } from '../../../protocol/troubles/index.ts';
 import { MESH } from '../../../protocol/troubles/targets.ts';
 import { boot, cutPower, type Host, killAgent, startAgent, stopAgent } from '../../../sim/machine/host.ts';

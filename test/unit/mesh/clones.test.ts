@@ -1,11 +1,11 @@
 /** Clones and drills in virtual time. test/long/data/clones.test.ts has real data and real firewalls. */
 import { describe, expect, it } from 'vitest';
 import { parseRange } from '../../../protocol/addresses/range.ts';
-import { listDrills } from '../../../protocol/clone/drills.ts';
-import { breachOf } from '../../../protocol/clone/isolation.ts';
-import { type ClonePlan, planClone } from '../../../protocol/clone/plan.ts';
 import type { CloneChoice } from '../../../protocol/contract/clones.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { listDrills } from '../../../protocol/data/clone/drills.ts';
+import { breachOf } from '../../../protocol/data/clone/isolation.ts';
+import { type ClonePlan, planClone } from '../../../protocol/data/clone/plan.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { listTroubles } from '../../../protocol/troubles/index.ts';
 import { cutPower } from '../../../sim/machine/host.ts';

@@ -1,6 +1,6 @@
 // Disks that fill up: they lower bids, are shown to users, and a nearly full host takes no new tasks.
 import { expect, it } from 'vitest';
-import { diskSpaces } from '../../../agent/system/disks.ts';
+import { diskSpaces } from '../../../agent/base/system/disks.ts';
 import { defaultConfig } from '../../../protocol/config.ts';
 import { type DiskSpace, diskLoad } from '../../../protocol/load.ts';
 import { freshness, listHosts } from '../../../protocol/queries/hosts.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { usageIn } from '../../../agent/engine/docker/usage.ts';
+import { usageIn } from '../../../agent/drivers/engine/docker/usage.ts';
 
 const MIB = 1024 * 1024;
 

@@ -2,13 +2,13 @@
 import { describe, expect, it } from 'vitest';
 import { createAgent, step } from '../../../protocol/agent.ts';
 import { defaultConfig } from '../../../protocol/config.ts';
-import { MOST_BYTES, MOST_STACK_BYTES } from '../../../protocol/contract/files.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { hostState } from '../../../protocol/membership/view.ts';
 import { type Content, readContent } from '../../../protocol/objects/files/content.ts';
 import { versions } from '../../../protocol/objects/files/versions.ts';
 import { hasKey, removedReaders } from '../../../protocol/objects/keys.ts';
+import { MOST_BYTES, MOST_STACK_BYTES } from '../../../protocol/shared/files.ts';
 import { createCrypto } from '../../../sim/machine/crypto.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import {

@@ -1,12 +1,13 @@
 /** Versions of a service, made by updates, rollbacks and deploys. */
 import { describe, expect, it } from 'vitest';
 import type { DeployResult } from '../../../protocol/contract/api.ts';
-import { PULL_POLICY_LABEL } from '../../../protocol/contract/labels.ts';
-import { IMAGE_LABEL, type ServiceSpec } from '../../../protocol/contract/spec.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { detailedHistory } from '../../../protocol/queries/versions.ts';
 import { findService, isFailure } from '../../../protocol/services/find.ts';
 import { historyOf } from '../../../protocol/services/history.ts';
+import { PULL_POLICY_LABEL } from '../../../protocol/shared/labels.ts';
+import { IMAGE_LABEL } from '../../../protocol/shared/spec.ts';
 import {
   command,
   commandOk,

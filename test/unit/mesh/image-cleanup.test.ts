@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import type { ImageStore } from '../../../agent/engine/docker/image-store.ts';
-import { noteArrivals } from '../../../agent/images/arrivals.ts';
-import { openCleanup } from '../../../agent/images/cleanup.ts';
-import { openLedger } from '../../../agent/images/ledger.ts';
+import type { ImageStore } from '../../../agent/drivers/engine/docker/image-store.ts';
+import { noteArrivals } from '../../../agent/features/images/arrivals.ts';
+import { openCleanup } from '../../../agent/features/images/cleanup.ts';
+import { openLedger } from '../../../agent/features/images/ledger.ts';
 import type { StoredImage } from '../../../protocol/images/removal.ts';
 import {
   commandOk,

@@ -1,6 +1,6 @@
 /** The last ended container of each slot stays on its host, so that its output can be read. */
 import { describe, expect, it } from 'vitest';
-import { ownEnded } from '../../../agent/calls/ended.ts';
+import { ownEnded } from '../../../agent/between/calls/ended.ts';
 import type { ObservedContainer } from '../../../protocol/engine.ts';
 import { claimsOfHost } from '../../../protocol/membership/endpoints.ts';
 import { awayWithTasks, endedContainers } from '../../../protocol/queries/ended.ts';

@@ -2,10 +2,10 @@
 import { expect, it } from 'vitest';
 import { planDeploy } from '../../../protocol/commands/dry-run.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { withMissingAdvice } from '../../../protocol/data/volumes/advice.ts';
+import type { VolumeFindings } from '../../../protocol/data/volumes/search.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
-import { withMissingAdvice } from '../../../protocol/volumes/advice.ts';
-import type { VolumeFindings } from '../../../protocol/volumes/search.ts';
 import { boot, cutPower } from '../../../sim/machine/host.ts';
 import { command, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { withFindings } from '../../../sim/workload/search.ts';

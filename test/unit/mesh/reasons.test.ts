@@ -1,13 +1,13 @@
 // Reasons of claims are data, and users see them as sentences. Hosts of 0.1.0 only know the sentences.
 import { describe, expect, it } from 'vitest';
 import type { TaskInfo } from '../../../protocol/contract/api.ts';
-import { shorten } from '../../../protocol/contract/shorten.ts';
 import { serviceInfo } from '../../../protocol/queries/services.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
 import { whyService } from '../../../protocol/queries/why.ts';
 import { type ClaimBody, RUN } from '../../../protocol/records/claim.ts';
 import { KINDS } from '../../../protocol/records/index.ts';
 import { entriesOf } from '../../../protocol/records/table.ts';
+import { shorten } from '../../../protocol/shared/shorten.ts';
 import { decode, encode } from '../../../protocol/wire/codec.ts';
 import { ShapeError } from '../../../protocol/wire/shape.ts';
 import { boot, cutPower } from '../../../sim/machine/host.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { REBALANCE_LABEL } from '../../../protocol/contract/labels.ts';
 import type { ServiceSpec, TaskTemplate } from '../../../protocol/contract/spec.ts';
 import { whyService } from '../../../protocol/queries/why.ts';
 import { checkSpec } from '../../../protocol/services/check.ts';
+import { REBALANCE_LABEL } from '../../../protocol/shared/labels.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { wipe } from '../../../sim/machine/disk.ts';
 import { cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';

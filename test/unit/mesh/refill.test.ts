@@ -2,8 +2,8 @@
 import { expect, it } from 'vitest';
 import { type DataFindings, planRefill } from '../../../protocol/commands/refill.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { bestStandby } from '../../../protocol/data/volumes/standbys.ts';
 import { listVolumes } from '../../../protocol/queries/volumes.ts';
-import { bestStandby } from '../../../protocol/volumes/standbys.ts';
 import { cutPower } from '../../../sim/machine/host.ts';
 import {
   command,

@@ -1,9 +1,13 @@
 /** Before a Compose project stops, its replacement is checked: every task must start on the data of its container (rule D17). */
 import { expect, it } from 'vitest';
 import { planReplacement, type ReplacePlan } from '../../../protocol/commands/replace-compose.ts';
-import { DEPENDS_ON_LABEL } from '../../../protocol/contract/labels.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
-import { type ComposeContainer, namesOf, runningInOrder } from '../../../protocol/volumes/compose-project.ts';
+import {
+  type ComposeContainer,
+  namesOf,
+  runningInOrder,
+} from '../../../protocol/data/volumes/compose-project.ts';
+import { DEPENDS_ON_LABEL } from '../../../protocol/shared/labels.ts';
 import { serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from './scenario.ts';
 

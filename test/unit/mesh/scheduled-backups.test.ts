@@ -1,14 +1,14 @@
 /** The duty of backups in virtual time. test/long/data/scheduled-backups.test.ts has restic itself. */
 import { describe, expect, it } from 'vitest';
-import { partsOf } from '../../../protocol/backups/contents.ts';
-import { backupInfo } from '../../../protocol/backups/info.ts';
-import { backupPlans, repositoryOf } from '../../../protocol/backups/plans.ts';
 import type { BackupSettings } from '../../../protocol/contract/backups.ts';
-import { BACKUP_LABEL, STANDBY_LABEL } from '../../../protocol/contract/labels.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { partsOf } from '../../../protocol/data/backups/contents.ts';
+import { backupInfo } from '../../../protocol/data/backups/info.ts';
+import { backupPlans, repositoryOf } from '../../../protocol/data/backups/plans.ts';
 import type { BackupJob } from '../../../protocol/duties/types/backup.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { unneededVersions } from '../../../protocol/objects/files/needed.ts';
+import { BACKUP_LABEL, STANDBY_LABEL } from '../../../protocol/shared/labels.ts';
 import { listTroubles } from '../../../protocol/troubles/index.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { cutPower } from '../../../sim/machine/host.ts';

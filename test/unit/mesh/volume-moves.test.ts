@@ -2,8 +2,8 @@
 import { expect, it } from 'vitest';
 import { bestHostFor, planMove } from '../../../protocol/commands/move.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { homeOf } from '../../../protocol/data/volumes/home.ts';
 import { listVolumes } from '../../../protocol/queries/volumes.ts';
-import { homeOf } from '../../../protocol/volumes/home.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { command, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, readyMesh } from './scenario.ts';

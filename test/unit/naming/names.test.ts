@@ -1,6 +1,6 @@
 /** Names and their answers, one row each. */
 import { describe, expect, test } from 'vitest';
-import { localSubnets } from '../../../agent/dns/local.ts';
+import { localSubnets } from '../../../agent/drivers/dns/local.ts';
 import { blockWith } from '../../../protocol/addresses/range.ts';
 import { explain } from '../../../protocol/naming/explain.ts';
 import { applyDelta, createZone, setLocalSubnets } from '../../../protocol/naming/zone.ts';

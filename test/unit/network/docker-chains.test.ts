@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { settingsFile } from '../../../agent/network/docker-chains.ts';
+import { settingsFile } from '../../../agent/drivers/network/docker-chains.ts';
 
 it.each([
   [['dockerd', '--config-file', '/srv/docker.json', '-D'], '/srv/docker.json'],

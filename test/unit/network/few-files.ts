@@ -1,10 +1,10 @@
 /** A process that has used up its file descriptors calls programs as the agent does, and prints how each call ended. */
 import { openSync } from 'node:fs';
-import { superviseHealth } from '../../../agent/engine/process/health.ts';
-import type { Stored } from '../../../agent/engine/process/state.ts';
-import { watchRuleChanges } from '../../../agent/network/rule-changes.ts';
-import { watchTouches } from '../../../agent/network/touched.ts';
-import { run } from '../../../agent/system/tools.ts';
+import { run } from '../../../agent/base/system/tools.ts';
+import { superviseHealth } from '../../../agent/drivers/engine/process/health.ts';
+import type { Stored } from '../../../agent/drivers/engine/process/state.ts';
+import { watchRuleChanges } from '../../../agent/drivers/network/rule-changes.ts';
+import { watchTouches } from '../../../agent/drivers/network/touched.ts';
 
 const { stdout } = process;
 const { promise: isOver, resolve: end } = Promise.withResolvers<void>();

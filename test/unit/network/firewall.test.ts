@@ -3,13 +3,13 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { chainsGone } from '../../../agent/engine/docker/chains-gone.ts';
-import { CallFailed, type Connection } from '../../../agent/engine/docker/connection.ts';
-import { lineToOpen, type Passage } from '../../../agent/network/blocked-by.ts';
-import { addressAfter } from '../../../agent/network/bridge-address.ts';
-import { missingChains } from '../../../agent/network/docker-chains.ts';
-import { authorOf } from '../../../agent/network/rule-changes.ts';
-import { oneLine } from '../../../agent/system/error-text.ts';
+import { oneLine } from '../../../agent/base/system/error-text.ts';
+import { chainsGone } from '../../../agent/drivers/engine/docker/chains-gone.ts';
+import { CallFailed, type Connection } from '../../../agent/drivers/engine/docker/connection.ts';
+import { lineToOpen, type Passage } from '../../../agent/drivers/network/blocked-by.ts';
+import { addressAfter } from '../../../agent/drivers/network/bridge-address.ts';
+import { missingChains } from '../../../agent/drivers/network/docker-chains.ts';
+import { authorOf } from '../../../agent/drivers/network/rule-changes.ts';
 
 /** Makes a program that always prints this text. */
 function programPrints(name: string, text: string): void {

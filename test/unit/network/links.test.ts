@@ -1,8 +1,8 @@
 /** Routes and firewall rules for the kernel, derived from the core's plan. */
 import { describe, expect, it } from 'vitest';
-import { rulesOf } from '../../../agent/network/firewall.ts';
-import { directLinks, linksOf, routedElsewhere } from '../../../agent/network/links.ts';
-import { onlyAddsTasks } from '../../../agent/network/ports.ts';
+import { rulesOf } from '../../../agent/drivers/network/firewall.ts';
+import { directLinks, linksOf, routedElsewhere } from '../../../agent/drivers/network/links.ts';
+import { onlyAddsTasks } from '../../../agent/drivers/network/ports.ts';
 import { freeRange, parseRange, rangeText } from '../../../protocol/addresses/range.ts';
 import { parseSubnet } from '../../../protocol/addresses/subnet.ts';
 import type { NetworkPeer } from '../../../protocol/network/plan.ts';

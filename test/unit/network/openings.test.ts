@@ -1,6 +1,6 @@
 /** The place of shoal's iptables rules among those of Docker and of the administrator. */
 import { describe, expect, it } from 'vitest';
-import { changesFor, MARK, openingsOf } from '../../../agent/system/firewall-openings.ts';
+import { changesFor, MARK, openingsOf } from '../../../agent/base/system/firewall-openings.ts';
 
 const END = '-m comment --comment shoal -j ACCEPT';
 const WITHIN = `-s 10.208.0.0/12 -d 10.208.0.0/12 ${END}`;

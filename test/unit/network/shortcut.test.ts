@@ -3,10 +3,10 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { chainsIn } from '../../../agent/network/ruleset.ts';
-import { shortcutOf } from '../../../agent/network/shortcut.ts';
-import { skippedChain } from '../../../agent/network/skipped.ts';
-import { openTables } from '../../../agent/network/tables.ts';
+import { chainsIn } from '../../../agent/drivers/network/ruleset.ts';
+import { shortcutOf } from '../../../agent/drivers/network/shortcut.ts';
+import { skippedChain } from '../../../agent/drivers/network/skipped.ts';
+import { openTables } from '../../../agent/drivers/network/tables.ts';
 import { blockAt, peer, planWith } from './plan.ts';
 
 const WIRING = { bridge: 'shoal0', mac: '02:42:00:00:00:01', mtu: 1_450, indexes: [4, 5], links: ['veth1'] };

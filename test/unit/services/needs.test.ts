@@ -1,6 +1,6 @@
 /** Hosts of 0.1.0 ignore container options that are new to them, so a service with one runs on newer hosts (rule D10). */
 import { expect, it } from 'vitest';
-import { oneOffSpec } from '../../../agent/api/run/spec.ts';
+import { oneOffSpec } from '../../../agent/features/run/spec.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { serviceDetail } from '../../../protocol/queries/services.ts';
 import { whyService } from '../../../protocol/queries/why.ts';

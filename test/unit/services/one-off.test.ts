@@ -1,6 +1,6 @@
 /** `shoal run`: the command runs like the service, but is not taken for it. */
 import { expect, it } from 'vitest';
-import { oneOffSpec } from '../../../agent/api/run/spec.ts';
+import { oneOffSpec } from '../../../agent/features/run/spec.ts';
 import { checkSpec } from '../../../protocol/services/check.ts';
 import { MADE, specWith } from './option-values.ts';
 

@@ -1,13 +1,13 @@
 /** Each container option in `services/options/` is checked, and reaches Docker. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { createOptions } from '../../../agent/engine/docker/create.ts';
-import { CREATE_LABEL } from '../../../protocol/contract/labels.ts';
+import { createOptions } from '../../../agent/drivers/engine/docker/create.ts';
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { changesOf } from '../../../protocol/services/changes.ts';
 import { checkSpec } from '../../../protocol/services/check.ts';
 import { containerOptions, OPTIONS } from '../../../protocol/services/options/index.ts';
 import { isAbsent } from '../../../protocol/services/unapplied.ts';
+import { CREATE_LABEL } from '../../../protocol/shared/labels.ts';
 import { MADE, specWith } from './option-values.ts';
 
 const created = (spec: ServiceSpec) =>

@@ -1,6 +1,6 @@
 /** The ticks of schedules around changes of the clock (rule J4). */
 import { expect, test } from 'vitest';
-import { calendar } from '../../../agent/system/calendar.ts';
+import { calendar } from '../../../agent/base/system/calendar.ts';
 import { ticksAround } from '../../../protocol/schedules/ticks.ts';
 import { isoText } from '../../../protocol/time.ts';
 

@@ -3,10 +3,10 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, w
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { emptiness } from '../../../agent/engine/folders.ts';
-import { mendFolder } from '../../../agent/engine/replace-folder.ts';
-import { setAside } from '../../../agent/standby/aside.ts';
-import { install } from '../../../agent/standby/install.ts';
+import { setAside } from '../../../agent/data/standby/aside.ts';
+import { install } from '../../../agent/data/standby/install.ts';
+import { emptiness } from '../../../agent/drivers/engine/folders.ts';
+import { mendFolder } from '../../../agent/drivers/engine/replace-folder.ts';
 
 let root = '';
 const folderOf = (name: string): string => join(root, name, '_data');

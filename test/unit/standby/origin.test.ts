@@ -3,8 +3,14 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { freshFolder, replaceFolder } from '../../../agent/engine/replace-folder.ts';
-import { isOtherFolder, noteOf, type Origin, originIn, sourceAt } from '../../../agent/standby/origin.ts';
+import {
+  isOtherFolder,
+  noteOf,
+  type Origin,
+  originIn,
+  sourceAt,
+} from '../../../agent/data/standby/origin.ts';
+import { freshFolder, replaceFolder } from '../../../agent/drivers/engine/replace-folder.ts';
 
 let [root, folder] = ['', ''];
 let standby: Origin;

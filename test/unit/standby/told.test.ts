@@ -1,10 +1,10 @@
 /** Operators learn the age of a standby from `whatif` and the list of volumes, and a late one is a trouble. */
 import { expect, it } from 'vitest';
 import type { GivenStandby } from '../../../protocol/contract/standby.ts';
-import { standbyLines } from '../../../protocol/contract/volume-info.ts';
+import { takeoverAdvice } from '../../../protocol/data/volumes/standbys.ts';
 import { volumeInfo } from '../../../protocol/queries/volumes.ts';
+import { standbyLines } from '../../../protocol/shared/volume-info.ts';
 import { listTroubles } from '../../../protocol/troubles/index.ts';
-import { takeoverAdvice } from '../../../protocol/volumes/standbys.ts';
 import { whatIf } from '../../../protocol/whatif/answer.ts';
 import type { StandbyTimes } from '../../../protocol/whatif/standbys.ts';
 import { boot, cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { generateKeys, sha256 } from '../../../agent/trust/node-crypto.ts';
+import { generateKeys, sha256 } from '../../../agent/base/keys/node-crypto.ts';
 import {
   type CertificateBody,
   CLOCK_SLACK_MS,

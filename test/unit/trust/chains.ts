@@ -5,7 +5,7 @@ import {
   type RawKeyPair,
   sha256,
   signerOf,
-} from '../../../agent/trust/node-crypto.ts';
+} from '../../../agent/base/keys/node-crypto.ts';
 import {
   type Certificate,
   type CertificateBody,

@@ -2,9 +2,9 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import { hasIdentity, identityPath, loadIdentity, saveIdentity } from '../../../agent/trust/keys.ts';
-import { initMesh, joinMesh, makeInvite } from '../../../agent/trust/membership-files.ts';
-import { createNodeCrypto } from '../../../agent/trust/node-crypto.ts';
+import { hasIdentity, identityPath, loadIdentity, saveIdentity } from '../../../agent/base/keys/keys.ts';
+import { initMesh, joinMesh, makeInvite } from '../../../agent/base/keys/membership-files.ts';
+import { createNodeCrypto } from '../../../agent/base/keys/node-crypto.ts';
 import { type Role, verifyChain } from '../../../protocol/trust/certificate.ts';
 import { parseInvite } from '../../../protocol/trust/invite.ts';
 import { crypto, HOUR_MS, WALL } from './chains.ts';

@@ -1,10 +1,11 @@
 /** Asks `whatif` in a simulated mesh, then loses or drains the hosts, and describes both results in the same words. */
-import { DEPENDS_ON_LABEL, JOINS_LABEL } from '../../../protocol/contract/labels.ts';
+
 import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import type { WhatIf } from '../../../protocol/contract/whatif.ts';
 import { tasksOf } from '../../../protocol/queries/tasks.ts';
 import { createRandom, nextBelow } from '../../../protocol/random.ts';
 import { isFailure } from '../../../protocol/services/find.ts';
+import { DEPENDS_ON_LABEL, JOINS_LABEL } from '../../../protocol/shared/labels.ts';
 import { questionsOf, whatIf } from '../../../protocol/whatif/answer.ts';
 import type { ImageCopies } from '../../../protocol/whatif/images.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';

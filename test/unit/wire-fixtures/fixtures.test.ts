@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { createVerifier, sha256 } from '../../../agent/trust/node-crypto.ts';
+import { createVerifier, sha256 } from '../../../agent/base/keys/node-crypto.ts';
 import { parseRange } from '../../../protocol/addresses/range.ts';
 import { defaultConfig } from '../../../protocol/config.ts';
 import { decodeMessage, decodeRow, encodeMessage, encodeRow } from '../../../protocol/gossip/validate.ts';

@@ -1,5 +1,5 @@
 /** One example of everything that agents send or store, made from fixed keys: each run gives the same bytes. */
-import { publicKeyOf, type RawKeyPair, sha256, signerOf } from '../../../agent/trust/node-crypto.ts';
+import { publicKeyOf, type RawKeyPair, sha256, signerOf } from '../../../agent/base/keys/node-crypto.ts';
 import { idPrefix, sealPacket } from '../../../protocol/heartbeat/packet.ts';
 import type { Message } from '../../../protocol/message.ts';
 import type { Bodies, Kind } from '../../../protocol/records/index.ts';

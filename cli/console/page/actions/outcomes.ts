@@ -1,18 +1,19 @@
 /** Follows each change to its end, by the rules of the command line. Following goes on while another screen is open. */
 import { signal } from '@preact/signals';
 import type { DeployResult, Envelope, ServiceInfo, TaskInfo } from '../../../../protocol/contract/api.ts';
-import { endNotes } from '../../../../protocol/contract/end-notes.ts';
-import { doneText, shortfallOf } from '../../../../protocol/contract/end-words.ts';
-import { hasRestarted, notRestartedText } from '../../../../protocol/contract/restarting.ts';
-import { savedLine } from '../../../../protocol/contract/saved-line.ts';
-import type { Standing, Wanted } from '../../../../protocol/contract/standing.ts';
-import { rowsOf } from '../../../../protocol/contract/wait-rows.ts';
+import type { Wanted } from '../../../../protocol/contract/results.ts';
+import { endNotes } from '../../../../protocol/shared/end-notes.ts';
+import { doneText, shortfallOf } from '../../../../protocol/shared/end-words.ts';
+import { hasRestarted, notRestartedText } from '../../../../protocol/shared/restarting.ts';
+import { savedLine } from '../../../../protocol/shared/saved-line.ts';
+import type { Standing } from '../../../../protocol/shared/standing.ts';
+import { rowsOf } from '../../../../protocol/shared/wait-rows.ts';
 import {
   createWait,
   DEFAULT_TIMEOUT_MS,
   type Look,
   type WaitLimits,
-} from '../../../../protocol/contract/waiting.ts';
+} from '../../../../protocol/shared/waiting.ts';
 import { call } from '../connection/index.ts';
 import { count, messageOf } from '../parts/index.ts';
 

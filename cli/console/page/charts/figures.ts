@@ -1,6 +1,8 @@
 /** The four charts: their lines, units and summaries. */
-import { bytes } from '../../../../protocol/contract/bytes.ts';
-import { percent, summaryOf, type UsageSeries } from '../../../../protocol/contract/history.ts';
+
+import type { UsageSeries } from '../../../../protocol/contract/history.ts';
+import { bytes } from '../../../../protocol/shared/bytes.ts';
+import { percent, summaryOf } from '../../../../protocol/shared/history.ts';
 
 export interface Figure {
   title: string;

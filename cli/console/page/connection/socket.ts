@@ -2,7 +2,8 @@
 import { batch, computed, signal } from '@preact/signals';
 import type { Freshness } from '../../../../protocol/contract/api.ts';
 import type { Failure } from '../../../../protocol/contract/errors.ts';
-import { applyChange, type MeshState, type StateLine } from '../../../../protocol/contract/state.ts';
+import type { MeshState, StateLine } from '../../../../protocol/contract/state.ts';
+import { applyChange } from '../../../../protocol/shared/state.ts';
 import {
   IN_DOUBT,
   type Link,

@@ -7,7 +7,7 @@ import type {
   TaskInfo,
   TaskState,
 } from '../../../../protocol/contract/api.ts';
-import { isFailed } from '../../../../protocol/contract/job-words.ts';
+import { isFailed } from '../../../../protocol/shared/job-words.ts';
 
 export type Tone = 'ok' | 'busy' | 'warn' | 'bad' | 'idle';
 

@@ -1,8 +1,8 @@
 /** One host: its facts, load, tasks and observers. */
 import './host.css';
 import type { HostInfo, TaskInfo } from '../../../../../protocol/contract/api.ts';
-import { bytes } from '../../../../../protocol/contract/bytes.ts';
 import type { Keyed } from '../../../../../protocol/contract/state.ts';
+import { bytes } from '../../../../../protocol/shared/bytes.ts';
 import { UsageCharts } from '../../charts/index.tsx';
 import { mesh } from '../../connection/index.ts';
 import {

@@ -1,7 +1,8 @@
 /** The domains with their routes and certificates. Proxies and public DNS are asked only on request. */
 import { useState } from 'preact/hooks';
-import { type DomainInfo, faultLines } from '../../../../../protocol/contract/domains.ts';
+import type { DomainInfo } from '../../../../../protocol/contract/domains.ts';
 import type { KnownDomain } from '../../../../../protocol/contract/state.ts';
+import { faultLines } from '../../../../../protocol/shared/domains.ts';
 import {
   Age,
   Button,

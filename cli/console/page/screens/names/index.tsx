@@ -1,6 +1,7 @@
 /** Domains, secrets and configs by name. The console never gets the content of a secret or config. */
-import { bytes } from '../../../../../protocol/contract/bytes.ts';
+
 import type { StoredFile } from '../../../../../protocol/contract/files.ts';
+import { bytes } from '../../../../../protocol/shared/bytes.ts';
 import { mesh } from '../../connection/index.ts';
 import {
   Age,

@@ -2,8 +2,8 @@
 
 import { Fragment } from 'preact';
 import type { ServiceInfo, VolumeInfo } from '../../../../../protocol/contract/api.ts';
-import { pinnedText } from '../../../../../protocol/contract/image-name.ts';
-import { copyText } from '../../../../../protocol/contract/volume-info.ts';
+import { pinnedText } from '../../../../../protocol/shared/image-name.ts';
+import { copyText } from '../../../../../protocol/shared/volume-info.ts';
 import { mesh } from '../../connection/index.ts';
 import { Facts, links, Section, State, Table } from '../../parts/index.ts';
 import { AutoUpdatesOf } from './auto-updates.tsx';

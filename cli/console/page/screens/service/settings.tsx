@@ -1,8 +1,8 @@
 /** The specification of a service. The console's server has hidden the values that look like passwords. */
 import type { ServiceInfo } from '../../../../../protocol/contract/api.ts';
-import { bytes } from '../../../../../protocol/contract/bytes.ts';
-import { HIDDEN } from '../../../../../protocol/contract/passwords.ts';
 import type { ResourceAmount, ServiceSpec } from '../../../../../protocol/contract/spec.ts';
+import { bytes } from '../../../../../protocol/shared/bytes.ts';
+import { HIDDEN } from '../../../../../protocol/shared/passwords.ts';
 import { useVersions } from '../../actions/change.tsx';
 import { isJob, ON_FAILURE, orderText } from '../../actions/effects.ts';
 import { link } from '../../connection/index.ts';

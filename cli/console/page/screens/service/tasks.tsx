@@ -1,7 +1,7 @@
 /** The tasks of one service or of a stack. */
 import { useState } from 'preact/hooks';
 import type { ServiceInfo, TaskInfo } from '../../../../../protocol/contract/api.ts';
-import { isRestartable } from '../../../../../protocol/contract/restarting.ts';
+import { isRestartable } from '../../../../../protocol/shared/restarting.ts';
 import { isGlobal } from '../../actions/effects.ts';
 import { mesh } from '../../connection/index.ts';
 import {

@@ -14,7 +14,7 @@ export type ShellState =
 const WITH_TERMINAL = ['sh', '-c', 'if command -v bash >/dev/null; then exec bash; else exec sh; fi'];
 /** Without a terminal there is no job control, and `+m` keeps the shell from complaining about that. */
 const WITHOUT_TERMINAL = ['sh', '-i', '+m'];
-/** The first output of a command that could not start, as agent/engine/docker/exec-fault.ts words it. */
+/** The first output of a command that could not start, as agent/drivers/engine/docker/exec-fault.ts words it. */
 const NO_SHELL = /^sh: there is no such command/;
 const NO_TERMINALS = /engine has no terminals/;
 /** Output beyond this many bytes that the terminal has not drawn yet is left out. */

@@ -1,7 +1,7 @@
 /** The list of all stacks and services, and the screen of one stack. */
 
 import type { ServiceInfo } from '../../../../../protocol/contract/api.ts';
-import { imageText } from '../../../../../protocol/contract/image-name.ts';
+import { imageText } from '../../../../../protocol/shared/image-name.ts';
 import { OutcomeOf } from '../../actions/outcome.tsx';
 import { mesh } from '../../connection/index.ts';
 import {

@@ -14,7 +14,7 @@ export interface Told {
 
 /** Each host gives its own id to these events, so another read may bring the same event with another id. */
 const TOLD_BY_MANY = /^host\.(suspect|stalled|agent-down|failed|back)$|^service\.conflict$/;
-/** Reports of such an event lie at most this far apart, as in agent/gather/event-story.ts. */
+/** Reports of such an event lie at most this far apart, as in agent/features/gather/event-story.ts. */
 const SAME_MS = 30_000;
 
 const isGap = (line: EventInfo | EventGap): line is EventGap => line.kind === 'gap';

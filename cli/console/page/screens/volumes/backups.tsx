@@ -1,7 +1,7 @@
 /** The backups on a schedule: the age of the last one, why a try has failed, and a button that makes one now. */
 import { useState } from 'preact/hooks';
 import type { BackupInfo } from '../../../../../protocol/contract/backups.ts';
-import { bytes } from '../../../../../protocol/contract/bytes.ts';
+import { bytes } from '../../../../../protocol/shared/bytes.ts';
 import { stream } from '../../connection/index.ts';
 import {
   Age,

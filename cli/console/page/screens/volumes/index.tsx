@@ -1,14 +1,10 @@
 /** The volumes: where their copies are, which services use them, and their sizes. */
 
 import { useState } from 'preact/hooks';
-import { bytes } from '../../../../../protocol/contract/bytes.ts';
-import { isFolder } from '../../../../../protocol/contract/folder.ts';
-import {
-  copyText,
-  type StandbyLine,
-  type VolumeCopy,
-  type VolumeInfo,
-} from '../../../../../protocol/contract/volume-info.ts';
+import type { StandbyLine, VolumeCopy, VolumeInfo } from '../../../../../protocol/contract/volume-info.ts';
+import { bytes } from '../../../../../protocol/shared/bytes.ts';
+import { isFolder } from '../../../../../protocol/shared/folder.ts';
+import { copyText } from '../../../../../protocol/shared/volume-info.ts';
 import { mesh } from '../../connection/index.ts';
 import {
   Age,

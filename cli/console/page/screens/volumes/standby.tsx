@@ -1,9 +1,6 @@
 /** The standby copies of volumes, with their ages. */
-import {
-  type StandbyLine,
-  standbyLines,
-  type VolumeInfo,
-} from '../../../../../protocol/contract/volume-info.ts';
+import type { StandbyLine, VolumeInfo } from '../../../../../protocol/contract/volume-info.ts';
+import { standbyLines } from '../../../../../protocol/shared/volume-info.ts';
 import { duration, now, State, useCall } from '../../parts/index.ts';
 
 const ASK_EVERY_MS = 5_000;

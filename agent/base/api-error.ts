@@ -1,0 +1,13 @@
+/** The error that a client of the API gets as it is. */
+import type { ErrorCode, Failure } from '../../protocol/contract/errors.ts';
+import { failure } from '../../protocol/shared/errors.ts';
+
+/** An error that a handler throws. The answer is `{ error }` with the error's HTTP status. */
+export class ApiError extends Error {
+  readonly failure: Failure;
+
+  constructor(code: ErrorCode, message: string) {
+    super(message);
+    this.failure = failure(code, message);
+  }
+}

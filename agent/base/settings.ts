@@ -1,0 +1,34 @@
+/** The agent's settings. `startup/settings.ts` reads them. */
+import type { Range } from '../../protocol/addresses/range.ts';
+import type { Address } from '../../protocol/identity.ts';
+
+export interface Settings {
+  dataDir: string;
+  /** folder that a reboot empties; it holds the boot id */
+  runDir: string;
+  name: string;
+  labels: Record<string, string>;
+  listen: Address;
+  advertise: string;
+  /** false: the agent chooses its address */
+  isAddressGiven: boolean;
+  /** true if no address was given, and this host has no default route yet from which to choose an address */
+  isAddressAwaited: boolean;
+  /** names or addresses of members, to find the mesh again after all hosts have changed their addresses */
+  seeds: Address[];
+  engine: string;
+  socket: string;
+  http: Address | null;
+  dns: Address[];
+  domain: string;
+  /** auto: vxlan where this host supports it */
+  network: 'auto' | 'vxlan' | 'host-gw' | 'none';
+  /** null: choose a range that overlaps no route of this host */
+  networkRange: Range | null;
+  /** MTU of the network between the hosts; null: that of the advertised address's device */
+  mtu: number | null;
+  rebalances: boolean;
+  /** how long new tasks are watched if neither service nor command says so; null: as the protocol's defaults say */
+  monitorMs: number | null;
+  logLevel: string;
+}

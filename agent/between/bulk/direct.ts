@@ -1,0 +1,72 @@
+/** Lets the two agents of a call agree on a TCP connection of its own, and on a key for this connection alone (rule B1). */
+import { randomBytes } from 'node:crypto';
+import type { Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { encode } from '../../../protocol/wire/codec.ts';
+import { bytes, flag, object } from '../../../protocol/wire/shape.ts';
+import type { CallStream } from '../../drivers/mesh/mesh.ts';
+import { type SecondConnection, TICKET_BYTES } from '../../drivers/mesh/second-connection.ts';
+import { receive } from '../calls/opening.ts';
+import type { Secret } from './tls.ts';
+
+export interface Direct {
+  socket: Socket;
+  secret: Secret;
+}
+
+const KEY_BYTES = 32;
+/** Time between the dialler's word that it is connected, and the arrival of its ticket. */
+const ARRIVAL_MS = 2_000;
+
+const offer = object({ ticket: bytes(TICKET_BYTES, TICKET_BYTES), key: bytes(KEY_BYTES, KEY_BYTES) });
+const outcome = object({ isConnected: flag });
+
+/** Both hosts get the same result. Null: there is no such connection. Rejects if the call breaks. */
+export async function connectDirectly(stream: CallStream): Promise<Direct | null> {
+  const { second } = stream;
+  if (!second) return null;
+  return 'dial' in second ? dial(stream, second) : listen(stream, second);
+}
+
+const isConnected = async (stream: CallStream): Promise<boolean> =>
+  outcome(await receive(stream), 'outcome').isConnected;
+
+async function dial(
+  stream: CallStream,
+  second: Extract<SecondConnection, { dial: unknown }>,
+): Promise<Direct | null> {
+  const { ticket, key } = offer(await receive(stream), 'offer');
+  const socket = await second.dial(ticket);
+  let direct: Direct | null = null;
+  try {
+    await stream.write(encode({ isConnected: socket !== null }));
+    if ((await isConnected(stream)) && socket) direct = { socket, secret: { key, isServer: true } };
+    return direct;
+  } finally {
+    if (!direct) socket?.destroy();
+  }
+}
+
+/**
+ * The listening host has the last word, since only it knows that the connection has reached the right program. Its child
+ * begins the TLS handshake: its agent reads the socket until that child starts, and would swallow earlier bytes.
+ */
+async function listen(
+  stream: CallStream,
+  second: Extract<SecondConnection, { expect: unknown }>,
+): Promise<Direct | null> {
+  const [ticket, key] = [randomBytes(TICKET_BYTES), randomBytes(KEY_BYTES)];
+  const { arrival, forget } = second.expect(ticket);
+  let direct: Direct | null = null;
+  try {
+    await stream.write(encode({ ticket, key }));
+    const socket =
+      (await isConnected(stream)) && (await Promise.race([arrival, sleep(ARRIVAL_MS, null, { ref: false })]));
+    await stream.write(encode({ isConnected: Boolean(socket) }));
+    if (socket) direct = { socket, secret: { key, isServer: false } };
+    return direct;
+  } finally {
+    forget();
+    if (!direct) void arrival.then((socket) => socket.destroy());
+  }
+}

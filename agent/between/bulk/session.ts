@@ -1,0 +1,88 @@
+/**
+ * Sessions whose payload takes a connection of its own, between two child processes: the carriers. The refusal, errors
+ * and the exit code stay on the call. With an older host, or without such a connection, the payload stays there too.
+ */
+import type { Socket } from 'node:net';
+import { flag, object, optional } from '../../../protocol/wire/shape.ts';
+import type { ExecSession } from '../../drivers/engine/engine.ts';
+import type { CallStream } from '../../drivers/mesh/mesh.ts';
+import { callerSession, serveSession } from '../calls/exec.ts';
+import { accept, awaitAnswer, begin, type Peer } from '../calls/opening.ts';
+import { connectDirectly, type Direct } from './direct.ts';
+import type { LinkMethods } from './payload.ts';
+import { type Child, startChild } from './process.ts';
+
+/** A carrier takes about 60 MB, and a hundred hosts may ask for one image at once. Further sessions go over their calls. */
+const MOST_CARRIERS = 4;
+const ENDED = 'the connection broke';
+
+/** The calls of this agent that may have a carrier. */
+const places = new Set<CallStream>();
+
+function takePlace(stream: CallStream): boolean {
+  for (const other of places) if (other.closed.aborted) places.delete(other);
+  if (places.size < MOST_CARRIERS) places.add(stream);
+  return places.has(stream);
+}
+
+function whenClosed({ closed }: CallStream, act: () => void): void {
+  if (closed.aborted) act();
+  else closed.addEventListener('abort', act, { once: true });
+}
+
+/** The carrier of the host that was called. It ends with the call. */
+export interface Carrier<T> extends Child<T> {
+  /** sets the methods that the carrier may call */
+  offer(methods: object): void;
+}
+
+const wish = object({ bulk: optional(flag) });
+
+/** Like `serveSession`. `start` gets a carrier that runs `program`, or null if the payload goes over the call. */
+export async function serveBulkSession<T>(
+  request: unknown,
+  stream: CallStream,
+  program: URL,
+  start: (carrier: Carrier<T> | null) => Promise<ExecSession>,
+): Promise<void> {
+  const isAgreed = wish(request, 'request').bulk && takePlace(stream);
+  if (isAgreed) await accept(stream, { bulk: true });
+  const direct = isAgreed && (await connectDirectly(stream));
+  if (!direct) {
+    places.delete(stream);
+    return serveSession(() => start(null), stream);
+  }
+  const methods = Promise.withResolvers<object>();
+  const child = startChild<T & LinkMethods>(program, methods.promise, direct);
+  whenClosed(stream, () => child.end(ENDED));
+  await serveSession(() => start({ ...child, offer: methods.resolve }), stream);
+  // After a failure the other carrier still waits for the rest of the payload.
+  child.remote.endLink().catch(() => undefined);
+}
+
+/** Starts the caller's carrier, which the caller must end. It loses its link when the call ends. */
+export type StartCarrier = <T>(program: URL, agent: object, client?: Socket) => Child<T>;
+
+/** Like `remoteSession`. `startCarrier` is null if the payload goes over the call. */
+export async function remoteBulkSession(
+  stream: CallStream,
+  call: string,
+  request: object,
+  peer: Peer,
+): Promise<{ session: ExecSession; startCarrier: StartCarrier | null }> {
+  const { bulk } = await begin(stream, call, { ...request, bulk: takePlace(stream) }, peer);
+  const direct = bulk ? await connectDirectly(stream) : null;
+  if (direct) whenClosed(stream, () => direct.socket.destroy());
+  else places.delete(stream);
+  if (bulk) await awaitAnswer(stream, call, peer);
+  return { session: callerSession(stream, peer), startCarrier: direct && starterOf(stream, direct) };
+}
+
+const starterOf =
+  (stream: CallStream, direct: Direct): StartCarrier =>
+  <T>(program: URL, agent: object, client?: Socket) => {
+    if (stream.closed.aborted) throw new Error(ENDED);
+    const child = startChild<T & LinkMethods>(program, agent, { ...direct, client });
+    whenClosed(stream, () => void child.remote.breakLink().catch(() => undefined));
+    return child;
+  };

@@ -1,0 +1,65 @@
+/** The call `activity`: what the tasks of a host do before they serve. */
+import type { Activity } from '../../../protocol/contract/services.ts';
+import { ownSteps, type Step } from '../../../protocol/queries/steps.ts';
+import { shorten } from '../../../protocol/shared/shorten.ts';
+import { decode, encode } from '../../../protocol/wire/codec.ts';
+import { flag, integer, list, object, optional, text } from '../../../protocol/wire/shape.ts';
+import { LAST_LINES, lastLineOf } from '../../drivers/engine/last-words.ts';
+import type { CallStream } from '../../drivers/mesh/mesh.ts';
+import type { Member } from '../../member.ts';
+import { accept, begin, type Peer } from './opening.ts';
+
+export type SlotActivity = Activity & { slot: string };
+type Source = Pick<Member, 'loop' | 'engine' | 'images'>;
+
+/** Most tasks in one answer, as a message has a size limit. */
+const MOST = 500;
+const MOST_CHARACTERS = 300;
+/** Each log costs a request to the engine, which is busy with starting containers. */
+const MOST_LOGS = 8;
+const LOG_MS = 1_000;
+
+const line = optional(text(2_000));
+const answer = object({
+  tasks: list(
+    object({
+      slot: text(200),
+      step: line,
+      detail: line,
+      isPulling: optional(flag),
+      moves: optional(integer()),
+    }),
+    MOST,
+  ),
+});
+
+export function ownActivity({ loop, engine, images }: Source): Promise<SlotActivity[]> {
+  let logs = 0;
+  const activityOf = async ({ slot, text: said, image, container }: Step): Promise<SlotActivity> => {
+    const about = { slot, step: said === null ? undefined : shorten(said, MOST_CHARACTERS) };
+    if (image !== undefined) {
+      const transfer = images.transferOf(image);
+      return { ...about, isPulling: true, detail: transfer?.text, moves: transfer?.moves };
+    }
+    if (container === undefined || ++logs > MOST_LOGS) return about;
+    const options = { follow: false, tail: LAST_LINES, signal: AbortSignal.timeout(LOG_MS) };
+    const last = await lastLineOf(engine.logs(container, options)).catch(() => undefined);
+    return { ...about, detail: last && `last line: ${shorten(last, MOST_CHARACTERS)}` };
+  };
+  return Promise.all(loop.read(ownSteps).slice(0, MOST).map(activityOf));
+}
+
+export async function serveActivity(source: Source, stream: CallStream): Promise<void> {
+  await accept(stream);
+  await stream.write(encode({ tasks: await ownActivity(source) }));
+  await stream.end();
+}
+
+/** Throws CallRefused when the other agent is too old for this call, or one line when the stream breaks. */
+export async function remoteActivity(stream: CallStream, peer: Peer): Promise<SlotActivity[]> {
+  await begin(stream, 'activity', {}, peer);
+  const bytes = await stream.read();
+  await stream.end();
+  if (!bytes) throw new Error('the connection broke');
+  return answer(decode(bytes), 'activity').tasks;
+}

@@ -1,0 +1,50 @@
+/** Sends the same request to many hosts at once. */
+import type { HostId } from '../../../protocol/identity.ts';
+import { hostState, knownHosts } from '../../../protocol/membership/view.ts';
+import type { CallStream } from '../../drivers/mesh/mesh.ts';
+import type { Member } from '../../member.ts';
+import type { Peer } from './opening.ts';
+import { peerOf, reach } from './reach.ts';
+
+/** The answer of a host, or the reason why there is none. */
+export type Asked<T> = { host: HostId; answer: T } | { host: HostId; reason: string };
+
+export type Caller = Pick<Member, 'loop' | 'mesh' | 'identity'>;
+
+export interface Question<T> {
+  here(): Promise<T>;
+  there(stream: CallStream, peer: Peer): Promise<T>;
+}
+
+/** All hosts that have not left. */
+export const presentHosts = (member: Member): HostId[] =>
+  member.loop.read((state) => knownHosts(state).filter((host) => hostState(state, host) !== 'left'));
+
+/** Resolves after `ms` at the latest. Hosts that have failed are not asked. */
+export const askHosts = <T>(
+  member: Caller,
+  hosts: HostId[],
+  ms: number,
+  question: Question<T>,
+): Promise<Asked<T>[]> => Promise.all(hosts.map((host) => ask(member, host, ms, question)));
+
+async function ask<T>(
+  member: Caller,
+  host: HostId,
+  ms: number,
+  { here, there }: Question<T>,
+): Promise<Asked<T>> {
+  if (member.loop.read((state) => hostState(state, host)) === 'failed')
+    return { host, reason: 'it has failed' };
+  const late = AbortSignal.timeout(ms);
+  const tooLate = new Promise<never>((_, reject) => {
+    late.addEventListener('abort', () => reject(new Error(`no answer within ${ms / 1000} s`)));
+  });
+  const remote = async (): Promise<T> => there(await reach(member, host, late), peerOf(member, host));
+  try {
+    const answer = host === member.identity.host ? here() : remote();
+    return { host, answer: await Promise.race([answer, tooLate]) };
+  } catch (error) {
+    return { host, reason: error instanceof Error ? error.message : String(error) };
+  }
+}

@@ -1,0 +1,92 @@
+/** The call `checkup`: another host takes part in a check of the network until the stream ends. */
+
+import type { HostId } from '../../../protocol/identity.ts';
+import { decode, encode } from '../../../protocol/wire/codec.ts';
+import { integer, list, nullable, object, oneOf, optional, text } from '../../../protocol/wire/shape.ts';
+import { oneLine } from '../../base/system/error-text.ts';
+import type { Engine } from '../../drivers/engine/engine.ts';
+import type { CallStream } from '../../drivers/mesh/mesh.ts';
+import { type Checkup, openCheckup, type Target } from '../../drivers/network/checkup.ts';
+import type { FirewallCheck } from '../../drivers/network/firewall-check.ts';
+import type { Network } from '../../drivers/network/network.ts';
+import { accept, begin, type Peer, receive } from './opening.ts';
+
+const MOST = 500;
+const port = integer(1, 65_535);
+const echo = nullable(object({ address: text(60), port }));
+/** The first answer of a host. Agents of 0.1.0 limit `faults` in length, so `whole` has the same faults in full. */
+const opened = object({
+  faults: list(text(500), 20),
+  whole: optional(list(text(4_000), 20)),
+  hindrance: optional(text(500)),
+  echo,
+});
+const wanted = object({ targets: list(object({ host: text(40), address: text(60), port, echo }), MOST) });
+const micros = integer(0, 60_000_000);
+const reached = object({
+  reached: list(
+    object({
+      host: text(40),
+      underlayMicros: nullable(micros),
+      overlay: nullable(object({ micros: optional(micros), fault: optional(oneOf('closed', 'lost')) })),
+    }),
+    MOST,
+  ),
+});
+
+export interface CheckupContext {
+  engine: Engine;
+  network: Network | null;
+  firewall: FirewallCheck;
+  /** the addresses at which a network check reaches a member; null: no member has this id */
+  targetOf(host: HostId, echoPort: number | null): Target | null;
+}
+
+/**
+ * Takes part in a network check. The caller names only hosts, and this host looks up their addresses itself. So a
+ * caller cannot make this host probe other addresses in its private networks.
+ */
+export async function serveCheckup(
+  { network, firewall, engine, targetOf }: CheckupContext,
+  stream: CallStream,
+): Promise<void> {
+  const checkup = await openCheckup(network, firewall, engine.faults?.());
+  try {
+    await accept(stream);
+    const { faults: whole, echo } = checkup;
+    const hindrance = checkup.hindrance && oneLine(checkup.hindrance);
+    await stream.write(encode({ faults: whole.map(oneLine), whole, echo, ...(hindrance && { hindrance }) }));
+    const next = await stream.read();
+    if (!next) return;
+    const { targets } = wanted(decode(next), 'checkup');
+    const known = targets.flatMap(({ host, echo }) => targetOf(host, echo?.port ?? null) ?? []);
+    await stream.write(encode({ reached: await checkup.reach(known) }));
+    // Keep the ports open until the caller ends the stream: other hosts may still be trying them.
+    await stream.read();
+  } finally {
+    checkup.close();
+    await stream.end();
+  }
+}
+
+/** Starts the check on another host, and returns the same interface as a local check. */
+export async function remoteCheckup(stream: CallStream, peer: Peer): Promise<Checkup> {
+  await begin(stream, 'checkup', {}, peer);
+  const { faults, whole = faults, hindrance, echo } = opened(await receive(stream), 'checkup');
+  return {
+    faults: whole,
+    hindrance,
+    echo,
+    reach: async (targets) => {
+      await stream.write(encode({ targets }));
+      const { reached: found } = reached(await receive(stream), 'checkup');
+      return found.map(({ overlay, ...rest }) => ({
+        ...rest,
+        overlay:
+          overlay &&
+          (overlay.micros === undefined ? { fault: overlay.fault ?? 'closed' } : { micros: overlay.micros }),
+      }));
+    },
+    close: () => void stream.end(),
+  };
+}

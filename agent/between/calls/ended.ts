@@ -1,0 +1,60 @@
+/** The call `ended`: which ended containers of a service another host still has. */
+import { type EndedContainer, endedContainers } from '../../../protocol/queries/ended.ts';
+import { decode } from '../../../protocol/wire/codec.ts';
+import { integer, list, object, optional, text } from '../../../protocol/wire/shape.ts';
+import { delay } from '../../base/waiting.ts';
+import type { CallStream } from '../../drivers/mesh/mesh.ts';
+import type { Loop } from '../../loop/loop.ts';
+import { begin, type Peer, reply } from './opening.ts';
+
+const request = object({ service: text(200) });
+/** Most containers in one answer, as a message has a size limit. A host keeps one ended container for each slot. */
+const MOST = 2_000;
+const answer = object({
+  containers: list(
+    object({
+      slot: text(200),
+      container: text(300),
+      containerId: text(100),
+      endedMs: integer(),
+      generation: optional(text(80)),
+    }),
+    MOST,
+  ),
+});
+
+const LOOK_MS = 50;
+
+/** An agent that has just started waits for its engine's list: that always comes, or the engine counts as down. */
+export async function ownEnded(
+  read: Loop['read'],
+  service: string,
+  signal: AbortSignal,
+): Promise<EndedContainer[]> {
+  while (!signal.aborted && read(({ local }) => !local.hasInventory && local.engineDown === ''))
+    await delay(LOOK_MS, signal);
+  return read((state) => endedContainers(state, service));
+}
+
+export async function serveEnded(
+  endedOf: (service: string, signal: AbortSignal) => Promise<EndedContainer[]>,
+  options: unknown,
+  stream: CallStream,
+): Promise<void> {
+  const { service } = request(options, 'request');
+  const containers = await endedOf(service, stream.closed);
+  await reply(stream, { containers: containers.slice(0, MOST) });
+}
+
+/** Throws CallRefused when the other agent is too old for this call, or one line when the stream breaks. */
+export async function remoteEnded(
+  stream: CallStream,
+  service: string,
+  peer: Peer,
+): Promise<EndedContainer[]> {
+  await begin(stream, 'ended', { service }, peer);
+  const bytes = await stream.read();
+  await stream.end();
+  if (!bytes) throw new Error('the connection broke');
+  return answer(decode(bytes), 'containers').containers;
+}

@@ -1,0 +1,60 @@
+/** The call `events`: the events that another host has recorded. */
+
+import type { MeshEvent } from '../../../protocol/events.ts';
+import { decode, encode } from '../../../protocol/wire/codec.ts';
+import { flag, integer, object } from '../../../protocol/wire/shape.ts';
+import type { CallStream } from '../../drivers/mesh/mesh.ts';
+import { type EventRing, readEvent } from '../../loop/events.ts';
+import { accept, begin, type Peer } from './opening.ts';
+
+const eventsRequest = object({ follow: flag, sinceMs: integer() });
+export type EventsRequest = ReturnType<typeof eventsRequest>;
+
+/** A reader this far behind is disconnected. It then asks again from its last event. */
+const MOST_BEHIND = 10_000;
+
+export async function serveEvents(ring: EventRing, request: unknown, stream: CallStream): Promise<void> {
+  const query = eventsRequest(request, 'request');
+  await accept(stream);
+  for await (const event of eventsOf(ring, query, stream.closed)) await stream.write(encode(event));
+  await stream.end();
+}
+
+/** Yields the recorded events, then, with `follow`, each new event until the signal aborts. */
+export async function* eventsOf(
+  ring: EventRing,
+  { follow, sinceMs }: EventsRequest,
+  signal: AbortSignal,
+): AsyncIterable<MeshEvent> {
+  const fresh: MeshEvent[] = [];
+  let wake = (): void => undefined;
+  const stop = ring.onAdded((event) => {
+    fresh.push(event);
+    wake();
+  });
+  signal.addEventListener('abort', () => wake(), { once: true });
+  try {
+    yield* ring.since(sinceMs);
+    while (follow && !signal.aborted) {
+      if (fresh.length > MOST_BEHIND) throw new Error('the reader is too far behind');
+      const next = fresh.shift();
+      if (next) yield next;
+      else
+        await new Promise<void>((resolve) => {
+          wake = resolve;
+        });
+    }
+  } finally {
+    stop();
+  }
+}
+
+/** Throws CallRefused, or one line when the stream breaks. */
+export async function* remoteEvents(
+  stream: CallStream,
+  request: EventsRequest,
+  peer: Peer,
+): AsyncIterable<MeshEvent> {
+  await begin(stream, 'events', request, peer);
+  for (let bytes = await stream.read(); bytes; bytes = await stream.read()) yield readEvent(decode(bytes));
+}

@@ -1,0 +1,50 @@
+/** The call `logs`: the log of a container on another host. */
+import { decode, encode } from '../../../protocol/wire/codec.ts';
+import { flag, integer, object, oneOf, optional, text } from '../../../protocol/wire/shape.ts';
+import type { Engine, LogLine } from '../../drivers/engine/engine.ts';
+import type { CallStream } from '../../drivers/mesh/mesh.ts';
+
+const logsRequest = object({
+  container: text(300),
+  follow: flag,
+  tail: optional(integer(0, 1_000_000)),
+  sinceMs: optional(integer()),
+});
+export type LogsRequest = ReturnType<typeof logsRequest>;
+
+/** One line of the log, or the reason why there are no more. Agents of 0.1.0 send neither times nor reasons. */
+const logLine = object({
+  stream: optional(oneOf('stdout', 'stderr')),
+  line: optional(text(1_000_000)),
+  isPartial: optional(flag),
+  at: optional(text(40)),
+  failed: optional(text(2_000)),
+});
+
+/** The host answers, but the log of this container cannot be read. */
+export class LogFailed extends Error {}
+
+export async function serveLogs(engine: Engine, request: unknown, stream: CallStream): Promise<void> {
+  const query = logsRequest(request, 'request');
+  try {
+    for await (const line of engine.logs(query.container, { ...query, signal: stream.closed })) {
+      await stream.write(encode(line));
+    }
+  } catch (error) {
+    if (stream.closed.aborted) return;
+    await stream.write(encode({ failed: error instanceof Error ? error.message : String(error) }));
+  }
+  await stream.end();
+}
+
+/** Throws one line when the stream breaks. */
+export async function* remoteLogs(stream: CallStream, request: LogsRequest): AsyncIterable<LogLine> {
+  await stream.write(encode({ call: 'logs', ...request }));
+  for (;;) {
+    const bytes = await stream.read();
+    if (!bytes) return;
+    const { stream: name, line, isPartial, at = '', failed } = logLine(decode(bytes), 'line');
+    if (failed !== undefined) throw new LogFailed(failed);
+    if (name && line !== undefined) yield { stream: name, line, at, ...(isPartial && { isPartial }) };
+  }
+}

@@ -1,0 +1,94 @@
+/** Opens a call between hosts: the request, then one answer that accepts it or gives the reason in one line. */
+import type { ErrorCode } from '../../../protocol/contract/errors.ts';
+import { isErrorCode } from '../../../protocol/shared/errors.ts';
+import { decode, encode } from '../../../protocol/wire/codec.ts';
+import { flag, object, optional, text } from '../../../protocol/wire/shape.ts';
+import type { CallStream } from '../../drivers/mesh/mesh.ts';
+
+/** The called host's name and version, for error messages. */
+export interface Peer {
+  name: string;
+  version: string;
+}
+
+/** The other host refused a call. The message is one line. */
+export class CallRefused extends Error {
+  readonly code: ErrorCode;
+
+  constructor(code: ErrorCode, message: string) {
+    super(message);
+    this.code = code;
+  }
+}
+
+const answer = object({
+  accepted: optional(flag),
+  /** the payload is to take a connection of its own; a second answer follows */
+  bulk: optional(flag),
+  refused: optional(object({ code: text(40), message: text(2_000) })),
+});
+
+type Accepted = { bulk?: boolean | undefined };
+
+export const accept = (stream: CallStream, more: Accepted = {}): Promise<void> =>
+  stream.write(encode({ accepted: true, ...more }));
+
+export async function refuse(stream: CallStream, code: ErrorCode, message: string): Promise<void> {
+  await stream.write(encode({ refused: { code, message: message.slice(0, 2_000) } }));
+  await stream.end();
+}
+
+/** Accepts a call whose whole answer is one message. */
+export async function reply(stream: CallStream, message: unknown): Promise<void> {
+  await accept(stream);
+  await stream.write(encode(message));
+  await stream.end();
+}
+
+/** Returns the next message. Throws if the stream has ended. */
+export async function receive(stream: CallStream): Promise<unknown> {
+  const bytes = await stream.read();
+  if (!bytes) throw new Error('the connection broke');
+  return decode(bytes);
+}
+
+/** Sends the request. Throws CallRefused if the peer refuses, or if its agent is too old to know the call. */
+export async function begin(
+  stream: CallStream,
+  call: string,
+  request: object,
+  peer: Peer,
+): Promise<Accepted> {
+  await stream.write(encode({ call, ...request }));
+  return awaitAnswer(stream, call, peer);
+}
+
+export async function awaitAnswer(stream: CallStream, call: string, peer: Peer): Promise<Accepted> {
+  const first = await firstOf(stream, call, peer);
+  const { accepted, refused, bulk } = answer(decode(first), 'answer');
+  if (refused) throw new CallRefused(isErrorCode(refused.code) ? refused.code : 'INTERNAL', refused.message);
+  if (!accepted) throw new CallRefused('UNREACHABLE', `${peer.name} sent an invalid answer to ${call}`);
+  return { bulk };
+}
+
+async function firstOf(stream: CallStream, call: string, peer: Peer): Promise<Uint8Array> {
+  try {
+    const first = await stream.read();
+    if (first) return first;
+  } catch (error) {
+    if (!isReset(error)) throw error;
+  }
+  // An agent that does not know a call closes the stream without an answer.
+  throw new CallRefused(
+    'UNREACHABLE',
+    `the agent of ${peer.name} (version ${peer.version}) does not know ${call} yet: update it`,
+  );
+}
+
+/** True if the peer has refused a call because its agent is too old to know it. */
+export const isUnknownCall = (error: unknown): boolean =>
+  error instanceof CallRefused && /^(this|the) agent .*does not know /.test(error.message);
+
+/** True if the peer itself reset the stream. A lost connection gives another error. */
+export const isReset = (error: unknown): boolean =>
+  error instanceof Error && error.name === 'StreamResetError';

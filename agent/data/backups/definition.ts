@@ -1,0 +1,102 @@
+/** Collects what a stack's backup holds besides volumes: services, networks, configs, secrets, logins, and the names of images. */
+
+import type { Backup } from '../../../protocol/contract/backup.ts';
+import { usersOf } from '../../../protocol/data/volumes/of-slot.ts';
+import { usesOf } from '../../../protocol/files/uses.ts';
+import { hostName } from '../../../protocol/membership/view.ts';
+import { type Version, versions } from '../../../protocol/objects/files/versions.ts';
+import { read } from '../../../protocol/objects/store.ts';
+import { encryption, OVERLAY } from '../../../protocol/objects/types/encryption.ts';
+import { isOneOff } from '../../../protocol/placement/one-off.ts';
+import { backupNetworks, backupServices, backupVolumes } from '../../../protocol/queries/backup.ts';
+import { backupSecretsOf } from '../../../protocol/services/backups.ts';
+import { isBuilt } from '../../../protocol/services/options/built.ts';
+import type { Service } from '../../../protocol/services/read.ts';
+import { titleOf } from '../../../protocol/shared/files.ts';
+import { digestOf } from '../../../protocol/shared/image-name.ts';
+import type { State } from '../../../protocol/state.ts';
+import { meshNetworksOf } from '../../../protocol/swarm/networks.ts';
+import { VERSION } from '../../base/system/version.ts';
+import { askHosts, presentHosts } from '../../between/calls/ask-hosts.ts';
+import { loginNameOf } from '../../drivers/engine/docker/registry-login.ts';
+import { remotePlatforms } from '../../features/images/call-platforms.ts';
+import { backupFileOf } from '../../features/inputs/file-input.ts';
+import type { Member } from '../../member.ts';
+
+/** A stack's part of the file that `shoal backup` writes. `isEncrypted`: the mesh encrypted the traffic between containers. */
+type Definition = Omit<Backup, 'rows' | 'keys' | 'objects'> & { isEncrypted: boolean };
+
+const ASK_MS = 15_000;
+
+/** Throws one line if this host cannot read a file of the stack, since such a backup would not bring the stack back. */
+export async function describeStack(
+  member: Member,
+  stack: string,
+): Promise<{ stack: Definition; images: string[] }> {
+  const definition = member.loop.read((state) => definitionOf(state, stack));
+  if (definition.services.length === 0) throw new Error(`the stack ${stack} has no services`);
+  const unread = definition.files?.find(({ content }) => content === null);
+  if (unread) throw new Error(`${definition.host} cannot read the ${unread.kind} ${titleOf(unread)} yet`);
+  return { stack: definition, images: await imagesToSave(member, definition) };
+}
+
+function definitionOf(state: State, stack: string): Definition {
+  const services = [...state.services.values()].filter((one) => one.stack === stack && !isOneOff(one));
+  const networks = services.flatMap(meshNetworksOf);
+  return {
+    mesh: state.identity.mesh,
+    host: hostName(state, state.self),
+    at: new Date().toISOString(),
+    shoal: VERSION,
+    services: backupServices(state).filter(({ name }) => services.some((one) => one.name === name)),
+    hosts: [],
+    volumes: backupVolumes(state).filter(({ name }) =>
+      usersOf(state, name).some((user) => services.includes(user)),
+    ),
+    files: filesOf(state, services).map((version) => backupFileOf(state, version, true)),
+    networks: backupNetworks(state).filter(({ name }) => networks.includes(name)),
+    isEncrypted: read(state, encryption, OVERLAY)?.isOn ?? false,
+  };
+}
+
+/** Returns one version of each file: the newest that a service uses, since a rollback may have returned to an older one. */
+function filesOf(state: State, services: readonly Service[]): Version[] {
+  const uses = services.flatMap(({ spec }) => usesOf(spec));
+  const wanted = [
+    ...uses,
+    ...services.flatMap(({ spec }) => backupSecretsOf(spec).map((name) => ({ kind: 'secret', name }))),
+    ...services.map(({ spec }) => ({
+      kind: 'login',
+      name: loginNameOf(spec.TaskTemplate.ContainerSpec.Image),
+    })),
+  ];
+  const found = wanted.flatMap(({ kind, name }) => {
+    const all = versions(state.table).filter((version) => version.kind === kind && version.name === name);
+    return all.find(({ id }) => uses.some((use) => use.id === id)) ?? all[0] ?? [];
+  });
+  return [...new Set(found)];
+}
+
+/**
+ * Lists the built images, and those that no host has from a registry, as after `docker load`. An image that no host has cannot be
+ * saved, and its tasks must pull it anyway.
+ */
+async function imagesToSave(member: Member, { services }: Definition): Promise<string[]> {
+  const specs = services.map(({ spec }) => spec);
+  const imagesOf = (some: typeof specs): string[] => [
+    ...new Set(some.map((spec) => spec.TaskTemplate.ContainerSpec.Image)),
+  ];
+  const built = imagesOf(specs.filter(isBuilt));
+  const unpinned = imagesOf(specs).filter((image) => digestOf(image) === null && !built.includes(image));
+  if (unpinned.length === 0) return built;
+  const asked = await askHosts(member, presentHosts(member), ASK_MS, {
+    here: () => member.images.platforms(unpinned),
+    there: (stream, peer) => remotePlatforms(stream, peer, unpinned),
+  });
+  const copies = asked.flatMap((one) => ('answer' in one ? one.answer.copies : []));
+  const isLocal = (image: string): boolean => {
+    const own = copies.filter((copy) => copy.image === image);
+    return own.length > 0 && !own.some(({ hasDigest }) => hasDigest);
+  };
+  return [...built, ...unpinned.filter(isLocal)];
+}

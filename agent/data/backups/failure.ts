@@ -1,0 +1,50 @@
+/** Turns what restic writes to its standard error into one line. */
+import type { Repository } from '../../../protocol/contract/backups.ts';
+import { oneLine } from '../../base/system/error-text.ts';
+
+/** restic's exit codes */
+export const NO_REPOSITORY = 10;
+const LOCKED = 11;
+const WRONG_PASSWORD = 12;
+
+export class ResticFailed extends Error {
+  /** restic's exit code */
+  readonly code: number;
+
+  constructor(code: number, message: string) {
+    super(message);
+    this.code = code;
+  }
+}
+
+const TRIES = 3;
+
+/** restic tries to open a repository for 15 minutes. Returns the reason after a few tries, and null before. */
+export function isOutOfReach(errors: string): string | null {
+  const tries = [...errors.matchAll(/\(<config\/.*returned error, retrying after \S+ (.*)\n/g)];
+  return tries.length < TRIES ? null : `the repository cannot be opened: ${oneLine(tries.at(-1)?.[1] ?? '')}`;
+}
+
+/** With `--json` an error is a line of JSON. */
+function plain(line: string): string {
+  try {
+    const { message, error, item } = JSON.parse(line);
+    return String(message ?? `${item}: ${error.message}`);
+  } catch {
+    return line;
+  }
+}
+
+export function reasonIn(errors: string, code: number, { to }: Repository): string {
+  if (code === NO_REPOSITORY) return `there is no repository at ${to}`;
+  if (code === WRONG_PASSWORD) return `the password does not open the repository at ${to}`;
+  if (code === LOCKED)
+    return `another restic has locked the repository at ${to}; if that one was killed, its lock ends after 30 minutes`;
+  const lines = errors.split('\n').flatMap((line) => plain(line).split('\n'));
+  const ofSsh = lines.flatMap((line) => /^subprocess ssh: (.*)/.exec(line)?.[1] ?? []);
+  if (ofSsh.length > 0 && errors.includes('sftp session'))
+    return `the SFTP server cannot be used: ${oneLine(ofSsh.join(' '))}`;
+  const hint = lines.findIndex((line) => line.startsWith('Is there a repository'));
+  const said = oneLine(lines.slice(0, hint < 0 ? undefined : hint).join(' '));
+  return `restic ended with code ${code}${said && `: ${said}`}`;
+}

@@ -1,0 +1,92 @@
+/**
+ * The layout of a repository. A backup is one snapshot for each volume and image, and a last one with the manifest (rule G3). Their
+ * host name is that of the stack or volume, so it stays when the data moves.
+ */
+import { z } from 'zod';
+import type { Repository } from '../../../protocol/contract/backups.ts';
+import { isFolder } from '../../../protocol/shared/folder.ts';
+import { type ResticHost, type ResticOptions, runRestic } from './restic.ts';
+
+export const MANIFEST_PATH = '/backup/manifest.json';
+export const MANIFEST_TAG = 'manifest';
+
+export const pathOf = (volume: string): string =>
+  isFolder(volume) ? `/folders${volume}` : `/volumes/${volume}`;
+
+const saved = { snapshot: z.string().regex(/^[0-9a-f]{64}$/), path: z.string().startsWith('/') };
+
+/** `host`: the name of the host that had the volume; `takenAt`: the moment of the pause, in Unix ms; `isFile`: a bind mount of a single file */
+export const savedVolume = z.object({
+  ...saved,
+  name: z.string(),
+  host: z.string(),
+  takenAt: z.number(),
+  bytes: z.number(),
+  isFile: z.boolean().optional(),
+});
+
+const manifest = z.object({
+  format: z.literal(1),
+  name: z.string(),
+  kind: z.enum(['stack', 'volume']),
+  /** the start, in Unix ms */
+  at: z.number(),
+  volumes: z.array(savedVolume),
+  images: z.array(z.object({ ...saved, image: z.string() })),
+  /** the definition of a stack; null for a volume */
+  stack: z.unknown(),
+});
+export type Manifest = z.infer<typeof manifest>;
+
+/** Names one backup, and the mesh that has made it. */
+export interface Run extends Pick<Manifest, 'name' | 'kind' | 'at'> {
+  mesh: string;
+}
+
+export const tagsOf = ({ kind, at, mesh }: Run): string[] => [`kind=${kind}`, `run=${at}`, `mesh=${mesh}`];
+
+export interface Snapshot extends Run {
+  id: string;
+  paths: string[];
+  isManifest: boolean;
+}
+
+const listed = z.array(
+  z.object({
+    id: z.string(),
+    hostname: z.string(),
+    paths: z.array(z.string()),
+    tags: z.array(z.string()).nullish(),
+  }),
+);
+
+/** Returns the snapshots that shoal has made, the oldest backup first. Reading needs no right to write. */
+export async function listSnapshots(
+  host: ResticHost,
+  repository: Repository,
+  name?: string,
+  options?: ResticOptions,
+): Promise<Snapshot[]> {
+  const args = ['snapshots', '--json', '--no-lock', ...(name === undefined ? [] : [`--host=${name}`])];
+  return listed
+    .parse(JSON.parse(await runRestic(host, repository, args, options)))
+    .flatMap(({ id, hostname, paths, tags }): Snapshot | [] => {
+      const tag = (key: string) => tags?.find((one) => one.startsWith(`${key}=`))?.slice(key.length + 1);
+      const [kind, at, mesh] = [tag('kind'), Number(tag('run')), tag('mesh')];
+      if ((kind !== 'stack' && kind !== 'volume') || !Number.isSafeInteger(at) || !mesh) return [];
+      return { id, paths, name: hostname, kind, at, mesh, isManifest: tags?.includes(MANIFEST_TAG) === true };
+    })
+    .sort((a, b) => a.at - b.at);
+}
+
+export async function readManifest(
+  host: ResticHost,
+  repository: Repository,
+  id: string,
+  signal?: AbortSignal,
+): Promise<Manifest> {
+  const text = await runRestic(host, repository, ['dump', '--no-lock', id, MANIFEST_PATH], { signal });
+  const read = manifest.safeParse(JSON.parse(text));
+  if (read.success) return read.data;
+  throw new Error(`this version of shoal cannot read the backup ${id.slice(0, 8)}: upgrade it`);
+}

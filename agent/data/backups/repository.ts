@@ -1,0 +1,125 @@
+/** The first and the last step of a backup: opens the repository, and writes the manifest and deletes old backups. */
+import { createHash } from 'node:crypto';
+import type { BackupResult } from '../../../protocol/duties/types/backup.ts';
+import { kindOfAddress } from '../../../protocol/shared/backups.ts';
+import { oneLineOf } from '../../base/system/error-text.ts';
+import { fetchImage } from '../../features/images/fetch.ts';
+import type { Member } from '../../member.ts';
+import { NO_REPOSITORY, ResticFailed } from './failure.ts';
+import { listSnapshots, MANIFEST_PATH, MANIFEST_TAG, type Manifest, type Snapshot } from './layout.ts';
+import type { StepOf, StepOptions } from './request.ts';
+import { runRestic, stopRestic } from './restic.ts';
+import { AWAIT_LOCK, makeSnapshot } from './snapshot.ts';
+
+export interface Opened {
+  hasRepository: boolean;
+  /** the start of this step by this host's clock, in Unix ms */
+  at: number;
+}
+
+/** Removes stale locks, and shows a wrong address or password before any task is paused. No other step of this backup may run here. */
+export async function openRepository(
+  member: Member,
+  { repository, mayInit }: StepOf<'open'>,
+  options: StepOptions,
+): Promise<Opened> {
+  const at = Date.now();
+  // The lock of a restic that an earlier agent has left running would count as stale.
+  await stopRestic(member, options.owner);
+  try {
+    await runRestic(member, repository, ['unlock'], options);
+  } catch (error) {
+    if (!(error instanceof ResticFailed) || error.code !== NO_REPOSITORY) throw error;
+    if (!mayInit) return { hasRepository: false, at };
+    await runRestic(member, repository, ['init'], options);
+  }
+  return { hasRepository: true, at };
+}
+
+async function saveImage(member: Member, request: StepOf<'finish'>, image: string, options: StepOptions) {
+  const { engine } = member;
+  if (!(await engine.hasImage(image))) await fetchImage(member, image, () => undefined);
+  const path = `/image-${createHash('sha256').update(image).digest('hex').slice(0, 16)}.tar`;
+  const over = new AbortController();
+  try {
+    const input = await engine.saveImage(image, over.signal);
+    const args = ['--stdin', `--stdin-filename=${path}`];
+    return { image, path, ...(await makeSnapshot(member, request, args, { ...options, input })) };
+  } finally {
+    over.abort();
+  }
+}
+
+export async function finishBackup(
+  member: Member,
+  request: StepOf<'finish'>,
+  options: StepOptions,
+): Promise<Omit<BackupResult, 'pauseMs'>> {
+  const { repository, run, volumes, stack } = request;
+  const images: Awaited<ReturnType<typeof saveImage>>[] = [];
+  for (const image of request.images) images.push(await saveImage(member, request, image, options));
+  const found = await listSnapshots(member, repository, run.name, options);
+  const absent = volumes.find(({ snapshot }) => !found.some(({ id }) => id === snapshot));
+  if (absent) {
+    const advice = kindOfAddress(repository.to) === 'folder' ? ': mount the same share on both' : '';
+    throw new Error(
+      `${absent.host} has saved ${absent.name} into another repository than this host has${advice}`,
+    );
+  }
+  const manifest: Manifest = {
+    ...{ format: 1, name: run.name, kind: run.kind, at: run.at, volumes, stack },
+    images: images.map(({ image, snapshot, path }) => ({ image, snapshot, path })),
+  };
+  const files = { [MANIFEST_PATH]: JSON.stringify(manifest) };
+  const last = await makeSnapshot(member, request, [`--tag=${MANIFEST_TAG}`, MANIFEST_PATH], {
+    ...options,
+    files,
+  });
+  const all = [...found, { ...run, id: last.snapshot, paths: [MANIFEST_PATH], isManifest: true }];
+  const { gone, warning } = await deleteOld(member, request, all, options);
+  return {
+    id: last.snapshot,
+    bytes: images.reduce((sum, { bytes }) => sum + bytes, 0),
+    addedBytes: images.reduce((sum, { addedBytes }) => sum + addedBytes, last.addedBytes),
+    warning,
+    backups: all
+      .filter(({ id, isManifest }) => isManifest && !gone.has(id))
+      .map(({ id, at }) => ({ id, at })),
+  };
+}
+
+/**
+ * Applies `keep` to the manifests of this mesh, and then deletes the snapshots without a manifest (rule G3). The new backup is
+ * complete by then, so a failure is only a warning.
+ */
+async function deleteOld(
+  member: Member,
+  { repository, run, keep }: StepOf<'finish'>,
+  all: readonly Snapshot[],
+  options: StepOptions,
+): Promise<{ gone: Set<string>; warning: string | null }> {
+  const gone = new Set<string>();
+  const restic = (...args: string[]) => runRestic(member, repository, args, options);
+  const own = all.filter(({ mesh, kind, at }) => mesh === run.mesh && kind === run.kind && at < run.at);
+  try {
+    if (keep && own.length > 0) {
+      const rules = Object.entries(keep).flatMap(([rule, count]) => (count ? `--keep-${rule}=${count}` : []));
+      const filter = [`--host=${run.name}`, `--tag=${MANIFEST_TAG},mesh=${run.mesh},kind=${run.kind}`];
+      const groups: { remove: { id: string }[] | null }[] = JSON.parse(
+        await restic('forget', '--json', '--dry-run', '--no-lock', ...filter, ...rules),
+      );
+      const old = new Set(groups.flatMap(({ remove }) => remove ?? []).map(({ id }) => id));
+      // restic only chooses. With a clock that was set back, it would delete the new backup.
+      const ids = own.filter(({ id }) => old.has(id)).map(({ id }) => id);
+      if (ids.length > 0) await restic('forget', AWAIT_LOCK, ...ids);
+      for (const id of ids) gone.add(id);
+    }
+    const kept = new Set(own.filter(({ id, isManifest }) => isManifest && !gone.has(id)).map(({ at }) => at));
+    const loose = own.filter(({ at, isManifest }) => !isManifest && !kept.has(at)).map(({ id }) => id);
+    if (keep && loose.length > 0) await restic('forget', '--prune', AWAIT_LOCK, ...loose);
+    else if (gone.size > 0) await restic('prune', AWAIT_LOCK);
+    return { gone, warning: null };
+  } catch (error) {
+    return { gone, warning: oneLineOf(error) };
+  }
+}

@@ -1,0 +1,61 @@
+/** The requests for the steps of a backup. */
+import { z } from 'zod';
+import { KEEP_RULES } from '../../../protocol/contract/backups.ts';
+import { isVolumeName } from '../../../protocol/records/volume.ts';
+import { addressFault } from '../../../protocol/shared/backups.ts';
+import { savedVolume } from './layout.ts';
+
+/** A repository in a request of a client or of another host. */
+export const repositoryBody = z.strictObject({
+  to: z.string().superRefine((to, context) => {
+    const fault = addressFault(to);
+    if (fault !== null) context.addIssue(fault);
+  }),
+  password: z.string().min(1, 'the password is empty'),
+  credentials: z.string().nullable().default(null),
+  image: z.string().min(1).optional(),
+});
+
+const common = {
+  run: z.object({ name: z.string(), kind: z.enum(['stack', 'volume']), at: z.number(), mesh: z.string() }),
+  repository: repositoryBody,
+};
+
+const volumes = z.array(z.string().refine(isVolumeName, 'this is no name of a volume'));
+const command = z.string().optional();
+
+export const stepBody = z.discriminatedUnion('step', [
+  z.object({ ...common, step: z.literal('open'), mayInit: z.boolean() }),
+  z.object({
+    ...common,
+    step: z.literal('volumes'),
+    volumes,
+    commands: z.array(z.object({ container: z.string(), before: command, after: command })),
+  }),
+  z.object({
+    ...common,
+    step: z.literal('standbys'),
+    volumes,
+    /** the host of the volumes, and the start of the backup by its clock */
+    from: z.string(),
+    since: z.number(),
+    waitMs: z.number(),
+  }),
+  z.object({
+    ...common,
+    step: z.literal('finish'),
+    volumes: z.array(savedVolume),
+    images: z.array(z.string()),
+    stack: z.unknown(),
+    keep: z.partialRecord(z.enum(KEEP_RULES), z.number().optional()).optional(),
+  }),
+]);
+
+export type Step = z.infer<typeof stepBody>;
+export type StepOf<Name extends Step['step']> = Extract<Step, { step: Name }>;
+
+/** The options of all commands of one step. */
+export interface StepOptions {
+  signal: AbortSignal;
+  owner: string;
+}

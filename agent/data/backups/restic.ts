@@ -1,0 +1,193 @@
+/** Runs one command of unmodified restic in a container of this host. */
+import { createHash, randomBytes } from 'node:crypto';
+import { dirname } from 'node:path/posix';
+import type { Duplex } from 'node:stream';
+import { json } from 'node:stream/consumers';
+import type { Repository } from '../../../protocol/contract/backups.ts';
+import { kindOfAddress, RESTIC_IMAGE } from '../../../protocol/shared/backups.ts';
+import { RESTIC_LABEL } from '../../../protocol/shared/labels.ts';
+import { shellWord } from '../../../protocol/shared/shell-word.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import { withBody } from '../../drivers/engine/docker/client.ts';
+import { type Connection, field, isStatus } from '../../drivers/engine/docker/connection.ts';
+import { framesOf } from '../../drivers/engine/docker/frames.ts';
+import { makePresent } from '../../drivers/engine/docker/image.ts';
+import { puller } from '../../drivers/engine/docker/pull.ts';
+import { TIMING } from '../../drivers/engine/timing.ts';
+import { roomIn } from '../../drivers/engine/writing.ts';
+import { loginsFrom } from '../../drivers/files/from-core.ts';
+import type { Member } from '../../member.ts';
+import { type Access, accessTo, FOLDER } from './access.ts';
+import { isOutOfReach, ResticFailed, reasonIn } from './failure.ts';
+
+export type ResticHost = Pick<Member, 'compose' | 'loop'>;
+
+export interface ResticOptions {
+  /** `source`: a path of this host */
+  mounts?: { source: string; target: string; isWritable?: boolean }[];
+  /** small files by their path, which lie in memory */
+  files?: Record<string, string>;
+  input?: AsyncIterable<Uint8Array>;
+  /** takes the output, which is otherwise returned */
+  onOutput?(bytes: Uint8Array): void | Promise<void>;
+  signal?: AbortSignal | undefined;
+  /** the name by which `stopRestic` finds the container */
+  owner?: string;
+}
+
+/** The first line of the input writes the secrets, so neither `docker inspect` nor a disk has them (rule G5). */
+const SCRIPT = `umask 077 && IFS= read -r line && eval "$line" && umask 022 || exit
+exec 3<&0
+restic "$@" <&3 &
+trap 'kill $!; wait' TERM
+wait $!`;
+/**
+ * `restic unlock` takes a lock for stale if it has its own host name and the id of no process. All commands of one owner on one host
+ * have the same host name and a low id above 1, and this line uses those ids up.
+ */
+const SKIP_IDS = 'n=0; while [ $((n += 1)) -le 100 ]; do (:); done\n';
+/** Time for restic to remove its lock. */
+const STOP_SECONDS = 10;
+
+function firstLine({ files, env }: Access): string {
+  const writes = Object.entries(files).map(
+    ([path, content]) => `echo ${Buffer.from(content).toString('base64')} | base64 -d >${shellWord(path)}`,
+  );
+  const exports = Object.entries(env).map(([name, value]) => `export ${name}=${shellWord(value)}`);
+  return `${[...writes, ...exports].join(' && ')}\n`;
+}
+
+function hostnameOf({ loop }: ResticHost, { owner = '' }: ResticOptions): string {
+  const hash = createHash('sha256').update(`${loop.read(({ self }) => self)} ${owner}`);
+  return `shoal-${hash.digest('hex').slice(0, 16)}`;
+}
+
+function bodyOf({ to, image }: Repository, access: Access, args: string[], options: ResticOptions): object {
+  const own = kindOfAddress(to) === 'folder' ? [{ source: to, target: FOLDER, isWritable: true }] : [];
+  return {
+    Image: image ?? RESTIC_IMAGE,
+    Entrypoint: ['sh', '-c', args[0] === 'unlock' ? SKIP_IDS + SCRIPT : SCRIPT, 'sh'],
+    Cmd: [...access.flags, ...args],
+    User: '0',
+    Env: ['RESTIC_CACHE_DIR=/tmp/cache'],
+    Labels: { [RESTIC_LABEL]: options.owner ?? '' },
+    ...{ OpenStdin: true, StdinOnce: true, AttachStdin: true },
+    HostConfig: {
+      ...{ NetworkMode: 'host', UsernsMode: 'host', AutoRemove: true, LogConfig: { Type: 'none' } },
+      // Tasks get the processor first.
+      CpuShares: 128,
+      SecurityOpt: ['no-new-privileges', 'label=disable'],
+      Tmpfs: Object.fromEntries(Object.keys(access.files).map((path) => [dirname(path), ''])),
+      Mounts: [...own, ...(options.mounts ?? [])].map(({ source, target, isWritable }) => ({
+        ...{ Type: 'bind', Source: source, Target: target, ReadOnly: !isWritable },
+      })),
+    },
+  };
+}
+
+function dockerOf({ compose }: ResticHost): Connection {
+  if (compose.docker) return compose.docker;
+  throw new Error('restic needs Docker, and the engine of this host is another one');
+}
+
+const stop = (docker: Connection, id: string): Promise<unknown> =>
+  docker
+    .call('stop restic', TIMING.removeMs, (engine) => engine.getContainer(id).stop({ t: STOP_SECONDS }))
+    .catch((error) => (isStatus(error, 304) || isStatus(error, 404) ? undefined : Promise.reject(error)));
+
+/** Stops the commands that an earlier agent has left running. */
+export async function stopRestic(host: ResticHost, owner: string): Promise<void> {
+  const docker = dockerOf(host);
+  const filters = JSON.stringify({ label: [`${RESTIC_LABEL}=${owner}`] });
+  const found = await docker.call<{ Id: string }[]>('list containers', TIMING.callMs, (engine) =>
+    engine.listContainers({ filters }),
+  );
+  await Promise.all(found.map(({ Id }) => stop(docker, Id)));
+}
+
+async function create(host: ResticHost, { to, image = RESTIC_IMAGE }: Repository, body: object) {
+  const docker = dockerOf(host);
+  await makePresent(docker, image, TIMING.callMs, puller(docker, TIMING, loginsFrom(host.loop))).catch(
+    (error) => Promise.reject(new Error(`image ${image} cannot be pulled: ${firstLineOf(error)}`)),
+  );
+  const name = `shoal-restic-${randomBytes(6).toString('hex')}`;
+  try {
+    const made = await docker.call<{ id: string }>(`create ${name}`, TIMING.createMs, (engine) =>
+      engine.createContainer(withBody(body, { name })),
+    );
+    return made.id;
+  } catch (error) {
+    if (!firstLineOf(error).endsWith(`path does not exist: ${to.replace(/\/$/, '')}`)) throw error;
+    throw new Error(`the folder ${to} does not exist: create or mount it`);
+  }
+}
+
+async function feed(socket: Duplex, line: string, input: ResticOptions['input']): Promise<void> {
+  socket.write(line);
+  for await (const bytes of input ?? []) {
+    if (!socket.writable) return;
+    if (!socket.write(bytes)) await roomIn(socket);
+  }
+  socket.end();
+}
+
+/** Returns the output of restic. Throws one line: ResticFailed if restic ends with another code than 0. */
+export async function runRestic(
+  host: ResticHost,
+  repository: Repository,
+  args: string[],
+  options: ResticOptions = {},
+): Promise<string> {
+  const docker = dockerOf(host);
+  const secrets = accessTo(repository);
+  const access = { ...secrets, files: { ...secrets.files, ...options.files } };
+  const [failed, over] = [new AbortController(), new AbortController()];
+  const signal = AbortSignal.any([failed.signal, host.compose.closing, options.signal ?? failed.signal]);
+  signal.throwIfAborted();
+  const body = { ...bodyOf(repository, access, args, options), Hostname: hostnameOf(host, options) };
+  const id = await create(host, repository, body);
+  const post = (action: string, query: Record<string, string> = {}) =>
+    ({ method: 'POST', path: `/containers/${id}/${action}`, query }) as const;
+  let socket: Duplex | undefined;
+  try {
+    const streams = { stream: '1', stdin: '1', stdout: '1', stderr: '1' };
+    socket = await docker.hijack('attach to restic', TIMING.startMs, post('attach', streams));
+    socket.on('error', () => undefined);
+    const waiting = post('wait', { condition: 'removed' });
+    const exit = json(await docker.open('wait for restic', TIMING.callMs, over.signal, waiting));
+    exit.catch(() => undefined);
+    await docker.call('start restic', TIMING.startMs, post('start'));
+    signal.throwIfAborted();
+    signal.addEventListener('abort', () => void stop(docker, id).catch(() => undefined), {
+      signal: over.signal,
+    });
+    const fed = feed(socket, firstLine(access), options.input).catch((error) => failed.abort(error));
+    const { output, errors } = await listen(socket, options, failed);
+    const code = Number(field(await exit, 'StatusCode'));
+    if (code === 0) await fed;
+    signal.throwIfAborted();
+    if (code !== 0) throw new ResticFailed(code, reasonIn(errors, code, repository));
+    return output;
+  } catch (error) {
+    await docker
+      .call('remove restic', TIMING.removeMs, (engine) => engine.getContainer(id).remove({ force: true }))
+      .catch(() => undefined);
+    throw error;
+  } finally {
+    over.abort();
+    socket?.destroy();
+  }
+}
+
+async function listen(socket: Duplex, { onOutput }: ResticOptions, failed: AbortController) {
+  const chunks: Uint8Array[] = [];
+  let errors = '';
+  for await (const { stream, bytes } of framesOf(socket)) {
+    if (stream === 'stderr') errors = (errors + bytes.toString()).slice(-8_000);
+    else if (onOutput) await onOutput(bytes);
+    else chunks.push(bytes);
+    const why = stream === 'stderr' && isOutOfReach(errors);
+    if (why) failed.abort(new ResticFailed(1, why));
+  }
+  return { output: Buffer.concat(chunks).toString(), errors };
+}

@@ -1,0 +1,38 @@
+/** Saves the standbys that this host keeps for another one, so that the tasks feel nothing of the backup (rule G2). */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { hostName } from '../../../protocol/membership/view.ts';
+import type { Member } from '../../member.ts';
+import { type WholeMirror, wholeMirror } from '../mirror/copies.ts';
+import { originIn } from '../standby/origin.ts';
+import type { StepOf, StepOptions } from './request.ts';
+import { type SavedPart, saveStills } from './snapshot.ts';
+
+const LOOK_MS = 500;
+
+/** Waits for standbys of one moment after the start of the backup. An older one would lack writes that the backup's time promises. */
+export async function saveStandbys(
+  member: Member,
+  request: StepOf<'standbys'>,
+  options: StepOptions,
+): Promise<SavedPart> {
+  const { volumes, from, since, waitMs } = request;
+  const host = member.loop.read((state) => hostName(state, from));
+  const end = performance.now() + waitMs;
+  for (; performance.now() < end; await sleep(LOOK_MS, null, { signal: options.signal })) {
+    const held: (WholeMirror & { name: string })[] = [];
+    try {
+      for (const name of volumes) {
+        const copy = await wholeMirror(member, name, 'standby');
+        if (copy) held.push({ ...copy, name });
+      }
+      const takenAt = held[0]?.takenAtMs ?? 0;
+      const fresh = held.filter((one) => one.takenAtMs === takenAt && originIn(one.note)?.from === from);
+      if (takenAt < since || fresh.length < volumes.length) continue;
+      const stills = held.map(({ name, folder, lost }) => ({ name, host, takenAt, source: folder, lost }));
+      return { ...(await saveStills(member, request, stills, options)), pauseMs: 0 };
+    } finally {
+      for (const { release } of held) release();
+    }
+  }
+  throw new Error(`no new standby has arrived from ${host}`);
+}

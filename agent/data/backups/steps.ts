@@ -1,0 +1,67 @@
+/** The steps of a backup, which an operator host asks of the hosts that have the data. */
+import type { BackupResult } from '../../../protocol/duties/types/backup.ts';
+import { readBody } from '../../features/inputs/body.ts';
+import type { Member } from '../../member.ts';
+import { finishBackup, type Opened, openRepository } from './repository.ts';
+import { type Step, type StepOptions, stepBody } from './request.ts';
+import type { SavedPart } from './snapshot.ts';
+import { saveStandbys } from './standbys.ts';
+import { saveVolumes } from './volumes.ts';
+
+export interface StepResults {
+  open: Opened;
+  volumes: SavedPart;
+  standbys: SavedPart;
+  finish: Omit<BackupResult, 'pauseMs'>;
+}
+
+interface Running {
+  /** the start of the backup */
+  at: number;
+  replaced: AbortController;
+  steps: Set<Promise<object>>;
+  /** resolves when the steps of the backup that this one has replaced have ended */
+  ready: Promise<unknown>;
+}
+
+/** The backups that have steps on this host, by their names. */
+const running = new WeakMap<Member, Map<string, Running>>();
+const REPLACED = 'a later backup of this name has begun';
+
+function perform(member: Member, request: Step, options: StepOptions): Promise<object> {
+  switch (request.step) {
+    case 'open':
+      return openRepository(member, request, options);
+    case 'volumes':
+      return saveVolumes(member, request, options);
+    case 'standbys':
+      return saveStandbys(member, request, options);
+    case 'finish':
+      return finishBackup(member, request, options);
+  }
+}
+
+/** Runs one step of a backup. A later backup of the same name ends an earlier one, whose host has lost the duty. `body` is untrusted. */
+export async function takeStep(member: Member, body: unknown, gone: AbortSignal): Promise<object> {
+  const request = readBody(stepBody, body);
+  const { name, at } = request.run;
+  const backups = running.get(member) ?? new Map<string, Running>();
+  running.set(member, backups);
+  let own = backups.get(name);
+  if (own && own.at > at) throw new Error(REPLACED);
+  if (own?.at !== at) {
+    own?.replaced.abort(new Error(REPLACED));
+    const ready = Promise.allSettled(own?.steps ?? []);
+    own = { at, replaced: new AbortController(), steps: new Set(), ready };
+    backups.set(name, own);
+  }
+  const signal = AbortSignal.any([gone, own.replaced.signal, member.compose.closing]);
+  const step = own.ready.then(() => perform(member, request, { signal, owner: name }));
+  own.steps.add(step);
+  try {
+    return await step;
+  } finally {
+    own.steps.delete(step);
+    if (own.steps.size === 0 && backups.get(name) === own) backups.delete(name);
+  }
+}

@@ -1,0 +1,103 @@
+/** Saves the volumes of this host. restic reads a copy that was made in one short pause, so the tasks run on meanwhile (rule G2). */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { homeOf } from '../../../protocol/data/volumes/home.ts';
+import { hostName } from '../../../protocol/membership/view.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import type { VolumeFreeze } from '../../drivers/engine/engine.ts';
+import type { Member } from '../../member.ts';
+import { freezeByCommands } from '../tar/commands.ts';
+import { type Copier, fileCopier, folderCopier, isSingleFile } from './copies.ts';
+import type { StepOf, StepOptions } from './request.ts';
+import { type SavedPart, saveStills } from './snapshot.ts';
+
+const COMMAND_MS = 3_600_000;
+const LOOK_MS = 250;
+
+/** the volumes that a backup is copying or reading */
+const busy = new Set<string>();
+
+/** Gives up on a command that hangs. The command itself goes on, since Docker cannot end it. */
+async function awaitCommand<T>(command: Promise<T>, signal: AbortSignal): Promise<T> {
+  const { promise, resolve, reject } = Promise.withResolvers<T>();
+  const timer = setTimeout(
+    () => reject(new Error('before or after has not ended within an hour')),
+    COMMAND_MS,
+  );
+  const abort = (): void => reject(signal.reason);
+  signal.addEventListener('abort', abort);
+  command.then(resolve, (error) => reject(new Error(firstLineOf(error).replace(' of --', ' of '))));
+  try {
+    return await promise;
+  } finally {
+    clearTimeout(timer);
+    signal.removeEventListener('abort', abort);
+  }
+}
+
+/** Runs `before` in each container, then `copy`, and `after` in the reverse order, also after a failure. */
+async function between<T>(
+  member: Member,
+  [first, ...others]: StepOf<'volumes'>['commands'],
+  signal: AbortSignal,
+  copy: () => Promise<T>,
+): Promise<T> {
+  if (!first) return copy();
+  signal.throwIfAborted();
+  const beginning = freezeByCommands(member.engine, first);
+  let begun: VolumeFreeze | undefined;
+  try {
+    begun = await awaitCommand(beginning, signal);
+    const result = await between(member, others, signal, copy);
+    await awaitCommand(begun.release(), signal);
+    return result;
+  } catch (error) {
+    const released = beginning.then(({ release }) => release()).catch(() => undefined);
+    if (begun) await awaitCommand(released, signal).catch(() => undefined);
+    throw error;
+  }
+}
+
+/** A volume has one temporary copy, so its own backup and that of its stack take turns. */
+export async function saveVolumes(
+  member: Member,
+  request: StepOf<'volumes'>,
+  options: StepOptions,
+): Promise<SavedPart> {
+  const { volumes } = request;
+  const { signal } = options;
+  const files = volumes.filter(isSingleFile);
+  const folders = volumes.filter((name) => !files.includes(name));
+  while (volumes.some((name) => busy.has(name))) await sleep(LOOK_MS, null, { signal });
+  for (const name of volumes) busy.add(name);
+  const copiers: Copier[] = [];
+  try {
+    if (folders.length > 0) copiers.push(await folderCopier(member, folders, signal));
+    if (files.length > 0) copiers.push(fileCopier(member, files));
+    return await saveCopies(member, request, copiers, options);
+  } finally {
+    for (const copier of copiers) await copier.remove();
+    for (const name of volumes) busy.delete(name);
+  }
+}
+
+async function saveCopies(
+  member: Member,
+  request: StepOf<'volumes'>,
+  copiers: readonly Copier[],
+  options: StepOptions,
+): Promise<SavedPart> {
+  const { volumes, commands } = request;
+  const self = member.identity.host;
+  // Most files are copied first, so that little time passes between the commands.
+  for (const copier of commands.length > 0 ? copiers : []) await copier.prepare();
+  const taken: Awaited<ReturnType<Copier['take']>>[] = [];
+  await between(member, commands, options.signal, async () => {
+    for (const copier of copiers) taken.push(await copier.take());
+  });
+  const moved = member.loop.read((state) => volumes.find((name) => homeOf(state, name) !== self));
+  if (moved !== undefined) throw new Error(`${moved} has moved to another host meanwhile`);
+  const host = member.loop.read((state) => hostName(state, self));
+  const stills = taken.flatMap((one) => one.stills.map((still) => ({ ...still, host })));
+  const pauseMs = Math.round(Math.max(0, ...taken.map((one) => one.pauseMs)));
+  return { ...(await saveStills(member, request, stills, options)), pauseMs };
+}

@@ -1,0 +1,201 @@
+/** Runs a drill: makes a clone from backups or standbys, waits until it is healthy, runs the checks, and removes it. */
+
+import type { Drill, DrillChoice } from '../../../protocol/contract/clones.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { drillPlans, drillStackOf, stackSince } from '../../../protocol/data/clone/drills.ts';
+import { type ClonePlan, isNamed } from '../../../protocol/data/clone/plan.ts';
+import { nameInClone } from '../../../protocol/data/clone/spec.ts';
+import type { Outcome } from '../../../protocol/duties/duty.ts';
+import type { DrillJob } from '../../../protocol/duties/types/drill.ts';
+import { hostBody, liveHosts } from '../../../protocol/membership/view.ts';
+import { isOperator } from '../../../protocol/objects/readers.ts';
+import { list } from '../../../protocol/objects/store.ts';
+import { DRILL_ERROR_LENGTH, drillResult } from '../../../protocol/objects/types/drill-result.ts';
+import { desiredSlots, publishedClaim } from '../../../protocol/placement/slots.ts';
+import { jobTime } from '../../../protocol/schedules/ticks.ts';
+import { DRILLS } from '../../../protocol/services/needs.ts';
+import { isJob } from '../../../protocol/services/parts.ts';
+import { DRILL_TIMEOUT_MS } from '../../../protocol/shared/clones.ts';
+import { shorten } from '../../../protocol/shared/shorten.ts';
+import { ApiError } from '../../base/api-error.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import { peerOf } from '../../between/calls/reach.ts';
+import { commandAt } from '../../loop/core.ts';
+import type { Member } from '../../member.ts';
+import { untilRunning } from '../replace-compose/watch.ts';
+import { type Job, makeClone, planOrThrow, strayVolumes } from './make.ts';
+import { removeDrill } from './remove.ts';
+import { askStep, drilled } from './steps.ts';
+
+/** The data is thrown away, so no task needs time to stop. */
+const STOP_NANOS = 1_000_000_000;
+
+const failed = (message: string): ApiError => new ApiError('NOT_RUNNING', message);
+const busy = (stack: string, host: string): ApiError =>
+  new ApiError('BUSY', `${host} runs a drill of ${stack} now: wait for its end`);
+
+/** The caller has entered its own drill first, so two drills that begin together cannot both go on. */
+async function expectNoOther(member: Member, stack: string): Promise<void> {
+  const others = member.loop.read((state) =>
+    liveHosts(state).filter(
+      (host) =>
+        host !== state.self && isOperator(state, host) && hostBody(state, host)?.meets?.includes(DRILLS),
+    ),
+  );
+  const answers = await Promise.all(others.map((host) => askStep(member, host, { step: 'drills' })));
+  const other = others.find((_, at) => answers[at]?.stacks.includes(stack));
+  if (other !== undefined) throw busy(stack, peerOf(member, other).name);
+}
+
+/** Returns the commands by the names of the clone's services. */
+function checksOf(
+  member: Member,
+  stack: string,
+  as: string,
+  { specs }: ClonePlan,
+  { check = {} }: DrillChoice,
+) {
+  const services = member.loop.read((state) =>
+    [...state.services.values()].filter((one) => one.stack === stack),
+  );
+  return Object.entries(check).map(([name, command]) => {
+    const service = services.find((one) => isNamed(stack, name, one.name));
+    const spec = service && specs.find(({ Name }) => Name === nameInClone(as, service));
+    if (spec && !isJob(spec)) return { name, service: spec.Name, command };
+    throw new ApiError(
+      'BAD_REQUEST',
+      `the check for ${name} needs a service of that name in the drill, which is no job`,
+    );
+  });
+}
+
+/** Returns the number of tasks that have passed. */
+async function runCheck(
+  job: Job,
+  check: ReturnType<typeof checksOf>[number],
+  timeoutMs: number,
+): Promise<number> {
+  const { member, report, signal } = job;
+  const { name, command } = check;
+  const claims = member.loop.read((state) => {
+    const service = [...state.services.values()].find((one) => one.name === check.service);
+    return service ? desiredSlots(state, service).map((slot) => publishedClaim(state, slot)) : [];
+  });
+  report({ step: `running the check in ${name}` });
+  for (const claim of claims.length > 0 ? claims : [undefined]) {
+    const container = claim?.body.container;
+    if (!container) throw failed(`the check cannot run, since a task of ${name} does not`);
+    const stop = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
+    const ended = Promise.withResolvers<never>();
+    stop.onabort = () =>
+      ended.reject(
+        signal.reason ?? failed(`the check in ${name} has not ended within ${timeoutMs / 1_000} s`),
+      );
+    const asked = askStep(member, claim.row.origin, { step: 'check', container, command }, report, stop);
+    const { code, output } = await Promise.race([ended.promise, asked]);
+    if (code !== 0) throw failed(`the check in ${name} ended with code ${code}${output && `: ${output}`}`);
+    if (output !== '') report({ output: `${name} | ${output}` });
+  }
+  return claims.length;
+}
+
+const quickToStop = ({ TaskTemplate, ...spec }: ServiceSpec): ServiceSpec => ({
+  ...spec,
+  TaskTemplate: {
+    ...TaskTemplate,
+    ContainerSpec: { ...TaskTemplate.ContainerSpec, StopGracePeriod: STOP_NANOS },
+  },
+});
+
+async function prove(job: Job, stack: string, as: string, choice: DrillChoice): Promise<Drill> {
+  const { member, report, signal } = job;
+  const { timeoutMs = DRILL_TIMEOUT_MS } = choice;
+  const plan = planOrThrow(member, stack, as, choice);
+  const checks = checksOf(member, stack, as, plan, choice);
+  // A host that was down at the end of an earlier drill still has its volumes.
+  for (const { name, host } of await strayVolumes(member, plan.volumes))
+    await askStep(member, host, { step: 'remove', volume: name });
+  const [startedAt, began] = [Date.now(), performance.now()];
+  const { data: clone } = await makeClone(job, stack, as, { ...plan, specs: plan.specs.map(quickToStop) });
+  report({ step: `starting the stack ${as}` });
+  await untilRunning(member, clone.services, { timeoutMs, watchesAll: false }, report, signal).catch(
+    (error) => {
+      throw signal.reason ?? failed(firstLineOf(error));
+    },
+  );
+  const recoveredMs = Math.round(performance.now() - began);
+  let passed = 0;
+  for (const check of checks) passed += await runCheck(job, check, timeoutMs);
+  const { volumes, notes } = clone;
+  const dataAgeMs = Math.max(0, ...volumes.map(({ takenAt }) => startedAt - Date.parse(takenAt)));
+  if (passed === 0) notes.push('a healthy service may still have wrong data: give the drill a check');
+  return { stack, volumes, notes, recoveredMs, dataAgeMs, checks: passed };
+}
+
+async function drillOnce(job: Job, stack: string, choice: DrillChoice): Promise<Drill> {
+  const { member, report } = job;
+  const as = drillStackOf(member.identity.mesh, stack);
+  if (drilled.has(stack)) throw busy(stack, 'this host');
+  drilled.add(stack);
+  try {
+    await expectNoOther(member, stack);
+    const [left] = await removeDrill(member, as);
+    if (left) throw failed(`an earlier drill has left data: ${left}`);
+    try {
+      return await prove(job, stack, as, choice);
+    } finally {
+      report({ progress: [`removing ${as}`] });
+      for (const note of await removeDrill(member, as)) report({ note });
+    }
+  } finally {
+    drilled.delete(stack);
+  }
+}
+
+async function store(member: Member, name: string, value: object): Promise<void> {
+  const { type } = drillResult;
+  const exists = (stack: string): boolean =>
+    member.loop.read((state) => Number.isFinite(stackSince(state, stack)));
+  for (const old of member.loop.read((state) => list(state, drillResult)))
+    if (!exists(old.name)) await commandAt(member, { command: 'removeObject', type, name: old.name });
+  if (exists(name)) await commandAt(member, { command: 'putObject', type, name, value });
+}
+
+const isBusy = (error: unknown): boolean => error instanceof ApiError && error.failure.code === 'BUSY';
+
+/** `given` overrides the stack's settings. Such a drill proves something else than the scheduled ones, so it leaves their result (rule Q6). */
+export async function runDrill(job: Job, stack: string, given: DrillChoice): Promise<Drill> {
+  const { member, signal } = job;
+  const settings = member.loop.read(drillPlans).find(({ name }) => name === stack)?.settings;
+  const counts = settings?.schedule === undefined || Object.keys(given).length === 0;
+  const at = Math.ceil(member.loop.read(jobTime));
+  const drill = await drillOnce(job, stack, { ...settings, ...given }).catch(async (error) => {
+    const isCancelled = signal.reason instanceof ApiError;
+    if (counts && !isCancelled && !isBusy(error))
+      await store(member, stack, {
+        at,
+        figures: null,
+        error: shorten(firstLineOf(error), DRILL_ERROR_LENGTH),
+      });
+    throw error;
+  });
+  const { recoveredMs, dataAgeMs, checks } = drill;
+  if (counts) await store(member, stack, { at, figures: { recoveredMs, dataAgeMs, checks }, error: null });
+  return drill;
+}
+
+/** The duty tries again only if no result was stored. */
+export async function actOnDrill(
+  member: Member,
+  { stack }: DrillJob,
+  signal: AbortSignal,
+): Promise<Outcome<null>> {
+  const resultId = () =>
+    member.loop.read((state) => list(state, drillResult).find(({ name }) => name === stack)?.id);
+  const before = resultId();
+  const job = { member, caller: null, report: () => undefined, signal };
+  const error = await runDrill(job, stack, {}).then(() => null, firstLineOf);
+  return error === null || resultId() !== before
+    ? { ok: true, result: null }
+    : { ok: false, error, retryAfterMs: 60_000 };
+}

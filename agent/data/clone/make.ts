@@ -1,0 +1,158 @@
+/** Makes a clone: first its data, so that no task starts on an empty volume, and then its services. */
+
+import type { Clone, CloneChoice, ClonedVolume } from '../../../protocol/contract/clones.ts';
+import type { Failure } from '../../../protocol/contract/errors.ts';
+import type { DeployResult } from '../../../protocol/contract/results.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { type ClonePlan, planClone, refuseTaken } from '../../../protocol/data/clone/plan.ts';
+import type { Copy } from '../../../protocol/data/clone/sources.ts';
+import type { HostId } from '../../../protocol/identity.ts';
+import { isFailure } from '../../../protocol/services/find.ts';
+import { wantedOf } from '../../../protocol/shared/standing.ts';
+import { isoText } from '../../../protocol/time.ts';
+import { ApiError } from '../../base/api-error.ts';
+import { askHosts, presentHosts } from '../../between/calls/ask-hosts.ts';
+import { peerOf } from '../../between/calls/reach.ts';
+import type { Report } from '../../between/operations/operation.ts';
+import { findPlatforms } from '../../features/gather/platforms.ts';
+import { type Answer, commandAt } from '../../loop/core.ts';
+import type { Member } from '../../member.ts';
+import { fillVolume } from '../restore/fill.ts';
+import { type FoundBackup, findVolumeBackup } from '../restore/find.ts';
+import { remoteVolumes } from '../volumes/call-volumes.ts';
+import { findVolumes } from '../volumes/find.ts';
+import { removeVolumes } from './remove.ts';
+import { askStep, noFolder } from './steps.ts';
+
+export interface Job {
+  member: Member;
+  /** name of the client, for events */
+  caller: string | null;
+  report: Report;
+  signal: AbortSignal;
+}
+
+const LOOK_MS = 10_000;
+
+const errorOf = ({ code, message }: Failure): ApiError => new ApiError(code, message);
+
+export function planOrThrow(member: Member, stack: string, as: string, choice: CloneChoice): ClonePlan {
+  const plan = member.loop.read((state) => planClone(state, stack, as, choice));
+  if (isFailure(plan)) throw errorOf(plan);
+  return plan;
+}
+
+/** Finds volumes of these names that no record lists, such as those of Compose. A deploy would take them over. */
+export async function strayVolumes(
+  member: Member,
+  names: string[],
+): Promise<{ name: string; host: HostId }[]> {
+  const asked = await askHosts(member, presentHosts(member), LOOK_MS, {
+    here: () => member.engine.volumes(names, false),
+    there: (stream, peer) => remoteVolumes(stream, peer, names, false),
+  });
+  return asked.flatMap((one) =>
+    'answer' in one ? one.answer.map(({ name }) => ({ name, host: one.host })) : [],
+  );
+}
+
+const cloned = ({ member }: Job, { volume, as, from, host }: Copy, takenAt: number): ClonedVolume => ({
+  ...{ of: volume, name: as, from },
+  host: peerOf(member, host).name,
+  takenAt: isoText(takenAt),
+});
+
+/** Volumes that one backup holds all come from it, even if a newer one ends meanwhile. */
+async function fillFromBackups(job: Job, copies: readonly Copy[], made: ClonedVolume[]): Promise<void> {
+  const { member, report, signal } = job;
+  const found: FoundBackup[] = [];
+  for (const copy of copies) {
+    const { volume, as, host, isShared } = copy;
+    const isOwn = ({ name }: { name: string }): boolean => name === volume;
+    report({ step: `restoring ${volume} from its last backup on ${peerOf(member, host).name}` });
+    let backup = found.find(({ manifest }) => manifest.volumes.some(isOwn));
+    if (!backup) {
+      const { unread, ...newest } = await findVolumeBackup(member, volume, {}, signal);
+      for (const why of unread) report({ note: `another backup of ${volume} is not proved: ${why}` });
+      backup = newest;
+      found.push(backup);
+    }
+    const saved = backup.manifest.volumes.find(isOwn)!;
+    if (saved.isFile) throw new ApiError('BAD_REQUEST', noFolder(volume));
+    await fillVolume(
+      member,
+      { repository: backup.repository, saved, volume: as, host, isShared },
+      report,
+      signal,
+    );
+    made.push(cloned(job, copy, saved.takenAt));
+  }
+}
+
+/** Copies the volumes of one host, which are all of one moment. */
+async function copyOnHost(job: Job, from: 'live' | 'standby', copies: readonly Copy[], made: ClonedVolume[]) {
+  const { member, report, signal } = job;
+  const { host } = copies[0]!;
+  const names = copies.map(({ volume }) => volume).join(', ');
+  report({
+    step: `copying ${from === 'live' ? '' : 'the standby of '}${names} on ${peerOf(member, host).name}`,
+  });
+  const volumes = copies.map(({ volume, as }) => ({ volume, as }));
+  const { takenAt } = await askStep(member, host, { step: 'copy', from, volumes }, report, signal);
+  made.push(...copies.map((copy, at) => cloned(job, copy, takenAt[at]!)));
+  for (const { as: volume, isShared } of copies)
+    await commandAt(member, { command: 'useVolume', volume, host, isThere: true, isShared });
+}
+
+async function deploy({ member, caller, signal }: Job, stack: string, services: ServiceSpec[]) {
+  // `exact` keeps the digests of the original's images.
+  const wanted = { command: 'deploy', stack, services, exact: true } as const;
+  const [volumes, platforms] = await Promise.all([
+    findVolumes(member, wanted),
+    findPlatforms(member, wanted, {}),
+  ]);
+  signal.throwIfAborted();
+  const taken = member.loop.read((state) => refuseTaken(state, stack, services));
+  if (taken) throw errorOf(taken);
+  return commandAt<DeployResult[]>(member, { ...wanted, volumes, platforms, caller });
+}
+
+/** A failure removes the volumes that were made so far. */
+export async function makeClone(
+  job: Job,
+  of: string,
+  stack: string,
+  plan: ClonePlan,
+): Promise<Answer<Clone>> {
+  const { member, report } = job;
+  const [stray] = await strayVolumes(member, plan.volumes);
+  if (stray) {
+    const { name } = peerOf(member, stray.host);
+    throw new ApiError(
+      'NAME_TAKEN',
+      `the clone needs new volumes, and Docker on ${name} has a volume ${stray.name}: give it another name, or remove that volume`,
+    );
+  }
+  const volumes: ClonedVolume[] = [];
+  try {
+    const { live = [], standby = [], backup = [] } = Object.groupBy(plan.copies, ({ from }) => from);
+    for (const [from, copies] of [['live', live] as const, ['standby', standby] as const])
+      for (const together of Map.groupBy(copies, ({ host }) => host).values())
+        await copyOnHost(job, from, together, volumes);
+    await fillFromBackups(job, backup, volumes);
+    const answer = await deploy(job, stack, plan.specs);
+    const isApart = new Set(live.map(({ host }) => host)).size > 1;
+    const notes = [
+      ...plan.notes,
+      ...(isApart ? ['the volumes of different hosts are of different moments'] : []),
+    ];
+    return { ...answer, data: { stack, of, volumes, notes, services: wantedOf(plan.specs, answer.data) } };
+  } catch (error) {
+    for (const note of await removeVolumes(
+      member,
+      volumes.map(({ name }) => name),
+    ))
+      report({ note });
+    throw error;
+  }
+}

@@ -1,0 +1,58 @@
+/** Removes what a clone or a drill has made (rule Q5). */
+
+import { isLostHost } from '../../../protocol/data/volumes/standbys.ts';
+import { tasksOf } from '../../../protocol/queries/tasks.ts';
+import { listVolumes, volumeInfo } from '../../../protocol/queries/volumes.ts';
+import { cloneOf } from '../../../protocol/services/options/clone.ts';
+import { isFolder } from '../../../protocol/shared/folder.ts';
+import { ApiError } from '../../base/api-error.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import { commandAt } from '../../loop/core.ts';
+import type { Member } from '../../member.ts';
+import { askStep, briefly } from './steps.ts';
+
+/** Deletes these volumes, unless a service names them. Returns a note for each one that stays. */
+export async function removeVolumes(member: Member, names: readonly string[]): Promise<string[]> {
+  const notes: string[] = [];
+  for (const volume of names) {
+    const { copies, services, hostId: home } = member.loop.read((state) => volumeInfo(state, volume));
+    // A host records its copy only once the task runs, so the home may have one that is not listed.
+    const hosts = new Set([...copies.map(({ hostId }) => hostId), ...(home === null ? [] : [home])]);
+    for (const host of services.length > 0 ? [] : hosts)
+      try {
+        if (!member.loop.read((state) => isLostHost(state, host)))
+          await askStep(member, host, { step: 'remove', volume });
+        await commandAt(member, { command: 'endVolume', volume, host });
+      } catch (error) {
+        notes.push(`${volume} stays (${firstLineOf(error)}): run \`shoal volume rm ${volume}\``);
+      }
+  }
+  return notes;
+}
+
+/** Removes the stack of a drill with its volumes. Returns a note for each volume that stays. */
+export async function removeDrill(member: Member, stack: string): Promise<string[]> {
+  const { read } = member.loop;
+  const services = read((state) => [...state.services.values()].filter((one) => one.stack === stack));
+  if (services.some(({ spec }) => cloneOf(spec) === undefined))
+    throw new ApiError(
+      'NAME_TAKEN',
+      `drills need the name of the stack ${stack}: deploy that one under another name`,
+    );
+  // An engine finishes a start that it has begun, and would create the volumes after their removal.
+  await briefly(() =>
+    read((state) => services.flatMap((one) => tasksOf(state, one))).some(
+      ({ state, containerId }) => state === 'starting' && !containerId,
+    ),
+  );
+  const { data } =
+    services.length > 0
+      ? await commandAt<{ volumes: string[] }>(member, { command: 'removeStack', stack })
+      : { data: { volumes: [] } };
+  const named = read(listVolumes).flatMap(({ name }) => (name.startsWith(`${stack}_`) ? name : []));
+  // The answer also has the volumes without a name.
+  return removeVolumes(
+    member,
+    [...new Set([...named, ...data.volumes])].filter((name) => !isFolder(name)),
+  );
+}

@@ -1,0 +1,192 @@
+/** The steps of a clone or drill that another host takes: the host of a volume, or of a task. */
+import { execFile } from 'node:child_process';
+import { statfsSync, statSync } from 'node:fs';
+import { promisify } from 'node:util';
+import { z } from 'zod';
+import { homeOf } from '../../../protocol/data/volumes/home.ts';
+import { usersOf } from '../../../protocol/data/volumes/of-slot.ts';
+import type { HostId } from '../../../protocol/identity.ts';
+import { isVolumeName } from '../../../protocol/records/volume.ts';
+import { bytes } from '../../../protocol/shared/bytes.ts';
+import { isFolder } from '../../../protocol/shared/folder.ts';
+import { shellWord } from '../../../protocol/shared/shell-word.ts';
+import { VOLUME_NAME } from '../../../protocol/shared/spec.ts';
+import { ApiError } from '../../base/api-error.ts';
+import { firstLineOf, oneLine } from '../../base/system/error-text.ts';
+import { delay } from '../../base/waiting.ts';
+import { peerOf, reach } from '../../between/calls/reach.ts';
+import { remoteOperation } from '../../between/operations/call.ts';
+import type { Report } from '../../between/operations/operation.ts';
+import type { Member } from '../../member.ts';
+import { installMirror, removeMirror, type WholeMirror, wholeMirror } from '../mirror/copies.ts';
+import { openMirror } from '../mirror/open.ts';
+import { removeVolumeHere } from '../volumes/call-volumes.ts';
+
+const newName = z.string().regex(VOLUME_NAME);
+const pair = z.object({ volume: z.string().refine(isVolumeName), as: newName });
+
+const stepShape = z.discriminatedUnion('step', [
+  z.object({ step: z.literal('copy'), from: z.enum(['live', 'standby']), volumes: z.array(pair) }),
+  z.object({ step: z.literal('remove'), volume: newName }),
+  z.object({ step: z.literal('check'), container: z.string(), command: z.string() }),
+  z.object({ step: z.literal('drills') }),
+]);
+type Step = z.infer<typeof stepShape>;
+type Pair = z.infer<typeof pair>;
+
+interface Results {
+  /** the moment of each copy, in Unix ms */
+  copy: { takenAt: number[] };
+  remove: object;
+  check: { code: number; output: string };
+  drills: { stacks: string[] };
+}
+
+/** The stacks whose drills this agent runs now. */
+export const drilled = new Set<string>();
+
+/** As for a backup: a long pause is better than no copy. */
+const PAUSE_LIMIT_MS = 60_000;
+const MOST_OUTPUT = 500;
+const BRIEF_MS = 10_000;
+const LOOK_MS = 100;
+
+/** Waits while something lasts, for `BRIEF_MS` at most. */
+export async function briefly(lasts: () => boolean): Promise<void> {
+  for (let waitedMs = 0; waitedMs < BRIEF_MS && lasts(); waitedMs += LOOK_MS) await delay(LOOK_MS);
+}
+
+/** Installs all mirrors as new volumes, or none. */
+async function install(member: Member, pairs: Pair[], purpose: 'clone' | 'standby', signal: AbortSignal) {
+  const made: string[] = [];
+  const takenAt: number[] = [];
+  try {
+    for (const { volume, as } of pairs) {
+      if ((await member.engine.volumes([as], false)).length > 0) throw new Error(`a volume ${as} exists`);
+      takenAt.push(
+        (await installMirror(member, volume, purpose, { as, keep: purpose === 'standby' })).takenAtMs,
+      );
+      made.push(as);
+      signal.throwIfAborted();
+    }
+    return { takenAt };
+  } catch (error) {
+    for (const name of made) await removeVolumeHere(member.engine, member.loop.command, name);
+    throw error;
+  }
+}
+
+export const noFolder = (path: string): string =>
+  `${shellWord(path)} is no folder: mount its folder, or mount it read-only`;
+
+async function copyLive(member: Member, pairs: Pair[], report: Report, signal: AbortSignal) {
+  const volumes = pairs.map(({ volume }) => volume);
+  const file = volumes.find((name) => isFolder(name) && statSync(name, { throwIfNoEntry: false })?.isFile());
+  if (file) throw new Error(noFolder(file));
+  const host = member.identity.host;
+  const mirror = await openMirror(member, {
+    ...{ volumes, host, purpose: 'clone', signal, pauseLimitMs: PAUSE_LIMIT_MS },
+    onProgress: ({ doneBytes, totalBytes }) =>
+      report({ progress: [`${bytes(doneBytes)} of ${bytes(totalBytes)}`] }),
+  });
+  try {
+    const { pauseMs } = await mirror.pass('frozen');
+    report({ message: `the tasks with ${volumes.join(', ')} paused for ${(pauseMs / 1_000).toFixed(1)} s` });
+    const moved = member.loop.read((state) => volumes.find((name) => homeOf(state, name) !== host));
+    if (moved !== undefined) throw new Error(`${moved} has moved to another host meanwhile`);
+    return await install(member, pairs, 'clone', signal);
+  } finally {
+    await mirror.close();
+    for (const name of volumes) await removeMirror(member, name, 'clone').catch(() => undefined);
+  }
+}
+
+/** A full disk would also stop the standby that is being proved. */
+async function expectRoom(folders: string[]): Promise<void> {
+  const { stdout } = await promisify(execFile)('du', ['-skc', ...folders]);
+  const needed = 1024 * Number.parseInt(stdout.trim().split('\n').at(-1) ?? '', 10);
+  const free = Math.min(
+    ...folders.map((folder) => statfsSync(folder)).map(({ bavail, bsize }) => bavail * bsize),
+  );
+  if (needed > free)
+    throw new Error(`the copy needs ${bytes(needed)}, and ${bytes(free)} are free: make room there`);
+}
+
+/** Holds all standbys first, so that those of one pause stay of one moment. */
+async function copyStandbys(member: Member, pairs: Pair[], signal: AbortSignal) {
+  const held: WholeMirror[] = [];
+  try {
+    for (const { volume } of pairs) {
+      const whole = await wholeMirror(member, volume, 'standby');
+      if (!whole) throw new Error(`the standby of ${volume} is not whole`);
+      held.push(whole);
+    }
+    await expectRoom(held.map(({ folder }) => folder));
+    return await install(member, pairs, 'standby', signal);
+  } finally {
+    for (const whole of held) whole.release();
+  }
+}
+
+/** A command that hangs ends with its container. */
+async function check({ engine }: Member, container: string, command: string): Promise<Results['check']> {
+  const session = await engine.exec(container, {
+    command: ['sh', '-c', command],
+    env: [],
+    tty: false,
+    input: false,
+  });
+  let output = '';
+  for await (const piece of session.output)
+    output = (output + Buffer.from(piece.bytes).toString()).slice(-MOST_OUTPUT);
+  return { code: await session.exitCode(), output: oneLine(output) };
+}
+
+/** Waits until this host has heard that the volume's services are gone. Otherwise it would start their tasks, and create the volume again. */
+async function remove({ engine, loop }: Member, volume: string): Promise<object> {
+  await briefly(() => loop.read((state) => usersOf(state, volume).length > 0));
+  const refusal = await removeVolumeHere(engine, loop.command, volume);
+  if (refusal) throw new Error(refusal.message);
+  return {};
+}
+
+/** `body` is untrusted. */
+export async function takeStep(
+  member: Member,
+  body: unknown,
+  report: Report,
+  signal: AbortSignal,
+): Promise<object> {
+  const asked = stepShape.parse(body);
+  if (asked.step === 'drills') return { stacks: [...drilled] };
+  if (asked.step === 'check') return check(member, asked.container, asked.command);
+  if (asked.step === 'copy')
+    return asked.from === 'live'
+      ? copyLive(member, asked.volumes, report, signal)
+      : copyStandbys(member, asked.volumes, signal);
+  return remove(member, asked.volume);
+}
+
+/** Has a host take a step. Throws one line that names the host. */
+export async function askStep<Asked extends Step>(
+  member: Member,
+  host: HostId,
+  step: Asked,
+  report: Report = () => undefined,
+  signal: AbortSignal = new AbortController().signal,
+): Promise<Results[Asked['step']]> {
+  const peer = peerOf(member, host);
+  const over = new AbortController();
+  try {
+    signal.throwIfAborted();
+    if (host === member.identity.host)
+      return (await takeStep(member, step, report, signal)) as Results[Asked['step']];
+    const stream = await reach(member, host, AbortSignal.any([signal, over.signal]));
+    return await remoteOperation<Results[Asked['step']]>(stream, 'cloneStep', step, peer)(report);
+  } catch (error) {
+    signal.throwIfAborted();
+    throw new ApiError('NOT_RUNNING', `on ${peer.name}: ${firstLineOf(error)}`);
+  } finally {
+    over.abort();
+  }
+}

@@ -1,0 +1,148 @@
+/** Makes the changes of a restore, by the same requests that operators send. */
+
+import type { Envelope } from '../../../protocol/contract/api.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { lostAdvice } from '../../../protocol/shared/lost-advice.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import type { OwnRoutes } from '../../between/operations/own-routes.ts';
+import type { Change } from './change.ts';
+import { availabilityIn, labelsToSet } from './difference.ts';
+import { HELD_BACK, isSetting, restoreEncryption } from './encryption.ts';
+import type { StoredBackup } from './request.ts';
+import { type SavedVolume, savedVolumes, volumeOf, withSharers } from './volumes.ts';
+
+export type Result = Change & { error: string | null };
+type Kept = Envelope<unknown>['kept'];
+
+/** Deploys these services of a backup in one command. */
+export const deployStored = (routes: OwnRoutes, stored: StoredBackup, services: ServiceSpec[]) => {
+  const names = services.map(({ Name }) => Name);
+  const successors = stored.services.flatMap(({ name, succeeds }) =>
+    succeeds && [name, ...succeeds].some((one) => names.includes(one)) ? [[name, succeeds] as const] : [],
+  );
+  const succeeds = successors.length > 0 && { succeeds: Object.fromEntries(successors) };
+  const digests = stored.services.flatMap(({ spec: { Name }, refused }) =>
+    refused && names.includes(Name) ? [[Name, refused] as const] : [],
+  );
+  const refused = digests.length > 0 && { refused: Object.fromEntries(digests) };
+  return routes.call('POST /deploy', { body: { services, exact: true, ...succeeds, ...refused } });
+};
+
+const restoreService = (
+  routes: OwnRoutes,
+  stored: StoredBackup,
+  { at }: Change,
+  changes: readonly Change[],
+) => deployStored(routes, stored, withSharers(stored, at, changes));
+
+const restoreHost = async (routes: OwnRoutes, { hosts }: StoredBackup, { at, host = '' }: Change) => {
+  const stored = hosts[at]!;
+  const params = { host };
+  const answer = await routes.call('POST /hosts/:host/labels', { params, body: labelsToSet(stored) });
+  const availability = availabilityIn(stored);
+  if (availability === null) return answer;
+  return routes.call('POST /hosts/:host/availability', { params, body: { availability } });
+};
+
+const restoreFile = async (
+  routes: OwnRoutes,
+  { files = [] }: StoredBackup,
+  { at, action, differs }: Change,
+) => {
+  const { kind, name, stack, content, labels = {} } = files[at]!;
+  const label = () =>
+    routes.call('POST /files/:kind/:name/labels', { params: { kind, name }, body: { labels } });
+  if (action === 'update' && !differs.includes('content')) return label();
+  const answer = await routes.call('POST /files', { body: { kind, name, stack, ...content } });
+  return differs.includes('labels') || (action === 'create' && Object.keys(labels).length > 0)
+    ? label()
+    : answer;
+};
+
+const restoreNetwork = (routes: OwnRoutes, { networks = [] }: StoredBackup, { at }: Change) =>
+  routes.call('POST /networks', { body: networks[at]! });
+
+const restoreObject = (routes: OwnRoutes, { objects = [] }: StoredBackup, { at }: Change) => {
+  const { type, name, content } = objects[at]!;
+  return routes.call('POST /objects', { body: { type, name, content: content ?? '' } });
+};
+
+const restorerOf = ({ type }: Change) => {
+  if (type === 'service') return restoreService;
+  if (type === 'host') return restoreHost;
+  if (type === 'object') return restoreObject;
+  return type === 'network' ? restoreNetwork : restoreFile;
+};
+
+/** Records which host has the volume's files, or that none has them. A dry run asks too, since only the hosts know. */
+async function restoreVolume(
+  routes: OwnRoutes,
+  { name: volume, hostName, isShared, isGlobal = false, at }: SavedVolume & { at: string },
+  change: Change,
+  dryRun: boolean,
+): Promise<{ change: Change; kept?: Kept }> {
+  const { host, action } = change;
+  const params = { volume };
+  if (action === 'update') {
+    if (dryRun) return { change };
+    const body = { host: host ?? '', isShared };
+    return { change, kept: (await routes.call('POST /volumes/:volume/use', { params, body })).kept };
+  }
+  const body = { hostName, at, dryRun, ...(isGlobal ? { isGlobal } : { isShared }), ...(host && { host }) };
+  const { data, kept } = await routes.call('POST /volumes/:volume/locate', { params, body });
+  if (data === 'found') return { change, kept };
+  if (data === 'settled') return { change: { ...change, action: 'same' } };
+  const detail = `its tasks wait for its files: ${lostAdvice(volume, isGlobal)}`;
+  return { change: { ...change, action: 'impossible', detail }, kept };
+}
+
+/**
+ * Restores one item after the other and records its error, so that a refused service does not stop the others. `begin` is called
+ * before each change, and ends the restore if it throws.
+ */
+export async function carryOut(
+  routes: OwnRoutes,
+  stored: StoredBackup,
+  changes: readonly Change[],
+  dryRun: boolean,
+  begin: (change: Change) => void,
+): Promise<{ results: Result[]; kept: Kept }> {
+  const results: Result[] = [];
+  const volumes = savedVolumes(stored);
+  let kept: Kept;
+  /** volumes whose state could not be recorded, with the reason */
+  const failed = new Map<string, string>();
+  const run = async (change: Change): Promise<Result> => {
+    if (change.type === 'volume') {
+      const done = await restoreVolume(routes, { ...volumes[change.at]!, at: stored.at }, change, dryRun);
+      kept = done.kept ?? kept;
+      return { ...done.change, error: null };
+    }
+    if (isSetting(change)) {
+      kept = (await restoreEncryption(routes, stored, change, dryRun)) ?? kept;
+      return { ...change, error: null };
+    }
+    if (change.type === 'service') {
+      if (results.some((one) => isSetting(one) && one.error !== null)) return { ...change, error: HELD_BACK };
+      const specs = withSharers(stored, change.at, changes);
+      const [missing] = specs.flatMap((spec) => volumeOf(spec, failed.keys()) ?? []);
+      if (missing !== undefined) return { ...change, error: `its data: ${failed.get(missing)}` };
+    }
+    if (!dryRun) kept = (await restorerOf(change)(routes, stored, change, changes)).kept ?? kept;
+    return { ...change, error: null };
+  };
+  for (const change of changes) {
+    if (change.action !== 'create' && change.action !== 'update') {
+      results.push({ ...change, error: null });
+      continue;
+    }
+    begin(change);
+    try {
+      results.push(await run(change));
+    } catch (error) {
+      if (change.type === 'volume') failed.set(change.name, firstLineOf(error));
+      results.push({ ...change, error: firstLineOf(error) });
+    }
+  }
+  return { results, kept };
+}

@@ -1,0 +1,121 @@
+/** Compares a backup with what the mesh holds now and lists what a restore has to do. Pure. */
+import { isDeepStrictEqual } from 'node:util';
+import type { Backup, BackupHost } from '../../../protocol/contract/api.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { digestOf, familiarImage, withoutDigest } from '../../../protocol/shared/image-name.ts';
+import { type Change, findPresent, type Policy, type Present, verdict } from './change.ts';
+import { fileChange, withoutVersions } from './files.ts';
+import { networkChange } from './networks.ts';
+import { objectChange } from './objects.ts';
+import type { StoredBackup } from './request.ts';
+import { leftAside, savedVolumes, volumeChange, volumeOf } from './volumes.ts';
+
+/**
+ * Volumes come first: a service that is created before the host of its data is known would begin with an empty volume.
+ * Then come the files, settings and networks that services need.
+ */
+export const differences = (
+  stored: StoredBackup,
+  held: Pick<Backup, 'services' | 'hosts' | 'volumes' | 'files' | 'networks' | 'objects'>,
+  present: readonly Present[],
+  policy: Policy,
+): Change[] => {
+  const services = stored.services.map((_, at) => serviceChange(stored, at, held, policy));
+  const wanted = services
+    .filter(({ action }) => action === 'create' || action === 'update')
+    .map(({ at }) => stored.services[at]!.spec);
+  const volumes = savedVolumes(stored).map((saved, at) => {
+    const isWanted = wanted.some((spec) => volumeOf(spec, [saved.name]) !== undefined);
+    return { ...volumeChange(saved, held, present, policy, isWanted), at };
+  });
+  const hosts = byName(stored.hosts).map((at) => hostChange(stored, at, held, present, policy));
+  const files = (stored.files ?? []).map((_, at) => fileChange(stored, at, held, policy));
+  const networks = (stored.networks ?? []).map((_, at) => networkChange(stored, at, held));
+  const objects = (stored.objects ?? []).map((_, at) => objectChange(stored, at, held, policy));
+  return [...volumes, ...files, ...objects, ...networks, ...services, ...hosts];
+};
+
+const serviceChange = (
+  { services }: StoredBackup,
+  at: number,
+  held: Pick<Backup, 'services'>,
+  policy: Policy,
+): Change => {
+  const { name, spec, stamp, unnamed } = services[at]!;
+  const change = { type: 'service' as const, name, at, detail: null };
+  if (name !== spec.Name) {
+    const detail = `another service had the name ${spec.Name}: deploy this one again under a new name`;
+    return { ...change, action: 'impossible', differs: [], detail };
+  }
+  const now = held.services.find((service) => service.name === name);
+  if (!now) {
+    const detail = unnamed
+      ? `it begins with an empty ${unnamed.join(', ')}, since that volume had no name`
+      : null;
+    return { ...change, action: 'create', differs: [], detail };
+  }
+  const differs = differingKeys(withoutVersions(spec), withoutVersions(asSaved(now.spec, spec)));
+  const action = verdict(differs, stamp, now.stamp, policy);
+  return { ...change, action, differs, detail: action === 'update' ? leftAside(now.spec, spec) : null };
+};
+
+/** Takes away the digest that a restore has added to a tag, since that is no change by an operator. */
+const asSaved = (held: ServiceSpec, saved: ServiceSpec): ServiceSpec => {
+  const { TaskTemplate } = held;
+  const Image = saved.TaskTemplate?.ContainerSpec?.Image;
+  const isTag = typeof Image === 'string' && digestOf(Image) === null;
+  if (!isTag || familiarImage(withoutDigest(TaskTemplate.ContainerSpec.Image)) !== familiarImage(Image))
+    return held;
+  return {
+    ...held,
+    TaskTemplate: { ...TaskTemplate, ContainerSpec: { ...TaskTemplate.ContainerSpec, Image } },
+  };
+};
+
+/** Positions in the list, sorted by name, since the order of ids is random. */
+const byName = (hosts: readonly { name: string }[]): number[] =>
+  [...hosts.keys()].sort((a, b) => (hosts[a]!.name < hosts[b]!.name ? -1 : 1));
+
+const hostChange = (
+  { hosts }: StoredBackup,
+  at: number,
+  held: Pick<Backup, 'hosts'>,
+  present: readonly Present[],
+  policy: Policy,
+): Change => {
+  const { id, name, labels, stamp } = hosts[at]!;
+  const availability = availabilityIn(hosts[at]);
+  const change = { type: 'host' as const, name, at, detail: null };
+  const host = findPresent(present, { id, name });
+  if (!host && policy.isSameMesh)
+    return { ...change, action: 'newer', differs: [], detail: 'it has left the mesh' };
+  if (!host) {
+    const detail = `the mesh has no host of this name: let it join, or add \`--host ${name}=NEW\` (\`--host ${name}=\` if it has no successor)`;
+    return { ...change, action: 'impossible', differs: [], detail };
+  }
+  const now = held.hosts.find((other) => other.id === host.id);
+  const differs = [
+    ...(availability !== null && availability !== (availabilityIn(now) ?? 'active') ? ['availability'] : []),
+    ...Object.keys(labels)
+      .filter((key) => labels[key] !== (now?.labels[key] ?? null))
+      .map((key) => `label ${key}`),
+  ];
+  const action = verdict(differs, stamp, now?.stamp ?? 0, policy);
+  return { ...change, action, differs, host: host.id };
+};
+
+const differingKeys = (wanted: object, held: object): string[] => {
+  const [a, b] = [new Map(Object.entries(wanted)), new Map(Object.entries(held))];
+  return [...new Set([...a.keys(), ...b.keys()])].filter((key) => !isDeepStrictEqual(a.get(key), b.get(key)));
+};
+
+export const availabilityIn = (host: StoredBackup['hosts'][number] | undefined) =>
+  host?.isPaused ? 'pause' : (host?.availability ?? null);
+
+/** Labels to set and to remove, as the API takes them. */
+export const labelsToSet = ({ labels }: Pick<BackupHost, 'labels'>) => ({
+  set: Object.fromEntries(
+    Object.entries(labels).filter((entry): entry is [string, string] => entry[1] !== null),
+  ),
+  remove: Object.keys(labels).filter((key) => labels[key] === null),
+});

@@ -1,0 +1,44 @@
+/** Restores the setting for encryption. No service of an encrypted mesh is restored while its traffic would be plain. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { encryption, OVERLAY } from '../../../protocol/objects/types/encryption.ts';
+import { mixedText } from '../../../protocol/shared/encryption.ts';
+import { decode } from '../../../protocol/wire/codec.ts';
+import type { OwnRoutes } from '../../between/operations/own-routes.ts';
+import type { Answer } from '../../loop/core.ts';
+import type { Change } from './change.ts';
+import type { StoredBackup } from './request.ts';
+
+const CHANGE_MS = 30_000;
+const LOOK_MS = 250;
+
+export const isSetting = ({ type, name }: Change): boolean =>
+  type === 'object' && name === `${encryption.type} ${OVERLAY}`;
+
+export const HELD_BACK =
+  "the backup's encryption is not restored: fix that, or run `shoal network encrypt off` to restore without it";
+
+/** Waits until the live hosts have changed over. Throws one line if they cannot, also in a dry run. */
+export async function restoreEncryption(
+  routes: OwnRoutes,
+  { objects = [] }: StoredBackup,
+  { at }: Change,
+  dryRun: boolean,
+): Promise<Answer<unknown>['kept']> {
+  const body = encryption.shape(
+    decode(new Uint8Array(Buffer.from(objects[at]?.content ?? '', 'base64'))),
+    '',
+  );
+  const look = async () => (await routes.call('GET /networks/encryption')).data;
+  if (dryRun) {
+    const { obstacle } = await look();
+    if (body.isOn && obstacle !== null) throw new Error(obstacle);
+    return undefined;
+  }
+  const { kept } = await routes.call('POST /networks/encryption', { body });
+  for (const end = performance.now() + CHANGE_MS; body.isOn; await sleep(LOOK_MS)) {
+    const info = await look();
+    if (info.pairs.every(({ isAway }) => isAway)) break;
+    if (performance.now() > end) throw new Error(mixedText(info));
+  }
+  return kept;
+}

@@ -1,0 +1,104 @@
+/** Checks a request to restore: the file of a backup, and the options beside its keys. */
+import { hash } from 'node:crypto';
+import { z } from 'zod';
+import type { BackupFile } from '../../../protocol/contract/api.ts';
+import { FILE_KINDS } from '../../../protocol/contract/files.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { faultOfDocument } from '../../../protocol/shared/backup-file.ts';
+import { ApiError } from '../../base/api-error.ts';
+import { readBody } from '../../features/inputs/body.ts';
+
+const labels = z.record(z.string(), z.union([z.string(), z.null()]));
+const texts = z.record(z.string(), z.string());
+const stamp = z.number().int().nonnegative();
+export const backupShape = z.object({
+  mesh: z.string(),
+  host: z.string(),
+  at: z.string(),
+  shoal: z.string(),
+  services: z.array(
+    z.object({
+      name: z.string(),
+      // The deploy checks the rest of the specification before it writes anything.
+      spec: z.custom<ServiceSpec>(
+        (value) => typeof Object(value).Name === 'string',
+        'expected a specification with a Name',
+      ),
+      succeeds: z.array(z.string()).optional(),
+      unnamed: z.array(z.string()).optional(),
+      refused: z.array(z.string()).optional(),
+      stamp,
+    }),
+  ),
+  hosts: z.array(
+    z.object({
+      id: z.string(),
+      name: z.string(),
+      availability: z.enum(['active', 'drain']).nullable(),
+      isPaused: z.literal(true).optional(),
+      labels,
+      stamp,
+    }),
+  ),
+  volumes: z
+    .array(
+      z.object({
+        name: z.string(),
+        host: z.string(),
+        hostName: z.string(),
+        isShared: z.boolean(),
+        isLost: z.literal(true).optional(),
+        stamp,
+      }),
+    )
+    .optional(),
+  files: z
+    .array(
+      z.object({
+        kind: z.enum(FILE_KINDS),
+        name: z.string(),
+        stack: z.string().nullable(),
+        // The route that stores the file checks its content.
+        content: z.custom<BackupFile['content']>((value) => typeof value === 'object'),
+        labels: texts.optional(),
+        labelsStamp: stamp.optional(),
+        stamp,
+      }),
+    )
+    .optional(),
+  networks: z
+    .array(
+      z.object({
+        name: z.string(),
+        labels: texts,
+        isInternal: z.boolean(),
+        isAttachable: z.boolean(),
+        options: texts.optional(),
+      }),
+    )
+    .optional(),
+  objects: z
+    .array(z.object({ type: z.string(), name: z.string(), content: z.string().nullable(), stamp }))
+    .optional(),
+});
+/** A backup as read from a file. Its specifications are not checked yet. */
+export type StoredBackup = z.infer<typeof backupShape>;
+
+/** Unknown keys are refused. Otherwise a misspelt `dryRun` would change the mesh. */
+const restoreBody = z.strictObject({
+  format: z.string(),
+  version: z.number(),
+  sha256: z.string(),
+  backup: backupShape,
+  dryRun: z.boolean().default(false),
+  overwrite: z.boolean().default(false),
+  force: z.boolean().default(false),
+  hosts: z.array(z.string()).default([]),
+});
+export type Restore = z.infer<typeof restoreBody>;
+
+export function readRestore(body: unknown): Restore {
+  const fault = faultOfDocument(body, (text) => hash('sha256', text));
+  if (fault !== null) throw new ApiError('BAD_REQUEST', `the request body ${fault}`);
+  return readBody(restoreBody, body);
+}

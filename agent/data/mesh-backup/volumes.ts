@@ -1,0 +1,115 @@
+/** Finds out what a restore has to do about the volumes of a backup. Pure. */
+import type { Backup } from '../../../protocol/contract/api.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { isOnServer, isSystemPath } from '../../../protocol/shared/folder.ts';
+import { hasTemplate, withSlot } from '../../../protocol/shared/templates.ts';
+import { type Change, findPresent, type Policy, type Present } from './change.ts';
+import type { StoredBackup } from './request.ts';
+
+/** Lists the named volumes and writable bind mounts. The specification is not checked yet, so any part may be missing. */
+function mountsOf(spec: ServiceSpec): { source: string; isRemote: boolean }[] {
+  const mounts: unknown = spec.TaskTemplate?.ContainerSpec?.['Mounts'];
+  return (Array.isArray(mounts) ? mounts : []).flatMap((mount) => {
+    const source = typeof mount?.Source === 'string' ? mount.Source : '';
+    if (source === '' || (mount.Type !== 'volume' && (mount.ReadOnly || isSystemPath(source)))) return [];
+    const driver = mount.VolumeOptions?.DriverConfig;
+    return { source, isRemote: isOnServer(driver?.Name || 'local', driver?.Options?.type) };
+  });
+}
+
+const dataOf = (spec: ServiceSpec): string[] => mountsOf(spec).map(({ source }) => source);
+
+/** Names the volumes that a service loses when it returns to its saved specification (rule D20). */
+export function leftAside(held: ServiceSpec, saved: ServiceSpec): string | null {
+  const left = dataOf(held).filter((source) => !dataOf(saved).includes(source));
+  return left.length > 0 ? `it no longer mounts ${left.join(', ')}, where its latest data stays` : null;
+}
+
+const isGlobal = ({ Mode }: ServiceSpec): boolean => (Mode?.Global ?? Mode?.GlobalJob ?? null) !== null;
+
+const isOfSource = (source: string, volume: string): boolean =>
+  hasTemplate(source)
+    ? (volume.match(/\d+/g) ?? []).some((slot) => withSlot(source, slot) === volume)
+    : volume === source || volume.replace(/\.\d+$/, '') === source;
+
+/** Returns the first of `volumes` that the service mounts. Each replica has its own volume: `data`, `data.2` ... */
+export const volumeOf = (spec: ServiceSpec, volumes: Iterable<string>): string | undefined => {
+  const sources = dataOf(spec);
+  return [...volumes].find((name) => sources.some((source) => isOfSource(source, name)));
+};
+
+export type SavedVolume = NonNullable<StoredBackup['volumes']>[number] & { isGlobal?: boolean };
+
+/**
+ * Lists the volumes whose files were on the hosts. A file server has not been lost with them. The file has no entry for the volumes of
+ * a global service, since these have no single host.
+ */
+export function savedVolumes({ services, volumes = [] }: StoredBackup): SavedVolume[] {
+  const specs = services.map(({ spec }) => spec);
+  const remote = specs.flatMap(mountsOf).filter(({ isRemote }) => isRemote);
+  const global = new Set(
+    specs
+      .filter(isGlobal)
+      .flatMap(dataOf)
+      .map((source) => withSlot(source, '1')),
+  );
+  return [
+    ...volumes.filter(({ name }) => !global.has(name)),
+    ...[...global].map((name) => ({
+      ...{ name, host: '', hostName: '', isShared: false, stamp: 0 },
+      isGlobal: true,
+    })),
+  ].filter(({ name }) => !remote.some(({ source }) => isOfSource(source, name)));
+}
+
+/**
+ * `create` means that the agent is to look for the files, and `update` that it is to record their host. `isWanted`: a service with
+ * this volume is restored.
+ */
+export function volumeChange(
+  saved: SavedVolume,
+  held: Pick<Backup, 'volumes'>,
+  present: readonly Present[],
+  { isSameMesh }: Policy,
+  isWanted: boolean,
+): Omit<Change, 'at'> {
+  const { name, stamp } = saved;
+  const change = { type: 'volume' as const, name, differs: [], detail: null };
+  const now = held.volumes?.find((volume) => volume.name === name);
+  const found = findPresent(present, { id: saved.host, name: saved.hostName });
+  if (!now && isSameMesh && !isWanted)
+    return saved.isGlobal ? { ...change, action: 'same' } : { ...change, action: 'newer', detail: 'deleted' };
+  if (!now || now.isLost || saved.isGlobal)
+    return { ...change, action: 'create', ...(found && { host: found.id }) };
+  if (!isSameMesh && now.beganEmpty && !saved.isLost) {
+    const detail = `a deploy has created it empty on ${now.hostName}: run \`shoal volume restore ${name} < FILE\`, or \`shoal volume use ${name} ${now.hostName}\` to keep its present files`;
+    return { ...change, action: 'impossible', detail };
+  }
+  // `volume restore` has come first, and could not know that the replicas share this volume.
+  if (!isSameMesh && isWanted && saved.isShared && !now.isShared)
+    return { ...change, action: 'update', differs: ['sharing'], host: now.host };
+  if (now.host === saved.host) return { ...change, action: 'same' };
+  if (!isSameMesh || saved.isLost) return { ...change, action: 'same', detail: `on ${now.hostName}` };
+  if (found && now.stamp < stamp) return { ...change, action: 'update', differs: ['host'], host: found.id };
+  // Not even --overwrite goes back to the former copy, which lacks all later writes.
+  const detail = `its data is on ${now.hostName} now, and stays there: only \`shoal volume use\` goes back to an older copy`;
+  return { ...change, action: 'newer', differs: ['host'], detail };
+}
+
+/**
+ * Returns the service at position `at`, and the services to create that share a volume with it. They are created
+ * together: otherwise the first service's replicas would each get their own volume.
+ */
+export const withSharers = (
+  { services }: StoredBackup,
+  at: number,
+  changes: readonly Change[],
+): ServiceSpec[] => {
+  const { spec } = services[at]!;
+  const sources = dataOf(spec);
+  const sharers = changes
+    .filter((change) => change.type === 'service' && change.action === 'create' && change.at !== at)
+    .map((change) => services[change.at]!.spec)
+    .filter((other) => dataOf(other).some((source) => sources.includes(source)));
+  return [spec, ...sharers];
+};

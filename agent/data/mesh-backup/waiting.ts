@@ -1,0 +1,45 @@
+/** Finds the restored services that cannot start until an operator acts. */
+
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { BUILT_ID_LABEL } from '../../../protocol/shared/labels.ts';
+import type { OwnRoutes } from '../../between/operations/own-routes.ts';
+
+/** Placement filters whose refusal does not pass by itself. */
+const LASTING = ['data', 'constraint'];
+
+/** Returns the reason by the name of each such service. `liveHosts`: the number of hosts that are alive. */
+export async function waitingServices(
+  routes: OwnRoutes,
+  specs: readonly ServiceSpec[],
+  liveHosts: number,
+): Promise<Map<string, string>> {
+  const reasons = new Map<string, string>();
+  if (specs.length === 0) return reasons;
+  const { data: all } = await routes.call('GET /tasks');
+  for (const spec of specs) {
+    const tasks = all.filter(({ service }) => service === spec.Name);
+    const hasPending = tasks.some(({ state }) => state === 'pending');
+    const hasNotStarted = tasks.length > 0 && tasks.every(({ containerId }) => containerId === null);
+    const reason =
+      (hasPending ? await whyNowhere(routes, spec.Name, liveHosts) : undefined) ??
+      (hasNotStarted ? await whyNoImage(routes, spec) : undefined);
+    if (reason) reasons.set(spec.Name, reason);
+  }
+  return reasons;
+}
+
+async function whyNowhere(routes: OwnRoutes, target: string, liveHosts: number): Promise<string | undefined> {
+  const { data } = await routes.call('GET /why/:target', { params: { target } });
+  const stuck = data.find(
+    ({ state, refused }) =>
+      state === 'pending' && refused.filter(({ filter }) => LASTING.includes(filter)).length >= liveHosts,
+  );
+  return stuck?.message ?? undefined;
+}
+
+async function whyNoImage(routes: OwnRoutes, { TaskTemplate }: ServiceSpec): Promise<string | undefined> {
+  const { Image: image, Labels } = TaskTemplate.ContainerSpec;
+  if (Labels?.[BUILT_ID_LABEL] === undefined) return undefined;
+  const { data } = await routes.call('GET /images/:image', { params: { image } });
+  return data.isHere ? undefined : 'no backup has its built image: run `shoal deploy --build` in its project';
+}

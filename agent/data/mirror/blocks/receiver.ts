@@ -1,0 +1,157 @@
+/** The receiving end of a mirror. Its agent keeps the catalog, which alone says whether a copy is whole. */
+import { statfsSync, statSync } from 'node:fs';
+import type { Duplex } from 'node:stream';
+import { firstLineOf } from '../../../base/system/error-text.ts';
+import { dataIn } from '../home.ts';
+import { Batch, type Frame, framesFrom, type Message, OUT_OF_ORDER, writeTo } from './frames.ts';
+import { indexBytes, readIndex, rebuildIndex, writeIndex } from './index-file.ts';
+import { Journal } from './journal.ts';
+import { codeOf } from './linux.ts';
+import { lock } from './lock.ts';
+import { Patcher } from './patch.ts';
+import { bytesOf, scan } from './scan.ts';
+import type { Tree } from './tree.ts';
+
+export interface Target {
+  /** the volume's name, for messages */
+  volume: string;
+  home: string;
+  /** number of the newest whole copy; null: there is none */
+  number: number | null;
+  /** the copy's files are clones, so each block that differs will take new room */
+  needsAllRoom?: boolean;
+}
+
+export interface ReceiverOptions {
+  targets: Target[];
+  /** A whole copy stays whole until the next one is (rule M2). Otherwise it is patched in place. */
+  hasJournal: boolean;
+  /** The disk must have room for the copy so many times. Default: 1. */
+  roomFactor?: number;
+  /** this host's name, for messages */
+  host: string;
+}
+
+export interface Catalog {
+  /** Comes before the first change of a pass. Throws to refuse the pass. */
+  begin(): Promise<void>;
+  /** Makes the next copies of all targets whole, in one step (rule M3). Their numbers are one higher, or 1. */
+  commit(takenAtMs: number): Promise<void>;
+}
+
+interface Copy extends Target {
+  tree: Tree;
+  /** false: the files may come from a pass that was cut off, or from the seed */
+  isSynced: boolean;
+  /** takes the changes until the next whole copy */
+  writer?: Patcher | Journal;
+}
+
+/** Serves a sender until the link ends. The sender hears of each failure. */
+export async function receive(link: Duplex, options: ReceiverOptions, catalog: Catalog): Promise<void> {
+  const frames = framesFrom(link);
+  const next = async (): Promise<Frame> => (await frames.next()).value;
+  const tell = (message: Message): Promise<void> => {
+    const batch = new Batch();
+    batch.add(message);
+    return writeTo(link, batch.take());
+  };
+  const copies: Copy[] = [];
+  const unlocks: (() => void)[] = [];
+  try {
+    const { message } = await next();
+    if (message.kind !== 'sizes' || message.bytes.length !== options.targets.length)
+      throw new Error(OUT_OF_ORDER);
+    for (const { home } of options.targets) unlocks.push(await lock(home, 'receive'));
+    const { targets, roomFactor = 1 } = options;
+    checkRoom(targets.map((target, at) => [target, roomFactor * lacking(target, message.bytes[at]!)]));
+    for (const target of options.targets)
+      copies.push({ ...target, tree: await indexOf(target, options), isSynced: target.number !== null });
+    for (const { tree } of copies)
+      for (const bytes of indexBytes(tree, options.hasJournal)) await writeTo(link, bytes);
+    for (;;) {
+      await takePass(next, copies, options, catalog);
+      await tell({ kind: 'done' });
+    }
+  } catch (error) {
+    for (const { writer } of copies) writer?.close();
+    const why =
+      codeOf(error) === 'ENOSPC' ? 'no space is left on its disk: make room there' : firstLineOf(error);
+    if (link.writable) await tell({ kind: 'failed', why: `${options.host}: ${why}`.slice(0, 10_000) });
+  } finally {
+    for (const unlock of unlocks) unlock();
+  }
+  // The sender may be waiting for room to write, and would then never read the reason.
+  await frames.return(undefined as never);
+  link.resume();
+}
+
+async function indexOf({ home, number }: Target, { hasJournal }: ReceiverOptions): Promise<Tree> {
+  try {
+    if (number !== null) return readIndex(home, number);
+  } catch (error) {
+    // The folder of a standby may be behind its newest index.
+    if (hasJournal) throw new Error(`${firstLineOf(error)}: delete ${home} to begin the standby anew`);
+  }
+  return rebuildIndex(home);
+}
+
+async function takePass(
+  next: () => Promise<Frame>,
+  copies: Copy[],
+  { hasJournal }: ReceiverOptions,
+  catalog: Catalog,
+): Promise<void> {
+  let { message, data } = await next();
+  await catalog.begin();
+  for (const copy of copies) {
+    const { home, number, tree } = copy;
+    if (!hasJournal) copy.number = null;
+    copy.writer ??=
+      hasJournal && number !== null ? new Journal(home, number + 1, tree) : new Patcher(dataIn(home), tree);
+  }
+  for (let writer: Copy['writer']; message.kind !== 'end'; { message, data } = await next()) {
+    if (message.kind === 'volume') writer = copies[message.at]?.writer;
+    else if (writer && (message.kind === 'put' || message.kind === 'stripe' || message.kind === 'remove'))
+      writer.apply(message, data);
+    else throw new Error(OUT_OF_ORDER);
+  }
+  const { takenAtMs } = message;
+  // A journal is of no use before it is whole, and its sync would only delay the freeze.
+  for (const copy of copies) {
+    if (copy.writer instanceof Patcher) copy.writer.sync(copy.isSynced);
+    else if (takenAtMs !== null) copy.writer?.sync();
+    copy.isSynced = true;
+  }
+  if (takenAtMs === null) return;
+  for (const { home, number, tree } of copies) await writeIndex(home, (number ?? 0) + 1, tree);
+  checkRoom(copies.map((copy) => [copy, copy.writer instanceof Journal ? copy.writer.growth : 0]));
+  await catalog.commit(takenAtMs);
+  for (const copy of copies) {
+    copy.writer?.close();
+    delete copy.writer;
+    copy.number = (copy.number ?? 0) + 1;
+  }
+}
+
+/** Returns the bytes by which a copy must grow. */
+const lacking = ({ home, needsAllRoom }: Target, bytes: number): number =>
+  needsAllRoom ? bytes : Math.max(0, bytes - bytesOf(scan(dataIn(home), () => undefined).values()));
+
+/** File systems need room of their own, and other programs write too. */
+const MARGIN = 1.05;
+
+/** Throws unless each disk has room for all that is to come to it. */
+function checkRoom(needs: [Target, number][]): void {
+  for (const group of Map.groupBy(needs, ([{ home }]) => statSync(home).dev).values()) {
+    const needed = Math.ceil(group.reduce((sum, [, bytes]) => sum + bytes, 0) * MARGIN);
+    const { bavail, bsize } = statfsSync(group[0]![0].home);
+    if (needed <= bavail * bsize) continue;
+    const names = group.map(([{ volume }]) => volume).join(', ');
+    throw new Error(
+      `no room for ${names}: ${megabytes(needed)} more are needed, and ${megabytes(bavail * bsize)} are free: make room there`,
+    );
+  }
+}
+
+const megabytes = (bytes: number): string => `${Math.ceil(bytes / 1e6)} MB`;

@@ -1,0 +1,204 @@
+/** Finds the changes that make a copy equal to a folder, and applies them to the copy's index. */
+import {
+  type BigIntStats,
+  closeSync,
+  constants,
+  fstatSync,
+  lstatSync,
+  opendirSync,
+  openSync,
+  readlinkSync,
+  statfsSync,
+} from 'node:fs';
+import { isEmptyFolder } from '../../../../protocol/shared/empty-folder.ts';
+import { Clones } from './clones.ts';
+import { readAll } from './frames.ts';
+import { cleanPages, nextData } from './linux.ts';
+import { describe, type Found, isGone, placeOf, shapeOf, stampOf } from './scan.ts';
+import { BLOCK, blocksIn, HOLE, STRIPE, STRIPE_BLOCKS, sumAt, sumOf, ZEROS } from './sums.ts';
+import { BLANK, type Change, type Entry, isAlike, parentOf, type Tree } from './tree.ts';
+
+export interface Source {
+  /** without symbolic links */
+  folder: string;
+  tree: Tree;
+  /** null: files are never cloned */
+  clones: Clones | null;
+  /** false: the stamps prove nothing, so each pass reads all files */
+  hasStamps: boolean;
+}
+
+/** A piece of work. The data is valid until the next step. */
+export interface Step {
+  change?: Change;
+  data?: Buffer[];
+  /** bytes of files that the step has dealt with */
+  doneBytes?: number;
+  /** the steps of a cloned file, which may run after the tasks go on */
+  later?: Iterable<Step>;
+}
+
+/** ext4, xfs, btrfs and f2fs move a file's ctime at the first write to a clean page of a memory map. tmpfs does not. */
+const WITH_STAMPS = [0xef53, 0x5846_5342, 0x9123_683e, 0xf2f5_2010];
+/** A younger ctime proves nothing: clocks are coarse, and a write may still be under way (rule M1). */
+const SETTLED_MS = 2_000;
+const READ_ALONE = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK | constants.O_NOCTTY;
+
+const buffer = Buffer.allocUnsafe(STRIPE);
+
+export const sourceOf = (folder: string, tree: Tree): Source => ({
+  folder,
+  tree,
+  clones: new Clones(folder),
+  hasStamps: WITH_STAMPS.includes(statfsSync(folder).type),
+});
+
+/** Device numbers change between boots, so a folder is known by its inode and its birth. */
+const identityOf = ({ ino, birthtimeNs }: BigIntStats): string => `${ino}:${birthtimeNs}`;
+
+/** Refuses an empty folder that has taken the place of the one with the data, as when a disk is not mounted (rule M7). */
+export function refuseEmpty({ folder, tree }: Source): void {
+  const { origin } = tree.top.entry;
+  if (origin === '' || origin === identityOf(lstatSync(folder, { bigint: true }))) return;
+  if (isEmptyFolder(folder, opendirSync))
+    throw new Error(`${folder} is a new, empty folder, so the standby keeps its files: is the disk mounted?`);
+}
+
+export function isChanged({ tree }: Source, path: string, found: Found): boolean {
+  const known = tree.get(path)?.entry;
+  return !known || !isAlike(known, found) || known.stamp !== found.stamp;
+}
+
+/** `onGone` hears of entries that are not as the scan found them. The copy keeps what it has of those. */
+export function* stepsOf(
+  source: Source,
+  found: ReadonlyMap<string, Found>,
+  onGone: (path: string) => void,
+): Generator<Step> {
+  const { tree, clones } = source;
+  for (const change of tree.removals((path) => found.get(path))) yield applied(tree, change);
+  clones?.dropUnless((path) => tree.get(path) !== undefined);
+  for (const [path, one] of found) {
+    // The top folder's origin may change without its stamp.
+    if (path !== '' && !isChanged(source, path, one)) continue;
+    if (!tree.get(parentOf(path)) || (one.kind === 'link' && !tree.mayLinkTo(one.target))) onGone(path);
+    else if (one.kind === 'file') yield* fileSteps(source, path, one, onGone);
+    else {
+      const entry = unlessGone(() => entryOf(source, path, one));
+      if (entry) yield applied(tree, { kind: 'put', path, entry });
+      else onGone(path);
+    }
+  }
+}
+
+function applied(tree: Tree, change: Change): Step {
+  tree.apply(change);
+  return { change };
+}
+
+function unlessGone<T>(look: () => T): T | null {
+  try {
+    return look();
+  } catch (error) {
+    if (isGone(error)) return null;
+    throw error;
+  }
+}
+
+const isSettled = ({ hasStamps }: Source, stats: BigIntStats): boolean =>
+  hasStamps && Date.now() - Number(stats.ctimeMs) >= SETTLED_MS;
+
+function entryOf(source: Source, path: string, found: Found): Entry | null {
+  if (found.kind === 'link') return { ...BLANK, kind: 'link', target: found.target };
+  const place = placeOf(source.folder, path);
+  const stats = lstatSync(place, { bigint: true });
+  if (!isAlike(found, shapeOf(place, stats) ?? undefined)) return null;
+  const stamp = isSettled(source, stats) ? stampOf(stats) : '';
+  const hasData = path === '' && !isEmptyFolder(source.folder, opendirSync);
+  return { ...describe(place, stats, found), stamp, origin: hasData ? identityOf(stats) : '' };
+}
+
+function* fileSteps(
+  source: Source,
+  path: string,
+  found: Found,
+  onGone: (path: string) => void,
+): Generator<Step> {
+  const { tree, clones } = source;
+  const place = placeOf(source.folder, path);
+  const fd = unlessGone(() => openSync(place, READ_ALONE));
+  if (fd === null) return onGone(path);
+  try {
+    const stats = fstatSync(fd, { bigint: true });
+    // A task may have replaced a folder by a symbolic link that leads out of the volume (rule M8).
+    const isInside = stats.isFile() && readlinkSync(`/proc/self/fd/${fd}`, 'buffer').equals(place);
+    const stamp = isSettled(source, stats) ? stampOf(stats) : '';
+    const entry = isInside ? unlessGone(() => describe(place, stats, found)) : null;
+    if (!entry) return onGone(path);
+    if (stamp !== '') cleanPages(fd);
+    const file = { path, size: entry.size, isSparse: stats.blocks * 512n < stats.size, bytes: found.bytes };
+    const clone = clones?.take(fd, entry.size) ?? null;
+    yield applied(tree, { kind: 'put', path, entry: { ...entry, stamp } });
+    if (clones && clone !== null) return yield { later: cloneSteps(tree, clones, file, clone) };
+    clones?.drop(path);
+    yield* stripeSteps(tree, file, fd, null);
+  } finally {
+    closeSync(fd);
+  }
+}
+
+interface File {
+  path: string;
+  size: number;
+  /** blocks of zeros become holes */
+  isSparse: boolean;
+  /** the file's share of the pass, for its progress */
+  bytes: number;
+}
+
+function* cloneSteps(tree: Tree, clones: Clones, file: File, clone: number): Generator<Step> {
+  yield* stripeSteps(tree, file, clone, clones.writtenSince(file.path, clone, file.size));
+  clones.keep(file.path, clone, file.size);
+}
+
+/** `written`: the only blocks that may have changed; null: any may. */
+function* stripeSteps(tree: Tree, file: File, fd: number, written: Set<number> | null): Generator<Step> {
+  const { path, size } = file;
+  const known = tree.get(path)!.sums!;
+  const key = Buffer.from(tree.key, 'hex');
+  const stripes = written
+    ? new Set([...written].map((block) => Math.floor(block / STRIPE_BLOCKS)))
+    : new Set([...stripesWithData(fd, file), ...known.keys()]);
+  let left = file.bytes;
+  for (const stripe of stripes) {
+    const start = stripe * STRIPE;
+    const bytes = buffer.subarray(0, Math.max(0, Math.min(STRIPE, size - start)));
+    if (!written) readAll(fd, bytes, start);
+    const data: Buffer[] = [];
+    let isSame = true;
+    const sums = Array.from({ length: blocksIn(size, stripe) }, (_, at) => {
+      const former = sumAt(known.get(stripe), at);
+      if (written && !written.has(stripe * STRIPE_BLOCKS + at)) return former;
+      const block = bytes.subarray(at * BLOCK, (at + 1) * BLOCK);
+      if (written) readAll(fd, block, start + at * BLOCK);
+      const sum = file.isSparse && block.equals(ZEROS.subarray(0, block.length)) ? HOLE : sumOf(key, block);
+      if (sum !== former && sum !== HOLE) data.push(block);
+      isSame &&= sum === former;
+      return sum;
+    }).join('');
+    const doneBytes = Math.min(left, bytes.length);
+    left -= doneBytes;
+    yield isSame
+      ? { doneBytes }
+      : { ...applied(tree, { kind: 'stripe', path, stripe, sums }), data, doneBytes };
+  }
+  if (left > 0) yield { doneBytes: left };
+}
+
+function* stripesWithData(fd: number, { size, isSparse }: File): Generator<number> {
+  for (let stripe = 0; ; stripe += 1) {
+    if (isSparse) stripe = Math.floor(nextData(fd, stripe * STRIPE) / STRIPE);
+    if (stripe * STRIPE >= size) return;
+    yield stripe;
+  }
+}

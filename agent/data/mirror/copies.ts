@@ -1,0 +1,237 @@
+/** Lists, reads, installs and removes the mirrors that this host holds. All functions throw one line. */
+import { existsSync, readdirSync, renameSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import type { Engine } from '../../drivers/engine/engine.ts';
+import { freshFolder, useFolder } from '../../drivers/engine/replace-folder.ts';
+import type { Member } from '../../member.ts';
+import { dataIn, syncFolder } from './home.ts';
+import {
+  applyJournals,
+  catchUp,
+  catchUpSoon,
+  findStore,
+  homeOf,
+  type Purpose,
+  readCatalog,
+  record,
+  removeFolder,
+  runTool,
+  type Store,
+  storedOf,
+} from './store.ts';
+
+interface Keeper {
+  engine: Engine;
+}
+
+interface Installer {
+  engine: Engine & Pick<Member['engine'], 'arrive'>;
+}
+
+export interface Taken {
+  /** the moment of the copy: Unix ms, by the sender's clock */
+  takenAtMs: number;
+  note: string | undefined;
+}
+
+export interface ListedMirror {
+  volume: string;
+  purpose: Purpose;
+  /** of the newest whole copy; null: there is none */
+  takenAtMs: number | null;
+  note: string | undefined;
+  touchedAtMs: number;
+}
+
+export interface WholeMirror extends Taken {
+  /** Must only be read. No pass changes the folder before `release`. */
+  folder: string;
+  /** aborts if the copy is installed or removed meanwhile */
+  lost: AbortSignal;
+  release(): void;
+}
+
+const noCopy = (volume: string): Error => new Error(`this host has no whole copy of ${volume}`);
+
+export async function listMirrors({ engine }: Keeper): Promise<ListedMirror[]> {
+  const store = await findStore(engine);
+  if (!store) return [];
+  return readCatalog(store).map(({ volume, purpose, copies, touchedAtMs: recordedAtMs }) => {
+    const newest = copies.at(-1);
+    const touchedAtMs = store.sessions.has(homeOf(store, volume, purpose)) ? Date.now() : recordedAtMs;
+    return { volume, purpose, takenAtMs: newest?.takenAtMs ?? null, note: newest?.note, touchedAtMs };
+  });
+}
+
+/** Holds a whole copy for reading; null if there is none. */
+export async function wholeMirror(
+  { engine }: Keeper,
+  volume: string,
+  purpose: Purpose,
+): Promise<WholeMirror | null> {
+  const store = await findStore(engine);
+  if (!store) return null;
+  return store.inTurn(async () => {
+    await catchUp(store, volume, purpose);
+    const [copy] = storedOf(store, volume, purpose)?.copies ?? [];
+    if (!copy) return null;
+    const home = homeOf(store, volume, purpose);
+    const reader = new AbortController();
+    const readers = store.readers.get(home) ?? new Set();
+    store.readers.set(home, readers.add(reader));
+    const release = (): void => {
+      if (!readers.delete(reader) || readers.size > 0) return;
+      store.readers.delete(home);
+      catchUpSoon(store, volume, purpose);
+    };
+    return { folder: dataIn(home), takenAtMs: copy.takenAtMs, note: copy.note, lost: reader.signal, release };
+  });
+}
+
+/** Ends the session and the readers of a mirror. */
+async function seize(store: Store, volume: string, purpose: Purpose): Promise<void> {
+  const home = homeOf(store, volume, purpose);
+  const session = store.sessions.get(home);
+  session?.close();
+  await session?.ended;
+  const readers = store.readers.get(home) ?? new Set();
+  const lost = [...readers];
+  readers.clear();
+  store.readers.delete(home);
+  for (const reader of lost) reader.abort(new Error(`the copy of ${volume} was taken away meanwhile`));
+}
+
+/** The record goes last, so that a crash leaves no files that nothing lists. */
+async function discard(store: Store, volume: string, purpose: Purpose): Promise<void> {
+  // A copy that has filled the disk must go without a write.
+  if (storedOf(store, volume, purpose)?.copies.length)
+    await record(store, [volume], purpose, () => ({ copies: [] }));
+  await removeFolder(homeOf(store, volume, purpose));
+  await record(store, [volume], purpose, () => null);
+}
+
+export async function removeMirror({ engine }: Keeper, volume: string, purpose: Purpose): Promise<void> {
+  const store = await findStore(engine);
+  await store?.inTurn(async () => {
+    if (!storedOf(store, volume, purpose)) return;
+    await seize(store, volume, purpose);
+    await discard(store, volume, purpose);
+  });
+}
+
+/** Hands the folder of the newest whole copy to `use`, and then removes the mirror. If `use` throws, the mirror stays. */
+async function consume(
+  engine: Engine,
+  volume: string,
+  purpose: Purpose,
+  use: (folder: string) => Promise<void>,
+): Promise<Taken> {
+  const store = await findStore(engine);
+  if (!store) throw noCopy(volume);
+  return store.inTurn(async () => {
+    await seize(store, volume, purpose);
+    await applyJournals(store, volume, purpose);
+    const [copy] = storedOf(store, volume, purpose)?.copies ?? [];
+    if (!copy) throw noCopy(volume);
+    await use(dataIn(homeOf(store, volume, purpose)));
+    // The data is in its place, whatever becomes of the index.
+    await discard(store, volume, purpose).catch(() => undefined);
+    return { takenAtMs: copy.takenAtMs, note: copy.note };
+  });
+}
+
+async function copyFolder(from: string, to: string): Promise<void> {
+  await runTool('cp', '-aT', '--reflink=auto', from, to);
+  await runTool('sync', '-f', to);
+}
+
+const isOtherDisk = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'EXDEV';
+
+/** Moves the newest whole copy to a path that does not exist. */
+export const takeMirror = (
+  { engine }: Keeper,
+  volume: string,
+  purpose: Purpose,
+  into: string,
+): Promise<Taken> =>
+  consume(engine, volume, purpose, async (folder) => {
+    try {
+      renameSync(folder, into);
+    } catch (error) {
+      if (!isOtherDisk(error)) throw error;
+      await copyFolder(folder, into);
+    }
+    await syncFolder(dirname(into));
+  });
+
+/**
+ * Makes the newest whole copy a volume, by default the one that it mirrors. Containers with that volume are stopped
+ * meanwhile. `keep`: the mirror stays. `aside` is the folder with the volume's former files, if it had any (rule M9).
+ */
+export async function installMirror(
+  context: Installer,
+  volume: string,
+  purpose: Purpose,
+  { as = volume, keep = false }: { as?: string | undefined; keep?: boolean | undefined } = {},
+): Promise<Taken & { aside: string | null }> {
+  const { engine } = context;
+  const arrival = await engine.arrive(as);
+  const fresh = freshFolder(arrival.real);
+  let aside: string | null = null;
+  let isWhole = false;
+
+  async function put(folder: string): Promise<void> {
+    const freeze = await engine.freezeVolume(as, 'stop');
+    try {
+      await freeze.commit();
+      aside = replace(arrival.real, folder);
+      isWhole = true;
+      useFolder(arrival.folder);
+      await syncFolder(dirname(arrival.real));
+    } finally {
+      await freeze.release();
+    }
+  }
+
+  async function putCopy(folder: string, lost?: AbortSignal): Promise<void> {
+    await removeFolder(fresh);
+    await copyFolder(folder, fresh);
+    lost?.throwIfAborted();
+    await put(fresh);
+  }
+
+  async function copyHeld(): Promise<Taken> {
+    const whole = await wholeMirror(context, volume, purpose);
+    if (!whole) throw noCopy(volume);
+    await putCopy(whole.folder, whole.lost).finally(whole.release);
+    return { takenAtMs: whole.takenAtMs, note: whole.note };
+  }
+
+  // The copy never waits in the staging folder, which the next agent would delete after a crash.
+  const move = (folder: string): Promise<void> =>
+    put(folder).catch((error) => (isOtherDisk(error) ? putCopy(folder) : Promise.reject(error)));
+  try {
+    const taken = await (keep ? copyHeld() : consume(engine, volume, purpose, move));
+    return { ...taken, aside };
+  } finally {
+    await arrival.end(isWhole);
+  }
+}
+
+/** Renames `by` to `folder`. Returns where the former files are; null if there were none. */
+function replace(folder: string, by: string): string | null {
+  let aside: string | null = null;
+  if (readdirSync(folder).length > 0) {
+    const time = new Date().toISOString().replace(/\D/g, '').slice(0, 14);
+    aside = join(dirname(folder), `${basename(folder)}.shoal-aside-${time}`);
+    while (existsSync(aside)) aside += '+';
+    renameSync(folder, aside);
+  }
+  try {
+    renameSync(by, folder);
+  } catch (error) {
+    if (aside !== null) renameSync(aside, folder);
+    throw error;
+  }
+  return aside;
+}

@@ -1,0 +1,151 @@
+/** The sending host's side of a mirror: copies volumes by blocks, to another host or to this one. */
+import { realpathSync } from 'node:fs';
+import type { HostId } from '../../../protocol/identity.ts';
+import { type Channel, localChannel, openChannel } from '../../between/bulk/channel.ts';
+import { begin, CallRefused, isUnknownCall } from '../../between/calls/opening.ts';
+import { type Caller, peerOf, reach } from '../../between/calls/reach.ts';
+import type { Engine } from '../../drivers/engine/engine.ts';
+import { missingVolume } from '../../drivers/engine/missing-volume.ts';
+import type { Progress } from './blocks/sender.ts';
+import { whileFrozen } from './pause.ts';
+import type { Program } from './program.ts';
+import { isAble, receiveMirror, UNABLE } from './serve.ts';
+import { PROGRAM, type Purpose } from './store.ts';
+
+export { PauseTooLong } from './pause.ts';
+
+/** One of the two hosts cannot copy by blocks: its agent is too old, or its system is not supported. */
+export class NoMirror extends Error {}
+
+export interface Mirroring extends Caller {
+  engine: Engine;
+}
+
+export interface MirrorOptions {
+  volumes: readonly string[];
+  /** may be this host */
+  host: HostId;
+  purpose: Purpose;
+  bytesPerSecond?: number | undefined;
+  onProgress?: ((progress: Progress) => void) | undefined;
+  /** closes the mirror */
+  signal?: AbortSignal | undefined;
+  /** is stored with each whole copy */
+  note?: string | undefined;
+  /** the call that the other host serves with `serveMirror` */
+  call?: string | undefined;
+  pauseLimitMs?: number | undefined;
+}
+
+/**
+ * `running` sends while the tasks write, and makes no whole copy. `frozen` does that, and then takes the rest in one
+ * short freeze. For `stopped` the caller keeps the writers away, and checks its freeze afterwards (rule M4).
+ */
+export type PassKind = 'running' | 'frozen' | 'stopped';
+
+export interface Pass {
+  /** The copy has all that was written before this moment: Unix ms. */
+  takenAtMs: number;
+  /** sent by this pass */
+  bytes: number;
+  pauseMs: number;
+}
+
+export interface Mirror {
+  /** the room that the volumes took when the mirror was opened */
+  totalBytes: number;
+  /** false: the data goes through both agents, which is slow */
+  isDirect: boolean;
+  /** Resolves when the other host has synced the pass. One pass at a time; a failed pass closes the mirror. */
+  pass(kind: PassKind): Promise<Pass>;
+  close(): Promise<void>;
+}
+
+const PAUSE_LIMIT_MS = 2_000;
+/** After a longer running pass, so much may have changed again that another one shortens the pause. */
+const LONG_PASS_MS = 5_000;
+
+/** Throws one line if a volume is missing, or if the other host has no room. */
+export async function openMirror(context: Mirroring, options: MirrorOptions): Promise<Mirror> {
+  const { engine } = context;
+  const { volumes, signal, bytesPerSecond, pauseLimitMs = PAUSE_LIMIT_MS } = options;
+  if (!(await isAble())) throw new NoMirror(`this host ${UNABLE}`);
+  const folders = await foldersOf(engine, volumes);
+  signal?.throwIfAborted();
+  const channel = await connect(context, options);
+  const { child } = channel;
+  const close = (): Promise<void> => {
+    signal?.removeEventListener('abort', close);
+    channel.close();
+    return channel.ended;
+  };
+  const orClose = async <T>(work: Promise<T>): Promise<T> =>
+    work.catch(async (error) => {
+      await close();
+      throw signal?.aborted ? signal.reason : error;
+    });
+  signal?.addEventListener('abort', close);
+  if (signal?.aborted) void close();
+  let sent = 0;
+
+  async function takeFrozen(): Promise<Omit<Pass, 'bytes'>> {
+    const began = performance.now();
+    await child.send(false);
+    await child.end(null);
+    if (performance.now() - began > LONG_PASS_MS) await child.send(false).then(() => child.end(null));
+    return whileFrozen(engine, volumes, pauseLimitMs, (leftMs) => child.capture(leftMs));
+  }
+
+  async function pass(kind: PassKind): Promise<Pass> {
+    const before = sent;
+    let taken = { takenAtMs: Date.now(), pauseMs: 0 };
+    if (kind === 'frozen') taken = await takeFrozen();
+    else await child.send(kind === 'stopped');
+    sent = await child.end(kind === 'running' ? null : taken.takenAtMs);
+    return { ...taken, bytes: sent - before };
+  }
+
+  const totalBytes = await orClose(child.open({ folders, bytesPerSecond }));
+  return { totalBytes, isDirect: channel.isDirect, pass: (kind) => orClose(pass(kind)), close };
+}
+
+/** Throws if a volume is missing. The engine would create it, and its copy would be empty (rule M7). */
+export async function foldersOf(engine: Engine, volumes: readonly string[]): Promise<string[]> {
+  const found = await engine.volumes(volumes, false);
+  const missing = volumes.find((volume) => !found.some(({ name }) => name === volume));
+  if (missing !== undefined) throw new Error(missingVolume(missing));
+  const folders: string[] = [];
+  for (const volume of volumes) folders.push(realpathSync(await engine.volumeFolder(volume)));
+  return folders;
+}
+
+async function connect(context: Mirroring, options: MirrorOptions): Promise<Channel<Program>> {
+  const { host, purpose, note, onProgress, call = 'mirror', signal = new AbortController().signal } = options;
+  const request = { volumes: [...options.volumes], purpose, note };
+  const agent = { progress: (progress: Progress): void => onProgress?.(progress) };
+  if (context.loop.read(({ self }) => self === host)) {
+    const sender = Promise.withResolvers<Channel<Program>>();
+    const session = await receiveMirror(context, request, {}, async (catalog) => {
+      const [sending, receiving] = localChannel<Program>(PROGRAM, agent, catalog);
+      sender.resolve(sending);
+      return receiving;
+    });
+    const channel = await sender.promise;
+    return { ...channel, ended: channel.ended.then(() => session.ended) };
+  }
+  const peer = peerOf(context, host);
+  const stream = await reach(context, host, signal);
+  try {
+    await begin(stream, call, request, peer);
+  } catch (error) {
+    stream.abort('the copy was refused');
+    if (!(error instanceof CallRefused)) throw error;
+    if (error.message.includes(UNABLE)) throw new NoMirror(error.message);
+    if (isUnknownCall(error))
+      throw new NoMirror(
+        `the agent of ${peer.name} (version ${peer.version}) cannot copy by blocks yet: update it`,
+      );
+    throw new CallRefused(error.code, `${peer.name}: ${error.message}`);
+  }
+  return openChannel<Program>(stream, PROGRAM, agent);
+}

@@ -1,0 +1,62 @@
+/** Makes all writers of some volumes stand still for a moment (rules M3, M5). */
+import type { BriefFreeze, Engine, VolumeFreeze } from '../../drivers/engine/engine.ts';
+import { type InTurn, inTurns } from './turns.ts';
+
+/** The changes of a pass could not be put aside within the limit of the pause. */
+export class PauseTooLong extends Error {}
+
+/** One freeze at a time: two may concern one container, and the first thaw would end both. */
+const turns = new WeakMap<Engine, InTurn>();
+
+/** Runs `capture` during one freeze. `capture` gets the time that is left, and returns false if that was too short. */
+export function whileFrozen(
+  engine: Engine,
+  volumes: readonly string[],
+  limitMs: number,
+  capture: (leftMs: number) => Promise<boolean>,
+): Promise<{ takenAtMs: number; pauseMs: number }> {
+  const inTurn = turns.get(engine) ?? inTurns();
+  turns.set(engine, inTurn);
+  return inTurn(async () => {
+    const freeze = (await engine.freezeWriters?.(volumes, limitMs)) ?? (await pauseAll(engine, volumes));
+    const passedMs = (): number => Math.max(0, Date.now() - freeze.sinceMs);
+    const leftMs = limitMs - passedMs();
+    // The child may hang in a call to a slow disk.
+    const late = Promise.withResolvers<boolean>();
+    const timer = setTimeout(late.resolve, Math.max(0, leftMs), false);
+    const isCaptured = await Promise.race([capture(leftMs), late.promise]).finally(() => {
+      clearTimeout(timer);
+      return freeze.thaw();
+    });
+    const pauseMs = passedMs();
+    if (!isCaptured)
+      throw new PauseTooLong(
+        `the tasks would pause for more than ${limitMs / 1_000} s to copy ${volumes.join(', ')}: keep the data on xfs or btrfs, where large files are not read during the pause`,
+      );
+    await freeze.check();
+    return { takenAtMs: freeze.sinceMs, pauseMs };
+  });
+}
+
+/** Pauses by the engine's own means, which are slower. */
+async function pauseAll(engine: Engine, volumes: readonly string[]): Promise<BriefFreeze> {
+  const freezes: VolumeFreeze[] = [];
+  const release = async (): Promise<void> =>
+    void (await Promise.allSettled(freezes.splice(0).map((one) => one.release())));
+  const sinceMs = Date.now();
+  try {
+    for (const volume of volumes) freezes.push(await engine.freezeVolume(volume));
+  } catch (error) {
+    await release();
+    throw error;
+  }
+  let checked: Promise<unknown> | undefined;
+  return {
+    sinceMs,
+    thaw() {
+      checked ??= Promise.all(freezes.map((one) => one.check()));
+      return checked.then(release, release);
+    },
+    check: async () => void (await checked),
+  };
+}

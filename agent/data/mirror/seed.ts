@@ -1,0 +1,28 @@
+/** Gives a new mirror a head start, on file systems with reflinks. */
+import { execFile } from 'node:child_process';
+import { existsSync, readdirSync, statfsSync } from 'node:fs';
+import type { Engine } from '../../drivers/engine/engine.ts';
+import { dataIn } from './home.ts';
+import { homeOf, type Purpose, type Store } from './store.ts';
+
+/** xfs and btrfs */
+const WITH_REFLINKS = [0x5846_5342, 0x9123_683e];
+/** No pass would remove a socket, since passes do not see any. */
+const CLONE = 'cp -aT --reflink=always "$1" "$2" 2>/dev/null; find "$2" -type s -delete';
+
+/**
+ * Fills an empty mirror with clones of the files that this host has of the volume: the volume itself, or else its
+ * standby. The clones take no room and need not be sent. Errors are ignored, since the first pass compares every block.
+ * Returns true if the mirror may now have clones.
+ */
+export async function seed(engine: Engine, store: Store, volume: string, purpose: Purpose): Promise<boolean> {
+  const folder = dataIn(homeOf(store, volume, purpose));
+  if (purpose === 'standby' || !WITH_REFLINKS.includes(statfsSync(folder).type)) return false;
+  if (readdirSync(folder).length > 0) return false;
+  let from: string | null = dataIn(homeOf(store, volume, 'standby'));
+  if ((await engine.volumes([volume], false)).length > 0)
+    from = await engine.volumeFolder(volume).catch(() => null);
+  if (from === null || !existsSync(from)) return false;
+  await new Promise((resolve) => execFile('sh', ['-c', CLONE, 'sh', `${from}/.`, folder], resolve));
+  return true;
+}

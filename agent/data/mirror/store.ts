@@ -1,0 +1,194 @@
+/**
+ * The mirrors that a host holds. They lie in one volume of the engine, with a catalog that says which copies are whole.
+ * The mirror of a bind mount lies beside its folder, since a rename cannot leave a file system.
+ */
+import { execFile } from 'node:child_process';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { isFolder } from '../../../protocol/shared/folder.ts';
+import { firstLineOf, oneLine } from '../../base/system/error-text.ts';
+import { loneChannel } from '../../between/bulk/channel.ts';
+import type { Engine } from '../../drivers/engine/engine.ts';
+import { dataIn, journalIn, syncFolder } from './home.ts';
+import type { Program } from './program.ts';
+import { type InTurn, inTurns } from './turns.ts';
+
+export const PURPOSES = ['move', 'standby', 'snapshot', 'clone', 'export'] as const;
+export type Purpose = (typeof PURPOSES)[number];
+
+export const PROGRAM = new URL('./program.ts', import.meta.url);
+const STORE_VOLUME = 'shoal-mirrors';
+
+export interface Whole {
+  number: number;
+  /** by the sender's clock */
+  takenAtMs: number;
+  note: string | undefined;
+}
+
+export interface Stored {
+  volume: string;
+  purpose: Purpose;
+  /** The first copy is in the folder, and the others wait in journals. Empty: the folder is no whole copy. */
+  copies: Whole[];
+  /** the volumes that were taken in the same freeze as the newest copy, with this one */
+  together: string[];
+  touchedAtMs: number;
+}
+
+export interface Session {
+  close(): void;
+  /** resolves when no child writes any more */
+  ended: Promise<void>;
+}
+
+export interface Store {
+  root: string;
+  /** the senders that are connected, by home */
+  sessions: Map<string, Session>;
+  /** the readers, by home; a reader's controller aborts when its copy is taken away */
+  readers: Map<string, Set<AbortController>>;
+  /** Opening, patching, taking and removing happen one after the other. */
+  inTurn: InTurn;
+  /** Writes of the catalog happen one after the other. */
+  inCatalog: InTurn;
+}
+
+const stores = new WeakMap<Engine, Store>();
+
+/** Creates the engine's volume if it does not exist. */
+export async function openStore(engine: Engine): Promise<Store> {
+  const root = realpathSync(await engine.volumeFolder(STORE_VOLUME));
+  const store = stores.get(engine) ?? {
+    root,
+    sessions: new Map(),
+    readers: new Map(),
+    inTurn: inTurns(),
+    inCatalog: inTurns(),
+  };
+  stores.set(engine, store);
+  store.root = root;
+  return store;
+}
+
+/** Null if this host has never had a mirror. */
+export const findStore = async (engine: Engine): Promise<Store | null> =>
+  (await engine.volumes([STORE_VOLUME], false)).length > 0 ? openStore(engine) : null;
+
+export function homeOf({ root }: Store, volume: string, purpose: Purpose): string {
+  if (!isFolder(volume)) return join(root, purpose, volume);
+  const real = existsSync(volume) ? realpathSync(volume) : volume;
+  return join(dirname(real), `.${basename(real)}.shoal-${purpose}`);
+}
+
+const catalogOf = ({ root }: Store): string => join(root, 'catalog.json');
+
+/** A mirror without its folder has no copy: the folder was installed just before a crash, or deleted by hand. */
+export function readCatalog(store: Store): Stored[] {
+  const file = catalogOf(store);
+  const all: Stored[] = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : [];
+  return all.map((one) =>
+    existsSync(dataIn(homeOf(store, one.volume, one.purpose))) ? one : { ...one, copies: [] },
+  );
+}
+
+export const storedOf = (store: Store, volume: string, purpose: Purpose): Stored | undefined =>
+  readCatalog(store).find((one) => one.volume === volume && one.purpose === purpose);
+
+/**
+ * Changes the records of some volumes in one step that outlasts a loss of power. Null deletes a record. The agent goes
+ * on meanwhile, since a sync may take seconds on a disk that receives a copy.
+ */
+export const record = (
+  store: Store,
+  volumes: readonly string[],
+  purpose: Purpose,
+  change: (stored: Stored) => Partial<Stored> | null,
+): Promise<void> =>
+  store.inCatalog(async () => {
+    const all = readCatalog(store);
+    const isMeant = (one: Stored): boolean => one.purpose === purpose && volumes.includes(one.volume);
+    const changed = volumes.flatMap((volume) => {
+      const blank = { volume, purpose, copies: [], together: [volume], touchedAtMs: 0 };
+      const stored = all.find((one) => isMeant(one) && one.volume === volume) ?? blank;
+      const fields = change(stored);
+      return fields ? { ...stored, touchedAtMs: Date.now(), ...fields } : [];
+    });
+    const file = catalogOf(store);
+    const text = JSON.stringify([...all.filter((one) => !isMeant(one)), ...changed]);
+    await writeFile(`${file}.new`, text, { mode: 0o600, flush: true });
+    await rename(`${file}.new`, file);
+    await syncFolder(store.root);
+  });
+
+/** Returns the whole copies once all records that are being written are on the disk. */
+const syncedCopies = (store: Store, volume: string, purpose: Purpose): Promise<Whole[]> =>
+  store.inCatalog(async () => storedOf(store, volume, purpose)?.copies ?? []);
+
+export const isRead = (store: Store, volume: string, purpose: Purpose): boolean =>
+  store.readers.has(homeOf(store, volume, purpose));
+
+/**
+ * Deletes the indexes and journals of copies that are applied. `isIdle`: no sender is connected, so those of a pass
+ * that never became whole go too.
+ */
+export async function sweep(store: Store, volume: string, purpose: Purpose, isIdle: boolean): Promise<void> {
+  try {
+    const home = homeOf(store, volume, purpose);
+    const numbers = (await syncedCopies(store, volume, purpose)).map(({ number }) => number);
+    const [first = 0, last = 0] = [numbers[0], numbers.at(-1)];
+    for (const name of await readdir(home)) {
+      const number = Number(/-(\d+)$/.exec(name)?.[1]);
+      const isApplied = number < first || join(home, name) === journalIn(home, first);
+      if (isApplied || (isIdle && number > last)) await rm(join(home, name), { force: true });
+    }
+  } catch {
+    // The files only take room, and the next pass tries again.
+  }
+}
+
+/** Applies the journals of a mirror, oldest first. Call this in a turn, and only if the mirror has no reader. */
+export async function applyJournals(store: Store, volume: string, purpose: Purpose): Promise<void> {
+  const [, ...waiting] = await syncedCopies(store, volume, purpose);
+  if (waiting.length === 0) return;
+  const home = homeOf(store, volume, purpose);
+  const channel = loneChannel<Program>(PROGRAM, {});
+  try {
+    for (const { number } of waiting) {
+      await channel.child.applyJournal(home, number);
+      await record(store, [volume], purpose, ({ copies }) => ({
+        copies: copies.filter((one) => one.number >= number),
+      }));
+      await sweep(store, volume, purpose, false);
+    }
+  } catch (error) {
+    throw new Error(`the copy of ${volume} cannot be brought up to date: ${firstLineOf(error)}`);
+  } finally {
+    channel.close();
+    await channel.ended;
+  }
+}
+
+/** Brings the folders of volumes that were taken together up to date, unless one of them is being read (rule M3). */
+export async function catchUp(store: Store, volume: string, purpose: Purpose): Promise<void> {
+  const together = storedOf(store, volume, purpose)?.together ?? [];
+  if (together.some((one) => isRead(store, one, purpose))) return;
+  for (const one of together) await applyJournals(store, one, purpose);
+}
+
+/** The journals stay if this fails, so the next reader or pass tries again, and reports the reason. */
+export const catchUpSoon = (store: Store, volume: string, purpose: Purpose): void =>
+  void store.inTurn(() => catchUp(store, volume, purpose)).catch(() => undefined);
+
+/** Node's own functions fail on names that are not UTF-8, and would keep the agent busy. */
+export const runTool = (program: string, ...args: string[]): Promise<void> =>
+  new Promise((resolve, reject) => {
+    execFile(program, args, (error, _, said) =>
+      error ? reject(new Error(oneLine(said || error.message))) : resolve(),
+    );
+  });
+
+/** An agent without root must first allow itself to empty a folder that is read-only. */
+export const removeFolder = (folder: string): Promise<void> =>
+  runTool('sh', '-c', 'rm -rf "$1" 2>/dev/null || { chmod -R u+rwX "$1"; rm -rf "$1"; }', 'sh', folder);

@@ -1,0 +1,114 @@
+/** Moves volumes by a mirror: passes while the tasks run, and a last one for what has changed since (rule M10). */
+
+import type { MoveProgress } from '../../../protocol/contract/moves.ts';
+import { bytes as size } from '../../../protocol/shared/bytes.ts';
+import { isNoSpace } from '../../../protocol/shared/moves.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import { isUnknownCall } from '../../between/calls/opening.ts';
+import type { Progress } from '../mirror/blocks/sender.ts';
+import { type Mirror, NoMirror, openMirror } from '../mirror/open.ts';
+import { dropPartialMove } from './call-partial.ts';
+import { reserveTarget } from './target.ts';
+import { type Moving, progressOf, type Way } from './way.ts';
+
+/** So little changes during a pass this short that another one would gain nothing. */
+const SHORT_PASS_MS = 1_000;
+/** Passes go on while each takes at most this share of the time of the one before. */
+const SHRINKING = 0.75;
+/** The operator is told if the tasks will be down for longer. */
+const LONG_STOP_MS = 10_000;
+/** Timeout for a last pass without progress. The time of the pass before it is added, since scans and syncs report none. */
+const STALL_MS = 60_000;
+
+const slowNote = (host: string): string =>
+  `no second connection to ${host} could be made, so the copy is several times slower: let firewalls pass new connections to the agents' port`;
+
+/** Copies until the passes are short or stop getting shorter. Returns how long the last one took. */
+export async function catchUp(pass: (isFirst: boolean) => Promise<number>): Promise<number> {
+  for (let before = Number.POSITIVE_INFINITY; ; ) {
+    const ms = await pass(before === Number.POSITIVE_INFINITY);
+    if (ms <= SHORT_PASS_MS || ms > SHRINKING * before) return ms;
+    before = ms;
+  }
+}
+
+/** Throws NoMirror if one of the hosts cannot copy blocks, and one line if the target lacks room or refuses. */
+export async function byBlocks(moving: Moving): Promise<Way> {
+  const { member, host, name, volumes, bytesPerSecond, over } = moving;
+  const progress = progressOf(moving);
+  /** null before the first pass: a move that is refused has left nothing on the target */
+  let stage: MoveProgress['stage'] | null = null;
+  let [sent, lastMs] = [0, 0];
+  let stall: NodeJS.Timeout | undefined;
+  const target = await reserveTarget(member, host, volumes, over.signal).catch((error) => {
+    if (isUnknownCall(error)) throw new NoMirror(`the agent of ${name} is older`);
+    throw new Error(`${name}: ${firstLineOf(error)}`);
+  });
+  target.answered.catch((error) => over.abort(error));
+  const drop = async (dropped: readonly string[]): Promise<void> => {
+    await target.release();
+    for (const volume of dropped) await dropPartialMove(member, { volume, host }, [member.identity.host]);
+  };
+  const onProgress = (now: Progress): void => {
+    sent = now.bytes;
+    stall?.refresh();
+    if (stage !== null) progress({ ...now, stage, isKept: true });
+  };
+  const options = { volumes, host, bytesPerSecond, onProgress, signal: over.signal };
+  const mirror = await openMirror(member, { ...options, purpose: 'move' }).catch(async (error) => {
+    const begun = member.partialMoves.list().flatMap((move) => (move.host === host ? move.volume : []));
+    await drop(volumes.filter((volume) => !begun.includes(volume)));
+    throw error;
+  });
+  if (!mirror.isDirect) moving.tell({ note: slowNote(name) });
+  const endPartial = member.partialMoves.begin(volumes, host);
+
+  async function pass(next: MoveProgress['stage']): Promise<number> {
+    const [start, before] = [performance.now(), sent];
+    stage = next;
+    onProgress({ bytes: sent, doneBytes: 0, totalBytes: next === 'first' ? mirror.totalBytes : 0 });
+    const { bytes } = await mirror.pass(next === 'stopped' ? 'stopped' : 'running');
+    sent = before + bytes;
+    lastMs = performance.now() - start;
+    return lastMs;
+  }
+
+  return {
+    whileRunning: () => whileRunning(moving, mirror, pass),
+    async whileStopped(freezes) {
+      stall = abortLater(moving, STALL_MS + lastMs);
+      await pass('stopped').finally(() => clearTimeout(stall));
+      for (const freeze of freezes) await freeze.check();
+      over.signal.throwIfAborted();
+      await target.install();
+    },
+    sent: () => sent,
+    async close(fault) {
+      await mirror.close().catch(() => undefined);
+      endPartial(fault === undefined);
+      // Files that have filled the target's disk would hurt its other tasks for a day.
+      if (fault !== undefined && isNoSpace(firstLineOf(fault))) await drop(volumes);
+    },
+  };
+}
+
+/** Otherwise the tasks would stay down for as long as a disk or the data's connection hangs (rule M10). */
+function abortLater({ name, over }: Moving, ms: number): NodeJS.Timeout {
+  const why = `the last pass made no progress for ${Math.round(ms / 1_000)} s, so the tasks start again: check the disks and the network of ${name} and of their host`;
+  return setTimeout(() => over.abort(new Error(why)), ms);
+}
+
+async function whileRunning(
+  { name, services, bytesPerSecond, tell }: Moving,
+  { totalBytes }: Mirror,
+  pass: (stage: MoveProgress['stage']) => Promise<number>,
+): Promise<void> {
+  tell({ message: `copying ${size(totalBytes)} to ${name}${services && ` without stopping ${services}`}` });
+  const lastMs = await catchUp((isFirst) => pass(isFirst ? 'first' : 'changes'));
+  if (lastMs < LONG_STOP_MS || !services) return;
+  const advice = bytesPerSecond ? 'a higher bandwidth limit' : 'a move at a quieter time, or xfs or btrfs,';
+  const seconds = Math.round(lastMs / 1_000);
+  tell({
+    note: `copying the changes took ${seconds} s, so expect that much downtime: ${advice} shortens it`,
+  });
+}

@@ -1,0 +1,78 @@
+/** The call `partialMoves`: lists the broken moves that a host knows of, or drops one. */
+import type { VolumeInfo } from '../../../protocol/contract/volume-info.ts';
+import type { HostId } from '../../../protocol/identity.ts';
+import { hostName } from '../../../protocol/membership/view.ts';
+import { integer, list, object, optional, text } from '../../../protocol/wire/shape.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import { type Asked, askHosts } from '../../between/calls/ask-hosts.ts';
+import { begin, receive, refuse, reply } from '../../between/calls/opening.ts';
+import type { CallStream } from '../../drivers/mesh/mesh.ts';
+import type { Member } from '../../member.ts';
+import { volumeName } from '../volumes/call-volumes.ts';
+import type { PartialMove, PartialMoves } from './partial-moves.ts';
+
+const LOOK_MS = 2_000;
+/** Many files take long to delete. */
+const DROP_MS = 30_000;
+
+const move = { volume: volumeName, host: text(300) };
+const wanted = object({ drop: optional(object(move)) });
+const answer = object({ moves: list(object({ ...move, untilMs: integer() }), 10_000) });
+type Wanted = Partial<ReturnType<typeof wanted>>;
+
+async function answerHere(partials: PartialMoves, { drop }: Wanted): Promise<PartialMove[]> {
+  if (drop) await partials.drop(drop.volume, drop.host);
+  return partials.list();
+}
+
+export const servePartialMoves = (partials: PartialMoves, request: unknown, stream: CallStream) =>
+  answerHere(partials, wanted(request, 'request')).then(
+    (moves) => reply(stream, { moves }),
+    (error) => refuse(stream, 'BUSY', firstLineOf(error)),
+  );
+
+const ask = (member: Member, hosts: Iterable<HostId>, request: Wanted) =>
+  askHosts<PartialMove[]>(member, [...new Set(hosts)], request.drop ? DROP_MS : LOOK_MS, {
+    here: () => answerHere(member.partialMoves, request),
+    async there(stream, peer) {
+      await begin(stream, 'partialMoves', request, peer);
+      return answer(await receive(stream), 'answer').moves;
+    },
+  });
+
+const holdersOf = (volumes: readonly VolumeInfo[]): HostId[] =>
+  volumes.flatMap(({ copies }) => copies.map(({ hostId }) => hostId));
+
+/** A target that has answered knows best: it may have got the whole volume since, or from another source. */
+export function believed(asked: readonly Asked<PartialMove[]>[]): PartialMove[] {
+  const answers = asked.filter((one) => 'answer' in one);
+  return answers.flatMap(({ host: teller, answer: moves }) =>
+    moves.filter(({ host }) => host === teller || !answers.some((one) => one.host === host)),
+  );
+}
+
+/** Adds to each volume the broken moves that the hosts with its copies know of. */
+export async function withPartialMoves(member: Member, volumes: VolumeInfo[]): Promise<VolumeInfo[]> {
+  const moves = believed(await ask(member, holdersOf(volumes), {}));
+  return volumes.map((volume) => {
+    const byHost = new Map(moves.flatMap((one) => (one.volume === volume.name ? [[one.host, one]] : [])));
+    const partialMoves = [...byHost.values()].map(({ host, untilMs }) => ({
+      host: member.loop.read((state) => hostName(state, host)),
+      hostId: host,
+      until: new Date(untilMs).toISOString(),
+    }));
+    return partialMoves.length === 0 ? volume : { ...volume, partialMoves };
+  });
+}
+
+/** Has the target delete what has arrived, and then has these hosts forget the move. Returns the target's reason if it did not. */
+export async function dropPartialMove(
+  member: Member,
+  drop: { volume: string; host: HostId },
+  sources: readonly HostId[],
+): Promise<string | null> {
+  const [asked] = await ask(member, [drop.host], { drop });
+  if (asked && 'reason' in asked) return asked.reason;
+  await ask(member, sources, { drop });
+  return null;
+}

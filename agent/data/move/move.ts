@@ -1,0 +1,193 @@
+/** Moves volumes from this host to another host, with the tasks that need them. */
+import { PassThrough } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { bestHostFor, type Move, planMove } from '../../../protocol/commands/move.ts';
+import type { HostId } from '../../../protocol/identity.ts';
+import { hostName } from '../../../protocol/membership/view.ts';
+import { dataElsewhere } from '../../../protocol/placement/candidates.ts';
+import { pullOf } from '../../../protocol/placement/images.ts';
+import { usersWith } from '../../../protocol/placement/volume-users.ts';
+import { findHost, isFailure } from '../../../protocol/services/find.ts';
+import { bytes } from '../../../protocol/shared/bytes.ts';
+import type { State } from '../../../protocol/state.ts';
+import { CallRefused } from '../../between/calls/opening.ts';
+import type { VolumeFreeze } from '../../drivers/engine/engine.ts';
+import { markSpare } from '../../drivers/engine/replace-folder.ts';
+import { prepareAt } from '../../features/images/prepare.ts';
+import type { Member } from '../../member.ts';
+import { NoMirror } from '../mirror/open.ts';
+import { expectVolume } from '../tar/pack.ts';
+import { decide } from '../volumes/decide.ts';
+import { byBlocks } from './by-blocks.ts';
+import { byTar } from './by-tar.ts';
+import type { MoveNews, Moving, Way } from './way.ts';
+
+export interface MoveRequest {
+  volume: string;
+  /** name or id of the new host; default: the target of a broken move, or else the host that suits the volume's tasks best */
+  to?: string | undefined;
+  bytesPerSecond?: number | undefined;
+}
+
+/** The host that took the command, and the name that its client gave. */
+export interface Asker {
+  by: HostId;
+  caller: string | null;
+}
+
+/** A move runs while `news` is read, which ends with it or throws one line. */
+export interface MoveSession {
+  news: AsyncIterable<MoveNews>;
+  /** gives the move up */
+  close(): void;
+}
+
+/** The moves under way, by the signal that aborts when one is given up or ends. */
+const underWay = new Map<AbortSignal, readonly string[]>();
+
+const movesOf = (volume: string): AbortSignal[] =>
+  [...underWay].flatMap(([over, volumes]) => (volumes.includes(volume) ? over : []));
+
+const LOOK_MS = 50;
+const MOST_LOOKS = 1_200;
+const HELD_LOOKS = 300;
+
+/**
+ * Moves a volume. The tasks stop before the last pass, so the copy has what they write while they stop. If the move
+ * fails, they go on or start again on this host.
+ */
+export async function moveVolume(member: Member, request: MoveRequest, asker: Asker): Promise<MoveSession> {
+  const { engine, loop } = member;
+  const { volume, bytesPerSecond } = request;
+  // A move that was given up holds its volumes until their tasks have stopped.
+  for (let looks = 0; looks < HELD_LOOKS && movesOf(volume).some(({ aborted }) => aborted); looks += 1)
+    await sleep(LOOK_MS);
+  const host = loop.read((state) => targetOf(member, state, request));
+  const plan = planOf(member, volume, host);
+  for (const each of plan.filled) {
+    await expectVolume(engine, each);
+    await engine.volumeFolder(each);
+  }
+  const over = new AbortController();
+  const told = new PassThrough({ objectMode: true });
+  const moving: Moving = {
+    ...{ member, host, bytesPerSecond, over, volumes: plan.filled },
+    name: loop.read((state) => hostName(state, host)),
+    services: [...servicesOf(member, volume).keys()].join(', '),
+    tell: (news) => void (told.writable && told.write(news)),
+  };
+  async function* news(): AsyncIterable<MoveNews> {
+    const moved = carry(moving, volume, plan, asker).finally(() => told.end());
+    moved.catch(() => undefined);
+    yield* told;
+    await moved;
+  }
+  return { news: news(), close: () => over.abort(new Error('the caller is gone')) };
+}
+
+function targetOf({ partialMoves }: Member, state: State, { volume, to }: MoveRequest): HostId {
+  const begun = partialMoves
+    .list()
+    .findLast((move) => move.volume === volume && !isFailure(planMove(state, volume, move.host)));
+  const found = to === undefined ? (begun?.host ?? bestHostFor(state, volume)) : findHost(state, to);
+  if (isFailure(found)) throw new CallRefused(found.code, found.message);
+  return found;
+}
+
+function planOf({ loop }: Member, volume: string, host: HostId): Move {
+  const plan = loop.read((state) => planMove(state, volume, host));
+  if (isFailure(plan)) throw new CallRefused(plan.code, plan.message);
+  return plan;
+}
+
+/** The specifications of the services whose tasks move, by name. */
+const servicesOf = ({ loop }: Member, volume: string) =>
+  new Map(loop.read((state) => usersWith(state, volume)).map(({ service }) => [service.name, service.spec]));
+
+async function carry(moving: Moving, volume: string, plan: Move, asker: Asker): Promise<void> {
+  const { member, host, over } = moving;
+  const busy = plan.volumes.find((each) => movesOf(each).length > 0);
+  if (busy !== undefined) throw new Error(`${busy} is being moved already: wait for that move, or cancel it`);
+  underWay.set(over.signal, plan.volumes);
+  let way: Way | undefined;
+  let fault: unknown;
+  try {
+    await bringImages(moving, volume);
+    way = await openWay(moving);
+    await way.whileRunning();
+    // The copy may have taken hours, in which deploys went on and unused images were deleted.
+    await bringImages(moving, volume);
+    if (JSON.stringify(planOf(member, volume, host)) !== JSON.stringify(plan))
+      throw new Error(`the tasks with ${volume} have got other volumes meanwhile: try again`);
+    await handOver(moving, way, plan, asker);
+  } catch (error) {
+    fault = over.signal.reason ?? error;
+    throw fault;
+  } finally {
+    await way?.close(fault);
+    over.abort();
+    underWay.delete(over.signal);
+  }
+}
+
+/** Otherwise the target would pull the images while the tasks are down. */
+async function bringImages({ member, host, name, over, tell }: Moving, volume: string): Promise<void> {
+  const pulls = [...servicesOf(member, volume).values()].map(pullOf);
+  const brought = Promise.all(
+    [...new Map(pulls.map((pull) => [JSON.stringify(pull), pull])).values()].map((pull) =>
+      prepareAt(member, host, pull, (news) => {
+        const [text] = 'progress' in news ? news.progress : [];
+        if (text) tell({ progress: [`${name} gets the image: ${text}`] });
+      }),
+    ),
+  );
+  const givenUp = Promise.withResolvers<void>();
+  over.signal.addEventListener('abort', () => givenUp.resolve(), { once: true });
+  if (over.signal.aborted) givenUp.resolve();
+  await Promise.race([brought, givenUp.promise]);
+  over.signal.throwIfAborted();
+}
+
+async function openWay(moving: Moving): Promise<Way> {
+  if (moving.volumes.length === 0) return byTar(moving);
+  return byBlocks(moving).catch((error) => {
+    if (!(error instanceof NoMirror)) throw error;
+    moving.tell({ note: `the tasks are down for the whole copy, and room is not checked: ${error.message}` });
+    return byTar(moving);
+  });
+}
+
+/** Stops the tasks, copies the rest and gives the target the data (rule D14). */
+async function handOver(moving: Moving, way: Way, { volumes, filled }: Move, asker: Asker): Promise<void> {
+  const { member, host, services, over, tell } = moving;
+  const { engine, loop } = member;
+  const freezes: VolumeFreeze[] = [];
+  try {
+    over.signal.throwIfAborted();
+    if (services && filled.length > 0) tell({ message: `stopping ${services}` });
+    for (const each of filled) freezes.push(await engine.freezeVolume(each, 'stop'));
+    const [stoppedAt, before] = [performance.now(), way.sent()];
+    await way.whileStopped(freezes);
+    for (const freeze of freezes) await freeze.commit();
+    await decide(loop, { command: 'moveVolumes', moved: volumes, host, ...asker });
+    const seconds = ((performance.now() - stoppedAt) / 1_000).toFixed(1);
+    const last = services && `; the last ${bytes(way.sent() - before)} took ${seconds} s after the stop`;
+    tell({ copied: { stage: 'stopped', bytes: way.sent() } });
+    tell({ message: `sent ${bytes(way.sent())}${last}` });
+    // Errors are ignored: without the spare mark, only a move back to this host would be refused.
+    for (const each of filled)
+      await engine
+        .volumeFolder(each)
+        .then(markSpare)
+        .catch(() => undefined);
+    // A start that was asked for before the decision must still meet the freeze, or it would run on the former copy.
+    for (let looks = 0; looks < MOST_LOOKS && loop.read(isStartingInVain); looks += 1) await sleep(LOOK_MS);
+  } finally {
+    await Promise.all(freezes.map((freeze) => freeze.release()));
+  }
+}
+
+const isStartingInVain = (state: State): boolean =>
+  [...state.local.work.values()].some(
+    ({ phase, slot }) => phase === 'starting' && dataElsewhere(state, state.self, slot) !== null,
+  );

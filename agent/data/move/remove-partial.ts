@@ -1,0 +1,49 @@
+/** The part of `volume rm` that deletes what broken moves have left on their targets. */
+import type { VolumeInfo } from '../../../protocol/contract/volume-info.ts';
+import { ApiError } from '../../base/api-error.ts';
+import type { RouteRequest } from '../../between/operations/own-routes.ts';
+import type { Member } from '../../member.ts';
+import { dropPartialMove, withPartialMoves } from './call-partial.ts';
+
+type PartialMove = NonNullable<VolumeInfo['partialMoves']>[number];
+
+async function movesOf(member: Member, volume: VolumeInfo): Promise<PartialMove[]> {
+  const [found] = await withPartialMoves(member, [volume]);
+  return found?.partialMoves ?? [];
+}
+
+/** Returns one line if the files stay. */
+async function drop(member: Member, { name, copies }: VolumeInfo, move: PartialMove): Promise<string[]> {
+  const holders = copies.map(({ hostId }) => hostId);
+  const why = await dropPartialMove(member, { volume: name, host: move.hostId }, holders);
+  return why === null ? [] : [`${move.host} keeps an unfinished move of ${name} until ${move.until}: ${why}`];
+}
+
+/**
+ * Deletes the broken move to the host that the request names; null if there is none. A broken move advises this
+ * command, so a whole copy on the same host is spared.
+ */
+export async function removeNamedPartial(member: Member, request: RouteRequest, volume: VolumeInfo) {
+  const named = request.query.get('host');
+  if (named === null) return null;
+  const move = (await movesOf(member, volume)).find(({ host, hostId }) => [host, hostId].includes(named));
+  if (!move) return null;
+  const [kept] = await drop(member, volume, move);
+  if (kept !== undefined) throw new ApiError('UNREACHABLE', kept);
+  const notes = volume.copies
+    .filter(({ hostId }) => hostId === move.hostId)
+    .map(
+      ({ host }) => `only the unfinished move was deleted: repeat the command for the whole copy on ${host}`,
+    );
+  return { removed: volume.name, hosts: [move.host], notes };
+}
+
+/** Deletes all broken moves of a volume, unless the request names a host. Returns notes on those that stay. */
+export async function removeAllPartial(
+  member: Member,
+  request: RouteRequest,
+  volume: VolumeInfo,
+): Promise<string[]> {
+  const moves = request.query.has('host') ? [] : await movesOf(member, volume);
+  return (await Promise.all(moves.map((move) => drop(member, volume, move)))).flat();
+}

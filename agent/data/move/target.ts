@@ -1,0 +1,92 @@
+/**
+ * The call `takeVolumes`: the target's side of a move. The target reserves the volumes before anything is copied, and
+ * puts their mirrors in their place when the source says so.
+ */
+import { dirname } from 'node:path';
+import type { HostId } from '../../../protocol/identity.ts';
+import { encode } from '../../../protocol/wire/codec.ts';
+import { flag, list, object, optional, text } from '../../../protocol/wire/shape.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import { accept, begin, receive, refuse } from '../../between/calls/opening.ts';
+import { peerOf, reach } from '../../between/calls/reach.ts';
+import { freshFolder } from '../../drivers/engine/replace-folder.ts';
+import type { CallStream } from '../../drivers/mesh/mesh.ts';
+import type { Member } from '../../member.ts';
+import { takeMirror } from '../mirror/copies.ts';
+import { syncFolder } from '../mirror/home.ts';
+import { beginArrival, swap } from '../tar/write.ts';
+import type { Arrival } from '../volumes/arrivals.ts';
+import { volumeName } from '../volumes/call-volumes.ts';
+import { noteArrival } from '../volumes/decide.ts';
+
+const wanted = object({ volumes: list(volumeName, 1_000) });
+const order = object({ install: flag });
+const outcome = object({ failed: optional(text(2_000)) });
+
+export async function serveTakeVolumes(member: Member, request: unknown, stream: CallStream): Promise<void> {
+  const { volumes } = wanted(request, 'request');
+  const arrivals = new Map<string, Arrival>();
+  const endAll = () => Promise.all([...arrivals.values()].map((arrival) => arrival.end(false)));
+  try {
+    for (const volume of volumes) arrivals.set(volume, await beginArrival(member.engine, volume, false));
+  } catch (error) {
+    await endAll();
+    return refuse(stream, 'NOT_RUNNING', firstLineOf(error));
+  }
+  const endPartial = member.partialMoves.begin(volumes, member.identity.host);
+  let failed: string | undefined;
+  try {
+    await accept(stream);
+    if (order(await receive(stream), 'order').install)
+      failed = await install(member, arrivals).then(() => undefined, firstLineOf);
+  } finally {
+    endPartial(arrivals.size === 0);
+    await endAll();
+  }
+  await stream.write(encode({ failed }));
+  await stream.end();
+}
+
+/** Removes each volume from `arrivals` once its files are in place. */
+async function install(member: Member, arrivals: Map<string, Arrival>): Promise<void> {
+  for (const [volume, arrival] of arrivals) {
+    await takeMirror(member, volume, 'move', freshFolder(arrival.real));
+    await swap(member.engine, volume, arrival, false);
+    arrivals.delete(volume);
+    // The tasks are down, so they do not wait while the files of a former copy are deleted.
+    void arrival.end(true);
+    // The source gives its copy up after the answer, so the rename must outlast a loss of power.
+    await syncFolder(dirname(arrival.real));
+    await noteArrival(member.loop, volume);
+  }
+}
+
+export interface Target {
+  /** Resolves when the target has the volumes in place and on its disk. */
+  install(): Promise<void>;
+  /** Lets the target give the volumes up without a copy. Never throws. */
+  release(): Promise<void>;
+  /** rejects with one line when the target is lost or cannot install the volumes */
+  answered: Promise<void>;
+}
+
+/** The target holds the volumes until `over` aborts. Throws CallRefused. */
+export async function reserveTarget(
+  member: Member,
+  host: HostId,
+  volumes: readonly string[],
+  over: AbortSignal,
+): Promise<Target> {
+  const peer = peerOf(member, host);
+  const stream = await reach(member, host, over);
+  await begin(stream, 'takeVolumes', { volumes }, peer);
+  const answered = receive(stream).then(
+    (answer) => {
+      const { failed } = outcome(answer, 'answer');
+      if (failed !== undefined) throw new Error(`${peer.name}: ${failed}`);
+    },
+    () => Promise.reject(new Error(`the connection to ${peer.name} broke`)),
+  );
+  const ask = (install: boolean): Promise<void> => stream.write(encode({ install })).then(() => answered);
+  return { answered, install: () => ask(true), release: () => ask(false).catch(() => undefined) };
+}

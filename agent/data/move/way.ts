@@ -1,0 +1,56 @@
+/** The parts that both ways of moving files share: by blocks while the tasks run, and as a tar to an older host. */
+import type { MoveProgress } from '../../../protocol/contract/moves.ts';
+import type { HostId } from '../../../protocol/identity.ts';
+import type { VolumeFreeze } from '../../drivers/engine/engine.ts';
+import type { Member } from '../../member.ts';
+
+export type MoveNews =
+  | { message: string }
+  | { note: string }
+  | { progress: string[] }
+  | { copied: MoveProgress };
+
+/** One move, on the host that has the data. */
+export interface Moving {
+  member: Member;
+  /** the target, and its name */
+  host: HostId;
+  name: string;
+  /** the volumes with files */
+  volumes: string[];
+  /** the names of the services that move, for people; empty if none */
+  services: string;
+  bytesPerSecond: number | undefined;
+  /** aborts when the move is given up or has ended */
+  over: AbortController;
+  tell(news: MoveNews): void;
+}
+
+export interface Way {
+  /** Copies as much as can be copied while the tasks run. */
+  whileRunning(): Promise<void>;
+  /** Copies the rest, and resolves when the target has the volumes in place. `freezes`: one for each volume. */
+  whileStopped(freezes: readonly VolumeFreeze[]): Promise<void>;
+  /** the bytes sent so far */
+  sent(): number;
+  /** `fault`: why the move broke off; undefined if the target has the volumes. Never throws. */
+  close(fault: unknown): Promise<void>;
+}
+
+const PROGRESS_MS = 500;
+
+/** Returns a function that passes progress on with its speed, twice a second at most and at each new stage. */
+export function progressOf({
+  name,
+  tell,
+}: Moving): (now: Omit<MoveProgress, 'to' | 'bytesPerSecond'>) => void {
+  let last = { at: 0, bytes: 0, stage: '' };
+  return (now) => {
+    const at = performance.now();
+    const isSameStage = now.stage === last.stage;
+    if (isSameStage && at - last.at < PROGRESS_MS) return;
+    const bytesPerSecond = isSameStage ? Math.round(((now.bytes - last.bytes) * 1_000) / (at - last.at)) : 0;
+    last = { at, bytes: now.bytes, stage: now.stage };
+    tell({ copied: { ...now, to: name, bytesPerSecond } });
+  };
+}

@@ -1,0 +1,128 @@
+/** Reads, stops and starts the containers of a Compose project on this host's Docker Engine. */
+import type { Container } from 'dockerode';
+import type { ComposeContainer } from '../../../protocol/data/volumes/compose-project.ts';
+import { CLAIM_LABEL } from '../../../protocol/shared/labels.ts';
+import { STACK_LABEL } from '../../../protocol/shared/spec.ts';
+import { type Connection, isStatus } from '../../drivers/engine/docker/connection.ts';
+import { TIMING } from '../../drivers/engine/timing.ts';
+
+const LABEL = 'com.docker.compose';
+/** Docker's default for the time between the stop signal and the kill. */
+const STOP_SECONDS = 10;
+
+interface Listed {
+  Id: string;
+  State: string;
+  Labels: Record<string, string>;
+}
+
+interface Inspected {
+  Id: string;
+  Name: string;
+  Image: string;
+  State: { Running: boolean; Health?: { Status: string } };
+  Config: { Labels: Record<string, string>; StopTimeout?: number | null };
+  HostConfig: { RestartPolicy: ComposeContainer['policy'] };
+  Mounts: { Type: string; Name?: string; Source: string; Destination: string; RW: boolean }[] | null;
+}
+
+/** Counts containers on one host: the project's running ones, all of the project's, and the tasks of the stack that have not ended. */
+export interface Presence {
+  running: number;
+  all: number;
+  tasks: number;
+}
+
+/** Two labels are needed: an image that Compose has built gives the project's label to all its containers. */
+const ofProject = (stack: string): string[] => [`${LABEL}.project=${stack}`, `${LABEL}.oneoff`];
+
+const list = (docker: Connection, label: string[]): Promise<Listed[]> =>
+  docker.call('list containers', TIMING.callMs, (docker) =>
+    docker.listContainers({ all: true, filters: JSON.stringify({ label }) }),
+  );
+
+const isRunning = ({ State }: Listed): boolean => ['running', 'paused', 'restarting'].includes(State);
+
+export async function presenceOf(docker: Connection | null, stack: string): Promise<Presence> {
+  if (!docker) return { running: 0, all: 0, tasks: 0 };
+  const [own, tasks] = await Promise.all([
+    list(docker, ofProject(stack)),
+    list(docker, [`${STACK_LABEL}=${stack}`, CLAIM_LABEL]),
+  ]);
+  return {
+    running: own.filter(isRunning).length,
+    all: own.length,
+    tasks: tasks.filter(({ State }) => State !== 'exited' && State !== 'dead').length,
+  };
+}
+
+/** Null: the container is gone. */
+const inspect = (docker: Connection, id: string): Promise<Inspected | null> =>
+  docker
+    .call<Inspected>('show a container', TIMING.callMs, (docker) => docker.getContainer(id).inspect())
+    .catch((error) => (isStatus(error, 404) ? null : Promise.reject(error)));
+
+export async function readProject(docker: Connection, stack: string): Promise<ComposeContainer[]> {
+  const listed = await list(docker, ofProject(stack));
+  const found = await Promise.all(listed.map(({ Id }) => inspect(docker, Id)));
+  return found.flatMap((one) => (one ? containerOf(one) : [])).sort((a, b) => a.name.localeCompare(b.name));
+}
+
+function containerOf({ Id, Name, Image, State, Config, HostConfig, Mounts }: Inspected): ComposeContainer {
+  const label = (key: string): string => Config.Labels[`${LABEL}.${key}`] ?? '';
+  return {
+    id: Id,
+    name: Name.slice(1),
+    service: label('service'),
+    number: Number(label('container-number')) || 1,
+    isOneOff: label('oneoff') === 'True',
+    isRunning: State.Running,
+    imageId: Image,
+    policy: HostConfig.RestartPolicy,
+    stopSeconds: Config.StopTimeout ?? null,
+    // The label reads `db:service_healthy:false,cache:service_started:false`.
+    needs: label('depends_on')
+      .split(',')
+      .flatMap((dependency) => dependency.split(':')[0] || []),
+    data: (Mounts ?? [])
+      .filter(({ Type, RW }) => RW && (Type === 'volume' || Type === 'bind'))
+      .map(({ Name: volume, Source, Destination }) => ({ source: volume || Source, target: Destination })),
+  };
+}
+
+type Target = Pick<ComposeContainer, 'id' | 'name'>;
+
+/** Status 304 says that the container is in that state already. */
+const change = (
+  connection: Connection,
+  what: string,
+  { id, name }: Target,
+  ms: number,
+  act: (container: Container) => Promise<unknown>,
+) =>
+  connection
+    .call(`${what} container ${name}`, ms, (docker) => act(docker.getContainer(id)))
+    .catch((error) => (isStatus(error, 304) ? null : Promise.reject(error)));
+
+export const setPolicy = (docker: Connection, container: Target, policy: ComposeContainer['policy']) =>
+  change(docker, 'update', container, TIMING.createMs, (one) =>
+    one.update({
+      RestartPolicy: { ...policy, Name: policy.Name || 'no' },
+    }),
+  );
+
+/** The engine uses the container's own stop signal and grace period. */
+export const stopContainer = (docker: Connection, container: ComposeContainer) =>
+  change(
+    docker,
+    'stop',
+    container,
+    Math.max(0, container.stopSeconds ?? STOP_SECONDS) * 1000 + TIMING.removeMs,
+    (one) => one.stop(),
+  );
+
+export const startContainer = (docker: Connection, container: Target) =>
+  change(docker, 'start', container, TIMING.startMs, (one) => one.start());
+
+export const isStarting = async (docker: Connection, { id }: Target): Promise<boolean> =>
+  (await inspect(docker, id))?.State.Health?.Status === 'starting';

@@ -1,0 +1,81 @@
+/** Finds the host on which a Compose project runs. */
+import type { HostId } from '../../../protocol/identity.ts';
+import { hostName, liveHosts } from '../../../protocol/membership/view.ts';
+import { ApiError } from '../../base/api-error.ts';
+import { type Asked, askHosts, presentHosts } from '../../between/calls/ask-hosts.ts';
+import type { Member } from '../../member.ts';
+import { remoteComposeProject } from './call.ts';
+import { type Presence, presenceOf } from './containers.ts';
+
+const ASK_MS = 5_000;
+/** An ordinary deploy waits only briefly for what is merely a note. */
+const NOTE_MS = 1_000;
+
+export const askForProject = (
+  member: Member,
+  stack: string,
+  hosts = presentHosts(member),
+  ms = ASK_MS,
+): Promise<Asked<Presence>[]> =>
+  askHosts(member, hosts, ms, {
+    here: () => presenceOf(member.compose.docker, stack),
+    there: (stream, peer) => remoteComposeProject(stream, stack, peer),
+  });
+
+export const hostsWith = (asked: readonly Asked<Presence>[], count: keyof Presence): HostId[] =>
+  asked.flatMap((one) => ('answer' in one && one.answer[count] > 0 ? one.host : []));
+
+export const hostNames = ({ loop }: Member, hosts: readonly HostId[]): string =>
+  loop.read((state) => hosts.map((host) => hostName(state, host)).sort()).join(' and ');
+
+/** If several hosts run a project of this name, this host's is meant. `others` names the rest. Throws one line if there is no choice. */
+export async function findProject(
+  member: Member,
+  stack: string,
+): Promise<{ host: HostId; others: HostId[] }> {
+  const asked = await askForProject(member, stack);
+  const running = hostsWith(asked, 'running');
+  const host = running.length === 1 ? running[0] : running.find((one) => one === member.identity.host);
+  if (host === undefined && running.length > 1)
+    throw new ApiError(
+      'BAD_REQUEST',
+      `a Compose project ${stack} runs on ${hostNames(member, running)}: give the command on the host whose project you mean`,
+    );
+  if (host === undefined) throw notRunning(member, stack, asked);
+  if (member.loop.read((state) => state.gossip.members.get(host)?.role) === 'worker')
+    throw new ApiError(
+      'NOT_ALLOWED',
+      `the Compose project ${stack} runs on ${hostNames(member, [host])}, which joined as a worker and cannot deploy: let it join as an operator, or stop the project and deploy without --replace-compose, with a constraint to that host for services with unnamed volumes`,
+    );
+  return { host, others: running.filter((one) => one !== host) };
+}
+
+/** Returns a note if a new stack has the name of a running Compose project. */
+export async function besideCompose(member: Member, stack: string | null): Promise<string[]> {
+  const { live, isNew } = member.loop.read((state) => ({
+    live: [...liveHosts(state)],
+    isNew: ![...state.services.values()].some((service) => service.stack === stack),
+  }));
+  if (stack === null || !isNew) return [];
+  const hosts = hostsWith(await askForProject(member, stack, live, NOTE_MS), 'running');
+  if (hosts.length === 0) return [];
+  return [
+    `the Compose project ${stack} runs on ${hostNames(member, hosts)}: \`shoal deploy --replace-compose\` replaces it`,
+  ];
+}
+
+function notRunning(member: Member, stack: string, asked: readonly Asked<Presence>[]): ApiError {
+  const stopped = hostsWith(asked, 'all');
+  if (stopped.length > 0)
+    return new ApiError(
+      'NOT_RUNNING',
+      `the Compose project ${stack} on ${hostNames(member, stopped)} is stopped: if it was replaced already, leave out --replace-compose, else run \`docker compose start\` first`,
+    );
+  const silent = asked.flatMap((one) =>
+    'reason' in one ? `; ${hostNames(member, [one.host])} was not asked (${one.reason})` : [],
+  );
+  return new ApiError(
+    'NOT_FOUND',
+    `no host runs a Compose project ${stack}: give the name that \`docker compose ls\` shows, or leave out --replace-compose${silent.join('')}`,
+  );
+}

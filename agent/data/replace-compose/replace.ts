@@ -1,0 +1,212 @@
+/** Replaces a Compose project on this host by a stack, or leaves the project as it was (rule D17). */
+
+import { realpath } from 'node:fs/promises';
+import {
+  planReplacement,
+  type ReplacePlan,
+  type StackDeploy,
+} from '../../../protocol/commands/replace-compose.ts';
+import type { Replacement } from '../../../protocol/contract/operations.ts';
+import type { DeployResult } from '../../../protocol/contract/results.ts';
+import type { Caller } from '../../../protocol/contract/rights.ts';
+import {
+  type ComposeContainer,
+  isUnnamed,
+  namesOf,
+  runningInOrder,
+} from '../../../protocol/data/volumes/compose-project.ts';
+import { sourcesOf } from '../../../protocol/data/volumes/of-slot.ts';
+import { specsAfter } from '../../../protocol/data/volumes/search.ts';
+import { isFailure } from '../../../protocol/services/find.ts';
+import { isFolder } from '../../../protocol/shared/folder.ts';
+import { wantedOf } from '../../../protocol/shared/standing.ts';
+import type { WaitLimits } from '../../../protocol/shared/waiting.ts';
+import { ApiError } from '../../base/api-error.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import type { Operation, Report } from '../../between/operations/operation.ts';
+import type { Connection } from '../../drivers/engine/docker/connection.ts';
+import { isKeptPath } from '../../drivers/engine/docker/image-files.ts';
+import { findPlatforms } from '../../features/gather/platforms.ts';
+import { findTags } from '../../features/gather/tags.ts';
+import { prepareImages } from '../../features/images/prepare.ts';
+import { type Answer, commandAt } from '../../loop/core.ts';
+import type { Member } from '../../member.ts';
+import { findVolumes } from '../volumes/find.ts';
+import { readProject, setPolicy, stopContainer } from './containers.ts';
+import { hostNames } from './find.ts';
+import type { Entry } from './open.ts';
+import { readRequest } from './request.ts';
+import { undo } from './undo.ts';
+import { untilRunning } from './watch.ts';
+
+export const replaceCompose =
+  (member: Member, body: unknown, caller: Caller): Operation<Answer<Replacement>> =>
+  async (report) => {
+    const { deploy, limits, dryRun } = readRequest(body);
+    const { docker } = member.compose;
+    if (!docker) throw new ApiError('NOT_FOUND', 'this host has no Docker, and so no Compose project');
+    return alone(member, deploy.stack, async () => {
+      const tags = await findTags(member, deploy);
+      const given = {
+        ...deploy,
+        caller: caller.name,
+        tags,
+        platforms: await findPlatforms(member, deploy, tags),
+      };
+      const first = await plan(member, docker, given);
+      for (const note of first.notes) report({ note });
+      if (dryRun) return { data: resultOf(member, first, first.services) };
+      report({ step: 'getting the images' });
+      await prepareImages(member, first, limits, report);
+      // Plan again, since a pull may have taken hours.
+      return carryOut(member, docker, await plan(member, docker, given), limits, report);
+    });
+  };
+
+/** Goes on with the replacements that an earlier agent has left: it waits for a stack that was deployed, and undoes all others. */
+export function resumeReplacements(member: Member): void {
+  const { docker, journal, log } = member.compose;
+  if (!docker) return;
+  for (const entry of journal.entries()) {
+    const { stack, wanted, limits } = entry;
+    log('info', `going on with the replacement of the Compose project ${stack}`);
+    const silent: Report = () => undefined;
+    const rest = async (): Promise<void> => {
+      if (!wanted) throw new Error('the agent ended before the stack ran');
+      await untilRunning(member, wanted, limits, silent);
+    };
+    alone(member, stack, () => orUndo(member, docker, entry, silent, rest)).catch(() => undefined);
+  }
+}
+
+async function alone<T>(member: Member, stack: string, action: () => Promise<T>): Promise<T> {
+  const { busy } = member.compose;
+  if (busy.has(stack))
+    throw new ApiError(
+      'BUSY',
+      `the Compose project ${stack} is being replaced already: \`shoal ps ${stack}\` shows the progress`,
+    );
+  busy.add(stack);
+  return action().finally(() => busy.delete(stack));
+}
+
+async function plan(member: Member, docker: Connection, deploy: StackDeploy): Promise<ReplacePlan> {
+  const [containers, volumes] = await Promise.all([
+    readProject(docker, deploy.stack),
+    findVolumes(member, deploy),
+  ]);
+  if (!containers.some(({ isRunning }) => isRunning))
+    throw new ApiError(
+      'NOT_RUNNING',
+      `the Compose project ${deploy.stack} has stopped meanwhile: start it again`,
+    );
+  const folders = [
+    ...containers.flatMap(({ data }) => data.map(({ source }) => source)),
+    ...member.loop.read((state) => specsAfter(state, deploy)).flatMap(sourcesOf),
+  ].filter(isFolder);
+  const realPaths = Object.fromEntries(
+    await Promise.all(folders.map(async (path) => [path, await realpath(path).catch(() => path)])),
+  );
+  const scratch = await scratchOf(member, docker, containers);
+  const planned = member.loop.read((state) =>
+    planReplacement(state, { ...deploy, volumes }, { containers, realPaths, scratch }),
+  );
+  if (isFailure(planned)) throw new ApiError(planned.code, planned.message);
+  return planned;
+}
+
+async function scratchOf(
+  { identity }: Member,
+  connection: Connection,
+  containers: ComposeContainer[],
+): Promise<string[]> {
+  // The probe's container is named after its owner, and must not meet that of the engine.
+  const owner = { mesh: () => identity.mesh, host: `${identity.host}-compose` };
+  const scratch: string[] = [];
+  for (const { imageId, data } of containers)
+    for (const { source, target } of data)
+      if (isUnnamed(source) && !(await isKeptPath({ connection, owner }, imageId, target)))
+        scratch.push(source);
+  return scratch;
+}
+
+async function carryOut(
+  member: Member,
+  docker: Connection,
+  planned: ReplacePlan,
+  limits: WaitLimits,
+  report: Report,
+): Promise<Answer<Replacement>> {
+  const { command: deploy, containers } = planned;
+  const { journal } = member.compose;
+  const entry: Entry = { stack: deploy.stack, containers, stopping: [], limits, wanted: null };
+  const update = (change: Partial<Entry>): void => journal.write(Object.assign(entry, change));
+  journal.write(entry);
+  return orUndo(member, docker, entry, report, async () => {
+    // Stopped containers need the policy too: the engine starts those with `always` when it restarts.
+    for (const container of containers)
+      await setPolicy(docker, container, { Name: 'no', MaximumRetryCount: 0 });
+    for (const group of runningInOrder(containers).reverse()) {
+      report({ step: `stopping ${namesOf(group)}` });
+      update({ stopping: group.map(({ id }) => id) });
+      await Promise.all(group.map((container) => stopContainer(docker, container)));
+    }
+    const running = (await readProject(docker, deploy.stack)).filter(({ isRunning }) => isRunning);
+    if (running.length > 0) throw new Error(`something has started ${namesOf(running)} meanwhile`);
+    report({ step: `starting the stack ${deploy.stack}` });
+    const answer = await commandAt<DeployResult[]>(member, deploy);
+    const wanted = wantedOf(deploy.services, answer.data);
+    update({ stopping: [], wanted });
+    for (const note of answer.data.flatMap(({ notes = [] }) => notes)) report({ note });
+    await untilRunning(member, wanted, limits, report);
+    return { ...answer, data: resultOf(member, planned, answer.data) };
+  });
+}
+
+/** Runs the rest of a replacement, and undoes all of it if that fails. The log has the outcome, since the client may be gone. */
+async function orUndo<T>(
+  member: Member,
+  docker: Connection,
+  entry: Entry,
+  report: Report,
+  rest: () => Promise<T>,
+): Promise<T> {
+  const { journal, log, closing } = member.compose;
+  const { stack } = entry;
+  try {
+    const result = await rest();
+    log('info', `the stack ${stack} has replaced its Compose project`);
+    return result;
+  } catch (error) {
+    closing.throwIfAborted();
+    try {
+      journal.write({ ...entry, wanted: null });
+    } catch (fault) {
+      // A full disk may be why the tasks failed, and must not keep the project down.
+      log('warn', firstLineOf(fault));
+    }
+    const outcome = await undo(member, docker, entry, report);
+    const line = `${stack} was not replaced: ${firstLineOf(error)}; ${outcome}`;
+    log('warn', line);
+    throw new ApiError('NOT_RUNNING', line);
+  } finally {
+    journal.remove(stack);
+  }
+}
+
+const resultOf = (
+  member: Member,
+  { containers, handovers }: ReplacePlan,
+  services: Replacement['services'],
+): Replacement => ({
+  host: hostNames(member, [member.identity.host]),
+  stopped: runningInOrder(containers)
+    .reverse()
+    .flatMap((group) => group.map(({ name }) => name)),
+  unnamed: handovers.map(({ service, replica, path, volume }) => ({
+    task: `${service}.${replica}`,
+    path,
+    volume,
+  })),
+  services,
+});

@@ -1,0 +1,25 @@
+/** Reads the body of `POST /deploy/replace-compose`, from a client or from another agent. */
+import { z } from 'zod';
+import type { StackDeploy } from '../../../protocol/commands/replace-compose.ts';
+import type { WaitLimits } from '../../../protocol/shared/waiting.ts';
+import { readBody } from '../../features/inputs/body.ts';
+import { deployBody } from '../../features/inputs/deploy-body.ts';
+import { contentOf } from '../../features/inputs/file-input.ts';
+
+const replaceBody = deployBody
+  .omit({ exact: true })
+  .required({ stack: true })
+  .extend({
+    timeoutMs: z.number().positive().optional(),
+    monitorMs: z.number().min(0).optional(),
+    dryRun: z.boolean().default(false),
+  });
+
+export function readRequest(body: unknown): { deploy: StackDeploy; limits: WaitLimits; dryRun: boolean } {
+  const { timeoutMs, monitorMs, dryRun, files = [], ...wanted } = readBody(replaceBody, body);
+  return {
+    deploy: { command: 'deploy', ...wanted, files: files.map(contentOf) },
+    limits: { timeoutMs, monitorMs },
+    dryRun,
+  };
+}

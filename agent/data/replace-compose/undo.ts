@@ -1,0 +1,118 @@
+/** Undoes a replacement: the whole new stack ends first, and only then does the Compose project start again (rule D17). */
+
+import {
+  type ComposeContainer,
+  namesOf,
+  runningInOrder,
+} from '../../../protocol/data/volumes/compose-project.ts';
+import { liveHosts } from '../../../protocol/membership/view.ts';
+import { slotService } from '../../../protocol/slot.ts';
+import { oneLineOf } from '../../base/system/error-text.ts';
+import { delay } from '../../base/waiting.ts';
+import type { Report } from '../../between/operations/operation.ts';
+import type { Connection } from '../../drivers/engine/docker/connection.ts';
+import { commandAt } from '../../loop/core.ts';
+import type { Member } from '../../member.ts';
+import { isStarting, readProject, setPolicy, startContainer, stopContainer } from './containers.ts';
+import { askForProject, hostNames, hostsWith } from './find.ts';
+import type { Entry } from './open.ts';
+
+const AGAIN_MS = 500;
+/** Timeout for a host that does not say whether its tasks have ended, for the start of a container, and for its first health check. */
+const PATIENCE_MS = 60_000;
+
+/** Returns the state in which it leaves the project, in words. Rejects only if the agent ends. */
+export async function undo(
+  member: Member,
+  docker: Connection,
+  entry: Entry,
+  report: Report,
+): Promise<string> {
+  const { stack } = entry;
+  const insist = <T>(action: () => Promise<T>, ms?: number) => retried(member, report, action, ms);
+  const present = await insist(() => readProject(docker, stack));
+  const containers = entry.containers.filter(({ id }) => present.some((one) => one.id === id));
+  if (containers.length === 0) return "the stack stays, since Compose's containers have been removed";
+  report({ step: `removing the stack ${stack}` });
+  const since = performance.now();
+  await insist(async () => {
+    await removeStack(member, stack);
+    await expectEnded(member, stack, performance.now() - since < PATIENCE_MS);
+  });
+  const faults: string[] = [];
+  const attempt = (container: ComposeContainer, action: () => Promise<unknown>) =>
+    insist(action, PATIENCE_MS).catch((error) => {
+      member.compose.closing.throwIfAborted();
+      faults.push(`${container.name}: ${oneLineOf(error)}`);
+    });
+  // The engine goes on with a stop that an earlier agent has asked for, and would end a container that looks as if it still ran.
+  const stopping = containers.filter(({ id }) => entry.stopping.includes(id));
+  await Promise.all(stopping.map((one) => attempt(one, () => stopContainer(docker, one))));
+  await Promise.all(containers.map((one) => attempt(one, () => setPolicy(docker, one, one.policy))));
+  for (const group of runningInOrder(containers)) {
+    report({ step: `starting ${namesOf(group)}` });
+    await Promise.all(group.map((one) => attempt(one, () => startContainer(docker, one))));
+    await Promise.all(
+      group.map((one) => insist(() => expectChecked(docker, one), PATIENCE_MS).catch(() => null)),
+    );
+  }
+  const gone = entry.containers.filter((one) => one.isRunning && !containers.includes(one));
+  faults.push(...gone.map(({ name }) => `${name} has been removed`));
+  return faults.length === 0
+    ? `the stack is removed, and the Compose project ${stack} runs again`
+    : `the stack is removed, but run \`docker compose up -d\`, since not all of the project is back (${faults.join('; ')})`;
+}
+
+/** Repeats an action until it succeeds, or for `ms`. Its error is the progress meanwhile. */
+async function retried<T>(
+  { compose: { closing } }: Member,
+  report: Report,
+  action: () => Promise<T>,
+  ms = Number.POSITIVE_INFINITY,
+): Promise<T> {
+  const end = performance.now() + ms;
+  for (;;) {
+    closing.throwIfAborted();
+    try {
+      return await action();
+    } catch (error) {
+      if (performance.now() >= end) throw error;
+      report({ progress: [oneLineOf(error)] });
+      await delay(AGAIN_MS, closing);
+    }
+  }
+}
+
+async function removeStack(member: Member, stack: string): Promise<void> {
+  if (!member.loop.read(({ local }) => local.hasInventory)) throw new Error('the agent is still starting');
+  const isThere = member.loop.read(({ services }) =>
+    [...services.values()].some((one) => one.stack === stack),
+  );
+  if (isThere) await commandAt(member, { command: 'removeStack', stack });
+}
+
+/** Throws while a task of the stack may run. This host has the data, so it must answer; others only while `isPatient`. */
+async function expectEnded(member: Member, stack: string, isPatient: boolean): Promise<void> {
+  const { self, live, isStartingOne } = member.loop.read((state) => ({
+    self: state.self,
+    live: liveHosts(state),
+    // The engine does not list a container that is still being created.
+    isStartingOne: [...state.local.work.values()].some(
+      ({ phase, slot }) => phase === 'starting' && !state.services.has(slotService(slot)),
+    ),
+  }));
+  const asked = await askForProject(member, stack, [...new Set([self, ...live])]);
+  const silent = asked.filter((one) => 'reason' in one && (isPatient || one.host === self));
+  const hosts = [
+    ...hostsWith(asked, 'tasks'),
+    ...silent.map(({ host }) => host),
+    ...(isStartingOne ? [self] : []),
+  ];
+  if (hosts.length > 0)
+    throw new Error(`waiting for the end of the tasks on ${hostNames(member, [...new Set(hosts)])}`);
+}
+
+async function expectChecked(docker: Connection, container: ComposeContainer): Promise<void> {
+  if (await isStarting(docker, container))
+    throw new Error(`waiting for the health check of ${container.name}`);
+}

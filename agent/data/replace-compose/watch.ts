@@ -1,0 +1,115 @@
+/** Waits until the tasks that replace a Compose project, or those of a drill, run. */
+import type { LogLine } from '../../../protocol/contract/api.ts';
+import type { Wanted } from '../../../protocol/contract/results.ts';
+import { serviceInfo } from '../../../protocol/queries/services.ts';
+import { tasksOf } from '../../../protocol/queries/tasks.ts';
+import { createJobOutput } from '../../../protocol/shared/job-output.ts';
+import { shorten } from '../../../protocol/shared/shorten.ts';
+import type { Standing } from '../../../protocol/shared/standing.ts';
+import { rowsOf, taskText } from '../../../protocol/shared/wait-rows.ts';
+import {
+  createWait,
+  DEFAULT_TIMEOUT_MS,
+  type Look,
+  type WaitLimits,
+} from '../../../protocol/shared/waiting.ts';
+import type { State } from '../../../protocol/state.ts';
+import { delay } from '../../base/waiting.ts';
+import type { Report } from '../../between/operations/operation.ts';
+import { withActivity } from '../../features/gather/activity.ts';
+import { followLogs } from '../../features/gather/follow-logs.ts';
+import type { Member } from '../../member.ts';
+
+const LOOK_MS = 250;
+
+/** A message between hosts has a size limit. */
+const MOST_CHARACTERS = 16_000;
+
+function look(state: State, wanted: readonly Wanted[]): Look {
+  const services = wanted.flatMap(({ result }) => state.services.get(result.id) ?? []);
+  return {
+    ageOf: (time) => Date.now() - Date.parse(time),
+    services: services.map((service) => serviceInfo(state, service)),
+    tasks: services.flatMap((service) => tasksOf(state, service)),
+  };
+}
+
+/** Tasks that merely wait for others come last, since the cause is elsewhere. */
+const troubles = (standings: readonly Standing[]): string[] => [
+  ...standings
+    .flatMap(({ troubled }) => troubled)
+    .toSorted((a, b) => Number(a.state === 'pending') - Number(b.state === 'pending'))
+    .map((task) =>
+      [`${task.name}: ${task.state}`, taskText(task), task.activity?.detail]
+        .filter((text) => text)
+        .join(', '),
+    ),
+  ...standings
+    .filter(({ isDone, troubled }) => !isDone && troubled.length === 0)
+    .map(({ name, running, desired, progress }) => `${name}: ${progress ?? `${running} of ${desired} run`}`),
+];
+
+/** Resolves when all tasks run steadily. Throws one line if a task has failed for good, or the time is up. */
+export async function untilRunning(
+  member: Member,
+  wanted: readonly Wanted[],
+  limits: WaitLimits,
+  report: Report,
+  stop: AbortSignal = member.compose.closing,
+): Promise<void> {
+  const over = new AbortController();
+  const write = async ({ task, line }: LogLine): Promise<void> =>
+    report({ output: `${task} | ${shorten(line, MOST_CHARACTERS)}` });
+  const jobs = createJobOutput();
+  const follow = (id: string): Promise<void> =>
+    followLogs(member, id, { ...WHOLE_RUN, silent: new Set() }, over.signal, write).then(
+      () => jobs.close(id, 'whole'),
+      () => jobs.close(id, 'broken'),
+    );
+  try {
+    await watch(member, wanted, limits, stop, (standings) => {
+      for (const id of jobs.begun(standings)) void follow(id);
+      report({ progress: troubles(standings), rows: standings.flatMap(rowsOf) });
+    });
+  } finally {
+    // Undoing the replacement removes the containers, and with them the output of a failed job.
+    const overAt = performance.now();
+    while (jobs.isAwaited(performance.now() - overAt) && !stop.aborted) await delay(LOOK_MS);
+    for (const note of jobs.notes()) report({ note });
+    over.abort();
+  }
+}
+
+const WHOLE_RUN = {
+  ...{ slot: null, hostId: null, tail: undefined, sinceMs: undefined },
+  ...{ follow: true, untilEnd: true, latest: true, previous: false },
+};
+
+async function watch(
+  member: Member,
+  wanted: readonly Wanted[],
+  limits: WaitLimits,
+  stop: AbortSignal,
+  see: (standings: Standing[]) => void,
+): Promise<void> {
+  // The project can only come back now, so a health check is not proof enough.
+  const judgeNow = createWait(wanted, { watchesAll: true, ...limits });
+  let last: string | undefined;
+  for (;;) {
+    stop.throwIfAborted();
+    const seen = member.loop.read((state) => look(state, wanted));
+    const { standings, isOver } = judgeNow(performance.now(), {
+      ...seen,
+      tasks: withActivity(member, seen.tasks),
+    });
+    see(standings);
+    last = troubles(standings.filter(({ isWatched }) => !isWatched))[0] ?? last;
+    if (isOver && standings.every(({ isDone }) => isDone)) return;
+    const lost = standings.filter(({ isLost }) => isLost);
+    if (lost.length > 0) throw new Error(troubles(lost)[0]);
+    const seconds = (limits.timeoutMs ?? DEFAULT_TIMEOUT_MS) / 1000;
+    if (isOver)
+      throw new Error(`not all tasks ran within ${seconds} s (${last ?? 'containers keep ending'})`);
+    await delay(LOOK_MS, stop);
+  }
+}

@@ -1,0 +1,79 @@
+/** The steps that the restores of stacks and of volumes share: the choice of a backup, and a look at the data that hosts have. */
+import { z } from 'zod';
+import {
+  type DataFindings,
+  planRefill,
+  type Refill,
+  type SavedData,
+} from '../../../protocol/commands/refill.ts';
+import type { Repository } from '../../../protocol/contract/backups.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import type { HostId } from '../../../protocol/identity.ts';
+import { isFailure } from '../../../protocol/services/find.ts';
+import { cleanPath, isFolder } from '../../../protocol/shared/folder.ts';
+import { ApiError } from '../../base/api-error.ts';
+import { askHosts, presentHosts } from '../../between/calls/ask-hosts.ts';
+import { peerOf } from '../../between/calls/reach.ts';
+import type { Member } from '../../member.ts';
+import { repositoryBody } from '../backups/request.ts';
+import { remoteVolumes } from '../volumes/call-volumes.ts';
+
+const LOOK_MS = 10_000;
+
+export const choiceBody = z.strictObject({ from: repositoryBody.optional(), atMs: z.number().optional() });
+
+export function refuseWorker(member: Member): void {
+  if (member.loop.read((state) => state.identity.role) === 'operator') return;
+  throw new ApiError('NOT_ALLOWED', 'this host joined as a worker: give the command on an operator host');
+}
+
+async function findData(member: Member, { to }: Repository, volumes: string[]): Promise<DataFindings> {
+  const folder = isFolder(to) ? cleanPath(to) : null;
+  const names = [...new Set(volumes.concat(folder ?? []))];
+  const asked = await askHosts(member, presentHosts(member), LOOK_MS, {
+    here: () => member.engine.volumes(names, false),
+    there: (stream, peer) => remoteVolumes(stream, peer, names, false),
+  });
+  const answers = asked.flatMap((one) => ('answer' in one ? one : []));
+  const holders = (name: string): HostId[] =>
+    answers.flatMap(({ host, answer }) =>
+      answer.some((one) => one.name === name && !one.isEmpty) ? host : [],
+    );
+  const heard = answers.map(({ host }) => host);
+  return {
+    filled: Object.fromEntries(volumes.map((name) => [name, holders(name)])),
+    heard,
+    able: folder === null ? heard : holders(folder),
+  };
+}
+
+/** Returns one decision for each volume, and the hosts that can read the backup. Throws if a deploy would refuse `specs`. */
+export async function planData(
+  member: Member,
+  repository: Repository,
+  specs: ServiceSpec[],
+  volumes: readonly SavedData[],
+): Promise<{ plan: Refill[]; able: HostId[] }> {
+  const findings = await findData(
+    member,
+    repository,
+    volumes.map(({ name }) => name),
+  );
+  const plan = member.loop.read((state) => planRefill(state, specs, volumes, findings));
+  if (isFailure(plan)) throw new ApiError(plan.code, plan.message);
+  return { plan, able: findings.able };
+}
+
+export function keptText(
+  member: Member,
+  volume: string,
+  { host, isSeen }: Refill & { action: 'keep' },
+): string {
+  const { name } = peerOf(member, host);
+  return isSeen ? `${volume} has data on ${name}` : `${volume} is on ${name}, which does not answer`;
+}
+
+export function formerNote(member: Member, volume: string, former: HostId): string {
+  const { name } = peerOf(member, former);
+  return `the copy of ${volume} on ${name} may be newer than the backup. It stays there: if ${name} returns, \`shoal volume use ${volume} ${name}\` goes back to it`;
+}

@@ -1,0 +1,146 @@
+/** Compares the definition in a stack's backup with the mesh, and creates what the mesh lacks. */
+import { z } from 'zod';
+import type { Backup } from '../../../protocol/contract/api.ts';
+import type { RestoredStack, StackItem } from '../../../protocol/contract/recover.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { usesOf } from '../../../protocol/files/uses.ts';
+import { STACK_LABEL } from '../../../protocol/shared/spec.ts';
+import { wantedOf } from '../../../protocol/shared/standing.ts';
+import { ApiError } from '../../base/api-error.ts';
+import type { OwnRoutes } from '../../between/operations/own-routes.ts';
+import type { Manifest } from '../backups/layout.ts';
+import { carryOut, deployStored, type Result } from '../mesh-backup/carry-out.ts';
+import type { Change } from '../mesh-backup/change.ts';
+import { differences } from '../mesh-backup/difference.ts';
+import { withRenamedHosts } from '../mesh-backup/renamed.ts';
+import { backupShape, type StoredBackup } from '../mesh-backup/request.ts';
+
+const definitionShape = backupShape.extend({ isEncrypted: z.boolean().default(false) });
+
+export interface Definition {
+  stack: string;
+  /** the first of its volumes are those of the manifest, in the same order */
+  stored: StoredBackup;
+  /** names of the volumes whose files are in the backup */
+  saved: string[];
+  isEncrypted: boolean;
+}
+
+const presentIn = async (routes: OwnRoutes) =>
+  (await routes.call('GET /hosts')).data.filter(({ state }) => state !== 'left');
+
+/** `pairs`: the values of `--host OLD=NEW`. */
+export async function readDefinition(
+  routes: OwnRoutes,
+  manifest: Manifest,
+  pairs: string[],
+): Promise<Definition> {
+  const { data } = definitionShape.safeParse(manifest.stack);
+  if (!data)
+    throw new ApiError(
+      'BAD_REQUEST',
+      `this shoal cannot read the services in the backup of ${manifest.name}: restore it with the version that wrote it`,
+    );
+  const { isEncrypted, volumes: known = [], ...rest } = data;
+  const saved = manifest.volumes.map(({ name }) => name);
+  const volumes = [
+    ...manifest.volumes.map(({ name, host: hostName }) => {
+      const isShared = known.find((volume) => volume.name === name)?.isShared ?? false;
+      return { name, host: '', hostName, isShared, stamp: 0 };
+    }),
+    ...known.filter(({ name }) => !saved.includes(name)),
+  ];
+  const stored = withRenamedHosts({ ...rest, volumes }, pairs, await presentIn(routes));
+  return { stack: manifest.name, stored, saved, isEncrypted };
+}
+
+/** Lists the changes for everything but the files of volumes. Throws if another stack has the name of a service. */
+export async function changesOf(routes: OwnRoutes, { stack, stored, saved }: Definition): Promise<Change[]> {
+  const { data: held } = await routes.call('GET /backup', { query: { keys: 'true' } });
+  const stranger = held.services.find(
+    ({ name, spec }) =>
+      spec.Labels?.[STACK_LABEL] !== stack && stored.services.some((one) => one.name === name),
+  );
+  if (stranger)
+    throw new ApiError(
+      'NAME_TAKEN',
+      `a service ${stranger.name} exists outside the stack ${stack}: remove it, or restore in another mesh`,
+    );
+  const policy = { isSameMesh: stored.mesh === held.mesh, overwrite: false };
+  return differences(stored, held, await presentIn(routes), policy)
+    .filter(({ type, name }) => type !== 'volume' || !saved.includes(name))
+    .map((change) => withoutOverwrite(change, stack, held));
+}
+
+/** Whatever exists stays as it is (rule G7), except the configs and secrets that a removed stack has left behind. */
+function withoutOverwrite(change: Change, stack: string, { files = [], services }: Backup): Change {
+  const { type, name, action } = change;
+  if (type === 'volume' || action === 'create') return change;
+  const isOwn = files.some((file) => file.kind === type && file.name === name && file.stack === stack);
+  const isUsed = services.some(
+    ({ spec }) =>
+      spec.Labels?.[STACK_LABEL] === stack ||
+      usesOf(spec).some((use) => use.kind === type && use.name === name),
+  );
+  // The mesh is about to delete such a file, so even equal content is written again.
+  if (isOwn && !isUsed) return { ...change, action: 'create' };
+  if (action === 'same' || (action === 'impossible' && type !== 'network')) return change;
+  return { ...change, action: 'newer', detail: 'it differs from the backup' };
+}
+
+export const specsToCreate = ({ services }: StoredBackup, changes: readonly Change[]): ServiceSpec[] =>
+  changes.flatMap(({ type, action, at }) =>
+    type === 'service' && action === 'create' ? services[at]!.spec : [],
+  );
+
+const RESULTS = {
+  create: 'restored',
+  update: 'restored',
+  same: 'unchanged',
+  newer: 'kept',
+  impossible: 'missing',
+} as const;
+
+function itemOf({ type, name, action, detail }: Result | Change): StackItem {
+  if (type !== 'volume') return { type, name, result: RESULTS[action], detail };
+  return action === 'impossible'
+    ? { type, name, result: 'missing', detail: `not in this backup; ${detail}` }
+    : { type, name, result: 'kept', detail: 'not in this backup' };
+}
+
+/** Creates the files and networks, and then all services at once, so that `depends_on` holds from the start. */
+export async function restoreDefinition(
+  routes: OwnRoutes,
+  definition: Definition,
+  dryRun: boolean,
+): Promise<Pick<RestoredStack, 'items' | 'services'>> {
+  const { stack, stored } = definition;
+  const changes = await changesOf(routes, definition);
+  const [ofServices = [], others = []] = [true, false].map((is) =>
+    changes.filter(({ type }) => (type === 'service') === is),
+  );
+  const { results } = await carryOut(routes, stored, others, dryRun, () => undefined);
+  const failed = results.find(({ error }) => error !== null);
+  if (failed)
+    throw new ApiError('BAD_REQUEST', `cannot restore the ${failed.type} ${failed.name}: ${failed.error}`);
+  const items = [...results, ...ofServices].map(itemOf);
+  if (dryRun) return { items, services: [] };
+  const specs = specsToCreate(stored, changes);
+  const created = specs.length > 0 ? (await deployStored(routes, stored, specs)).data : [];
+  const present = (await routes.call('GET /services', { query: { stack } })).data.map(
+    ({ id, name }) =>
+      created.find((one) => one.id === id) ?? {
+        service: name,
+        id,
+        result: 'unchanged' as const,
+        changed: [],
+      },
+  );
+  return {
+    items,
+    services: wantedOf(
+      stored.services.map(({ spec }) => spec),
+      present,
+    ),
+  };
+}

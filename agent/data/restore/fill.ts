@@ -1,0 +1,68 @@
+/** Brings a volume or an image from a backup to a host. That host reads the repository itself, so no data passes through the mesh. */
+import type { Repository } from '../../../protocol/contract/backups.ts';
+import type { HostId } from '../../../protocol/identity.ts';
+import { ApiError } from '../../base/api-error.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import { peerOf, reach } from '../../between/calls/reach.ts';
+import { remoteOperation } from '../../between/operations/call.ts';
+import type { Report } from '../../between/operations/operation.ts';
+import { commandAt } from '../../loop/core.ts';
+import type { Member } from '../../member.ts';
+import type { Manifest } from '../backups/layout.ts';
+import type { SavedVolume } from './find.ts';
+import { type Wanted, writeFromBackup } from './write.ts';
+
+export interface Fill {
+  repository: Repository;
+  saved: SavedVolume;
+  /** the volume or folder that gets the files */
+  volume: string;
+  host: HostId;
+  isShared?: boolean | undefined;
+  /** otherwise a volume that has data is refused */
+  mayReplace?: boolean;
+}
+
+/** Writes the files, and makes their host the volume's home. Throws one line; the volume is then as it was. */
+export async function fillVolume(
+  member: Member,
+  { repository, saved, volume, host, isShared, mayReplace = false }: Fill,
+  report: Report,
+  signal: AbortSignal,
+): Promise<void> {
+  const { snapshot, path, bytes, isFile = false } = saved;
+  const target = { volume, bytes, isFile, mayReplace };
+  await writeAt(member, host, { repository, snapshot, path, target }, report, signal);
+  await commandAt(member, { command: 'useVolume', volume, host, isThere: true, isShared });
+}
+
+/** A host that has an image of this name keeps its own. */
+export const loadImage = (
+  member: Member,
+  { repository, saved, host }: { repository: Repository; saved: Manifest['images'][number]; host: HostId },
+  report: Report,
+  signal: AbortSignal,
+): Promise<void> => {
+  const { image, snapshot, path } = saved;
+  return writeAt(member, host, { repository, snapshot, path, target: { image } }, report, signal);
+};
+
+async function writeAt(member: Member, host: HostId, wanted: Wanted, report: Report, signal: AbortSignal) {
+  const peer = peerOf(member, host);
+  const over = new AbortController();
+  try {
+    signal.throwIfAborted();
+    if (host === member.identity.host) await writeFromBackup(member, wanted, signal)(report);
+    else {
+      const stream = await reach(member, host, AbortSignal.any([signal, over.signal]));
+      await remoteOperation(stream, 'readBackup', wanted, peer)(report);
+    }
+  } catch (error) {
+    signal.throwIfAborted();
+    const name = 'image' in wanted.target ? wanted.target.image : wanted.target.volume;
+    throw new ApiError('NOT_RUNNING', `cannot restore ${name} on ${peer.name}: ${firstLineOf(error)}`);
+  } finally {
+    over.abort();
+    report({ progress: [] });
+  }
+}

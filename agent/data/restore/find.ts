@@ -1,0 +1,143 @@
+/** Chooses the backup that a restore or a drill reads. */
+
+import type { Repository } from '../../../protocol/contract/backups.ts';
+import type { BackupChoice } from '../../../protocol/contract/recover.ts';
+import {
+  type BackupPlan,
+  backupPlans,
+  repositoryOf,
+  servicesOfPlan,
+} from '../../../protocol/data/backups/plans.ts';
+import { isOfSource, usersOf } from '../../../protocol/data/volumes/of-slot.ts';
+import type { State } from '../../../protocol/state.ts';
+import { ApiError } from '../../base/api-error.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import { peerOf } from '../../between/calls/reach.ts';
+import type { Member } from '../../member.ts';
+import { listSnapshots, type Manifest, pathOf, readManifest, type Snapshot } from '../backups/layout.ts';
+
+export type SavedVolume = Manifest['volumes'][number];
+
+export interface FoundBackup {
+  repository: Repository;
+  manifest: Manifest;
+}
+
+/** Commands show whole seconds, and a time that somebody has copied from them must choose the same backup. */
+export const secondOf = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19)}Z`;
+
+const until = <One extends Snapshot>(all: readonly One[], atMs = Number.POSITIVE_INFINITY): One[] =>
+  all.filter(({ at }) => Math.floor(at / 1000) * 1000 <= atMs);
+
+/** Returns at least one repository, and each address once. */
+function ownRepositories(
+  member: Member,
+  subject: string,
+  isWanted: (plan: BackupPlan, state: State) => boolean,
+): Repository[] {
+  const found = member.loop.read((state) =>
+    backupPlans(state).flatMap((plan) => (isWanted(plan, state) ? repositoryOf(state, plan) : [])),
+  );
+  const repositories = found.filter((one) => typeof one === 'object');
+  if (repositories.length === found.length && found.length > 0)
+    return [...new Map(repositories.map((one) => [one.to, one])).values()];
+  throw new ApiError(
+    'NOT_FOUND',
+    found.find((one) => typeof one === 'string') ??
+      `this mesh has no backup settings for ${subject}: check the name, or give the backup's address with --from`,
+  );
+}
+
+/** The failure names this host, since a folder may exist only on the host of the data. */
+const snapshotsIn = (member: Member, repository: Repository, signal: AbortSignal): Promise<Snapshot[]> =>
+  listSnapshots(member, repository, undefined, { signal }).catch((error) => {
+    signal.throwIfAborted();
+    const { name } = peerOf(member, member.identity.host);
+    throw new ApiError('NOT_RUNNING', `cannot read the backups on ${name}: ${firstLineOf(error)}`);
+  });
+
+function noBackup(subject: string, to: string, all: readonly Snapshot[], own: readonly Snapshot[]): ApiError {
+  const [oldest] = own;
+  if (oldest)
+    return new ApiError(
+      'NOT_FOUND',
+      `the oldest backup of ${subject} is of ${secondOf(oldest.at)}: give a later time`,
+    );
+  const names = [
+    ...new Set(all.flatMap(({ kind, name, isManifest }) => (isManifest ? `the ${kind} ${name}` : []))),
+  ].sort();
+  const others = names.length > 0 ? `, only of ${names.join(', ')}` : '';
+  return new ApiError('NOT_FOUND', `${to} has no backup of ${subject}${others}`);
+}
+
+/** Returns the newest backup of a stack that began at `atMs` or before. `foreign`: the newest one before it that another mesh has made. Throws one line. */
+export async function findStackBackup(
+  member: Member,
+  stack: string,
+  { from, atMs }: BackupChoice,
+  signal: AbortSignal,
+): Promise<FoundBackup & { foreign: Snapshot | undefined }> {
+  const subject = `the stack ${stack}`;
+  const isOwn = ({ kind, name }: Snapshot | BackupPlan): boolean => kind === 'stack' && name === stack;
+  const repository = from ?? ownRepositories(member, subject, isOwn)[0]!;
+  const all = await snapshotsIn(member, repository, signal);
+  const own = all.filter((one) => one.isManifest && isOwn(one));
+  const earlier = until(own, atMs);
+  const chosen = earlier.at(-1);
+  if (!chosen) throw noBackup(subject, repository.to, all, own);
+  const foreign = earlier.findLast(({ mesh }) => mesh !== chosen.mesh);
+  return { repository, foreign, manifest: await readManifest(member, repository, chosen.id, signal) };
+}
+
+/** Returns the manifests of the backups that hold a volume. */
+function holding(all: readonly Snapshot[], volume: string): Snapshot[] {
+  const runOf = ({ name, kind, at, mesh }: Snapshot): string => `${name} ${kind} ${at} ${mesh}`;
+  const runs = new Set(all.filter(({ paths }) => paths.includes(pathOf(volume))).map(runOf));
+  return all.filter((one) => one.isManifest && runs.has(runOf(one)));
+}
+
+/**
+ * Returns the newest backup with this volume, its own or its stack's, which may be in different repositories. `unread`: the failures
+ * of repositories that may have a newer one. Throws one line.
+ */
+export async function findVolumeBackup(
+  member: Member,
+  volume: string,
+  { from, atMs }: BackupChoice,
+  signal: AbortSignal,
+): Promise<FoundBackup & { saved: SavedVolume; unread: string[] }> {
+  const covers = (plan: BackupPlan, state: State): boolean =>
+    plan.settings.volume === undefined
+      ? servicesOfPlan(state, plan).some((service) => usersOf(state, volume).includes(service))
+      : isOfSource(plan.settings.volume, volume);
+  const repositories = from ? [from] : ownRepositories(member, volume, covers);
+  const failures: ApiError[] = [];
+  const read = await Promise.all(
+    repositories.map(async (repository) => {
+      const all = await snapshotsIn(member, repository, signal).catch((error) => void failures.push(error));
+      return { repository, all: all ?? [] };
+    }),
+  );
+  signal.throwIfAborted();
+  const own = read
+    .flatMap(({ repository, all }) => holding(all, volume).map((one) => ({ ...one, repository })))
+    .sort((a, b) => a.at - b.at);
+  const chosen = until(own, atMs).at(-1);
+  const addresses = repositories.map(({ to }) => to).join(' with ');
+  if (!chosen)
+    throw (
+      failures[0] ??
+      noBackup(
+        volume,
+        addresses,
+        read.flatMap(({ all }) => all),
+        own,
+      )
+    );
+  const { repository, id } = chosen;
+  const manifest = await readManifest(member, repository, id, signal);
+  const saved = manifest.volumes.find(({ name }) => name === volume);
+  if (!saved)
+    throw new ApiError('NOT_FOUND', `the backup ${id.slice(0, 8)} lacks ${volume}: give an earlier time`);
+  return { repository, manifest, saved, unread: failures.map(firstLineOf) };
+}

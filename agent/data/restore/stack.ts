@@ -1,0 +1,204 @@
+/** The operation that brings a stack back from a scheduled backup. Data comes first, so that no task starts on an empty volume (rule G8). */
+import { z } from 'zod';
+import type { Refill } from '../../../protocol/commands/refill.ts';
+import type { RestoredStack, StackItem } from '../../../protocol/contract/recover.ts';
+import { homeOf } from '../../../protocol/data/volumes/home.ts';
+import { isOfSource } from '../../../protocol/data/volumes/of-slot.ts';
+import type { HostId } from '../../../protocol/identity.ts';
+import { read } from '../../../protocol/objects/store.ts';
+import { encryption, OVERLAY } from '../../../protocol/objects/types/encryption.ts';
+import { backupSettingsOf } from '../../../protocol/services/backups.ts';
+import { isBuilt } from '../../../protocol/services/options/built.ts';
+import { bytes } from '../../../protocol/shared/bytes.ts';
+import { ENCRYPT_COMMAND } from '../../../protocol/shared/encryption.ts';
+import { failure } from '../../../protocol/shared/errors.ts';
+import { ApiError } from '../../base/api-error.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import { peerOf } from '../../between/calls/reach.ts';
+import type { Report } from '../../between/operations/operation.ts';
+import type { OwnRoutes, RouteRequest } from '../../between/operations/own-routes.ts';
+import type { Planned } from '../../between/operations/registry.ts';
+import { readBody } from '../../features/inputs/body.ts';
+import { type Answer, commandAt } from '../../loop/core.ts';
+import type { Member } from '../../member.ts';
+import { choiceBody, formerNote, keptText, planData, refuseWorker } from './data.ts';
+import {
+  changesOf,
+  type Definition,
+  readDefinition,
+  restoreDefinition,
+  specsToCreate,
+} from './definition.ts';
+import { fillVolume, loadImage } from './fill.ts';
+import { findStackBackup, type SavedVolume, secondOf } from './find.ts';
+
+const restoreBody = choiceBody.extend({
+  keepData: z.boolean().default(false),
+  hosts: z.array(z.string()).default([]),
+  dryRun: z.boolean().default(false),
+});
+
+interface Job extends z.infer<typeof restoreBody>, Awaited<ReturnType<typeof findStackBackup>> {
+  member: Member;
+  routes: OwnRoutes;
+  definition: Definition;
+  report: Report;
+  cancelled: AbortSignal;
+}
+
+/** One volume of the backup, and what becomes of it. */
+type Step = Exclude<Refill, { action: 'refuse' }> & { saved: SavedVolume; isShared: boolean };
+
+export function beginStackRestore(
+  member: Member,
+  request: RouteRequest,
+  routes: OwnRoutes,
+): Planned<Answer<RestoredStack>> {
+  const options = readBody(restoreBody, request.body ?? {});
+  const stack = request.params['stack'] ?? '';
+  refuseWorker(member);
+  return {
+    title: `${options.dryRun ? 'plan to ' : ''}restore the stack ${stack}`,
+    isCancellable: true,
+    shortfall({ data: { items } }) {
+      const missing = items.filter(({ result }) => result === 'missing').length;
+      return missing === 0 ? null : failure('NOT_RUNNING', `${missing} of ${items.length} not back yet`);
+    },
+    async run(report, cancelled) {
+      report({ step: `reading the backups of ${stack}` });
+      const found = await findStackBackup(member, stack, options, cancelled);
+      const definition = await readDefinition(routes, found.manifest, options.hosts);
+      return { data: await restore({ ...options, ...found, member, routes, definition, report, cancelled }) };
+    },
+  };
+}
+
+async function restore(job: Job): Promise<RestoredStack> {
+  const { member, routes, definition, manifest, dryRun, report, cancelled } = job;
+  if (definition.isEncrypted) refusePlain(job);
+  const { steps, able } = await planSteps(job);
+  const at = secondOf(manifest.at);
+  const filled: string[] = [];
+  try {
+    if (!dryRun) {
+      report({ message: `the backup is of ${at}` });
+      await restoreVolumes(job, steps, filled);
+      await restoreImages(job, able);
+      cancelled.throwIfAborted();
+    }
+    const { items, services } = await restoreDefinition(routes, definition, dryRun);
+    const volumes = steps.map((step) => volumeItem(member, step));
+    const images = manifest.images.map(
+      ({ image }): StackItem => ({ type: 'image', name: image, result: 'restored', detail: null }),
+    );
+    const notes = [...notesOf(job, steps), ...services.flatMap(({ result }) => result.notes ?? [])];
+    return { stack: definition.stack, at, items: [...volumes, ...images, ...items], notes, services };
+  } catch (error) {
+    if (filled.length === 0) throw error;
+    const rest = `${filled.join(', ')} arrived whole: to go on, repeat the command with --keep-data --at ${at}`;
+    throw new ApiError(
+      error instanceof ApiError ? error.failure.code : 'INTERNAL',
+      `${firstLineOf(error)}; ${rest}`,
+    );
+  }
+}
+
+/** Encryption is a setting of the whole mesh, so the operator must have chosen it either way. */
+function refusePlain({ member, definition }: Job): void {
+  if (member.loop.read((state) => read(state, encryption, OVERLAY))) return;
+  throw new ApiError(
+    'NOT_ALLOWED',
+    `${definition.stack} ran in a mesh that encrypted its traffic: run \`${ENCRYPT_COMMAND}\` first, or \`shoal network encrypt off\` to do without`,
+  );
+}
+
+/** Throws before anything is changed if a volume has no host, or has data that the operator may not know of. */
+async function planSteps(job: Job): Promise<{ steps: Step[]; able: HostId[] }> {
+  const { member, routes, definition, repository, manifest, keepData } = job;
+  const volumes = (definition.stored.volumes ?? []).slice(0, manifest.volumes.length);
+  const specs = specsToCreate(definition.stored, await changesOf(routes, definition));
+  const { plan, able } = await planData(member, repository, specs, volumes);
+  const steps = plan.map((refill, at): Step => {
+    if (refill.action === 'refuse') throw new ApiError('BAD_REQUEST', refill.why);
+    return { ...refill, saved: manifest.volumes[at]!, isShared: volumes[at]!.isShared };
+  });
+  const kept = steps.flatMap((step) =>
+    step.action === 'keep' ? keptText(member, step.saved.name, step) : [],
+  );
+  if (kept.length === 0 || keepData) return { steps, able };
+  throw new ApiError(
+    'BAD_REQUEST',
+    `${kept.join(', and ')}: add --keep-data to restore only the rest, or replace a volume with \`shoal volume restore VOLUME --at TIME --overwrite\``,
+  );
+}
+
+/** Adds each volume to `filled` once it is whole. */
+async function restoreVolumes(job: Job, steps: readonly Step[], filled: string[]): Promise<void> {
+  const { member, repository, report, cancelled } = job;
+  const hosts = new Map<string, HostId>();
+  // A bind mount that lies in another one comes after it, and replaces the files that came with it.
+  for (const { action, saved, host, isShared } of steps.toSorted((a, b) =>
+    a.saved.name < b.saved.name ? -1 : 1,
+  )) {
+    const volume = saved.name;
+    if (action === 'fill') {
+      report({ step: `restoring ${volume} on ${peerOf(member, host).name}` });
+      const mayReplace = filled.some((outer) => volume.startsWith(`${outer}/`) && hosts.get(outer) === host);
+      await fillVolume(member, { repository, saved, volume, host, isShared, mayReplace }, report, cancelled);
+      hosts.set(volume, host);
+      filled.push(volume);
+    } else if (member.loop.read((state) => homeOf(state, volume) !== host))
+      await commandAt(member, { command: 'useVolume', volume, host, isThere: true, isShared });
+  }
+}
+
+/** Hosts fetch a built image from each other. They would ask a registry for any other, so each host loads that itself. */
+async function restoreImages(job: Job, able: readonly HostId[]): Promise<void> {
+  const { member, repository, manifest, definition, report, cancelled } = job;
+  const built = definition.stored.services.flatMap(({ spec }) =>
+    isBuilt(spec) ? spec.TaskTemplate.ContainerSpec.Image : [],
+  );
+  for (const saved of manifest.images) {
+    report({ step: `restoring the image ${saved.image}` });
+    const hosts = built.includes(saved.image) ? [member.identity.host] : able;
+    const loads = hosts.map((host) => loadImage(member, { repository, saved, host }, report, cancelled));
+    await Promise.allSettled(loads);
+    await Promise.all(loads);
+  }
+}
+
+function volumeItem(member: Member, step: Step): StackItem {
+  const { name } = peerOf(member, step.host);
+  return step.action === 'fill'
+    ? {
+        type: 'volume',
+        name: step.saved.name,
+        result: 'restored',
+        detail: `${bytes(step.saved.bytes)} on ${name}`,
+      }
+    : { type: 'volume', name: step.saved.name, result: 'kept', detail: `the present files on ${name}` };
+}
+
+function notesOf({ member, definition, foreign }: Job, steps: readonly Step[]): string[] {
+  const { stack, stored } = definition;
+  const notes = steps.flatMap((step) =>
+    step.action === 'fill' && step.former ? formerNote(member, step.saved.name, step.former) : [],
+  );
+  const withOwn = stored.services.flatMap(({ spec }) =>
+    backupSettingsOf(spec).flatMap(({ volume }) => volume ?? []),
+  );
+  for (const { action, saved } of steps)
+    if (action === 'fill' && withOwn.some((source) => isOfSource(source, saved.name)))
+      notes.push(
+        `${saved.name} also has backups of its own, which may be newer: \`shoal volume restore ${saved.name} --at latest --overwrite\` takes the newest`,
+      );
+  if (stored.mesh !== member.identity.mesh)
+    notes.push(
+      `${stack} keeps its schedules, and this mesh now backs it up too: if the former mesh still runs it, give one of them another address for backups`,
+    );
+  if (foreign)
+    notes.push(
+      `another mesh has made earlier backups of ${stack}: --at ${secondOf(foreign.at)} chooses its last one`,
+    );
+  return notes;
+}

@@ -1,0 +1,72 @@
+/** The operation that fills one volume from a scheduled backup. */
+import { z } from 'zod';
+import type { Refill } from '../../../protocol/commands/refill.ts';
+import { refuseUnnamed } from '../../../protocol/commands/volumes.ts';
+import type { RestoredVolume } from '../../../protocol/contract/recover.ts';
+import type { HostId } from '../../../protocol/identity.ts';
+import { isVolumeName } from '../../../protocol/records/volume.ts';
+import { findHost, isFailure } from '../../../protocol/services/find.ts';
+import { ApiError } from '../../base/api-error.ts';
+import { peerOf } from '../../between/calls/reach.ts';
+import type { RouteRequest } from '../../between/operations/own-routes.ts';
+import type { Planned } from '../../between/operations/registry.ts';
+import { readBody } from '../../features/inputs/body.ts';
+import type { Answer } from '../../loop/core.ts';
+import type { Member } from '../../member.ts';
+import { tasksToRestart } from '../volumes/users.ts';
+import { choiceBody, formerNote, keptText, planData, refuseWorker } from './data.ts';
+import { fillVolume } from './fill.ts';
+import { findVolumeBackup, secondOf } from './find.ts';
+
+const restoreBody = choiceBody.extend({
+  host: z.string().min(1).optional(),
+  as: z.string().refine(isVolumeName, 'this is no name of a volume').optional(),
+  overwrite: z.boolean().default(false),
+});
+
+export function beginVolumeRestore(member: Member, request: RouteRequest): Planned<Answer<RestoredVolume>> {
+  const { host: named, as, overwrite, ...choice } = readBody(restoreBody, request.body ?? {});
+  const original = request.params['volume'] ?? '';
+  const volume = as ?? original;
+  refuseWorker(member);
+  const given = member.loop.read(
+    (state) => refuseUnnamed(state, volume) ?? (named === undefined ? undefined : findHost(state, named)),
+  );
+  if (isFailure(given)) throw new ApiError(given.code, given.message);
+  return {
+    title: `restore ${volume} from its backup`,
+    isCancellable: true,
+    async run(report, cancelled) {
+      report({ step: `reading the backups of ${original}` });
+      const { repository, saved, unread } = await findVolumeBackup(member, original, choice, cancelled);
+      const { plan } = await planData(member, repository, [], [{ name: volume, hostName: saved.host }]);
+      const refill = plan[0]!;
+      const host = targetOf(member, volume, refill, given, overwrite);
+      const { name } = peerOf(member, host);
+      const at = secondOf(saved.takenAt);
+      report({ step: `restoring ${volume} of ${at} on ${name}` });
+      const tasks = member.loop.read((state) => tasksToRestart(state, volume, host));
+      await fillVolume(member, { repository, saved, volume, host, mayReplace: overwrite }, report, cancelled);
+      const former = refill.action === 'fill' ? refill.former : refill.action === 'keep' && refill.host;
+      const notes = former && former !== host ? [formerNote(member, volume, former)] : [];
+      notes.push(...unread.map((why) => `another repository may have a newer backup of ${original}: ${why}`));
+      return { data: { volume, host: name, at, bytes: saved.bytes, notes, tasks } };
+    },
+  };
+}
+
+function targetOf(
+  member: Member,
+  volume: string,
+  refill: Refill,
+  given: HostId | undefined,
+  overwrite: boolean,
+): HostId {
+  if (refill.action === 'keep' && !overwrite) {
+    const advice = 'add --as NAME to restore it beside the present files, or --overwrite to replace them';
+    throw new ApiError('BAD_REQUEST', `${keptText(member, volume, refill)}: ${advice}`);
+  }
+  if (given !== undefined) return given;
+  if (refill.action !== 'refuse') return refill.host;
+  throw new ApiError('BAD_REQUEST', refill.why);
+}

@@ -1,0 +1,227 @@
+/** Lets restic write a volume or an image on this host. Also serves the call `readBackup`. */
+import {
+  existsSync,
+  linkSync,
+  mkdirSync,
+  opendirSync,
+  readdirSync,
+  realpathSync,
+  renameSync,
+  rmdirSync,
+  rmSync,
+  statfsSync,
+  statSync,
+} from 'node:fs';
+import { basename, dirname, join, relative } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { z } from 'zod';
+import { isVolumeName } from '../../../protocol/records/volume.ts';
+import { bytes as size } from '../../../protocol/shared/bytes.ts';
+import { isEmptyFolder } from '../../../protocol/shared/empty-folder.ts';
+import { isFolder } from '../../../protocol/shared/folder.ts';
+import type { Operation, Report } from '../../between/operations/operation.ts';
+import { freshFolder } from '../../drivers/engine/replace-folder.ts';
+import { roomIn } from '../../drivers/engine/writing.ts';
+import { readBody } from '../../features/inputs/body.ts';
+import type { Member } from '../../member.ts';
+import { repositoryBody } from '../backups/request.ts';
+import { runRestic, stopRestic } from '../backups/restic.ts';
+import { syncDisk } from '../tar/tar.ts';
+import { beginArrival, makeFresh, swap } from '../tar/write.ts';
+
+const volumeTarget = z.object({
+  volume: z.string().refine(isVolumeName, 'this is no name of a volume'),
+  bytes: z.number().nonnegative(),
+  isFile: z.boolean(),
+  mayReplace: z.boolean(),
+});
+type VolumeTarget = z.infer<typeof volumeTarget>;
+const wantedBody = z.object({
+  repository: repositoryBody,
+  snapshot: z.string().regex(/^[0-9a-f]{8,64}$/),
+  path: z.string().startsWith('/'),
+  target: z.union([volumeTarget, z.object({ image: z.string().min(1) })]),
+});
+export type Wanted = z.infer<typeof wantedBody>;
+
+const TARGET = '/target';
+const PROGRESS_MS = 500;
+
+export const writeFromBackup =
+  (member: Member, body: unknown, signal: AbortSignal): Operation<object> =>
+  async (report) => {
+    const wanted = readBody(wantedBody, body);
+    if ('image' in wanted.target) await writeImage(member, wanted, wanted.target.image, report, signal);
+    else
+      await (wanted.target.isFile ? writeFile : writeFolder)(member, wanted, wanted.target, report, signal);
+    return {};
+  };
+
+/** Returns a function that shows a line, at most twice a second. */
+function pacedLine(report: Report): (line: string) => void {
+  let shownAt = Number.NEGATIVE_INFINITY;
+  return (line) => {
+    if (performance.now() - shownAt < PROGRESS_MS) return;
+    shownAt = performance.now();
+    report({ progress: [line] });
+  };
+}
+
+const ownerOf = (volume: string): string => `restore ${volume}`;
+
+/** Restores and verifies the files in `source`, which restic sees as `target`. */
+async function restore(
+  member: Member,
+  { repository, snapshot, path }: Wanted,
+  { volume, bytes, source, target }: VolumeTarget & { source: string; target: string },
+  report: Report,
+  signal: AbortSignal,
+): Promise<void> {
+  refuseFull(source, bytes);
+  const show = pacedLine(report);
+  const flags = ['--no-lock', '--verify', '--sparse', '--json'];
+  await runRestic(
+    member,
+    repository,
+    ['restore', `${snapshot}:${dirname(path)}`, '--target', TARGET, ...flags],
+    {
+      mounts: [{ source, target, isWritable: true }],
+      onOutput(output) {
+        const text = Buffer.from(output).toString();
+        const done = [...text.matchAll(/"bytes_restored":(\d+),/g)].at(-1)?.[1];
+        if (done) show(`restored ${size(Number(done))} of ${size(bytes)} of ${volume}`);
+      },
+      signal,
+      owner: ownerOf(volume),
+    },
+  );
+  await syncDisk(source);
+  signal.throwIfAborted();
+}
+
+/** The files are restored and verified beside the volume, and take its place by a rename (rule G8). */
+async function writeFolder(
+  member: Member,
+  wanted: Wanted,
+  into: VolumeTarget,
+  report: Report,
+  signal: AbortSignal,
+): Promise<void> {
+  const { volume, mayReplace } = into;
+  const arrival = await beginArrival(member.engine, volume, true);
+  const { real } = arrival;
+  let isWhole = false;
+  try {
+    if (!mayReplace) refuseData(real);
+    await stopRestic(member, ownerOf(volume));
+    await makeFresh(real);
+    // restic gives the top folder its owner and mode only if that folder lies below the target.
+    const target = join(TARGET, basename(wanted.path));
+    await restore(member, wanted, { ...into, source: freshFolder(real), target }, report, signal);
+    await swap(member.engine, volume, arrival, true, () => {
+      if (mayReplace) return;
+      // A task may have written its first files while restic was running.
+      refuseData(real);
+      keepPlaceholders(real);
+    });
+    isWhole = true;
+    await syncDisk(real);
+  } finally {
+    await arrival.end(isWhole);
+  }
+}
+
+/** Restores the bind mount of a single file. A task that came first has made an empty folder in its place. */
+async function writeFile(
+  member: Member,
+  wanted: Wanted,
+  into: VolumeTarget,
+  report: Report,
+  signal: AbortSignal,
+): Promise<void> {
+  const { volume, mayReplace } = into;
+  if (!isFolder(volume))
+    throw new Error('it is a single file, which no named volume can take: give a path, or mount its folder');
+  const real = existsSync(volume) ? realpathSync(volume) : volume;
+  const source = freshFolder(real);
+  await stopRestic(member, ownerOf(volume));
+  rmSync(source, { recursive: true, force: true });
+  mkdirSync(dirname(real), { recursive: true });
+  mkdirSync(source, { mode: 0o700 });
+  try {
+    await restore(member, wanted, { ...into, source, target: TARGET }, report, signal);
+    const freeze = await member.engine.freezeVolume(volume, 'stop');
+    try {
+      const found = statSync(real, { throwIfNoEntry: false });
+      if (found && (found.isDirectory() || !mayReplace)) refuseData(real);
+      await freeze.commit();
+      if (found?.isDirectory()) rmdirSync(real);
+      renameSync(join(source, basename(wanted.path)), real);
+    } finally {
+      await freeze.release();
+    }
+    await syncDisk(dirname(real));
+  } finally {
+    rmSync(source, { recursive: true, force: true });
+  }
+}
+
+function refuseData(folder: string): void {
+  if (!isEmptyFolder(folder, opendirSync)) throw new Error('it has data there, which stays as it is');
+}
+
+/** A folder without data may still have a README or a `.gitkeep`. */
+function keepPlaceholders(folder: string): void {
+  for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true })) {
+    if (entry.isDirectory()) continue;
+    const file = join(entry.parentPath, entry.name);
+    const kept = join(freshFolder(folder), relative(folder, file));
+    mkdirSync(dirname(kept), { recursive: true });
+    rmSync(kept, { force: true });
+    linkSync(file, kept);
+  }
+}
+
+function refuseFull(folder: string, bytes: number): void {
+  const { bavail, bsize } = statfsSync(folder);
+  if (bavail * bsize < bytes)
+    throw new Error(
+      `it needs ${size(bytes)}, and the disk has ${size(bavail * bsize)} free: make room, or choose another host with --host`,
+    );
+}
+
+async function writeImage(
+  member: Member,
+  { repository, snapshot, path }: Wanted,
+  image: string,
+  report: Report,
+  signal: AbortSignal,
+): Promise<void> {
+  const { engine, images } = member;
+  images.hold(image);
+  if (await engine.hasImage(image)) return;
+  const archive = new PassThrough().on('error', () => undefined);
+  const show = pacedLine(report);
+  let length = 0;
+  const dump = runRestic(member, repository, ['dump', '--no-lock', snapshot, path], {
+    async onOutput(output) {
+      length += output.length;
+      show(`restored ${size(length)} of ${image}`);
+      if (archive.destroyed) throw new Error('the engine has stopped reading');
+      if (!archive.write(output)) await roomIn(archive);
+    },
+    signal,
+  }).then(
+    () => void archive.end(),
+    (error) => void archive.destroy(error),
+  );
+  try {
+    await engine.loadImage(image, archive);
+  } catch (error) {
+    throw archive.errored ?? error;
+  } finally {
+    archive.destroy();
+    await dump;
+  }
+  if (!(await engine.hasImage(image))) throw new Error('the saved archive does not contain it');
+}

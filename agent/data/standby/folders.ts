@@ -1,0 +1,55 @@
+/** Keeps a standby whose owner now has another folder, as when its task has begun anew on a disk that is not mounted (rule F6). */
+import { sourceOf } from '../../../protocol/data/standby/sets.ts';
+import { object, text } from '../../../protocol/wire/shape.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import { begin, receive, refuse, reply } from '../../between/calls/opening.ts';
+import { peerOf, reach } from '../../between/calls/reach.ts';
+import type { CallStream } from '../../drivers/mesh/mesh.ts';
+import type { Member } from '../../member.ts';
+import { foldersOf } from '../mirror/open.ts';
+import { volumeName } from '../volumes/call-volumes.ts';
+import { listHeld, reportHeld } from './held.ts';
+import { isOtherFolder, noteOf, type Origin, originIn, sourceAt } from './origin.ts';
+
+const ASK_MS = 10_000;
+
+/** Returns why these folders of the owner must not replace the standbys, or null. The core then sets such a standby aside. */
+export async function guardFolders(member: Member, pass: Origin): Promise<string | null> {
+  const others = (await listHeld(member)).filter(({ volume, origin }) => isOtherFolder(origin, pass, volume));
+  const [first] = others;
+  if (!first) return null;
+  const isEmpty = (volume: string): boolean => pass.sources.get(volume)?.isEmpty === true;
+  for (const { volume, takenAt } of others)
+    member.standby.orphans.set(volume, { takenAt, newFolder: isEmpty(volume) ? 'empty' : 'filled' });
+  await reportHeld(member);
+  return isEmpty(first.volume)
+    ? `${first.volume} is a new, empty folder on its owner, so the standby keeps its files: is the disk mounted?`
+    : `${first.volume} is another folder than before, so its standby is set aside first`;
+}
+
+/** Throws unless the owner still has the standby's folder. A former keeper gets no pass that would tell it. */
+export async function expectSameFolder(member: Member, volume: string): Promise<void> {
+  const owner = member.loop.read((state) => sourceOf(state, volume)?.host);
+  const held = (await listHeld(member)).find((one) => one.volume === volume);
+  if (owner === undefined || held?.origin.from !== owner) return;
+  const stream = await reach(member, owner, AbortSignal.timeout(ASK_MS));
+  await begin(stream, 'standbyFolder', { volume }, peerOf(member, owner));
+  const origin = originIn(object({ note: text(1_000) })(await receive(stream), 'standbyFolder').note);
+  const why = origin ? await guardFolders(member, origin) : 'the owner did not name its folder';
+  if (why !== null) throw new Error(why);
+}
+
+/** The call `standbyFolder`: names the folder that a volume has on this host. */
+export async function serveStandbyFolder(
+  member: Member,
+  request: unknown,
+  stream: CallStream,
+): Promise<void> {
+  const { volume } = object({ volume: volumeName })(request, 'standbyFolder');
+  try {
+    const sources = (await foldersOf(member.engine, [volume])).map((at) => [volume, sourceAt(at)] as const);
+    await reply(stream, { note: noteOf({ from: member.identity.host, line: 0, sources: new Map(sources) }) });
+  } catch (error) {
+    await refuse(stream, 'NOT_RUNNING', firstLineOf(error));
+  }
+}

@@ -1,0 +1,41 @@
+/** Lists the whole standbys on this host's disk. */
+import type { HeldCopy } from '../../../protocol/contract/standby.ts';
+import type { Member } from '../../member.ts';
+import { listMirrors } from '../mirror/copies.ts';
+import { type Origin, originIn } from './origin.ts';
+
+/** Docker's prune may delete a standby long before the next pass. */
+const LOOK_EVERY_MS = 10_000;
+
+export const listHeld = async (
+  member: Pick<Member, 'engine'>,
+): Promise<{ volume: string; origin: Origin; takenAt: number }[]> =>
+  (await listMirrors(member)).flatMap(({ volume, purpose, takenAtMs, note }) => {
+    const origin = originIn(note);
+    return purpose === 'standby' && takenAtMs !== null && origin
+      ? { volume, origin, takenAt: takenAtMs }
+      : [];
+  });
+
+/** Tells the core what the disk has now, and returns that. Reports take turns, so that an older list never follows a newer one. */
+export function reportHeld(member: Member): Promise<HeldCopy[]> {
+  const { standby } = member;
+  const report = standby.report.then(async () => {
+    const copies = (await listHeld(member)).map(({ volume, origin: { from, line }, takenAt }): HeldCopy => {
+      const orphan = standby.orphans.get(volume);
+      return { volume, from, line, takenAt, ...(orphan?.takenAt === takenAt && orphan) };
+    });
+    member.loop.command({ command: 'standbyHeld', copies }, () => undefined);
+    watch(member, copies.length > 0);
+    return copies;
+  });
+  standby.report = report.catch(() => undefined);
+  return report;
+}
+
+function watch(member: Member, hasAny: boolean): void {
+  const { standby } = member;
+  clearInterval(standby.watch);
+  if (hasAny && !standby.closing.aborted)
+    standby.watch = setInterval(() => reportHeld(member).catch(() => undefined), LOOK_EVERY_MS).unref();
+}

@@ -1,0 +1,47 @@
+/** Puts a standby into the place of its volume, at a takeover. */
+import { existsSync, readFileSync } from 'node:fs';
+import type { StandbyJob } from '../../../protocol/contract/standby.ts';
+import { writePrivateFile } from '../../base/keys/keys.ts';
+import type { Member } from '../../member.ts';
+import { installMirror } from '../mirror/copies.ts';
+import { setAside } from './aside.ts';
+import { listHeld } from './held.ts';
+
+/** A takeover whose former volume is out of the way. */
+interface Cleared {
+  id: number;
+  isKept: boolean;
+}
+
+/**
+ * Can be repeated after a crash at any point. A note on disk tells that the former volume is set aside; otherwise a second
+ * try would take an installed standby for former data.
+ */
+export async function install(
+  member: Pick<Member, 'engine' | 'standby'>,
+  { id, volume, aside, labels }: Extract<StandbyJob, { do: 'install' }>,
+): Promise<{ isKept: boolean }> {
+  const { engine, standby } = member;
+  const gone = new Error(`the standby of ${volume} is gone from this host's disk`);
+  const isHeld = (await listHeld(member)).some((one) => one.volume === volume);
+  let cleared = readTakeovers(standby.takeoversFile).get(volume);
+  if (cleared?.id !== id) {
+    if (!isHeld) throw gone;
+    cleared = { id, isKept: await setAside(engine, volume, aside) };
+    const takeovers = readTakeovers(standby.takeoversFile).set(volume, cleared);
+    writePrivateFile(standby.takeoversFile, JSON.stringify([...takeovers]));
+  }
+  if (isHeld) {
+    // Docker takes the labels of a volume only when it creates that.
+    if (labels) await engine.volumeFolder(volume, labels);
+    await installMirror(member, volume, 'standby');
+  } else {
+    // An earlier try has installed the standby, or has only created the volume.
+    const [found] = await engine.volumes([volume], false);
+    if (!found || found.isEmpty) throw gone;
+  }
+  return { isKept: cleared.isKept };
+}
+
+const readTakeovers = (file: string): Map<string, Cleared> =>
+  new Map(existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : []);

@@ -1,0 +1,48 @@
+/** The memory of one agent about standby copies. A host without any has no timer and no child for them. */
+import { join } from 'node:path';
+import type { HeldCopy } from '../../../protocol/contract/standby.ts';
+import type { HostId } from '../../../protocol/identity.ts';
+import type { Log } from '../../base/system/log.ts';
+
+/** The passes of some volumes to one other host. */
+export interface Sending {
+  volumes: string[];
+  to: HostId;
+  everyMs: number;
+  line: number;
+  stop: AbortController;
+  /** why the last pass has failed */
+  error: string | null;
+}
+
+export interface Standby {
+  /** file that lists the last takeover of each volume on this host */
+  takeoversFile: string;
+  sendings: Map<string, Sending>;
+  /** the last report of this host's standbys to the core; the next one waits for it */
+  report: Promise<unknown>;
+  /** repeats the report while this host has standbys */
+  watch?: NodeJS.Timeout;
+  /** the standbys whose owner now has another folder, by volume */
+  orphans: Map<string, Pick<HeldCopy, 'takenAt' | 'newFolder'>>;
+  log: Log;
+  closing: AbortSignal;
+  close(): void;
+}
+
+export function openStandby(dataDir: string, log: Log): Standby {
+  const closed = new AbortController();
+  const standby: Standby = {
+    takeoversFile: join(dataDir, 'takeovers.json'),
+    sendings: new Map(),
+    report: Promise.resolve(),
+    orphans: new Map(),
+    log,
+    closing: closed.signal,
+    close() {
+      closed.abort();
+      clearInterval(standby.watch);
+    },
+  };
+  return standby;
+}

@@ -1,0 +1,59 @@
+/** The note that is stored with a standby: the host, the line and the folders that it was made from (rule F6). */
+import { type BigIntStats, lstatSync } from 'node:fs';
+import type { HeldCopy } from '../../../protocol/contract/standby.ts';
+import { emptiness } from '../../drivers/engine/folders.ts';
+import { formerOf } from '../../drivers/engine/replace-folder.ts';
+
+interface Source {
+  id: string;
+  /** the folder that a restore has replaced by this one; empty: none */
+  formerId: string;
+  isEmpty: boolean;
+}
+
+export interface Origin extends Pick<HeldCopy, 'from' | 'line'> {
+  /** by volume */
+  sources: ReadonlyMap<string, Source>;
+}
+
+/** Device numbers change between boots. A system that knows no time of birth may report the ctime as that, so such a time is left out. */
+const idOf = ({ ino, birthtimeNs, ctimeNs }: BigIntStats): string =>
+  `${ino}:${birthtimeNs === ctimeNs ? 0 : birthtimeNs}`;
+
+function isSame(a: string, b: string): boolean {
+  const [[inodeA, birthA], [inodeB, birthB]] = [a.split(':'), b.split(':')];
+  return inodeA === inodeB && (birthA === birthB || birthA === '0' || birthB === '0');
+}
+
+export function sourceAt(folder: string): Source {
+  const former = formerOf(folder);
+  return {
+    id: idOf(lstatSync(folder, { bigint: true })),
+    formerId: former ? idOf(former) : '',
+    isEmpty: emptiness(folder).isEmpty === true,
+  };
+}
+
+export function noteOf({ from, line, sources }: Origin): string {
+  const words = [...sources].map(([volume, one]) =>
+    [volume, one.id, one.formerId, Number(one.isEmpty)].join(),
+  );
+  return [from, line, ...words].join(' ');
+}
+
+export function originIn(note: string | undefined): Origin | null {
+  const [from = '', line = '', ...words] = (note ?? '').split(' ');
+  if (!/^\d+$/.test(line)) return null;
+  const sources = words.map((word) => {
+    const [volume = '', id = '', formerId = '', empty] = word.split(',');
+    return [volume, { id, formerId, isEmpty: empty === '1' }] as const;
+  });
+  return { from, line: Number(line), sources: new Map(sources) };
+}
+
+/** True if a pass of the same host comes from another folder than the standby, and no restore has put it in that one's place. */
+export function isOtherFolder(standby: Origin | null, pass: Origin, volume: string): boolean {
+  const [before, now] = [standby?.sources.get(volume), pass.sources.get(volume)];
+  if (!before || !now || standby?.from !== pass.from) return false;
+  return !isSame(before.id, now.id) && !isSame(before.id, now.formerId);
+}

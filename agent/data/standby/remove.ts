@@ -1,0 +1,76 @@
+/** Deletes the standby copies of a volume, for `volume rm`. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { StandbyCopy, VolumeInfo } from '../../../protocol/contract/volume-info.ts';
+import { planOf, takeoverAdvice } from '../../../protocol/data/volumes/standbys.ts';
+import { ApiError } from '../../base/api-error.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import type { Asked } from '../../between/calls/ask-hosts.ts';
+import { begin } from '../../between/calls/opening.ts';
+import { isAnswering, peerOf, reach } from '../../between/calls/reach.ts';
+import type { StoredVolume } from '../../drivers/engine/engine.ts';
+import type { Member } from '../../member.ts';
+import { removeStandbyHere } from './calls.ts';
+
+const REMOVE_MS = 30_000;
+const LOOK_MS = 100;
+const MOST_LOOKS = 50;
+
+/** Returns the standbys that a deletion means: all, or the one on `host` unless that host also has an ordinary copy. */
+export function standbysToRemove({ copies, standby }: VolumeInfo, host: string | null): StandbyCopy[] {
+  const isMeant = (copy: { host: string; hostId: string }): boolean =>
+    [copy.host, copy.hostId].includes(host ?? copy.host);
+  return host !== null && copies.some(isMeant) ? [] : (standby?.copies ?? []).filter(isMeant);
+}
+
+/**
+ * Throws before anything is deleted if a service still asks for these standbys, or if they are the last data of a service.
+ * `asked`: the hosts of the volume's copies. Returns the hosts that have deleted theirs, and a note for each other one.
+ */
+export async function removeStandbys(
+  member: Member,
+  volume: VolumeInfo,
+  doomed: readonly StandbyCopy[],
+  asked: readonly Asked<StoredVolume[]>[],
+): Promise<{ hosts: string[]; notes: string[] }> {
+  const { name, services, hostId: home } = volume;
+  const isAtHome = asked.some((one) => one.host === home && 'answer' in one && one.answer.length > 0);
+  if (!isAtHome && services.length > 0 && doomed.some(({ stage }) => stage !== 'first')) {
+    const advice = member.loop.read((state) => takeoverAdvice(state, name));
+    throw new ApiError(
+      'BUSY',
+      `the standby may be the last data of ${name}${advice ? `: ${advice}` : ''}. To delete it all the same, remove ${services.join(', ')} first`,
+    );
+  }
+  const wanted =
+    isAtHome && volume.standby?.wanted ? doomed.find(({ stage }) => stage !== 'former') : undefined;
+  if (wanted)
+    throw new ApiError(
+      'BUSY',
+      `${services.join(', ')} asks for the standby of ${name} on ${wanted.host}: deploy it without \`copies\`, or remove it first`,
+    );
+  // Just after `shoal rm` the owner still sends, and its next pass would begin a new standby.
+  const isSent = (): boolean =>
+    member.loop
+      .read((state) => planOf(state, name)?.keepers ?? [])
+      .some((host) => doomed.some(({ hostId }) => hostId === host));
+  for (let looks = 0; looks < MOST_LOOKS && isAtHome && isSent(); looks += 1) await sleep(LOOK_MS);
+  const here = doomed.filter(({ hostId }) => isAnswering(member, hostId));
+  for (const copy of here)
+    await removeFrom(member, name, copy).catch((error) => {
+      throw new ApiError('UNREACHABLE', `the standby of ${name} on ${copy.host}: ${firstLineOf(error)}`);
+    });
+  const notes = doomed
+    .filter((copy) => !here.includes(copy))
+    .map(
+      ({ host, state }) =>
+        `${host} is ${state}, so its standby of ${name} stays: \`shoal volume ls\` lists it when that host is back`,
+    );
+  return { hosts: here.map(({ host }) => host), notes };
+}
+
+async function removeFrom(member: Member, volume: string, { hostId }: StandbyCopy): Promise<void> {
+  if (hostId === member.identity.host) return removeStandbyHere(member, volume);
+  const stream = await reach(member, hostId, AbortSignal.timeout(REMOVE_MS));
+  await begin(stream, 'removeStandby', { volume }, peerOf(member, hostId));
+  await stream.end();
+}

@@ -1,0 +1,106 @@
+/** Copies this host's volumes to the hosts of their standbys, again and again. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { StandbySend } from '../../../protocol/contract/standby.ts';
+import { oneLineOf } from '../../base/system/error-text.ts';
+import { peerOf } from '../../between/calls/reach.ts';
+import type { Member } from '../../member.ts';
+import { foldersOf, type Mirror, openMirror, PauseTooLong } from '../mirror/open.ts';
+import type { Sending } from './open.ts';
+import { noteOf, sourceAt } from './origin.ts';
+
+/** An open mirror costs a child on both hosts. It stays open if passes are this frequent, or if the volumes are this large. */
+const OPEN_UP_TO_MS = 10_000;
+/** On xfs and btrfs an open mirror reads only the changed parts of a changed file. */
+const OPEN_FROM_BYTES = 1024 ** 3;
+const RETRY_MS = 1_000;
+/** A pause that was given up has held the tasks in vain, so each one in a row adds this to the wait for the next. */
+const AFTER_LONG_PAUSE_MS = 8_000;
+const MOST_STEPS = 8;
+/** The tasks run at least this many times as long as they were paused. */
+const RUN_PER_PAUSE = 4;
+/** Timers of Node.js overflow after 24 days. */
+const LONGEST_SLEEP_MS = 2 ** 31 - 1;
+
+/** Begins the passes that are new in `sends`, and ends those that it lacks. */
+export function follow(member: Member, sends: readonly StandbySend[]): void {
+  const { sendings } = member.standby;
+  const wanted = new Map<string, Omit<Sending, 'stop' | 'error'>>(
+    sends.flatMap(({ volumes, to: hosts, everyMs, line }) =>
+      hosts.map((to) => [`${volumes} ${to} ${everyMs} ${line}`, { volumes, to, everyMs, line }] as const),
+    ),
+  );
+  for (const [key, { stop }] of sendings) {
+    if (wanted.has(key)) continue;
+    stop.abort();
+    sendings.delete(key);
+  }
+  for (const [key, send] of wanted) {
+    if (sendings.has(key)) continue;
+    const sending = { ...send, stop: new AbortController(), error: null };
+    sendings.set(key, sending);
+    void keepSending(member, sending);
+  }
+}
+
+async function keepSending(member: Member, sending: Sending): Promise<void> {
+  const { volumes, to: host, everyMs, stop } = sending;
+  const { closing, log } = member.standby;
+  const signal = AbortSignal.any([stop.signal, closing]);
+  let note = '';
+  let mirror: Mirror | null = null;
+  let failures = 0;
+  const close = async (): Promise<void> => {
+    await mirror?.close().catch(() => undefined);
+    mirror = null;
+  };
+  while (!signal.aborted) {
+    const began = performance.now();
+    let waitMs: number;
+    try {
+      const before = note;
+      note = await describeOrigin(member, sending);
+      if (note !== before) await close();
+      mirror ??= await openMirror(member, {
+        volumes,
+        host,
+        purpose: 'standby',
+        call: 'standby',
+        note,
+        signal,
+      });
+      const { bytes, pauseMs } = await mirror.pass('frozen');
+      log('debug', 'copied volumes to their standby', { volumes, to: host, bytes, pauseMs });
+      if (everyMs > OPEN_UP_TO_MS && mirror.totalBytes < OPEN_FROM_BYTES) await close();
+      tell(member, sending, null);
+      failures = 0;
+      waitMs = Math.max(everyMs - (performance.now() - began), RUN_PER_PAUSE * pauseMs);
+    } catch (error) {
+      await close();
+      tell(member, sending, `the copy to ${peerOf(member, host).name} has failed: ${oneLineOf(error)}`);
+      failures = Math.min(failures + 1, MOST_STEPS);
+      waitMs =
+        error instanceof PauseTooLong
+          ? Math.max(everyMs, failures * AFTER_LONG_PAUSE_MS)
+          : Math.min(everyMs, RETRY_MS * 2 ** (failures - 1));
+    }
+    await sleep(Math.min(waitMs, LONGEST_SLEEP_MS), undefined, { signal, ref: false }).catch(() => undefined);
+  }
+  await close();
+}
+
+async function describeOrigin({ engine, identity }: Member, { volumes, line }: Sending): Promise<string> {
+  const folders = await foldersOf(engine, volumes);
+  const sources = new Map(folders.map((folder, at) => [volumes[at]!, sourceAt(folder)]));
+  return noteOf({ from: identity.host, line, sources });
+}
+
+/** The core has one error for a set of volumes, so a pass to one host must not clear the error of another. */
+function tell({ standby, loop }: Member, sending: Sending, error: string | null): void {
+  const { volumes, stop } = sending;
+  if (stop.signal.aborted || standby.closing.aborted) return;
+  if (error !== null && error !== sending.error)
+    standby.log('warn', `standby of ${volumes.join(', ')}: ${error}`);
+  sending.error = error;
+  const failed = [...standby.sendings.values()].find((one) => one.error && `${one.volumes}` === `${volumes}`);
+  loop.command({ command: 'standbySent', volumes, error: failed?.error ?? null }, () => undefined);
+}

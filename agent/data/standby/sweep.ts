@@ -1,0 +1,24 @@
+/** Deletes first copies that never became whole, once this host is no longer their keeper. The core knows only of whole ones. */
+import { planOf } from '../../../protocol/data/volumes/standbys.ts';
+import type { Member } from '../../member.ts';
+import { listMirrors, removeMirror } from '../mirror/copies.ts';
+
+/** The owner's new plan arrives within this time after it has ended its pass. */
+const WAIT_MS = 30_000;
+
+export function sweepSoon(member: Member): void {
+  // The next pass or start tries again.
+  setTimeout(() => sweep(member).catch(() => undefined), WAIT_MS).unref();
+}
+
+async function sweep(member: Member): Promise<void> {
+  if (member.standby.closing.aborted) return;
+  const isKeeper = (volume: string): boolean =>
+    member.loop.read((state) => planOf(state, volume)?.keepers.includes(state.self) === true);
+  const stale = (await listMirrors(member)).find(
+    ({ volume, purpose, takenAtMs }) => purpose === 'standby' && takenAtMs === null && !isKeeper(volume),
+  );
+  if (!stale) return;
+  await removeMirror(member, stale.volume, 'standby');
+  await sweep(member);
+}

@@ -1,0 +1,65 @@
+/** Asks the core what the loss or the drain of hosts would do. The hosts first tell which images and standby copies they have. */
+import { setImmediate } from 'node:timers/promises';
+import type { WhatIf } from '../../../protocol/contract/whatif.ts';
+import { hostName, liveHosts } from '../../../protocol/membership/view.ts';
+import { whatIf } from '../../../protocol/whatif/answer.ts';
+import { type ImageCopies, imagesToFind } from '../../../protocol/whatif/images.ts';
+import type { Steps } from '../../../protocol/whatif/place.ts';
+import type { Question } from '../../../protocol/whatif/trial.ts';
+import { askHosts } from '../../between/calls/ask-hosts.ts';
+import { MOST_IMAGES, remotePlatforms } from '../../features/images/call-platforms.ts';
+import type { Member } from '../../member.ts';
+import { askStandbys } from './ask.ts';
+
+const HOSTS_MS = 4_000;
+/** The computation lets the agent do its other work after this time. */
+const SLICE_MS = 5;
+
+/** Computations run one after the other, so that many clients cannot stall the agent together. */
+let last: Promise<unknown> = Promise.resolve();
+
+export async function askWhatIf(member: Member, questions: readonly Question[]): Promise<WhatIf> {
+  const [{ copies, notes }, times] = await Promise.all([findCopies(member), askStandbys(member)]);
+  const computing = last.then(() =>
+    inSlices(member.loop.read((state) => whatIf(state, questions, copies, times))),
+  );
+  last = computing.catch(() => undefined);
+  const answer = await computing;
+  return { ...answer, notes: [...answer.notes, ...notes] };
+}
+
+export async function inSlices<T>(steps: Steps<T>): Promise<T> {
+  for (;;) {
+    await setImmediate();
+    const until = performance.now() + SLICE_MS;
+    do {
+      const step = steps.next();
+      if (step.done) return step.value;
+    } while (performance.now() < until);
+  }
+}
+
+/** A host that does not answer counts as having none of the images. */
+async function findCopies(member: Member): Promise<{ copies: ImageCopies; notes: string[] }> {
+  const images = member.loop.read(imagesToFind);
+  const copies = new Map(images.map((image) => [image, [] as { host: string; hasDigest: boolean }[]]));
+  const silent = new Set<string>();
+  for (let at = 0; at < images.length; at += MOST_IMAGES) {
+    const some = images.slice(at, at + MOST_IMAGES);
+    const asked = await askHosts(member, [...member.loop.read(liveHosts)], HOSTS_MS, {
+      here: () => member.images.platforms(some),
+      there: (stream, peer) => remotePlatforms(stream, peer, some),
+    });
+    for (const { host, ...one } of asked) {
+      if ('reason' in one) silent.add(member.loop.read((state) => hostName(state, host)));
+      else for (const { image, hasDigest } of one.answer.copies) copies.get(image)?.push({ host, hasDigest });
+    }
+  }
+  const names = [...silent].sort().join(', ');
+  return {
+    copies,
+    notes: names
+      ? [`the images of ${names} are not known, so the answer may be wrong about images from no registry`]
+      : [],
+  };
+}

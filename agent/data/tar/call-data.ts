@@ -1,0 +1,51 @@
+/** The call `volumeData`: reads or writes the files of a volume on another host. */
+import { flag, object, oneOf, optional, text } from '../../../protocol/wire/shape.ts';
+import { type Carrier, serveBulkSession } from '../../between/bulk/session.ts';
+import { remoteSession } from '../../between/calls/exec.ts';
+import type { Peer } from '../../between/calls/opening.ts';
+import type { ExecSession } from '../../drivers/engine/engine.ts';
+import type { CallStream } from '../../drivers/mesh/mesh.ts';
+import type { Mirroring } from '../mirror/open.ts';
+import { takeSnapshot } from '../mirror/snapshot.ts';
+import type { Arrivals } from '../volumes/arrivals.ts';
+import { volumeName } from '../volumes/call-volumes.ts';
+import type { VolumeCarrier } from './carrier.ts';
+import { readVolume } from './read.ts';
+import { writeVolume } from './write.ts';
+
+const PROGRAM = new URL('./carrier.ts', import.meta.url);
+
+const command = optional(text(100_000));
+const wanted = object({
+  volume: volumeName,
+  action: oneOf('read', 'write'),
+  mayReplace: flag,
+  commands: optional(object({ container: text(300), before: command, after: command })),
+});
+export type VolumeRequest = ReturnType<typeof wanted>;
+
+type Holder = Mirroring & { engine: Arrivals };
+
+export function volumeSession(
+  holder: Holder,
+  { volume, action, mayReplace, commands }: VolumeRequest,
+  carrier: Carrier<VolumeCarrier> | null = null,
+): Promise<ExecSession> {
+  if (action === 'write') return writeVolume(holder.engine, volume, mayReplace, carrier);
+  const snapshot = (over: AbortSignal) => takeSnapshot(holder, volume, over);
+  return readVolume(holder.engine, volume, { commands, snapshot, carrier });
+}
+
+export function serveVolumeData(holder: Holder, request: unknown, stream: CallStream): Promise<void> {
+  const options = wanted(request, 'request');
+  return serveBulkSession<VolumeCarrier>(request, stream, PROGRAM, (carrier) =>
+    volumeSession(holder, options, carrier),
+  );
+}
+
+/** The payload goes over the call. Throws CallRefused when the other host cannot read or write the volume. */
+export const remoteVolumeData = (
+  stream: CallStream,
+  request: VolumeRequest,
+  peer: Peer,
+): Promise<ExecSession> => remoteSession(stream, 'volumeData', request, peer);

@@ -1,0 +1,26 @@
+/** The carrier between the files of a volume and another host. It runs `tar`, and makes or checks the checksum. */
+import type { Duplex } from 'node:stream';
+import { serveChannel } from '../../between/bulk/child.ts';
+import { linkMethods, receivePayload, sendPayload } from '../../between/bulk/payload.ts';
+import type { Remote } from '../../between/bulk/remote.ts';
+import type { VolumeFreeze } from '../../drivers/engine/engine.ts';
+import { packFiles } from './pack.ts';
+import { unpack } from './unpack.ts';
+
+const methodsOf = (link: Duplex, { check, release }: Remote<Pick<VolumeFreeze, 'check' | 'release'>>) => ({
+  ...linkMethods(link),
+  pack: (folder: string, isLoose: boolean, timeoutMs?: number) =>
+    sendPayload(
+      link,
+      packFiles(
+        folder,
+        { ...(isLoose && { isLoose }), check, release },
+        new AbortController().signal,
+        timeoutMs,
+      ),
+    ),
+  unpack: (folder: string, mayBePlain: boolean) => unpack(receivePayload(link), folder, mayBePlain),
+});
+export type VolumeCarrier = ReturnType<typeof methodsOf>;
+
+serveChannel(methodsOf);

@@ -1,0 +1,64 @@
+import { firstLineOf } from '../../base/system/error-text.ts';
+import type { Carrier } from '../../between/bulk/session.ts';
+import { OUTPUT_ALONE } from '../../drivers/engine/copy.ts';
+import type { Engine, ExecOutput, ExecSession } from '../../drivers/engine/engine.ts';
+import type { Still } from '../mirror/snapshot.ts';
+import type { VolumeCarrier } from './carrier.ts';
+import { type Commands, freezeByCommands } from './commands.ts';
+import { expectVolume, packFiles } from './pack.ts';
+
+interface ReadOptions {
+  commands?: Commands | undefined;
+  snapshot?: (over: AbortSignal) => Promise<Still>;
+  /** sends the files in place of the session's output */
+  carrier?: Carrier<VolumeCarrier> | null;
+  timeoutMs?: number;
+}
+
+/**
+ * Streams the files of a volume in the format of `writeVolume`. Tasks that write to the volume pause for a `snapshot`,
+ * or for the whole time if that fails. With `commands` they do not pause.
+ */
+export async function readVolume(
+  engine: Engine,
+  volume: string,
+  options: ReadOptions = {},
+): Promise<ExecSession> {
+  const { carrier } = options;
+  await expectVolume(engine, volume);
+  const over = new AbortController();
+  async function* output(): AsyncIterable<ExecOutput> {
+    const { note, ...still } = await keepStill(engine, volume, options, over.signal);
+    try {
+      carrier?.offer(still);
+      if (carrier) await carrier.remote.pack(still.folder, still.isLoose === true, still.timeoutMs);
+      else
+        for await (const bytes of packFiles(still.folder, still, over.signal, still.timeoutMs))
+          yield { stream: 'stdout', bytes };
+    } finally {
+      await still.release();
+    }
+    if (note) yield { stream: 'stderr', bytes: Buffer.from(note) };
+  }
+  return { ...OUTPUT_ALONE, output: output(), close: () => over.abort() };
+}
+
+/** `note` tells the user why there is no snapshot. */
+async function keepStill(
+  engine: Engine,
+  volume: string,
+  { commands, snapshot, timeoutMs }: ReadOptions,
+  over: AbortSignal,
+): Promise<Still & { note?: string | undefined }> {
+  const folder = await engine.volumeFolder(volume);
+  let note: string | undefined;
+  if (snapshot && !commands && (await engine.writers?.([volume]))?.length)
+    try {
+      return await snapshot(over);
+    } catch (error) {
+      over.throwIfAborted();
+      note = `the tasks with ${volume} were paused for the whole backup, since no snapshot could be taken (${firstLineOf(error)})`;
+    }
+  const freeze = commands ? await freezeByCommands(engine, commands) : await engine.freezeVolume(volume);
+  return { ...freeze, folder, timeoutMs, note };
+}

@@ -1,0 +1,47 @@
+/** The host's own `tar` packs and unpacks volumes, with owners, modes and attributes. */
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
+import { oneLine } from '../../base/system/error-text.ts';
+
+const KEPT = ['--numeric-owner', '--xattrs', '--xattrs-include=*'];
+/** `tar` otherwise reads and writes 10 KiB at a time. */
+const LARGE_READS = '--blocking-factor=256';
+
+export interface Running {
+  child: ChildProcessWithoutNullStreams;
+  /** rejects with one line if the program fails */
+  done: Promise<void>;
+}
+
+/** `mayChange`: files may change while they are read, which `tar` reports by the code 1. */
+export const packFolder = (folder: string, mayChange = false): Running =>
+  run('tar', ['-C', folder, ...KEPT, '--sparse', '-cf', '-', '.'], mayChange ? 1 : 0);
+
+/**
+ * Lists each entry with its block number on standard output. GNU tar keeps all files inside an empty folder: it drops a
+ * leading slash, refuses `..`, and makes the links that lead out only at the end.
+ */
+export const unpackInto = (folder: string): Running =>
+  run('tar', ['-C', folder, ...KEPT, LARGE_READS, '--block-number', '-xvpf', '-']);
+
+/** Syncs the folder's file system. Otherwise a power cut could lose files that were reported as saved. */
+export const syncDisk = (folder: string): Promise<void> => run('sync', ['-f', folder]).done;
+
+function run(program: string, args: string[], highestCode = 0): Running {
+  const child = spawn(program, args, { env: { ...process.env, LC_ALL: 'C' } });
+  // `done` reports why the program stopped reading.
+  child.stdin.on('error', () => undefined);
+  let said = '';
+  child.stderr.on('data', (text) => {
+    if (said.length < 1_000) said += text;
+  });
+  const done = new Promise<void>((resolve, reject) => {
+    child.once('error', (error) => reject(new Error(`cannot run ${program}: ${error.message}`)));
+    child.once('close', (code) => {
+      if (code !== null && code <= highestCode) resolve();
+      else reject(new Error(oneLine(said) || `${program} ended with code ${code}`));
+    });
+  });
+  // The caller may have stopped waiting.
+  done.catch(() => undefined);
+  return { child, done };
+}

@@ -1,0 +1,147 @@
+import { chmodSync, chownSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import type { Carrier } from '../../between/bulk/session.ts';
+import { resultOf } from '../../drivers/engine/copy.ts';
+import type { Engine, ExecSession } from '../../drivers/engine/engine.ts';
+import { freshFolder, isSpare, markSpare, replaceFolder } from '../../drivers/engine/replace-folder.ts';
+import { roomIn } from '../../drivers/engine/writing.ts';
+import type { Arrival, Arrivals } from '../volumes/arrivals.ts';
+import type { VolumeCarrier } from './carrier.ts';
+import { syncDisk } from './tar.ts';
+import { unpack } from './unpack.ts';
+
+/**
+ * Writes a volume from an archive. The files are unpacked beside the volume, and replace it only when all have
+ * arrived. `mayReplace`: this is a restore, which replaces existing files and restarts their tasks. A `carrier`
+ * receives the archive in place of the session's input.
+ */
+export async function writeVolume(
+  engine: Engine & Arrivals,
+  volume: string,
+  mayReplace: boolean,
+  carrier: Carrier<VolumeCarrier> | null = null,
+): Promise<ExecSession> {
+  const arrival = await beginArrival(engine, volume, mayReplace);
+  const { real } = arrival;
+  await makeFresh(real).catch(async (error) => {
+    await arrival.end(false);
+    throw error;
+  });
+  // `unpack` reports an input that broke off.
+  const input = new PassThrough().on('error', () => undefined);
+
+  async function install(): Promise<void> {
+    const { hasRoot } = await (carrier
+      ? unpackBy(carrier, freshFolder(real), mayReplace)
+      : unpack(input, freshFolder(real), mayReplace));
+    if (!hasRoot) refuseNested(real);
+    await syncDisk(freshFolder(real));
+    await swap(engine, volume, arrival, mayReplace);
+  }
+
+  const failure = install()
+    .then(
+      () => null,
+      (error) => `${firstLineOf(error)}: nothing was replaced`,
+    )
+    .then(async (why) => {
+      input.destroy();
+      // The source of a move gives its copy up after this answer, so the rename must outlast a loss of power.
+      const unsaved = why ?? (await syncDisk(real).then(() => null, firstLineOf));
+      await arrival.end(why === null);
+      return unsaved;
+    });
+  return {
+    ...resultOf(failure),
+    async write(bytes) {
+      if (input.writable && !input.write(bytes)) await roomIn(input);
+    },
+    endInput: () => void input.end(),
+    close() {
+      if (!input.writableEnded) input.destroy(new Error('the caller is gone'));
+    },
+  };
+}
+
+/** Rejects with one line if the volume's folder cannot, or must not, be replaced. */
+export async function beginArrival(engine: Arrivals, volume: string, mayReplace: boolean): Promise<Arrival> {
+  const arrival = await engine.arrive(volume);
+  const { folder, real } = arrival;
+  try {
+    refuseMounts(real);
+    if (!mayReplace && readdirSync(folder).length > 0 && !isSpare(folder))
+      throw new Error(`this host has another volume ${volume} with files: delete it first`);
+    return arrival;
+  } catch (error) {
+    await arrival.end(false);
+    throw error;
+  }
+}
+
+/** Settles only when the carrier's `tar` has stopped writing, since the folder may be deleted next. */
+const unpackBy = (carrier: Carrier<VolumeCarrier>, folder: string, mayBePlain: boolean) =>
+  carrier.remote.unpack(folder, mayBePlain).finally(() => {
+    carrier.end('the archive has ended');
+    return carrier.ended;
+  });
+
+/** `whileStopped` runs once the tasks have stopped. If it throws, the former files stay. */
+export async function swap(
+  engine: Engine,
+  volume: string,
+  { folder, real }: Arrival,
+  isRestore: boolean,
+  whileStopped?: () => void,
+) {
+  const freeze = await engine.freezeVolume(volume, 'stop');
+  try {
+    whileStopped?.();
+    await freeze.commit();
+    if (!isRestore) markSpare(folder);
+    await replaceFolder(real);
+  } finally {
+    await freeze.release();
+  }
+}
+
+/** Makes the staging folder. An archive without an entry for its top folder leaves the volume's owner and mode. */
+export async function makeFresh(folder: string): Promise<void> {
+  const found = statSync(folder);
+  if (!found.isDirectory()) throw new Error(`${folder} is no folder: copy the file to its host yourself`);
+  const fresh = freshFolder(folder);
+  await rm(fresh, { recursive: true, force: true });
+  mkdirSync(fresh);
+  if (process.getuid?.() === 0) chownSync(fresh, found.uid, found.gid);
+  chmodSync(fresh, found.mode);
+}
+
+/**
+ * A mount point cannot be renamed. A file system that is mounted below the folder would be emptied together with
+ * the former files.
+ */
+function refuseMounts(folder: string): void {
+  const table = '/proc/self/mountinfo';
+  const points = (existsSync(table) ? readFileSync(table, 'utf8').split('\n') : []).map((line) =>
+    (line.split(' ')[4] ?? '').replace(/\\(\d{3})/g, (_, code) =>
+      String.fromCharCode(Number.parseInt(code, 8)),
+    ),
+  );
+  const point = points.find((one) => `${one}/`.startsWith(`${folder}/`));
+  if (point !== undefined)
+    throw new Error(
+      `${point} is a mount point, so its files cannot be replaced in one step: stop the service and unpack the archive there with tar, or keep the data in a folder below a mount point`,
+    );
+}
+
+/** Refuses the result of `tar -cf - data`, which would put the files one folder too deep. A database would start empty. */
+function refuseNested(folder: string): void {
+  const [only, ...others] = readdirSync(freshFolder(folder), { withFileTypes: true });
+  if (!only?.isDirectory() || others.length > 0) return;
+  if (readdirSync(folder).length === 0 || existsSync(join(folder, only.name))) return;
+  throw new Error(
+    `all files of the archive are in ${only.name}/, which the volume does not have: pack them with \`tar -C FOLDER -cf - .\``,
+  );
+}

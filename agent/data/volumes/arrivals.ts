@@ -1,0 +1,164 @@
+/**
+ * Keeps a list of the volumes whose files are being written on this host, and cleans up after each copy, also after a
+ * loss of power. A volume that a copy has created is hidden from deploys and tasks until it has all its files (rule D21).
+ */
+import { existsSync, readdirSync, readFileSync, realpathSync, rmdirSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { EngineEvent } from '../../../protocol/engine.ts';
+import { isFolder } from '../../../protocol/shared/folder.ts';
+import { writePrivateFile } from '../../base/keys/keys.ts';
+import { type Engine, VolumeInUse } from '../../drivers/engine/engine.ts';
+import { freshFolder, isSpare, mendFolder, removeFormer } from '../../drivers/engine/replace-folder.ts';
+
+export interface Arrival {
+  /** the volume's folder as the engine names it */
+  folder: string;
+  /** the same folder with symbolic links resolved */
+  real: string;
+  /** Cleans up. `isWhole`: the new files are in place, so the mesh is to list this copy. Never throws. */
+  end(isWhole: boolean): Promise<void>;
+}
+
+export interface Arrivals {
+  /** Begins a copy into a volume, which is created if it does not exist. Rejects with one line. */
+  arrive(volume: string): Promise<Arrival>;
+}
+
+interface Entry {
+  /** `new`: the copy has created the volume; `existing`: the volume was there; `whole`: all files are in place */
+  stage: 'new' | 'existing' | 'whole';
+  real?: string;
+}
+
+/** Records in the mesh that this host has a copy of the volume. */
+type Note = (volume: string) => Promise<void>;
+
+const RETRY_MS = 1_000;
+/** timeout for the cleanup after a copy that has just been given up */
+const CLEANUP_MS = 5_000;
+
+export function withArrivals<E extends Engine>(engine: E, file: string, note: Note): E & Arrivals {
+  const list = arrivalList(engine, file, note);
+  let listener: (event: EngineEvent) => void = () => undefined;
+  const wrapped: Pick<Engine, 'start' | 'perform' | 'volumes' | 'close'> = {
+    start(report) {
+      listener = report;
+      engine.start(report);
+      list.tidyAll();
+    },
+    perform(op) {
+      const awaited = op.op === 'start' && op.container.volumes?.find(({ name }) => list.isHidden(name));
+      if (!awaited) return engine.perform(op);
+      const reason = `waits until ${awaited.name} is copied`;
+      setImmediate(() =>
+        listener({ event: 'startFailed', claim: op.container.claim, reason, isBlocked: true }),
+      );
+    },
+    volumes: async (...asked) => (await engine.volumes(...asked)).filter(({ name }) => !list.isHidden(name)),
+    close() {
+      list.close();
+      return engine.close();
+    },
+  };
+  return { ...engine, ...wrapped, arrive: list.arrive };
+}
+
+function arrivalList(engine: Engine, file: string, note: Note) {
+  const entries = new Map<string, Entry>(readEntries(file));
+  /** volumes that are being written or cleaned up now */
+  const busy = new Set<string>();
+  /** copies under way; each resolves after its cleanup, with true if it is whole */
+  const ends = new Map<string, Promise<boolean>>();
+  let isClosed = false;
+
+  function store(volume: string, entry?: Entry): void {
+    if (entry) entries.set(volume, entry);
+    else entries.delete(volume);
+    writePrivateFile(file, JSON.stringify([...entries]));
+  }
+
+  /** Tries again later if that fails, as while the engine is down. */
+  async function tidy(volume: string, entry: Entry | undefined): Promise<void> {
+    busy.add(volume);
+    try {
+      if (!entry) return;
+      if (entry.stage === 'whole') store(volume, entry);
+      if (await cleanUp(engine, volume, entry)) await note(volume);
+      store(volume);
+    } catch {
+      setTimeout(tidyAll, RETRY_MS).unref();
+    } finally {
+      busy.delete(volume);
+    }
+  }
+
+  function tidyAll(): void {
+    for (const [volume, entry] of entries) if (!isClosed && !busy.has(volume)) void tidy(volume, entry);
+  }
+
+  async function arrive(volume: string): Promise<Arrival> {
+    // Never follow a whole copy: its source may be about to give its own files up.
+    const end = ends.get(volume);
+    const isTaken = end && (await Promise.race([end, sleep(CLEANUP_MS, true, { ref: false })]));
+    if (isTaken || busy.has(volume) || entries.has(volume))
+      throw new Error(`another copy into ${volume} has not ended yet: try again`);
+    busy.add(volume);
+    try {
+      const stage = (await engine.volumes([volume], false)).length === 0 ? 'new' : 'existing';
+      store(volume, { stage });
+      const folder = await engine.volumeFolder(volume);
+      const real = realpathSync(folder);
+      store(volume, { stage, real });
+      const { promise, resolve } = Promise.withResolvers<boolean>();
+      ends.set(volume, promise);
+      const finish = async (isWhole: boolean): Promise<void> => {
+        await tidy(volume, { stage: isWhole ? 'whole' : stage, real });
+        if (ends.get(volume) === promise) ends.delete(volume);
+        resolve(isWhole);
+      };
+      return { folder, real, end: finish };
+    } catch (error) {
+      await tidy(volume, entries.get(volume));
+      throw error;
+    }
+  }
+
+  const close = (): void => {
+    isClosed = true;
+  };
+  return { arrive, tidyAll, close, isHidden: (volume: string) => entries.get(volume)?.stage === 'new' };
+}
+
+/**
+ * Deletes the staging folders, and a volume that a broken copy has created. Returns true if a whole copy stays that
+ * the mesh may not know.
+ */
+async function cleanUp(engine: Engine, volume: string, { stage, real }: Entry): Promise<boolean> {
+  if (real !== undefined) {
+    mendFolder(real);
+    await rm(freshFolder(real), { recursive: true, force: true });
+    await removeFormer(real);
+  }
+  if (stage !== 'new') return stage === 'whole' || (real !== undefined && isSpare(real));
+  if ((await engine.volumes([volume], false)).length === 0) return false;
+  const folder = await engine.volumeFolder(volume);
+  // Files with the spare mark come from a move whose source has not heard that they arrived.
+  if (readdirSync(folder).length > 0 && !isSpare(folder)) return true;
+  try {
+    if (isFolder(volume)) rmdirSync(folder);
+    else await engine.removeVolume(volume);
+    return false;
+  } catch (error) {
+    if (error instanceof VolumeInUse) return true;
+    throw error;
+  }
+}
+
+function readEntries(file: string): [string, Entry][] {
+  try {
+    return existsSync(file) ? [...new Map<string, Entry>(JSON.parse(readFileSync(file, 'utf8')))] : [];
+  } catch {
+    return [];
+  }
+}

@@ -1,0 +1,17 @@
+/** Tells the core what a copy has achieved. */
+import type { Command } from '../../../protocol/input.ts';
+import type { Loop } from '../../loop/loop.ts';
+
+export const decide = (loop: Pick<Loop, 'command'>, command: Command): Promise<void> =>
+  new Promise((resolve, reject) => {
+    loop.command(command, (result) => (result.ok ? resolve() : reject(new Error(result.failure.message))));
+  });
+
+/** Records in the mesh that this host has a whole copy. Rejects while the agent is still starting. */
+export async function noteArrival(
+  { command }: { command: Loop['command'] | null },
+  volume: string,
+): Promise<void> {
+  if (!command) throw new Error('the agent is still starting');
+  await decide({ command }, { command: 'volumeArrived', volume });
+}

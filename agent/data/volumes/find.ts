@@ -1,0 +1,84 @@
+/**
+ * Searches all hosts for the volumes that a command needs, before shoal creates empty volumes of these names (rule
+ * D3).
+ */
+
+import {
+  externalToFind,
+  type VolumeFindings,
+  volumesDeployed,
+  volumesToFind,
+} from '../../../protocol/data/volumes/search.ts';
+import type { Command } from '../../../protocol/input.ts';
+import { liveHosts } from '../../../protocol/membership/view.ts';
+import { STACK_LABEL } from '../../../protocol/shared/spec.ts';
+import { askHosts, presentHosts } from '../../between/calls/ask-hosts.ts';
+import type { Member } from '../../member.ts';
+import { remoteVolumes } from './call-volumes.ts';
+import { remoteWriters } from './call-writers.ts';
+
+/** Timeout for a host's answer. A deploy names the hosts that timed out. */
+const SEARCH_MS = 2_000;
+
+export async function findVolumes(member: Member, wanted: Command): Promise<VolumeFindings> {
+  const [findings, writers] = await Promise.all([findCopies(member, wanted), findWriters(member, wanted)]);
+  return { ...findings, writers };
+}
+
+/** A host that does not answer is left out: its engine is asked again before each start. */
+async function findWriters(member: Member, wanted: Command): Promise<NonNullable<VolumeFindings['writers']>> {
+  const names = member.loop.read((state) => volumesDeployed(state, wanted));
+  if (names.length === 0) return [];
+  const asked = await askHosts(
+    member,
+    member.loop.read((state) => [...liveHosts(state)]),
+    SEARCH_MS,
+    {
+      here: async () => (await member.engine.writers?.(names)) ?? [],
+      there: (stream, peer) => remoteWriters(stream, peer, names),
+    },
+  );
+  return asked.flatMap((one) =>
+    'answer' in one ? one.answer.map((writer) => ({ ...writer, host: one.host })) : [],
+  );
+}
+
+async function findCopies(member: Member, wanted: Command): Promise<VolumeFindings> {
+  const names = member.loop.read((state) => volumesToFind(state, wanted));
+  const external = member.loop.read((state) => externalToFind(state, wanted));
+  const all = [...new Set([...names, ...external])];
+  if (all.length === 0) return { found: {}, silent: [] };
+  const keys = keysOf(wanted, names);
+  const asked = await askHosts(member, presentHosts(member), SEARCH_MS, {
+    here: () => member.engine.volumes(all, false, keys),
+    there: (stream, peer) => remoteVolumes(stream, peer, all, false, keys),
+  });
+  const copies = asked.flatMap((one) =>
+    'answer' in one ? one.answer.map((volume) => ({ ...volume, host: one.host })) : [],
+  );
+  const hostsOf = (some: typeof copies): Record<string, string[]> =>
+    Object.fromEntries(
+      names.map((name) => [name, some.filter((copy) => copy.name === name).map(({ host }) => host)]),
+    );
+  const without = (name: string): string[] =>
+    asked.flatMap((one) =>
+      'answer' in one && one.answer.every((copy) => copy.name !== name) ? one.host : [],
+    );
+  return {
+    found: hostsOf(copies),
+    lacking: Object.fromEntries(external.map((name) => [name, without(name)])),
+    empty: hostsOf(copies.filter(({ isEmpty }) => isEmpty)),
+    absent: external.filter((name) => copies.every((copy) => copy.name !== name)),
+    ofCompose: copies
+      .filter(({ name, isEmpty }) => !all.includes(name) && !isEmpty)
+      .map(({ name, host }) => ({ name, host })),
+    silent: asked.flatMap((one) => ('reason' in one ? one.host : [])),
+  };
+}
+
+/** Returns the keys that volumes have in their compose file: their names without the stack's. */
+function keysOf(wanted: Command, names: readonly string[]): string[] {
+  if (wanted.command !== 'deploy') return [];
+  const stack = wanted.stack ?? wanted.services[0]?.Labels?.[STACK_LABEL];
+  return names.flatMap((name) => (stack && name.startsWith(`${stack}_`) ? name.slice(stack.length + 1) : []));
+}

@@ -1,0 +1,71 @@
+/** Looks for the files of a volume that a backup names. If they are not there, its tasks wait for them (rule D22). */
+import { z } from 'zod';
+import type { Located } from '../../../protocol/contract/backup.ts';
+import { isGivenUpSince, lostOn } from '../../../protocol/data/volumes/lost.ts';
+import { isUsedBy, usersOf } from '../../../protocol/data/volumes/of-slot.ts';
+import type { HostId } from '../../../protocol/identity.ts';
+import { hostsFor } from '../../../protocol/placement/lost-data.ts';
+import { isVolumeName } from '../../../protocol/records/volume.ts';
+import type { State } from '../../../protocol/state.ts';
+import { ApiError } from '../../base/api-error.ts';
+import { askHosts } from '../../between/calls/ask-hosts.ts';
+import type { RouteRequest } from '../../between/operations/own-routes.ts';
+import { readBody } from '../../features/inputs/body.ts';
+import type { Answer } from '../../loop/core.ts';
+import { commandAt } from '../../loop/core.ts';
+import type { Member } from '../../member.ts';
+import { remoteVolumes } from './call-volumes.ts';
+
+const LOOK_MS = 5_000;
+
+const locateBody = z.strictObject({
+  hostName: z.string(),
+  host: z.string().min(1).optional(),
+  isShared: z.boolean().optional(),
+  isGlobal: z.boolean().optional(),
+  at: z.iso.datetime(),
+  dryRun: z.boolean().optional(),
+});
+
+export async function locateVolume(member: Member, request: RouteRequest): Promise<Answer<Located>> {
+  const { hostName, host, isShared, isGlobal, at, dryRun } = readBody(locateBody, request.body);
+  const volume = request.params['volume'] ?? '';
+  if (!isVolumeName(volume)) throw new ApiError('BAD_REQUEST', `'${volume}' is no name of a volume`);
+  const caller = request.caller.name;
+  const sharing = isShared === undefined ? {} : { isShared };
+  const hosts = isGlobal ? member.loop.read((state) => hostsFor(state, volume)) : [host ?? []].flat();
+  const isThere = hosts.length > 0 && (await haveFiles(member, hosts, volume));
+  // Read the state after the wait: a `volume restore` may have ended meanwhile.
+  const isLost = member.loop.read((state) => lostOn(state, volume) !== null);
+  if (!isLost && member.loop.read((state) => isSettled(state, volume, Date.parse(at))))
+    return { data: 'settled' };
+  if (!isThere) {
+    const kept =
+      isLost || dryRun
+        ? {}
+        : await commandAt(member, { command: 'loseVolume', caller, volume, hostName, ...sharing });
+    return { ...kept, data: 'lost' };
+  }
+  if (dryRun || (isGlobal && !isLost)) return { data: 'found' };
+  const kept = await commandAt(
+    member,
+    isGlobal
+      ? { command: 'forgetVolume', caller, volume }
+      : { command: 'useVolume', caller, volume, host: hosts[0]!, isThere, ...sharing },
+  );
+  return { ...kept, data: 'found' };
+}
+
+/** True if tasks have the volume already, or an operator has let them start empty. */
+const isSettled = (state: State, volume: string, backupAt: number): boolean =>
+  isGivenUpSince(state, volume, backupAt) ||
+  usersOf(state, volume).some((service) => isUsedBy(state, service, volume));
+
+/** An empty volume or folder does not count: whoever sets up a new host often creates those. */
+async function haveFiles(member: Member, hosts: HostId[], volume: string): Promise<boolean> {
+  const asked = await askHosts(member, hosts, LOOK_MS, {
+    here: () => member.engine.volumes([volume], false),
+    there: (stream, peer) => remoteVolumes(stream, peer, [volume], false),
+  });
+  return asked.every((one) => 'answer' in one && one.answer.some(({ isEmpty }) => !isEmpty));
+}

@@ -1,0 +1,66 @@
+/** Decides whether copies of a volume may be deleted, and says what follows from their deletion (rule D20). */
+import type { VolumeInfo } from '../../../protocol/contract/api.ts';
+import { olderCopies, unusedSince } from '../../../protocol/data/volumes/advice.ts';
+import type { HostId } from '../../../protocol/identity.ts';
+import type { State } from '../../../protocol/state.ts';
+import { ApiError } from '../../base/api-error.ts';
+import type { Asked } from '../../between/calls/ask-hosts.ts';
+import type { StoredVolume } from '../../drivers/engine/engine.ts';
+
+type Copies = VolumeInfo['copies'];
+
+/**
+ * Throws before anything is deleted if a service uses the data, a host does not answer, or older data would take the place of the
+ * present one. A volume that is missing on its host may be removed even while a service names it. `asked`: the hosts of all copies.
+ */
+export function refuseRemoval(
+  state: State,
+  volume: VolumeInfo,
+  doomed: Copies,
+  asked: readonly Asked<StoredVolume[]>[],
+): void {
+  const { name, usedBy, services, hostId: home } = volume;
+  if (doomed.length === 0) throw new ApiError('NOT_FOUND', `${name} has no data yet`);
+  const has = (host: HostId | null): boolean | undefined => {
+    const one = asked.find((other) => other.host === host);
+    return one && 'answer' in one ? one.answer.length > 0 : undefined;
+  };
+  for (const { host, hostId, isUsed } of doomed) {
+    const one = asked.find((other) => other.host === hostId);
+    if (one && 'reason' in one)
+      throw new ApiError(
+        'UNREACHABLE',
+        `${host}, which has ${name}, does not answer: ${one.reason}. If it is lost, run \`shoal volume forget ${name} --host ${host}\``,
+      );
+    if (isUsed && usedBy.length > 0 && has(hostId))
+      throw new ApiError('BUSY', `${usedBy.join(', ')} uses ${name}: remove the service first`);
+  }
+  const older = home === null ? null : olderCopies(state, name, home);
+  if (older === null) return;
+  const left = volume.copies.filter((copy) => !doomed.includes(copy) && has(copy.hostId) !== false);
+  const isHomeDoomed = doomed.some(({ hostId }) => hostId === home);
+  if (isHomeDoomed && has(home) && left.length > 0)
+    throw new ApiError(
+      'BUSY',
+      `${volume.host} has the copy of ${name} that is in use: \`shoal volume rm ${name}\` deletes all copies, and ${older}`,
+    );
+  const last = doomed.filter(({ hostId }) => has(hostId)).map(({ host }) => host);
+  if (has(home) === false && services.length > 0 && last.length > 0 && left.length === 0)
+    throw new ApiError(
+      'BUSY',
+      `${volume.host} has lost ${name}, so this would delete its last data, on ${last.join(' and ')}: ${older}. To delete it all the same, remove ${services.join(', ')} first`,
+    );
+}
+
+/** Returns a function that says what tasks lose if another host becomes the home. Call this while the records have the former home. */
+export function goingBackNotes(state: State, volume: VolumeInfo): (next: HostId) => string[] {
+  const { name, hostId: home, copies, isRemote } = volume;
+  const others = home === null || isRemote ? [] : copies.filter(({ hostId }) => hostId !== home);
+  const notes = new Map(
+    others.map(({ host, hostId }) => [
+      hostId,
+      `tasks now get the older copy of ${name} on ${host}, which lacks what they have written on ${volume.host} since ${unusedSince(state, name, hostId)}`,
+    ]),
+  );
+  return (next) => [notes.get(next) ?? []].flat();
+}

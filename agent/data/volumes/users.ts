@@ -1,0 +1,38 @@
+/** Finds the tasks that use a volume. */
+import type { RestoredTask } from '../../../protocol/contract/sessions.ts';
+import { lostVolumesOf } from '../../../protocol/data/volumes/lost.ts';
+import { unnamedUseOf, usersOf, volumesOf } from '../../../protocol/data/volumes/of-slot.ts';
+import type { HostId } from '../../../protocol/identity.ts';
+import { isOneOff } from '../../../protocol/placement/one-off.ts';
+import { isWantedIn } from '../../../protocol/placement/rollout-rows.ts';
+import { desiredSlots, publishedClaim } from '../../../protocol/placement/slots.ts';
+import { entriesOf } from '../../../protocol/records/table.ts';
+import { isGlobal } from '../../../protocol/services/read.ts';
+import { type Slot, slotIndex, slotService } from '../../../protocol/slot.ts';
+import type { State } from '../../../protocol/state.ts';
+
+/** The slots that have the volume. A global service has other data on each host, so only its slot on `host` counts. */
+export const slotsWithVolume = (state: State, volume: string, host: HostId): Slot[] =>
+  usersOf(state, volume).flatMap((service) =>
+    desiredSlots(state, service).filter(
+      (slot) =>
+        (!isGlobal(service.spec) || slotIndex(slot) === host) &&
+        (unnamedUseOf(state, volume)?.slot === slot ||
+          volumesOf(state, service, slot).some(({ name }) => name === volume)),
+    ),
+  );
+
+/** Leaves out the tasks that have ended for good, and the commands of `shoal run`, since neither starts again. */
+export const tasksToRestart = (state: State, volume: string, host: HostId): RestoredTask[] =>
+  slotsWithVolume(state, volume, host).flatMap((slot) => {
+    const service = state.services.get(slotService(slot));
+    const hasEnded = entriesOf(state.table, 'claim', slot).some(
+      ({ row, body }) => body.finished && service && isWantedIn(state, service, slot, row.group),
+    );
+    if (!service || isOneOff(service) || hasEnded) return [];
+    // The task goes on waiting for its other lost volumes, and that of a global service for `volume forget`.
+    if (lostVolumesOf(state, service, slot).some((name) => name !== volume || isGlobal(service.spec)))
+      return [];
+    const containerId = publishedClaim(state, slot)?.body.containerId ?? null;
+    return { serviceId: service.id, slot: slotIndex(slot), containerId };
+  });

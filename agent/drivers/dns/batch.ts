@@ -1,0 +1,99 @@
+/**
+ * Receives and sends many datagrams with one system call each, which halves the cost of an answer. It is optional: it
+ * needs Linux and koffi's binary to call the C library.
+ */
+import { getSystemErrorName } from 'node:util';
+import { UDP_BYTES_MAX } from '../../../protocol/naming/wire.ts';
+import { AF_INET, Datagrams, HEADER, nameOf } from './datagrams.ts';
+import type { DnsAddress } from './messages.ts';
+
+/** Most datagrams in one system call. The thread's other sockets wait until the batch is answered. */
+const MOST = 32;
+/** Longest query, far above any real query. Longer datagrams are truncated. */
+const QUESTION_BYTES_MAX = 4 * 1024;
+
+const SOCK_DGRAM = 2;
+const SOCK_CLOEXEC = 0o2_000_000;
+const MSG_DONTWAIT = 0x40;
+const SOL_SOCKET = 1;
+const SO_REUSEADDR = 2;
+/** the number 0 as a C int */
+const OFF = Buffer.alloc(4);
+
+/**
+ * Adds a reply to the batch. False: the batch was already sent or the reply is too long, so send the reply
+ * separately.
+ */
+type SendAlong = (reply: Uint8Array) => boolean;
+
+export type Take = (packet: Buffer, from: DnsAddress, sendAlong?: SendAlong) => void;
+
+export interface Batch {
+  /** Opens an IPv4 socket and returns its descriptor. Throws the system's error with its code. */
+  open(at: DnsAddress): number;
+  /**
+   * Clears SO_REUSEADDR, so that no other program can bind the port. Node sets that option on a descriptor that it
+   * is given.
+   */
+  keep(descriptor: number): void;
+  /**
+   * Takes the datagrams that wait at a socket, up to a limit, and sends the replies together. A packet is valid until
+   * `take` returns.
+   */
+  exchange(descriptor: number, take: Take): void;
+}
+
+/** Undefined: this machine does not support it. */
+export async function createBatch(): Promise<Batch | undefined> {
+  if (process.platform !== 'linux' || !['x64', 'arm64'].includes(process.arch)) return undefined;
+  try {
+    return batchBy((await import('koffi')).default);
+  } catch {
+    return undefined;
+  }
+}
+
+function batchBy(koffi: typeof import('koffi').default): Batch {
+  const libc = koffi.load(null);
+  const socket = libc.func('int socket(int, int, int)');
+  const bind = libc.func('int bind(int, uint8_t *, unsigned int)');
+  const setsockopt = libc.func('int setsockopt(int, int, int, uint8_t *, unsigned int)');
+  const close = libc.func('int close(int)');
+  const recvmmsg = libc.func('int recvmmsg(int, uintptr_t, unsigned int, int, uintptr_t)');
+  const sendmmsg = libc.func('int sendmmsg(int, uintptr_t, unsigned int, int)');
+
+  const addressOf = (memory: ArrayBuffer): number => Number(koffi.address(memory));
+  const questions = new Datagrams(MOST, QUESTION_BYTES_MAX, addressOf);
+  const replies = new Datagrams(MOST, UDP_BYTES_MAX, addressOf);
+
+  return {
+    open(at) {
+      const descriptor: number = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+      const name = nameOf(at);
+      if (descriptor >= 0 && bind(descriptor, name, name.length) === 0) return descriptor;
+      const code = getSystemErrorName(-koffi.errno());
+      if (descriptor >= 0) close(descriptor);
+      throw Object.assign(new Error(`bind ${code} ${at.address}:${at.port}`), { code, syscall: 'bind' });
+    },
+    keep: (descriptor) => void setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, OFF, OFF.length),
+    exchange(descriptor, take) {
+      const received: number = recvmmsg(descriptor, questions.at, MOST, MSG_DONTWAIT, 0);
+      let ready = 0;
+      for (let i = 0; i < received; i++) {
+        let isOpen = true;
+        take(questions.data(i), questions.from(i), (reply) => {
+          if (!isOpen || reply.length > UDP_BYTES_MAX) return false;
+          replies.put(ready++, reply, questions, i);
+          return true;
+        });
+        isOpen = false;
+      }
+      // sendmmsg stops at a datagram that cannot be sent, as without a route. Skip that one and send the rest.
+      for (let sent = 0; sent < ready; )
+        sent += Math.max(
+          1,
+          sendmmsg(descriptor, replies.at + sent * HEADER.bytes, ready - sent, MSG_DONTWAIT),
+        );
+    },
+  };
+}

@@ -1,0 +1,129 @@
+/** Answers names outside the mesh from the cache, else from the upstreams. Equal questions are asked once. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Finding, questionEndOf, REASON, tell, tellFailure } from '../../../protocol/naming/finding.ts';
+import { lowerCase } from '../../../protocol/naming/name.ts';
+import { FLAG, HEADER_BYTES, readEdns } from '../../../protocol/naming/wire.ts';
+import { type Asked, answersAtAll, askInTurn, isFinal } from './ask.ts';
+import { createCache } from './cache.ts';
+import type { DnsAddress } from './messages.ts';
+import { createSilences } from './silences.ts';
+
+/** Limits on outstanding queries, in total and for one client, so that no client can block the other clients. */
+const OUTSTANDING_MAX = 512;
+const OUTSTANDING_PER_CLIENT_MAX = 128;
+const DNS_PORT = 53;
+/** Timeout for a fresh answer before a stale answer is served. Resolvers give up after 5 s (RFC 8767 5). */
+const TIMEOUT_MS = 1_800;
+/** Time until a question that no upstream answered is asked again (RFC 9520). */
+const FAILURE_MS = 1_000;
+
+export interface Forwarder {
+  /** true if there are upstreams */
+  available(): boolean;
+  /**
+   * Resolves to the reply for the client, or to SERVFAIL. Never rejects. `refusal` is the reply that `answer`
+   * prepared, `limit` is the client's size limit in bytes, and `resolvers` replace the upstreams.
+   */
+  forward(
+    refusal: Uint8Array,
+    client: string,
+    limit: number,
+    resolvers?: readonly string[],
+  ): Promise<Uint8Array>;
+}
+
+interface Flight {
+  sinceMs: number;
+  finding: Promise<Finding | undefined>;
+}
+
+export function createForwarder(
+  upstreams: () => DnsAddress[],
+  nowMs: () => number = () => performance.now(),
+): Forwarder {
+  const cache = createCache(nowMs);
+  const flights = new Map<string, Flight>();
+  const silences = createSilences(answersAtAll, nowMs);
+  const waiting = createShares(OUTSTANDING_PER_CLIENT_MAX);
+
+  function take(key: string, asked: Asked, from: DnsAddress[]): Flight | undefined {
+    const known = flights.get(key);
+    if (known !== undefined || flights.size >= OUTSTANDING_MAX) return known;
+    const finding = askInTurn(asked, silences.order(from), silences.note);
+    const flight = { sinceMs: nowMs(), finding };
+    flights.set(key, flight);
+    void finding.then((found) => {
+      if (found === undefined) return setTimeout(() => flights.delete(key), FAILURE_MS).unref();
+      if (isFinal(found)) cache.keep(key, found);
+      return flights.delete(key);
+    });
+    return flight;
+  }
+
+  return {
+    available: () => upstreams().length > 0,
+    async forward(refusal, client, limit, resolvers) {
+      const asked = askedBy(refusal);
+      const from = resolvers?.map((address) => ({ address, port: DNS_PORT })) ?? upstreams();
+      const key = keyOf(asked, from);
+      const kept = cache.find(key);
+      const old = kept && tell(kept.finding, refusal, kept.ageSeconds, limit);
+      if (old !== undefined && kept?.isFresh) return old;
+      if (!waiting.add(client)) return old ?? tellFailure(refusal, REASON.other);
+      try {
+        const flight = take(key, asked, from);
+        if (flight === undefined) return old ?? tellFailure(refusal, REASON.other);
+        const timeoutMs = Math.max(0, flight.sinceMs + TIMEOUT_MS - nowMs());
+        const found = await (old === undefined
+          ? flight.finding
+          : Promise.race([flight.finding, sleep(timeoutMs, undefined, { ref: false })]));
+        if (old !== undefined && (found === undefined || !isFinal(found))) return old;
+        return found ? tell(found, refusal, 0, limit) : tellFailure(refusal, REASON.noReachableAuthority);
+      } finally {
+        waiting.remove(client);
+      }
+    },
+  };
+}
+
+function askedBy(refusal: Uint8Array): Asked {
+  const questionEnd = questionEndOf(refusal);
+  return {
+    question: Buffer.from(refusal.subarray(HEADER_BYTES, questionEnd)),
+    flags: FLAG.recursionDesired | (refusal[3]! & FLAG.checkingDisabled),
+    dnssecOk: questionEnd < refusal.length && readEdns(refusal, questionEnd + 1)?.dnssecOk === true,
+  };
+}
+
+/**
+ * Makes the cache key. Only the name becomes lower case: type and class are numbers. The key includes the
+ * upstreams, since a host may change networks.
+ */
+function keyOf({ question, flags, dnssecOk }: Asked, from: DnsAddress[]): string {
+  const text = question.toString('latin1');
+  const servers = from.map(({ address, port }) => `${address} ${port}`).join();
+  return `${lowerCase(text.slice(0, -4))}${text.slice(-4)}${flags}${dnssecOk}${servers}`;
+}
+
+interface Shares {
+  /** false when the client has reached its limit */
+  add(client: string): boolean;
+  remove(client: string): void;
+}
+
+function createShares(most: number): Shares {
+  const counts = new Map<string, number>();
+  return {
+    add(client) {
+      const count = counts.get(client) ?? 0;
+      if (count >= most) return false;
+      counts.set(client, count + 1);
+      return true;
+    },
+    remove(client) {
+      const count = counts.get(client) ?? 0;
+      if (count <= 1) counts.delete(client);
+      else counts.set(client, count - 1);
+    },
+  };
+}

@@ -1,0 +1,58 @@
+/**
+ * The DNS server's address for containers. It is the same on every host and for every bridge, as with Kubernetes'
+ * NodeLocal DNSCache, and belongs to the loopback device.
+ */
+import { readFile } from 'node:fs/promises';
+import { networkInterfaces } from 'node:os';
+import { bringOpenings, openingsOfNames } from '../../base/system/firewall-openings.ts';
+import { run } from '../../base/system/tools.ts';
+
+export const LINK_LOCAL = '169.254.20.10';
+
+/**
+ * The address for this host's own programs. It always exists, so without an agent a question is refused at once and
+ * the next resolver is asked.
+ */
+export const HOST_ONLY = '127.0.20.10';
+
+/** comment that marks our firewall rules for DNS queries from containers */
+const MARK = 'shoal-names';
+
+const isPresent = (): boolean =>
+  Object.values(networkInterfaces())
+    .flat()
+    .some((entry) => entry?.address === LINK_LOCAL);
+
+/** Adds the address if it is missing. Returns null, or one line with the reason of the failure. */
+export async function ensureLinkLocal(): Promise<string | null> {
+  if (isPresent()) return null;
+  try {
+    await run('ip', ['address', 'replace', `${LINK_LOCAL}/32`, 'dev', 'lo']);
+    return null;
+  } catch (error) {
+    const why = error instanceof Error ? error.message : String(error);
+    return `cannot add ${LINK_LOCAL} to the loopback device: ${why} (containers then have no mesh names; run as root with iproute2 installed)`;
+  }
+}
+
+/**
+ * Adds firewall rules that allow DNS queries from containers. Otherwise a default-deny firewall would block all
+ * their lookups, also of internet names.
+ */
+export async function openNames(): Promise<void> {
+  if (isPresent()) await bringOpenings(MARK, openingsOfNames(LINK_LOCAL), false);
+}
+
+/** Matches a socket on port 53 of the link-local address in /proc/net/udp, on x64 or arm64. */
+const SERVED = /^ *\d+: 0A14FEA9:0035 /m;
+
+/** True if an agent listens on the link-local address, perhaps another agent of this machine. */
+const isServed = async (): Promise<boolean> =>
+  SERVED.test(await readFile('/proc/net/udp', 'utf8').catch(() => ''));
+
+/** Removes the address and its firewall rules unless an agent still answers there. Never rejects. */
+export async function removeLinkLocal(): Promise<void> {
+  if (!isPresent() || (await isServed())) return;
+  await bringOpenings(MARK, []).catch(() => undefined);
+  await run('ip', ['address', 'delete', `${LINK_LOCAL}/32`, 'dev', 'lo']).catch(() => undefined);
+}

@@ -1,0 +1,41 @@
+/** Messages between the main thread and the DNS thread. */
+import type { HostId } from '../../../protocol/identity.ts';
+import type { ZoneDelta } from '../../../protocol/naming/zone-view.ts';
+import type { DnsWords } from './counters.ts';
+
+export interface DnsAddress {
+  address: string;
+  port: number;
+}
+
+export interface FailedAddress extends DnsAddress {
+  reason: string;
+}
+
+/** The first message to a DNS thread. */
+export interface WorkerSettings {
+  listen: DnsAddress[];
+  domain: string;
+  self: HostId;
+  localSubnets: string[];
+  /** undefined: the resolvers of the host's resolv.conf; []: forward nothing */
+  upstreams: DnsAddress[] | undefined;
+  /** the whole zone; undefined before the first view */
+  zone: ZoneDelta | undefined;
+  words: DnsWords;
+  /** true: take many datagrams with one system call, if this machine supports it */
+  batch: boolean;
+}
+
+/** All later messages to a DNS thread. */
+export type ToWorker =
+  | { kind: 'delta'; delta: ZoneDelta }
+  | { kind: 'localSubnets'; subnets: string[] }
+  /** listen on one more address */
+  | { kind: 'listen'; at: DnsAddress };
+
+/** The DNS thread's answer once every requested address is bound or has failed. */
+export interface FromWorker {
+  bound: DnsAddress[];
+  failed: FailedAddress[];
+}

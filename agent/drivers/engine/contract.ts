@@ -1,0 +1,199 @@
+import type { Readable } from 'node:stream';
+import type { TagFinding } from '../../../protocol/commands/pin.ts';
+import type { TagQuery } from '../../../protocol/commands/tags.ts';
+import type { ContainerOptions, EngineEvent, EngineOp, Writer } from '../../../protocol/engine.ts';
+import type { CopyOptions } from './copy.ts';
+import type { Counters } from './counters.ts';
+import type { DockerTarget } from './docker/connection.ts';
+import type { Dial } from './docker/dial.ts';
+import type { WatchArrival } from './docker/pull.ts';
+import type { ExecOptions, ExecSession } from './exec.ts';
+import type { Usage } from './host-usage.ts';
+import type { Piece } from './lines.ts';
+import type { Owner } from './owner.ts';
+import type { Timing } from './timing.ts';
+
+/** `description`: the engine's answer about the image, for clients of Docker's API */
+export type TagAnswer = TagFinding & { description?: unknown };
+
+/** A container uses the volume that was to be deleted. */
+export class VolumeInUse extends Error {}
+
+export interface LogLine extends Piece {
+  stream: 'stdout' | 'stderr';
+  /**
+   * when the line was written: ISO in UTC, by the host's clock, with the engine's precision; '' if the engine
+   * reports no time
+   */
+  at: string;
+}
+
+export interface LogOptions {
+  /** continue with new lines until `signal` aborts or the container is gone */
+  follow: boolean;
+  /** return only this many of the last lines */
+  tail?: number;
+  /** only lines written since then, milliseconds since 1970 */
+  sinceMs?: number;
+  signal: AbortSignal;
+}
+
+export interface ContainerUsage {
+  container: string;
+  /** CPU usage in thousandths of a core: two busy cores are 2000 */
+  cpuMille: number;
+  memoryBytes: number;
+}
+
+export interface StoredVolume {
+  name: string;
+  /** null: not measured */
+  bytes: number | null;
+  /** true if the volume holds no data; absent if it does, or if the agent cannot see its files */
+  isEmpty?: boolean;
+  /** the folder or the path on a file server in which a volume with driver options has its files */
+  device?: string;
+}
+
+/** `pause` halts the containers that write a volume. `stop` ends all containers with the volume, as `docker stop` does. */
+export type FreezeMeans = 'pause' | 'stop';
+
+/** Docker's grace period for a container that sets none. */
+export const DEFAULT_GRACE_MS = 10_000;
+
+/** Keeps containers from writing a volume while its files are copied. New containers with the volume wait. */
+export interface VolumeFreeze {
+  /** containers keep running and writing, since they have prepared the volume for the copy */
+  isLoose?: true;
+  /** rejects with one line if a container may have written since the freeze began */
+  check(): Promise<void>;
+  /** The last check before the data changes its place. From now on stopped containers stay so, also if the agent dies. */
+  commit(): Promise<void>;
+  /** unpauses the containers, or lets their tasks start again */
+  release(): Promise<void>;
+}
+
+/** All writers of some volumes stand still, for a moment. */
+export interface BriefFreeze {
+  /** when the first writer was told to stand still, Unix ms */
+  sinceMs: number;
+  /** Lets the writers go on. Never throws, and may be called again. */
+  thaw(): Promise<void>;
+  /** After the thaw: rejects with one line if a container may have written during the freeze. */
+  check(): Promise<void>;
+}
+
+export interface RegistryLogin {
+  registry: string;
+  username: string;
+  password: string;
+}
+
+/** `identitytoken`: a token that replaces the password from now on; `unchecked`: why the registry could not be asked */
+export interface LoginCheck {
+  identitytoken?: string | undefined;
+  unchecked?: string;
+}
+
+/** A container engine, as the agent uses it. The results of operations are events. */
+export interface Engine {
+  /**
+   * Connects, then reports `up`, `inventory` and events. It reconnects for ever, with growing pauses, and reports each outage
+   * once, as `down` with a reason in one line.
+   */
+  start(report: (event: EngineEvent) => void): void;
+  /**
+   * Never throws: the result is an event. Starts have a timeout, and a stuck container does not delay other
+   * containers.
+   */
+  perform(op: EngineOp): void;
+  /** Output of one of our containers, oldest line first. Throws one line if there is no such container. */
+  logs(containerName: string, options: LogOptions): AsyncIterable<LogLine>;
+  /** Runs a command in one of our running containers. Rejects with one line if it cannot start. */
+  exec(containerName: string, options: ExecOptions): Promise<ExecSession>;
+  /**
+   * Resolves a tag to its digest at the registry. Never throws, and answers within 17 s. `login` wins over the stored
+   * logins. Null: this engine has no images.
+   */
+  readTag(query: TagQuery, login?: object): Promise<TagAnswer | null>;
+  /** Asks a registry whether it accepts a login. Rejects with one line if not. */
+  checkLogin(login: RegistryLogin): Promise<LoginCheck>;
+  /** Reads or writes files of one of our containers, see `copy.ts`. Rejects with one line if that is impossible. */
+  copy(containerName: string, options: CopyOptions): Promise<ExecSession>;
+  /** Always true for an engine that uses no images. Rejects with one line if the engine is down. */
+  hasImage(image: string): Promise<boolean>;
+  /** An image with its layers, as `loadImage` takes it. Rejects with one line. */
+  saveImage(image: string, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
+  /** Resolves when the engine has the image. Rejects with one line, also if the data breaks off. */
+  loadImage(image: string, data: Readable): Promise<void>;
+  /** Digests of the uncompressed layers of an image, from the bottom up. Rejects with one line. */
+  imageLayers(image: string): Promise<string[]>;
+  /** Chain keys of the layers that this engine has, see `image-archive.ts`. Empty if the engine does not answer. */
+  layerChains(): Promise<string[]>;
+  /** Load of this host, 0 to 1000. */
+  usage(): Promise<Usage>;
+  /** Load of each of our running containers, measured for a moment. Rejects with one line if the engine is down. */
+  containerUsage(): Promise<ContainerUsage[]>;
+  /** The counters of these running containers, by id; cheap enough for every few seconds. Leaves out those that cannot be read. */
+  counters?(containers: readonly { id: string; name: string }[]): Promise<Map<string, Counters>>;
+  /**
+   * Lists the named volumes that exist, even if shoal did not create them. Measuring sizes may take minutes.
+   * `keys` adds the volumes that have one of these keys in a Compose project. Rejects with one line if the engine is down.
+   */
+  volumes(names: readonly string[], isMeasured: boolean, keys?: readonly string[]): Promise<StoredVolume[]>;
+  /**
+   * Deletes a volume if it exists, but never a bind mount's folder. Ended containers of this host that mount it go too.
+   * Rejects with VolumeInUse if another container uses the volume.
+   */
+  removeVolume(name: string): Promise<void>;
+  /** The folder of this host with the files of a volume, which is created, with `labels`, if it does not exist. Rejects with one line. */
+  volumeFolder(name: string, labels?: Record<string, string>): Promise<string>;
+  /** Pauses (by default) or stops the containers of a volume. Rejects with one line if that is impossible. */
+  freezeVolume(name: string, means?: FreezeMeans): Promise<VolumeFreeze>;
+  /**
+   * Freezes the cgroups of the containers that write these volumes; they thaw soon after `limitMs` even if the agent
+   * dies (rule M6). One such freeze at a time. Null or absent: the cgroups are out of reach, so use `freezeVolume`.
+   */
+  freezeWriters?(volumes: readonly string[], limitMs: number): Promise<BriefFreeze | null>;
+  /** Lists the running containers that write these volumes, of any owner. Absent: the engine cannot tell. */
+  writers?(volumes: readonly string[]): Promise<Writer[]>;
+  /** Tells for each path at which a container would get a volume without a name whether that outlives updates. Empty if the image is not here. */
+  unnamedPaths?(image: string, options: ContainerOptions): Promise<Map<string, boolean>>;
+  /** Faults of the engine's installation, one line each, for `shoal doctor`. */
+  faults?(): string[];
+  /** Connects to the engine's Docker API. Absent: the engine has none. */
+  dial?: Dial;
+  /** For a child process that reaches Docker itself. `containerFor` returns the container's id, and rejects as `copy` does. */
+  docker?: { target: DockerTarget; containerFor(name: string, copy: CopyOptions): Promise<string> };
+  /** Closes connections and watchers, and leaves all containers alone. */
+  close(): Promise<void>;
+}
+
+export interface EngineOptions {
+  /** folder for containers of `process:` without a folder */
+  processDir?: string;
+  /** file that lists the containers that are paused or stopped for a copy, for the watchdog and the next agent */
+  pausedFile?: string;
+  /** the agent's socket; the socket that containers get in place of Docker's lies beside it */
+  agentSocket?: string;
+  /** finds the mesh-wide login for a registry */
+  logins?: (registry: string) => string | null;
+  /** writes a line for operators to the agent's log, without creating an event */
+  log?: (line: string) => void;
+  watchArrival?: WatchArrival;
+  timing?: Partial<Timing>;
+}
+
+/** The arguments with which every engine is opened. */
+export interface EngineSetup {
+  owner: Owner;
+  log: (line: string) => void;
+  timing: Timing;
+  pausedFile: string | undefined;
+  agentSocket: string | undefined;
+  logins: EngineOptions['logins'];
+  watchArrival?: WatchArrival | undefined;
+}
+
+/** A volume of the container that was to start is written by another container, or is being copied (rules D16, D14). */
+export class StartBlocked extends Error {}

@@ -1,0 +1,83 @@
+/**
+ * Copying files from and to a container. Engines offer a copy as an exec session whose input or output is a tar
+ * archive.
+ */
+import type { FileInfo } from '../../../protocol/contract/api.ts';
+import type { ExecSession } from './exec.ts';
+
+export interface CopyOptions {
+  /** `look`: describe the path as JSON; `read`: the path and everything below it; `write`: unpack into that folder */
+  action: 'look' | 'read' | 'write';
+  /** absolute */
+  path: string;
+}
+
+/** Default methods for a session that has only output. */
+export const OUTPUT_ALONE: Omit<ExecSession, 'output'> = {
+  exitCode: async () => 0,
+  write: async () => undefined,
+  endInput: () => undefined,
+  resize: () => undefined,
+  close: () => undefined,
+};
+
+/** The result of a session that only takes data; `failure`: why that failed in one line, or null. */
+export const resultOf = (failure: Promise<string | null>): ExecSession => ({
+  ...OUTPUT_ALONE,
+  output: (async function* () {
+    const why = await failure;
+    if (why !== null) yield { stream: 'stderr', bytes: Buffer.from(why) } as const;
+  })(),
+  exitCode: async () => ((await failure) === null ? 0 : 1),
+});
+
+/** The session of a piece of work whose payload goes another way. The work begins when the output is read. */
+export const sessionOf = (work: () => Promise<void>): ExecSession => ({
+  ...OUTPUT_ALONE,
+  output: { [Symbol.asyncIterator]: () => ({ next: async () => ({ done: true, value: await work() }) }) },
+});
+
+/** Yields the output of a session that only gives data. Throws one line if it breaks off. */
+export async function* bytesOf(session: ExecSession): AsyncIterable<Uint8Array> {
+  for await (const { bytes } of session.output) yield bytes;
+  await session.exitCode();
+}
+
+/**
+ * Gives all of `source` to a session that only takes data, and waits for its result. Rejects as soon as either
+ * fails. `count` gets the bytes so far.
+ */
+export async function feed(
+  target: ExecSession,
+  source: AsyncIterable<Uint8Array>,
+  count?: (bytes: number) => void,
+): Promise<void> {
+  async function pour(): Promise<void> {
+    let poured = 0;
+    for await (const bytes of source) {
+      await target.write(bytes);
+      poured += bytes.length;
+      count?.(poured);
+    }
+    target.endInput();
+  }
+  await Promise.all([pour(), expectDone(target)]).catch((error) => {
+    target.close();
+    throw error;
+  });
+}
+
+/** Waits for a session that only takes data. Rejects with the session's error line, prefixed by `host` if given. */
+export async function expectDone(session: ExecSession, host?: string): Promise<void> {
+  let why = '';
+  for await (const { bytes } of session.output) why += Buffer.from(bytes).toString();
+  if ((await session.exitCode()) !== 0) throw new Error(host === undefined ? why : `${host}: ${why}`);
+}
+
+/** The session for a file that `look` has found; null if the path does not exist. */
+export const foundFile = (found: FileInfo | null): ExecSession => ({
+  ...OUTPUT_ALONE,
+  output: (async function* () {
+    yield { stream: 'stdout', bytes: Buffer.from(JSON.stringify(found)) } as const;
+  })(),
+});

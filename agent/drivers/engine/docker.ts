@@ -1,0 +1,146 @@
+import type { Confinement, EngineEvent, EngineInfo, ObservedContainer } from '../../../protocol/engine.ts';
+import { settledWithin } from '../../base/waiting.ts';
+import type { Engine, EngineSetup } from './contract.ts';
+import { checkLogin } from './docker/check-login.ts';
+import { connectDocker, type DockerTarget } from './docker/connection.ts';
+import { containerFor, dockerCopy } from './docker/copy.ts';
+import { dockerCounters } from './docker/counters.ts';
+import { dialDocker } from './docker/dial.ts';
+import type { DockerEvent } from './docker/events.ts';
+import { dockerExec } from './docker/exec.ts';
+import { volumeFreezes } from './docker/freezes.ts';
+import { hostNames } from './docker/host-names.ts';
+import { makePresent } from './docker/image.ts';
+import { imageData } from './docker/image-data.ts';
+import { readTraits } from './docker/info.ts';
+import { expectStaying } from './docker/leaving.ts';
+import { logLimiter } from './docker/log-limit.ts';
+import { dockerLogs } from './docker/logs.ts';
+import { meshSocket } from './docker/mesh-socket/mount.ts';
+import { dockerObserver } from './docker/observe.ts';
+import { puller } from './docker/pull.ts';
+import { startContainer } from './docker/start.ts';
+import { stopContainer } from './docker/stop.ts';
+import { tagReader } from './docker/tags.ts';
+import { pathsOfImage } from './docker/unnamed.ts';
+import { dockerUsage } from './docker/usage.ts';
+import { listVolumes, removeVolume, volumeFolder } from './docker/volumes.ts';
+import { watchDocker } from './docker/watch.ts';
+import { guardStarts, listWriters } from './docker/writers.ts';
+import { usageReader } from './host-usage.ts';
+import { type Driver, operations } from './operations.ts';
+import { reporter } from './reporter.ts';
+
+/** Opens a Docker engine that listens on a socket. */
+export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
+  const { owner, log, timing, pausedFile, logins } = setup;
+  const connection = connectDocker(target);
+  const observer = dockerObserver(connection, owner, timing.callMs, timing.busyMs);
+  const closing = new AbortController();
+  const freezes = volumeFreezes({
+    ...{ connection, target, observer, owner, timing },
+    file: pausedFile,
+    closing: closing.signal,
+  });
+  let listener: (event: EngineEvent) => void = () => undefined;
+  let down: string | null = 'it is not connected yet';
+  let startId = '';
+  let confined: Confinement = {};
+  const events = reporter((event) => {
+    if (!closing.signal.aborted) listener(event);
+  });
+
+  const staying = () => expectStaying(connection, startId, timing);
+  async function list(): Promise<ObservedContainer[]> {
+    const containers = await observer.list();
+    await staying();
+    return containers.map(freezes.mark);
+  }
+
+  const pull = puller(connection, timing, logins, setup.watchArrival);
+  const logLimit = logLimiter(connection, timing.createMs);
+  const leaveToMesh = hostNames(connection);
+  const confinement = () => confined;
+  const starter = { connection, observer, owner, timing, freezes, leaveToMesh, logLimit, confinement };
+  const withSocket = meshSocket(connection, target.socketPath, setup, closing.signal);
+  const guard = guardStarts(connection, timing.callMs);
+  const driver: Driver = {
+    outage: () => down,
+    pull: (image, policy, platform) =>
+      makePresent(connection, image, timing.callMs, pull, { policy, platform }),
+    start: (plan, unwanted) =>
+      guard(plan, async () =>
+        freezes.during(plan.volumes, startContainer(starter, await withSocket(plan), unwanted)),
+      ),
+    stop: (op) => stopContainer(connection, observer, op, timing),
+    list,
+    async look(name) {
+      const holder = await observer.find(name);
+      return holder.kind === 'ours' ? freezes.mark(holder.container) : null;
+    },
+    traits: () => readTraits(connection, timing.callMs),
+  };
+  const { perform, observe } = operations(driver, events, log, timing, closing.signal);
+
+  const hooks = {
+    up(info: EngineInfo) {
+      down = null;
+      startId = info.startId;
+      confined = info;
+      logLimit.forget();
+      void freezes.resume();
+      events.tell({ event: 'up', info });
+    },
+    down(reason: string) {
+      down = reason;
+      events.abandonInventory();
+      events.tell({ event: 'down', reason });
+    },
+    inventory: () => events.inventory(list),
+    expectStaying: staying,
+    event({ action, id, name }: DockerEvent) {
+      if (action === 'oom') observer.sawOom(id);
+      if (action === 'destroy') observer.forget(id);
+      // A rename changes two names at once, so list all containers. An event for each name would make the container
+      // seem gone.
+      if (action === 'rename') perform({ op: 'inventory' });
+      else observe(name, action === 'start' ? id : undefined);
+    },
+  };
+
+  return {
+    start(report) {
+      listener = report;
+      void watchDocker(connection, owner, hooks, timing, closing.signal);
+    },
+    perform,
+    logs: (name, options) => dockerLogs(connection, observer, name, options, timing.callMs),
+    exec: (name, options) => dockerExec(starter, name, options),
+    checkLogin: (login) => checkLogin(connection, login, timing.callMs),
+    readTag: tagReader(connection, timing, logins),
+    copy: async (name, options) =>
+      dockerCopy(connection, (await observer.ours(name)).id, options, timing.callMs),
+    ...imageData(connection, timing),
+    usage: usageReader(),
+    containerUsage: () => dockerUsage(connection, observer),
+    counters: dockerCounters(connection, log),
+    volumes: (names, isMeasured, keys) => listVolumes(connection, names, isMeasured, timing, keys),
+    unnamedPaths: (image, options) =>
+      pathsOfImage({ connection, owner, callMs: timing.callMs }, image, options),
+    writers: (names) => listWriters(connection, names, timing.callMs),
+    removeVolume: (name) => removeVolume(connection, owner, name, timing.removeMs),
+    volumeFolder: (name, labels) => volumeFolder(connection, name, owner, timing.createMs, labels),
+    freezeVolume: freezes.freeze,
+    freezeWriters: freezes.freezeWriters,
+    dial: dialDocker(target),
+    docker: {
+      target,
+      containerFor: (name, copy) => containerFor(connection, observer, name, copy, timing.callMs),
+    },
+    async close() {
+      await settledWithin(freezes.close(), timing.callMs);
+      closing.abort();
+      connection.close();
+    },
+  };
+}

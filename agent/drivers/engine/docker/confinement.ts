@@ -1,0 +1,93 @@
+/** Adapts mounts to engines that confine their containers or themselves: SELinux, `userns-remap` and snap. */
+import { chownSync } from 'node:fs';
+import type { Confinement, ContainerPlan } from '../../../../protocol/engine.ts';
+import type { Mount } from '../../../../protocol/services/options/mounts.ts';
+import { isFolder } from '../../../../protocol/shared/folder.ts';
+import { isMissing } from '../folders.ts';
+import { CallFailed, type Connection, field, text } from './connection.ts';
+
+type Bind = Extract<Mount, { Type: 'bind' }>;
+
+/** Reads Docker's `/info`. With `userns-remap` the engine's folder is named by the ids of its root, as `100000.100000`. */
+export function confinementIn(info: unknown): Confinement {
+  const options = [field(info, 'SecurityOptions')].flat().map((one) => String(one).split(',', 1)[0]);
+  const root = text(info, 'DockerRootDir') ?? '';
+  const ids = options.includes('name=userns') ? /\/(\d+)\.(\d+)$/.exec(root) : null;
+  // A snap reports its base system, whatever the host runs.
+  const isSnap = root.startsWith('/var/snap/') || text(info, 'OperatingSystem')?.startsWith('Ubuntu Core');
+  return {
+    ...(options.includes('name=selinux') && { hasSelinux: true }),
+    ...(ids && { remap: { uid: Number(ids[1]), gid: Number(ids[2]) } }),
+    ...(isSnap && { isSnap: true }),
+  };
+}
+
+/** The host's ids of the container's root. */
+export const rootOf = ({ options }: ContainerPlan, { remap }: Confinement): Confinement['remap'] =>
+  options.HostConfig?.['UsernsMode'] === 'host' ? undefined : remap;
+
+/** Runs `create`, and gives the folders that it makes to the container's root, as Docker does. */
+export async function forRoot(
+  plan: ContainerPlan,
+  confinement: Confinement,
+  create: () => Promise<void>,
+): Promise<void> {
+  const root = rootOf(plan, confinement);
+  const fresh = (plan.volumes ?? []).filter(
+    ({ name, mayCreate }) => root && mayCreate && isFolder(name) && isMissing(name),
+  );
+  try {
+    await create();
+  } finally {
+    for (const { name } of fresh) if (root && !isMissing(name)) chownSync(name, root.uid, root.gid);
+  }
+}
+
+const mountsOf = ({ options }: ContainerPlan): Mount[] => {
+  const mounts = options.HostConfig?.['Mounts'];
+  return Array.isArray(mounts) ? mounts : [];
+};
+
+export const bindSources = (plan: ContainerPlan): string[] =>
+  mountsOf(plan).flatMap((mount) => (mount.Type === 'bind' ? mount.Source : []));
+
+function bindText({ Source, Target, ReadOnly, BindOptions }: Bind, label: string): string {
+  const wrong = [Source, Target].find((path) => path.includes(':'));
+  if (wrong) throw new CallFailed(`Docker gives no SELinux label to a path with a colon: rename ${wrong}`);
+  const words = [ReadOnly ? 'ro' : 'rw', label, BindOptions?.Propagation ?? []].flat();
+  return `${Source}:${Target}:${words.join(',')}`;
+}
+
+/**
+ * Moves configs, secrets and the bind mounts with `z` or `Z` to `Binds`, where alone Docker sets SELinux labels. A missing
+ * source stays in `Mounts`: there Docker refuses it, while `Binds` would create an empty folder.
+ */
+export function withLabels(plan: ContainerPlan, { hasSelinux }: Confinement): ContainerPlan {
+  if (!hasSelinux) return plan;
+  const files = new Set(plan.files?.map(({ target }) => target));
+  const [Mounts, Binds]: [Mount[], string[]] = [[], []];
+  for (const mount of mountsOf(plan)) {
+    const label = mount.Type === 'bind' && (files.has(mount.Target) ? 'Z' : plan.relabels?.[mount.Source]);
+    if (label && !isMissing(mount.Source)) Binds.push(bindText(mount, label));
+    else Mounts.push(mount);
+  }
+  return { ...plan, options: { ...plan.options, HostConfig: { ...plan.options.HostConfig, Mounts, Binds } } };
+}
+
+export const snapText = (path: string): string =>
+  `Docker from snap cannot mount ${path}, since a snap sees only parts of the host: install Docker from packages instead (apt-get install docker.io). \`snap remove docker\` deletes the snap's volumes, so save them first`;
+
+/** Explains the error of a start if it names one of these paths and the engine is a snap. Other errors are returned unchanged. */
+export async function explainSnap(
+  connection: Connection,
+  error: unknown,
+  paths: readonly string[],
+  ms: number,
+): Promise<unknown> {
+  const message = error instanceof CallFailed ? error.message : '';
+  const isOfMount = /source path does not exist|creating mount source path/.test(message);
+  const path = paths.filter((one) => message.includes(one)).sort((a, b) => b.length - a.length)[0];
+  if (!isOfMount || path === undefined || isMissing(path)) return error;
+  const info = await connection.call('tell about itself', ms, (docker) => docker.info()).catch(() => null);
+  return confinementIn(info).isSnap ? new CallFailed(snapText(path)) : error;
+}

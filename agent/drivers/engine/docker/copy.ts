@@ -1,0 +1,110 @@
+import type { IncomingMessage } from 'node:http';
+import { basename } from 'node:path';
+import { PassThrough } from 'node:stream';
+import type { FileInfo } from '../../../../protocol/contract/api.ts';
+import { firstLineOf } from '../../../base/system/error-text.ts';
+import { LONGEST_TIMER_MS } from '../../../base/waiting.ts';
+import { type CopyOptions, foundFile, OUTPUT_ALONE } from '../copy.ts';
+import type { ExecOutput, ExecSession } from '../exec.ts';
+import { roomIn } from '../writing.ts';
+import { type Connection, field, isStatus } from './connection.ts';
+import type { Observer } from './observe.ts';
+
+/** Copies files by Docker's archive calls, which need no program in the container. */
+export async function dockerCopy(
+  connection: Connection,
+  id: string,
+  { action, path }: CopyOptions,
+  callMs: number,
+): Promise<ExecSession> {
+  const archive = archiveOf(id);
+  if (action === 'look') return foundFile(await look(connection, archive, path, callMs));
+  if (action === 'write') return writing(connection, archive, path);
+  const over = new AbortController();
+  const tar = await connection.open(`read ${path}`, callMs, over.signal, { path: archive, query: { path } });
+  return { ...OUTPUT_ALONE, output: outputOf(tar), close: () => over.abort() };
+}
+
+/** Returns the id of one of our containers. Rejects with one line if there is none, or if it lacks the path to read. */
+export async function containerFor(
+  connection: Connection,
+  observer: Observer,
+  name: string,
+  { action, path }: CopyOptions,
+  callMs: number,
+): Promise<string> {
+  const { id } = await observer.ours(name);
+  if (action === 'read' && !(await look(connection, archiveOf(id), path, callMs)))
+    throw new Error(`the container has no ${path}`);
+  return id;
+}
+
+const archiveOf = (id: string): string => `/containers/${id}/archive`;
+
+const STAT_HEADER = 'x-docker-container-path-stat';
+/** bit for folders in Go's file modes */
+const FOLDER_BIT = 2 ** 31;
+const LINK_BIT = 2 ** 27;
+/** bits for devices, pipes, sockets and files of unknown kinds */
+const SPECIAL_BITS = [2 ** 26, 2 ** 25, 2 ** 24, 2 ** 19];
+
+async function look(
+  connection: Connection,
+  archive: string,
+  path: string,
+  callMs: number,
+): Promise<FileInfo | null> {
+  const request = { method: 'HEAD' as const, path: archive, query: { path } };
+  let answer: IncomingMessage;
+  try {
+    answer = await connection.open(`look at ${path}`, callMs, new AbortController().signal, request);
+  } catch (error) {
+    if (isStatus(error, 404)) return null;
+    throw error;
+  }
+  answer.resume();
+  const stat: unknown = JSON.parse(Buffer.from(String(answer.headers[STAT_HEADER]), 'base64').toString());
+  const mode = Number(field(stat, 'mode'));
+  const has = (bit: number): boolean => Math.floor(mode / bit) % 2 === 1;
+  return {
+    name: basename(path),
+    isFolder: has(FOLDER_BIT),
+    isSpecial: SPECIAL_BITS.some(has),
+    linkTarget: has(LINK_BIT) ? String(field(stat, 'linkTarget')) : null,
+  };
+}
+
+async function* outputOf(tar: AsyncIterable<Buffer>): AsyncIterable<ExecOutput> {
+  for await (const bytes of tar) yield { stream: 'stdout', bytes };
+}
+
+/** Sends the archive. The engine answers after it has unpacked everything, or earlier if it refuses; then it reads no further. */
+function writing(connection: Connection, archive: string, path: string): ExecSession {
+  const tar = new PassThrough();
+  const over = new AbortController();
+  const answer = connection
+    .open(`write to ${path}`, LONGEST_TIMER_MS, over.signal, {
+      method: 'PUT',
+      path: archive,
+      query: { path, noOverwriteDirNonDir: 'true' },
+      tar,
+    })
+    .then(
+      (done) => void done.resume(),
+      (error) => firstLineOf(error),
+    )
+    .finally(() => tar.destroy());
+  return {
+    ...OUTPUT_ALONE,
+    output: (async function* () {
+      const trouble = await answer;
+      if (trouble) yield { stream: 'stderr', bytes: Buffer.from(trouble) } as const;
+    })(),
+    exitCode: async () => ((await answer) ? 1 : 0),
+    write: async (bytes) => {
+      if (tar.writable && !tar.write(bytes)) await roomIn(tar);
+    },
+    endInput: () => void tar.end(),
+    close: () => over.abort(),
+  };
+}

@@ -1,0 +1,63 @@
+import { HOST_LABEL } from '../../../../protocol/shared/labels.ts';
+import type { Owner } from '../owner.ts';
+import type { Connection } from './connection.ts';
+
+/** An event about a container that has our host label. */
+export interface DockerEvent {
+  action: string;
+  id: string;
+  name: string;
+}
+
+/** A pause is listed because it makes a container with a health check unhealthy, and Docker reports that in no other way. */
+const ACTIONS = ['start', 'die', 'destroy', 'health_status', 'oom', 'pause', 'unpause', 'rename'];
+
+/**
+ * Opens the engine's event stream. After the stream ends, events may be missing. Events that arrived since the last
+ * read are yielded as one batch; unreadable lines are skipped.
+ */
+export async function openEvents(
+  connection: Connection,
+  owner: Owner,
+  callMs: number,
+  signal: AbortSignal,
+): Promise<AsyncIterable<DockerEvent[]>> {
+  const filters = { type: ['container'], label: [`${HOST_LABEL}=${owner.host}`], event: ACTIONS };
+  return parsed(
+    await connection.open('open its event stream', callMs, signal, (docker) =>
+      docker.getEvents({ filters: JSON.stringify(filters) }),
+    ),
+  );
+}
+
+async function* parsed(stream: AsyncIterable<unknown>): AsyncIterable<DockerEvent[]> {
+  let rest = '';
+  for await (const chunk of untilItBreaks(stream)) {
+    const lines = (rest + String(chunk)).split('\n');
+    rest = lines.pop() ?? '';
+    yield lines.map(parseEvent).filter((event) => event !== null);
+  }
+}
+
+/** Ends without an error when the stream breaks. The next call shows whether the engine is down. */
+async function* untilItBreaks(stream: AsyncIterable<unknown>): AsyncIterable<unknown> {
+  try {
+    yield* stream;
+  } catch {
+    return;
+  }
+}
+
+/** Parses a line: the action is "die" or "health_status: healthy", and the name is one of the actor's attributes. */
+export function parseEvent(line: string): DockerEvent | null {
+  try {
+    const event: { Action?: unknown; Actor?: { ID?: unknown; Attributes?: { name?: unknown } } } =
+      JSON.parse(line);
+    const { Action, Actor } = event;
+    const name = Actor?.Attributes?.name;
+    if (typeof Action !== 'string' || typeof Actor?.ID !== 'string' || typeof name !== 'string') return null;
+    return { action: Action.split(':')[0] ?? Action, id: Actor.ID, name };
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,122 @@
+import type { Duplex } from 'node:stream';
+import { delay } from '../../../base/waiting.ts';
+import type { ExecOptions, ExecOutput, ExecSession, TerminalSize } from '../exec.ts';
+import type { Timing } from '../timing.ts';
+import { roomIn } from '../writing.ts';
+import { CallFailed, type Connection } from './connection.ts';
+import { explained } from './exec-fault.ts';
+import { framesOf } from './frames.ts';
+import type { Freezes } from './freezes.ts';
+import type { Observer } from './observe.ts';
+
+/** Docker knows the exit code only a moment after the output has ended, so poll up to this many times. */
+const CODE_LOOKS = 40;
+const CODE_PAUSE_MS = 50;
+/** The terminal accepts its size only a moment after the command has started, so try up to this many times. */
+const SIZE_TRIES = 10;
+const SIZE_PAUSE_MS = 20;
+
+interface Parts {
+  connection: Connection;
+  observer: Observer;
+  timing: Timing;
+  freezes: Pick<Freezes, 'beforeExec'>;
+}
+
+/** Runs a command in one of our containers. Rejects with one line if it cannot start. */
+export async function dockerExec(
+  { connection, observer, timing, freezes }: Parts,
+  name: string,
+  options: ExecOptions,
+): Promise<ExecSession> {
+  await freezes.beforeExec();
+  const { id, state } = await observer.ours(name);
+  if (state !== 'running') throw new CallFailed(`container ${name} does not run`, 409);
+  const exec = await connection.call<{ id: string }>('prepare the command', timing.callMs, (docker) =>
+    docker.getContainer(id).exec(optionsOf(options)),
+  );
+  const socket = await connection.hijack('begin the command', timing.startMs, (docker) =>
+    docker.getExec(exec.id).start({ Detach: false, Tty: options.tty }),
+  );
+  const session = sessionOf(connection, exec.id, socket, options, timing);
+  if (options.size) session.resize(options.size);
+  return session;
+}
+
+const optionsOf = (options: ExecOptions): Record<string, unknown> => ({
+  Cmd: options.command,
+  Env: options.env,
+  Tty: options.tty,
+  AttachStdin: options.input,
+  AttachStdout: true,
+  AttachStderr: true,
+  User: options.user,
+  WorkingDir: options.workingDir,
+  // Engines before 23.0 ignore this field. They get the size a moment after the command has started.
+  ...(options.tty && options.size ? { ConsoleSize: [options.size.rows, options.size.columns] } : {}),
+});
+
+function sessionOf(
+  connection: Connection,
+  execId: string,
+  socket: Duplex,
+  options: ExecOptions,
+  timing: Timing,
+): ExecSession {
+  // A broken connection already fails the output below. A later error, when nothing reads the output, must not end
+  // the agent.
+  socket.on('error', () => undefined);
+  let code: number | null = null;
+  const output = explained(options.tty ? plain(socket) : framesOf(socket), options.tty, (found) => {
+    code = found;
+  });
+  return {
+    output,
+    exitCode: async () => code ?? exitCode(connection, execId, timing.callMs),
+    write: async (bytes) => {
+      if (socket.writable && !socket.write(bytes)) await roomIn(socket);
+    },
+    endInput: () => void socket.end(),
+    resize: (size) => void resize(connection, execId, size, timing.callMs),
+    close: () => void socket.destroy(),
+  };
+}
+
+async function* plain(socket: AsyncIterable<Buffer>): AsyncIterable<ExecOutput> {
+  for await (const bytes of socket) yield { stream: 'stdout', bytes };
+}
+
+interface Ended {
+  Running: boolean;
+  ExitCode: number | null;
+}
+
+async function exitCode(connection: Connection, execId: string, callMs: number): Promise<number> {
+  for (let look = 0; look < CODE_LOOKS; look += 1) {
+    if (look > 0) await delay(CODE_PAUSE_MS);
+    const { Running, ExitCode } = await connection.call<Ended>('tell the exit code', callMs, (docker) =>
+      docker.getExec(execId).inspect(),
+    );
+    if (!Running && ExitCode !== null) return ExitCode;
+  }
+  throw new CallFailed('its output has ended, but the engine says that it still runs');
+}
+
+/** Sets the size of the terminal. If that fails, the command goes on with the wrong size. */
+async function resize(
+  connection: Connection,
+  execId: string,
+  { columns, rows }: TerminalSize,
+  callMs: number,
+): Promise<void> {
+  for (let attempt = 1; attempt <= SIZE_TRIES; attempt += 1) {
+    const done = await connection
+      .call('resize the terminal', callMs, (docker) => docker.getExec(execId).resize({ h: rows, w: columns }))
+      .then(
+        () => true,
+        () => false,
+      );
+    if (done) return;
+    await delay(SIZE_PAUSE_MS * attempt);
+  }
+}

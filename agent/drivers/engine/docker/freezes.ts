@@ -1,0 +1,328 @@
+/** Freezes a volume while its files are copied, by pausing or stopping its containers (rule D21). */
+
+import { fileURLToPath } from 'node:url';
+import type { ObservedContainer, VolumePlan } from '../../../../protocol/engine.ts';
+import { delay } from '../../../base/waiting.ts';
+import {
+  type BriefFreeze,
+  DEFAULT_GRACE_MS,
+  type FreezeMeans,
+  StartBlocked,
+  type VolumeFreeze,
+} from '../contract.ts';
+import { isOurs, type Labels, type Owner } from '../owner.ts';
+import type { Timing } from '../timing.ts';
+import { launchApart, ownContainer } from './apart.ts';
+import { freezeGroups, freezerOf } from './cgroup-freezer.ts';
+import { CallFailed, type Connection, type DockerTarget, isStatus } from './connection.ts';
+import { type HeldList, heldList, readHeld } from './held.ts';
+import type { Observer } from './observe.ts';
+
+/** The fields that are read from Docker's list of running containers. */
+interface Listed {
+  Id: string;
+  Names: string[];
+  Labels: Labels;
+  State: string;
+  Mounts: { Type: string; Name?: string; Source: string; RW: boolean }[];
+}
+
+export interface Freezes {
+  freeze(volume: string, means?: FreezeMeans): Promise<VolumeFreeze>;
+  freezeWriters(volumes: readonly string[], limitMs: number): Promise<BriefFreeze | null>;
+  /** throws StartBlocked if one of these volumes is being copied */
+  refuse(volumes: readonly VolumePlan[]): void;
+  /** A freeze waits for the starts that are under way, since the engine does not list their containers yet. */
+  during<T>(volumes: readonly VolumePlan[] | undefined, start: Promise<T>): Promise<T>;
+  /** Call this before an exec, which the runtime refuses in a frozen container. Waits for a brief freeze, and delays the next one. */
+  beforeExec(): Promise<void>;
+  /** marks a container that was stopped for a copy */
+  mark(container: ObservedContainer): ObservedContainer;
+  /** takes over the containers that a killed agent left paused or stopped */
+  resume(): Promise<void>;
+  /** releases all frozen volumes */
+  close(): Promise<void>;
+}
+
+interface Parts {
+  connection: Connection;
+  target: DockerTarget;
+  observer: Observer;
+  owner: Owner;
+  timing: Timing;
+  /** file that lists the paused and stopped containers; undefined: no list is stored */
+  file: string | undefined;
+  closing: AbortSignal;
+}
+
+interface Freezer extends Parts {
+  list: HeldList;
+  /** volumes that are being copied, each with the function that releases it */
+  frozen: Map<string, () => Promise<void>>;
+  /** starts under way, with the names of their volumes */
+  starts: Map<Promise<unknown>, string[]>;
+  /** when containers were told to stop for a copy: Unix ms, by id */
+  halted: Map<string, number>;
+  /** resolves when the last brief freeze is over */
+  brief?: Promise<void>;
+  /** when the last exec began, by the monotonic clock */
+  execAt?: number;
+  isClosing?: true;
+}
+
+const RETRY_MS = 500;
+/** Docker does not tell when the runtime has started the command of an exec. */
+const EXEC_MS = 1_000;
+const WATCHDOG = fileURLToPath(new URL('./watchdog.ts', import.meta.url));
+
+export function volumeFreezes(parts: Parts): Freezes {
+  const { connection, target, timing } = parts;
+  const launch = (file: string): Promise<void> =>
+    launchApart(connection, 'shoal-watchdog', [WATCHDOG, file, JSON.stringify(target)], timing.createMs);
+  const list = heldList(parts.file, launch, parts.closing);
+  const freezer: Freezer = { ...parts, list, frozen: new Map(), starts: new Map(), halted: new Map() };
+  const { frozen, starts, halted } = freezer;
+  return {
+    freeze: (volume, means = 'pause') => freeze(freezer, volume, means),
+    freezeWriters: (volumes, limitMs) => freezeWriters(freezer, volumes, limitMs),
+    refuse(volumes) {
+      const found = volumes.find(({ name }) => frozen.has(name));
+      if (found) throw new StartBlocked(`waits until ${found.name} is copied`);
+    },
+    during(volumes, start) {
+      starts.set(start, volumes?.map(({ name }) => name) ?? []);
+      return start.finally(() => starts.delete(start));
+    },
+    async beforeExec() {
+      await freezer.brief;
+      freezer.execAt = performance.now();
+    },
+    mark(container) {
+      const { id, state, endedAt = 0, stopGraceMs = DEFAULT_GRACE_MS } = container;
+      // A container that the watchdog has started again may end by itself much later.
+      const isHalted =
+        state === 'exited' && endedAt <= (halted.get(id) ?? -Infinity) + stopGraceMs + timing.removeMs;
+      return isHalted ? { ...container, isHalted } : container;
+    },
+    resume: () => resume(freezer),
+    async close() {
+      freezer.isClosing = true;
+      await Promise.all([...frozen.values()].map((release) => release()));
+    },
+  };
+}
+
+async function resume(freezer: Freezer): Promise<void> {
+  const { frozen, file, observer, halted, list } = freezer;
+  if (frozen.size > 0) return;
+  const takeOver = async ([id, means]: [string, FreezeMeans]): Promise<void> => {
+    if (means === 'stop') {
+      halted.set(id, Date.now());
+      return list.remove([id]);
+    }
+    observer.pauses.begin(id, 'healthy');
+    await unpause(freezer, id);
+  };
+  await Promise.allSettled([...readHeld(file)].map(takeOver));
+}
+
+async function freeze(freezer: Freezer, volume: string, means: FreezeMeans): Promise<VolumeFreeze> {
+  const { frozen, list, observer } = freezer;
+  // A move must not fail because a standby is being taken just now.
+  if (frozen.has(volume)) await freezer.brief;
+  if (frozen.has(volume)) throw new CallFailed(`volume ${volume} is being copied already`);
+  const own = new Set<string>();
+  const lapses = list.lapses();
+  const release = async (): Promise<void> => {
+    try {
+      if (means === 'pause') await Promise.all([...own].map((id) => unpause(freezer, id)));
+      // An agent that is closing leaves the stopped containers to the next agent or to the watchdog.
+      else if (!freezer.isClosing) {
+        for (const id of own) observer.pauses.end(id);
+        list.remove(own);
+      }
+    } finally {
+      own.clear();
+      if (frozen.get(volume) === release) frozen.delete(volume);
+    }
+  };
+  frozen.set(volume, release);
+  const check = async (): Promise<void> => {
+    const users = await usersOf(freezer, [volume], means);
+    const still = new Set(users.filter(({ State }) => State === 'paused').map(({ Id }) => Id));
+    const isStill =
+      means === 'stop'
+        ? users.length === 0
+        : still.size === users.length && [...own].every((id) => still.has(id));
+    if (own.size > 0 && list.lapses() > lapses)
+      throw new CallFailed(`the agent was stalled, so the tasks with ${volume} went on: try again`);
+    if (!isStill) throw new CallFailed(`a task with ${volume} was changed meanwhile: try again`);
+  };
+  try {
+    await startsWith(freezer, [volume]);
+    const users = await usersOf(freezer, [volume], means);
+    const active = users.filter(({ State }) => means === 'stop' || State !== 'paused');
+    for (const { Id } of active) own.add(Id);
+    const results = await Promise.allSettled(active.map((user) => hold(freezer, user, means)));
+    for (const result of results) if (result.status === 'rejected') throw result.reason;
+  } catch (error) {
+    await release();
+    throw error;
+  }
+  const commit = (): Promise<void> => {
+    list.remove(own);
+    return check();
+  };
+  return { check, commit, release };
+}
+
+const startsWith = ({ starts }: Freezer, volumes: readonly string[]): Promise<unknown> =>
+  Promise.allSettled(
+    [...starts].flatMap(([start, names]) => (names.some((name) => volumes.includes(name)) ? start : [])),
+  );
+
+/** Docker does not learn of this freeze, so health checks keep their pace (rule M6). */
+async function freezeWriters(
+  freezer: Freezer,
+  volumes: readonly string[],
+  limitMs: number,
+): Promise<BriefFreeze | null> {
+  const { connection, timing, frozen, observer } = freezer;
+  // Nothing would thaw the groups if the agent's own container were killed.
+  if (await ownContainer(connection, timing.callMs)) return null;
+  const busy = volumes.find((volume) => frozen.has(volume));
+  if (busy !== undefined) throw new CallFailed(`volume ${busy} is being copied already`);
+  const over = Promise.withResolvers<void>();
+  const undo: (() => void)[] = [over.resolve, ...volumes.map((volume) => () => frozen.delete(volume))];
+  const thaw = async (): Promise<void> => {
+    for (const step of undo.splice(0).reverse()) step();
+  };
+  freezer.brief = over.promise;
+  for (const volume of volumes) frozen.set(volume, thaw);
+  try {
+    await startsWith(freezer, volumes);
+    const execMs = (freezer.execAt ?? -Infinity) + EXEC_MS - performance.now();
+    if (execMs > 0) await delay(execMs);
+    const users = await usersOf(freezer, volumes, 'pause');
+    const found = await Promise.all(
+      users.filter(({ State }) => State !== 'paused').map((user) => groupOf(freezer, user)),
+    );
+    const files = found.flatMap(({ file }) => file ?? []);
+    if (files.length < found.length) return await thaw().then(() => null);
+    // A health check that begins during the freeze fails.
+    for (const { id, health } of found) {
+      observer.pauses.begin(id, health);
+      undo.push(() => observer.pauses.end(id));
+    }
+    const groups = await freezeGroups(files, limitMs);
+    let wasStill = false;
+    undo.push(() => {
+      wasStill = groups.thaw();
+    });
+    const check = async (): Promise<void> => {
+      const after = await listUsers(freezer, volumes, 'pause');
+      // Starts of shoal's containers have waited for the thaw, and may have happened since.
+      const isKnown = ({ Id, State, Labels }: Listed): boolean =>
+        users.find((user) => user.Id === Id)?.State === State ||
+        (isOurs(freezer.owner, Labels) && !users.some((user) => user.Id === Id));
+      if (!wasStill || !after.every(isKnown))
+        throw new CallFailed(`a task with ${volumes.join(', ')} was changed meanwhile: try again`);
+    };
+    return { sinceMs: groups.sinceMs, thaw, check };
+  } catch (error) {
+    await thaw();
+    throw error;
+  }
+}
+
+async function groupOf({ connection, timing, observer }: Freezer, user: Listed) {
+  const { health } = await observer.ours(nameOf(user));
+  const { State } = await connection.call<{ State: { Pid: number } }>(
+    'inspect a container',
+    timing.callMs,
+    (docker) => docker.getContainer(user.Id).inspect(),
+  );
+  return { id: user.Id, health, file: freezerOf(user.Id, State.Pid) };
+}
+
+/** Returns those of the volumes that make a container a user: for a pause it must write them, for a stop only mount them. */
+const usedBy = ({ Mounts }: Listed, volumes: readonly string[], means: FreezeMeans): string[] =>
+  volumes.filter((volume) =>
+    Mounts.some(
+      ({ Type, Name, Source, RW }) =>
+        (Type === 'volume' ? Name : Source) === volume && (RW || means === 'stop'),
+    ),
+  );
+
+async function listUsers(
+  { connection, timing }: Freezer,
+  volumes: readonly string[],
+  means: FreezeMeans,
+): Promise<Listed[]> {
+  const listed = await connection.call<Listed[]>('list containers', timing.callMs, (docker) =>
+    docker.listContainers(),
+  );
+  return listed.filter((one) => usedBy(one, volumes, means).length > 0);
+}
+
+/** Lists the containers that a freeze concerns. Throws if shoal did not start one of them. */
+async function usersOf(freezer: Freezer, volumes: readonly string[], means: FreezeMeans): Promise<Listed[]> {
+  const users = await listUsers(freezer, volumes, means);
+  const foreign = users.find(({ Labels }) => !isOurs(freezer.owner, Labels));
+  if (!foreign) return users;
+  throw new CallFailed(
+    `container ${nameOf(foreign)}, which shoal did not start, uses ${usedBy(foreign, volumes, means)[0]}: stop it first`,
+  );
+}
+
+const nameOf = ({ Names, Id }: Listed): string => (Names[0] ?? Id).replace(/^\//, '');
+
+/** Pauses a container, or stops it as `docker stop` does: by its stop signal, and by KILL after its grace period. */
+async function hold(freezer: Freezer, user: Listed, means: FreezeMeans): Promise<void> {
+  const { observer, list, halted } = freezer;
+  const { health, stopGraceMs = DEFAULT_GRACE_MS } = await observer.ours(nameOf(user));
+  // Failed health checks of a program that shuts down must not end its task either.
+  observer.pauses.begin(user.Id, health);
+  await list.add(user.Id, means);
+  if (means === 'stop') halted.set(user.Id, Date.now());
+  await act(freezer, user.Id, means, stopGraceMs).catch((error) => {
+    // Status 304: the container has ended by itself.
+    if (!isStatus(error, 304)) throw error;
+  });
+}
+
+const act = (
+  { connection, timing }: Freezer,
+  id: string,
+  action: 'pause' | 'unpause' | 'stop',
+  graceMs = 0,
+): Promise<unknown> =>
+  connection.call(`${action} container ${id.slice(0, 12)}`, graceMs + timing.removeMs, (docker) =>
+    docker.getContainer(id)[action](),
+  );
+
+async function isPaused({ connection, timing }: Freezer, id: string): Promise<boolean> {
+  try {
+    const { State } = await connection.call<{ State: { Paused: boolean } }>(
+      'inspect a container',
+      timing.callMs,
+      (docker) => docker.getContainer(id).inspect(),
+    );
+    return State.Paused;
+  } catch (error) {
+    return !isStatus(error, 404);
+  }
+}
+
+/** Retries until the container runs or is gone. If the agent ends first, the container stays listed. */
+async function unpause(freezer: Freezer, id: string): Promise<void> {
+  const { closing, observer, list } = freezer;
+  for (;;) {
+    if (closing.aborted) return;
+    await act(freezer, id, 'unpause').catch(() => undefined);
+    if (!(await isPaused(freezer, id))) break;
+    await delay(RETRY_MS, closing);
+  }
+  observer.pauses.end(id);
+  list.remove([id]);
+}

@@ -1,0 +1,118 @@
+/**
+ * Docker's resolver answers with the hostname of every container on the network, even of other stacks, and no
+ * setting turns that off. So each new container gets links for the names that the mesh knows
+ * (`protocol/naming/left-names.ts`); Docker's resolver forwards linked names to the mesh's DNS. Links cannot be
+ * added later. So before a container with a new hostname starts, the running containers get firewall rules that
+ * redirect queries for that name to the mesh's DNS.
+ */
+
+import type { ContainerPlan } from '../../../../protocol/engine.ts';
+import { encodeName, lowerCase } from '../../../../protocol/naming/name.ts';
+import { MESH_LABEL } from '../../../../protocol/shared/labels.ts';
+import { gate } from '../../../base/semaphore.ts';
+import { run } from '../../../base/system/tools.ts';
+import { settledWithin } from '../../../base/waiting.ts';
+import type { Connection } from './connection.ts';
+import { NOBODY } from './create.ts';
+
+const CALL_MS = 5_000;
+/** A container's start waits at most this long for the rules in the running containers. */
+const TIMEOUT_MS = 5_000;
+/** Most `nsenter` processes at once. One start may need a process for every container of the host. */
+const AT_ONCE = 4;
+/**
+ * Most pairs of container and name that are remembered. At the limit the cache is cleared, and the rules are set
+ * again.
+ */
+const MOST_KNOWN = 10_000;
+
+/** The fields that are read here. */
+interface Running {
+  NetworkSettings: { SandboxKey: string; Networks: Record<string, { Links?: string[] | null }> };
+}
+
+/**
+ * Sets the rules for the host name of a container that is about to start. Resolves when they are set, or when that takes too
+ * long.
+ */
+export type LeaveToMesh = (plan: ContainerPlan) => Promise<void>;
+
+/** Each container gets the rules for a name once, however often the container with that name is replaced. */
+export function hostNames(connection: Connection): LeaveToMesh {
+  const known = new Set<string>();
+  const places = gate(AT_ONCE, CALL_MS);
+
+  async function lead(id: string, name: string, network: string, rules: string): Promise<void> {
+    const { NetworkSettings } = await connection.call<Running>('show a container', CALL_MS, (docker) =>
+      docker.getContainer(id).inspect(),
+    );
+    // Enter the namespace by its path, not by pid: an agent in a container sees other pids.
+    const { SandboxKey: namespace, Networks } = NetworkSettings;
+    const key = `${namespace} ${name}`;
+    const isLinked = Networks[network]?.Links?.includes(`${NOBODY}:${name}`);
+    if (isLinked || namespace === '' || known.has(key)) return;
+    await run('nsenter', [`--net=${namespace}`, 'sh', '-c', LOAD], rules);
+    if (known.size >= MOST_KNOWN) known.clear();
+    known.add(key);
+  }
+
+  async function leadAll(name: string, network: string, rules: string): Promise<void> {
+    const filters = JSON.stringify({ network: [network], status: ['running'], label: [MESH_LABEL] });
+    const running = await connection.call<{ Id: string }[]>('list containers', CALL_MS, (docker) =>
+      docker.listContainers({ filters }),
+    );
+    await Promise.allSettled(running.map(({ Id }) => places.run(() => lead(Id, name, network, rules))));
+  }
+
+  return async ({ options: { Hostname }, attach, dns: [resolver] }) => {
+    if (!Hostname || !attach || resolver === undefined) return;
+    const name = lowerCase(Hostname);
+    const rules = rulesFor(name, resolver);
+    if (rules !== undefined) await settledWithin(leadAll(name, attach.network, rules), TIMEOUT_MS);
+  };
+}
+
+/** The answers arrive at a socket on the loopback device, and the kernel allows that only with this setting. */
+export const LOAD = 'nft -f - && echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet';
+
+/** Position of the question's name in a UDP packet. nftables compares at most 16 bytes at once. */
+const NAME_AT = 8 + 12;
+const COMPARED_BYTES = 16;
+
+/** Returns the nftables rules for a name. Undefined if the text is not a DNS name, since no query can contain it. */
+export const rulesFor = (name: string, resolver: string): string | undefined =>
+  encodeName(name) && redirectRules(`shoal_${Buffer.from(name, 'latin1').toString('hex')}`, [name], resolver);
+
+function matchOf(wire: Uint8Array): string {
+  const matches: string[] = [];
+  for (let at = 0; at < wire.length; at += COMPARED_BYTES) {
+    const part = Buffer.from(wire.subarray(at, at + COMPARED_BYTES));
+    matches.push(`@th,${8 * (NAME_AT + at)},${8 * part.length} 0x${part.toString('hex')}`);
+  }
+  return matches.join(' ');
+}
+
+/** Returns a table that leads a container's queries for these names past Docker's resolver. */
+export function redirectRules(tableName: string, names: readonly string[], resolver: string): string {
+  const rules = names
+    .map(encodeName)
+    .flatMap((wire) => (wire ? `ip daddr 127.0.0.11 udp dport 53 ${matchOf(wire)} dnat to ${resolver}` : []));
+  const table = `table ip ${tableName}`;
+  return `${table}
+delete ${table}
+${table} {
+  chain asking {
+    type nat hook output priority -150;
+    ${rules.join('\n    ')}
+  }
+  chain leaving {
+    type nat hook postrouting priority 90;
+    ip saddr 127.0.0.0/8 ip daddr ${resolver} masquerade
+  }
+  chain arriving {
+    type filter hook prerouting priority -300;
+    iif != lo ip daddr 127.0.0.0/8 drop
+  }
+}
+`;
+}

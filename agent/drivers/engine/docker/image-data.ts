@@ -1,0 +1,115 @@
+/** Saves and loads images as archives, like `docker save` and `docker load`. */
+import type { Readable } from 'node:stream';
+import { chainKeys, MOST_CHAINS, readContents } from '../../../../protocol/shared/image-archive.ts';
+import { oneLine } from '../../../base/system/error-text.ts';
+import { LONGEST_TIMER_MS } from '../../../base/waiting.ts';
+import type { Engine } from '../contract.ts';
+import type { Timing } from '../timing.ts';
+import { CallFailed, type Connection, field, isStatus, text } from './connection.ts';
+import { isImageReference } from './image.ts';
+
+export const imageData = (
+  connection: Connection,
+  { callMs, measureMs }: Timing,
+): Pick<Engine, 'hasImage' | 'saveImage' | 'loadImage' | 'imageLayers' | 'layerChains'> => ({
+  hasImage: (image) => hasImage(connection, image, callMs),
+  saveImage: (image, signal) => saveImage(connection, image, signal),
+  loadImage: (image, data) => loadImage(connection, image, data, measureMs),
+  imageLayers: (image) => imageLayers(connection, image, callMs),
+  layerChains: () => layerChains(connection, callMs).catch(() => []),
+});
+
+export async function hasImage(connection: Connection, image: string, ms: number): Promise<boolean> {
+  if (!isImageReference(image)) throw new CallFailed(`"${image}" is no image reference`);
+  try {
+    await connection.call(`look for image ${image}`, ms, (docker) => docker.getImage(image).inspect());
+    return true;
+  } catch (error) {
+    if (isStatus(error, 404)) return false;
+    throw error;
+  }
+}
+
+async function imageLayers(connection: Connection, image: string, ms: number): Promise<string[]> {
+  const found = await connection.call(`show image ${image}`, ms, (docker) =>
+    docker.getImage(image).inspect(),
+  );
+  const layers = field(field(found, 'RootFS'), 'Layers');
+  return Array.isArray(layers) ? layers : [];
+}
+
+/** The newest images come first, since the next build most likely shares their layers. */
+const MOST_IMAGES = 200;
+
+async function layerChains(connection: Connection, ms: number): Promise<string[]> {
+  const listed = await connection.call<{ Id: string; Created: number }[]>('list images', ms, (docker) =>
+    docker.listImages(),
+  );
+  const chains = new Set<string>();
+  const until = performance.now() + ms;
+  for (const { Id } of listed.sort((a, b) => b.Created - a.Created).slice(0, MOST_IMAGES)) {
+    if (performance.now() > until) break;
+    // The image may have been removed meanwhile.
+    for (const key of chainKeys(await imageLayers(connection, Id, ms).catch(() => []))) chains.add(key);
+  }
+  return [...chains].slice(0, MOST_CHAINS);
+}
+
+const saveImage = (
+  connection: Connection,
+  image: string,
+  signal: AbortSignal,
+): Promise<AsyncIterable<Uint8Array>> =>
+  connection.open(`save image ${image}`, LONGEST_TIMER_MS, signal, (docker) => docker.getImage(image).get());
+
+/** The containerd image store accepts an archive that lacks layers. Such an image is removed again, since it cannot run or be passed on. */
+async function loadImage(connection: Connection, image: string, data: Readable, ms: number): Promise<void> {
+  const info = await connection.call('tell about itself', ms, (docker) => docker.info());
+  const said = await loadArchive(connection, data);
+  if (!String(field(info, 'DriverStatus')).includes('io.containerd.snapshotter')) return;
+  if (!(await hasImage(connection, image, ms))) return;
+  try {
+    const unpacking = /Error unpacking image.*?(?=\\n|$)/m.exec(said)?.[0];
+    if (unpacking) throw new CallFailed(oneLine(unpacking));
+    await expectAllLayers(connection, image);
+  } catch (error) {
+    await connection.call(`remove image ${image}`, ms, (docker) => docker.getImage(image).remove());
+    throw error;
+  }
+}
+
+/** Reads the whole archive, because `docker image inspect` lists no layers of an incomplete image. */
+async function expectAllLayers(connection: Connection, image: string): Promise<void> {
+  const contents = readContents();
+  for await (const bytes of await saveImage(connection, image, new AbortController().signal))
+    contents.add(bytes);
+  if (!contents.has('manifest.json') || !contents.layerFiles().every(contents.has))
+    throw new CallFailed(`the data lacks layers of image ${image}`);
+}
+
+/**
+ * Loads an archive and returns the engine's output, one JSON text a line. The engine answers with status 200 and
+ * reports errors only in that output.
+ */
+async function loadArchive(connection: Connection, data: Readable): Promise<string> {
+  const over = new AbortController();
+  if (data.errored) throw data.errored;
+  data.once('error', () => over.abort());
+  const answer = await connection.open('load an image', LONGEST_TIMER_MS, over.signal, (docker) =>
+    docker.loadImage(data, { quiet: '1' }),
+  );
+  let said = '';
+  for await (const bytes of answer) said = (said + String(bytes)).slice(-10_000);
+  const failed = said.split('\n').map(errorIn).find(Boolean);
+  if (failed) throw new CallFailed(oneLine(failed));
+  return said;
+}
+
+function errorIn(line: string): string | undefined {
+  try {
+    const said: unknown = JSON.parse(line);
+    return text(field(said, 'errorDetail'), 'message') ?? text(said, 'error');
+  } catch {
+    return undefined;
+  }
+}

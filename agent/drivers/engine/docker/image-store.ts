@@ -1,0 +1,77 @@
+/** Lists, names and removes the images of a Docker engine. */
+
+import type { StoredImage } from '../../../../protocol/images/removal.ts';
+import { isImageId } from '../../../../protocol/shared/image-name.ts';
+import type { Timing } from '../timing.ts';
+import { CallFailed, type Connection, isStatus } from './connection.ts';
+import { isImageReference, repositoryAndTag } from './image.ts';
+
+export type NamedImage = Pick<StoredImage, 'id' | 'names'>;
+
+/** Each call rejects with one line. */
+export interface ImageStore {
+  list(): Promise<StoredImage[]>;
+  /** Finds an image by a name or its id; null if there is none. */
+  find(image: string): Promise<NamedImage | null>;
+  tag(id: string, name: string): Promise<void>;
+  /** Removes the names and then the image. Never forces, so the engine refuses if a container has the image. */
+  remove(image: NamedImage): Promise<void>;
+}
+
+interface Shown {
+  Id: string;
+  RepoTags?: string[] | null;
+  RepoDigests?: string[] | null;
+  Size: number;
+}
+
+/** Engines list placeholders and bare digests among the names. */
+const named = ({ Id, RepoTags, RepoDigests }: Shown): NamedImage => ({
+  id: Id,
+  names: [...new Set([...(RepoTags ?? []), ...(RepoDigests ?? [])])].filter(
+    (name) => !name.startsWith('<none>') && !isImageId(name),
+  ),
+});
+
+function onlyIfMissing(error: unknown): null {
+  if (isStatus(error, 404)) return null;
+  throw error;
+}
+
+export function imageStore(connection: Connection, { callMs, removeMs }: Timing): ImageStore {
+  const pathOf = (image: string): string => {
+    if (!isImageReference(image)) throw new CallFailed(`"${image}" is no image reference`);
+    return `/images/${image}`;
+  };
+  return {
+    async list() {
+      const [images, containers] = await Promise.all([
+        connection.call<Shown[]>('list images', callMs, (docker) => docker.listImages()),
+        connection.call<{ ImageID: string }[]>('list containers', callMs, (docker) =>
+          docker.listContainers({ all: true }),
+        ),
+      ]);
+      const used = new Set(containers.map(({ ImageID }) => ImageID));
+      return images.map((one) => ({
+        ...named(one),
+        bytes: Math.max(0, one.Size),
+        hasContainer: used.has(one.Id),
+      }));
+    },
+    find: async (image) =>
+      connection
+        .call<Shown>(`look for image ${image}`, callMs, { path: `${pathOf(image)}/json` })
+        .then(named, onlyIfMissing),
+    async tag(id, name) {
+      const { fromImage: repo, tag } = repositoryAndTag(name);
+      const request = { method: 'POST', path: `${pathOf(id)}/tag`, query: { repo, tag } } as const;
+      await connection.call(`name image ${name}`, callMs, request);
+    },
+    async remove({ id, names }) {
+      for (const name of [...names, id])
+        await connection
+          .call(`remove image ${name}`, removeMs, { method: 'DELETE', path: pathOf(name) })
+          .catch(onlyIfMissing);
+    },
+  };
+}

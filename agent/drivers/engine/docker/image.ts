@@ -1,0 +1,67 @@
+import type { PullPolicy } from '../../../../protocol/engine.ts';
+import { isImageId } from '../../../../protocol/shared/image-name.ts';
+import { isFor } from '../../../../protocol/shared/platform.ts';
+import { CallFailed, type Connection, isStatus, text } from './connection.ts';
+
+/** Whether the text is an image reference. References become parts of request paths, so only Docker's alphabet is allowed. */
+export const isImageReference = (image: string): boolean =>
+  /^[a-zA-Z0-9][\w.:/@-]{0,400}$/.test(image) && !image.includes('..') && !image.includes('//');
+
+/**
+ * Makes an image present. It pulls only if the image is missing, unless the policy says otherwise. Throws the engine's reason in
+ * one line.
+ */
+export async function makePresent(
+  connection: Connection,
+  image: string,
+  callMs: number,
+  pull: (image: string, platform?: string) => Promise<void>,
+  { policy, platform }: { policy?: PullPolicy | undefined; platform?: string | undefined } = {},
+): Promise<void> {
+  if (!isImageReference(image)) throw new CallFailed(`"${image}" is no image reference`);
+  // A digest or an id always means the same image.
+  const mayBeOld = policy === 'always' && !image.includes('@') && !isImageId(image);
+  if (!mayBeOld && (await isPresent(connection, image, callMs, platform))) return;
+  if (policy === 'never') {
+    throw new CallFailed(
+      `image ${image} is not on this host, and its pull_policy is never: load it here, or write another policy`,
+    );
+  }
+  if (isImageId(image)) {
+    throw new CallFailed(
+      `image id ${image} is not on this host, and ids cannot be pulled: load it here or name it`,
+    );
+  }
+  await pull(image, platform);
+  if (await isPresent(connection, image, callMs, platform)) return;
+  throw new CallFailed(`image ${image} was pulled, yet the engine does not know it`);
+}
+
+/** An image for another platform counts as missing. */
+async function isPresent(
+  connection: Connection,
+  image: string,
+  callMs: number,
+  platform?: string,
+): Promise<boolean> {
+  try {
+    const found = await connection.call(`look for image ${image}`, callMs, (docker) =>
+      docker.getImage(image).inspect(),
+    );
+    const traits = { os: text(found, 'Os') ?? '', arch: text(found, 'Architecture') ?? '' };
+    return platform === undefined || isFor(platform, traits);
+  } catch (err) {
+    if (isStatus(err, 404)) return false;
+    throw err;
+  }
+}
+
+/** Without a tag Docker would pull all tags. */
+export function repositoryAndTag(image: string): { fromImage: string; tag: string } {
+  const at = image.indexOf('@');
+  if (at >= 0) return { fromImage: image.slice(0, at), tag: image.slice(at + 1) };
+  const colon = image.lastIndexOf(':');
+  if (colon > image.lastIndexOf('/'))
+    return { fromImage: image.slice(0, colon), tag: image.slice(colon + 1) };
+  return { fromImage: image, tag: 'latest' };
+}

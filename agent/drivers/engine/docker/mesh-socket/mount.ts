@@ -1,0 +1,102 @@
+/** Gives containers the mesh's socket in place of the engine's, and keeps that socket alive (rule A1). */
+import { once } from 'node:events';
+import { chmodSync, chownSync, rmSync, statSync } from 'node:fs';
+import { connect, type Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ContainerPlan } from '../../../../../protocol/engine.ts';
+import { asksReadOnly, isDockerSocket } from '../../../../../protocol/services/options/mesh-socket.ts';
+import { HOST_LABEL, MESH_SOCKET_LABEL } from '../../../../../protocol/shared/labels.ts';
+import type { EngineSetup } from '../../contract.ts';
+import { CallFailed, type Connection, text } from '../connection.ts';
+import { launchKeeper } from './launch.ts';
+import { addressOf, type SocketPaths, socketPaths } from './paths.ts';
+
+const WATCH_MS = 5_000;
+const LOOK_MS = 50;
+
+/** Returns a function that prepares a plan. The keeper starts with the first container that needs it. */
+export function meshSocket(
+  connection: Connection,
+  engineSocket: string | undefined,
+  { agentSocket, owner, log, timing }: EngineSetup,
+  closing: AbortSignal,
+): (plan: ContainerPlan) => Promise<ContainerPlan> {
+  // An engine on another machine cannot mount a socket of this machine.
+  if (engineSocket === undefined || agentSocket === undefined) return withEngineSocket;
+  const [full, reading] = [socketPaths(agentSocket), socketPaths(agentSocket, true)];
+  let last: Promise<unknown> = Promise.resolve();
+  const inTurn = (step: () => Promise<void>): Promise<void> => {
+    const done = last.then(step);
+    last = done.catch(() => undefined);
+    return done;
+  };
+
+  /**
+   * A running container cannot mount a new socket. So if the keeper has died, this kills the containers that mount
+   * its socket, and their tasks restart.
+   */
+  async function clearDead(paths: SocketPaths): Promise<void> {
+    if ((await faultOf(paths.mounted)) !== 'ECONNREFUSED') return;
+    const query = {
+      filters: JSON.stringify({ volume: [paths.mounted], label: [`${HOST_LABEL}=${owner.host}`] }),
+    };
+    const users = await connection.call<{ Id: string }[]>('list containers', timing.callMs, (docker) =>
+      docker.listContainers(query),
+    );
+    if (users.length > 0)
+      log('the process shoal-socket has ended: containers that mount docker.sock are replaced');
+    for (const { Id } of users)
+      await connection.call('kill a container', timing.callMs, (docker) => docker.getContainer(Id).kill());
+    rmSync(paths.mounted, { force: true });
+  }
+
+  const provide = async (paths: SocketPaths): Promise<void> => {
+    await clearDead(paths);
+    if ((await faultOf(paths.mounted)) === 'ENOENT') await launchKeeper(connection, paths, timing.createMs);
+    for (const end = performance.now() + timing.createMs; await faultOf(paths.mounted); await sleep(LOOK_MS))
+      if (performance.now() > end)
+        throw new CallFailed(`the mesh's socket for containers did not open at ${paths.mounted}`);
+    // Copy the group and mode of the engine's socket, so that the same users have access, as with `group_add`.
+    const { gid, mode } = statSync(engineSocket);
+    chownSync(paths.mounted, -1, gid);
+    chmodSync(paths.mounted, mode);
+  };
+
+  async function watch(): Promise<void> {
+    for (; !closing.aborted; await sleep(WATCH_MS, undefined, { ref: false }))
+      for (const paths of [full, reading]) await inTurn(() => clearDead(paths)).catch(() => undefined);
+  }
+  void watch();
+
+  return async (plan) => {
+    const given = plan.options.HostConfig?.['Mounts'];
+    const paths = asksReadOnly(plan.labels) ? reading : plan.labels[MESH_SOCKET_LABEL] && full;
+    if (!paths || !Array.isArray(given)) return plan;
+    await inTurn(() => provide(paths));
+    const Mounts = given.map((mount) =>
+      isDockerSocket(mount) ? { ...mount, Source: paths.mounted } : mount,
+    );
+    return { ...plan, options: { ...plan.options, HostConfig: { ...plan.options.HostConfig, Mounts } } };
+  };
+}
+
+async function withEngineSocket(plan: ContainerPlan): Promise<ContainerPlan> {
+  if (!asksReadOnly(plan.labels)) return plan;
+  throw new CallFailed(
+    'a read-only docker.sock needs an engine on the machine of the agent (--engine unix://...)',
+  );
+}
+
+/** The error code of connecting to a socket; undefined if something listens there. */
+async function faultOf(path: string): Promise<string | undefined> {
+  let probe: Socket | undefined;
+  try {
+    probe = connect(addressOf(path));
+    await once(probe, 'connect');
+    return undefined;
+  } catch (error) {
+    return text(error, 'code');
+  } finally {
+    probe?.destroy();
+  }
+}

@@ -1,0 +1,294 @@
+import type { Healthcheck } from '../../../../protocol/contract/spec.ts';
+import type { ObservedContainer, ObservedPort } from '../../../../protocol/engine.ts';
+import { CONTAINER_LABEL, HOST_LABEL } from '../../../../protocol/shared/labels.ts';
+import { gate } from '../../../base/semaphore.ts';
+import { probeText } from '../last-words.ts';
+import { areInherited, claimOf, isOurs, joinedOf, type Labels, type Owner } from '../owner.ts';
+import { CallFailed, type Connection, isStatus } from './connection.ts';
+import { lastLineReader } from './last-line.ts';
+import { type Pauses, pauseBook } from './pauses.ts';
+import { borrowsData, unnamedIn, type WithMounts } from './unnamed.ts';
+
+type Networks = Record<string, { IPAddress: string }>;
+type Bindings = Record<string, { HostIp?: string; HostPort?: string }[] | null> | null | undefined;
+
+/** The fields that are read from Docker's description of a container. */
+interface Inspected {
+  Id: string;
+  Name: string;
+  /** id of the image */
+  Image: string;
+  State: { Status: string; ExitCode: number; OOMKilled: boolean; FinishedAt: string; Health?: Health };
+  Config: { Labels: Labels | null; Healthcheck?: Healthcheck | null; StopTimeout?: number | null };
+  HostConfig: { PortBindings: Bindings } & WithMounts['HostConfig'];
+  Mounts?: WithMounts['Mounts'];
+  NetworkSettings: { Networks: Networks; Ports: Bindings };
+}
+
+interface Health {
+  Status: string;
+  /** results of the last health checks, oldest first */
+  Log?: { Start: string; ExitCode: number; Output: string }[] | null;
+}
+
+interface Image {
+  /** `NAME@sha256:...`, as in registries */
+  RepoDigests?: string[] | null;
+  Config?: { Labels?: Labels | null } | null;
+}
+
+/** The fields that are read from Docker's list of containers. */
+interface Listed {
+  Id: string;
+  Names: string[];
+  ImageID: string;
+  Labels: Labels;
+  State: string;
+  Status: string;
+  Ports: { IP?: string; PrivatePort: number; PublicPort?: number; Type: string }[];
+  NetworkSettings?: { Networks: Networks };
+}
+
+/** The holder of a container name: nobody, a container that is not ours, or one of ours. */
+export type Holder =
+  | { kind: 'absent' }
+  | { kind: 'foreign' }
+  | { kind: 'ours'; container: ObservedContainer };
+
+export interface Observer {
+  find(name: string): Promise<Holder>;
+  /** one of our containers; rejects with one line if it does not exist */
+  ours(name: string): Promise<ObservedContainer>;
+  /** all our containers, whatever their state */
+  list(): Promise<ObservedContainer[]>;
+  /** remembers an out-of-memory event, since some engines do not show it later */
+  sawOom(id: string): void;
+  forget(id: string): void;
+  /** containers that shoal itself has paused */
+  pauses: Pauses;
+}
+
+const LOOKS_AT_ONCE = 16;
+/** Digests are kept this long, because containers of one image often start together. */
+const DIGESTS_MS = 30_000;
+
+export function dockerObserver(
+  connection: Connection,
+  owner: Owner,
+  callMs: number,
+  listMs = callMs,
+): Observer {
+  const oomKilled = new Set<string>();
+  const lastLines = lastLineReader(connection);
+  const pauses = pauseBook();
+  const looks = gate(LOOKS_AT_ONCE, callMs);
+  /** digests by image, with the time of the lookup: a push or a pull may add digests */
+  const digests = new Map<string, { at: number; told: Promise<string[]> }>();
+
+  async function find(name: string): Promise<Holder> {
+    try {
+      const found = await connection.call<Inspected>(`show container ${name}`, callMs, (docker) =>
+        docker.getContainer(name).inspect(),
+      );
+      // The engine also accepts an id prefix as a name.
+      if (found.Name !== `/${name}`) return { kind: 'absent' };
+      const labels = found.Config.Labels ?? {};
+      if (!isOurs(owner, labels)) return { kind: 'foreign' };
+      if (labels[CONTAINER_LABEL] !== name && areInherited(labels, await labelsOf(found.Image)))
+        return { kind: 'foreign' };
+      const container = await lastLines.add(fromInspected(found, oomKilled.has(found.Id)));
+      const checkedAt = Date.parse(found.State.Health?.Log?.at(-1)?.Start ?? '') || 0;
+      container.health = pauses.healthOf(found.Id, container.health, checkedAt);
+      container.image = { id: found.Image, digests: await digestsOf(found.Image) };
+      const unnamed = await unnamedIn({ connection, owner, callMs }, found);
+      if (unnamed.length > 0) container.unnamed = unnamed;
+      if (borrowsData(found)) container.borrowsData = true;
+      return { kind: 'ours', container };
+    } catch (err) {
+      if (isStatus(err, 404)) return { kind: 'absent' };
+      throw err;
+    }
+  }
+
+  /** Returns an empty object if the image is gone. Containers of a removed image may still exist. */
+  async function show(image: string): Promise<Image> {
+    try {
+      return await connection.call<Image>(`show image ${image}`, callMs, (docker) =>
+        docker.getImage(image).inspect(),
+      );
+    } catch (err) {
+      if (isStatus(err, 404)) return {};
+      throw err;
+    }
+  }
+
+  const labelsOf = async (image: string): Promise<Labels> => (await show(image)).Config?.Labels ?? {};
+
+  function digestsOf(image: string): Promise<string[]> {
+    const now = performance.now();
+    for (const [id, { at }] of digests) if (now - at > DIGESTS_MS) digests.delete(id);
+    const known = digests.get(image);
+    if (known) return known.told;
+    const told = show(image).then(({ RepoDigests }) => [
+      ...new Set((RepoDigests ?? []).map((name) => name.split('@')[1] ?? '')),
+    ]);
+    digests.set(image, { at: now, told });
+    told.catch(() => digests.delete(image));
+    return told;
+  }
+
+  async function ours(name: string): Promise<ObservedContainer> {
+    const holder = await find(name);
+    if (holder.kind === 'ours') return holder.container;
+    throw new CallFailed(`there is no container ${name} of this mesh on this host`, 404);
+  }
+
+  async function list(): Promise<ObservedContainer[]> {
+    const filters = JSON.stringify({ label: [`${HOST_LABEL}=${owner.host}`] });
+    const listed = await connection.call<Listed[]>('list containers', listMs, (docker) =>
+      docker.listContainers({ all: true, filters }),
+    );
+    const ours = listed.filter((container) => isOurs(owner, container.Labels));
+    const found = await Promise.all(ours.map((container) => looks.run(() => inspectListed(container))));
+    return found.filter((container) => container !== null);
+  }
+
+  /**
+   * The list has no exit codes, so each container is inspected too. A failed inspect must not hide the other
+   * containers.
+   */
+  async function inspectListed(listed: Listed): Promise<ObservedContainer | null> {
+    try {
+      const found = await find(nameOf(listed));
+      return found.kind === 'ours' ? found.container : null;
+    } catch {
+      const { ImageID: id } = listed;
+      return { ...fromListed(listed), image: { id, digests: await digestsOf(id).catch(() => []) } };
+    }
+  }
+
+  return {
+    find,
+    ours,
+    list,
+    sawOom: (id) => void oomKilled.add(id),
+    forget(id) {
+      oomKilled.delete(id);
+      lastLines.forget(id);
+      pauses.forget(id);
+    },
+    pauses,
+  };
+}
+
+export function fromInspected(found: Inspected, oomSeen: boolean): ObservedContainer {
+  const { State, NetworkSettings, Config } = found;
+  const state = stateOf(State.Status);
+  const container: ObservedContainer = {
+    id: found.Id,
+    name: found.Name.slice(1),
+    claim: claimOf(Config.Labels ?? {}),
+    ...joinedOf(Config.Labels ?? {}),
+    state,
+    health: healthOf(State.Health?.Status),
+    ports: publishedPorts(found),
+  };
+  const probe = probeOf(State.Health, state === 'exited');
+  if (probe) container.probe = probe;
+  if (Config.Healthcheck) container.healthcheck = Config.Healthcheck;
+  if (typeof Config.StopTimeout === 'number') container.stopGraceMs = Config.StopTimeout * 1000;
+  const address = addressIn(NetworkSettings.Networks);
+  // After a crash, Docker still shows addresses of containers that ended with it.
+  if (address && state === 'running') container.address = address;
+  if (state !== 'exited') return container;
+  const oom = State.OOMKilled || oomSeen;
+  return {
+    ...container,
+    exitCode: State.ExitCode,
+    oomKilled: oom,
+    endedAt: Date.parse(State.FinishedAt) || 0,
+  };
+}
+
+/** Reads a container from the list alone. `Status` reads like "Up 3 minutes (unhealthy)" or "Exited (137) 2 seconds ago". */
+export function fromListed(listed: Listed): ObservedContainer {
+  const container: ObservedContainer = {
+    id: listed.Id,
+    name: nameOf(listed),
+    claim: claimOf(listed.Labels),
+    ...joinedOf(listed.Labels),
+    state: stateOf(listed.State),
+    health: healthOf(listed.Status.match(/\((?:health: )?(starting|healthy|unhealthy)\)/)?.[1]),
+    ports: listedPorts(listed),
+  };
+  const address = addressIn(listed.NetworkSettings?.Networks);
+  if (address && container.state === 'running') container.address = address;
+  const exitCode = listed.Status.match(/^Exited \((\d+)\)/)?.[1];
+  return exitCode === undefined ? container : { ...container, exitCode: Number(exitCode) };
+}
+
+const nameOf = (listed: Listed): string => (listed.Names[0] ?? '').replace(/^\//, '');
+
+function stateOf(status: string): ObservedContainer['state'] {
+  if (status === 'created') return 'created';
+  // Paused and restarting containers have processes; "removing" and "dead" containers have none.
+  return status === 'running' || status === 'paused' || status === 'restarting' ? 'running' : 'exited';
+}
+
+function healthOf(status: string | undefined): ObservedContainer['health'] {
+  return status === 'starting' || status === 'healthy' || status === 'unhealthy' ? status : 'none';
+}
+
+/** The lowest exit code that comes from the system instead of the command. Signals give higher codes. */
+const CANNOT_RUN = 126;
+
+/**
+ * Output of the last failed health check. Paused and ended containers are unhealthy too, although their last check may have
+ * succeeded.
+ */
+function probeOf(health: Health | undefined, hasEnded: boolean): string | undefined {
+  const { ExitCode = 0 } = health?.Log?.at(-1) ?? {};
+  // A check that was killed or could not start most likely ran while its container was exiting, so use the previous
+  // check.
+  const isCutShort = hasEnded && (ExitCode < 0 || ExitCode >= CANNOT_RUN);
+  const last = health?.Log?.at(isCutShort ? -2 : -1);
+  return health?.Status === 'unhealthy' && last && last.ExitCode !== 0
+    ? probeText(last.Output, last.ExitCode)
+    : undefined;
+}
+
+function addressIn(networks: Networks | undefined): string | undefined {
+  return Object.values(networks ?? {}).find((network) => network.IPAddress)?.IPAddress;
+}
+
+/** Returns the published ports. A stopped container has none, so its configured ports are returned. */
+function publishedPorts(found: Inspected): ObservedPort[] {
+  const bound = portsIn(found.NetworkSettings.Ports);
+  return bound.length > 0 ? bound : portsIn(found.HostConfig.PortBindings);
+}
+
+/**
+ * Docker may choose a different port for each host address, and lists them in changing order. So sort, and take the
+ * first IPv4 binding.
+ */
+function portsIn(bindings: Bindings): ObservedPort[] {
+  return Object.entries(bindings ?? {}).flatMap(([key, bound]) => {
+    const [target, protocol] = key.split('/');
+    const sorted = bound?.toSorted((a, b) => ((a.HostIp ?? '') < (b.HostIp ?? '') ? -1 : 1));
+    const binding = sorted?.find(({ HostIp }) => !HostIp?.includes(':')) ?? sorted?.[0];
+    if (!binding || (protocol !== 'tcp' && protocol !== 'udp')) return [];
+    const published = Number(binding.HostPort || 0);
+    return [{ protocol, target: Number(target), published, ...addressOf(binding.HostIp) }];
+  });
+}
+
+/** Empty for all IPv4 addresses. A port at `::` alone is closed to other hosts, which use IPv4. */
+const addressOf = (text = ''): { address?: string } =>
+  ['', '0.0.0.0'].includes(text) ? {} : { address: text };
+
+function listedPorts(listed: Listed): ObservedPort[] {
+  return listed.Ports.flatMap(({ IP, Type, PrivatePort, PublicPort }) => {
+    if (!PublicPort || IP?.includes(':') || (Type !== 'tcp' && Type !== 'udp')) return [];
+    return [{ protocol: Type, target: PrivatePort, published: PublicPort, ...addressOf(IP) }];
+  });
+}

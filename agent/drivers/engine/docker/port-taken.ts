@@ -1,0 +1,43 @@
+import type { ContainerPlan, PortPlan } from '../../../../protocol/engine.ts';
+import { holderText } from '../../../base/system/port-holder.ts';
+import { CallFailed, type Connection } from './connection.ts';
+
+interface Listed {
+  Names: string[];
+  Ports: { PublicPort?: number }[];
+}
+
+/** Timeout for looking up the container that uses a port. Kept short, so that the next start attempt is not delayed. */
+const ASK_MS = 2_000;
+
+/**
+ * Explains a start that failed because a port is in use. Docker hides the port number in a long line; this message
+ * names the port first, then the container or program that uses it.
+ */
+export async function portTaken(connection: Connection, err: unknown, plan: ContainerPlan): Promise<unknown> {
+  if (!(err instanceof CallFailed)) return err;
+  if (!/port is already allocated|address already in use/i.test(err.message)) return err;
+  const number = err.message.match(/:(\d+)(?::? (?:failed|bind)|\b)/)?.[1];
+  const wanted = plan.ports.find(({ published }) => String(published) === number);
+  if (!wanted) return new CallFailed(`a published port is taken on this host (${err.message})`, err.status);
+  const { published, protocol } = wanted;
+  const holder = (await containerWith(connection, wanted)) ?? (await holderText(protocol, published));
+  return new CallFailed(`port ${published}/${protocol} is taken by ${holder}`, err.status);
+}
+
+/**
+ * Name of the container that publishes the port. Containers on the host's own network are not found: they count as programs of
+ * this machine.
+ */
+export async function containerWith(
+  connection: Connection,
+  { published, protocol }: Pick<PortPlan, 'published' | 'protocol'>,
+): Promise<string | null> {
+  const filters = JSON.stringify({ publish: [`${published}/${protocol}`], status: ['running'] });
+  const found = await connection
+    .call<Listed[]>('list containers', ASK_MS, (docker) => docker.listContainers({ filters }))
+    .catch(() => []);
+  const holder = found.find(({ Ports }) => Ports.some(({ PublicPort }) => PublicPort === published));
+  const name = holder?.Names[0]?.slice(1);
+  return name === undefined ? null : `container ${name}`;
+}

@@ -1,0 +1,189 @@
+import { oneLine, oneLineOf } from '../../../base/system/error-text.ts';
+import type { Timing } from '../timing.ts';
+import { CallFailed, type Connection, field, text } from './connection.ts';
+import { repositoryAndTag } from './image.ts';
+import { askRegistry } from './registry.ts';
+import { isDenied, loginFor, type StoredLogins } from './registry-login.ts';
+
+/** How far an image has come. */
+export interface Transfer {
+  bytes: number;
+  /** absent until the sizes of all layers are known */
+  totalBytes?: number | undefined;
+  /** name of the sending host; absent for a registry */
+  from?: string;
+  isUnpacking?: boolean;
+}
+
+/** Called whenever bytes have moved. */
+export type Count = (transfer: Transfer) => void;
+
+/** Runs `bring`, which makes an image present, and notes whether the image is new on this host. */
+export type WatchArrival = (
+  image: string,
+  origin: 'pulled' | 'built',
+  bring: (count?: Count) => Promise<void>,
+) => Promise<void>;
+
+/**
+ * Returns a function that lets the engine pull an image. It throws the engine's reason in one line. A pull may take days while
+ * data arrives.
+ */
+export function puller(
+  connection: Connection,
+  timing: Timing,
+  logins?: StoredLogins,
+  watchArrival?: WatchArrival,
+): (image: string, platform?: string) => Promise<void> {
+  /**
+   * counts the progress of all pulls together: the engine downloads only a few layers at once, so a pull may wait
+   * for other pulls
+   */
+  let moves = 0;
+
+  const pull = async (image: string, platform?: string, count?: Count): Promise<void> => {
+    const { login, note } = await loginFor(image, logins);
+    const abort = new AbortController();
+    const progress = progressReader(count);
+    const watch = watchSilence(
+      image,
+      () => moves,
+      () => askRegistry(connection, image, timing.callMs, { login, note }),
+      timing,
+    );
+    void watch.gaveUp.then(() => abort.abort());
+    try {
+      const answer = await connection.open(
+        `begin to pull ${image}`,
+        Number.POSITIVE_INFINITY,
+        abort.signal,
+        (docker) => docker.createImage(login ?? {}, { ...repositoryAndTag(image), platform }),
+      );
+      for await (const chunk of answer) if (progress.read(String(chunk))) moves += 1;
+      progress.end();
+    } catch (err) {
+      if (abort.signal.aborted) throw new CallFailed(await watch.gaveUp);
+      if (!(err instanceof CallFailed)) throw new CallFailed(`${CUT_OFF}: ${oneLineOf(err)}`);
+      throw isDenied(err) ? new CallFailed(`${note}: ${err.message}`, err.status) : err;
+    } finally {
+      watch.end();
+    }
+  };
+  if (!watchArrival) return pull;
+  return (image, platform) => watchArrival(image, 'pulled', (count) => pull(image, platform, count));
+}
+
+const CUT_OFF = "the engine's answer broke off in the middle of the pull";
+
+interface Watch {
+  /** resolves with the reason if the pull is given up */
+  gaveUp: Promise<string>;
+  end(): void;
+}
+
+/**
+ * Gives up a pull if no data arrives for a while and the registry does not answer either. If the registry answers,
+ * the pull may be queued behind other pulls, and gets more time.
+ */
+function watchSilence(
+  image: string,
+  moves: () => number,
+  ask: () => Promise<unknown>,
+  timing: Timing,
+): Watch {
+  const { promise: gaveUp, resolve } = Promise.withResolvers<string>();
+  let seen = moves();
+  let silentMs = 0;
+  let timer = setTimeout(judge, timing.pullIdleMs);
+  let isOver = false;
+
+  async function judge(): Promise<void> {
+    silentMs = seen === moves() ? silentMs + timing.pullIdleMs : 0;
+    seen = moves();
+    const silence = `the registry sent nothing of ${image} for ${silentMs / 1000} s`;
+    if (silentMs >= timing.pullStuckMs) return resolve(silence);
+    const why = silentMs === 0 ? null : await ask().then(() => null, oneLineOf);
+    if (why !== null && seen === moves()) return resolve(`${silence}, and does not answer: ${why}`);
+    if (!isOver) timer = setTimeout(judge, timing.pullIdleMs);
+  }
+
+  return {
+    gaveUp,
+    end() {
+      isOver = true;
+      clearTimeout(timer);
+    },
+  };
+}
+
+interface Progress {
+  /**
+   * Returns whether there was progress. A pull that fails later still has status 200, so an error line is thrown as the reason.
+   */
+  read(chunk: string): boolean;
+  /** Throws if the last line is incomplete. */
+  end(): void;
+}
+
+/** Returns a function that takes the engine's reports on the layers of a pull, and sums them up. */
+function byteCounter(count: Count): (layer: string, status: string, detail: unknown) => void {
+  const layers = new Map<string, { bytes: number; total: number | undefined }>();
+  const numberAt = (detail: unknown, key: string): number | undefined =>
+    Number(field(detail, key)) || undefined;
+  return (layer, status, detail) => {
+    const current = numberAt(detail, 'current');
+    const { bytes = 0, total } = layers.get(layer) ?? {};
+    if (status === 'Pulling fs layer') layers.set(layer, { bytes, total });
+    else if (status === 'Downloading')
+      layers.set(layer, { bytes: current ?? 0, total: numberAt(detail, 'total') });
+    else if (/^(Download complete|Pull complete|Extracting|Already exists)/.test(status))
+      layers.set(layer, { bytes: total ?? bytes, total: total ?? bytes });
+    if (current === undefined) return;
+    const all = [...layers.values()];
+    const sum = (key: 'bytes' | 'total'): number => all.reduce((before, one) => before + (one[key] ?? 0), 0);
+    const totalBytes = all.every((one) => one.total !== undefined) ? sum('total') : undefined;
+    count({
+      bytes: sum('bytes'),
+      totalBytes,
+      isUnpacking: status === 'Extracting' && sum('bytes') === totalBytes,
+    });
+  };
+}
+
+function progressReader(count: Count = () => undefined): Progress {
+  const addUp = byteCounter(count);
+  /** the last report for each layer; engines repeat it while nothing arrives */
+  const layers = new Map<string, string>();
+  let rest = '';
+
+  function isNews(line: string): boolean {
+    const said = parsed(line);
+    const error = text(field(said, 'errorDetail'), 'message') ?? text(said, 'error');
+    if (error) throw new CallFailed(oneLine(error));
+    const layer = text(said, 'id') ?? '';
+    const state = `${text(said, 'status')} ${field(field(said, 'progressDetail'), 'current')}`;
+    if (layers.get(layer) === state) return false;
+    layers.set(layer, state);
+    addUp(layer, text(said, 'status') ?? '', field(said, 'progressDetail'));
+    return true;
+  }
+
+  return {
+    read(chunk) {
+      const lines = (rest + chunk).split('\n');
+      rest = lines.pop() ?? '';
+      return lines.filter(isNews).length > 0;
+    },
+    end() {
+      if (rest.trim() !== '') throw new CallFailed(CUT_OFF);
+    },
+  };
+}
+
+function parsed(line: string): unknown {
+  try {
+    return JSON.parse(line);
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,117 @@
+/**
+ * Asks a registry for the digest of a tag by a HEAD request. Docker Hub does not count that as a pull, but it counts the
+ * engine's lookup, which gets the manifest.
+ */
+import { request as httpRequest, type IncomingHttpHeaders } from 'node:http';
+import { request as httpsRequest, type RequestOptions } from 'node:https';
+import { text as readText } from 'node:stream/consumers';
+import { familiarImage, registryIn } from '../../../../protocol/shared/image-name.ts';
+import type { Address } from '../../../base/system/addresses-of.ts';
+import { CallFailed, text } from './connection.ts';
+import { repositoryAndTag } from './image.ts';
+import type { Login } from './registry-login.ts';
+
+export interface Visit {
+  login: Login | null;
+  /** the engine talks to this registry without checking its certificate, or by plain HTTP */
+  isInsecure: boolean;
+  resolve(host: string): Promise<Address[]>;
+  signal: AbortSignal;
+  onConnect(): void;
+  onAnswer(): void;
+}
+
+interface Answer {
+  status: number;
+  headers: IncomingHttpHeaders;
+  body: string;
+}
+
+/** The engine's list. A registry may answer another list with another manifest, and so with another digest. */
+const MANIFESTS = [
+  'application/vnd.docker.distribution.manifest.v2+json',
+  'application/vnd.docker.distribution.manifest.list.v2+json',
+  'application/vnd.oci.image.index.v1+json',
+  'application/vnd.oci.image.manifest.v1+json',
+].join(', ');
+
+/** Returns the host and port that serve an image. */
+export const serverOf = (image: string): string => registryIn(familiarImage(image)) ?? 'registry-1.docker.io';
+
+/** Returns the digest. Throws CallFailed with the registry's status if it refuses, and another error if it is not reached. */
+export async function headDigest(image: string, visit: Visit): Promise<string> {
+  const { fromImage, tag } = repositoryAndTag(familiarImage(image));
+  const registry = registryIn(fromImage);
+  const hubPath = fromImage.includes('/') ? fromImage : `library/${fromImage}`;
+  const path = registry === null ? hubPath : fromImage.slice(registry.length + 1);
+  const url = new URL(`https://${serverOf(image)}/v2/${path}/manifests/${tag}`);
+  const head = (more = {}) => send(url, visit, { method: 'HEAD', headers: { accept: MANIFESTS, ...more } });
+  let answer = await head().catch((error) => {
+    if (!visit.isInsecure || visit.signal.aborted) throw error;
+    url.href = `http://${serverOf(image)}${url.pathname}`;
+    return head();
+  });
+  visit.onAnswer();
+  if (answer.status === 401) {
+    const authorization = await authorize(answer.headers['www-authenticate'] ?? '', path, visit);
+    if (authorization) answer = await head({ authorization });
+  }
+  const digest = String(answer.headers['docker-content-digest']);
+  if (answer.status === 200 && /^sha256:[0-9a-f]{64}$/.test(digest)) return digest;
+  throw refusal(answer);
+}
+
+const REFUSALS: Readonly<Record<number, string>> = {
+  404: 'its registry has no such tag',
+  429: 'its registry answered 429, too many requests',
+};
+
+const refusal = ({ status }: Answer): CallFailed =>
+  new CallFailed(REFUSALS[status] ?? `its registry answered ${status}`, status);
+
+/** Answers a registry's challenge with the value of an Authorization header; null if there is none to give. */
+async function authorize(challenge: string, path: string, visit: Visit): Promise<string | null> {
+  const { login } = visit;
+  const pair = Buffer.from(`${login?.username}:${login?.password}`).toString('base64');
+  const basic = login?.password ? `Basic ${pair}` : null;
+  if (!/^bearer /i.test(challenge)) return basic;
+  if (login?.registrytoken) return `Bearer ${login.registrytoken}`;
+  const given = (name: string): string => new RegExp(`\\b${name}="([^"]*)"`, 'i').exec(challenge)?.[1] ?? '';
+  const url = new URL(given('realm'));
+  if (url.protocol !== 'https:' && !visit.isInsecure) throw new Error('its tokens come without TLS');
+  const asked = { service: given('service'), scope: `repository:${path}:pull` };
+  const answer = await askToken(url, asked, basic, visit);
+  if (answer.status !== 200) throw refusal(answer);
+  const found: unknown = JSON.parse(answer.body);
+  return `Bearer ${text(found, 'token') || text(found, 'access_token')}`;
+}
+
+function askToken(url: URL, asked: Record<string, string>, basic: string | null, visit: Visit) {
+  const token = visit.login?.identitytoken;
+  if (token) {
+    const form = { ...asked, grant_type: 'refresh_token', refresh_token: token, client_id: 'shoal' };
+    const headers = { 'content-type': 'application/x-www-form-urlencoded' };
+    return send(url, visit, { method: 'POST', headers }, String(new URLSearchParams(form)));
+  }
+  for (const [name, value] of Object.entries(asked)) url.searchParams.set(name, value);
+  return send(url, visit, { headers: basic ? { authorization: basic } : {} });
+}
+
+function send(url: URL, visit: Visit, options: RequestOptions, body?: string): Promise<Answer> {
+  const lookup: RequestOptions['lookup'] = (host, _, done) =>
+    void visit.resolve(host).then(
+      (addresses) => done(null, addresses),
+      (error) => done(error, []),
+    );
+  const how = { agent: false, lookup, rejectUnauthorized: !visit.isInsecure, signal: visit.signal };
+  return new Promise((resolve, reject) => {
+    (url.protocol === 'http:' ? httpRequest : httpsRequest)(url, { ...options, ...how })
+      .on('socket', (socket) => socket.once('connect', visit.onConnect))
+      .on('error', reject)
+      .on('response', (response) => {
+        const { statusCode: status = 0, headers } = response;
+        readText(response).then((told) => resolve({ status, headers, body: told }), reject);
+      })
+      .end(body);
+  });
+}

@@ -1,0 +1,70 @@
+/** Finds out how the engine reaches a registry, so that the agent's own requests keep to the engine's settings. */
+import { BlockList, isIP } from 'node:net';
+import { familiarImage, registryIn } from '../../../../protocol/shared/image-name.ts';
+import { type Address, addressesOf } from '../../../base/system/addresses-of.ts';
+import { type Connection, field, text } from './connection.ts';
+
+/** `indirect`: by a proxy or a mirror, which only the engine can use. */
+export type Route = 'secure' | 'insecure' | 'indirect';
+
+export interface Router {
+  /** Throws if the engine does not answer, or if the server's name has no address. */
+  routeTo(image: string, server: string): Promise<Route>;
+  resolve(host: string): Promise<Address[]>;
+}
+
+/** The lookups of one deploy share answers for this long. */
+const SHARED_MS = 2_000;
+
+function shared<T>(find: (key: string) => Promise<T>): (key: string) => Promise<T> {
+  const found = new Map<string, Promise<T>>();
+  return (key) => {
+    if (!found.has(key)) {
+      found.set(key, find(key));
+      setTimeout(() => found.delete(key), SHARED_MS).unref();
+    }
+    return found.get(key)!;
+  };
+}
+
+export function router(connection: Connection, ms: number): Router {
+  const ask = shared(() => connection.call('tell about itself', ms, (docker) => docker.info()));
+  const resolve = shared((host) => addressesOf(host, ms));
+  return {
+    resolve,
+    async routeTo(image, server) {
+      const info = await ask('info');
+      const config = field(info, 'RegistryConfig');
+      const host = server.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
+      const hasProxy = text(info, 'HttpsProxy') || text(info, 'HttpProxy');
+      if (hasProxy && !isExempt(host, server, text(info, 'NoProxy') ?? '')) return 'indirect';
+      const registry = registryIn(familiarImage(image));
+      if (registry === null) return listIn(config, 'Mirrors').length > 0 ? 'indirect' : 'secure';
+      const isSecure = field(field(field(config, 'IndexConfigs'), registry), 'Secure');
+      if (typeof isSecure === 'boolean') return isSecure ? 'secure' : 'insecure';
+      return isAmong(await resolve(host), listIn(config, 'InsecureRegistryCIDRs')) ? 'insecure' : 'secure';
+    },
+  };
+}
+
+/** Reads NO_PROXY as the engine does. Loopback addresses never go by a proxy. */
+function isExempt(host: string, server: string, noProxy: string): boolean {
+  const entries = `localhost,127.0.0.0/8,::1,${noProxy}`.split(',').map((entry) => entry.trim());
+  if (entries.some((entry) => ['*', host, server].includes(entry))) return true;
+  if (!isIP(host)) return entries.some((entry) => entry && host.endsWith(entry.replace(/^\*?\.?/, '.')));
+  const subnets = entries.filter((entry) => /^[\da-f.:]+\/\d+$/i.test(entry));
+  return isAmong([{ address: host, family: isIP(host) }], subnets);
+}
+
+function listIn(config: unknown, key: string): string[] {
+  const list = field(config, key);
+  return Array.isArray(list) ? list.map(String) : [];
+}
+
+function isAmong(addresses: readonly Address[], subnets: readonly string[]): boolean {
+  const kindOf = (address: string) => (isIP(address) === 6 ? 'ipv6' : 'ipv4');
+  const list = new BlockList();
+  for (const [address = '', bits] of subnets.map((subnet) => subnet.split('/')))
+    list.addSubnet(address, Number(bits), kindOf(address));
+  return addresses.some(({ address }) => list.check(address, kindOf(address)));
+}

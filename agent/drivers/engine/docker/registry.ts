@@ -1,0 +1,41 @@
+/** Lets the engine ask registries about images, as for `docker service create`. */
+
+import { familiarImage } from '../../../../protocol/shared/image-name.ts';
+import { oneLineOf } from '../../../base/system/error-text.ts';
+import { CallFailed, type Connection, field, text } from './connection.ts';
+import { isDenied, type Search } from './registry-login.ts';
+
+export interface Described {
+  digest: string;
+  platforms?: string[];
+  /** the engine's whole answer, for clients of Docker's API */
+  description?: unknown;
+}
+
+/** Returns what the registry has for the image; Docker Hub counts that as a pull. Throws one line if there is no answer. */
+export async function askRegistry(
+  connection: Connection,
+  image: string,
+  ms: number,
+  { login, note }: Search,
+): Promise<Described> {
+  const path = `/distribution/${familiarImage(image)}/json`;
+  try {
+    const description = await connection.call(`hear from the registry of ${image}`, ms, { path, login });
+    const digest = text(field(description, 'Descriptor'), 'digest');
+    const platforms = platformsIn(field(description, 'Platforms'));
+    if (digest) return { digest, description, ...(platforms.length > 0 && { platforms }) };
+  } catch (err) {
+    throw isDenied(err) ? new CallFailed(`${note}: ${oneLineOf(err)}`, 403) : err;
+  }
+  throw new CallFailed(`the registry told no digest of ${image}`, 404);
+}
+
+/** An index lists its attestations under the platform `unknown/unknown`. */
+function platformsIn(listed: unknown): string[] {
+  const names = (Array.isArray(listed) ? listed : [])
+    .map((platform) => ['os', 'architecture', 'variant'].map((key) => text(platform, key)))
+    .filter(([os, arch]) => os && arch && arch !== 'unknown')
+    .map((parts) => parts.filter(Boolean).join('/'));
+  return [...new Set(names)];
+}

@@ -1,0 +1,77 @@
+import type { ObservedContainer } from '../../../../protocol/engine.ts';
+import type { StopOp } from '../operations.ts';
+import type { Timing } from '../timing.ts';
+import { CallFailed, type Connection, isStatus } from './connection.ts';
+import type { Observer } from './observe.ts';
+
+/**
+ * Tries once to stop and remove a container, or only to stop it if it is to stay. Returns if no container with this name and
+ * claim is left. Throws one line if the caller must try again. Containers that are not ours are left alone.
+ */
+export async function stopContainer(
+  connection: Connection,
+  observer: Observer,
+  { name, claim, graceMs, keep }: StopOp,
+  timing: Timing,
+): Promise<void> {
+  const holder = await observer.find(name);
+  if (holder.kind !== 'ours' || holder.container.claim !== claim) return;
+  const { container } = holder;
+  // If the stop fails, go on: the removal kills the container.
+  if (container.state === 'running') {
+    await signalStop(connection, container, graceMs, timing).catch(() => undefined);
+  }
+  if (keep && (await hasEnded(observer, container))) return;
+  await removeContainer(connection, container, timing.removeMs);
+  const left = await observer.find(name);
+  if (left.kind === 'ours' && left.container.id === container.id) {
+    throw new CallFailed(`container ${name} is still there after its removal`);
+  }
+}
+
+/** Calls use a container's id, because its name could refer to another container a moment later. */
+interface Target {
+  id: string;
+  name: string;
+}
+
+/** False if the container still runs or never started. Then there is no output to keep. */
+async function hasEnded(observer: Observer, { id, name }: Target): Promise<boolean> {
+  const now = await observer.find(name);
+  return now.kind === 'ours' && now.container.id === id && now.container.state === 'exited';
+}
+
+async function signalStop(
+  connection: Connection,
+  { id, name }: Target,
+  graceMs: number,
+  timing: Timing,
+): Promise<void> {
+  const seconds = Math.ceil(Math.max(0, graceMs) / 1000);
+  const deadlineMs = seconds * 1000 + timing.removeMs;
+  await connection.call(`stop container ${name}`, deadlineMs, (docker) =>
+    docker.getContainer(id).stop({ t: seconds }),
+  );
+}
+
+/** Kills and removes a container with its volumes without a name, except those that are kept (rule D18). It may be gone already. */
+export async function removeContainer(
+  connection: Connection,
+  { id, name, unnamed = [], borrowsData }: Target & Pick<ObservedContainer, 'unnamed' | 'borrowsData'>,
+  ms: number,
+): Promise<void> {
+  try {
+    await connection.call(`remove container ${name}`, ms, (docker) =>
+      docker
+        .getContainer(id)
+        .remove({ force: '1', v: borrowsData || unnamed.some(({ isKept }) => isKept) ? '0' : '1' }),
+    );
+  } catch (err) {
+    if (!isStatus(err, 404)) throw err;
+  }
+  // Docker leaves a volume that was mounted by its name, and refuses to remove one that a successor has.
+  for (const { volume } of unnamed.filter(({ isKept }) => !isKept))
+    await connection
+      .call(`remove volume ${volume}`, ms, (docker) => docker.getVolume(volume).remove())
+      .catch(() => undefined);
+}

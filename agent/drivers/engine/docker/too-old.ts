@@ -1,0 +1,34 @@
+import type { ContainerPlan } from '../../../../protocol/engine.ts';
+import type { Mount } from '../../../../protocol/services/options/mounts.ts';
+import { CallFailed, type Connection, field } from './connection.ts';
+
+type HostConfig = Record<string, unknown>;
+
+/** Options that Docker silently ignores before this minor version of its API. */
+const NEWER: { isIn(config: HostConfig): boolean; since: number; why: string }[] = [
+  {
+    isIn: ({ Mounts = [] }) =>
+      (Mounts as Mount[]).some((mount) => mount.Type === 'volume' && mount.VolumeOptions?.Subpath),
+    since: 45,
+    why: 'a subpath of a volume needs Docker 26 or newer',
+  },
+  {
+    isIn: ({ Annotations }) => Annotations !== undefined,
+    since: 43,
+    why: 'annotations need Docker 24 or newer',
+  },
+];
+
+/** Refuses a container with an option that this engine would leave out. */
+export async function refuseNewer(
+  connection: Connection,
+  { options }: ContainerPlan,
+  ms: number,
+): Promise<void> {
+  const used = NEWER.filter(({ isIn }) => isIn(options.HostConfig ?? {}));
+  if (used.length === 0) return;
+  const answer = await connection.call('ask for the version', ms, (docker) => docker.version());
+  const minor = Number(String(field(answer, 'ApiVersion')).split('.')[1]);
+  const missing = used.find(({ since }) => minor < since);
+  if (missing) throw new CallFailed(missing.why);
+}

@@ -1,0 +1,208 @@
+/** Volumes of a Docker engine. */
+
+import { existsSync } from 'node:fs';
+import type { VolumePlan } from '../../../../protocol/engine.ts';
+import { isVolumeName } from '../../../../protocol/records/volume.ts';
+import { deviceOf } from '../../../../protocol/services/options/mounts.ts';
+import { isFolder } from '../../../../protocol/shared/folder.ts';
+import { HOST_LABEL, MESH_LABEL } from '../../../../protocol/shared/labels.ts';
+import { firstLineOf } from '../../../base/system/error-text.ts';
+import { type StoredVolume, VolumeInUse } from '../contract.ts';
+import { emptiness, ensureFolder, isMissing, listFolders } from '../folders.ts';
+import { missingPath, missingVolume } from '../missing-volume.ts';
+import { isOurs, type Labels, type Owner } from '../owner.ts';
+import { mendFolder, useFolder } from '../replace-folder.ts';
+import type { Timing } from '../timing.ts';
+import { withBody } from './client.ts';
+import { CallFailed, type Connection, field, isStatus } from './connection.ts';
+import { removeContainer } from './stop.ts';
+import { borrowsData, unnamedIn, type WithMounts } from './unnamed.ts';
+
+/**
+ * Makes sure that the container's volumes exist. Docker would silently create a missing volume, and a database
+ * would start empty, as when the disk with its data is not mounted (rule D2).
+ */
+export async function ensureVolumes(
+  connection: Connection,
+  volumes: readonly VolumePlan[],
+  labels: Record<string, string>,
+  ms: number,
+): Promise<void> {
+  const owned = { [MESH_LABEL]: labels[MESH_LABEL], [HOST_LABEL]: labels[HOST_LABEL] };
+  for (const { name, mayCreate, labels: given, made } of volumes) {
+    if (isFolder(name)) {
+      ensureFolder(name, mayCreate);
+      continue;
+    }
+    const device = deviceOf(made);
+    if (device !== undefined && isMissing(device)) throw new CallFailed(missingPath(device));
+    const found = await inspect(connection, name, ms);
+    if (found) useFolder(found.Mountpoint);
+    else if (mayCreate) await create(connection, { name, made, labels: { ...given, ...owned } }, ms);
+    else throw new CallFailed(missingVolume(name));
+  }
+}
+
+/** The fields that are read from Docker's description of a volume. */
+interface Inspected {
+  Driver: string;
+  Mountpoint: string;
+  Options?: Record<string, string> | null;
+}
+
+async function inspect(connection: Connection, name: string, ms: number): Promise<Inspected | null> {
+  try {
+    return await connection.call<Inspected>(`inspect volume ${name}`, ms, (docker) =>
+      docker.getVolume(name).inspect(),
+    );
+  } catch (error) {
+    if (isStatus(error, 404)) return null;
+    throw error;
+  }
+}
+
+interface NewVolume extends Pick<VolumePlan, 'name' | 'made'> {
+  labels: Record<string, string | undefined>;
+}
+
+function create(connection: Connection, { name, labels, made }: NewVolume, ms: number): Promise<Inspected> {
+  const body = { Name: name, Labels: labels, ...(made && { Driver: made.driver, DriverOpts: made.options }) };
+  return connection.call(`create volume ${name}`, ms, async (docker) => {
+    // dockerode returns a handle here, not Docker's answer.
+    await docker.createVolume(withBody<object>(body));
+    return docker.getVolume(name).inspect();
+  });
+}
+
+/**
+ * Returns the folder of a volume, and creates the volume if needed. Throws for a volume with its own driver or
+ * options, whose files are elsewhere.
+ */
+export async function volumeFolder(
+  connection: Connection,
+  name: string,
+  { mesh, host }: Owner,
+  ms: number,
+  given: Record<string, string> = {},
+): Promise<string> {
+  if (isFolder(name)) {
+    ensureFolder(name, true);
+    return name;
+  }
+  const labels = { ...given, [MESH_LABEL]: mesh() ?? undefined, [HOST_LABEL]: host };
+  const found = (await inspect(connection, name, ms)) ?? (await create(connection, { name, labels }, ms));
+  if (found.Driver !== 'local' || Object.keys(found.Options ?? {}).length > 0)
+    throw new CallFailed(`volume ${name} has a driver or options of its own: copy its files where they are`);
+  mendFolder(found.Mountpoint);
+  if (existsSync(found.Mountpoint)) return found.Mountpoint;
+  throw new CallFailed(`the agent cannot see ${found.Mountpoint}, which has the files of ${name}`);
+}
+
+/** Turns Docker's error about a missing bind mount source into a short message that names the path. */
+export function explainMissing(err: unknown): unknown {
+  const path = err instanceof CallFailed && /bind source path does not exist: (\S.*)$/.exec(err.message)?.[1];
+  return path ? new CallFailed(missingPath(path), err.status) : err;
+}
+
+/** The fields that are read from Docker's lists of volumes. */
+interface Listed extends Inspected {
+  Name: string;
+  Labels?: Labels | null;
+  UsageData?: { Size: number } | null;
+}
+
+/** Lists the named volumes that exist, even if shoal did not create them. */
+export async function listVolumes(
+  connection: Connection,
+  names: readonly string[],
+  isMeasured: boolean,
+  { callMs, measureMs }: Timing,
+  keys: readonly string[] = [],
+): Promise<StoredVolume[]> {
+  const folders = listFolders(names.filter(isFolder));
+  if (folders.length === names.length) return folders;
+  const request = isMeasured ? { path: '/system/df', query: { type: 'volume' } } : { path: '/volumes' };
+  const answer = await connection.call('list volumes', isMeasured ? measureMs : callMs, request);
+  const listed = field(answer, 'Volumes') as Listed[] | null | undefined;
+  const wanted = new Set(names);
+  const volumes = (listed ?? [])
+    .filter(
+      ({ Name, Labels }) =>
+        wanted.has(Name) || (keys.includes(Labels?.[COMPOSE_KEY] ?? '') && isVolumeName(Name)),
+    )
+    .map((volume) => ({ name: volume.Name, bytes: sizeIn(volume.UsageData), ...contentOf(volume) }));
+  return [...volumes, ...folders];
+}
+
+const COMPOSE_KEY = 'com.docker.compose.volume';
+
+/** Docker mounts a volume with a driver or options only for a container, so its folder tells nothing. */
+function contentOf({ Driver, Options, Mountpoint }: Inspected): Pick<StoredVolume, 'isEmpty' | 'device'> {
+  if (Driver === 'local' && Object.keys(Options ?? {}).length === 0) return emptiness(Mountpoint);
+  const device = Options?.['device'];
+  return device === undefined || Options?.['type'] === 'tmpfs' ? {} : { device };
+}
+
+/** Docker reports -1 for volumes that it cannot measure, such as plugin volumes. */
+const sizeIn = (usage: Listed['UsageData']): number | null => (usage && usage.Size >= 0 ? usage.Size : null);
+
+/** Removes a volume. The folder of a bind mount stays, as shoal cannot know what else it contains. */
+export async function removeVolume(
+  connection: Connection,
+  owner: Owner,
+  name: string,
+  ms: number,
+): Promise<void> {
+  if (isFolder(name)) return;
+  await removeEnded(connection, owner, name, ms).catch((error) => {
+    // Status 409: the removal of a container is under way already.
+    throw isStatus(error, 409) ? new VolumeInUse(firstLineOf(error)) : error;
+  });
+  try {
+    await connection.call(`remove volume ${name}`, ms, (docker) => docker.getVolume(name).remove());
+  } catch (error) {
+    if (isStatus(error, 409)) throw new VolumeInUse(firstLineOf(error));
+    if (!isStatus(error, 404)) throw error;
+  }
+}
+
+/** The fields that are read from Docker's list of containers. */
+interface User {
+  Id: string;
+  Names: string[];
+  State: string;
+  Labels: Labels | null;
+}
+
+/**
+ * Removes the ended containers that shoal keeps for their logs, since Docker deletes no volume that a container mounts. Removes none
+ * if another container keeps the volume anyway.
+ */
+async function removeEnded(connection: Connection, owner: Owner, volume: string, ms: number): Promise<void> {
+  const query = { all: true, filters: JSON.stringify({ volume: [volume] }) };
+  const users = await connection.call<User[]>('list containers', ms, (docker) =>
+    docker.listContainers(query),
+  );
+  const nameOf = ({ Id, Names }: User): string => Names[0]?.slice(1) ?? Id;
+  const foreign = users.find(({ Labels }) => !isOurs(owner, Labels ?? {}));
+  if (foreign)
+    throw new CallFailed(
+      `container ${nameOf(foreign)}, which shoal did not start, mounts ${volume}: remove it with \`docker rm\` first`,
+    );
+  const busy = users.find(({ State }) => State !== 'exited' && State !== 'dead');
+  if (busy) throw new VolumeInUse(`volume ${volume} is in use by ${nameOf(busy)}`);
+  for (const user of users) {
+    // The container's other volumes without a name must outlive it.
+    const found = await connection
+      .call<WithMounts>('show a container', ms, (docker) => docker.getContainer(user.Id).inspect())
+      .catch((error) => (isStatus(error, 404) ? null : Promise.reject(error)));
+    // The agent removes the containers of a removed service at the same time.
+    if (!found) continue;
+    const unnamed = await unnamedIn({ connection, owner, callMs: ms }, found);
+    await removeContainer(
+      connection,
+      { id: user.Id, name: nameOf(user), unnamed, ...(borrowsData(found) && { borrowsData: true }) },
+      ms,
+    );
+  }
+}

@@ -1,0 +1,73 @@
+/** Lists the running containers of an engine that write volumes, whoever has started them (rule D16). */
+
+import { whyBlocked, writerOf } from '../../../../protocol/data/volumes/writers.ts';
+import { writtenBy } from '../../../../protocol/data/volumes/written.ts';
+import type { ContainerPlan, Writer } from '../../../../protocol/engine.ts';
+import { isImageId } from '../../../../protocol/shared/image-name.ts';
+import { CLAIM_LABEL } from '../../../../protocol/shared/labels.ts';
+import { StartBlocked } from '../contract.ts';
+import type { Labels } from '../owner.ts';
+import type { Connection } from './connection.ts';
+
+/** The fields that are read from Docker's list of running containers. */
+interface Listed {
+  Id: string;
+  Names: string[];
+  Image: string;
+  Labels: Labels | null;
+  Mounts: { Type: string; Name?: string; Source: string; RW: boolean }[] | null;
+}
+
+export async function listWriters(
+  connection: Connection,
+  volumes: readonly string[],
+  ms: number,
+): Promise<Writer[]> {
+  const listed = await connection.call<Listed[]>('list containers', ms, (docker) => docker.listContainers());
+  const writers = listed.flatMap((container) => {
+    const written = (container.Mounts ?? [])
+      .flatMap(({ Type, Name = '', Source, RW }) => (RW ? (Type === 'volume' ? Name : Source) : []))
+      .filter((volume) => volumes.includes(volume));
+    return written.length > 0 ? describe(connection, container, written, ms) : [];
+  });
+  return Promise.all(writers);
+}
+
+async function describe(
+  connection: Connection,
+  { Id, Names, Image, Labels }: Listed,
+  volumes: string[],
+  ms: number,
+): Promise<Writer> {
+  // A container has one more name for each link to it, such as `/web/db`.
+  const name = Names.find((one) => one.lastIndexOf('/') === 0)?.slice(1) ?? Id;
+  // The list has the id of an image whose tag has moved on.
+  const inspect = () =>
+    connection.call<{ Config: { Image: string } }>('show a container', ms, (docker) =>
+      docker.getContainer(Id).inspect(),
+    );
+  const given = isImageId(Image) ? await inspect().catch(() => null) : null;
+  return writerOf(name, given?.Config.Image ?? Image, Labels ?? {}, volumes);
+}
+
+/** Runs a start, unless another writer blocks it. Starts that are under way count as writers, since the engine does not list them yet. */
+export function guardStarts(connection: Connection, ms: number) {
+  const underWay = new Set<Writer>();
+  return async <T>(plan: ContainerPlan, start: () => Promise<T>): Promise<T> => {
+    const { name, image, claim, labels, soleWriter } = plan;
+    const earlier = [...underWay];
+    const volumes = [...writtenBy(plan), ...(soleWriter?.volumes ?? [])];
+    const own = writerOf(name, image, { ...labels, [CLAIM_LABEL]: claim }, volumes);
+    underWay.add(own);
+    try {
+      if (!soleWriter) return await start();
+      const writers = [...earlier, ...(await listWriters(connection, soleWriter.volumes, ms))];
+      const others = writers.filter(({ container }) => container !== name);
+      const why = whyBlocked(soleWriter, others);
+      if (why !== null) throw new StartBlocked(why);
+      return await start();
+    } finally {
+      underWay.delete(own);
+    }
+  };
+}

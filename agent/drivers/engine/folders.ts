@@ -1,0 +1,34 @@
+/** Host folders that tasks write to through bind mounts. */
+import { existsSync, mkdirSync, opendirSync, statSync } from 'node:fs';
+import { isEmptyFolder } from '../../../protocol/shared/empty-folder.ts';
+import type { StoredVolume } from './contract.ts';
+import { missingVolume } from './missing-volume.ts';
+import { mendFolder } from './replace-folder.ts';
+
+/** Also false for a path that this agent may not access: the engine may have more permissions. */
+export function isMissing(path: string): boolean {
+  try {
+    return statSync(path, { throwIfNoEntry: false }) === undefined;
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * Creates a folder at its first use, since Docker refuses to mount a missing folder. Later the folder must exist:
+ * an empty replacement would hide the loss of its data (rule D2). `name` is the volume's name, for the error
+ * message.
+ */
+export function ensureFolder(path: string, mayCreate: boolean, name = path): void {
+  mendFolder(path);
+  if (!isMissing(path)) return;
+  if (!mayCreate) throw new Error(missingVolume(name));
+  mkdirSync(path, { recursive: true });
+}
+
+export const listFolders = (paths: readonly string[]): StoredVolume[] =>
+  paths.filter((path) => existsSync(path)).map((name) => ({ name, bytes: null, ...emptiness(name) }));
+
+/** Marks a listed volume whose folder holds no data. */
+export const emptiness = (folder: string): Pick<StoredVolume, 'isEmpty'> =>
+  isEmptyFolder(folder, opendirSync) ? { isEmpty: true } : {};

@@ -1,0 +1,51 @@
+import type { ClaimId, ContainerPlan } from '../../../protocol/engine.ts';
+import {
+  CLAIM_LABEL,
+  CONTAINER_LABEL,
+  HOST_LABEL,
+  JOINED_LABEL,
+  MESH_LABEL,
+} from '../../../protocol/shared/labels.ts';
+
+/** Owner of containers. Several agents, also of several meshes, may share one engine. */
+export interface Owner {
+  /** id of this host's mesh, or null before it joins one */
+  mesh(): string | null;
+  /** id of this host */
+  host: string;
+}
+
+export type Labels = Record<string, string>;
+
+/** Whether the labels name this agent's mesh and host. Containers of other owners are never touched (rule C11). */
+export function isOurs(owner: Owner, labels: Labels): boolean {
+  const mesh = owner.mesh();
+  return mesh !== null && labels[MESH_LABEL] === mesh && labels[HOST_LABEL] === owner.host;
+}
+
+/** The labels of a new container. The agent's labels win, so that no specification can hand a container to another agent. */
+export function ownLabels(owner: Owner, mesh: string, { name, claim, labels }: ContainerPlan): Labels {
+  const own = { [MESH_LABEL]: mesh, [HOST_LABEL]: owner.host, [CLAIM_LABEL]: claim, [CONTAINER_LABEL]: name };
+  return { ...labels, ...own };
+}
+
+/** Whether the labels come from an image that was made from one of our containers. Such an image passes its labels on. */
+export const areInherited = (labels: Labels, ofImage: Labels): boolean =>
+  [CLAIM_LABEL, CONTAINER_LABEL].every((label) => labels[label] === ofImage[label]);
+
+/** Reads from a container's labels which other containers it has joined. */
+export const joinedOf = ({ [JOINED_LABEL]: joined }: Labels): { joined?: string } =>
+  joined === undefined ? {} : { joined };
+
+export const claimOf = (labels: Labels): ClaimId => labels[CLAIM_LABEL] ?? '';
+
+/** Names become parts of paths and requests, so only Docker's alphabet is allowed. */
+export const isContainerName = (name: string): boolean => /^[a-zA-Z0-9][a-zA-Z0-9_.-]{1,200}$/.test(name);
+
+export const FOREIGN_NAME = (name: string): string =>
+  `name ${name} is taken by a container that is not shoal's`;
+export const OTHER_CLAIM = (name: string, claim: ClaimId): string =>
+  `container ${name} still runs for another claim (${claim}); it must be stopped first`;
+export const NO_MESH = 'this host is not a member of a mesh: run shoal init or shoal join first';
+export const BAD_NAME = (name: string): string =>
+  `"${name}" is no container name: letters, digits, _ . - and a letter or digit first`;

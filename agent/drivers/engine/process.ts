@@ -1,0 +1,133 @@
+import { platform } from 'node:os';
+import { resolve } from 'node:path';
+import type { EngineEvent } from '../../../protocol/engine.ts';
+import { oneLineOf } from '../../base/system/error-text.ts';
+import { backOff, delay } from '../../base/waiting.ts';
+import type { Engine, EngineSetup, LogLine, LogOptions } from './contract.ts';
+import { usageReader } from './host-usage.ts';
+import { type Driver, operations } from './operations.ts';
+import { processCopy } from './process/copy.ts';
+import { processExec } from './process/exec.ts';
+import { processFreezes, resumeProcess } from './process/freezes.ts';
+import { adoptAll, findOurs, listOurs, type ProcessHost, startProcess, stopProcess } from './process/host.ts';
+import { dockerArch, processInfo } from './process/identity.ts';
+import { processLogs } from './process/logs.ts';
+import { portBook } from './process/ports.ts';
+import type { Supervised } from './process/supervise.ts';
+import { processCounters, processUsage } from './process/usage.ts';
+import { listVolumes, removeVolume, volumeFolder } from './process/volumes.ts';
+import { reporter } from './reporter.ts';
+
+/**
+ * The built-in engine. A container is a process of this host with its own folder below `dir`. Images are only labels, and limits,
+ * resolvers and networks have no effect.
+ */
+export function openProcess(dir: string, { owner, log, timing }: EngineSetup): Engine {
+  const closing = new AbortController();
+  let listener: (event: EngineEvent) => void = () => undefined;
+  let down: string | null = 'it was not started yet';
+  let poll: NodeJS.Timeout | undefined;
+  const events = reporter((event) => {
+    if (!closing.signal.aborted) listener(event);
+  });
+  const host: ProcessHost = {
+    root: resolve(dir),
+    owner,
+    timing,
+    containers: new Map(),
+    ports: portBook(),
+    changed: (name) => observe(name),
+  };
+  const freezes = processFreezes(host);
+  const driver: Driver = {
+    outage: () => down,
+    pull: async () => undefined,
+    async start(plan, unwanted) {
+      freezes.refuse(plan);
+      return startProcess(host, plan, unwanted);
+    },
+    stop: (op) => stopProcess(host, op),
+    list: async () => (await listOurs(host)).map(freezes.mark),
+    look: async (name) => findOurs(host, name)?.described().then(freezes.mark) ?? null,
+    traits: async () => ({ runtimes: [], os: platform(), arch: dockerArch() }),
+  };
+  const { perform, observe } = operations(driver, events, log, timing, closing.signal);
+
+  /** Opens the folder, and tries again while that fails. Then adopts the containers that run there. */
+  async function open(): Promise<void> {
+    const pause = backOff(timing.reconnectFirstMs, timing.reconnectCeilingMs);
+    let told = false;
+    // Report later, because the caller of `start` may be in the middle of a step.
+    await delay(0, closing.signal);
+    while (!closing.signal.aborted) {
+      try {
+        const info = processInfo(host.root);
+        adoptAll(host);
+        for (const container of host.containers.values()) resumeProcess(container);
+        down = null;
+        poll = setInterval(checkAdopted, timing.adoptedPollMs).unref();
+        events.tell({ event: 'up', info });
+        return await events.inventory(driver.list);
+      } catch (err) {
+        down = `folder ${host.root} cannot be used: ${oneLineOf(err)}`;
+        if (!told) events.tell({ event: 'down', reason: down });
+        told = true;
+      }
+      await delay(pause.next(), closing.signal);
+    }
+  }
+
+  function checkAdopted(): void {
+    const adopted = [...host.containers.values()].filter((container) => container.check());
+    if (adopted.length === 0) clearInterval(poll);
+  }
+
+  const oursOf = (name: string): Supervised => {
+    const container = findOurs(host, name);
+    if (container) return container;
+    throw new Error(`there is no container ${name} of this mesh on this host`);
+  };
+
+  async function* logs(name: string, options: LogOptions): AsyncIterable<LogLine> {
+    const container = oursOf(name);
+    yield* processLogs(container.folder, container.output, options);
+  }
+
+  return {
+    start(report) {
+      listener = report;
+      void open();
+    },
+    perform,
+    logs,
+    readTag: async () => null,
+    checkLogin: async () => ({ unchecked: 'this host pulls no images' }),
+    exec: async (name, options) => processExec(oursOf(name), options),
+    copy: async (name, options) => processCopy(oursOf(name), options),
+    hasImage: async () => true,
+    imageLayers: async () => [],
+    layerChains: async () => [],
+    saveImage: async () => {
+      throw new Error('this engine has no images');
+    },
+    loadImage: async () => {
+      throw new Error('this engine has no images');
+    },
+    usage: usageReader(),
+    containerUsage: () => processUsage(host),
+    counters: (containers) => processCounters(host, containers),
+    volumes: async (names) => listVolumes(host.root, names),
+    async removeVolume(name) {
+      freezes.refuseUsed(name);
+      removeVolume(host.root, name);
+    },
+    volumeFolder: async (name) => volumeFolder(host.root, name),
+    freezeVolume: freezes.freeze,
+    async close() {
+      closing.abort();
+      clearInterval(poll);
+      freezes.close();
+      for (const container of host.containers.values()) container.close();
+    },
+  };
+}

@@ -1,0 +1,29 @@
+import { lstat, readlink } from 'node:fs/promises';
+import { basename, dirname, resolve } from 'node:path';
+import type { FileInfo } from '../../../../protocol/contract/api.ts';
+import { type CopyOptions, foundFile } from '../copy.ts';
+import type { ExecSession } from '../exec.ts';
+import { processExec } from './exec.ts';
+import type { Supervised } from './supervise.ts';
+
+/** Copies files with `tar`, with the rights of the container's user. Processes share the files of the host. */
+export async function processCopy(
+  container: Supervised,
+  { action, path }: CopyOptions,
+): Promise<ExecSession> {
+  if (action === 'look') return foundFile(await look(path));
+  const command =
+    action === 'read'
+      ? ['tar', '-C', dirname(path), '-cf', '-', `./${basename(path)}`]
+      : ['tar', '-C', path, '-xpf', '-'];
+  return processExec(container, { command, env: [], tty: false, input: action === 'write' });
+}
+
+async function look(path: string): Promise<FileInfo | null> {
+  const found = await lstat(path).catch(() => null);
+  if (!found) return null;
+  const target = found.isSymbolicLink() ? resolve(dirname(path), await readlink(path)) : null;
+  const isFolder = found.isDirectory();
+  const isSpecial = !isFolder && !found.isFile() && target === null;
+  return { name: basename(path), isFolder, isSpecial, linkTarget: target };
+}

@@ -1,0 +1,108 @@
+/** Freezes a volume while its files are copied, by pausing or stopping the processes that use it (rule D21). */
+import { spawn } from 'node:child_process';
+import type { ContainerPlan, ObservedContainer } from '../../../../protocol/engine.ts';
+import {
+  DEFAULT_GRACE_MS,
+  type FreezeMeans,
+  StartBlocked,
+  type VolumeFreeze,
+  VolumeInUse,
+} from '../contract.ts';
+import { signalGroup } from './group.ts';
+import { endProcess, type ProcessHost } from './host.ts';
+import type { Supervised } from './supervise.ts';
+import { folderOf, mountVariables, volumeFolder } from './volumes.ts';
+
+export interface Freezes {
+  freeze(volume: string, means?: FreezeMeans): Promise<VolumeFreeze>;
+  /** marks a process that was stopped for a copy */
+  mark(container: ObservedContainer): ObservedContainer;
+  /** throws VolumeInUse if a process uses the volume */
+  refuseUsed(volume: string): void;
+  /** throws if a volume of the plan is being copied */
+  refuse(plan: ContainerPlan): void;
+  /** resumes all paused processes */
+  close(): void;
+}
+
+/** True if the path is in the folder. A process may use only a subpath of the volume. */
+const isIn = (path: string, folder: string): boolean => `${path}/`.startsWith(`${folder}/`);
+
+export function processFreezes(host: ProcessHost): Freezes {
+  const held = new Map<string, () => void>();
+  const halted = new Set<string>();
+
+  const usersOf = (folder: string): Supervised[] =>
+    [...host.containers.values()].filter(
+      ({ stored, observed }) =>
+        observed().state === 'running' &&
+        Object.entries(stored.env).some(([name, value]) => name.startsWith('MOUNT_') && isIn(value, folder)),
+    );
+
+  async function freeze(volume: string, means: FreezeMeans = 'pause'): Promise<VolumeFreeze> {
+    const folder = volumeFolder(host.root, volume);
+    if (held.has(folder)) throw new Error(`volume ${volume} is being copied already`);
+    const users = usersOf(folder);
+    const paused = means === 'pause' ? users : [];
+    const resumes = paused.map(pause);
+    const release = (): void => {
+      for (const resume of resumes.splice(0)) resume();
+      if (held.get(folder) === release) held.delete(folder);
+    };
+    held.set(folder, release);
+    const check = async (): Promise<void> => {
+      const now = usersOf(folder);
+      if (now.length !== resumes.length || now.some((user) => !paused.includes(user)))
+        throw new Error(`a task with ${volume} was changed meanwhile: try again`);
+    };
+    try {
+      if (means === 'stop') await Promise.all(users.map(stop));
+    } catch (error) {
+      release();
+      throw error;
+    }
+    return { check, commit: check, release: async () => release() };
+  }
+
+  function stop(user: Supervised): Promise<void> {
+    halted.add(user.stored.instance);
+    return endProcess(user, user.stored.stopGraceMs ?? DEFAULT_GRACE_MS);
+  }
+
+  return {
+    freeze,
+    mark: (container) =>
+      container.state === 'exited' && halted.has(container.id) ? { ...container, isHalted: true } : container,
+    refuseUsed(volume) {
+      const [user] = usersOf(folderOf(host.root, volume));
+      if (user) throw new VolumeInUse(`volume ${volume} is in use by ${user.stored.name}`);
+    },
+    refuse(plan) {
+      const folders = mountVariables(host.root, plan).map((text) => text.slice(text.indexOf('=') + 1));
+      const found = folders.find((folder) => [...held.keys()].some((copied) => isIn(folder, copied)));
+      if (found !== undefined) throw new StartBlocked(`waits until the volume in ${found} is copied`);
+    },
+    close() {
+      for (const release of held.values()) release();
+    },
+  };
+}
+
+/** Pauses a process, and returns the function that resumes it. A shell resumes the process if its pipe closes, as when the agent dies. */
+function pause(user: Supervised): () => void {
+  const script = `read -r line || kill -s CONT -- -${user.stored.pid}`;
+  const watchdog = spawn('sh', ['-c', script], { detached: true, stdio: ['pipe', 'ignore', 'ignore'] });
+  for (const source of [watchdog, watchdog.stdin]) source.on('error', () => undefined);
+  signalAll(user, 'SIGSTOP');
+  return () => {
+    resumeProcess(user);
+    watchdog.stdin.end('\n');
+  };
+}
+
+/** Resumes a process that this or an earlier agent had paused for a copy. SIGCONT does not affect a running process. */
+export const resumeProcess = (container: Supervised): void => signalAll(container, 'SIGCONT');
+
+function signalAll({ stored, observed }: Supervised, signal: NodeJS.Signals): void {
+  if (stored.pid !== undefined && observed().state === 'running') signalGroup(stored.pid, signal);
+}

@@ -1,0 +1,49 @@
+import type { ChildProcess } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { rm } from 'node:fs/promises';
+import type { ContainerPlan, PortPlan } from '../../../../protocol/engine.ts';
+import type { Labels } from '../owner.ts';
+import { probeCommand } from './health.ts';
+import { commandOf, environmentOf, identityOf, spawnContainer } from './spawn.ts';
+import { filesOf, makeFolder, type Stored, writeStored } from './state.ts';
+
+/** Creates the container's folder and starts its process. If it fails, it throws one line and leaves nothing behind. */
+export async function launch(
+  folder: string,
+  plan: ContainerPlan,
+  labels: Labels,
+  ports: PortPlan[],
+): Promise<{ stored: Stored; child: ChildProcess }> {
+  const stored = newStored(folder, plan, labels, ports);
+  const command = commandOf(plan, stored.env, stored.workingDir);
+  try {
+    makeFolder(folder);
+    // Store the container before its process exists. If the agent dies now, the next agent finds the process.
+    writeStored(folder, stored);
+    const child = await spawnContainer(folder, stored, command);
+    stored.pid = child.pid;
+    writeStored(folder, stored);
+    return { stored, child };
+  } catch (err) {
+    await rm(folder, { recursive: true, force: true });
+    throw err;
+  }
+}
+
+function newStored(folder: string, plan: ContainerPlan, labels: Labels, ports: PortPlan[]): Stored {
+  const { Healthcheck, StopSignal, StopTimeout, User, WorkingDir } = plan.options;
+  return {
+    name: plan.name,
+    instance: randomUUID(),
+    labels,
+    ports,
+    env: environmentOf(plan, ports),
+    workingDir: WorkingDir ?? filesOf(folder).work,
+    startedMs: Date.now(),
+    health: probeCommand(Healthcheck) ? 'starting' : 'none',
+    ...identityOf(User),
+    ...(StopSignal === undefined ? {} : { stopSignal: StopSignal }),
+    ...(StopTimeout === undefined ? {} : { stopGraceMs: StopTimeout * 1000 }),
+    ...(Healthcheck === undefined ? {} : { healthcheck: Healthcheck }),
+  };
+}

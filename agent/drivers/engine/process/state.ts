@@ -1,0 +1,96 @@
+import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Healthcheck } from '../../../../protocol/contract/spec.ts';
+import type { ObservedContainer, PortPlan } from '../../../../protocol/engine.ts';
+import type { Labels } from '../owner.ts';
+
+/** The data of a container that the next agent needs. It is stored in `state.json` in the container's folder. */
+export interface Stored {
+  name: string;
+  /** random text in the process's command line, to recognise the process even if its pid is reused */
+  instance: string;
+  labels: Labels;
+  ports: PortPlan[];
+  env: Record<string, string>;
+  workingDir: string;
+  startedMs: number;
+  /** leader of the container's session and process group; absent while the container starts */
+  pid?: number;
+  uid?: number;
+  gid?: number;
+  stopSignal?: string;
+  stopGraceMs?: number;
+  healthcheck?: Healthcheck;
+  health: ObservedContainer['health'];
+  /** output of the last health check while the container is unhealthy */
+  probe?: string;
+  exitCode?: number;
+  endedMs?: number;
+}
+
+/** Files of one container. The process itself writes the files below `raw`: its output and its exit code. */
+export const filesOf = (folder: string) => ({
+  state: join(folder, 'state.json'),
+  work: join(folder, 'work'),
+  raw: join(folder, 'raw'),
+  stdout: join(folder, 'raw', 'stdout'),
+  stderr: join(folder, 'raw', 'stderr'),
+  status: join(folder, 'raw', 'status'),
+  log: join(folder, 'log'),
+  olderLog: join(folder, 'log.1'),
+  offsets: join(folder, 'offsets.json'),
+});
+
+/** Writes synchronously, so that the small file is never older than what was reported. */
+export function writeStored(folder: string, stored: Stored): void {
+  const { state } = filesOf(folder);
+  // Only its owner may read the file, since the environment may contain passwords.
+  writeFileSync(`${state}.new`, JSON.stringify(stored), { mode: 0o600 });
+  renameSync(`${state}.new`, state);
+}
+
+export function makeFolder(folder: string): void {
+  mkdirSync(filesOf(folder).raw, { recursive: true, mode: 0o700 });
+  mkdirSync(filesOf(folder).work, { recursive: true });
+}
+
+/** Null if the file is missing or unreadable. Such a folder belongs to nobody and may be replaced. */
+export function readStored(folder: string): Stored | null {
+  try {
+    const stored: unknown = JSON.parse(readFileSync(filesOf(folder).state, 'utf8'));
+    return isStored(stored) ? stored : null;
+  } catch {
+    return null;
+  }
+}
+
+function isStored(value: unknown): value is Stored {
+  if (typeof value !== 'object' || value === null) return false;
+  const { name, instance, labels, ports } = value as Partial<Stored>;
+  return (
+    typeof name === 'string' &&
+    typeof instance === 'string' &&
+    typeof labels === 'object' &&
+    Array.isArray(ports)
+  );
+}
+
+/** The process group id and the exit code, as the wrapper shell wrote them. */
+export function readStatus(folder: string): { pid?: number; exitCode?: number } {
+  try {
+    const [pid, exitCode] = readFileSync(filesOf(folder).status, 'utf8').split('\n').filter(Boolean);
+    return {
+      ...(pid === undefined ? {} : { pid: Number(pid) }),
+      ...(exitCode === undefined ? {} : { exitCode: Number(exitCode) }),
+    };
+  } catch {
+    return {};
+  }
+}
+
+/** Folders of all containers, also of other agents. */
+export function listFolders(dir: string): string[] {
+  return readdirSync(dir, { withFileTypes: true })
+    .filter((entry) => entry.isDirectory() && !entry.name.startsWith('.'))
+    .map((entry) => join(dir, entry.name));
+}

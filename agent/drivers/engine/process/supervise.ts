@@ -1,0 +1,137 @@
+import type { ChildProcess } from 'node:child_process';
+import type { ObservedContainer } from '../../../../protocol/engine.ts';
+import { LAST_LINES, lastLineOf } from '../last-words.ts';
+import { claimOf, joinedOf } from '../owner.ts';
+import type { Timing } from '../timing.ts';
+import { type Collector, collectOutput } from './collect.ts';
+import { isAlive, killRest, signalExitCode } from './group.ts';
+import { superviseHealth } from './health.ts';
+import { processLogs } from './logs.ts';
+import { readStatus, type Stored, writeStored } from './state.ts';
+
+/**
+ * Exit code for a process that recorded no exit code. Only SIGKILL or a crash or shutdown of the machine can cause
+ * that.
+ */
+const KILLED = 137;
+
+/** A container that this agent started or adopted. */
+export interface Supervised {
+  folder: string;
+  stored: Stored;
+  output: Collector;
+  observed(): ObservedContainer;
+  /** the container as it is reported, with its last line if it has ended */
+  described(): Promise<ObservedContainer>;
+  /** settles when the process has ended */
+  ended: Promise<void>;
+  /** polls an adopted process, which sends no exit event; returns true if the process lives and must be polled again */
+  check(): boolean;
+  /** stops watching; the process continues */
+  close(): void;
+}
+
+/** `child` is null for a process that an earlier agent started. `changed` is called whenever the state or health changes. */
+export function supervise(
+  folder: string,
+  stored: Stored,
+  child: ChildProcess | null,
+  changed: () => void,
+  timing: Timing,
+): Supervised {
+  const over = new AbortController();
+  const { promise: ended, resolve } = Promise.withResolvers<void>();
+  let lastLine: Promise<string | undefined> | null = null;
+  const output = collectOutput(folder, timing.collectMs, () => check());
+
+  function end(exitCode: number): void {
+    if (over.signal.aborted) return;
+    over.abort();
+    if (stored.pid !== undefined) killRest(stored.pid);
+    stored.exitCode = exitCode;
+    stored.endedMs ??= Date.now();
+    save();
+    void output.finish().catch(() => undefined);
+    resolve();
+    changed();
+  }
+
+  /** Saves the state. If that fails, for example because the disk is full, the next agent learns it from the process itself. */
+  function save(): void {
+    try {
+      writeStored(folder, stored);
+    } catch {
+      return;
+    }
+  }
+
+  function check(): boolean {
+    if (child || stored.pid === undefined || over.signal.aborted) return false;
+    const { exitCode } = readStatus(folder);
+    if (exitCode === undefined && isAlive(stored.pid, stored.instance)) return true;
+    end(exitCode ?? KILLED);
+    return false;
+  }
+
+  function watchHealth(): void {
+    const firstAfterMs = child ? undefined : 0;
+    const tell = (health: Stored['health'], probe?: string) => {
+      stored.health = health;
+      if (probe === undefined || health !== 'unhealthy') delete stored.probe;
+      else stored.probe = probe;
+      save();
+      changed();
+    };
+    void superviseHealth(stored, firstAfterMs, tell, over.signal);
+  }
+
+  async function described(): Promise<ObservedContainer> {
+    const container = observed(stored);
+    if (container.state !== 'exited') return container;
+    lastLine ??= readLastLine();
+    const line = await lastLine;
+    return line === undefined ? container : { ...container, lastLine: line };
+  }
+
+  async function readLastLine(): Promise<string | undefined> {
+    const options = { follow: false, tail: LAST_LINES, signal: new AbortController().signal };
+    try {
+      await output.finish();
+      return await lastLineOf(processLogs(folder, output, options));
+    } catch {
+      return undefined;
+    }
+  }
+
+  child?.once('exit', (code, signal) => {
+    end(readStatus(folder).exitCode ?? (signal ? signalExitCode(signal) : (code ?? KILLED)));
+  });
+  if (stored.exitCode !== undefined) end(stored.exitCode);
+  check();
+  watchHealth();
+
+  return {
+    folder,
+    stored,
+    output,
+    observed: () => observed(stored),
+    described,
+    ended,
+    check,
+    close() {
+      over.abort();
+      output.close();
+    },
+  };
+}
+
+function observed(stored: Stored): ObservedContainer {
+  const { instance, name, labels, health, probe, ports, stopGraceMs, pid, exitCode, endedMs = 0 } = stored;
+  const grace = stopGraceMs === undefined ? {} : { stopGraceMs };
+  const said = probe === undefined ? {} : { probe };
+  const own = { claim: claimOf(labels), ...joinedOf(labels) };
+  const container = { id: instance, name, ...own, health, ports, ...grace, ...said };
+  if (exitCode !== undefined)
+    return { ...container, state: 'exited', exitCode, oomKilled: false, endedAt: endedMs };
+  return { ...container, state: pid === undefined ? 'created' : 'running' };
+}

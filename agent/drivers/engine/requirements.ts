@@ -1,0 +1,83 @@
+/** Finds the host requirements of services that this host does not meet: paths, GPUs, runtimes and platforms. */
+import { stat } from 'node:fs/promises';
+import type { Requirement } from '../../../protocol/engine.ts';
+import { emulatorNames, type Machine, runsOn } from '../../../protocol/shared/platform.ts';
+import { settledWithin } from '../../base/waiting.ts';
+
+/** Facts that only the engine knows. */
+export interface Traits extends Machine {
+  runtimes: readonly string[];
+}
+
+type Look = (path: string) => Promise<boolean>;
+
+/**
+ * Returns a function that lists the missing host requirements. Paths are checked one at a time, so a hung file
+ * server blocks only one thread of Node's pool. The agent needs the other threads to store rows.
+ */
+export function requirementChecker(look: Look = isThere) {
+  const exists = withTimeout(look);
+  return async (requirements: readonly Requirement[], traits: Traits | null): Promise<Requirement[]> => {
+    const missing: Requirement[] = [];
+    for (const requirement of requirements)
+      if (!(await isHere(requirement, traits, exists))) missing.push(requirement);
+    return missing;
+  };
+}
+
+async function isHere(requirement: Requirement, traits: Traits | null, exists: Look): Promise<boolean> {
+  const at = requirement.indexOf(':');
+  const [kind, name] = [requirement.slice(0, at), requirement.slice(at + 1)];
+  if (kind === 'path') return exists(name);
+  if (kind === 'gpu') return hasGpu(exists);
+  // Without an engine the host takes no tasks. The check runs again once the engine is back.
+  if (traits === null) return true;
+  return kind === 'runtime' ? traits.runtimes.includes(name) : canRun(name, traits, exists);
+}
+
+/** Timeout for checking one path. */
+const TIMEOUT_MS = 5_000;
+
+/**
+ * Adds a timeout to path checks. A path that hangs counts as missing, since no task could use it. While that check
+ * hangs, all other paths count as present. Otherwise new services would wait for the hung path.
+ */
+function withTimeout(look: Look): Look {
+  let hanging: string | null = null;
+  return async (path) => {
+    if (hanging !== null) return path !== hanging;
+    const found = look(path);
+    if (await settledWithin(found, TIMEOUT_MS)) return found;
+    hanging = path;
+    void found.finally(() => {
+      hanging = null;
+    });
+    return false;
+  };
+}
+
+/** Also true for a path that this agent may not access: the engine may have more permissions. */
+async function isThere(path: string): Promise<boolean> {
+  try {
+    await stat(path);
+    return true;
+  } catch (error) {
+    return !['ENOENT', 'ENOTDIR'].includes(Object(error).code);
+  }
+}
+
+/** GPU devices of the NVIDIA and AMD drivers, and of WSL. */
+const GPU_DEVICES = ['/dev/nvidiactl', '/dev/kfd', '/dev/dxg'];
+
+async function hasGpu(exists: Look): Promise<boolean> {
+  for (const path of GPU_DEVICES) if (await exists(path)) return true;
+  return false;
+}
+
+/** Another architecture counts if this CPU runs its programs natively, or if QEMU emulates it through binfmt_misc. */
+async function canRun(platform: string, traits: Traits, exists: Look): Promise<boolean> {
+  if (runsOn(platform, traits)) return true;
+  for (const name of emulatorNames(platform, traits))
+    if (await exists(`/proc/sys/fs/binfmt_misc/qemu-${name}`)) return true;
+  return false;
+}

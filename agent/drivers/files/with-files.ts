@@ -1,0 +1,138 @@
+/**
+ * Wraps an engine so that its containers get their configs and secrets as read-only bind mounts, from a folder per
+ * container. Secret files are kept in memory, and are deleted when the container ends.
+ */
+
+import { existsSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { Confinement, ContainerPlan, EngineEvent } from '../../../protocol/engine.ts';
+import { oneLineOf } from '../../base/system/error-text.ts';
+import { rootOf, snapText } from '../engine/docker/confinement.ts';
+import type { Engine } from '../engine/engine.ts';
+import { type FileContent, writeFile } from './write.ts';
+
+export interface FilePlaces {
+  /** folder on the disk for configs, which may contain programs */
+  configs: string;
+  /** folder in memory; throws one line if there is none */
+  secrets(): string;
+  /** content of a version; null if this host cannot read it */
+  read(version: string): FileContent | null;
+}
+
+/** Docker from snap can mount a data folder below this one. */
+const OF_SNAP = '/var/snap/docker/';
+
+export function withFiles(engine: Engine, places: FilePlaces): Engine {
+  let report: (event: EngineEvent) => void = () => undefined;
+  /** names of containers that are being started, by claim: an inventory may not list them yet */
+  const starting = new Map<string, string>();
+  let confinement: Confinement = {};
+
+  function hear(event: EngineEvent): void {
+    if (event.event === 'up') confinement = event.info;
+    if (event.event === 'started') starting.delete(event.container.claim);
+    if (event.event === 'startFailed') forget(places, starting.get(event.claim));
+    if (event.event === 'startFailed') starting.delete(event.claim);
+    if (event.event === 'changed' && event.container.state === 'exited') forget(places, event.container.name);
+    if (event.event === 'gone') forget(places, event.name);
+    if (event.event === 'inventory') {
+      const running = event.containers.filter(({ state }) => state !== 'exited').map(({ name }) => name);
+      keepOnly(places, new Set([...running, ...starting.values()]));
+    }
+    report(event);
+  }
+
+  return {
+    ...engine,
+    faults: () =>
+      confinement.isSnap && !places.configs.startsWith(OF_SNAP)
+        ? [`configs and domains do not work here. ${snapText(dirname(places.configs))}`]
+        : [],
+    start(listener) {
+      report = listener;
+      engine.start(hear);
+    },
+    perform(op) {
+      if (op.op !== 'start' || !op.container.files) return engine.perform(op);
+      const { claim, name } = op.container;
+      try {
+        starting.set(claim, name);
+        engine.perform({ ...op, container: withMounts(op.container, places, confinement) });
+      } catch (error) {
+        hear({ event: 'startFailed', claim, reason: oneLineOf(error) });
+      }
+    },
+  };
+}
+
+function withMounts(plan: ContainerPlan, places: FilePlaces, confinement: Confinement): ContainerPlan {
+  const { files = [], options } = plan;
+  const all = files.map((file, at) => ({ file, name: String(at) }));
+  const Mounts = [true, false].flatMap((isSecret) => {
+    const own = all.filter(({ file }) => file.isSecret === isSecret);
+    if (own.length === 0) return [];
+    const folder = join(isSecret ? places.secrets() : places.configs, plan.name);
+    fill(folder, (into) => {
+      for (const { file, name } of own) {
+        const content = places.read(file.version);
+        if (!content) throw new Error(`this host cannot read the content of ${file.target} any more`);
+        writeFile(join(into, name), file, content, rootOf(plan, confinement));
+      }
+    });
+    return own.map(({ file, name }) => ({
+      Type: 'bind',
+      Source: join(folder, name),
+      Target: file.target,
+      ReadOnly: true,
+    }));
+  });
+  const given = options.HostConfig?.['Mounts'];
+  const HostConfig = { ...options.HostConfig, Mounts: [...(Array.isArray(given) ? given : []), ...Mounts] };
+  return { ...plan, options: { ...options, HostConfig } };
+}
+
+/**
+ * Creates and fills a folder atomically. An existing folder is kept: it has the same content, and its container may
+ * be running.
+ */
+function fill(folder: string, write: (into: string) => void): void {
+  if (existsSync(folder)) return;
+  const aside = `${folder}.new`;
+  rmSync(aside, { recursive: true, force: true });
+  mkdirSync(aside, { recursive: true, mode: 0o700 });
+  try {
+    write(aside);
+    renameSync(aside, folder);
+  } catch (error) {
+    rmSync(aside, { recursive: true, force: true });
+    throw error;
+  }
+}
+
+function foldersOf({ configs, secrets }: FilePlaces): string[] {
+  try {
+    return [configs, secrets()];
+  } catch {
+    return [configs];
+  }
+}
+
+/**
+ * Removes a container's files, and the parent folder once it is empty, so that a host that leaves keeps nothing in
+ * memory.
+ */
+function forget(places: FilePlaces, container: string | undefined): void {
+  if (container === undefined) return;
+  for (const folder of foldersOf(places).filter((path) => existsSync(path))) {
+    rmSync(join(folder, container), { recursive: true, force: true });
+    if (readdirSync(folder).length === 0) rmdirSync(folder);
+  }
+}
+
+/** Removes the files of containers that ended while no agent ran. */
+function keepOnly(places: FilePlaces, containers: ReadonlySet<string>): void {
+  // List both folders first, since `forget` removes those that become empty.
+  const names = foldersOf(places).flatMap((folder) => (existsSync(folder) ? readdirSync(folder) : []));
+  for (const name of names) if (!containers.has(name)) forget(places, name);
+}

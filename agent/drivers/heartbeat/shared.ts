@@ -1,0 +1,88 @@
+/**
+ * Memory shared by the main thread and the heartbeat worker. The memory outlives a worker. All times in it are
+ * milliseconds of the same clock.
+ */
+import type { HeartbeatCounters } from '../../../protocol/heartbeat/machine.ts';
+import type { Digest } from '../../../protocol/heartbeat/types.ts';
+import type { Millis } from '../../../protocol/time.ts';
+
+const COUNTERS = [
+  'sent',
+  'accepted',
+  'malformed',
+  'unknown',
+  'own',
+  'badTag',
+  'replayed',
+  'flooded',
+] as const;
+const MAIN_TURN = 0;
+const LAST_COUNTER = 1;
+const DIGEST = 2;
+const FIRST_COUNTER = 4;
+
+export type SharedWords = Int32Array<SharedArrayBuffer>;
+
+export const createSharedWords = (): SharedWords =>
+  new Int32Array(new SharedArrayBuffer((FIRST_COUNTER + COUNTERS.length) * Int32Array.BYTES_PER_ELEMENT));
+
+/** Milliseconds since the start of the process, the same in all its threads. 32 bits hold differences of up to 24 days. */
+const clockWord = (): number => performance.now() | 0;
+
+export const noteMainTurn = (words: SharedWords): void => {
+  Atomics.store(words, MAIN_TURN, clockWord());
+};
+
+export const mainAgeMs = (words: SharedWords): Millis =>
+  Math.max(0, (clockWord() - Atomics.load(words, MAIN_TURN)) | 0);
+
+/**
+ * Stores the counter of the last datagram. A new worker continues from this value, since peers reject a reused
+ * counter as a replay.
+ */
+export const storeLastCounter = (words: SharedWords, counter: number): void => {
+  Atomics.store(words, LAST_COUNTER, counter | 0);
+};
+
+export const loadLastCounter = (words: SharedWords): number => Atomics.load(words, LAST_COUNTER) >>> 0;
+
+/**
+ * Stores the digest of the rows in shared memory. The digest changes with each row, and a message would wake the
+ * worker each time.
+ */
+export function storeDigest(words: SharedWords, [high, low]: Digest): void {
+  Atomics.store(words, DIGEST, high | 0);
+  Atomics.store(words, DIGEST + 1, low | 0);
+}
+
+/**
+ * The two halves may come from different digests. That is harmless: a repair starts only when digests differ for a
+ * while.
+ */
+export const loadDigest = (words: SharedWords): Digest => [
+  Atomics.load(words, DIGEST) >>> 0,
+  Atomics.load(words, DIGEST + 1) >>> 0,
+];
+
+/** Adds this worker's counts since the last call to the shared totals of all workers so far. */
+export function addCounters(words: SharedWords, counters: HeartbeatCounters): void {
+  COUNTERS.forEach((name, i) => {
+    Atomics.add(words, FIRST_COUNTER + i, counters[name]);
+    counters[name] = 0;
+  });
+}
+
+export function loadCounters(words: SharedWords): HeartbeatCounters {
+  const at = (name: (typeof COUNTERS)[number]): number =>
+    Atomics.load(words, FIRST_COUNTER + COUNTERS.indexOf(name)) >>> 0;
+  return {
+    sent: at('sent'),
+    accepted: at('accepted'),
+    malformed: at('malformed'),
+    unknown: at('unknown'),
+    own: at('own'),
+    badTag: at('badTag'),
+    replayed: at('replayed'),
+    flooded: at('flooded'),
+  };
+}

@@ -1,0 +1,85 @@
+/** The heartbeat thread: a socket, a clock and the pure heartbeat machine. Nothing that the main thread does delays it. */
+import { parentPort, workerData } from 'node:worker_threads';
+import { createHeartbeat, stepHeartbeat } from '../../../protocol/heartbeat/machine.ts';
+import type { HeartbeatInput, HeartbeatPeer } from '../../../protocol/heartbeat/types.ts';
+import { createPairKeys } from './keys.ts';
+import type { FromWorker, WorkerFeed, WorkerStart } from './messages.ts';
+import { raiseThreadPriority } from './priority.ts';
+import { addCounters, loadDigest, loadLastCounter, mainAgeMs, storeLastCounter } from './shared.ts';
+import { openSocket } from './socket.ts';
+
+const { listen, identity, dhPrivateKey, tunables, words }: WorkerStart = workerData;
+const tell = (message: FromWorker): void => parentPort?.postMessage(message);
+
+raiseThreadPriority();
+const keys = createPairKeys(identity, dhPrivateKey);
+const machine = createHeartbeat(identity, keys.mac, tunables, loadLastCounter(words));
+const socket = openSocket(listen, {
+  listening: (port) => tell({ kind: 'listening', port }),
+  cannotListen: (code) => tell({ kind: 'cannotListen', code }),
+  datagram(bytes, from) {
+    feedDigest();
+    step({ ...clocks(), kind: 'datagram', bytes, ...from });
+  },
+});
+let peers: readonly HeartbeatPeer[] = [];
+let planned: { at: number; timer: NodeJS.Timeout } | undefined;
+
+parentPort?.on('message', ({ peers: changed, ...own }: WorkerFeed) => {
+  if (changed !== undefined) {
+    peers = changed;
+    keys.know(peers);
+  }
+  feed(own);
+});
+planTick();
+
+function feed(own: WorkerFeed): void {
+  step({ ...clocks(), kind: 'feed', feed: { ...own, peers, digest: loadDigest(words) } });
+}
+
+/**
+ * Passes the digest from shared memory to the machine if it has changed. Call this before any input that may send
+ * datagrams.
+ */
+function feedDigest(): void {
+  const [high, low] = loadDigest(words);
+  if (high !== machine.feed.digest[0] || low !== machine.feed.digest[1]) feed(machine.feed);
+}
+
+function planTick(): void {
+  const at = machine.tickAt;
+  if (planned?.at === at) return;
+  clearTimeout(planned?.timer);
+  // Node's timers fire up to 1 ms early.
+  const ms = Math.max(0, Math.ceil(at - performance.now())) + 1;
+  // Tick after the loop has read the socket: datagrams that arrived while this thread waited for a CPU must count first.
+  planned = { at, timer: setTimeout(() => setImmediate(tick), ms) };
+}
+
+function tick(): void {
+  feedDigest();
+  clearTimeout(planned?.timer);
+  planned = undefined;
+  step({ ...clocks(), kind: 'tick', mainAgeMs: mainAgeMs(words) });
+  addCounters(words, machine.counters);
+}
+
+function step(input: HeartbeatInput): void {
+  const effects = stepHeartbeat(machine, input);
+  storeLastCounter(words, machine.counter);
+  for (const effect of effects) {
+    if (effect.kind === 'datagram') {
+      const { host, bytes } = effect;
+      socket.send(bytes, effect, (code) => step({ ...clocks(), kind: 'sendFailed', host, code }));
+    } else {
+      const { kind, ...report } = effect;
+      tell({ kind, report });
+    }
+  }
+  planTick();
+}
+
+function clocks(): { now: number; wall: number } {
+  return { now: performance.now(), wall: Date.now() };
+}

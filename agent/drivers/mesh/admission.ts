@@ -1,0 +1,145 @@
+/** Runs the handshake on every new connection and checks the peer's certificate. */
+import type { Connection, Stream } from '@libp2p/interface';
+import { type Budget, spend } from '../../../protocol/budget.ts';
+import type { HostId, MeshId } from '../../../protocol/identity.ts';
+import {
+  type Certificate,
+  decodeChain,
+  encodeChain,
+  sameBytes,
+  verifyChain,
+} from '../../../protocol/trust/certificate.ts';
+import type { Crypto } from '../../../protocol/trust/crypto.ts';
+import { createCallStream } from './frame-stream.ts';
+import { GREETING_PROTOCOL, type Greeting, greetAsDialer, greetAsListener, type Judge } from './greeting.ts';
+import {
+  GREETING_MS,
+  type Guest,
+  guestOf,
+  type LinkTable,
+  rejectGuest,
+  settleGuest,
+  wantsConnection,
+} from './links.ts';
+
+/** Decides about hosts whose certificates are valid. */
+export interface Gate {
+  admit(
+    host: HostId,
+    chain: Certificate[],
+    passes: readonly Uint8Array[],
+  ): { refused: string } | { pass?: Uint8Array };
+  /** the passes that this host shows */
+  readonly passes: readonly Uint8Array[];
+  keep(pass: Uint8Array): void;
+}
+
+export interface Admission {
+  table: LinkTable;
+  ownHost: HostId;
+  mesh: MeshId;
+  chain: Certificate[];
+  crypto: Pick<Crypto, 'verify' | 'hash'>;
+  /** absent: every valid certificate is enough */
+  gate: Gate | undefined;
+  /** true: this host has flooded us and is refused for a while */
+  shunned: (host: HostId) => boolean;
+  /** Unix ms */
+  wall: () => number;
+  log: (line: string) => void;
+  /** limits the lines in the log */
+  budgets: Map<string, Budget>;
+}
+
+/** Log lines about refused peers, so that a non-member that keeps trying does not fill the disk. */
+const REPORTS = { perSecond: 0.1, atOnce: 10 };
+/** Bytes that a peer may send before it is admitted: a certificate chain and a short message. */
+const GREETING_BYTES = 96 * 1024;
+
+/** Handles a new connection. The dialler starts the handshake; the listener closes the connection if none comes in time. */
+export function welcome(admission: Admission, connection: Connection): void {
+  const guest = guestOf(admission.table, connection);
+  if (connection.direction === 'inbound') return;
+  const signal = AbortSignal.timeout(GREETING_MS);
+  const run = async (): Promise<void> => {
+    const stream = await connection.newStream([GREETING_PROTOCOL], { signal });
+    await greet(admission, guest, stream, greetAsDialer);
+  };
+  run().catch((error) => refuse(admission, guest, error));
+}
+
+/** Handles the protocol of the handshake. */
+export function answerGreeting(admission: Admission, stream: Stream, connection: Connection): void {
+  const guest = guestOf(admission.table, connection);
+  greet(admission, guest, stream, greetAsListener).catch((error) => refuse(admission, guest, error));
+}
+
+async function greet(
+  admission: Admission,
+  guest: Guest,
+  raw: Stream,
+  role: typeof greetAsDialer,
+): Promise<void> {
+  if (guest.greeting) throw new Error('it began a second handshake');
+  guest.greeting = true;
+  const stream = createCallStream(raw, { maxFrameBytes: GREETING_BYTES });
+  const greeting: Greeting = {
+    ownHost: admission.ownHost,
+    ownChain: encodeChain(admission.chain),
+    ownPasses: admission.gate?.passes ?? [],
+    keep: (pass) => admission.gate?.keep(pass),
+    judge: (...shown) => judge(admission, guest, ...shown),
+    choose: (host) => wantsConnection(admission.table, host),
+  };
+  try {
+    settleGuest(admission.table, guest, await role(stream, greeting));
+  } finally {
+    await stream.end();
+  }
+}
+
+function judge(
+  admission: Admission,
+  guest: Guest,
+  ...[encoded, passes]: Parameters<Judge>
+): ReturnType<Judge> {
+  const publicKey = guest.connection.remotePeer.publicKey?.raw;
+  if (!publicKey) return { refused: 'its connection has no key' };
+  try {
+    guest.chain = decodeChain(encoded);
+  } catch (error) {
+    return { refused: error instanceof Error ? error.message : 'its certificate cannot be read' };
+  }
+  const verdict = verifyChain(
+    guest.chain,
+    admission.mesh,
+    admission.crypto,
+    judgedAt(admission, guest.chain),
+  );
+  if (!verdict.ok) return { refused: verdict.why };
+  if (!verdict.dh)
+    return { refused: 'it shows an invite instead of a certificate: join with the invite first' };
+  if (!sameBytes(verdict.subject, publicKey)) return { refused: 'its certificate belongs to another key' };
+  if (admission.shunned(verdict.host)) return { refused: 'it sent this host too many messages a moment ago' };
+  const answer = admission.gate?.admit(verdict.host, guest.chain, passes) ?? {};
+  return 'refused' in answer ? answer : { host: verdict.host, ...answer };
+}
+
+/**
+ * Returns the time for checking certificates: this host's clock, unless its own certificate is from the future. A
+ * machine without a clock battery starts in 1970, and then the peer's certificate gives the time.
+ */
+function judgedAt(admission: Admission, chain: Certificate[]): number {
+  const wall = admission.wall();
+  const own = admission.chain[0]?.notBefore ?? 0;
+  return wall >= own ? wall : Math.max(own, chain[0]?.notBefore ?? 0);
+}
+
+function refuse(admission: Admission, guest: Guest, error: unknown): void {
+  const why = error instanceof Error ? error : new Error(String(error));
+  if (spend(admission.budgets, 'reports', 1, performance.now(), REPORTS))
+    admission.log(`refused a connection from ${guest.connection.remoteAddr.toString()}: ${why.message}`);
+  rejectGuest(guest, why);
+  // Close the connection instead of resetting it, so that the peer still gets the reason.
+  guest.connection.close().catch(() => guest.connection.abort(why));
+}

@@ -1,0 +1,47 @@
+/**
+ * Ends the connections of revoked keys, and refuses their calls and floods (rule T2). A removed host still passes the
+ * handshake: its short link carries only messages, so that the core can tell it of its removal.
+ */
+import type { Connection } from '@libp2p/interface';
+import type { Certificate } from '../../../protocol/trust/certificate.ts';
+import type { Link, LinkTable } from './links.ts';
+
+/** `void`: a stranger whose chain rests on a removed host */
+export type Standing = 'member' | 'removed' | 'void';
+
+export interface Cutoff {
+  readonly table: LinkTable;
+  readonly standing: (chain: Certificate[]) => Standing;
+  /** connections that were made after the removal */
+  readonly short: WeakSet<Connection>;
+}
+
+/** Time for both sides to send the rows of their removals. */
+const SHORT_LINK_MS = 3_000;
+
+const REMOVED = 'that host was removed from the mesh';
+
+/** Limits a new link of a revoked key. False: the link is closed, and the core must not hear of it. */
+export function checkNewLink({ standing, short }: Cutoff, { chain, connection }: Link): boolean {
+  const found = standing(chain);
+  const end = (): void => connection.abort(new Error(REMOVED));
+  if (found === 'void') end();
+  if (found === 'removed') {
+    short.add(connection);
+    setTimeout(end, SHORT_LINK_MS).unref();
+  }
+  return found !== 'void';
+}
+
+/** Closes the connections whose key was revoked after their handshake, with all their calls. Replaced connections are included. */
+export function endRevoked({ table, standing, short }: Cutoff): void {
+  for (const { host, chain, connection } of [...table.guests])
+    if (host !== undefined && !short.has(connection) && standing(chain) !== 'member')
+      connection.abort(new Error(REMOVED));
+}
+
+/** Returns the link if it may carry calls and floods, and throws otherwise. */
+export function ofMember({ standing }: Cutoff, link: Link): Link {
+  if (standing(link.chain) !== 'member') throw new Error(REMOVED);
+  return link;
+}

@@ -1,0 +1,25 @@
+/** Answers the mesh's questions about peers from the core's rows, and looks for the hosts that this host has removed (rule T2). */
+import { removedTargets } from '../../../protocol/gossip/removed.ts';
+import { isRevoked, restsOnRevoked } from '../../../protocol/membership/revoked.ts';
+import { removedHosts } from '../../../protocol/records/merge.ts';
+import type { ReadState, State } from '../../../protocol/state.ts';
+import type { Certificate } from '../../../protocol/trust/certificate.ts';
+import { keyId } from '../../../protocol/trust/crypto.ts';
+import { everySeconds } from '../../base/system/periodic.ts';
+import type { Standing } from './cutoff.ts';
+import type { Mesh } from './mesh.ts';
+
+const VISIT_EVERY_S = 15;
+
+export function standingOf(state: State, chain: Certificate[]): Standing {
+  // Most meshes have removed nobody, and each link is judged once a second.
+  if (removedHosts(state.table).size === 0 && !state.table.kinds.has('revocation')) return 'member';
+  if (chain[0] && isRevoked(state, keyId(chain[0].subject, state.crypto.hash))) return 'removed';
+  return restsOnRevoked(state, chain) ? 'void' : 'member';
+}
+
+/** Dials removed hosts until the returned function is called. Two sides that have removed each other would otherwise never meet. */
+export const keepVisitingRemoved = (mesh: Mesh, read: ReadState): (() => void) =>
+  everySeconds(VISIT_EVERY_S, () => {
+    for (const target of read(removedTargets)) mesh.visit(target);
+  });

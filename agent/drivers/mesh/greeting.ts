@@ -1,0 +1,97 @@
+/**
+ * The handshake, on the first stream of every connection (rule T1): both hosts show their certificate chain, and the
+ * host with the lower id decides whether to use this connection. So two hosts that dial each other at once agree on one
+ * connection, and a host that restarts replaces its old connection.
+ */
+
+import { MOST_PASSES, PASS_BYTES } from '../../../protocol/invites/pass.ts';
+import { escapeBreaks } from '../../../protocol/shared/line-breaks.ts';
+import { decode, encode } from '../../../protocol/wire/codec.ts';
+import { bytes, list, object, oneOf, optional, text } from '../../../protocol/wire/shape.ts';
+import type { CallStream } from './frame-stream.ts';
+
+export const GREETING_PROTOCOL = '/shoal/certificate/1';
+
+/** Checks the peer's encoded chain. Returns its host id and a pass for it (rule T10), or why it is refused. */
+export type Judge = (chain: Uint8Array, passes: readonly Uint8Array[]) => Admitted | { refused: string };
+type Admitted = { host: string; pass?: Uint8Array };
+
+export interface Greeting {
+  ownHost: string;
+  ownChain: Uint8Array;
+  ownPasses: readonly Uint8Array[];
+  /** takes the pass that the peer has given this host */
+  keep: (pass: Uint8Array) => void;
+  judge: Judge;
+  /** decides, on the host with the lower id, whether to use this connection */
+  choose: (host: string) => boolean;
+}
+
+/** The result of a handshake. `spare`: both are members, but another connection between them is in use. */
+export type Outcome = { host: string; use: 'use' | 'spare' };
+
+interface Note {
+  chain?: Uint8Array;
+  passes?: readonly Uint8Array[];
+  pass?: Uint8Array;
+  refused?: string;
+  step?: 'ok' | 'use' | 'spare';
+}
+
+/** Runs the handshake as the dialling side. Throws if either side refuses the other. */
+export async function greetAsDialer(stream: CallStream, greeting: Greeting): Promise<Outcome> {
+  await say(stream, { chain: greeting.ownChain, passes: greeting.ownPasses });
+  const { host, pass } = await judged(stream, greeting);
+  await say(stream, { step: 'ok', pass });
+  return decide(stream, greeting, host);
+}
+
+export async function greetAsListener(stream: CallStream, greeting: Greeting): Promise<Outcome> {
+  const { host, pass } = await judged(stream, greeting);
+  await say(stream, { chain: greeting.ownChain, passes: greeting.ownPasses, pass });
+  const answer = await hear(stream);
+  if (answer.pass) greeting.keep(answer.pass);
+  return decide(stream, greeting, host);
+}
+
+async function judged(stream: CallStream, greeting: Greeting): Promise<Admitted> {
+  const { chain, passes = [], pass } = await hear(stream);
+  const verdict = chain ? greeting.judge(chain, passes) : { refused: 'it showed no certificate' };
+  if ('host' in verdict) {
+    if (pass) greeting.keep(pass);
+    return verdict;
+  }
+  await say(stream, { refused: verdict.refused });
+  throw new Error(`the peer is not a member: ${escapeBreaks(verdict.refused)}`);
+}
+
+async function decide(stream: CallStream, greeting: Greeting, host: string): Promise<Outcome> {
+  if (greeting.ownHost < host) {
+    const use = greeting.choose(host) ? 'use' : 'spare';
+    await say(stream, { step: use });
+    return { host, use };
+  }
+  const { step } = await hear(stream);
+  if (step !== 'use' && step !== 'spare') throw new Error('the peer did not finish the handshake');
+  return { host, use: step };
+}
+
+const say = (stream: CallStream, note: Note): Promise<void> => stream.write(encode(note));
+
+const passCheck = bytes(PASS_BYTES, PASS_BYTES);
+const noteCheck = object({
+  passes: optional(list(passCheck, MOST_PASSES)),
+  pass: optional(passCheck),
+  chain: optional(bytes(0, 64 * 1024)),
+  refused: optional(text(500)),
+  step: optional(oneOf('ok', 'use', 'spare')),
+});
+
+async function hear(stream: CallStream): Promise<Note> {
+  const message = await stream.read();
+  if (!message) throw new Error('the peer disconnected during the handshake');
+  const note = noteCheck(decode(message), 'greeting');
+  if (note.refused !== undefined)
+    throw new Error(`the peer refused this host: ${escapeBreaks(note.refused)}`);
+  return note;
+}

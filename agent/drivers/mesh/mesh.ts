@@ -1,0 +1,383 @@
+/**
+ * The mesh as the agent sees it: hosts, messages, floods and calls; libp2p is used only behind this file. Connections
+ * carry nothing else until both sides have checked each other's certificates.
+ */
+
+import type { Connection, Libp2p, Stream } from '@libp2p/interface';
+import type { Address, HostId, MeshId } from '../../../protocol/identity.ts';
+import type { Certificate } from '../../../protocol/trust/certificate.ts';
+import type { Crypto } from '../../../protocol/trust/crypto.ts';
+import { everySeconds } from '../../base/system/periodic.ts';
+import { remoteEnd, toMultiaddr } from './address.ts';
+import { type Admission, answerGreeting, welcome } from './admission.ts';
+import { boundUnread, countedCall } from './call-streams.ts';
+import { type Cutoff, checkNewLink, endRevoked, ofMember, type Standing } from './cutoff.ts';
+import {
+  createDialler,
+  type Dialler,
+  isNeighbour,
+  openStreamTo,
+  redial,
+  setKnown,
+  setNeighbours,
+  stopDialling,
+  type Target,
+} from './dialler.ts';
+import { createFloodLimit } from './flood-limit.ts';
+import { type CallStream, readFrames } from './frame-stream.ts';
+import {
+  attach,
+  carriesFlood,
+  createGossip,
+  detach,
+  flood,
+  type Gossip,
+  mendFlood,
+  startFlood,
+} from './gossip.ts';
+import { GREETING_PROTOCOL } from './greeting.ts';
+import {
+  activeLink,
+  connectionClosed,
+  createLinkTable,
+  dropHost,
+  hostBehind,
+  type Link,
+  type LinkTable,
+  linkOf,
+  waitForLink,
+} from './links.ts';
+import { createNode, listeningPort, startNode } from './node.ts';
+import { createOutbox, FRAMES_PROTOCOL, forgetStream, type Outbox, post } from './outbox.ts';
+import { endReplaced } from './replaced.ts';
+import type { Expected } from './second-connection.ts';
+
+export type { Target } from './dialler.ts';
+export type { CallStream } from './frame-stream.ts';
+
+export interface MeshEvents {
+  /**
+   * A host is connected: certificates are verified, and the link works both ways. For an inbound link, `port` is
+   * the peer's source port.
+   */
+  peerUp(host: HostId, link: { chain: Certificate[]; address: string; port: number; inbound: boolean }): void;
+  /** The last connection to a host has ended. */
+  peerDown(host: HostId): void;
+  /** A host sent a message with send(). If this returns a promise, no more is read from that host until it resolves. */
+  frame(from: HostId, bytes: Uint8Array): Promise<void> | undefined;
+  /** A flooded message arrived; `from` is the neighbour that passed it on. */
+  flood(from: HostId, bytes: Uint8Array): void;
+  /** A host opened a call. */
+  call(from: HostId, stream: CallStream): void;
+}
+
+export interface Mesh {
+  /** Starts listening. Throws one line when the address cannot be used. */
+  start(): Promise<void>;
+  /** Sets the ring neighbours. They are dialled until they answer, and carry the flood. */
+  setLinks(targets: readonly Target[]): void;
+  /** Sets the addresses of all members, for on-demand links, which carry no flood and close after 30 s idle. */
+  know(targets: readonly Target[]): void;
+  /** Dials a member whose id is not known yet. Rejects with one line. */
+  dial(address: string, port: number): Promise<HostId>;
+  /** Connects to a host that is not a member, if it has that address. Never throws. */
+  visit(target: Target): void;
+  /**
+   * Sends a message of up to 1 MiB, at most once, and in order within one connection. Never throws: messages that
+   * cannot be delivered are logged.
+   */
+  send(host: HostId, bytes: Uint8Array): void;
+  /** Sends a message to every member, once each. The same bytes are not sent again within 2 minutes. Never throws. */
+  broadcast(bytes: Uint8Array): void;
+  /** Opens a call. Rejects with one line when the host cannot be reached. */
+  call(host: HostId, signal: AbortSignal): Promise<CallStream>;
+  /** Ends every connection to that host now. A neighbour is dialled again. */
+  drop(host: HostId): void;
+  close(): Promise<void>;
+  /** the port in use, once started */
+  readonly address: { port: number };
+}
+
+export interface MeshOptions {
+  /** Ed25519 */
+  identity: { host: HostId; signing: { seed: Uint8Array } };
+  mesh: MeshId;
+  /** this host's own certificate first */
+  chain: Certificate[];
+  crypto: Pick<Crypto, 'verify' | 'hash'>;
+  /** port 0: the system chooses */
+  listen: Address;
+  events: MeshEvents;
+  gate?: Admission['gate'];
+  /** asked for each call, and for all connections once a second and when the members change */
+  standing?: (chain: Certificate[]) => Standing;
+  /** Unix ms */
+  wall?: () => number;
+  /** idle timeout of on-demand links */
+  idleMs?: number;
+  log?: (line: string) => void;
+}
+
+export const CALL_PROTOCOL = '/shoal/call/1';
+
+const IDLE_MS = 30_000;
+const SEED_MS = 5_000;
+const OPEN_STREAM_MS = 10_000;
+const MAX_CALLS_PER_LINK = 256;
+/** Time for which a host that sent far too much is refused. */
+const SHUNNED_MS = 60_000;
+
+interface Parts {
+  options: MeshOptions;
+  log: (line: string) => void;
+  table: LinkTable;
+  admission: Admission;
+  cutoff: Cutoff;
+  gossip: Gossip;
+  dialler: Dialler;
+  outbox: Outbox;
+  /** hosts that sent far too much, each with the monotonic time until which it is refused */
+  shunned: Map<HostId, number>;
+  expected: Expected;
+  node?: Libp2p;
+  stopMending?: () => void;
+  port: number;
+  closed: boolean;
+}
+
+export function createMesh(options: MeshOptions): Mesh {
+  const parts = assemble(options);
+  return {
+    start: () => start(parts),
+    setLinks: (targets) => setLinks(parts, targets),
+    know: (targets) => setKnown(parts.dialler, targets),
+    dial: (address, port) => dialSeed(parts, address, port),
+    visit: (target) => void parts.dialler.connect(target, AbortSignal.timeout(SEED_MS)).catch(() => {}),
+    send: (host, bytes) => post(parts.outbox, host, bytes),
+    broadcast: (bytes) => {
+      flood(parts.gossip, bytes).catch((error) =>
+        parts.log(`a message could not be flooded: ${String(error)}`),
+      );
+    },
+    call: (host, signal) => openCall(parts, host, signal),
+    drop: (host) => dropHost(parts.table, host),
+    close: () => close(parts),
+    address: {
+      get port() {
+        return parts.port;
+      },
+    },
+  };
+}
+
+function assemble(options: MeshOptions): Parts {
+  const log = options.log ?? (() => {});
+  const ownHost = options.identity.host;
+  const table = createLinkTable({
+    up: (link) => linkUp(parts, link),
+    replaced: (old, link) => linkReplaced(parts, old, link),
+    down: (link) => linkDown(parts, link),
+  });
+  const cutoff: Cutoff = { table, standing: options.standing ?? (() => 'member'), short: new WeakSet() };
+  const gossip = createGossip(async (connection) => ofMember(cutoff, await linkOf(table, connection)));
+  const connect = (target: Target, signal: AbortSignal): Promise<Connection> =>
+    dialNode(parts, toMultiaddr(target.address, target.port, target.publicKey), signal);
+  const dialler = createDialler({ table, ownHost, connect, log });
+  const open: Outbox['open'] = (host, signal) => openStreamTo(dialler, host, FRAMES_PROTOCOL, signal);
+  const outbox = createOutbox({ open, log });
+  const admission: Admission = {
+    table,
+    ownHost,
+    mesh: options.mesh,
+    chain: options.chain,
+    crypto: options.crypto,
+    gate: options.gate,
+    shunned: (host) => performance.now() < (parts.shunned.get(host) ?? 0),
+    budgets: new Map(),
+    wall: options.wall ?? Date.now,
+    log,
+  };
+  const parts: Parts = {
+    options,
+    log,
+    table,
+    admission,
+    cutoff,
+    gossip,
+    dialler,
+    outbox,
+    shunned: new Map(),
+    expected: new Map(),
+    port: options.listen.port,
+    closed: false,
+  };
+  return parts;
+}
+
+async function start(parts: Parts): Promise<void> {
+  const { options, gossip, admission, table, expected } = parts;
+  const { seed } = options.identity.signing;
+  const node = await createNode({ seed, mesh: options.mesh, listen: options.listen, gossip, expected });
+  parts.node = node;
+  node.addEventListener('connection:open', (event) => welcome(admission, event.detail));
+  node.addEventListener('connection:close', ({ detail }) => {
+    connectionClosed(table, detail);
+    // Remove non-members from the peer store at once: they can make any number of keys.
+    if (table.seen.get(detail)?.host === undefined) node.peerStore.delete(detail.remotePeer).catch(() => {});
+  });
+  await node.handle(GREETING_PROTOCOL, (stream, connection) => answerGreeting(admission, stream, connection));
+  await node.handle(FRAMES_PROTOCOL, (stream, connection) => receiveFrames(parts, stream, connection));
+  await node.handle(CALL_PROTOCOL, (stream, connection) => receiveCall(parts, stream, connection), {
+    maxInboundStreams: MAX_CALLS_PER_LINK,
+    maxOutboundStreams: MAX_CALLS_PER_LINK,
+  });
+  await startNode(node, options.listen);
+  parts.port = listeningPort(node);
+  const linkOfPeer = (peerId: string): Link | undefined =>
+    [...gossip.streams.keys()].find((known) => known.connection.remotePeer.toString() === peerId);
+  const limit = createFloodLimit(() => performance.now());
+  const isTaken = (peerId: string, bytes: number): boolean => {
+    const verdict = limit(peerId, bytes);
+    const link = verdict === 'flooder' ? linkOfPeer(peerId) : undefined;
+    if (link) shun(parts, link.host);
+    return verdict === 'take';
+  };
+  startFlood(gossip, isTaken, (peerId, bytes) => {
+    const link = linkOfPeer(peerId);
+    if (link) options.events.flood(link.host, bytes);
+  });
+  parts.stopMending = everySeconds(1, () => mend(parts));
+}
+
+function shun(parts: Parts, host: HostId): void {
+  parts.log(`host ${host} floods far more than any mesh needs: it is refused for ${SHUNNED_MS / 1000} s`);
+  parts.shunned.set(host, performance.now() + SHUNNED_MS);
+  dropHost(parts.table, host);
+}
+
+async function close(parts: Parts): Promise<void> {
+  parts.closed = true;
+  parts.stopMending?.();
+  stopDialling(parts.dialler);
+  await parts.node?.stop();
+}
+
+function setLinks(parts: Parts, targets: readonly Target[]): void {
+  const { added, removed } = setNeighbours(parts.dialler, targets);
+  endRevoked(parts.cutoff);
+  for (const host of removed) {
+    const link = activeLink(parts.table, host);
+    if (link) detach(parts.gossip, link);
+  }
+  for (const host of added) {
+    const link = activeLink(parts.table, host);
+    if (link) attach(parts.gossip, link);
+  }
+}
+
+function linkUp(parts: Parts, link: Link): void {
+  if (isNeighbour(parts.dialler, link.host)) attach(parts.gossip, link);
+  tellUp(parts, link);
+}
+
+function tellUp({ options, cutoff }: Parts, link: Link): void {
+  if (!checkNewLink(cutoff, link)) return;
+  const { address, port } = remoteEnd(link.connection);
+  options.events.peerUp(link.host, { chain: link.chain, address, port, inbound: link.inbound });
+}
+
+function linkReplaced(parts: Parts, old: Link, link: Link): void {
+  detach(parts.gossip, old);
+  forgetStream(parts.outbox, old);
+  void endReplaced(old);
+  if (isNeighbour(parts.dialler, link.host)) attach(parts.gossip, link);
+  // Report the host again: it may have a new address, or a cloned machine may be using its key.
+  tellUp(parts, link);
+}
+
+function linkDown(parts: Parts, link: Link): void {
+  detach(parts.gossip, link);
+  forgetStream(parts.outbox, link);
+  redial(parts.dialler, link.host);
+  // Do not report lost hosts while this host is closing the mesh itself.
+  if (!parts.closed) parts.options.events.peerDown(link.host);
+}
+
+/** Repairs the flood, and closes revoked links and idle on-demand links. */
+function mend(parts: Parts): void {
+  endRevoked(parts.cutoff);
+  mendFlood(parts.gossip);
+  const now = performance.now();
+  for (const link of parts.table.active.values()) {
+    const needed =
+      isNeighbour(parts.dialler, link.host) || carriesFlood(parts.gossip, link) || link.calls > 0;
+    if (needed || now - link.usedAt < (parts.options.idleMs ?? IDLE_MS)) continue;
+    link.connection.close().catch(() => link.connection.abort(new Error('idle')));
+  }
+}
+
+async function dialNode(
+  parts: Parts,
+  address: ReturnType<typeof toMultiaddr>,
+  signal: AbortSignal,
+): Promise<Connection> {
+  if (!parts.node) throw new Error('the mesh is not started');
+  return parts.node.dial(address, { signal });
+}
+
+async function dialSeed(parts: Parts, address: string, port: number): Promise<HostId> {
+  const signal = AbortSignal.timeout(SEED_MS);
+  try {
+    const connection = await dialNode(parts, toMultiaddr(address, port), signal);
+    const host = await hostBehind(parts.table, connection);
+    await waitForLink(parts.table, host, signal);
+    return host;
+  } catch (error) {
+    throw new Error(`${address}:${port}: ${seedFault(error, signal)}`);
+  }
+}
+
+function seedFault(error: unknown, signal: AbortSignal): string {
+  if (signal.aborted) return 'no answer: check that the agent runs there and that its port is open';
+  const why = error instanceof Error ? `${error.name} ${error.message}` : String(error);
+  if (why.includes('ECONNREFUSED')) return 'nothing listens there: check that the agent runs';
+  if (why.includes('dial self'))
+    return 'this is the address of this host itself (if it should be another host, start its agent with --advertise ADDRESS)';
+  if (why.includes('EncryptionFailed')) return 'the program that answers there is not an agent of this mesh';
+  return error instanceof Error ? error.message : why;
+}
+
+async function receiveFrames(parts: Parts, stream: Stream, connection: Connection): Promise<void> {
+  const link = await admitted(stream, linkOf(parts.table, connection));
+  if (!link) return;
+  const receive = (message: Uint8Array): Promise<void> | undefined => {
+    link.usedAt = performance.now();
+    return parts.options.events.frame(link.host, message);
+  };
+  readFrames(stream, receive, () => void stream.close().catch(() => {}));
+}
+
+async function receiveCall(parts: Parts, stream: Stream, connection: Connection): Promise<void> {
+  const ofCaller = linkOf(parts.table, connection).then((link) => ofMember(parts.cutoff, link));
+  const link = await admitted(stream, ofCaller);
+  if (!link) return;
+  parts.options.events.call(link.host, countedCall(parts.expected, link, stream, boundUnread(link, stream)));
+}
+
+/** Returns the link behind a stream. If the connection belongs to no member, the stream is closed and the result is undefined. */
+async function admitted(stream: Stream, link: Promise<Link>): Promise<Link | undefined> {
+  try {
+    return await link;
+  } catch (error) {
+    stream.abort(error instanceof Error ? error : new Error(String(error)));
+    return undefined;
+  }
+}
+
+async function openCall(parts: Parts, host: HostId, signal: AbortSignal): Promise<CallStream> {
+  const within = AbortSignal.any([signal, AbortSignal.timeout(OPEN_STREAM_MS)]);
+  const { link, stream } = await openStreamTo(parts.dialler, host, CALL_PROTOCOL, within);
+  const call = countedCall(parts.expected, ofMember(parts.cutoff, link), stream);
+  signal.addEventListener('abort', () => call.abort('cancelled'), { once: true });
+  return call;
+}

@@ -1,0 +1,79 @@
+/**
+ * Sends and receives multicast announcements among the agents on this host's network. Does nothing if multicast
+ * does not work.
+ */
+import { createSocket, type Socket } from 'node:dgram';
+import { type Budget, spend } from '../../../protocol/budget.ts';
+
+/**
+ * A multicast address for private use (RFC 2365). The port belongs to no single agent, so agents that share a kernel
+ * can share it.
+ */
+export const GROUP = { address: '239.255.79.46', port: 7947 };
+/** Rate limit for received announcements, since non-members may send any number. */
+const HEARD = { perSecond: 20, atOnce: 100 };
+const MAX_BYTES = 24 * 1024;
+/** Routers do not pass the announcements on. */
+const HOPS = 1;
+
+export interface Multicast {
+  say(bytes: Uint8Array): void;
+  close(): Promise<void>;
+}
+
+/** Opens the socket. `own` returns this host's present address, which selects the network and may change while the agent runs. */
+export function openMulticast(
+  own: () => string,
+  heard: (bytes: Uint8Array, address: string) => void,
+  log: (line: string) => void,
+): Multicast {
+  const socket = createSocket({ type: 'udp4', reuseAddr: true });
+  const budgets = new Map<string, Budget>();
+  let joined = '';
+  let isOpen = false;
+  let complaint = '';
+  const complain = (error: NodeJS.ErrnoException): void => {
+    if (error.code === complaint) return;
+    complaint = error.code ?? error.name;
+    log(
+      `multicast does not work (${complaint}): hosts on this network that all get new addresses need --seed NAME to find each other`,
+    );
+  };
+  const join = (): void => {
+    const address = own();
+    if (!isOpen || address === joined) return;
+    try {
+      joinOn(socket, address);
+      joined = address;
+    } catch (error) {
+      complain(error as NodeJS.ErrnoException);
+    }
+  };
+  socket.on('error', complain);
+  socket.on('message', (bytes, { address }) => {
+    if (bytes.length <= MAX_BYTES && spend(budgets, 'heard', 1, performance.now(), HEARD))
+      heard(bytes, address);
+  });
+  socket.bind(GROUP.port, () => {
+    isOpen = true;
+    join();
+  });
+  return {
+    say: (bytes) => {
+      join();
+      if (joined !== '') socket.send(bytes, GROUP.port, GROUP.address, (error) => error && complain(error));
+    },
+    close: () => new Promise((resolve) => socket.close(() => resolve())),
+  };
+}
+
+function joinOn(socket: Socket, address: string): void {
+  try {
+    socket.addMembership(GROUP.address, address);
+  } catch (error) {
+    // The socket has already joined through another address of the same network card.
+    if ((error as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw error;
+  }
+  socket.setMulticastInterface(address);
+  socket.setMulticastTTL(HOPS);
+}

@@ -1,0 +1,128 @@
+/** Keeps the Docker network of this host's block, to which the mesh's containers are attached. */
+
+import { readFile } from 'node:fs/promises';
+import { addressIn, type Block, blockText, blockWith } from '../../../protocol/addresses/range.ts';
+import type { HostNetwork } from '../../../protocol/network/state.ts';
+import { BRIDGE_LABEL } from '../../../protocol/shared/labels.ts';
+import { BRIDGES } from '../../base/system/link-names.ts';
+import { withBody } from '../engine/docker/client.ts';
+import { CallFailed, type Connection, isStatus } from '../engine/docker/connection.ts';
+
+const CALL_MS = 10_000;
+const NAME = 'shoal';
+const BRIDGE_OPTION = 'com.docker.network.bridge.name';
+const MODE_OPTION = 'com.docker.network.bridge.gateway_mode_ipv4';
+
+/** The fields of a Docker network that are read here. */
+interface Network {
+  Id: string;
+  Name: string;
+  Labels: Record<string, string>;
+  Options: Record<string, string>;
+}
+
+/** Finds or makes the network of a block. Networks of earlier blocks are removed once no container uses them. */
+export async function ensureBridge(
+  connection: Connection,
+  block: Block,
+  mtu: number,
+): Promise<Omit<HostNetwork, 'lost'>> {
+  const found = await listNetworks(connection);
+  const wanted = found.find((network) => network.Labels[BRIDGE_LABEL] === blockText(block));
+  const left: Network[] = [];
+  for (const other of found)
+    if (other !== wanted && !(await removeNetwork(connection, other))) left.push(other);
+  if (!wanted) await checkOwnKernel(connection);
+  const name = wanted?.Name ?? (await createNetwork(connection, block, mtu, left));
+  const former = left.flatMap(({ Labels }) => blockWith(Labels[BRIDGE_LABEL]?.split('/')[0] ?? '') ?? []);
+  return { name, block, former };
+}
+
+/** Throws if Docker's bridges are not on this machine, as with rootless engines, virtual machines or an agent in a container. */
+async function checkOwnKernel(connection: Connection): Promise<void> {
+  const query = { filters: JSON.stringify({ driver: ['bridge'] }) };
+  const found = await listNetworks(connection, query);
+  const device = found.find(({ Name }) => Name === 'bridge')?.Options[BRIDGE_OPTION];
+  const devices = await readFile('/proc/net/dev', 'utf8');
+  if (device !== undefined && !new RegExp(`^ *${device}:`, 'm').test(devices))
+    throw new Error(`Docker keeps its networks elsewhere: this host has no bridge ${device}`);
+}
+
+/** Removes our networks. True: none is left. False: containers still use one. */
+export async function removeBridges(connection: Connection): Promise<boolean> {
+  let isLeft = false;
+  for (const network of await listNetworks(connection))
+    if (!(await removeNetwork(connection, network))) isLeft = true;
+  return !isLeft;
+}
+
+const OURS = { filters: JSON.stringify({ label: [BRIDGE_LABEL] }) };
+
+const listNetworks = (connection: Connection, query = OURS): Promise<Network[]> =>
+  connection.call('list networks', CALL_MS, (docker) => docker.listNetworks(query));
+
+/** False: containers still use it. */
+async function removeNetwork(connection: Connection, { Id, Name }: Network): Promise<boolean> {
+  try {
+    await connection.call(`remove network ${Name}`, CALL_MS, (docker) => docker.getNetwork(Id).remove());
+    return true;
+  } catch (error) {
+    if (isStatus(error, 404)) return true;
+    if (isStatus(error, 403)) return false;
+    throw error;
+  }
+}
+
+async function createNetwork(
+  connection: Connection,
+  block: Block,
+  mtu: number,
+  others: Network[],
+): Promise<string> {
+  const isFree = (bridge: string): boolean =>
+    others.every(({ Options }) => Options[BRIDGE_OPTION] !== bridge);
+  const name = others.some(({ Name }) => Name === NAME) ? `${NAME}-${addressIn(block, 0)}` : NAME;
+  const body = {
+    Name: name,
+    CheckDuplicate: true,
+    Driver: 'bridge',
+    Labels: { [BRIDGE_LABEL]: blockText(block) },
+    // Docker gives the last 16 addresses to containers that are attached by hand. The mesh chooses the addresses
+    // below.
+    IPAM: {
+      Config: [
+        { Subnet: blockText(block), Gateway: addressIn(block, 1), IPRange: `${addressIn(block, 240)}/28` },
+      ],
+    },
+    Options: {
+      [BRIDGE_OPTION]: BRIDGES.find(isFree) ?? BRIDGES[0],
+      // Containers keep their addresses among each other. Our own rule masks packets that leave the mesh.
+      'com.docker.network.bridge.enable_ip_masquerade': 'false',
+      'com.docker.network.driver.mtu': String(mtu),
+    },
+  };
+  await createOpen(connection, body);
+  return name;
+}
+
+interface NetworkRequest {
+  Name: string;
+  Options: Record<string, string>;
+}
+
+/**
+ * Creates the network so that other hosts' packets get in: Docker 28 drops them without this mode, and our firewall
+ * decides who may reach whom. Docker 27 refuses the mode but does not need it; older ones ignore it.
+ */
+async function createOpen(connection: Connection, request: NetworkRequest): Promise<void> {
+  const create = (body: NetworkRequest) =>
+    connection.call(`create network ${request.Name}`, CALL_MS, (docker) =>
+      docker.createNetwork(withBody(body)),
+    );
+  try {
+    await create({ ...request, Options: { ...request.Options, [MODE_OPTION]: 'nat-unprotected' } });
+  } catch (error) {
+    if (!(error instanceof CallFailed && error.message.includes('gateway mode'))) throw error;
+    await create(request);
+  }
+}

@@ -1,0 +1,68 @@
+/** A server for one check and its client, which send some packets of full size there and back. */
+import { connect, createServer, type Socket } from 'node:net';
+import { ECHO_PORTS } from '../../base/system/link-names.ts';
+
+/** Enough for many packets of any usual size. */
+const BYTES = 32 * 1024;
+const MOST_GUESTS = 100;
+
+export interface Echo {
+  port: number;
+  close(): void;
+}
+
+/** Listens at this address only, on the first free of the ports that host firewalls are told to open. */
+export async function openEcho(address: string, port = ECHO_PORTS.first): Promise<Echo> {
+  const guests = new Set<Socket>();
+  const server = createServer((guest) => {
+    guests.add(guest);
+    guest.on('close', () => guests.delete(guest)).on('error', () => guest.destroy());
+    guest.pipe(guest);
+  });
+  server.maxConnections = MOST_GUESTS;
+  const { promise, resolve, reject } = Promise.withResolvers<void>();
+  // This also handles errors of later connections.
+  server.on('error', reject).listen(port, address, resolve);
+  try {
+    await promise;
+  } catch (error) {
+    const isTaken = error instanceof Error && 'code' in error && error.code === 'EADDRINUSE';
+    if (isTaken && port < ECHO_PORTS.last) return openEcho(address, port + 1);
+    throw error;
+  }
+  return {
+    port,
+    close: () => {
+      server.close();
+      for (const guest of guests) guest.destroy();
+    },
+  };
+}
+
+/** The result. `lost`: the connection opened, but large packets did not get through. */
+export type Echoed = { micros: number } | { fault: 'closed' | 'lost' };
+
+export function askEcho(address: string, port: number, timeoutMs: number): Promise<Echoed> {
+  const { promise, resolve } = Promise.withResolvers<Echoed>();
+  const started = performance.now();
+  let micros: number | null = null;
+  let back = 0;
+  const socket = connect({ host: address, port });
+  const end = (): void => {
+    clearTimeout(timer);
+    socket.destroy();
+    if (micros === null) resolve({ fault: 'closed' });
+    else resolve(back >= BYTES ? { micros } : { fault: 'lost' });
+  };
+  const timer = setTimeout(end, timeoutMs);
+  socket.on('error', end).on('close', end);
+  socket.on('connect', () => {
+    micros = Math.round((performance.now() - started) * 1000);
+    socket.write(Buffer.alloc(BYTES));
+  });
+  socket.on('data', (bytes) => {
+    back += bytes.length;
+    if (back >= BYTES) end();
+  });
+  return promise;
+}

@@ -1,0 +1,54 @@
+/** The firewall's rules for an encrypted network: only the tunnel's packets pass WireGuard, and no packet of a container leaves beside it (rule X3). */
+import { addressIn } from '../../../protocol/addresses/range.ts';
+import type { NetworkPeer, NetworkPlan } from '../../../protocol/network/plan.ts';
+import { DEVICES, quoted, TUNNEL, TUNNEL_PORT, WIREGUARD } from '../../base/system/link-names.ts';
+import { BLOCK, setOf } from './nft-text.ts';
+
+export const usesWireGuard = ({ isEncrypted, peers }: NetworkPlan): boolean =>
+  isEncrypted === true || peers.some(({ encryption }) => encryption !== undefined);
+
+/** Lists the addresses from which other hosts' tunnel packets come out of WireGuard. */
+export const endsOf = (peers: readonly NetworkPeer[]): string[] =>
+  peers.flatMap(({ block, encryption }) => (encryption ? addressIn(block, 0) : []));
+
+/**
+ * Makes the sets and chains. `links`: devices of the plain routes that still exist during a changeover.
+ *
+ * A tunnel that is bound to the agent's address would send from that address, which no peer's WireGuard takes. So the source is always set.
+ * That spoils the UDP checksum where the inner one is offloaded, so the receiver clears it: WireGuard has checked the packet already.
+ *
+ * Packets for a host without a route, such as one that has failed, would leave by the default route. The last chain runs after masquerading,
+ * so every packet that still has an address of the mesh is one of them. It also lowers TCP's segment size, since a client outside may get no ICMP (rule X4).
+ */
+export function encryptedOf(plan: NetworkPlan, links: readonly string[]): string {
+  if (!usesWireGuard(plan)) return '';
+  const { block, peers } = plan;
+  const own = addressIn(block, 0);
+  const changed = peers.flatMap(({ address, encryption }) =>
+    encryption?.takesPlain === false ? address : [],
+  );
+  const outside = `oifname != { ${quoted(['lo', ...DEVICES, ...links])} }`;
+  return `${setOf('ends', endsOf(peers))}
+  ${setOf('encrypted', changed)}
+  chain decrypted {
+    type filter hook prerouting priority -302; policy accept;
+    iifname "${WIREGUARD}" ip daddr ${own} udp dport ${TUNNEL_PORT} udp checksum set 0 accept
+    iifname "${WIREGUARD}" drop
+    udp dport ${TUNNEL_PORT} ip saddr @ends drop
+    udp dport ${TUNNEL_PORT} ip saddr @encrypted drop
+  }
+  chain encrypting {
+    type filter hook output priority -300; policy accept;
+    oifname "${WIREGUARD}" udp dport ${TUNNEL_PORT} ip saddr != ${own} ip saddr set ${own}
+  }
+  chain passing {
+    type filter hook forward priority -11; policy accept;
+    oifname "${WIREGUARD}" drop
+  }
+  chain leaving {
+    type filter hook postrouting priority 110; policy accept;
+    oifname "${TUNNEL}" tcp flags & syn == syn tcp option maxseg size set rt mtu
+    ${outside} ip saddr ${BLOCK} == @blocks drop
+    ${outside} ip daddr ${BLOCK} == @blocks drop
+  }`;
+}

@@ -1,0 +1,210 @@
+/**
+ * Finds what this host's firewall blocks, by asking questions from a container's place: at the start, after changes of
+ * the firewall, and now and then. Each fault is one line with the command that fixes it.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { addressIn, type Block } from '../../../protocol/addresses/range.ts';
+import type { NetworkPlan } from '../../../protocol/network/plan.ts';
+import { WIREGUARD_PORT } from '../../../protocol/shared/encryption.ts';
+import type { Settings } from '../../base/settings.ts';
+import { hasLegacyTables } from '../../base/system/firewall-openings.ts';
+import { BRIDGES, ECHO_PORTS, TUNNEL, TUNNEL_PORT, WIREGUARD } from '../../base/system/link-names.ts';
+import type { Log } from '../../base/system/log.ts';
+import { answersAtAll } from '../dns/ask.ts';
+import { chainsGoneText } from '../engine/docker/chains-gone.ts';
+import { connectDocker, type DockerTarget } from '../engine/docker/connection.ts';
+import { localDocker } from '../engine/engine.ts';
+import { lineToOpen, type Passage } from './blocked-by.ts';
+import { type BridgeAddress, findBridge } from './bridge-address.ts';
+import { missingChains, usesIptables } from './docker-chains.ts';
+import { usesWireGuard } from './encrypted-rules.ts';
+import { askFromContainer } from './from-container.ts';
+import type { Network } from './network.ts';
+import type { RuleChanges } from './rule-changes.ts';
+
+/** Pauses between checks. The kernel reports no changes of iptables-legacy, so the check is also repeated by time. */
+const LOOK_EVERY_MS = 60 * 60_000;
+const LOOK_AT_LEGACY_MS = 5 * 60_000;
+const LOOK_AGAIN_MS = 30_000;
+/** Shortest pause between checks after changes, since each check starts a Node process. */
+const PAUSE_MS = 10_000;
+/** Longest wait for a check: hosts have five seconds for their whole part in a check of the network. */
+const TIMEOUT_MS = 4_000;
+/** Other hosts to ask. More than one, since one may be about to stop. */
+const NEIGHBOURS = 2;
+
+export interface FirewallCheck {
+  /** faults found last, one line each */
+  known(): string[];
+  /** checks again, and returns the known faults after a few seconds at most */
+  look(): Promise<string[]>;
+  close(): Promise<void>;
+}
+
+interface Options {
+  /** address that containers ask for names; undefined: none */
+  resolver: string | undefined;
+  network: Network | null;
+  /** port of the agent, where other hosts check whether this one is reached */
+  port: number;
+  changes: RuleChanges;
+  log: Log;
+}
+
+/** Opens the check. It does nothing without a local Docker engine or without root. */
+export function openFirewallCheck(options: Omit<Options, 'port'> & { settings: Settings }): FirewallCheck {
+  const { settings } = options;
+  const docker = localDocker(settings.engine);
+  if (docker && process.getuid?.() === 0)
+    return watchFirewall(docker, { ...options, port: settings.listen.port });
+  return { known: () => [], look: async () => [], close: async () => undefined };
+}
+
+function watchFirewall(docker: DockerTarget, options: Options): FirewallCheck {
+  const { changes, log } = options;
+  const connection = connectDocker(docker);
+  const over = new AbortController();
+  let faults: string[] = [];
+  let hadChains = false;
+  let looking: Promise<void> | null = null;
+  let isDue = false;
+  let lookedAt = Number.NEGATIVE_INFINITY;
+
+  /** Reports missing Docker chains, but not while Docker starts and makes them, nor if Docker leaves iptables alone. */
+  const chainsFault = async (): Promise<string[]> => {
+    if ((await missingChains()) === null) {
+      hadChains = true;
+      return [];
+    }
+    const makesThem = await usesIptables(connection);
+    const isGone = (makesThem || hadChains) && (await missingChains()) !== null;
+    return isGone ? [await chainsGoneText(connection)] : [];
+  };
+  const lookOnce = async (): Promise<void> => {
+    lookedAt = performance.now();
+    const parts = await Promise.all(
+      [chainsFault(), blockedFaults(options)].map((part) => part.catch(() => [])),
+    );
+    const found = parts.flat();
+    if (over.signal.aborted) return;
+    for (const fault of found) if (!faults.includes(fault)) log('warn', fault);
+    for (const fault of faults) if (!found.includes(fault)) log('info', `fixed: ${fault.split(';')[0]}`);
+    faults = found;
+  };
+  /** Runs one check at a time. A change during a check leads to another one. */
+  const look = (): Promise<void> => {
+    isDue = true;
+    looking ??= (async () => {
+      for (; isDue && !over.signal.aborted; ) {
+        isDue = false;
+        await lookOnce();
+      }
+      looking = null;
+    })();
+    return looking;
+  };
+  const watch = async (): Promise<never> => {
+    for (;;) {
+      await look();
+      const usual = hasLegacyTables() ? LOOK_AT_LEGACY_MS : LOOK_EVERY_MS;
+      await sleep(faults.length > 0 ? LOOK_AGAIN_MS : usual, undefined, { signal: over.signal });
+    }
+  };
+  let soon: NodeJS.Timeout | undefined;
+  changes.onOthers(() => {
+    soon ??= setTimeout(
+      () => {
+        soon = undefined;
+        void look();
+      },
+      Math.max(0, lookedAt + PAUSE_MS - performance.now()),
+    );
+  });
+  void watch().catch(() => undefined);
+  return {
+    known: () => faults,
+    look: async () => {
+      await Promise.race([look(), sleep(TIMEOUT_MS, undefined, { ref: false })]);
+      return faults;
+    },
+    // Do not wait for a check that runs: the agent may be stopping, and the check ends by itself.
+    close: async () => {
+      over.abort();
+      clearTimeout(soon);
+      connection.close();
+    },
+  };
+}
+
+/**
+ * Asks as containers do: at this host, and at other hosts, whose agents answer when this one is away (rule N3). An
+ * address counts only if it answers this host itself; otherwise this host's firewall is not the cause.
+ */
+async function blockedFaults({ resolver, network, port }: Options): Promise<string[]> {
+  const bridge = await findBridge();
+  if (resolver === undefined || !bridge) return [];
+  const { plan, lost } = network?.status() ?? { plan: null, lost: [] as Block[] };
+  // Containers of other hosts ask at this host's own address on the overlay network.
+  const own = plan ? [resolver, addressIn(plan.block, 1)] : [resolver];
+  const peers = (plan?.peers ?? []).filter(({ block }) => !lost.includes(block)).slice(0, NEIGHBOURS);
+  const others = peers.map(({ block }) => addressIn(block, 1));
+  const [answered, heard] = await Promise.all([
+    askFromContainer(bridge, [...own, ...others]),
+    answering([...own, ...others]),
+  ]);
+  if (answered === null) return [];
+  const isBlocked = (address: string): boolean => heard.includes(address) && !answered.includes(address);
+  const isReached = others.some((address) => answered.includes(address));
+  const isOut = !isReached && others.some(isBlocked);
+  const isCutOff = lost.length > 0 || (others.length > 0 && !isReached && !isOut);
+  const found: string[] = [];
+  if (own.some(isBlocked)) found.push(`${WHAT.questions}; ${await opened(inputOf(resolver, plan, port))}`);
+  else if (isCutOff) {
+    const line = await lineToOpen(inputOf(resolver, plan, port));
+    // Without a line to open this host's firewall, the fault may be at the other end.
+    if (line !== '') found.push(`${WHAT.tunnel(plan)}; let it pass: ${line}`);
+  }
+  if (isOut) found.push(`${WHAT.ways}; ${await opened(forwardOf(bridge))}`);
+  return found;
+}
+
+/** Returns the resolvers that answer this host itself. */
+async function answering(resolvers: string[]): Promise<string[]> {
+  const heard = await Promise.all(resolvers.map((address) => answersAtAll({ address, port: 53 })));
+  return resolvers.filter((_, at) => heard[at]);
+}
+
+/** With encryption, the tunnel's own packets still pass the firewall, after WireGuard has decrypted them. */
+const tunnelPorts = (plan: NetworkPlan | null): number[] =>
+  plan && usesWireGuard(plan) ? [TUNNEL_PORT, WIREGUARD_PORT] : [TUNNEL_PORT];
+
+const WHAT = {
+  questions: 'the firewall of this host blocks DNS questions of containers, so they find no names',
+  tunnel: (plan: NetworkPlan | null) =>
+    `containers of other hosts cannot be reached, perhaps because of this host's firewall: it must allow UDP ${tunnelPorts(plan).join(' and ')} and the packets inside that tunnel`,
+  ways: 'the firewall of this host blocks packets from its containers to those of other hosts',
+};
+
+const opened = async (passage: Passage): Promise<string> =>
+  `let it pass: ${(await lineToOpen(passage)) || `accept ${passage.nft.join(', and ')}`}`;
+
+/** Lists the packets to this host that agent and tunnel need, as `../system/firewall-openings.ts` does for iptables. */
+function inputOf(resolver: string, plan: NetworkPlan | null, port: number): Passage {
+  const names = `ip daddr ${resolver} meta l4proto { tcp, udp } th dport 53`;
+  if (!plan) return { hook: 'input', nft: [names], firewalld: ['--zone=docker --add-interface=docker0'] };
+  const ports = `{ 53, ${port}, ${ECHO_PORTS.first}-${ECHO_PORTS.last} }`;
+  const inside = `ip saddr ${plan.range} ip daddr ${plan.range} meta l4proto { tcp, udp } th dport ${ports}`;
+  const devices = [TUNNEL, BRIDGES[0], ...(usesWireGuard(plan) ? [WIREGUARD] : [])];
+  const firewalld = devices.map((device) => `--zone=docker --add-interface=${device}`);
+  return {
+    hook: 'input',
+    nft: [names, inside, ...tunnelPorts(plan).map((udp) => `udp dport ${udp}`)],
+    firewalld: [...firewalld, ...tunnelPorts(plan).map((udp) => `--add-port=${udp}/udp`)],
+  };
+}
+
+const forwardOf = ({ device }: BridgeAddress): Passage => ({
+  hook: 'forward',
+  nft: [`iifname ${device}`, `oifname ${device}`],
+  firewalld: [`--zone=docker --add-interface=${device}`],
+});

@@ -1,0 +1,85 @@
+/**
+ * Asks DNS questions as containers do: from a network namespace on Docker's bridge. The host itself cannot see what a
+ * firewall does to containers, since its own packets pass other rules.
+ */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { PROBE_LINK } from '../../base/system/link-names.ts';
+import { run } from '../../base/system/tools.ts';
+import { addressAfter, type BridgeAddress } from './bridge-address.ts';
+
+const ANSWER_MS = 2_000;
+/** A program may take long to start on a busy host. */
+const START_MS = 15_000;
+
+/** Asks for the root's name servers until any answer comes, and prints each address that answered. */
+const SCRIPT = `
+const { createSocket } = require('node:dgram');
+const question = Buffer.from('0001000000010000000000000000020001', 'hex');
+process.stdin.once('end', () => process.exit()).once('data', () => {
+  const waiting = new Set(process.argv.slice(1));
+  for (const address of waiting) {
+    const socket = createSocket('udp4');
+    socket.on('error', () => {}).on('message', () => {
+      if (waiting.delete(address)) console.log(address);
+      if (waiting.size === 0) process.exit();
+    });
+    const ask = () => socket.send(question, 53, address, () => {});
+    ask();
+    setInterval(ask, 500);
+  }
+  setTimeout(() => process.exit(), ${ANSWER_MS});
+});
+console.log('ready');
+`;
+
+/** Returns the resolvers that answered a container's question. Null: the question could not be asked. */
+export async function askFromContainer(
+  bridge: BridgeAddress,
+  resolvers: readonly string[],
+): Promise<string[] | null> {
+  const child = spawn('unshare', ['--net', process.execPath, '-e', SCRIPT, ...resolvers], {
+    stdio: ['pipe', 'pipe', 'ignore'],
+    timeout: START_MS,
+    killSignal: 'SIGKILL',
+  });
+  try {
+    const lines = linesOf(child);
+    const { value } = await lines.next();
+    if (value !== 'ready') return null;
+    await attach(child, bridge);
+    child.stdin.write('ask\n');
+    const answered: string[] = [];
+    for await (const address of lines) answered.push(address);
+    return answered;
+  } catch {
+    return null;
+  } finally {
+    // The namespace and its link end with the process.
+    child.kill('SIGKILL');
+  }
+}
+
+/** Yields the lines of a program until it ends, or at once if there is no such program. */
+async function* linesOf(child: ChildProcess): AsyncGenerator<string> {
+  child.on('error', () => child.stdout?.destroy());
+  child.stdin?.on('error', () => undefined);
+  let rest = '';
+  for await (const chunk of child.stdout ?? []) {
+    const lines = (rest + String(chunk)).split('\n');
+    rest = lines.pop() ?? '';
+    yield* lines;
+  }
+}
+
+/** Attaches the process to the bridge, as Docker attaches a container. */
+async function attach({ pid }: ChildProcess, bridge: BridgeAddress): Promise<void> {
+  // `dns/local.ts` recognises links of containers by the beginning `veth`.
+  const outer = `${PROBE_LINK}${pid}`;
+  await run(
+    'ip',
+    ['-batch', '-'],
+    `link add ${outer} type veth peer name eth0 netns ${pid}\nlink set ${outer} master ${bridge.device} up\n`,
+  );
+  const inner = `address add ${addressAfter(bridge)} dev eth0\nlink set eth0 up\nroute add default via ${bridge.address}\n`;
+  await run('nsenter', [`--net=/proc/${pid}/ns/net`, 'ip', '-batch', '-'], inner);
+}

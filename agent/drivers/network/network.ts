@@ -1,0 +1,253 @@
+/**
+ * This host's part of the overlay network: brings the kernel and Docker to the core's plan. It checks them every few
+ * seconds, since restarts of Docker and reloads of firewalls undo the changes.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Block, blockText } from '../../../protocol/addresses/range.ts';
+import { type NetworkPeer, type NetworkPlan, WIREGUARD_BYTES } from '../../../protocol/network/plan.ts';
+import type { HostNetwork } from '../../../protocol/network/state.ts';
+import { WIREGUARD_PORT } from '../../../protocol/shared/encryption.ts';
+import { bringOpenings, MARK } from '../../base/system/firewall-openings.ts';
+import { TUNNEL, TUNNEL_BYTES, TUNNEL_PORT } from '../../base/system/link-names.ts';
+import type { Log } from '../../base/system/log.ts';
+import { everySeconds } from '../../base/system/periodic.ts';
+import { CallFailed, connectDocker, type DockerTarget } from '../engine/docker/connection.ts';
+import { ensureBridge, removeBridges } from './bridge.ts';
+import { hasIpv6 } from './ipv6.ts';
+import { openKernel } from './kernel.ts';
+import { removeLinks, routedElsewhere } from './links.ts';
+import { openPorts, removePorts } from './open-ports.ts';
+import { type PathNews, watchPaths } from './paths.ts';
+import type { RuleChanges } from './rule-changes.ts';
+import { removeTables } from './tables.ts';
+import type { Touched } from './touched.ts';
+import type { Underlay } from './underlay.ts';
+import { openWireGuard, type WireGuardOptions } from './wireguard.ts';
+import { removeDevice } from './wireguard-device.ts';
+
+/** The documentation promises repair within five seconds. */
+const LOOK_EVERY_S = 4;
+/** Changes within this time are handled together, as containers come and go in groups. The first one is handled at once. */
+const GATHER_MS = 50;
+
+const PATH_NEWS: Record<PathNews, string> = {
+  reached: 'can be reached again',
+  blocked: `can be reached by published ports only: allow UDP ${TUNNEL_PORT} between the hosts, and packets from ${TUNNEL}`,
+  routed: 'can be reached by published ports only: this host has another route to those addresses',
+};
+
+const ENCRYPTED_PATH_NEWS: Record<PathNews, string> = {
+  reached: PATH_NEWS.reached,
+  blocked: `cannot be reached: allow UDP ${WIREGUARD_PORT} between the hosts, and install WireGuard on both`,
+  routed: 'cannot be reached: this host has another route to those addresses',
+};
+
+function logPath(log: Log, { block, address, encryption }: NetworkPeer, news: PathNews): void {
+  const text = (encryption?.sends ? ENCRYPTED_PATH_NEWS : PATH_NEWS)[news];
+  log(news === 'reached' ? 'info' : 'warn', `containers of ${address} at ${blockText(block)} ${text}`);
+}
+
+export interface Network {
+  /** replaces the last plan; never throws */
+  program(plan: NetworkPlan): void;
+  /** checks at once, after something that may have undone the plan */
+  look(): void;
+  /** true if this host has WireGuard's programs now */
+  canEncrypt(): Promise<boolean>;
+  /**
+   * the present state; `lost`: blocks of hosts whose containers cannot be reached; `blocked`: one line for each port of a service that
+   * does not work here, and for WireGuard if it does not; `hindrance`: why the fast path is off
+   */
+  status(): {
+    plan: NetworkPlan | null;
+    trouble: string;
+    lost: Block[];
+    blocked: string[];
+    hindrance: string | null;
+  };
+  /** removes everything that was made, except what containers still use; rejects with one line */
+  remove(): Promise<void>;
+  /** stops, and leaves everything in place: containers run on without the agent */
+  close(): Promise<void>;
+}
+
+export interface NetworkOptions {
+  docker: DockerTarget;
+  underlay: Underlay;
+  changes: RuleChanges;
+  wireGuard: WireGuardOptions;
+  log: Log;
+  /** tells the core that containers can be attached, or in one line why they never can */
+  report(up: HostNetwork | null, failure: string | null): void;
+}
+
+type Bridge = Omit<HostNetwork, 'lost'>;
+
+/** A plan, and what is left of it without the hosts to whose blocks this host has other routes. */
+interface Parts {
+  whole: NetworkPlan;
+  withPorts: NetworkPlan;
+  /** the same without ports */
+  now: NetworkPlan;
+  /** the hosts that were left out */
+  routed: NetworkPeer[];
+}
+
+function partsOf(whole: NetworkPlan, { taken }: Underlay): Parts {
+  const elsewhere = routedElsewhere(whole, taken);
+  const isElsewhere = ({ block }: NetworkPeer): boolean => elsewhere.includes(block);
+  const withPorts = {
+    ...whole,
+    leased: whole.leased.filter((block) => !elsewhere.includes(block)),
+    peers: whole.peers.filter((peer) => !isElsewhere(peer)),
+  };
+  const { entries: _entries, backends: _backends, living: _living, ...now } = withPorts;
+  return { whole, withPorts, now, routed: whole.peers.filter(isElsewhere) };
+}
+
+export function openNetwork(options: NetworkOptions): Network {
+  const { docker, underlay, changes, log, report } = options;
+  const connection = connectDocker(docker);
+  let plan: Parts | null = null;
+  let bridge: Bridge | null = null;
+  let isBridgeSure = false;
+  let told = '';
+  let trouble = '';
+  let isDue = true;
+  /** runs one job after the other; a plan that comes meanwhile is used by the next */
+  let work = Promise.resolve();
+  let isQueued = false;
+  /** true once the network closes; the core may still send plans */
+  let isOver = false;
+
+  const paths = watchPaths((peer, news) => {
+    logPath(log, peer, news);
+    tell();
+  });
+  const wireGuard = openWireGuard(options.wireGuard, underlay, log, () => look());
+  const kernel = openKernel(underlay, changes, wireGuard, log, () => next());
+  const ports = openPorts(connection, log, () => next());
+  const tell = (): void => {
+    if (!bridge) return;
+    const blocked = ports.faults();
+    const up: HostNetwork = {
+      ...bridge,
+      ...wireGuard.news(),
+      mtu: underlay.mtu(),
+      lost: paths.lost(),
+      ...(blocked.length > 0 && { blocked }),
+      ...(hasIpv6() && { hasIpv6: true }),
+    };
+    const news = JSON.stringify(up);
+    if (news === told) return;
+    told = news;
+    report(up, null);
+  };
+  const succeed = (found: Bridge, { peers }: NetworkPlan, routed: NetworkPeer[]): void => {
+    if (trouble !== '') log('info', 'the overlay network works again');
+    trouble = '';
+    const encryptedTo = peers.flatMap(({ block, encryption }) => (encryption?.sends ? block : []));
+    bridge = { ...found, encryptedTo };
+    paths.follow(peers, routed);
+    tell();
+  };
+  const fail = (error: unknown): void => {
+    const reason = error instanceof Error ? error.message : String(error);
+    if (reason === trouble) return;
+    trouble = reason;
+    log('warn', `the overlay network cannot be checked or repaired: ${reason}`);
+    // Docker will come back, and containers wait for it anyway. A missing tool needs an operator.
+    const isAway = error instanceof CallFailed && error.status === 0;
+    if (told === '' && !isAway) report(null, reason);
+  };
+
+  /** Asks Docker only when its networks may have changed, or when it did not answer last time. */
+  const bridgeFor = async ({ block, isEncrypted }: NetworkPlan, { links }: Touched): Promise<Bridge> => {
+    if (isBridgeSure && bridge?.block === block && bridge.former.length === 0 && !links) return bridge;
+    isBridgeSure = false;
+    const mtu = underlay.mtu() - TUNNEL_BYTES - (isEncrypted ? WIREGUARD_BYTES : 0);
+    const found = await ensureBridge(connection, block, mtu);
+    isBridgeSure = true;
+    return found;
+  };
+
+  const lookOver = async ({ now, withPorts, routed }: Parts): Promise<void> => {
+    try {
+      if (!isDue && kernel.isProgrammed(now)) {
+        await kernel.programRules(now);
+        await ports.program(withPorts, false);
+        tell();
+        return await sleep(GATHER_MS);
+      }
+      isDue = false;
+      const touched = kernel.touched();
+      const ensured = bridgeFor(now, touched);
+      // Go on while Docker is away: its containers may run on, and other hosts come and go.
+      await (told === '' ? ensured : ensured.catch(() => undefined));
+      const isRenewed = await kernel.lookOver(now, touched);
+      await ports.program(withPorts, isRenewed || touched.rules || touched.links);
+      succeed(await ensured, now, routed);
+    } catch (error) {
+      fail(error);
+    }
+  };
+  const next = (): void => {
+    if (isQueued || !plan) return;
+    isQueued = true;
+    work = work.then(() => {
+      isQueued = false;
+      return plan ? lookOver(plan) : undefined;
+    });
+  };
+  const look = (): void => {
+    isDue = true;
+    next();
+  };
+  const stopLooking = everySeconds(LOOK_EVERY_S, look);
+  // A reload of the host's firewall deletes our rules.
+  changes.onOthers(look);
+
+  const stop = async (): Promise<void> => {
+    stopLooking();
+    isOver = true;
+    plan = null;
+    await work;
+    paths.close();
+    wireGuard.close();
+    ports.close();
+  };
+  return {
+    program: (wanted) => {
+      if (isOver) return;
+      plan = partsOf(wanted, underlay);
+      next();
+    },
+    look: () => {
+      // An engine that starts with another data root has lost its networks, although their bridges still exist.
+      isBridgeSure = false;
+      look();
+    },
+    canEncrypt: wireGuard.isInstalled,
+    status: () => ({
+      plan: plan?.whole ?? null,
+      trouble,
+      lost: paths.lost(),
+      blocked: [...wireGuard.faults(), ...ports.faults()],
+      hindrance: kernel.hindrance(),
+    }),
+    remove: async () => {
+      await stop();
+      await removePorts();
+      await removeLinks();
+      await removeDevice();
+      if (await removeBridges(connection)) {
+        await removeTables();
+        await bringOpenings(MARK, []);
+      } else log('info', 'the Docker network shoal stays on this host, since containers still use it');
+    },
+    close: async () => {
+      await stop();
+      connection.close();
+    },
+  };
+}

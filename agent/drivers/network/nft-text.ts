@@ -1,0 +1,51 @@
+/** Parts of rules in the language of nftables, which several of our tables use. */
+import { addressIn, type Block } from '../../../protocol/addresses/range.ts';
+import type { Resident } from '../../../protocol/network/circles.ts';
+
+/** Deletes a table. It is added first, since deleting a missing table is an error. */
+export const emptied = (family: string, table: string): string =>
+  `table ${family} ${table}\ndelete table ${family} ${table}\n`;
+
+export const elementsOf = (elements: readonly string[]): string =>
+  elements.length === 0 ? '' : `elements = { ${elements.join(', ')} };`;
+
+/** Gives a set its size too, since the kernel then takes a hash table that is quicker and cannot grow. */
+const sized = (elements: readonly string[]): string =>
+  `size ${Math.max(1, elements.length)}; ${elementsOf(elements)}`;
+
+export const setOf = (name: string, addresses: readonly string[]): string =>
+  `set ${name} { type ipv4_addr; ${sized(addresses)} }`;
+
+/**
+ * Makes a set of blocks, to be matched behind `BLOCK`. A set of intervals would be shorter, but it is empty for a moment after the transaction
+ * that creates it, and packets in that moment meet the wrong rules.
+ */
+export const blockSetOf = (name: string, blocks: readonly Block[]): string =>
+  setOf(
+    name,
+    blocks.map((block) => addressIn(block, 0)),
+  );
+
+/** Cuts an address down to its block: `ip daddr ${BLOCK} == @blocks`. */
+export const BLOCK = '& 255.255.255.0';
+
+/**
+ * Makes a map that leads from the address of each container to a chain with one rule for each of its networks. Containers
+ * on the same networks share a chain, which ends with the rules `last`.
+ */
+export function byResident(
+  name: string,
+  residents: readonly Resident[],
+  ruleOf: (circle: number) => string,
+  last: readonly string[] = [],
+): string {
+  const chainOf = (circles: readonly number[]): string => `${name}_${circles.join('_')}`;
+  const chains = new Map(residents.map(({ circles }) => [chainOf(circles), circles]));
+  const verdicts = residents.map(({ address, circles }) => `${address} : jump ${chainOf(circles)}`);
+  return [
+    ...[...chains].map(
+      ([chain, circles]) => `chain ${chain} { ${[...circles.map(ruleOf), ...last].join('; ')}; }`,
+    ),
+    `map ${name} { type ipv4_addr : verdict; ${sized(verdicts)} }`,
+  ].join('\n  ');
+}

@@ -1,0 +1,151 @@
+/**
+ * Opens the overlay network by the settings, and returns what the core must know of it. A host that cannot have one logs
+ * the reason.
+ */
+import { isIPv4 } from 'node:net';
+import { freeRange } from '../../../protocol/addresses/range.ts';
+import type { HostNetwork, NetworkConfig } from '../../../protocol/network/state.ts';
+import type { Settings } from '../../base/settings.ts';
+import { currentAddress } from '../../base/system/address.ts';
+import { claim } from '../../base/system/claim.ts';
+import { textOf } from '../../base/system/error-text.ts';
+import type { Log } from '../../base/system/log.ts';
+import { checkTools } from '../../base/system/tools.ts';
+import type { DockerTarget } from '../engine/docker/connection.ts';
+import { localDocker } from '../engine/engine.ts';
+import { type Network, openNetwork } from './network.ts';
+import { type RuleChanges, watchRuleChanges } from './rule-changes.ts';
+import { readMtu, readRoutedSubnets, type Underlay } from './underlay.ts';
+import { keysOf } from './wireguard-config.ts';
+
+/** Name that one agent of a machine claims for the overlay network: rules and devices of two would be the same. */
+const CLAIM = 'shoal-flat-network';
+
+export interface FlatNetwork {
+  network: Network;
+  /** null: this host has no overlay network, and `network` says why */
+  config: NetworkConfig | null;
+}
+
+export interface FlatNetworkOptions {
+  settings: Settings;
+  /** private half of this host's sealing key */
+  sealingSeed: Uint8Array;
+  changes: RuleChanges;
+  log: Log;
+  /** true: this host has had one, and its remains are removed if there should be none */
+  hadOne: boolean;
+  report: (up: HostNetwork | null, failure: string | null) => void;
+  /** the name to claim; tests use their own, since a shoal that runs on the machine holds the usual one */
+  name?: string;
+}
+
+/** Stands for an overlay network that this host cannot have. `shoal doctor --network` shows the reason. */
+const absent = (why: string): FlatNetwork => ({
+  network: {
+    program: () => undefined,
+    look: () => undefined,
+    canEncrypt: async () => false,
+    status: () => ({
+      plan: null,
+      trouble: `no overlay network: ${why}`,
+      lost: [],
+      blocked: [],
+      hindrance: null,
+    }),
+    remove: async () => undefined,
+    close: async () => undefined,
+  },
+  config: null,
+});
+
+/** This host can never have an overlay network. An operator who did not ask for one gets no further message. */
+class NeverHere extends Error {}
+
+/** Opens the overlay network. Null: the settings want none, or the host can never have one and nobody asked for it. */
+export async function openFlatNetwork(options: FlatNetworkOptions): Promise<FlatNetwork | null> {
+  const { settings, log, hadOne } = options;
+  const { network: kind } = settings;
+  if (kind === 'none') {
+    if (hadOne) await takeLeftoversAway(settings, log);
+    return null;
+  }
+  const isAsked = kind !== 'auto';
+  try {
+    return await open(options, isAsked ? kind : 'vxlan');
+  } catch (error) {
+    const why = textOf(error);
+    const without =
+      'this host has no overlay network, so its containers can be reached by published ports only';
+    log(isAsked ? 'warn' : 'info', `${without}: ${why}`);
+    return !isAsked && error instanceof NeverHere ? null : absent(why);
+  }
+}
+
+async function open(options: FlatNetworkOptions, path: 'vxlan' | 'host-gw'): Promise<FlatNetwork> {
+  const { settings, name = CLAIM } = options;
+  const docker = localDocker(settings.engine);
+  const { advertise } = settings;
+  if (!docker)
+    throw new NeverHere(`it needs a Docker engine on this machine, and --engine ${settings.engine} is none`);
+  if (!isIPv4(advertise) || advertise.startsWith('127.'))
+    throw new NeverHere(
+      `it needs an IPv4 address at which other hosts reach this one, and ${advertise} is none`,
+    );
+  await checkTools();
+  const taken = await readRoutedSubnets();
+  const range = settings.networkRange ?? freeRange(taken);
+  if (!range) throw new Error('this host has routes to every private range: choose one with --network-range');
+  const { holder, release } = await claim(name);
+  if (holder !== null) throw new Error(`another agent${holder} on this machine has the overlay network`);
+  const network = driverOf(options, docker, taken);
+  const close = async (): Promise<void> => {
+    await network.close();
+    release();
+  };
+  return { network: { ...network, close }, config: { path, range, taken, mtu: mtuOf(settings) } };
+}
+
+const mtuOf = (settings: Settings): number => settings.mtu ?? readMtu(settings.advertise);
+
+const driverOf = (
+  { settings, sealingSeed, changes, log, report }: Omit<FlatNetworkOptions, 'hadOne' | 'name'>,
+  docker: DockerTarget,
+  taken: Underlay['taken'],
+): Network =>
+  openNetwork({
+    docker,
+    underlay: {
+      address: () => currentAddress(settings),
+      listen: settings.listen,
+      mtu: () => mtuOf(settings),
+      taken,
+    },
+    changes,
+    wireGuard: { keys: keysOf(sealingSeed), runDir: settings.runDir },
+    log,
+    report,
+  });
+
+/** Removes the remains of an overlay network that this host had. Without root there cannot be any. */
+export async function takeLeftoversAway(settings: Settings, log: Log): Promise<void> {
+  if (process.getuid?.() !== 0) return;
+  const docker = localDocker(settings.engine);
+  const { holder, release } = await claim(CLAIM);
+  // Another agent of this machine has an overlay network now.
+  if (!docker || holder !== null) return release();
+  const changes = watchRuleChanges();
+  try {
+    await checkTools();
+    // This driver gets no plan, so its key is never used.
+    const sealingSeed = new Uint8Array(32);
+    const network = driverOf({ settings, sealingSeed, changes, log, report: () => undefined }, docker, []);
+    await network.remove();
+    await network.close();
+  } catch (error) {
+    log('warn', `the overlay network could not be removed from this host: ${textOf(error)}`);
+  } finally {
+    changes.close();
+    release();
+  }
+}

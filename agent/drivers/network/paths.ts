@@ -1,0 +1,76 @@
+/**
+ * Finds hosts whose containers cannot be reached: a firewall may let agents pass but not the tunnel. It connects to
+ * each host's agent at its address on the overlay network, where a refusal counts as an answer too.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { addressIn, type Block } from '../../../protocol/addresses/range.ts';
+import type { NetworkPeer } from '../../../protocol/network/plan.ts';
+import { probeTcp } from '../mesh/probe.ts';
+
+const ANSWER_MS = 2_000;
+/** A new host is still programming its own end. */
+const FIRST_MS = 1_000;
+const AGAIN_MS = 1_000;
+const REACHED_MS = 60_000;
+const LOST_MS = 5_000;
+/** Failures before a host counts as lost: one packet may be lost, or the host may be about to fail. */
+const MISSES = 2;
+
+/** A change of a path. `routed`: this host already had another route there, which stays. */
+export type PathNews = 'reached' | 'blocked' | 'routed';
+
+export interface Paths {
+  /** sets the hosts to watch; new ones count as reached until a check fails */
+  follow(peers: readonly NetworkPeer[], routed: readonly NetworkPeer[]): void;
+  /** blocks of hosts whose containers cannot be reached, sorted */
+  lost(): Block[];
+  close(): void;
+}
+
+/** Starts watching. `changed` is called for every path that is lost or works again. */
+export function watchPaths(changed: (peer: NetworkPeer, news: PathNews) => void): Paths {
+  const watched = new Map<string, AbortController>();
+  const lost = new Map<string, Block>();
+  const end = (key: string): void => {
+    watched.get(key)?.abort();
+    watched.delete(key);
+    lost.delete(key);
+  };
+
+  const lose = (key: string, peer: NetworkPeer, news: PathNews): void => {
+    lost.set(key, peer.block);
+    changed(peer, news);
+  };
+
+  const watch = async (key: string, peer: NetworkPeer, signal: AbortSignal): Promise<void> => {
+    const pause = (ms: number) => sleep(ms, undefined, { signal, ref: false });
+    await pause(FIRST_MS);
+    for (let misses = 0; ; ) {
+      const outcome = await probeTcp(addressIn(peer.block, 1), peer.port, ANSWER_MS);
+      if (signal.aborted) return;
+      misses = outcome === 'open' || outcome === 'refused' ? 0 : misses + 1;
+      if (misses === 0 && lost.delete(key)) changed(peer, 'reached');
+      if (misses === MISSES) lose(key, peer, 'blocked');
+      await pause(misses === 0 ? REACHED_MS : misses < MISSES ? AGAIN_MS : LOST_MS);
+    }
+  };
+
+  return {
+    follow: (peers, routed) => {
+      const wanted = new Map([...peers, ...routed].map((peer) => [JSON.stringify(peer), peer]));
+      for (const key of watched.keys()) if (!wanted.has(key)) end(key);
+      for (const [key, peer] of wanted) {
+        if (watched.has(key)) continue;
+        const over = new AbortController();
+        watched.set(key, over);
+        if (routed.includes(peer)) lose(key, peer, 'routed');
+        // The watch ends only by its signal.
+        else void watch(key, peer, over.signal).catch(() => undefined);
+      }
+    },
+    lost: () => [...lost.values()].sort((a, b) => a - b),
+    close: () => {
+      for (const key of [...watched.keys()]) end(key);
+    },
+  };
+}

@@ -1,0 +1,154 @@
+/**
+ * Rules for ports that are open on every host: the kernel hands each connection to a task, on this host if one runs here. They
+ * have a table of their own, which stays while an agent restarts.
+ *
+ * The client's own address arrives at the container, also from another host. That host's connections have a mark and a zone, by
+ * which replies find their way back (`ways-back.ts`, rule E2).
+ *
+ * A packet that is on its way through these rules while they are replaced finds their maps empty. Such packets are dropped, so that TCP sends them again.
+ */
+import { addressIn, blockText, blockWith } from '../../../protocol/addresses/range.ts';
+import { BACKEND_PORTS, BACKEND_RANGE, type LocalBackend } from '../../../protocol/network/backends.ts';
+import type { Entry } from '../../../protocol/network/entries.ts';
+import type { NetworkPlan } from '../../../protocol/network/plan.ts';
+import { PORT_MARK, PORTS_TABLE, TUNNEL } from '../../base/system/link-names.ts';
+import { BLOCK, blockSetOf, elementsOf, emptied } from './nft-text.ts';
+import { numberOf } from './ways-back.ts';
+
+/** Makes one transaction that replaces all rules. `open`: ports that this host may open, since nobody else has them. */
+export function portRulesOf(plan: NetworkPlan, open: readonly Entry[]): string {
+  const own = open.map((entry) => ({ ...entry, to: nearest(plan, entry.to) }));
+  const portSet = (name: string, hasTasks: boolean): string => {
+    const ports = own.filter(({ to }) => to.length > 0 === hasTasks);
+    const elements = elementsOf(ports.map(({ protocol, port }) => `${protocol} . ${port}`));
+    return `set ${name} { type inet_proto . inet_service; ${elements} }`;
+  };
+  return `
+${NO_PORT_RULES}
+table ip ${PORTS_TABLE} {
+  ${blockSetOf('blocks', plan.leased)}
+  set living { type ipv4_addr; ${elementsOf(plan.living ?? [])} }
+  ${portSet('shut', false)}
+  ${portSet('served', true)}
+  ${own.map(chainOf).join('\n  ')}
+  map entries { type inet_proto . inet_service : verdict; ${elementsOf(own.map(leadOf))} }
+  chain refuse { meta l4proto tcp reject with tcp reset; reject; }
+  chain refuse_ended { ct direction original ip daddr != @living goto refuse; }
+  chain zones {
+    type filter hook prerouting priority -250; policy accept;
+    ${fromPeers(plan, '', 'ct original zone set', numberOf)}
+  }
+  chain marks {
+    type filter hook prerouting priority -150; policy accept;
+    ${fromPeers(plan, 'ct state new', 'ct mark set', (range, block) => PORT_MARK + numberOf(range, block))}
+    ct direction reply ct mark ${PORT_MARK + 1}-${PORT_MARK + 0xffff} meta mark set ct mark
+  }
+  chain arriving { type nat hook prerouting priority -110; policy accept; ${LEAD} }
+  chain backends {
+    ${(plan.backends ?? []).flatMap(backendRule).join('\n    ')}
+  }
+  chain departing {
+    type nat hook output priority -110; policy accept;
+    ip daddr ${BACKEND_RANGE} tcp dport { ${BACKEND_PORTS.join(', ')} } goto backends
+    ${LEAD}
+  }
+  chain tunnelled { type filter hook prerouting priority -90; policy accept; ${tunnelled(plan)} }
+  chain forward { type filter hook forward priority -20; policy accept; ct mark ${PORT_MARK} jump refuse_ended; }
+  chain output { type filter hook output priority -20; policy accept; ${DROP_MISSED} ct mark ${PORT_MARK} jump refuse_ended; }
+  chain input { type filter hook input priority -20; policy accept; ${DROP_MISSED} meta l4proto . th dport @shut goto refuse; }
+  chain postrouting { type nat hook postrouting priority 80; policy accept; ct mark ${PORT_MARK} jump mask; }
+  chain mask {
+    ${masks(plan).join('\n    ')}
+  }
+}
+`;
+}
+
+export const NO_PORT_RULES = emptied('ip', PORTS_TABLE);
+
+/** True if the ports are the same, and the only difference is more tasks behind those that had some already. */
+export function onlyAddsTasks(before: NetworkPlan, now: NetworkPlan): boolean {
+  const portsOf = ({ entries = [], backends = [] }: NetworkPlan) => [...entries, ...backends];
+  const shapeOf = (plan: NetworkPlan): string =>
+    JSON.stringify([
+      plan.block,
+      plan.leased,
+      plan.peers,
+      portsOf(plan).map(({ to, ...port }) => [port, to.length > 0]),
+    ]);
+  const tasksOf = (plan: NetworkPlan) =>
+    [plan.living, ...portsOf(plan).map(({ to }) => to)].map((to) => new Set(to));
+  const later = tasksOf(now);
+  return (
+    shapeOf(before) === shapeOf(now) &&
+    tasksOf(before).every((tasks, at) => [...tasks].every((task) => later[at]?.has(task)))
+  );
+}
+
+const LEAD = 'fib daddr type local meta l4proto . th dport vmap @entries;';
+/** Drops a first packet that `LEAD` has missed, before connection tracking keeps it. The agent's own socket would reset the connection. */
+const DROP_MISSED =
+  'ct state new ct status & dnat == 0 meta l4proto . th dport @served fib daddr type local drop;';
+
+/** This host's own tasks, or all if none runs here. */
+function nearest({ block }: NetworkPlan, to: readonly string[]): string[] {
+  const own = to.filter((address) => blockWith(address) === block);
+  return own.length > 0 ? own : [...to];
+}
+
+const nameOf = ({ protocol, port }: Entry): string => `${protocol}_${port}`;
+const leadOf = (entry: Entry): string => `${entry.protocol} . ${entry.port} : jump ${nameOf(entry)}`;
+
+function chainOf(entry: Entry): string {
+  const { protocol, target, to } = entry;
+  if (to.length === 0) return `chain ${nameOf(entry)} { }`;
+  return `chain ${nameOf(entry)} { ${handOver(protocol, { target, to }, 'random')}; }`;
+}
+
+/** Connections of the proxy go to all tasks in turn, since DNS may lead all visitors to one host. */
+const backendRule = ({ prefix, ...tasks }: LocalBackend): string[] =>
+  tasks.to.length === 0 ? [] : [`ip daddr ${prefix}0-${prefix}9 ${handOver('tcp', tasks, 'inc')}`];
+
+function handOver(
+  protocol: string,
+  { target, to }: Pick<Entry, 'target' | 'to'>,
+  order: 'random' | 'inc',
+): string {
+  const tasks = to.map((address, at) => `${at} : ${address} . ${target}`).join(', ');
+  return `ct mark set ${PORT_MARK} meta l4proto ${protocol} dnat ip addr . port to numgen ${order} mod ${to.length} map { ${tasks} }`;
+}
+
+/** Sets something for connections of outsiders that another host has taken, by that host's hardware address. */
+function fromPeers(
+  { peers, range }: NetworkPlan,
+  condition: string,
+  setting: string,
+  numbered: (range: string, block: number) => number,
+): string {
+  if (peers.length === 0) return '';
+  const values = peers.map(({ mac, block }) => `${mac} : ${numbered(range, block)}`);
+  const taken = `iifname "${TUNNEL}" ip saddr ${BLOCK} != @blocks ${condition}`;
+  return `${taken} ${setting} ether saddr map { ${values.join(', ')} } accept
+    ${taken} ether saddr { ${peers.map(({ mac }) => mac).join(', ')} } drop`;
+}
+
+/** Sends connections through the tunnel also where plain routes lead to a host: only so it learns who has taken them. */
+function tunnelled({ peers, range }: NetworkPlan): string {
+  const direct = peers.filter(({ path }) => path === 'host-gw');
+  if (direct.length === 0) return '';
+  const marks = direct.map(({ block }) => `${blockText(block)} : ${PORT_MARK + numberOf(range, block)}`);
+  return `ct mark ${PORT_MARK} ct direction original ip saddr ${BLOCK} != @blocks meta mark set ip daddr map { ${marks.join(', ')} };`;
+}
+
+/**
+ * Masks clients to which the replies would not come back this way: this host itself, containers beside the task, and the host that
+ * runs the task.
+ */
+function masks({ block, peers }: NetworkPlan): string[] {
+  const snat = `snat to ${addressIn(block, 1)}`;
+  return [
+    `fib saddr type local ${snat}`,
+    `ip saddr ${blockText(block)} ip daddr ${blockText(block)} ${snat}`,
+    ...peers.map((peer) => `ip saddr ${peer.address} ip daddr ${blockText(peer.block)} ${snat}`),
+  ];
+}

@@ -1,0 +1,82 @@
+/**
+ * Notices cheaply whether anybody has touched our objects in the kernel, since starting a process for each check
+ * would cost more than all other work. Our own changes of links count too; the next check then finds all in order.
+ */
+import { existsSync, readFileSync } from 'node:fs';
+import { hasLegacyTables } from '../../base/system/firewall-openings.ts';
+import { DEVICES, ROUTE_PROTOCOL } from '../../base/system/link-names.ts';
+import type { RuleChanges } from './rule-changes.ts';
+import type { Underlay } from './underlay.ts';
+import { containerLinks } from './wiring.ts';
+
+/** Every so many checks, everything counts as touched. */
+const ALL_EVERY = 75;
+
+export interface Touched {
+  /** also true when this host has a new address or MTU */
+  all: boolean;
+  rules: boolean;
+  /** the tunnel, routes or Docker's bridge */
+  links: boolean;
+  /** links of containers have come or gone, and then stayed the same for one check */
+  containers: boolean;
+}
+
+export interface TouchWatch {
+  /** what was touched since the last call; true also where that cannot be known */
+  since(): Touched;
+}
+
+export function watchTouches(rules: RuleChanges, underlay: Pick<Underlay, 'address' | 'mtu'>): TouchWatch {
+  const isMoved = changeOf(() => `${underlay.address()} ${underlay.mtu()}`);
+  const isRelinked = changeOf(linkTraces);
+  const isInFlux = changeOf(() => containerLinks().join());
+  const isLegacyNew = changeOf(() => (hasLegacyTables() ? 'legacy' : ''));
+  let wasInFlux = false;
+  let looks = 0;
+  return {
+    since: () => {
+      const all = isMoved() || looks % ALL_EVERY === 0;
+      looks += 1;
+      const inFlux = isInFlux();
+      const containers = wasInFlux && !inFlux;
+      wasInFlux = inFlux;
+      return {
+        all,
+        rules: rules.isTouched() || isLegacyNew() || all,
+        links: isRelinked() || all,
+        containers,
+      };
+    },
+  };
+}
+
+/** Returns a function that tells whether `read` gives another text than at the call before. A failure counts as no text. */
+function changeOf(read: () => string): () => boolean {
+  let seen = '';
+  return () => {
+    const before = seen;
+    try {
+      seen = read();
+    } catch {
+      seen = '';
+    }
+    return seen !== before;
+  };
+}
+
+/** Matches the lines of `/proc/net/route` that have our metric in the seventh column. */
+const OUR_ROUTES = new RegExp(`^(?:\\S+\\t){6}${ROUTE_PROTOCOL}\\t.*`, 'gm');
+
+/**
+ * Reads the kernel's files on devices and routes, only to compare them with the last reading. The kernel answers from
+ * memory, and reading by the thread pool would cost ten times as much.
+ */
+function linkTraces(): string {
+  const devices = DEVICES.map((device) => `/sys/class/net/${device}`)
+    .filter((folder) => existsSync(folder))
+    .flatMap((folder) =>
+      ['ifindex', 'flags', 'ifalias'].map((file) => readFileSync(`${folder}/${file}`, 'utf8')),
+    );
+  return [...devices, ...(readFileSync('/proc/net/route', 'utf8').match(OUR_ROUTES) ?? [])].join('\n');
+}

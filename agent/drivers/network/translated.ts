@@ -1,0 +1,77 @@
+/** The firewall's rules for connections to the addresses of services, which `translations.ts` has led to tasks (rules L5, L7). */
+import { addressIn, blockText } from '../../../protocol/addresses/range.ts';
+import { SERVICE_RANGE } from '../../../protocol/addresses/service-block.ts';
+import { ANY_PORT } from '../../../protocol/membership/endpoints.ts';
+import type { NetworkPlan } from '../../../protocol/network/plan.ts';
+import { BRIDGES, FIRST_CLIENT_PORT, LOW_PORT_MARK, quoted } from '../../base/system/link-names.ts';
+import { BLOCK, blockSetOf, byResident, elementsOf, setOf } from './nft-text.ts';
+
+const FROM_CONTAINERS = `iifname { ${quoted(BRIDGES)} }`;
+
+export const TO_SERVICES = `ct original ip daddr ${SERVICE_RANGE} ${FROM_CONTAINERS}`;
+
+/**
+ * Accepts a connection whose task is on a network of the client, and on a host that has not failed. All others are refused at once, also
+ * open ones. Packets of a container that is not known yet, or that meet a map while it is replaced, are dropped and sent again. So are those of `shoal doctor`, which takes
+ * a refusal for the answer of a task. The packet gets its first address back before it is refused: where bridged packets pass the
+ * firewall, the kernel does not translate the reset.
+ *
+ * Packets between containers of this host leave by the bridge that they came from, and the kernel would tell them to go straight.
+ */
+export function translatedOf({ block, peers, residents }: NetworkPlan): string {
+  const addresses = residents.map(({ address }) => address);
+  const loops = addresses.map((address) => `${address} . ${address}`);
+  const accept = (at: number): string => `ip daddr @circle${at} ip daddr ${BLOCK} == @present accept`;
+  return `${blockSetOf('present', [block, ...peers.map((peer) => peer.block)])}
+  set loops { type ipv4_addr . ipv4_addr; ${elementsOf(loops)} }
+  chain refuse {
+    tcp dport ${ANY_PORT} drop
+    meta l4proto tcp ip daddr set ct original ip daddr reject with tcp reset
+    reject
+  }
+  ${byResident('clients', residents, accept, ['goto refuse'])}
+  chain translated { ip saddr vmap @clients; drop; }
+  chain marking {
+    type filter hook prerouting priority -150; policy accept;
+    ip daddr ${SERVICE_RANGE} tcp sport < ${FIRST_CLIENT_PORT} ${FROM_CONTAINERS} meta mark set ${LOW_PORT_MARK}
+  }
+  chain output {
+    type filter hook output priority -10; policy accept;
+    icmp type redirect oifname { ${quoted(BRIDGES)} } drop
+  }`;
+}
+
+/**
+ * Matches data that connection tracking finds out of its window. Kernels before 6.1 pass it on without changing its address back, and the
+ * client's answer to that resets the connection.
+ */
+export const strayReplies = ({ block }: NetworkPlan): string =>
+  `ct state invalid ip saddr ${BLOCK} == @blocks ip daddr ${blockText(block)} tcp dport >= ${FIRST_CLIENT_PORT} tcp flags & (syn | fin | rst) == 0`;
+
+/**
+ * Keeps the ports of tracked clients above those that take the fast path, also when the kernel has to choose another one. A task that is
+ * led to itself sees the address of its host, since it would not send replies to itself by the bridge.
+ */
+export function clientPorts({ block }: NetworkPlan): string {
+  const high = `meta l4proto tcp snat to :${FIRST_CLIENT_PORT}-65535`;
+  return `ip saddr . ip daddr @loops snat to ${addressIn(block, 1)}
+    ct original ip daddr ${SERVICE_RANGE} ip saddr ${blockText(block)} ${high}
+    ip saddr ${blockText(block)} ip daddr ${BLOCK} == @blocks tcp sport >= ${FIRST_CLIENT_PORT} ${high}`;
+}
+
+/** Hands packets between a task and other containers of its host to routing. The bridge would deliver replies without changing them back. */
+export function routedRepliesOf({ residents }: NetworkPlan, mac: string): string {
+  const tasks = residents.flatMap(({ address, isAddressed }) => (isAddressed ? address : []));
+  if (tasks.length === 0 || mac === '') return '';
+  const route = `meta pkttype set host ether daddr set ${mac} accept`;
+  return `${setOf('tasks', tasks)}
+  ${setOf(
+    'clients',
+    residents.map(({ address }) => address),
+  )}
+  chain arriving {
+    type filter hook prerouting priority -200; policy accept;
+    ip saddr @tasks ip daddr @clients ${route}
+    ip saddr @clients ip daddr @tasks ${route}
+  }`;
+}

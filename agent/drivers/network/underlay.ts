@@ -1,0 +1,72 @@
+/** Describes this host's own networks, without the overlay network. */
+import { readFileSync } from 'node:fs';
+import { networkInterfaces } from 'node:os';
+import { z } from 'zod';
+import { parseSubnet, type Subnet } from '../../../protocol/addresses/subnet.ts';
+import type { Address } from '../../../protocol/identity.ts';
+import { outwardDevice } from '../../base/system/address.ts';
+import { DEVICES, ROUTE_PROTOCOL } from '../../base/system/link-names.ts';
+import { run } from '../../base/system/tools.ts';
+
+/** This host's place among the others. */
+export interface Underlay {
+  /** this host's present address, to which others send its tunnel packets */
+  address(): string;
+  /** where its agent listens */
+  listen: Address;
+  /** largest packet of its network at present */
+  mtu(): number;
+  /** subnets that it has other routes to */
+  taken: readonly Subnet[];
+}
+
+const USUAL_MTU = 1_500;
+
+/** The limits of a lease. */
+export const MTU = { min: 576, max: 65_535 } as const;
+
+/**
+ * Returns the largest packet of the address's device. An address that is on no device, as behind a NAT router, is reached over the
+ * internet: it has the usual size, or that of the default route's device if that is smaller.
+ */
+export function readMtu(address: string, devices = networkInterfaces(), mtuOf = mtuOfDevice): number {
+  const own = Object.keys(devices).find((name) => devices[name]?.some((entry) => entry.address === address));
+  const mtu = own === undefined ? Math.min(USUAL_MTU, mtuOf(outwardDevice() ?? '')) : mtuOf(own);
+  return Math.min(Math.max(mtu, MTU.min), MTU.max);
+}
+
+function mtuOfDevice(name: string): number {
+  try {
+    // A second address of a device may have its own name, such as `eth0:1`.
+    return Number(readFileSync(`/sys/class/net/${name.split(':')[0]}/mtu`, 'utf8'));
+  } catch {
+    return USUAL_MTU;
+  }
+}
+
+const routesShape = z.array(
+  z.object({
+    dst: z.string(),
+    dev: z.string().optional(),
+    protocol: z.string().optional(),
+    /** local, broadcast and the like; a plain route has none */
+    type: z.string().optional(),
+  }),
+);
+
+/** The default route. VPNs write it as two halves, which then win over it. */
+const EVERYWHERE = ['default', '0.0.0.0/1', '128.0.0.0/1'];
+
+/**
+ * Lists every subnet that this host has a route to, except by the default route and by our own. It reads all tables,
+ * since some private networks (Tailscale) have their own.
+ */
+export const readRoutedSubnets = async (): Promise<Subnet[]> =>
+  routedSubnets(await run('ip', ['-json', '-4', 'route', 'show', 'table', 'all']));
+
+export const routedSubnets = (routes: string): Subnet[] =>
+  routesShape
+    .parse(JSON.parse(routes))
+    .filter(({ type }) => type === undefined)
+    .filter(({ dev = '', protocol }) => !DEVICES.includes(dev) && protocol !== ROUTE_PROTOCOL)
+    .flatMap(({ dst }) => (EVERYWHERE.includes(dst) ? [] : (parseSubnet(dst) ?? [])));

@@ -1,0 +1,142 @@
+/**
+ * Routes by which replies go back to the host that has taken a connection, and leave the mesh there (rule E2). A client knows only
+ * that host, so a reply from another one would mean nothing to it.
+ */
+import { readFile, writeFile } from 'node:fs/promises';
+import { z } from 'zod';
+import { addressIn, type Block, blockWith, parseRange } from '../../../protocol/addresses/range.ts';
+import { BACKEND_RANGE } from '../../../protocol/network/backends.ts';
+import type { NetworkPlan } from '../../../protocol/network/plan.ts';
+import {
+  BRIDGES,
+  PORT_MARK,
+  PORT_MARKS,
+  ROUTE_PROTOCOL,
+  TUNNEL,
+  TUNNEL_BYTES,
+} from '../../base/system/link-names.ts';
+import { run } from '../../base/system/tools.ts';
+import { containerLinks } from './wiring.ts';
+
+/** Place of our rules among the host's routing rules: before those of Tailscale (from 5210), which would take replies to its clients. */
+const PRIORITY = 4948;
+/** Version 0.2 had its rules at this priority and the one before. */
+const FORMER_PRIORITY = 7948;
+/** systemd-networkd deletes the rules of all other protocols whenever it starts. */
+const KEPT = 'protocol kernel';
+/**
+ * Only packets that pass through are meant. The tunnel's own packets carry the mark of what is in them, so they skip our rules, and
+ * go on to those of a VPN.
+ */
+const OWN_PACKETS = [
+  `priority ${PRIORITY + 1} nop`,
+  `priority ${PRIORITY - 1} fwmark ${PORT_MARKS} iif lo goto ${PRIORITY + 1}`,
+];
+
+/** Numbers the hosts for marks, zones and routing tables, which have 16 bits; 0 stands for none. */
+export const numberOf = (range: string, block: Block): number =>
+  ((block - (parseRange(range)?.first ?? 0)) % 0xffff) + 1;
+
+const links = z.array(z.object({ ifname: z.string(), master: z.string().optional() }));
+const rules = z.array(
+  z.object({ priority: z.number(), fwmark: z.string().optional(), nop: z.null().optional() }),
+);
+
+/** Brings rules and routes to the plan. The tunnel must exist: its routes were deleted with an earlier one. */
+export async function programWaysBack({ peers, range }: NetworkPlan): Promise<void> {
+  const held = await heldRules();
+  const marks = new Map(peers.map((peer) => [PORT_MARK + numberOf(range, peer.block), peer]));
+  const wanted = [...OWN_PACKETS, ...[...marks.keys()].map((mark) => ruleOf(PRIORITY, mark))];
+  const lines = [
+    ...[...marks].map(
+      ([mark, { block, mtu }]) =>
+        `route replace default via ${addressIn(block, 0)} dev ${TUNNEL} onlink table ${mark} proto ${ROUTE_PROTOCOL} mtu ${mtu - TUNNEL_BYTES}`,
+    ),
+    ...wanted.filter((rule) => !held.includes(rule)).map((rule) => `rule add ${rule} ${KEPT}`),
+    ...deletions(held.filter((rule) => !wanted.includes(rule))),
+  ];
+  await run('ip', ['-batch', '-'], `${lines.join('\n')}\n`);
+}
+
+const ruleOf = (priority: number, mark: number): string =>
+  `priority ${priority} fwmark ${mark} lookup ${mark}`;
+
+/** Deletes the last rule first, so that the rule for the tunnel's own packets outlasts the rules that it guards them from. */
+const deletions = (held: readonly string[]): string[] =>
+  held.toReversed().map((rule) => `rule delete ${rule}`);
+
+/** Lists our rules, those of earlier versions too, in the words of `ip rule`. Other programs may use the same priorities. */
+async function heldRules(): Promise<string[]> {
+  const listed = rules.parse(JSON.parse((await run('ip', ['-json', '-4', 'rule', 'show'])) || '[]'));
+  return listed.flatMap(({ priority, fwmark, nop }) => {
+    const mark = Number(fwmark);
+    if (priority === PRIORITY + 1 && nop === null) return `priority ${priority} nop`;
+    if (mark >>> 16 !== PORT_MARK >>> 16) return [];
+    if (priority === PRIORITY || priority === FORMER_PRIORITY) return ruleOf(priority, mark);
+    const own = `priority ${priority} fwmark ${PORT_MARKS} iif lo`;
+    if (priority === PRIORITY - 1) return `${own} goto ${PRIORITY + 1}`;
+    return priority === FORMER_PRIORITY - 1 ? own : [];
+  });
+}
+
+const BACKEND_ROUTE = ['local', BACKEND_RANGE, 'dev', 'lo'];
+
+/** Lets the proxy's connections to backends begin at this host's address in the overlay network, to which all tasks can reply. */
+export async function routeBackends({ block }: NetworkPlan): Promise<void> {
+  await run('ip', ['route', 'replace', ...BACKEND_ROUTE, 'src', addressIn(block, 1)]);
+}
+
+export async function removeWaysBack(): Promise<void> {
+  // Only hosts with domains have this route.
+  await run('ip', ['route', 'delete', ...BACKEND_ROUTE]).catch(() => undefined);
+  const lines = deletions(await heldRules());
+  if (lines.length > 0) await run('ip', ['-batch', '-'], `${lines.join('\n')}\n`);
+}
+
+/**
+ * Lets clients' addresses come through the tunnel although their replies would leave elsewhere, and lets the host itself use
+ * 127.0.0.1. Packets to that address from outside are dropped by our firewall.
+ */
+export async function admitClients(): Promise<void> {
+  // Of the settings for one device and for all, the larger one counts: 1 is strict, 2 is not.
+  const strict = await Promise.all(
+    ['all', TUNNEL].map((device) => readFile(settingOf(device, 'rp_filter'), 'utf8')),
+  );
+  if (Math.max(...strict.map(Number)) === 1) await writeFile(settingOf(TUNNEL, 'rp_filter'), '2');
+  // A container may not change this. Then only 127.0.0.1 does not lead to tasks.
+  await Promise.allSettled(
+    [TUNNEL, ...BRIDGES].map((device) => writeFile(settingOf(device, 'route_localnet'), '1')),
+  );
+}
+
+const settingOf = (device: string, name: string): string => `/proc/sys/net/ipv4/conf/${device}/${name}`;
+
+/**
+ * Returns a function that lets containers reach themselves by a port of their host or an address of their service. Where bridged packets pass the firewall, the
+ * bridge would else drop them, since they leave by the link that they came from.
+ */
+export function openReflector(): (
+  block: Block,
+  leads: readonly { to: readonly string[] }[],
+) => Promise<void> {
+  /** this host's tasks behind them, and the links that need no change */
+  let [served, seen] = [new Set<string>(), new Set<string>()];
+  return async (block, leads) => {
+    const own = leads.flatMap(({ to }) => to.filter((address) => blockWith(address) === block));
+    const isNew = own.some((address) => !served.has(address));
+    if (isNew && containerLinks().some((link) => !seen.has(link))) seen = await reflectBesides(seen);
+    served = new Set(own);
+  };
+}
+
+/** Changes the links of our bridges except the `seen` ones, and returns all that need no change now. */
+async function reflectBesides(seen: ReadonlySet<string>): Promise<Set<string>> {
+  const listed = links.parse(JSON.parse(await run('ip', ['-json', 'link', 'show'])));
+  const lines = listed
+    .filter(({ ifname, master }) => !seen.has(ifname) && BRIDGES.some((bridge) => bridge === master))
+    .map(({ ifname }) => `link set dev ${ifname} hairpin on\n`);
+  // A container may be gone by now.
+  if (lines.length > 0) await run('bridge', ['-force', '-batch', '-'], lines.join('')).catch(() => undefined);
+  // A link without a bridge may be about to get one.
+  return new Set(listed.filter(({ master }) => master !== undefined).map(({ ifname }) => ifname));
+}

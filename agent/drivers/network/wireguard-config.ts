@@ -1,0 +1,69 @@
+/** Writes WireGuard's configuration, and reads what the device holds of it. */
+import { hkdfSync } from 'node:crypto';
+import { addressIn, type Block } from '../../../protocol/addresses/range.ts';
+import type { NetworkPlan } from '../../../protocol/network/plan.ts';
+import { WIREGUARD_PORT } from '../../../protocol/shared/encryption.ts';
+import { publicKeyOf } from '../../base/keys/node-crypto.ts';
+
+/** Keeps the way through a NAT router open. It also makes a new peer begin the handshake at once. */
+const KEEPALIVE_S = 25;
+
+/** Both halves in base64. */
+export interface Keys {
+  secret: string;
+  key: string;
+}
+
+/** Derives this host's keys from the private half of its sealing key (rule X1). */
+export function keysOf(seed: Uint8Array): Keys {
+  const secret = Buffer.from(hkdfSync('sha256', seed, 'shoal wireguard 1', '', 32));
+  const key = Buffer.from(publicKeyOf('x25519', secret));
+  return { secret: secret.toString('base64'), key: key.toString('base64') };
+}
+
+export interface KeyedPeer {
+  block: Block;
+  key: string;
+  address: string;
+  /** the only address that the peer may send from: its end of the tunnel */
+  end: string;
+}
+
+export const keyedPeers = ({ peers }: NetworkPlan): KeyedPeer[] =>
+  peers.flatMap(({ block, address, encryption }) =>
+    encryption?.key ? { block, address, key: encryption.key, end: `${addressIn(block, 0)}/32` } : [],
+  );
+
+export function configOf({ secret }: Keys, peers: readonly KeyedPeer[]): string {
+  const sections = peers.map(
+    ({ key, address, end }) => `[Peer]
+PublicKey = ${key}
+AllowedIPs = ${end}
+Endpoint = ${address}:${WIREGUARD_PORT}
+PersistentKeepalive = ${KEEPALIVE_S}
+`,
+  );
+  return [`[Interface]\nPrivateKey = ${secret}\nListenPort = ${WIREGUARD_PORT}\n`, ...sections].join('');
+}
+
+export interface Held {
+  /** True if the device has our key, our port and exactly these peers. Endpoints do not count, since WireGuard follows a peer that moves. */
+  isRight: boolean;
+  /** blocks of the peers that have made a handshake */
+  greeted: Block[];
+}
+
+/** Compares the output of `wg show DEVICE dump` with the wanted peers. */
+export function heldIn(dump: string, { key }: Keys, peers: readonly KeyedPeer[]): Held {
+  const [own = [], ...lines] = dump
+    .trimEnd()
+    .split('\n')
+    .map((line) => line.split('\t'));
+  const handshakes = new Map(lines.map(([peer, , , allowed, at]) => [`${peer} ${allowed}`, Number(at)]));
+  const found = peers.map((peer) => handshakes.get(`${peer.key} ${peer.end}`));
+  const isOwn = own[1] === key && Number(own[2]) === WIREGUARD_PORT;
+  return {
+    isRight: isOwn && lines.length === peers.length && !found.includes(undefined),
+    greeted: peers.flatMap(({ block }, at) => (found[at] ? block : [])),
+  };
+}

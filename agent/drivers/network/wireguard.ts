@@ -1,0 +1,166 @@
+/** Keeps the WireGuard device, its peers and the routes to their ends, through which the tunnel's packets travel in an encrypted network. */
+import { rm, writeFile } from 'node:fs/promises';
+import { z } from 'zod';
+import { addressIn, type Block } from '../../../protocol/addresses/range.ts';
+import { type NetworkPlan, WIREGUARD_BYTES } from '../../../protocol/network/plan.ts';
+import type { HostNetwork } from '../../../protocol/network/state.ts';
+import { WIREGUARD_PORT } from '../../../protocol/shared/encryption.ts';
+import { textOf } from '../../base/system/error-text.ts';
+import { ROUTE_PROTOCOL, WIREGUARD } from '../../base/system/link-names.ts';
+import type { Log } from '../../base/system/log.ts';
+import { run } from '../../base/system/tools.ts';
+import { usesWireGuard } from './encrypted-rules.ts';
+import { batch } from './links.ts';
+import type { Underlay } from './underlay.ts';
+import { configOf, heldIn, type KeyedPeer, type Keys, keyedPeers } from './wireguard-config.ts';
+import {
+  type Driver,
+  driverFinder,
+  hasDevice,
+  makeDevice,
+  removeDevice,
+  watchProcess,
+} from './wireguard-device.ts';
+
+/** After a change, handshakes are looked for this often and this many times. Later ones are found by the usual checks. */
+const HANDSHAKE = { everyMs: 250, looks: 24 };
+/** Pause before `wireguard-go` is started again, in which the kernel deletes its device. */
+const RESTART_MS = 200;
+
+const MISSING =
+  'WireGuard is missing on this host: install wireguard-tools, and wireguard-go if the kernel has no WireGuard';
+
+export interface WireGuardOptions {
+  keys: Keys;
+  /** the folder where the configuration lies while `wg` reads it */
+  runDir: string;
+}
+
+export interface WireGuard {
+  /** Brings the device to the plan. Never throws: the tunnel must lead to WireGuard even when that is down (rule X3). */
+  program(plan: NetworkPlan, isTouched: boolean): Promise<void>;
+  isInstalled(): Promise<boolean>;
+  news(): Pick<HostNetwork, 'wireGuard' | 'greeted'>;
+  /** one line if this host cannot encrypt although it should */
+  faults(): string[];
+  close(): void;
+}
+
+/** `look`: asks for another call of `program`. */
+export function openWireGuard(
+  options: WireGuardOptions,
+  underlay: Underlay,
+  log: Log,
+  look: () => void,
+): WireGuard {
+  const findDriver = driverFinder();
+  let driver: Driver | null = null;
+  /** what the device was last brought to; '': unknown */
+  let programmed = '';
+  let greeted: Block[] = [];
+  let trouble = '';
+  let looksLeft = 0;
+  let timer: NodeJS.Timeout | undefined;
+  let unwatch = (): void => undefined;
+  const lookIn = (ms: number): void => {
+    clearTimeout(timer);
+    timer = setTimeout(look, ms).unref();
+  };
+
+  const bring = async (plan: NetworkPlan, isTouched: boolean): Promise<void> => {
+    if (!driver) throw new Error(MISSING);
+    const peers = keyedPeers(plan);
+    const wanted = JSON.stringify([plan.block, underlay.mtu(), peers]);
+    const isNew = wanted !== programmed || !hasDevice();
+    programmed = '';
+    if (!hasDevice()) await makeDevice(driver);
+    if (isNew || isTouched) await route(plan.block, underlay.mtu() - WIREGUARD_BYTES, peers);
+    greeted = await configure(options, peers, isNew);
+    programmed = wanted;
+    if (isNew) {
+      unwatch();
+      if (driver === 'wireguard-go') unwatch = watchProcess(() => lookIn(RESTART_MS));
+      looksLeft = HANDSHAKE.looks;
+    }
+    if (greeted.length < peers.length && looksLeft-- > 0) lookIn(HANDSHAKE.everyMs);
+  };
+  const takeDown = async (): Promise<void> => {
+    unwatch();
+    [programmed, greeted] = ['', []];
+    await removeDevice();
+  };
+  return {
+    program: async (plan, isTouched) => {
+      try {
+        driver = await findDriver();
+        await (usesWireGuard(plan) ? bring(plan, isTouched) : takeDown());
+        if (trouble !== '' && usesWireGuard(plan)) log('info', 'WireGuard works again');
+        trouble = '';
+      } catch (error) {
+        const line = `no encrypted packets reach other hosts: ${causeOf(error)}`;
+        if (line !== trouble) log('warn', line);
+        trouble = line;
+      }
+    },
+    isInstalled: async () => (await findDriver()) !== null,
+    news: () => ({
+      ...(driver && { wireGuard: { key: options.keys.key, isKernel: driver === 'kernel' } }),
+      ...(greeted.length > 0 && { greeted }),
+    }),
+    faults: () => (trouble === '' ? [] : [trouble]),
+    close: () => {
+      unwatch();
+      clearTimeout(timer);
+    },
+  };
+}
+
+const causeOf = (error: unknown): string =>
+  /already in use/i.test(textOf(error))
+    ? `another program has UDP ${WIREGUARD_PORT}: give it another port (\`ss -ulpn\` names it)`
+    : textOf(error);
+
+/** Writes the configuration if it is new or the device holds another one. Returns the peers that have made a handshake. */
+async function configure(
+  { keys, runDir }: WireGuardOptions,
+  peers: KeyedPeer[],
+  isNew: boolean,
+): Promise<Block[]> {
+  const read = async () => heldIn(await run('wg', ['show', WIREGUARD, 'dump']), keys, peers);
+  const held = isNew ? null : await read();
+  if (held?.isRight) return held.greeted;
+  // `wg` opens its input by name, which fails for the socket that Node gives a child as standard input.
+  const file = `${runDir}/wireguard.conf`;
+  try {
+    await rm(file, { force: true });
+    await writeFile(file, configOf(keys, peers), { mode: 0o600, flag: 'wx' });
+    // This keeps the sessions of peers that stay.
+    await run('wg', ['syncconf', WIREGUARD, file]);
+  } finally {
+    await rm(file, { force: true });
+  }
+  return (await read()).greeted;
+}
+
+const devices = z.array(z.object({ addr_info: z.array(z.object({ local: z.string() })).default([]) }));
+const routes = z.array(z.object({ dst: z.string() }));
+
+/** Gives the device this host's end of the tunnel, and a route to the end of each peer. The metric lets `touched.ts` see these routes. */
+async function route(block: Block, mtu: number, peers: readonly KeyedPeer[]): Promise<void> {
+  const questions = `address show dev ${WIREGUARD}\nroute show dev ${WIREGUARD}\n`;
+  const answers = (await run('ip', ['-json', '-4', '-batch', '-'], questions)).trim().split('\n');
+  const [addresses, ways] = answers.map((line): unknown => JSON.parse(line));
+  const own = addressIn(block, 0);
+  const former = devices
+    .parse(addresses)
+    .flatMap(({ addr_info }) => addr_info.filter(({ local }) => local !== own));
+  const ends = new Set(peers.map(({ end }) => end));
+  const gone = routes.parse(ways).filter(({ dst }) => !ends.has(`${dst}/32`));
+  await batch('ip', [
+    `link set ${WIREGUARD} mtu ${mtu} up`,
+    `address replace ${own}/32 dev ${WIREGUARD}`,
+    ...gone.map(({ dst }) => `route delete ${dst} dev ${WIREGUARD}`),
+    ...former.map(({ local }) => `address delete ${local}/32 dev ${WIREGUARD}`),
+    ...[...ends].map((end) => `route replace ${end} dev ${WIREGUARD} metric ${ROUTE_PROTOCOL}`),
+  ]);
+}

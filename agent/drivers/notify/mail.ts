@@ -1,0 +1,76 @@
+/** Sends a message as a mail of plain text. */
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { connect, isIP, type Socket } from 'node:net';
+import { connect as connectByTls } from 'node:tls';
+import { createTransport } from 'nodemailer';
+import type { AlertMessage, Target } from '../../../protocol/contract/notify.ts';
+import { CONNECTING } from './connect.ts';
+import { Refusal } from './fault.ts';
+import { longBodyOf, titleOf } from './text.ts';
+
+/** Returns a warning if the server has refused some recipients. Another try would repeat the mail for the others. */
+export async function sendMail(
+  { url: address, to = [], from = '' }: Target,
+  message: AlertMessage,
+  signal: AbortSignal,
+): Promise<string | null> {
+  const url = new URL(address);
+  const [secure, ignoreTLS] = [url.protocol === 'smtps:', url.searchParams.get('tls') === 'off'];
+  const host = url.hostname.replace(/^\[|\]$/g, '');
+  const place = { ...CONNECTING, host, port: Number(url.port) || (secure ? 465 : 587) };
+  const auth = url.username && {
+    user: decodeURIComponent(url.username),
+    pass: decodeURIComponent(url.password),
+  };
+  // nodemailer has timeouts only for single steps. With a socket of shoal's own, the signal ends the whole try.
+  const connection: Socket = secure
+    ? connectByTls({ ...place, ...(!isIP(host) && { servername: host }) })
+    : connect(place);
+  try {
+    connection.on('error', () => undefined);
+    await once(connection, secure ? 'secureConnect' : 'connect', { signal });
+    const security = { secure, secured: secure, ignoreTLS, requireTLS: !!auth && !ignoreTLS };
+    const sent = createTransport({ connection, host, port: place.port, ...security, ...(auth && { auth }) })
+      .sendMail(mailOf(message, from, to))
+      .catch((error: unknown) => Promise.reject(refusalOf(error) ?? error));
+    const { rejected = [] } = await Promise.race([
+      sent,
+      once(signal, 'abort').then(() => Promise.reject(signal.reason)),
+    ]);
+    return rejected.length > 0
+      ? `its server has refused ${rejected.length} of ${to.length} recipients`
+      : null;
+  } finally {
+    connection.destroy();
+  }
+}
+
+const mailOf = (message: AlertMessage, from: string, to: string[]) => ({
+  from: { name: 'shoal', address: from },
+  to: to.map((address) => ({ name: '', address })),
+  subject: `[shoal] ${titleOf(message)}`,
+  text: longBodyOf(message),
+  messageId: `<${createHash('sha256').update(`${message.id} ${message.at}`).digest('hex').slice(0, 32)}@${from.split('@').at(-1)}>`,
+  headers: { 'Auto-Submitted': 'auto-generated' },
+});
+
+const REFUSED: Record<string, string> = {
+  EAUTH: 'its server has refused the user name or password',
+  EENVELOPE: 'its server has refused the sender or all recipients',
+  EMESSAGE: 'its server has refused the mail',
+  ETLS: 'its server offers no STARTTLS that works: use smtps://, or add ?tls=off to send in plain text',
+};
+
+/** nodemailer replaces the code of a socket's error, so only the text tells of a certificate. */
+function refusalOf(error: unknown): Refusal | null {
+  const { code, responseCode, message } = Object(error);
+  if (['ESOCKET', 'ETLS'].includes(code) && /certificate/i.test(message))
+    return new Refusal(
+      'the certificate of its server is not valid: give the agents its CA by NODE_EXTRA_CA_CERTS, or add ?tls=off to send in plain text',
+    );
+  const words = REFUSED[code];
+  return words
+    ? new Refusal(Number.isInteger(responseCode) ? `${words} (SMTP ${responseCode})` : words)
+    : null;
+}

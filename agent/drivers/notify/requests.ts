@@ -1,0 +1,64 @@
+/** The HTTP request that each kind of target gets. */
+import type { AlertMessage, TargetKind } from '../../../protocol/contract/notify.ts';
+import type { Outgoing } from './http.ts';
+import { bodyOf, longBodyOf, titleOf } from './text.ts';
+
+/** ntfy turns a longer message into an attachment. */
+const NTFY_BYTES = 4_000;
+const SLACK_CHARACTERS = 4_000;
+const DISCORD_CHARACTERS = 2_000;
+/** Discord's flag that turns off previews of links */
+const SUPPRESS_EMBEDS = 4;
+
+const json = (value: object, headers = {}): Outgoing => ({
+  method: 'POST',
+  headers: { 'content-type': 'application/json', ...headers },
+  body: JSON.stringify(value),
+});
+
+function webhook(message: AlertMessage): Outgoing {
+  const { id, at, from, items } = message;
+  const words = { title: titleOf(message), text: longBodyOf(message) };
+  return json(
+    { id, at: new Date(at).toISOString(), from, state: items[0]?.state, ...words, alerts: items },
+    { 'idempotency-key': encodeURIComponent(id) },
+  );
+}
+
+function ntfy(message: AlertMessage): Outgoing {
+  const [title, firing] = [titleOf(message), message.items.filter(({ state }) => state === 'firing')];
+  return {
+    method: 'POST',
+    headers: {
+      'content-type': 'text/plain; charset=utf-8',
+      title: /^[ -~]*$/.test(title) ? title : `=?UTF-8?B?${Buffer.from(title).toString('base64')}?=`,
+      priority: firing.some(({ severity }) => severity === 'critical') ? 'high' : 'default',
+      tags: firing.length > 0 ? 'warning' : 'white_check_mark',
+    },
+    body: bodyOf(message, { fits: (text) => Buffer.byteLength(text) <= NTFY_BYTES }),
+  };
+}
+
+/** Servers that copy Slack's API, such as Mattermost, read a bare `@all` as a mention. A space of no width prevents that. */
+const withoutMentions = (text: string): string => text.replace(/@(?!sha256:)/g, '@\u200b');
+
+function slack(message: AlertMessage): Outgoing {
+  const escaped = (text: string): string =>
+    withoutMentions(text).replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
+  const text = bodyOf(message, { escaped, fits: ({ length }) => length <= SLACK_CHARACTERS });
+  return json({ text, mrkdwn: false, unfurl_links: false, unfurl_media: false });
+}
+
+function discord(message: AlertMessage): Outgoing {
+  const escaped = (text: string): string => withoutMentions(text).replace(/[\\*_~`|<>[\]]/g, '\\$&');
+  const content = bodyOf(message, { escaped, fits: ({ length }) => length <= DISCORD_CHARACTERS });
+  return json({ content, allowed_mentions: { parse: [] }, flags: SUPPRESS_EMBEDS });
+}
+
+export const REQUESTS: Record<Exclude<TargetKind, 'mail'>, (message: AlertMessage) => Outgoing> = {
+  webhook,
+  ntfy,
+  slack,
+  discord,
+  watcher: () => ({ method: 'GET', headers: {} }),
+};

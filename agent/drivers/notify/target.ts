@@ -1,0 +1,81 @@
+/** Makes a target of what an operator has given. No message repeats the address. */
+import type { Target, TargetKind } from '../../../protocol/contract/notify.ts';
+
+const WATCHER_MS = 60_000;
+/** Only the address itself, so that no name, list or line break gets into a header. */
+const MAIL_ADDRESS = /^[\w.!#$%&'*+/=?^`{|}~-]+@[a-z\d]([a-z\d.-]*[a-z\d])?$/i;
+
+const KINDS: [place: RegExp, kind: TargetKind][] = [
+  [/^hooks\.slack\.com\//, 'slack'],
+  [/^(\w+\.)?discord(app)?\.com\//, 'discord'],
+  [/^ntfy\./, 'ntfy'],
+  [/^hc-ping\.com\//, 'watcher'],
+];
+
+type Given = Omit<Target, 'kind'> & { kind?: TargetKind | undefined };
+
+const isMail = ({ protocol }: URL): boolean => protocol === 'smtp:' || protocol === 'smtps:';
+
+function kindOf(url: URL, { everyMs }: Given): TargetKind {
+  if (isMail(url)) return 'mail';
+  const known = KINDS.find(([place]) => place.test(`${url.hostname}/`))?.[1];
+  return known ?? (everyMs === undefined ? 'webhook' : 'watcher');
+}
+
+/** Returns the target, or one line that says what is wrong. */
+export function readTarget(given: Given): Target | { why: string } {
+  const url = /[\s\p{Cc}]/u.test(given.url) ? null : URL.parse(given.url);
+  if (!url?.hostname || !(isMail(url) || ['http:', 'https:'].includes(url.protocol)))
+    return {
+      why: `the address is no URL that begins with https://, http://, smtp:// or smtps://; ${ENCODE}`,
+    };
+  const { kind = kindOf(url, given), to, from = to?.[0], everyMs } = given;
+  const why = loginFault(url) ?? (kind === 'mail' ? mailFault(url, given) : httpFault(url, kind, given));
+  if (why) return { why };
+  if (kind === 'watcher') return { kind, url: url.href, everyMs: everyMs ?? WATCHER_MS };
+  if (everyMs !== undefined)
+    return { why: `--every is only for a watcher, and this target is of kind ${kind}` };
+  return kind === 'mail' ? { kind, url: url.href, to: [...new Set(to)], from } : { kind, url: url.href };
+}
+
+const ENCODE = 'in a user name or password write / ? # % and a space as %2F %3F %23 %25 %20';
+
+function loginFault({ username, password }: URL): string | null {
+  try {
+    decodeURIComponent(`${username}:${password}`);
+    return null;
+  } catch {
+    return `the login in the address has a % that encodes nothing: ${ENCODE}`;
+  }
+}
+
+function httpFault(url: URL, kind: TargetKind, { to, from }: Given): string | null {
+  if (isMail(url)) return `a target of kind ${kind} needs an address that begins with https:// or http://`;
+  if (to || from !== undefined)
+    return '--to and --from are only for mail, whose address begins with smtp:// or smtps://';
+  if (kind === 'ntfy' && url.pathname === '/')
+    return 'the address names no topic: write https://SERVER/TOPIC';
+  return null;
+}
+
+function mailFault(url: URL, { to = [], from }: Given): string | null {
+  const isPlain = url.protocol === 'smtp:' && url.search === '?tls=off';
+  if (!isMail(url) || url.pathname.length > 1 || url.hash || (url.search && !isPlain))
+    return `write the mail server as smtps://USER:PASSWORD@SERVER:PORT, or with smtp:// and perhaps ?tls=off; ${ENCODE}`;
+  if (!url.username !== !url.password)
+    return 'give the mail server both a user name and a password, or neither';
+  if (to.length === 0) return 'mail needs a recipient: give --to NAME@DOMAIN';
+  if (!to.every((one) => MAIL_ADDRESS.test(one)))
+    return '--to: write one address as NAME@DOMAIN, and repeat --to for more';
+  return from === undefined || MAIL_ADDRESS.test(from) ? null : '--from: write one address as NAME@DOMAIN';
+}
+
+/** Returns the limits of this target that can hurt. */
+export function notesOn({ url: address }: Target): string[] {
+  const url = new URL(address);
+  const isLocal = /^(localhost|127\.[\d.]+|\[::1\])$/.test(url.hostname);
+  const isPlain = url.protocol === 'http:' || (isMail(url) && url.search !== '');
+  if (isLocal)
+    return ['any operator host may be the one that sends, and this address leads each of them to itself'];
+  return isPlain ? ['the messages, and any token or password in the address, travel unencrypted'] : [];
+}

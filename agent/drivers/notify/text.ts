@@ -1,0 +1,57 @@
+/** Words a message for people, within the length that its receiver takes. */
+import type { AlertItem, AlertMessage } from '../../../protocol/contract/notify.ts';
+import { shorten } from '../../../protocol/shared/shorten.ts';
+
+const FIELD_CHARACTERS = 400;
+const TITLE_CHARACTERS = 150;
+const MOST_ITEMS = 100;
+
+/** Causes quote the output of containers. As one line, none can pose as a line of shoal's or as a header. */
+const line = (text: string, most = FIELD_CHARACTERS): string =>
+  shorten(text.replace(/[\p{Cc}\p{Zl}\p{Zp}\u202a-\u202e\u2066-\u2069]+/gu, ' ').trim(), most).toWellFormed();
+
+function headOf({ state, severity, text }: AlertItem): string {
+  const firing = severity === 'critical' ? 'Critical' : 'Warning';
+  return line(`${{ firing, resolved: 'Resolved', test: 'Test' }[state]}: ${text}`);
+}
+
+function detailsOf({ state, cause, done, command }: AlertItem): string[] {
+  const details = { Cause: cause, Done: done, See: state === 'resolved' ? null : command };
+  return Object.entries(details).flatMap(([word, text]) => (text ? `${word}: ${line(text)}` : []));
+}
+
+/** Returns one line for a header. Receivers would decode what follows `=?` (RFC 2047). */
+export function titleOf({ items: [first, ...rest] }: AlertMessage): string {
+  const head = first ? line(headOf(first), TITLE_CHARACTERS).replaceAll('=?', '= ?') : '';
+  return rest.length > 0 ? `${head} (and ${rest.length} more)` : head;
+}
+
+interface Form {
+  fits(text: string): boolean;
+  /** keeps the receiver from reading any text as markup */
+  escaped?(text: string): string;
+}
+
+/** Returns the whole text if it fits. Otherwise the last items lose their details, and then they are only counted. */
+export function bodyOf({ items, from, at }: AlertMessage, { fits, escaped = (text) => text }: Form): string {
+  const foot = escaped(
+    `Told by ${line(from, 100)} at ${new Date(at).toISOString().slice(0, 19).replace('T', ' ')} UTC`,
+  );
+  const blocks = items.slice(0, MOST_ITEMS).map((item) => [headOf(item), ...detailsOf(item)].map(escaped));
+  for (;;) {
+    const more = items.length - blocks.length;
+    const rest = more > 0 ? [`And ${more} more. See: shoal alerts`] : [];
+    const text = [...blocks.map((lines) => lines.join('\n')), ...rest, foot].join('\n\n');
+    if (blocks.length === 0 || fits(text)) return text;
+    // The first item is the cause of the incident, so its details go last.
+    const detailed = blocks.findLast(
+      (lines, index) => lines.length > 1 && (index > 0 || blocks.length === 1),
+    );
+    if (detailed) detailed.splice(1);
+    else blocks.pop();
+  }
+}
+
+/** The text for receivers without a limit of their own. */
+export const longBodyOf = (message: AlertMessage): string =>
+  bodyOf(message, { fits: ({ length }) => length <= 50_000 });

@@ -1,0 +1,43 @@
+/** The call `copy`: files of a container on another host, as a tar archive either way. */
+import { object, oneOf, text } from '../../../protocol/wire/shape.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import { remoteClientSession } from '../../between/bulk/client.ts';
+import { serveBulkSession } from '../../between/bulk/session.ts';
+import { remoteSession, serveSession } from '../../between/calls/exec.ts';
+import type { Peer } from '../../between/calls/opening.ts';
+import { type CopyOptions, resultOf, sessionOf } from '../../drivers/engine/copy.ts';
+import type { Engine, ExecSession } from '../../drivers/engine/engine.ts';
+import type { CallStream } from '../../drivers/mesh/mesh.ts';
+import type { CopyCarrier } from './carrier.ts';
+
+const PROGRAM = new URL('./carrier.ts', import.meta.url);
+
+const copyRequest = object({
+  container: text(300),
+  action: oneOf('look', 'read', 'write'),
+  path: text(4_096),
+});
+
+export function serveCopy(engine: Engine, request: unknown, stream: CallStream): Promise<void> {
+  const { container, ...options } = copyRequest(request, 'request');
+  const { docker } = engine;
+  if (!docker) return serveSession(() => engine.copy(container, options), stream);
+  return serveBulkSession<CopyCarrier>(request, stream, PROGRAM, async (carrier) => {
+    if (!carrier) return engine.copy(container, options);
+    const place = [docker.target, await docker.containerFor(container, options), options.path] as const;
+    if (options.action === 'read') return sessionOf(() => carrier.remote.read(...place));
+    return resultOf(carrier.remote.write(...place).then(() => null, firstLineOf));
+  });
+}
+
+/** Throws CallRefused when the other host cannot copy. */
+export function remoteCopy(
+  stream: CallStream,
+  container: string,
+  { action, path }: CopyOptions,
+  peer: Peer,
+): Promise<ExecSession> {
+  if (action === 'look') return remoteSession(stream, 'copy', { container, action, path }, peer);
+  const request = { container, action, path };
+  return remoteClientSession(stream, 'copy', request, peer);
+}

@@ -1,0 +1,107 @@
+/** Takes one order through its steps at the CA (RFC 8555). Only the thread of an order loads this file. */
+import { Agent } from 'node:https';
+import { setTimeout as sleep } from 'node:timers/promises';
+import acme from 'acme-client';
+import type { DomainSettings } from '../../../../protocol/contract/domains.ts';
+import type { Order } from '../../../../protocol/domains/documents.ts';
+import { problemIn, Refusal } from './problem.ts';
+
+const ANSWER_MS = 30_000;
+const POLL_MS = 1_000;
+/** A later try continues an order that takes longer. */
+const MOST_POLLS = 90;
+
+// Turn off the library's own retries: other hosts would not know of them. The order's row records each pause.
+acme.axios.interceptors.response.clear();
+// The library reports every response as an error.
+acme.axios.interceptors.response.use(null, (error) => {
+  const problem = error.response ? problemIn(error.response) : new Error(error.message || error.code);
+  if (problem) throw problem;
+  return error.response;
+});
+
+export interface OrderRequest {
+  name: string;
+  settings: DomainSettings;
+  accountKey: string;
+  order: Pick<Order, 'key' | 'url'>;
+}
+
+export interface Steps {
+  /** stores the address of a new order */
+  onOrdered(url: string): Promise<void>;
+  /** throws if this host must stop working on the order */
+  check(): void | Promise<void>;
+}
+
+/**
+ * Returns the chain of the new certificate. Throws a Refusal, a RateLimit, or the error that interrupted the
+ * attempt.
+ */
+export async function obtain(orderRequest: OrderRequest, steps: Steps): Promise<string> {
+  const client = await logIn(orderRequest);
+  const url = orderRequest.order.url ?? (await placeOrder(client, orderRequest.name, steps));
+  for (let polls = 0; polls < MOST_POLLS; polls++) {
+    const order = await client.getOrder({ url } as acme.Order);
+    await steps.check();
+    if (order.status === 'valid') return client.getCertificate(order);
+    if (order.status === 'invalid') throw new Refusal(await reasonOf(client, order));
+    if (order.status === 'pending') await answerChallenges(client, order);
+    if (order.status === 'ready') {
+      const [, request] = await acme.crypto.createCsr(
+        { altNames: [orderRequest.name] },
+        orderRequest.order.key,
+      );
+      await client.finalizeOrder(order, request);
+    }
+    await sleep(POLL_MS);
+  }
+  throw new Error('the CA is still processing the order');
+}
+
+/** Finds the account of the key, or creates one. */
+async function logIn({
+  settings: { authority, root, email },
+  accountKey,
+}: OrderRequest): Promise<acme.Client> {
+  const httpsAgent = new Agent(root === null ? {} : { ca: root });
+  Object.assign(acme.axios.defaults, {
+    httpsAgent,
+    timeout: ANSWER_MS,
+    maxContentLength: 1024 * 1024,
+  });
+  const client = new acme.Client({ directoryUrl: authority, accountKey });
+  await client.createAccount({
+    termsOfServiceAgreed: true,
+    contact: email === null ? [] : [`mailto:${email}`],
+  });
+  return client;
+}
+
+async function placeOrder(client: acme.Client, name: string, { check, onOrdered }: Steps): Promise<string> {
+  await check();
+  const { url } = await client.createOrder({ identifiers: [{ type: 'dns', value: name }] });
+  await onOrdered(url);
+  return url;
+}
+
+async function answerChallenges(client: acme.Client, order: acme.Order): Promise<void> {
+  for (const { status, challenges } of await client.getAuthorizations(order)) {
+    if (status !== 'pending') continue;
+    const challenge = challenges.find(({ type }) => type === 'http-01');
+    if (!challenge) throw new Refusal('the CA offers no HTTP-01 challenge');
+    if (challenge.status !== 'pending') continue;
+    // The CA may have finished the challenge since. The order's next status tells the outcome.
+    await client.completeChallenge(challenge).catch((error) => {
+      if (!(error instanceof Refusal)) throw error;
+    });
+  }
+}
+
+async function reasonOf(client: acme.Client, order: acme.Order): Promise<string> {
+  const challenges = (await client.getAuthorizations(order)).flatMap((one) => one.challenges);
+  const failed = challenges.find(({ error }) => error);
+  return failed
+    ? `the challenge failed (${Object(failed.error).detail}): port 80 of the domain must lead to your hosts, directly or through a CDN or load balancer`
+    : (Object(order.error).detail ?? 'the order has expired');
+}

@@ -1,0 +1,43 @@
+/** Makes the order for `shoal domains retry`. */
+
+import type { Failure } from '../../../../protocol/contract/errors.ts';
+import { certificateOf, type Order, settingsOf } from '../../../../protocol/domains/documents.ts';
+import { isOrdered, ordererOf, orderOf } from '../../../../protocol/domains/orders.ts';
+import { domainsOf } from '../../../../protocol/domains/routes.ts';
+import { knowsTrustedProxies } from '../../../../protocol/membership/proxies.ts';
+import { hostName } from '../../../../protocol/membership/view.ts';
+import { faultText, minuteText } from '../../../../protocol/queries/domains.ts';
+import { AUTHORITIES } from '../../../../protocol/shared/domains.ts';
+import { failure } from '../../../../protocol/shared/errors.ts';
+import type { State } from '../../../../protocol/state.ts';
+import { nextOrder } from './orderer.ts';
+
+/** Returns an order that is due at once, or the reason why the domain gets none. */
+export function askedOrder(state: State, name: string): Order | Failure {
+  const why = whyNotOrdered(state, name);
+  if (why !== null) return failure('BAD_REQUEST', why);
+  const order = nextOrder(state, name);
+  if (order.limitedUntil > state.wall)
+    return failure(
+      'BUSY',
+      `${faultText(order)} (the order goes on by itself on ${minuteText(order.limitedUntil)})`,
+    );
+  return { ...order, fault: null, at: 0, replaces: certificateOf(state, name)?.serial };
+}
+
+function whyNotOrdered(state: State, name: string): string | null {
+  const domain = domainsOf(state).find((one) => one.name === name);
+  if (!domain) return `no service has the domain ${name}: \`shoal domains\` shows all names`;
+  if (domain.isPlain) return `${name} is served without HTTPS, so it needs no certificate`;
+  if (!isOrdered(state, domain))
+    return `the certificate of ${name} does not come from the CA: store a new one with \`shoal domains cert\``;
+  const certificate = certificateOf(state, name);
+  if (!certificate || certificate.notAfter < state.wall) return null;
+  const { staging } = AUTHORITIES;
+  if (settingsOf(state).authority === staging && certificate.authority !== staging)
+    return `browsers would refuse a certificate of the staging CA for ${name}: run \`shoal domains set --authority letsencrypt\` first`;
+  const orderer = ordererOf(state, name);
+  return orderer !== undefined && !knowsTrustedProxies(state, orderer) && orderOf(state, name) === null
+    ? `${hostName(state, orderer)} orders certificates, and its agent is too old to renew on request: upgrade it`
+    : null;
+}

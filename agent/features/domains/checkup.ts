@@ -1,0 +1,93 @@
+/** Tests the published ports and domains of services from this host, for `shoal doctor`. No service gets a request. */
+import { once } from 'node:events';
+import { connect } from 'node:tls';
+import type { EntryTargets } from '../../../protocol/queries/entry.ts';
+import { type Probe, probeTcp } from '../../drivers/mesh/probe.ts';
+
+const TRY_MS = 3_000;
+const QUICK_MS = 1_000;
+
+type Backend = EntryTargets['backends'][number];
+type Target = EntryTargets['hosts'][number];
+
+/** Returns one line for each fault. */
+export async function tryEntry({ hosts, ports, names, backends }: EntryTargets): Promise<string[]> {
+  const tries = [
+    ...hosts
+      .filter(({ hasPorts }) => hasPorts)
+      .flatMap((host) =>
+        ports.map(({ port, target }) => tryPort(host, port, `its task does not listen on 0.0.0.0:${target}`)),
+      ),
+    ...hosts.filter(({ hasProxy }) => hasProxy && names.length > 0).map((host) => tryProxy(host, names)),
+    ...backends.map(tryBackend),
+  ];
+  return [...new Set((await Promise.all(tries)).flat())];
+}
+
+/** `likely`: the usual cause of a refusal. */
+async function tryPort({ name, address }: Target, port: number, likely: string): Promise<string[]> {
+  const outcome = await probeTcp(address, port, TRY_MS);
+  if (outcome === 'open') return [];
+  return outcome === 'refused'
+    ? [`port ${port} of ${name} refuses connections: ${likely}, or a firewall rejects them`]
+    : [`port ${port} of ${name} does not answer: allow TCP ${port} in its firewall`];
+}
+
+async function tryProxy(host: Target, names: EntryTargets['names']): Promise<string[]> {
+  const secure = names.filter(({ serial }) => serial !== null);
+  const ports = secure.length > 0 ? [80, 443] : [80];
+  const blocked = (
+    await Promise.all(ports.map((port) => tryPort(host, port, 'its proxy does not run')))
+  ).flat();
+  if (blocked.length > 0) return blocked;
+  const shown = await Promise.all(secure.map(({ name }) => serialAt(host, name)));
+  return secure
+    .filter(({ serial }, at) => shown[at] !== serial)
+    .map(
+      ({ name }) => `port 443 of ${host.name} does not show the certificate that the mesh has for ${name}`,
+    );
+}
+
+/**
+ * Returns the serial number of the certificate that a proxy serves. The caller compares it with the mesh's
+ * certificate, so this host need not trust the CA.
+ */
+async function serialAt({ address }: Target, name: string): Promise<string | undefined> {
+  const servername = name.replace('*', 'any-name');
+  const socket = connect({ host: address, port: 443, servername, rejectUnauthorized: false });
+  try {
+    await once(socket, 'secureConnect', { signal: AbortSignal.timeout(TRY_MS) });
+    return socket.getPeerX509Certificate()?.serialNumber;
+  } catch {
+    return undefined;
+  } finally {
+    socket.on('error', () => undefined).destroy();
+  }
+}
+
+function probeTask({ endpoint }: Backend, ms: number): Promise<Probe> {
+  const [address = '', port] = endpoint.split(':');
+  return probeTcp(address, Number(port), ms);
+}
+
+/** A refused connection shows that the task is reachable. `refusedPorts` reports the refusal. */
+const tryBackend = async (backend: Backend): Promise<string[]> =>
+  ['open', 'refused'].includes(await probeTask(backend, TRY_MS))
+    ? []
+    : [
+        `the task of ${backend.service} at ${backend.endpoint} does not answer: check the firewall of its host`,
+      ];
+
+/**
+ * Finds domains that point to a port on which their service does not listen. This is fast enough to run for every
+ * report on domains.
+ */
+export async function refusedPorts({ backends }: EntryTargets): Promise<{ name: string; fault: string }[]> {
+  const outcomes = await Promise.all(backends.map((backend) => probeTask(backend, QUICK_MS)));
+  return backends
+    .filter((_, at) => outcomes[at] === 'refused')
+    .map(({ name, service, port }) => ({
+      name,
+      fault: `${service} does not listen on 0.0.0.0:${port}: write its port behind the name, as in ${name}:3000`,
+    }));
+}

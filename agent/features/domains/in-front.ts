@@ -1,0 +1,84 @@
+/** Judges an address of a domain that belongs to no host: a router, a load balancer, a CDN, or a wrong record. */
+import { isIP } from 'node:net';
+import type { DomainInfo } from '../../../protocol/contract/domains.ts';
+import { CLOUDFLARE } from '../../../protocol/domains/trusted.ts';
+import { UNTRUSTED_HEADER } from './proxy/config.ts';
+import { isIn } from './ranges.ts';
+import type { Answer } from './request.ts';
+
+export type Visited = Pick<DomainInfo, 'name' | 'isPlain' | 'orderedBy'>;
+
+export interface Findings {
+  faults: string[];
+  notes: string[];
+}
+
+/** The answers to a request for the mesh's id. A text is the code of an error. */
+export type Answers = Record<'http' | 'https', Answer | string>;
+
+/** Cloudflare's statuses for a failed TLS handshake with a host, and for a certificate that it does not trust. */
+const TLS_STATUSES = [525, 526];
+/** This host has no route to such an address, as with IPv6 on a host without it. */
+const NO_ROUTE = ['ENETUNREACH', 'EADDRNOTAVAIL', 'EAFNOSUPPORT'];
+
+const fault = (text: string): Findings => ({ faults: [text], notes: [] });
+
+export function judgeAnswers(
+  address: string,
+  domain: Visited,
+  answers: Answers,
+  { mesh, trusted }: { mesh: string; trusted: readonly string[] },
+): Findings {
+  const [http, https] = [answers.http, answers.https].map((one) => (typeof one === 'string' ? null : one));
+  const isCloudflare = isIn(CLOUDFLARE, address) || (https ?? http)?.headers.server === 'cloudflare';
+  const isUpgraded = http?.headers.location?.startsWith('https://') ?? false;
+  // Clients of an HTTPS domain end up at port 443, so an error there counts. A proxy of 0.2 passes the request to a task there.
+  const isOfTask = http?.text === mesh && https?.text !== mesh && (https?.status ?? 0) < 500;
+  const last = ((domain.isPlain && !isUpgraded) || isOfTask ? (http ?? https) : (https ?? http)) ?? null;
+  if (last?.text === mesh) {
+    if (domain.orderedBy !== null && !isUpgraded && http?.text !== mesh)
+      return fault(
+        `${address} leads to this mesh on port 443 only: forward port 80 too, for the CA's challenges`,
+      );
+    return untrusted(last, last === https && !domain.isPlain);
+  }
+  if (isIP(address) === 6 && NO_ROUTE.some((code) => code === answers.http))
+    return { faults: [], notes: ['this host cannot try the IPv6 addresses of the name'] };
+  if (isCloudflare) return fault(cloudflareFault(domain, last));
+  const outcome = last ? `answers with status ${last.status} in place of this mesh` : 'does not answer';
+  const forward = 'let it forward ports 80 and 443 to the hosts, /.well-known/ included';
+  if (isIn(trusted, address) || http?.text === mesh)
+    return fault(`the proxy in front at ${address} ${outcome}: ${forward}`);
+  if (last || trusted.length > 0)
+    return fault(
+      `DNS leads to ${address}, which ${outcome}: if that is your CDN or load balancer, ${forward}; otherwise correct the record`,
+    );
+  return fault(
+    `DNS leads to ${address}, where no proxy of this mesh answers on port 80: correct the record, or forward the port`,
+  );
+}
+
+/** `needsTls`: the request was made by HTTPS to a domain that is served by HTTPS only. */
+function untrusted({ headers }: Answer, needsTls: boolean): Findings {
+  const [sender = '', scheme] = String(headers[UNTRUSTED_HEADER]).split(' ');
+  if (isIP(sender) === 0) return { faults: [], notes: [] };
+  const [who, entry] = isIn(CLOUDFLARE, sender)
+    ? ['Cloudflare', 'cloudflare']
+    : [`the proxy in front at ${sender}`, sender];
+  const fix = `add ${entry} to \`shoal domains set --trusted-proxies\``;
+  return needsTls && scheme === 'http'
+    ? fault(`${who} ends TLS and is not trusted, so its clients get status 403: ${fix}`)
+    : { faults: [], notes: [`tasks see the address of ${who}, not that of their clients: ${fix}`] };
+}
+
+function cloudflareFault({ isPlain, orderedBy }: Visited, answer: Answer | null): string {
+  if (answer === null)
+    return 'DNS leads to Cloudflare, which gave no answer in time: check that it reaches ports 80 and 443 of the hosts';
+  if (!TLS_STATUSES.includes(answer.status))
+    return `Cloudflare answers with status ${answer.status} in place of this mesh: check that its records name the hosts, and that its rules let /.well-known/ through`;
+  if (isPlain)
+    return 'Cloudflare asks by HTTPS, but the domain has only HTTP: set its SSL mode to Flexible, or expose the domain without http://';
+  const mode =
+    orderedBy === null ? '' : 'set its SSL mode to Full, not strict, until the CA has issued one, or ';
+  return `Cloudflare does not accept the certificate of the hosts (status ${answer.status}): ${mode}store an origin certificate with \`shoal domains cert\``;
+}

@@ -1,0 +1,67 @@
+/** Starts what this host needs for domains: its proxy, and the ordering of certificates. */
+import { resolve } from 'node:path';
+import type { HostId } from '../../../protocol/identity.ts';
+import { hasProxy } from '../../../protocol/membership/proxies.ts';
+import { liveHosts } from '../../../protocol/membership/view.ts';
+import { addressTargets } from '../../../protocol/queries/addresses.ts';
+import { entryTargets } from '../../../protocol/queries/entry.ts';
+import type { Log } from '../../base/system/log.ts';
+import { type Asked, askHosts, type Caller } from '../../between/calls/ask-hosts.ts';
+import type { Connection } from '../../drivers/engine/docker/connection.ts';
+import { loginsFrom } from '../../drivers/files/from-core.ts';
+import { tryAddresses } from '../../drivers/network/try-addresses.ts';
+import type { Images } from '../images/open.ts';
+import { keepOrdering } from './acme/orderer.ts';
+import { remoteProxy } from './calls.ts';
+import { tryEntry } from './checkup.ts';
+import { type HostProxy, openProxy, type ProxyStatus } from './proxy/proxy.ts';
+
+const ASK_MS = 1_500;
+
+export interface Domains extends HostProxy {
+  /** asks all live hosts that are to run a proxy */
+  proxies(): Promise<Asked<ProxyStatus>[]>;
+  /** tests published ports and domains from this host, and returns one line for each fault */
+  check(): Promise<string[]>;
+}
+
+/** `docker`: null if this host has no Docker engine of its own. */
+export function openDomains(
+  member: Caller & { images: Images },
+  docker: Connection | null,
+  dataDir: string,
+  log: Log,
+): Domains {
+  const { loop, identity, images } = member;
+  // Several agents may share one engine.
+  const name = `shoal-proxy-${identity.host.slice(0, 8)}`;
+  const place = docker && {
+    docker,
+    name,
+    logins: loginsFrom(loop),
+    watchArrival: images.watch,
+    folder: resolve(dataDir, 'proxy'),
+  };
+  const proxy = openProxy(loop, place, identity.mesh, log);
+  const hosts = (): HostId[] =>
+    loop.read((state) => liveHosts(state).filter((host) => hasProxy(state, host)));
+  const proxies = () =>
+    askHosts(member, hosts(), ASK_MS, { here: async () => proxy.status(), there: remoteProxy });
+  const closing = new AbortController();
+  keepOrdering({
+    ...{ loop, log, signal: closing.signal },
+    proxies: async () => (await proxies()).map((asked) => ('answer' in asked ? asked.answer : null)),
+  });
+  return {
+    ...proxy,
+    proxies,
+    async check() {
+      const ofAddresses = docker ? tryAddresses(docker, loop.read(addressTargets)) : [];
+      return (await Promise.all([tryEntry(loop.read(entryTargets)), ofAddresses])).flat();
+    },
+    close() {
+      closing.abort();
+      proxy.close();
+    },
+  };
+}

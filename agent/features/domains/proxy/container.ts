@@ -1,0 +1,110 @@
+/** Runs Caddy in a container on the network of this host. The container is no task, so it stays on a drained host. */
+
+import { rmSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { INGRESS_LABEL, PROXY_LABEL } from '../../../../protocol/shared/labels.ts';
+import { explainSnap } from '../../../drivers/engine/docker/confinement.ts';
+import { type Connection, isStatus } from '../../../drivers/engine/docker/connection.ts';
+import { createOwn } from '../../../drivers/engine/docker/log-limit.ts';
+import { containerWith } from '../../../drivers/engine/docker/port-taken.ts';
+import type { WatchArrival } from '../../../drivers/engine/docker/pull.ts';
+import type { StoredLogins } from '../../../drivers/engine/docker/registry-login.ts';
+import { removeContainer } from '../../../drivers/engine/docker/stop.ts';
+import { TIMING } from '../../../drivers/engine/timing.ts';
+import { openHeldPorts } from '../../../drivers/network/held-ports.ts';
+import { FIRST_CONFIG, FOLDER_INSIDE, loadedId, prepareFolder } from './admin.ts';
+
+export interface Place {
+  docker: Connection;
+  logins: StoredLogins;
+  watchArrival?: WatchArrival;
+  /** name of the container */
+  name: string;
+  /** folder of this host with the socket of the admin API */
+  folder: string;
+}
+
+interface Inspected {
+  State: { Running: boolean };
+  Config: { Image: string };
+}
+
+const PORTS = [
+  { protocol: 'tcp', port: 80 },
+  { protocol: 'tcp', port: 443 },
+  { protocol: 'udp', port: 443 },
+] as const;
+const START_MS = 60_000;
+/** Time for Caddy to finish its requests. */
+const STOP_SECONDS = 3;
+
+/** Returns the image of the container if it runs, else null. */
+export async function runningImage({ docker, name }: Place): Promise<string | null> {
+  try {
+    const path = `/containers/${name}/json`;
+    const { State, Config } = await docker.call<Inspected>(`inspect ${name}`, TIMING.callMs, { path });
+    return State.Running ? Config.Image : null;
+  } catch (error) {
+    if (isStatus(error, 404)) return null;
+    throw error;
+  }
+}
+
+/** Replaces the Caddy container, and waits for the new container's admin API. Throws one line. */
+export async function startCaddy(place: Place, image: string): Promise<void> {
+  const { docker, name, folder } = place;
+  await removeCaddy(place);
+  await checkPorts(docker);
+  prepareFolder(folder);
+  try {
+    await createOwn(docker, name, bodyOf(place, image), TIMING.createMs);
+    await docker.call(`start ${name}`, START_MS, { method: 'POST', path: `/containers/${name}/start` });
+  } catch (error) {
+    throw await explainSnap(docker, error, [folder], TIMING.callMs);
+  }
+  for (const end = performance.now() + START_MS; (await loadedId(folder)) === null; await sleep(100))
+    if (performance.now() > end || (await runningImage(place)) === null)
+      throw new Error(`Caddy of image ${image} does not answer: \`docker logs ${name}\` shows its output`);
+}
+
+export async function removeCaddy({ docker, name, folder }: Place): Promise<void> {
+  const stop = { method: 'POST', path: `/containers/${name}/stop`, query: { t: `${STOP_SECONDS}` } } as const;
+  // The container may have ended or be gone. If it is stuck, the removal kills it.
+  await docker.call(`stop ${name}`, TIMING.removeMs, stop).catch(() => undefined);
+  await removeContainer(docker, { id: name, name }, TIMING.removeMs);
+  rmSync(folder, { recursive: true, force: true });
+}
+
+/**
+ * Throws if another program uses a proxy port. Caddy would share the port with a program that allows sharing, such
+ * as another Caddy, and take half of that program's clients (rule E1).
+ */
+async function checkPorts(docker: Connection): Promise<void> {
+  const held = openHeldPorts(
+    () => undefined,
+    ({ protocol, port }) => containerWith(docker, { protocol, published: port }),
+  );
+  await held.hold(PORTS);
+  held.close();
+  const [fault] = held.faults().sort();
+  if (fault) throw new Error(`${fault}; free the port, or give this host the label ${INGRESS_LABEL}=false`);
+}
+
+const bodyOf = ({ folder }: Place, Image: string): Record<string, unknown> => ({
+  Image,
+  Entrypoint: ['caddy'],
+  Cmd: ['run', '--config', `${FOLDER_INSIDE}/${FIRST_CONFIG}`],
+  User: '0',
+  Env: ['XDG_CONFIG_HOME=/data', 'XDG_DATA_HOME=/data'],
+  Labels: { [PROXY_LABEL]: 'true' },
+  HostConfig: {
+    NetworkMode: 'host',
+    UsernsMode: 'host',
+    Binds: [`${folder}:${FOLDER_INSIDE}:z`],
+    ReadonlyRootfs: true,
+    Tmpfs: { '/data': '' },
+    CapDrop: ['ALL'],
+    CapAdd: ['NET_BIND_SERVICE'],
+    SecurityOpt: ['no-new-privileges'],
+  },
+});

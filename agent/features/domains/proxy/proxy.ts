@@ -1,0 +1,167 @@
+/** Keeps the proxy of this host at the core's plan. The proxy runs while the mesh has domains, also when the agent is away. */
+
+import { hash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { type ProxyPlan, proxyPlan } from '../../../../protocol/domains/proxy.ts';
+import { oneLineOf, textOf } from '../../../base/system/error-text.ts';
+import type { Log } from '../../../base/system/log.ts';
+import { everySeconds } from '../../../base/system/periodic.ts';
+import type { Loop } from '../../../loop/loop.ts';
+import { isUsable } from '../certificate.ts';
+import { load, loadedId } from './admin.ts';
+import { appsOf } from './config.ts';
+import { type Place, removeCaddy, runningImage, startCaddy } from './container.ts';
+import { imageFetcher, lastImage } from './image.ts';
+
+/** A change of the rows arrives at the proxy within this time. The first domain of a mesh may take a second. */
+const LOOK_MS = 250;
+/** Caddy is asked this often whether it still runs. */
+const CHECK_MS = 2_000;
+/** A running Caddy is replaced after this many unanswered requests. A single request may fail because of the agent. */
+const MOST_SILENCES = 5;
+
+export interface ProxyStatus {
+  /** why the proxy does not run as planned, in one line */
+  fault: string | null;
+  /** account whose challenges the proxy answers */
+  thumbprint: string | null;
+  /** image that the proxy runs or is about to run; hosts of 0.2 tell neither this nor `serial` */
+  image: string | undefined;
+  /** domains that Caddy has; `isServed`: false while a domain lacks its certificate; `serial`: of that certificate */
+  sites: { name: string; isServed: boolean; serial: string | undefined }[];
+}
+
+export interface HostProxy {
+  status(): ProxyStatus;
+  /** ends the container, as the host leaves its mesh */
+  remove(): Promise<void>;
+  /** lets the container run on */
+  close(): void;
+}
+
+interface Keeper {
+  place: Place;
+  mesh: string;
+  /** the plan that Caddy has; null: it does not run */
+  loaded: ProxyPlan | null;
+  /** image of the container that runs; undefined: not asked yet */
+  image: string | null | undefined;
+  /** image that the container is to have; undefined: this host has no domains */
+  wanted: string | undefined;
+  /** requests in a row that the admin API has not answered */
+  silences: number;
+  /** true once an image is on this host; throws if the pull has failed */
+  isReady(image: string): Promise<boolean>;
+}
+
+/** `place`: null if this host has no Docker engine of its own. */
+export function openProxy({ read, post }: Loop, place: Place | null, mesh: string, log: Log): HostProxy {
+  const keeper: Keeper | null = place && {
+    place,
+    mesh,
+    loaded: null,
+    image: undefined,
+    wanted: undefined,
+    silences: 0,
+    isReady: imageFetcher(place),
+  };
+  let fault: string | null = null;
+  let work: Promise<void> | null = null;
+  let seen = '';
+
+  const bringNow = async (plan: ProxyPlan): Promise<void> => {
+    try {
+      if (keeper) await bring(keeper, plan);
+      else if (plan.sites.length > 0)
+        throw new Error('a proxy needs a Docker engine on the machine of its agent');
+      fault = null;
+    } catch (error) {
+      if (oneLineOf(error) !== fault) log('warn', `proxy for domains: ${oneLineOf(error)}`);
+      fault = oneLineOf(error);
+    }
+    const fails = fault !== null;
+    if (read(({ local }) => local.proxyFails) !== fails) post({ kind: 'proxy', fails });
+  };
+  let often: NodeJS.Timeout | undefined;
+  const look = (): void => {
+    const changes = read(({ table, zone }) => [table.servicesChangedAt, zone.serial]);
+    const news = [...changes, Math.floor(performance.now() / CHECK_MS)].join();
+    const plan = work || news === seen ? null : read(proxyPlan);
+    if (!plan) return;
+    seen = news;
+    clearInterval(often);
+    if (plan.sites.length > 0) often = setInterval(look, LOOK_MS);
+    work = bringNow(withUsableCertificates(plan)).finally(() => {
+      work = null;
+    });
+  };
+  const stopSeconds = everySeconds(1, look);
+  const stopLooking = (): void => {
+    stopSeconds();
+    clearInterval(often);
+  };
+  return {
+    status: () => ({
+      fault,
+      thumbprint: keeper?.loaded?.thumbprint ?? null,
+      image: keeper?.wanted,
+      sites: (keeper?.loaded?.sites ?? []).map(({ name, isPlain, certificate }) => ({
+        name,
+        isServed: isPlain || certificate !== null,
+        serial: certificate?.serial,
+      })),
+    }),
+    remove: async () => {
+      stopLooking();
+      await work;
+      await bringNow({ image: '', isImageSet: true, trusted: [], thumbprint: null, sites: [] });
+    },
+    close: stopLooking,
+  };
+}
+
+/** Caddy would refuse the configuration of all domains for one damaged certificate. */
+const withUsableCertificates = (plan: ProxyPlan): ProxyPlan => ({
+  ...plan,
+  sites: plan.sites.map((site) =>
+    site.certificate && !isUsable(site.certificate) ? { ...site, certificate: null } : site,
+  ),
+});
+
+async function bring(keeper: Keeper, plan: ProxyPlan): Promise<void> {
+  const { place } = keeper;
+  if (plan.sites.length === 0) {
+    keeper.loaded = null;
+    keeper.wanted = undefined;
+    if (existsSync(place.folder)) await removeCaddy(place);
+    return;
+  }
+  // An upgrade of shoal replaces no proxy, and a proxy that has stopped returns with its image (rule E9).
+  const image = plan.isImageSet ? plan.image : (keeper.wanted ?? (await lastImage(place)) ?? plan.image);
+  keeper.wanted = image;
+  const id = await loadedId(place.folder);
+  keeper.silences = id === null ? keeper.silences + 1 : 0;
+  if (id === null && keeper.silences < MOST_SILENCES && (await runningImage(place)) !== null) return;
+  if (id === null) keeper.loaded = null;
+  // Configure the running Caddy first: the pull of a new image may take long, or fail.
+  else await configure(keeper, plan, id);
+  keeper.image = id === null ? null : (keeper.image ?? (await runningImage(place)));
+  if (keeper.image === image || !(await keeper.isReady(image))) return;
+  await startCaddy(place, image);
+  keeper.image = image;
+  keeper.silences = 0;
+  await configure(keeper, plan, null);
+}
+
+/** `present`: id of the configuration that Caddy has. */
+async function configure(keeper: Keeper, plan: ProxyPlan, present: string | null): Promise<void> {
+  const { place, mesh } = keeper;
+  const apps = appsOf(plan, { mesh, isRecent: true });
+  const id = hash('sha256', JSON.stringify(apps));
+  if (id !== present)
+    await load(place.folder, id, apps).catch((error) => {
+      if (!/stream_close_delay|trusted_proxies/.test(textOf(error))) throw error;
+      return load(place.folder, id, appsOf(plan, { mesh, isRecent: false }));
+    });
+  keeper.loaded = plan;
+}

@@ -1,0 +1,104 @@
+/** Describes the domains: joins what the rows, the proxies of all hosts and DNS say. */
+import type { DomainInfo } from '../../../protocol/contract/domains.ts';
+import { isImageSet, settingsOf } from '../../../protocol/domains/documents.ts';
+import { rangesOf } from '../../../protocol/domains/trusted.ts';
+import type { HostId } from '../../../protocol/identity.ts';
+import { hasProxy, knowsDomains, knowsTrustedProxies } from '../../../protocol/membership/proxies.ts';
+import {
+  hostName,
+  hostState,
+  knownHosts,
+  listedAddress,
+  liveHosts,
+} from '../../../protocol/membership/view.ts';
+import { listDomains } from '../../../protocol/queries/domains.ts';
+import { entryTargets } from '../../../protocol/queries/entry.ts';
+import { TESTED_IMAGE } from '../../../protocol/shared/domains.ts';
+import { INGRESS_LABEL } from '../../../protocol/shared/labels.ts';
+import type { State } from '../../../protocol/state.ts';
+import type { Member } from '../../member.ts';
+import { refusedPorts } from './checkup.ts';
+import { lookUpName, type Surroundings } from './public-dns.ts';
+
+export async function reportDomains({ loop, domains }: Member): Promise<DomainInfo[]> {
+  const known = loop.read(listDomains);
+  if (known.length === 0) return [];
+  const around = loop.read(surroundingsOf);
+  const [asked, refused, ...found] = await Promise.all([
+    domains.proxies(),
+    refusedPorts(loop.read(entryTargets)),
+    ...known.map((domain) => lookUpName(domain, around)),
+  ]);
+  const proxies = asked
+    .map((one) => ({
+      host: loop.read((state) => hostName(state, one.host)),
+      ...('answer' in one ? one.answer : { fault: null, image: undefined, sites: [] }),
+      silence: 'reason' in one ? one.reason : null,
+    }))
+    .sort((a, b) => a.host.localeCompare(b.host));
+  const ofProxies = proxies.flatMap(({ host, fault, silence }) =>
+    fault || silence ? `proxy of ${host}: ${fault ?? `not checked (${silence})`}` : [],
+  );
+  if (proxies.length === 0)
+    ofProxies.push(`no live host runs a proxy: remove the label ${INGRESS_LABEL}=false from one`);
+  ofProxies.push(...loop.read(olderProxyFaults));
+  const ofImages = loop.read(isImageSet) ? [] : imageNotes(proxies);
+  return known.map(({ isStuck, ...domain }, at) => {
+    const serving = proxies.filter(({ sites }) =>
+      sites.some(({ name, isServed }) => name === domain.name && isServed),
+    );
+    const isBehind = ({ sites }: (typeof proxies)[number]): boolean =>
+      sites.some(
+        ({ name, serial }) => name === domain.name && serial && serial !== domain.certificate?.serial,
+      );
+    const isAwaited = proxies.some(
+      (proxy) => proxy.fault === null && (!serving.includes(proxy) || isBehind(proxy)),
+    );
+    const state = isStuck ? 'failed' : isAwaited ? 'waiting' : serving.length > 0 ? 'ready' : 'failed';
+    const { addresses = [], faults = [], notes = [] } = found[at] ?? {};
+    const ofTasks = refused.filter(({ name }) => name === domain.name).map(({ fault }) => fault);
+    const hosts = serving.map(({ host }) => host);
+    return {
+      ...domain,
+      state,
+      hosts,
+      addresses,
+      faults: [...faults, ...domain.faults, ...ofTasks, ...ofProxies],
+      notes: [...notes, ...ofImages],
+    };
+  });
+}
+
+function olderProxyFaults(state: State): string[] {
+  if (settingsOf(state).trustedProxies.length === 0) return [];
+  return liveHosts(state)
+    .filter((host) => hasProxy(state, host) && !knowsTrustedProxies(state, host))
+    .map((host) => `the agent of ${hostName(state, host)} is too old for trusted proxies: upgrade it`);
+}
+
+/** Names the proxies that keep the image of an earlier version of shoal (rule E9). */
+const imageNotes = (proxies: readonly { host: string; image: string | undefined }[]): string[] =>
+  [...Map.groupBy(proxies, ({ image }) => image)]
+    .filter(([image]) => image !== undefined && image !== TESTED_IMAGE)
+    .map(
+      ([image, all]) =>
+        `${image} still runs on ${all.map(({ host }) => host).join(', ')}: \`shoal domains set --image ${TESTED_IMAGE}\` gives all hosts the tested version, and restarts those proxies`,
+    );
+
+function surroundingsOf(state: State): Surroundings {
+  const hosts = new Map<string, string | null>();
+  for (const host of knownHosts(state)) {
+    const address = listedAddress(state, host)?.address ?? '';
+    // A new host may have the address of a host that is gone.
+    if (hosts.get(address) !== null) hosts.set(address, whyNotServing(state, host));
+  }
+  return { mesh: state.identity.mesh, trusted: rangesOf(settingsOf(state).trustedProxies), hosts };
+}
+
+function whyNotServing(state: State, host: HostId): string | null {
+  const [name, verdict] = [hostName(state, host), hostState(state, host)];
+  if (verdict === 'failed' || verdict === 'left')
+    return `${name} has ${verdict}: remove that record if it stays away`;
+  if (!knowsDomains(state, host)) return `the agent of ${name} is too old for domains: update it`;
+  return hasProxy(state, host) ? null : `${name} has the label ${INGRESS_LABEL}=false: remove that record`;
+}

@@ -1,0 +1,45 @@
+/** Adds to starting tasks what their hosts say of them. Hosts are asked in the background, so a slow host delays no answer. */
+import type { TaskInfo } from '../../../protocol/contract/api.ts';
+import type { HostId } from '../../../protocol/identity.ts';
+import { slotOf } from '../../../protocol/slot.ts';
+import { ownActivity, remoteActivity, type SlotActivity } from '../../between/calls/activity.ts';
+import { askHosts } from '../../between/calls/ask-hosts.ts';
+import type { Member } from '../../member.ts';
+
+/** Shortest time between two questions to a host, however many commands wait. */
+const AGAIN_MS = 1_000;
+/** Timeout of a question, and the age at which an answer is dropped. */
+const ASK_MS = 4_000;
+
+interface Heard {
+  askAt: number;
+  heardAt: number;
+  tasks: SlotActivity[];
+}
+
+const heardBy = new WeakMap<Member, Map<HostId, Heard>>();
+
+async function ask(member: Member, host: HostId, heard: Heard): Promise<void> {
+  heard.askAt = Number.POSITIVE_INFINITY;
+  const question = { here: () => ownActivity(member), there: remoteActivity };
+  const [asked] = await askHosts(member, [host], ASK_MS, question);
+  if (asked && 'answer' in asked) Object.assign(heard, { heardAt: performance.now(), tasks: asked.answer });
+  heard.askAt = performance.now() + AGAIN_MS;
+}
+
+export function withActivity(member: Member, tasks: TaskInfo[]): TaskInfo[] {
+  const hosts = heardBy.get(member) ?? new Map<HostId, Heard>();
+  heardBy.set(member, hosts);
+  const now = performance.now();
+  return tasks.map((task) => {
+    const { hostId, state, serviceId } = task;
+    if (hostId === null || (state !== 'pulling' && state !== 'starting')) return task;
+    const heard = hosts.get(hostId) ?? { askAt: now, heardAt: now, tasks: [] };
+    hosts.set(hostId, heard);
+    if (now >= heard.askAt) void ask(member, hostId, heard);
+    const found = heard.tasks.find(({ slot }) => slot === slotOf(serviceId, task.slot));
+    if (!found || now - heard.heardAt > ASK_MS) return task;
+    const { slot: _, ...activity } = found;
+    return { ...task, activity };
+  });
+}

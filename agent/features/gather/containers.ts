@@ -1,0 +1,118 @@
+/** Finds the containers behind tasks, for reading logs and running commands. */
+
+import type { TaskState } from '../../../protocol/contract/api.ts';
+import type { Failure } from '../../../protocol/contract/errors.ts';
+import type { HostId } from '../../../protocol/identity.ts';
+import { specifiedSlots } from '../../../protocol/placement/slots.ts';
+import { taskName } from '../../../protocol/placement/task-name.ts';
+import { tasksOf } from '../../../protocol/queries/tasks.ts';
+import { entriesOf } from '../../../protocol/records/table.ts';
+import { findService, isFailure } from '../../../protocol/services/find.ts';
+import type { Service } from '../../../protocol/services/read.ts';
+import { failure } from '../../../protocol/shared/errors.ts';
+import { slotOf } from '../../../protocol/slot.ts';
+import type { State } from '../../../protocol/state.ts';
+import { taskIdOf } from '../../../protocol/task-id.ts';
+
+export interface TaskContainer {
+  task: string;
+  taskId: string;
+  state: TaskState;
+  host: string;
+  hostId: HostId;
+  /** the container's name and id in its engine */
+  container: string;
+  containerId: string;
+  /** time of the last change in Unix ms, by the clock of its host */
+  sinceMs: number;
+  /** true if it belongs to the latest release of its service */
+  isLatest: boolean;
+}
+
+export function containersOf(state: State, service: Service): TaskContainer[] {
+  return tasksOf(state, service).flatMap((task) => {
+    const { name, host, hostId, slot, containerId, since } = task;
+    const claims = entriesOf(state.table, 'claim', slotOf(service.id, slot));
+    const container = claims.find(({ body }) => body.containerId === containerId)?.body.container;
+    if (!host || !hostId || !containerId || !container) return [];
+    const sinceMs = since === null ? 0 : Date.parse(since);
+    const taskId = taskIdOf(slotOf(service.id, slot), container);
+    return [
+      {
+        task: name,
+        taskId,
+        state: task.state,
+        host,
+        hostId,
+        container,
+        containerId,
+        sinceMs,
+        isLatest: !task.isFormer,
+      },
+    ];
+  });
+}
+
+const RUNS = new Set<TaskState>(['running', 'unhealthy', 'starting', 'stopping']);
+
+export interface Target {
+  service: Service;
+  /** null: all of its tasks */
+  slot: string | null;
+}
+
+/** Finds SERVICE or SERVICE.SLOT. A service's own name may contain dots, so the whole text is tried first. */
+export function findTarget(state: State, target: string): Target | Failure {
+  const whole = findService(state, target);
+  if (!isFailure(whole)) return { service: whole, slot: null };
+  const at = target.lastIndexOf('.');
+  const service = at > 0 ? findService(state, target.slice(0, at)) : whole;
+  // Several stacks have a service of this name. That message helps more than "not found".
+  if (isFailure(service)) return service.code === 'BAD_REQUEST' ? service : whole;
+  const slot = target.slice(at + 1);
+  // A scheduled job has no tasks between its runs, and yet their output can be read.
+  const resting = service.schedule ? specifiedSlots(state, service) : [];
+  const tasks =
+    resting.length > 0 ? resting.map((one) => ({ name: taskName(state, one) })) : tasksOf(state, service);
+  const isThere = tasks.some(({ name }) => name === `${service.name}.${slot}`);
+  return isThere ? { service, slot } : noSuchTask(service, slot, tasks);
+}
+
+/** Finds a running container by SERVICE, SERVICE.SLOT, a task's name or a container's id. */
+export function findRunning(state: State, target: string): TaskContainer | Failure {
+  const found = findTarget(state, target);
+  if (!isFailure(found)) return bestOf(state, found, target);
+  const all = [...state.services.values()].flatMap((each) => containersOf(state, each));
+  const byId =
+    target.length >= 12 ? all.find(({ containerId }) => containerId.startsWith(target)) : undefined;
+  return byId ?? found;
+}
+
+/** Picks a container of this host that serves, else one of another host, else one that does not serve yet. */
+function bestOf(state: State, { service, slot }: Target, target: string): TaskContainer | Failure {
+  const tasks = tasksOf(state, service);
+  const isMeant = (task: string): boolean => slot === null || task === `${service.name}.${slot}`;
+  const meant = tasks.filter(({ name }) => isMeant(name));
+  const why = service.schedule
+    ? `it runs on a schedule; \`shoal run ${service.name} -- COMMAND\` has its settings`
+    : 'it is scaled to 0';
+  if (meant.length === 0) return failure('NOT_RUNNING', `${service.name} has no tasks: ${why}`);
+  const running = containersOf(state, service).filter((one) => isMeant(one.task) && RUNS.has(one.state));
+  const rank = (one: TaskContainer): number =>
+    (one.state === 'running' ? 0 : 2) + (one.hostId === state.self ? 0 : 1);
+  const [best] = running.sort((a, b) => rank(a) - rank(b));
+  if (best) return best;
+  const reason = meant[0]?.message ? `: ${meant[0].message}` : '';
+  return failure('NOT_RUNNING', `${target} does not run, it is ${meant[0]?.state ?? 'gone'}${reason}`);
+}
+
+/** A message names at most this many tasks of a service. */
+const MOST_NAMED = 5;
+
+function noSuchTask({ name }: Service, slot: string, tasks: { name: string }[]): Failure {
+  const all = tasks.map((task) => task.name).sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+  const names = all.slice(0, MOST_NAMED);
+  if (all.length > MOST_NAMED) names.push(`... ${all.at(-1)}`);
+  const known = names.length === 0 ? 'it has none' : `it has ${names.join(', ')}`;
+  return failure('NOT_FOUND', `${name} has no task ${slot}: ${known}`);
+}

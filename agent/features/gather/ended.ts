@@ -1,0 +1,119 @@
+/** Finds the ended containers of a service by asking each host which containers it has kept. */
+
+import type { HostId } from '../../../protocol/identity.ts';
+import { hostName, hostState, knownHosts } from '../../../protocol/membership/view.ts';
+import { taskName } from '../../../protocol/placement/task-name.ts';
+import { awayWithTasks, type EndedContainer } from '../../../protocol/queries/ended.ts';
+import { claimsOfOrigin } from '../../../protocol/records/table.ts';
+import type { Service } from '../../../protocol/services/read.ts';
+import { slotService } from '../../../protocol/slot.ts';
+import type { State } from '../../../protocol/state.ts';
+import { taskIdOf } from '../../../protocol/task-id.ts';
+import { ownEnded, remoteEnded } from '../../between/calls/ended.ts';
+import { CallRefused } from '../../between/calls/opening.ts';
+import { peerOf, reach } from '../../between/calls/reach.ts';
+import type { Member } from '../../member.ts';
+import type { TaskContainer } from './containers.ts';
+
+export interface EndedSearch {
+  /** Asks the hosts whose claims on the service have changed since the last time. */
+  look(): Promise<void>;
+  /** the containers that the hosts named last */
+  found(state: State): TaskContainer[];
+  /** hosts that did not answer, and hosts that are away and ran such a task; `slot` null: any task of the service */
+  silent(slot: string | null): { task: string; host: string; hostId: HostId; error: unknown }[];
+}
+
+const AWAY = new Error('it does not answer');
+
+/** Timeout for a host's answer. The host is asked again once its claims have changed. */
+const ASK_MS = 2_000;
+
+interface Asked {
+  /** the host's claims on the service when it was asked; a host writes a claim whenever a task ends */
+  claims: string;
+  containers: EndedContainer[];
+  error?: unknown;
+}
+
+export function searchEnded(member: Member, serviceId: string, signal: AbortSignal): EndedSearch {
+  const asked = new Map<HostId, Asked>();
+
+  async function ask(host: HostId, claims: string): Promise<void> {
+    const before = asked.get(host)?.containers ?? [];
+    asked.set(host, { claims, containers: before });
+    try {
+      asked.set(host, { claims, containers: await endedOn(member, serviceId, host, signal) });
+    } catch (error) {
+      // An agent of an older version refuses the call and keeps no ended containers.
+      if (!(error instanceof CallRefused)) asked.set(host, { claims, containers: before, error });
+    }
+  }
+
+  return {
+    async look() {
+      const news = member.loop.read((state) => newsOf(state, serviceId));
+      const due = news.filter(({ host, claims }) => asked.get(host)?.claims !== claims);
+      await Promise.all(due.map(({ host, claims }) => ask(host, claims)));
+    },
+    found: (state) =>
+      [...asked].flatMap(([host, { containers }]) =>
+        containers.map((container) => sourceOf(state, host, container)),
+      ),
+    silent: (slot) =>
+      member.loop.read((state) => {
+        const away = awayWithTasks(state, serviceId, slot).map((host) => [host, AWAY] as const);
+        const errors = [...asked].map(([host, { error }]) => [host, error] as const);
+        const task = state.services.get(serviceId)?.name ?? '';
+        return [...away, ...errors]
+          .filter(([, error]) => error !== undefined)
+          .map(([hostId, error]) => ({ task, host: hostName(state, hostId), hostId, error }));
+      }),
+  };
+}
+
+/** Lists the hosts that should answer, each with its present claims on the service. */
+function newsOf(state: State, service: string): { host: HostId; claims: string }[] {
+  return knownHosts(state)
+    .filter((host) => host === state.self || ['alive', 'suspect'].includes(hostState(state, host)))
+    .map((host) => {
+      const rows = claimsOfOrigin(state.table, host).filter(({ row }) => slotService(row.id) === service);
+      return { host, claims: rows.map(({ row }) => `${row.epoch}.${row.seq}`).join(' ') };
+    });
+}
+
+async function endedOn(
+  member: Member,
+  service: string,
+  host: HostId,
+  signal: AbortSignal,
+): Promise<EndedContainer[]> {
+  if (host === member.identity.host) return ownEnded(member.loop.read, service, signal);
+  const late = AbortSignal.any([signal, AbortSignal.timeout(ASK_MS)]);
+  const stream = await reach(member, host, late);
+  const tooLate = new Promise<never>((_, reject) => {
+    late.addEventListener('abort', () => reject(new Error(`no answer within ${ASK_MS / 1000} s`)), {
+      once: true,
+    });
+  });
+  return Promise.race([remoteEnded(stream, service, peerOf(member, host)), tooLate]);
+}
+
+const isLatest = (service: Service | undefined, generation: string | undefined): boolean =>
+  service !== undefined && service.next?.spec === undefined && service.generation === generation;
+
+const sourceOf = (
+  state: State,
+  hostId: HostId,
+  { slot, container, containerId, endedMs, generation }: EndedContainer,
+): TaskContainer => ({
+  task: taskName(state, slot),
+  taskId: taskIdOf(slot, container),
+  state: 'finished',
+  host: hostName(state, hostId),
+  hostId,
+  container,
+  containerId,
+  sinceMs: endedMs,
+  isLatest: isLatest(state.services.get(slotService(slot)), generation),
+});

@@ -1,0 +1,159 @@
+/**
+ * Reads the log of a service: of all its tasks on all hosts, ended ones too, in order of time. While following, no log
+ * waits for another, and new containers are looked for every half second.
+ */
+
+import type { LogLine } from '../../../protocol/contract/api.ts';
+import { isOver } from '../../../protocol/queries/ended.ts';
+import { jobInfo } from '../../../protocol/queries/jobs.ts';
+import { isRunOver, runFrom } from '../../../protocol/shared/job-words.ts';
+import { delay } from '../../base/waiting.ts';
+import type { Member } from '../../member.ts';
+import { containersOf, type TaskContainer } from './containers.ts';
+import { type EndedSearch, searchEnded } from './ended.ts';
+import { inOrder, lastLines } from './in-order.ts';
+import { hasEnded, type LogQuery, type LogReader, logReader } from './log-reader.ts';
+
+const LOOK_MS = 500;
+
+interface Following {
+  member: Member;
+  serviceId: string;
+  query: LogQuery;
+  signal: AbortSignal;
+  reader: LogReader;
+  ended: EndedSearch;
+}
+
+/** Returns all lines that exist now, in order of time. */
+export async function* logOf(
+  member: Member,
+  serviceId: string,
+  query: LogQuery,
+  signal: AbortSignal,
+): AsyncGenerator<LogLine> {
+  const following = begin(member, serviceId, query, signal);
+  yield* await troubles(following);
+  yield* inOrder(logsOfTasks(following, sourcesOf(following) ?? []));
+}
+
+/** Follows the log until the signal aborts or the service and all its containers are gone. */
+export async function followLogs(
+  member: Member,
+  serviceId: string,
+  query: LogQuery,
+  signal: AbortSignal,
+  write: (line: LogLine) => Promise<void>,
+): Promise<void> {
+  const following = begin(member, serviceId, query, signal);
+  const { reader, ended } = following;
+  const writeAll = async (lines: AsyncIterable<LogLine> | Iterable<LogLine>): Promise<void> => {
+    for await (const line of lines) await write(line);
+  };
+  await writeAll(await troubles(following));
+  await writeAll(inOrder(await logsOfEnded(following, sourcesOf(following) ?? [])));
+  while (!signal.aborted) {
+    if (query.untilEnd && !reader.isReading() && isAllOver(following)) {
+      await ended.look();
+      // Read each log once more from where it stopped: an engine may end a followed log before its last lines.
+      for (const source of sourcesOf(following) ?? []) await writeAll(reader.read(source));
+      return;
+    }
+    const now = sourcesOf(following);
+    if (!now && !reader.isReading()) return;
+    for (const source of now ?? []) if (reader.isDue(source)) void writeAll(reader.read(source));
+    void ended.look();
+    await delay(LOOK_MS, signal);
+  }
+}
+
+const begin = (member: Member, serviceId: string, query: LogQuery, signal: AbortSignal): Following => ({
+  member,
+  serviceId,
+  query,
+  signal,
+  reader: logReader(member, query, signal),
+  ended: searchEnded(member, serviceId, signal),
+});
+
+/** Looks for ended containers on all hosts, and returns a line for each host that did not answer. */
+async function troubles({ ended, reader, query }: Following): Promise<LogLine[]> {
+  await ended.look();
+  return ended
+    .silent(query.slot)
+    .filter(({ hostId }) => query.hostId === null || hostId === query.hostId)
+    .flatMap(({ error, ...host }) => [...reader.trouble(host, error)]);
+}
+
+const isAllOver = ({ member, serviceId, query: { run } }: Following): boolean =>
+  member.loop.read((state) => {
+    const service = state.services.get(serviceId);
+    if (!service) return false;
+    const job = jobInfo(state, service);
+    return job && run !== undefined ? isRunOver(job, run) : isOver(state, service);
+  });
+
+/** Lists each container once, by its id. Null: the service is gone. */
+function sourcesOf({ member, serviceId, query, ended }: Following): TaskContainer[] | null {
+  return member.loop.read((state) => {
+    const service = state.services.get(serviceId);
+    if (!service) return null;
+    const all = [...containersOf(state, service), ...ended.found(state)].filter(
+      ({ isLatest }) => isLatest || !query.latest,
+    );
+    const job = query.run === undefined ? null : jobInfo(state, service);
+    const ofRun = job && runFrom(job, query.run ?? '');
+    const known = new Map(all.map((source) => [source.containerId, source]));
+    return [...known.values()]
+      .filter(({ container }) => ofRun?.some((run) => run.container === container) ?? true)
+      .filter(({ task }) => query.slot === null || task === `${service.name}.${query.slot}`)
+      .filter(({ hostId }) => query.hostId === null || hostId === query.hostId)
+      .filter(({ taskId }) => query.taskId === undefined || taskId === query.taskId)
+      .filter((source) => !query.previous || hasEnded(source));
+  });
+}
+
+const byTask = (sources: TaskContainer[]): TaskContainer[][] => [
+  ...Map.groupBy(sources, ({ task }) => task).values(),
+];
+
+/** Makes one log of each task, since its last lines may come from several containers. */
+function logsOfTasks(
+  { query: { tail }, reader }: Following,
+  sources: TaskContainer[],
+): AsyncIterable<LogLine>[] {
+  return byTask(sources).flatMap((containers) => {
+    const logs = containers.map((source) => reader.read(source));
+    return tail === undefined || logs.length === 1 ? logs : [lastLines(inOrder(logs), tail)];
+  });
+}
+
+/**
+ * Reads the logs of ended containers before a running one of the same task is followed. With `tail`, they get only
+ * the lines that the running container does not fill.
+ */
+async function logsOfEnded(
+  following: Following,
+  sources: TaskContainer[],
+): Promise<AsyncIterable<LogLine>[]> {
+  const { tail } = following.query;
+  const logs = byTask(sources).map(async (containers) => {
+    const ended = containers.filter(hasEnded);
+    if (ended.length === 0) return [];
+    if (tail === undefined) return ended.map((source) => following.reader.read(source));
+    const left = tail - (await countLines(following, containers));
+    return [lastLines(inOrder(ended.map((source) => following.reader.read(source))), Math.max(0, left))];
+  });
+  return (await Promise.all(logs)).flat();
+}
+
+async function countLines(
+  { member, query, signal }: Following,
+  containers: TaskContainer[],
+): Promise<number> {
+  const counter = logReader(member, { ...query, follow: false, silent: new Set() }, signal);
+  let count = 0;
+  for (const source of containers.filter((one) => !hasEnded(one)))
+    for await (const { stream } of counter.read(source)) if (stream !== 'shoal') count += 1;
+  return count;
+}

@@ -1,0 +1,59 @@
+/** Reads the logs of several services at once. While following, it adds services and tasks that appear later. */
+import type { LogLine } from '../../../protocol/contract/api.ts';
+import type { HostId } from '../../../protocol/identity.ts';
+import { delay } from '../../base/waiting.ts';
+import type { Member } from '../../member.ts';
+import { followLogs, logOf } from './follow-logs.ts';
+import { inOrder } from './in-order.ts';
+import type { LogQuery } from './log-reader.ts';
+import type { Chosen } from './targets.ts';
+
+const LOOK_MS = 1_000;
+
+const keyOf = ({ service, slot, hostId }: Chosen): string => [service.id, slot, hostId].join();
+
+/** Drops single tasks of a service that is already read as a whole. */
+const withoutParts = (chosen: readonly Chosen[]): Chosen[] => {
+  const isWhole = ({ slot, hostId }: Chosen): boolean => slot === null && hostId === null;
+  const whole = new Set(chosen.filter(isWhole).map(({ service }) => service.id));
+  return chosen.filter((one) => isWhole(one) || !whole.has(one.service.id));
+};
+
+/**
+ * Writes all lines until the logs end. While following, `find` runs again every second. `find` returns null when
+ * the names no longer match anything.
+ */
+export async function readSeveral(
+  member: Member,
+  find: () => Chosen[] | null,
+  common: Omit<LogQuery, 'slot' | 'hostId' | 'silent'>,
+  signal: AbortSignal,
+  write: (line: LogLine) => Promise<void>,
+): Promise<void> {
+  const query = { ...common, silent: new Set<HostId>() };
+  if (!query.follow) {
+    const logs = withoutParts(find() ?? []).map(({ service, slot, hostId }) =>
+      logOf(member, service.id, { ...query, slot, hostId }, signal),
+    );
+    for await (const line of inOrder(logs)) await write(line);
+    return;
+  }
+  const begun = new Map<string, Promise<void>>();
+  let reading = 0;
+  const begin = async ({ service, slot, hostId }: Chosen): Promise<void> => {
+    reading += 1;
+    await followLogs(member, service.id, { ...query, slot, hostId }, signal, write);
+    reading -= 1;
+  };
+  const look = (): boolean => {
+    const chosen = find();
+    for (const one of withoutParts(chosen ?? [])) {
+      const key = keyOf(one);
+      if (!begun.has(key)) begun.set(key, begin(one));
+    }
+    return chosen !== null;
+  };
+  const isMore = (): boolean => (look() && !query.untilEnd) || reading > 0;
+  while (isMore() && !signal.aborted) await delay(LOOK_MS, signal);
+  await Promise.all(begun.values());
+}

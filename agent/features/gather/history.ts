@@ -1,0 +1,99 @@
+/** Collects past usage from the hosts, and adds up the tasks of each service. */
+import type { HistoryInfo, UsageSeries } from '../../../protocol/contract/history.ts';
+import type { HostId } from '../../../protocol/identity.ts';
+import { hostName } from '../../../protocol/membership/view.ts';
+import { askHosts, presentHosts } from '../../between/calls/ask-hosts.ts';
+import type { Member } from '../../member.ts';
+import { remoteHistory } from '../history/call.ts';
+import { OWN_HOST, SEEN_HOST, SERVICE } from '../history/names.ts';
+import { type Point, summed } from '../history/point.ts';
+import { type Range, timesOf } from '../history/range.ts';
+
+/** Timeout for a host's answer. The result names the hosts that are left out. */
+const GATHER_MS = 4_000;
+
+type Points = (Point | null)[];
+
+/** With neither `service` nor `host`, the answer has all hosts and services. */
+export async function gatherHistory(
+  member: Member,
+  range: Range,
+  { service, host }: { service: string | undefined; host: HostId | undefined },
+): Promise<HistoryInfo> {
+  const nameOf = (id: HostId): string => member.loop.read((state) => hostName(state, id));
+  const names = service !== undefined ? [SERVICE + service] : host !== undefined ? [OWN_HOST] : null;
+  const { answers, silent } = await ask(member, host ? [host] : presentHosts(member), range, names);
+  const services = new Map<string, Map<HostId, Points>>();
+  for (const { host: id, series } of answers)
+    for (const [name, points] of series)
+      if (name.startsWith(SERVICE)) services.set(name, (services.get(name) ?? new Map()).set(id, points));
+
+  async function hosts(): Promise<HistoryInfo['hosts']> {
+    const own = answers.map(({ host: id, series }) => ({ id, by: null, points: series.get(OWN_HOST) ?? [] }));
+    const lost = silent.map((one) => one.host);
+    return [...own, ...(await seenByOthers(member, lost, range))].map(({ id, by, points }) => {
+      const usage = seriesOf([points], range);
+      // Heartbeats do not tell of restarts.
+      if (by) usage.restarts.fill(null);
+      return { host: nameOf(id), hostId: id, seenBy: by && nameOf(by), usage };
+    });
+  }
+
+  return {
+    ...timesOf(range),
+    hosts: service === undefined ? await hosts() : [],
+    services: [...services].map(([name, parts]) => ({
+      service: name.slice(SERVICE.length),
+      hosts: [...parts.keys()].map(nameOf).sort(),
+      usage: seriesOf([...parts.values()], range),
+    })),
+    silent: silent.map((one) => ({ host: nameOf(one.host), reason: one.reason })),
+    faults: answers.flatMap((one) => (one.fault ? [{ host: nameOf(one.host), reason: one.fault }] : [])),
+  };
+}
+
+async function ask(member: Member, hosts: HostId[], range: Range, names: string[] | null) {
+  const asked = await askHosts(member, hosts, GATHER_MS, {
+    here: () => member.history.read(range, names),
+    there: (stream, peer) => remoteHistory(stream, { range, names }, peer),
+  });
+  return {
+    answers: asked.flatMap((one) => ('answer' in one ? [{ host: one.host, ...one.answer }] : [])),
+    silent: asked.filter((one) => 'reason' in one),
+  };
+}
+
+/** For each silent host, the longest series that another host has kept from its heartbeats. */
+async function seenByOthers(member: Member, silent: HostId[], range: Range) {
+  if (silent.length === 0) return [];
+  const others = presentHosts(member).filter((host) => !silent.includes(host));
+  const names = silent.map((host) => SEEN_HOST + host);
+  const { answers } = await ask(member, others, range, names);
+  const length = (points: Points): number => points.filter(Boolean).length;
+  return silent.flatMap((id) =>
+    answers
+      .map(({ host, series }) => ({ id, by: host, points: series.get(SEEN_HOST + id) ?? [] }))
+      .filter(({ points }) => points.length > 0)
+      .sort((a, b) => length(b.points) - length(a.points))
+      .slice(0, 1),
+  );
+}
+
+function seriesOf(parts: Points[], range: Range): UsageSeries {
+  const sums = Array.from({ length: range.points }, (_, at) => {
+    const points = parts.flatMap((part) => part[at] ?? []);
+    return points.length === 0 ? null : summed(points);
+  });
+  const figure = (at: number, scale = 1) =>
+    sums.map((sum) => {
+      const value = sum?.figures[at] ?? null;
+      return value === null ? null : Math.round(value * scale) / scale;
+    });
+  return {
+    cpuMille: figure(0, 10),
+    memoryBytes: figure(1),
+    receivedBytesPerSecond: figure(2),
+    sentBytesPerSecond: figure(3),
+    restarts: sums.map((sum) => sum?.restarts ?? null),
+  };
+}

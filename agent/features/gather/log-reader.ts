@@ -1,0 +1,219 @@
+/**
+ * Reads the log of one container on any host. If the log breaks off, reading continues from that line. Faults, such
+ * as a host that does not answer, come as lines of their own.
+ */
+
+import type { LogLine, TaskState } from '../../../protocol/contract/api.ts';
+import type { HostId } from '../../../protocol/identity.ts';
+import { textOf } from '../../base/system/error-text.ts';
+import { LogFailed, remoteLogs } from '../../between/calls/logs.ts';
+import { isAnswering, reach } from '../../between/calls/reach.ts';
+import type { LogLine as EngineLine } from '../../drivers/engine/engine.ts';
+import type { Member } from '../../member.ts';
+import type { TaskContainer } from './containers.ts';
+import { wholeLines } from './whole-lines.ts';
+
+export interface LogQuery {
+  /** slot of the task to read; null: all tasks */
+  slot: string | null;
+  /** host whose tasks to read; null: all hosts */
+  hostId: HostId | null;
+  /** id of the only task to read */
+  taskId?: string | undefined;
+  /** lines get the ids of their host and task */
+  withIds?: boolean;
+  follow: boolean;
+  /** following ends once all tasks have ended for good and all their output was read */
+  untilEnd: boolean;
+  /** read only tasks that have ended */
+  previous: boolean;
+  /** read only containers of the latest release */
+  latest?: boolean;
+  /** read only the containers of this run of a scheduled job, named by its time */
+  run?: string | undefined;
+  tail: number | undefined;
+  sinceMs: number | undefined;
+  /** hosts already reported as not answering, shared by all logs that are read together */
+  silent: Set<HostId>;
+}
+
+type Origin = Pick<TaskContainer, 'task' | 'host' | 'hostId'> & { taskId?: string };
+
+export interface LogReader {
+  /** Continues where the last read stopped. `tail` overrides the `tail` of the options. Never throws. */
+  read(source: TaskContainer, tail?: number): AsyncGenerator<LogLine>;
+  /** true if there may be more to read */
+  isDue(source: TaskContainer): boolean;
+  isReading(): boolean;
+  /** at most one line for each host, however many of its logs cannot be read */
+  trouble(source: Origin, error: unknown): Generator<LogLine>;
+}
+
+/**
+ * The read position in a container's log: the last timestamp `at`, and the number of lines read with that
+ * timestamp.
+ */
+interface Progress {
+  at: string;
+  ofStamp: number;
+  isReading: boolean;
+  /** true once the log was read to its end */
+  isWhole: boolean;
+  /** true if the lines have timestamps, so that reading can resume from a timestamp */
+  resumable: boolean;
+  notBefore: number;
+  /** true once an error of this log was reported */
+  failed: boolean;
+}
+
+/** Shortest pause before a log that ended or broke off is opened again. */
+const AGAIN_MS = 1_000;
+/** A host whose log stays open this long counts as answering again. */
+const STEADY_MS = 2_000;
+/** The clocks of two hosts may differ by this much when a container's age is judged. */
+const CLOCKS_MS = 2_000;
+/** A container that is found this soon after reading began counts as old, so `tail` applies to it. */
+const BEGINNING_MS = 250;
+
+const GOES_ON = new Set<TaskState>(['running', 'unhealthy', 'starting']);
+export const hasEnded = ({ state }: TaskContainer): boolean => state === 'finished' || state === 'failed';
+
+export function logReader(member: Member, query: LogQuery, signal: AbortSignal): LogReader {
+  const beganMs = Date.now();
+  /** by container id */
+  const read = new Map<string, Progress>();
+  const { silent } = query;
+  const originOf = ({ task, host, hostId, taskId }: Origin): Pick<LogLine, 'task' | 'host' | 'ids'> => ({
+    task,
+    host,
+    ...(query.withIds && { ids: { host: hostId, task: taskId } }),
+  });
+  const say = (source: Origin, line: string): LogLine => ({
+    ...originOf(source),
+    stream: 'shoal',
+    line,
+    at: null,
+  });
+
+  async function* readOn(source: TaskContainer, tail = query.tail): AsyncGenerator<LogLine> {
+    const progress = read.get(source.containerId) ?? newProgress();
+    read.set(source.containerId, progress);
+    // Without timestamps, reading again would repeat the log from its beginning.
+    if (!progress.resumable) return;
+    progress.isReading = true;
+    progress.isWhole = false;
+    try {
+      yield* unread(source, progress, tail);
+      progress.isWhole = true;
+    } catch (error) {
+      if (!signal.aborted) yield* tellTrouble(source, progress, error);
+    } finally {
+      progress.isReading = false;
+      progress.notBefore = performance.now() + AGAIN_MS;
+    }
+  }
+
+  async function* unread(
+    source: TaskContainer,
+    progress: Progress,
+    tail: number | undefined,
+  ): AsyncGenerator<LogLine> {
+    const { at: resumedAt, ofStamp } = progress;
+    let skip = ofStamp;
+    for await (const { at, ...line } of wholeLines(linesOf(source, rangeOf(source, progress, tail)))) {
+      if (at < resumedAt) continue;
+      if (at === resumedAt && skip > 0) {
+        skip -= 1;
+        continue;
+      }
+      note(progress, at);
+      yield { ...originOf(source), ...line, at: at === '' ? null : at };
+    }
+  }
+
+  async function* linesOf(source: TaskContainer, range: Range): AsyncGenerator<EngineLine> {
+    const options = { follow: query.follow && !hasEnded(source), ...range };
+    if (source.hostId === member.identity.host) {
+      yield* member.engine.logs(source.container, { ...options, signal });
+      return;
+    }
+    const stream = await reach(member, source.hostId, signal);
+    // Wait before the host counts as answering. Otherwise a host that closes every call at once is reported each
+    // time.
+    const steady = setTimeout(() => silent.delete(source.hostId), STEADY_MS);
+    try {
+      yield* remoteLogs(stream, { container: source.container, ...options });
+    } finally {
+      clearTimeout(steady);
+    }
+  }
+
+  /**
+   * Chooses the range to read: the rest of an interrupted log, the whole log of a container that started while
+   * following, else the requested range.
+   */
+  function rangeOf({ sinceMs: changedMs }: TaskContainer, { at }: Progress, tail: number | undefined): Range {
+    if (at !== '') return { tail: undefined, sinceMs: Date.parse(at) };
+    const isNew = query.follow && changedMs > beganMs - CLOCKS_MS && Date.now() - beganMs > BEGINNING_MS;
+    return { tail: isNew ? undefined : tail, sinceMs: query.sinceMs };
+  }
+
+  function* tellTrouble(source: TaskContainer, progress: Progress, error: unknown): Generator<LogLine> {
+    if (!(error instanceof LogFailed) && source.hostId !== member.identity.host) {
+      yield* trouble(source, error);
+      return;
+    }
+    const broken = query.follow ? 'broke off and is opened again' : 'is not complete';
+    const what = progress.at === '' ? 'cannot be read' : broken;
+    if (!progress.failed) yield say(source, `its log ${what}: ${textOf(error)}`);
+    progress.failed = true;
+  }
+
+  function* trouble(source: Origin, error: unknown): Generator<LogLine> {
+    if (silent.has(source.hostId)) return;
+    silent.add(source.hostId);
+    const then = query.follow ? 'continue when it answers' : 'are not complete';
+    yield say(source, `${source.host} cannot be read (${textOf(error)}): the logs of its tasks ${then}`);
+  }
+
+  function isDue(source: TaskContainer): boolean {
+    const { containerId, hostId, state } = source;
+    const progress = read.get(containerId);
+    if (!progress) return true;
+    if (progress.isReading || !progress.resumable || performance.now() < progress.notBefore) return false;
+    const isUnfinished = hasEnded(source) && !progress.isWhole && !progress.failed;
+    if (!isUnfinished && !GOES_ON.has(state)) return false;
+    return hostId === member.identity.host || isAnswering(member, hostId);
+  }
+
+  return {
+    read: readOn,
+    isDue,
+    isReading: () => [...read.values()].some(({ isReading }) => isReading),
+    trouble,
+  };
+}
+
+interface Range {
+  tail: number | undefined;
+  sinceMs: number | undefined;
+}
+
+const newProgress = (): Progress => ({
+  at: '',
+  ofStamp: 0,
+  isReading: false,
+  isWhole: false,
+  resumable: true,
+  notBefore: 0,
+  failed: false,
+});
+
+/** Records the newest timestamp that was read, since stdout and stderr may be slightly out of order. */
+function note(progress: Progress, at: string): void {
+  progress.resumable = at !== '';
+  if (at === progress.at) progress.ofStamp += 1;
+  if (at <= progress.at) return;
+  progress.at = at;
+  progress.ofStamp = 1;
+}

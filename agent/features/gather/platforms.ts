@@ -1,0 +1,158 @@
+/** Finds the platforms of a command's images: at their registries, or on the hosts if no registry has them (rule N23). */
+import { serviceNamed, type TagFindings } from '../../../protocol/commands/pin.ts';
+import {
+  foreignPlatform,
+  listedPlatforms,
+  type PlatformFindings,
+} from '../../../protocol/commands/platforms.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import type { Command } from '../../../protocol/input.ts';
+import { hostState } from '../../../protocol/membership/view.ts';
+import { checkSpec } from '../../../protocol/services/check.ts';
+import { describeHost } from '../../../protocol/services/constraints/describe.ts';
+import { findService, isFailure } from '../../../protocol/services/find.ts';
+import { isBuilt } from '../../../protocol/services/options/built.ts';
+import { storedPlatforms } from '../../../protocol/services/platforms.ts';
+import { digestOf, familiarImage, imageFault, withoutDigest } from '../../../protocol/shared/image-name.ts';
+import { platformOf, runsOn } from '../../../protocol/shared/platform.ts';
+import type { State } from '../../../protocol/state.ts';
+import { settledWithin } from '../../base/waiting.ts';
+import { type Asked, askHosts, presentHosts } from '../../between/calls/ask-hosts.ts';
+import type { Member } from '../../member.ts';
+import { remotePlatforms } from '../images/call-platforms.ts';
+import type { HostPlatforms } from '../images/platforms.ts';
+
+/** Without an answer the command goes on, and the image rules out no host. */
+const HOSTS_MS = 2_000;
+const REGISTRY_MS = 5_000;
+
+interface Named {
+  image: string;
+  /** the only place that knows the image's platforms */
+  source: 'registry' | 'this host' | 'all hosts';
+}
+
+/** `tags`: the findings for the same command. */
+export async function findPlatforms(
+  member: Member,
+  wanted: Command,
+  tags: TagFindings,
+): Promise<PlatformFindings> {
+  const { named, specs } = member.loop.read((state) => imagesIn(state, wanted));
+  const known = member.loop.read(knownDigests);
+  const open = named.filter(
+    ({ image }) => !('digest' in (tags[image] ?? {})) && !known.has(digestOf(image) ?? ''),
+  );
+  const from = (source: Named['source']): string[] => [
+    ...new Set(open.filter((one) => one.source === source).map(({ image }) => image)),
+  ];
+  const [pinned, built, loaded, emulated] = await Promise.all([
+    Promise.all(from('registry').map((image) => readPinned(member, image))),
+    member.images.platforms(from('this host')).catch(() => null),
+    loadedPlatforms(member, from('all hosts'), tags),
+    findEmulated(member, specs),
+  ]);
+  const ofRegistries = [...Object.values(tags), ...pinned].flatMap((found) =>
+    found && 'digest' in found && found.platforms ? [[found.digest, found.platforms]] : [],
+  );
+  // A service that has the digest already keeps what it has stored.
+  const ofOthers = named.flatMap(({ image }) => {
+    const platforms = known.get(digestOf(image) ?? '') ?? [];
+    return platforms.length > 0 ? [[digestOf(image), platforms]] : [];
+  });
+  const ofBuilds = built?.copies.map(({ image, platform }) => [image, [platform]]) ?? [];
+  return { images: Object.fromEntries([...ofOthers, ...ofRegistries, ...ofBuilds, ...loaded]), ...emulated };
+}
+
+/** The digests that services run, with their stored platforms. Docker Hub would count a second lookup as a pull. */
+const knownDigests = ({ services, table }: State): Map<string, string[]> =>
+  new Map(
+    [...services.values()].flatMap(({ id, spec }): [string, string[]][] => {
+      const { Image } = spec.TaskTemplate.ContainerSpec;
+      const digest = digestOf(Image);
+      const stored = storedPlatforms(table, id).find(({ image }) => image === Image);
+      return digest === null ? [] : [[digest, stored?.platforms ?? []]];
+    }),
+  );
+
+function imagesIn(state: State, wanted: Command): { named: Named[]; specs: ServiceSpec[] } {
+  if (wanted.command === 'update' && wanted.change.image !== undefined) {
+    const held = findService(state, wanted.service);
+    return { named: isFailure(held) ? [] : namedBy(wanted.change.image, held.spec, false), specs: [] };
+  }
+  if (wanted.command !== 'deploy') return { named: [], specs: [] };
+  const specs = wanted.services.map(checkSpec).flatMap((checked) => ('spec' in checked ? checked.spec : []));
+  const named = specs.flatMap((spec) => {
+    const { Image } = spec.TaskTemplate.ContainerSpec;
+    const held = serviceNamed(state, spec.Name)?.spec;
+    // Docker's clients send the whole specification to scale a service.
+    const isScaled = wanted.edit && held?.TaskTemplate.ContainerSpec.Image === Image;
+    const isToldOrOld = digestOf(Image) !== null && (wanted.exact || listedPlatforms(spec).length > 0);
+    return isScaled || isToldOrOld ? [] : namedBy(Image, held, isBuilt(spec));
+  });
+  return { named, specs };
+}
+
+function namedBy(image: string, held: ServiceSpec | undefined, isOwn: boolean): Named[] {
+  if (imageFault(image) !== null) return [];
+  if (isOwn) return [{ image, source: 'this host' }];
+  const present = held?.TaskTemplate.ContainerSpec.Image ?? '';
+  if (digestOf(image) !== null) return present === image ? [] : [{ image, source: 'registry' }];
+  const keepsDigest =
+    digestOf(present) !== null && familiarImage(withoutDigest(present)) === familiarImage(image);
+  return keepsDigest ? [] : [{ image, source: 'all hosts' }];
+}
+
+async function readPinned({ engine }: Member, image: string) {
+  const finding = engine.readTag({ image });
+  return (await settledWithin(finding, REGISTRY_MS)) ? finding : null;
+}
+
+/** Hosts that are not alive count as silent at once. */
+async function askAll(member: Member, images: string[]): Promise<Asked<HostPlatforms>[]> {
+  const { alive = [], away = [] } = member.loop.read((state) =>
+    Object.groupBy(presentHosts(member), (host) => (hostState(state, host) === 'alive' ? 'alive' : 'away')),
+  );
+  const asked = await askHosts(member, alive, HOSTS_MS, {
+    here: () => member.images.platforms(images),
+    there: (stream, peer) => remotePlatforms(stream, peer, images),
+  });
+  return [...asked, ...away.map((host) => ({ host, reason: 'it is away' }))];
+}
+
+/** Hosts may have different images under one name, so all copies count. A silent host may have one for its own processor. */
+async function loadedPlatforms(
+  member: Member,
+  images: string[],
+  tags: TagFindings,
+): Promise<[string, string[]][]> {
+  if (images.length === 0) return [];
+  const answers = await askAll(member, images);
+  const asked = member.loop.read((state) =>
+    answers.map((one) => ({ ...one, machine: describeHost(state, one.host) })),
+  );
+  const silent = asked.filter((one) => 'reason' in one).map(({ machine }) => platformOf(machine));
+  return images.map((image) => {
+    const copies = asked.flatMap(({ machine, ...one }) =>
+      'answer' in one
+        ? one.answer.copies.filter((copy) => copy.image === image).map((copy) => ({ ...copy, machine }))
+        : [],
+    );
+    const finding = tags[image];
+    const isLocal = finding && 'isLocal' in finding && finding.isLocal;
+    const isPulled = !isLocal && copies.some((copy) => copy.hasDigest && runsOn(copy.platform, copy.machine));
+    if (copies.length === 0 || isPulled) return [image, []];
+    return [image, [...new Set([...copies.map(({ platform }) => platform), ...silent])].sort()];
+  });
+}
+
+/** Asks the hosts only if a service names a `platform` that none of its hosts has. */
+export async function findEmulated(
+  member: Member,
+  specs: readonly ServiceSpec[],
+): Promise<Pick<PlatformFindings, 'emulated'>> {
+  if (!member.loop.read((state) => specs.some((spec) => foreignPlatform(state, spec)))) return {};
+  const asked = await askAll(member, []);
+  const answers = asked.flatMap((one) => ('answer' in one ? one.answer : []));
+  return answers.length === asked.length ? { emulated: answers.flatMap(({ emulated }) => emulated) } : {};
+}

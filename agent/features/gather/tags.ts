@@ -1,0 +1,22 @@
+/** Resolves a command's image tags to digests at their registries, so that all hosts run the same image. */
+
+import type { TagFinding, TagFindings } from '../../../protocol/commands/pin.ts';
+import { tagsToRead } from '../../../protocol/commands/tags.ts';
+import type { Command } from '../../../protocol/input.ts';
+import type { Member } from '../../member.ts';
+
+/** Resolves all tags at once. `login` is the one that a client of Docker's API has sent along. */
+export async function findTags(
+  { engine, loop }: Member,
+  wanted: Command,
+  login?: object,
+): Promise<TagFindings> {
+  const queries = loop.read((state) => tagsToRead(state, wanted));
+  const findings = queries.map(async (query): Promise<[string, TagFinding][]> => {
+    const answer = await engine.readTag(query, login);
+    if (!answer) return [];
+    const { description: _, ...finding } = answer;
+    return [[query.image, finding]];
+  });
+  return Object.fromEntries((await Promise.all(findings)).flat());
+}

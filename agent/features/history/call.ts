@@ -1,0 +1,75 @@
+/** The call `history`: the past usage that another host has kept. The answer is a head, then one message for each series. */
+import { encode } from '../../../protocol/wire/codec.ts';
+import {
+  type Check,
+  integer,
+  list,
+  nullable,
+  object,
+  ShapeError,
+  text,
+} from '../../../protocol/wire/shape.ts';
+import { oneLine, oneLineOf } from '../../base/system/error-text.ts';
+import { accept, begin, type Peer, receive, refuse } from '../../between/calls/opening.ts';
+import type { CallStream } from '../../drivers/mesh/mesh.ts';
+import { MOST_SERIES, NAME_BYTES, RINGS } from './layout.ts';
+import type { History, Kept } from './open.ts';
+import { FIGURES } from './point.ts';
+import { MOST_POINTS, type Range } from './range.ts';
+
+const MOST_NAMES = 10_000;
+
+const request = object({
+  range: object({
+    ring: integer(0, RINGS.length - 1),
+    firstStep: integer(0, 2 ** 32),
+    lastStep: integer(0, 2 ** 32),
+    stride: integer(1),
+    points: integer(1, MOST_POINTS),
+  }),
+  names: nullable(list(text(), MOST_NAMES)),
+});
+
+const figures: Check<number[]> = (value, path) => {
+  const isRight = Array.isArray(value) && value.length === FIGURES.length;
+  if (isRight && value.every((one) => Number.isFinite(one) && one >= 0)) return value;
+  throw new ShapeError(`${path}: expected ${FIGURES.length} amounts`);
+};
+
+const head = object({ count: integer(0, MOST_SERIES), fault: nullable(text()) });
+const point = object({
+  means: figures,
+  counts: figures,
+  restarts: integer(),
+  firstTick: integer(),
+  lastTick: integer(),
+});
+const series = object({ name: text(NAME_BYTES), points: list(nullable(point), MOST_POINTS) });
+
+export async function serveHistory(history: History, given: unknown, stream: CallStream): Promise<void> {
+  const { range, names } = request(given, 'request');
+  if (range.lastStep >= range.firstStep + range.points * range.stride)
+    return refuse(stream, 'BAD_REQUEST', 'the range has more steps than its points hold');
+  const kept = await history.read(range, names).catch(oneLineOf);
+  if (typeof kept === 'string') return refuse(stream, 'INTERNAL', kept);
+  await accept(stream);
+  await stream.write(encode({ count: kept.series.size, fault: kept.fault && oneLine(kept.fault) }));
+  for (const [name, points] of kept.series) await stream.write(encode({ name, points }));
+  await stream.end();
+}
+
+/** Throws CallRefused, or one line when the stream breaks. */
+export async function remoteHistory(
+  stream: CallStream,
+  question: { range: Range; names: string[] | null },
+  peer: Peer,
+): Promise<Kept> {
+  await begin(stream, 'history', question, peer);
+  const { count, fault } = head(await receive(stream), 'history');
+  const kept: Kept = { series: new Map(), fault };
+  for (let left = count; left > 0; left--) {
+    const { name, points } = series(await receive(stream), 'history');
+    kept.series.set(name, points);
+  }
+  return kept;
+}

@@ -1,0 +1,80 @@
+/** Measures this host, its services and the hosts that it observes. */
+import { existsSync } from 'node:fs';
+import { totalmem } from 'node:os';
+import { hostBody, hostState, nearPeers } from '../../../protocol/membership/view.ts';
+import { slotService, splitClaimId } from '../../../protocol/slot.ts';
+import type { State } from '../../../protocol/state.ts';
+import { isForContainers } from '../../base/system/link-names.ts';
+import { type Counters, readTraffic, type Traffic } from '../../drivers/engine/counters.ts';
+import type { Engine } from '../../drivers/engine/engine.ts';
+import { usageReader } from '../../drivers/engine/host-usage.ts';
+import type { Loop } from '../../loop/loop.ts';
+import { OWN_HOST, SEEN_HOST, SERVICE } from './names.ts';
+import { FIGURES, type Figures, TICK_MS } from './point.ts';
+import { figuresOf, perSecond, sumOf } from './rates.ts';
+
+/** Other hosts must not take the room of services. */
+const MOST_SEEN = 10;
+/** The kernel counts CPU time in steps, so a shorter interval gives no useful rate. */
+const SHORTEST_MS = 2_000;
+
+/** Each call returns the figures since the last one, by series. The first call only reads the counters, and returns null. */
+export function measurer(
+  engine: Pick<Engine, 'counters'>,
+  loop: Pick<Loop, 'read'>,
+): () => Promise<Map<string, Figures> | null> {
+  const hostUsage = usageReader();
+  let last: { at: number; counters: Map<string, Counters>; traffic: Map<string, Traffic> } | undefined;
+  return async () => {
+    const running = loop.read(runningOf);
+    const [at, nowMs, traffic] = [performance.now(), Date.now(), hostTraffic()];
+    const { cpuMille, memoryMille } = await hostUsage();
+    const counters = (await engine.counters?.(running)) ?? new Map<string, Counters>();
+    const before = last;
+    last = { at, counters, traffic };
+    if (!before || at - before.at < SHORTEST_MS) return null;
+    const tookMs = at - before.at;
+    const rate = (key: keyof Traffic) =>
+      sumOf([...traffic].map(([name, now]) => perSecond(before.traffic.get(name)?.[key], now[key], tookMs)));
+    const own = [cpuMille, (memoryMille * totalmem()) / 1_000, rate('receivedBytes'), rate('sentBytes')];
+    const series = new Map([[OWN_HOST, own]]);
+    for (const { id, service } of running) {
+      const figures = figuresOf(before.counters.get(id), counters.get(id), tookMs, nowMs);
+      const others = series.get(SERVICE + service);
+      series.set(
+        SERVICE + service,
+        others ? FIGURES.map((at) => sumOf([others[at]!, figures[at]!])) : figures,
+      );
+    }
+    return new Map([...series, ...loop.read(seenOf)]);
+  };
+}
+
+const runningOf = ({ local, services }: State): { id: string; name: string; service: string }[] =>
+  [...local.containers.values()].flatMap(({ id, name, claim, state }) => {
+    const service = state === 'running' && services.get(slotService(splitClaimId(claim).slot));
+    return service ? [{ id, name, service: service.name }] : [];
+  });
+
+/** The load in fresh heartbeats, so that the last hours of a dead host can still be read. */
+const seenOf = (state: State): [string, Figures][] =>
+  nearPeers(state)
+    .flatMap(([host, { load }]): [string, Figures][] => {
+      if (!load || state.now - load.at > 2 * TICK_MS || hostState(state, host) !== 'alive') return [];
+      const size = hostBody(state, host)?.memoryBytes;
+      const memory = size ? (load.load.memoryMille * size) / 1_000 : null;
+      return [[SEEN_HOST + host, [load.load.cpuMille, memory, null, null]]];
+    })
+    .slice(0, MOST_SEEN);
+
+/**
+ * The traffic of the host's network cards. Bridges, bonds and VPNs carry the same bytes again, so virtual devices count only on a host
+ * without a card.
+ */
+function hostTraffic(): Map<string, Traffic> {
+  const outer = [...readTraffic('/proc/net/dev')].filter(
+    ([name]) => !isForContainers(name) && !name.startsWith('veth'),
+  );
+  const cards = outer.filter(([name]) => existsSync(`/sys/class/net/${name}/device`));
+  return new Map(cards.length > 0 ? cards : outer);
+}

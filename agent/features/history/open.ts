@@ -1,0 +1,107 @@
+/** Keeps the usage of this host and its services in `DATA/usage.bin`, once in each tick. No failure of the file stops the agent. */
+import { constants, rmSync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { join } from 'node:path';
+import { oneLineOf } from '../../base/system/error-text.ts';
+import type { Log } from '../../base/system/log.ts';
+import { everySeconds } from '../../base/system/periodic.ts';
+import type { EventRing } from '../../loop/events.ts';
+import { readRange, scratchBytes, writeTick } from './file.ts';
+import { MOST_SERIES } from './layout.ts';
+import { OWN_HOST, SERVICE } from './names.ts';
+import { FIGURES, type Figures, type Point, type Sample, TICK_MS } from './point.ts';
+import type { Range } from './range.ts';
+
+export interface Kept {
+  series: Map<string, (Point | null)[]>;
+  /** why this host does not keep all figures now */
+  fault: string | null;
+}
+
+export interface History {
+  /** `names` null: this host and all its services. Rejects with one line if the file cannot be read. */
+  read(range: Range, names: string[] | null): Promise<Kept>;
+  close(): void;
+}
+
+interface Sources {
+  dataDir: string;
+  measure(): Promise<Map<string, Figures> | null>;
+  events: Pick<EventRing, 'onAdded'>;
+  log: Log;
+}
+
+const pathOf = (dataDir: string): string => join(dataDir, 'usage.bin');
+
+export const forgetHistory = (dataDir: string): void => rmSync(pathOf(dataDir), { force: true });
+
+export function openHistory({ dataDir, measure, events, log }: Sources): History {
+  const path = pathOf(dataDir);
+  const scratch = scratchBytes();
+  const restarts = new Map<string, number>();
+  let fault: string | null = null;
+  let lastTick: number | undefined;
+  let [isBusy, isClosed] = [false, false];
+
+  /** Returns the fault, if there is one. */
+  async function record(tick: number): Promise<string | null> {
+    const figures = await measure();
+    if (!figures || isClosed || tick < 0) return fault;
+    const samples = samplesOf(figures, restarts);
+    restarts.clear();
+    const file = await open(path, constants.O_RDWR | constants.O_CREAT, 0o600);
+    return noRoom(await writeTick(file, scratch, tick, samples).finally(() => file.close()));
+  }
+
+  async function onSecond(): Promise<void> {
+    const tick = Math.floor(Date.now() / TICK_MS);
+    // Only one tick is written at a time: each call to a hung disk blocks one of Node's few IO threads.
+    if (tick === lastTick || isBusy) return;
+    [lastTick, isBusy] = [tick, true];
+    const now = await record(tick - 1).catch((error) => `usage is not kept in ${path}: ${oneLineOf(error)}`);
+    if (now !== null && fault === null) log('warn', now);
+    [fault, isBusy] = [now, false];
+  }
+
+  const stops = [
+    everySeconds(1, () => void onSecond()),
+    events.onAdded(({ kind, service }) => {
+      if (kind !== 'task.failed' || service === null) return;
+      for (const name of [OWN_HOST, SERVICE + service]) restarts.set(name, (restarts.get(name) ?? 0) + 1);
+    }),
+  ];
+  return {
+    read: async (range, names) => ({ series: await readFile(path, range, names), fault }),
+    close() {
+      isClosed = true;
+      for (const stop of stops) stop();
+    },
+  };
+}
+
+/** A service whose task has just failed may have no running container, and still gets a sample. */
+function samplesOf(figures: Map<string, Figures>, restarts: Map<string, number>): Map<string, Sample> {
+  const sampleOf = (name: string): Sample => ({
+    figures: figures.get(name) ?? FIGURES.map(() => null),
+    restarts: restarts.get(name) ?? 0,
+  });
+  return new Map([...figures.keys(), ...restarts.keys()].map((name) => [name, sampleOf(name)]));
+}
+
+function noRoom(leftOut: string[]): string | null {
+  const [first, ...more] = leftOut.filter((name) => name.startsWith(SERVICE));
+  if (first === undefined) return null;
+  const services = first.slice(SERVICE.length) + (more.length > 0 ? ` and ${more.length} more` : '');
+  return `the usage of ${services} is not kept, since a host has room for ${MOST_SERIES} series: run fewer services on it`;
+}
+
+async function readFile(path: string, range: Range, names: string[] | null): Promise<Kept['series']> {
+  const isWanted = (name: string) => names?.includes(name) ?? (name === OWN_HOST || name.startsWith(SERVICE));
+  try {
+    const file = await open(path, 'r');
+    return await readRange(file, range, isWanted).finally(() => file.close());
+  } catch (error) {
+    if (Object(error).code === 'ENOENT') return new Map();
+    throw new Error(`${path} cannot be read: ${oneLineOf(error)}`);
+  }
+}

@@ -1,0 +1,31 @@
+/** Turns counters that only grow into usage per second. */
+import type { Counters } from '../../drivers/engine/counters.ts';
+import { FIGURES, type Figures } from './point.ts';
+
+const AT_START = { cpuMs: 0, receivedBytes: 0, sentBytes: 0 };
+
+/** The figures of a container between two readings. `tookMs` is by the monotonic clock, and `nowMs` is Unix time. */
+export function figuresOf(
+  before: Counters | undefined,
+  now: Counters | undefined,
+  tookMs: number,
+  nowMs: number,
+): Figures {
+  if (!now) return FIGURES.map(() => null);
+  const ageMs = nowMs - now.startedMs;
+  const isNew = ageMs >= 0 && ageMs <= tookMs;
+  const base = before?.startedMs === now.startedMs ? before : isNew ? AT_START : undefined;
+  const rate = (key: keyof typeof AT_START) => perSecond(base?.[key], now[key], tookMs);
+  return [rate('cpuMs'), now.memoryBytes, rate('receivedBytes'), rate('sentBytes')];
+}
+
+/** Null if a reading is missing, or if the counter has fallen: it began anew at an unknown time. */
+export function perSecond(before: number | null | undefined, now: number | null, ms: number): number | null {
+  return before === undefined || before === null || now === null || now < before
+    ? null
+    : ((now - before) * 1_000) / ms;
+}
+
+/** A sum that lacks a part would be too low, so it is null. */
+export const sumOf = (parts: (number | null)[]): number | null =>
+  parts.length === 0 || parts.includes(null) ? null : parts.reduce<number>((sum, part) => sum + part!, 0);

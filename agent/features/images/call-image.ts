@@ -1,0 +1,65 @@
+/** The call `image`: an image that is in no registry, from another host. */
+import { MOST_CHAINS } from '../../../protocol/shared/image-archive.ts';
+import { list, object, optional, text } from '../../../protocol/wire/shape.ts';
+import { remoteBulkSession, type StartCarrier, serveBulkSession } from '../../between/bulk/session.ts';
+import { serveSession } from '../../between/calls/exec.ts';
+import type { Peer } from '../../between/calls/opening.ts';
+import { bytesOf, feed, sessionOf } from '../../drivers/engine/copy.ts';
+import type { Engine, ExecSession } from '../../drivers/engine/engine.ts';
+import type { CallStream } from '../../drivers/mesh/mesh.ts';
+import type { Arrivals } from './arrivals.ts';
+import type { ImageCarrier } from './carrier.ts';
+import { giveImage } from './give.ts';
+import { takeImage } from './take.ts';
+
+const PROGRAM = new URL('./carrier.ts', import.meta.url);
+
+/**
+ * `chains`: the layers that the caller has. Hosts of 0.2 neither send nor read this field, so the whole image is
+ * sent.
+ */
+const wanted = object({ image: text(500), chains: optional(list(text(16), MOST_CHAINS)) });
+
+export async function serveImage(engine: Engine, request: unknown, stream: CallStream): Promise<void> {
+  const { image, chains = [] } = wanted(request, 'request');
+  const target = engine.docker?.target;
+  const give = () => giveImage(engine, image, chains);
+  // A host asks all others in turn, so a refusal must not cost a process.
+  if (!target || !(await engine.hasImage(image).catch(() => false))) return serveSession(give, stream);
+  return serveBulkSession<ImageCarrier>(request, stream, PROGRAM, async (carrier) =>
+    carrier ? sessionOf(() => carrier.remote.give(target, image, chains)) : give(),
+  );
+}
+
+/** The parts of a member that take an image in. */
+export interface Taker {
+  engine: Engine;
+  images: Pick<Arrivals, 'watch'>;
+}
+
+/** Loads the image into the engine, or rejects with one line. `count` gets the bytes so far. */
+type Load = (taker: Taker, count: (bytes: number) => void) => Promise<void>;
+
+/** Throws CallRefused when the other host does not have the image. */
+export async function remoteImage(
+  stream: CallStream,
+  image: string,
+  chains: string[],
+  peer: Peer,
+): Promise<Load> {
+  const { session, startCarrier } = await remoteBulkSession(stream, 'image', { image, chains }, peer);
+  if (startCarrier) return byCarrier(session, startCarrier, image);
+  return ({ engine }, count) => feed(takeImage(engine, image, true), bytesOf(session), count);
+}
+
+const byCarrier =
+  (session: ExecSession, startCarrier: StartCarrier, image: string): Load =>
+  async ({ engine, images }, count) => {
+    const target = engine.docker?.target;
+    if (!target) throw new Error('the engine of this host has no images');
+    const carrier = startCarrier<ImageCarrier>(PROGRAM, { count });
+    const taken = images.watch(image, 'built', () => carrier.remote.take(target, image));
+    // The source's output is empty, and throws the reason if the archive breaks off.
+    const given = session.output[Symbol.asyncIterator]().next();
+    await Promise.all([given, taken]).finally(() => carrier.end('the image is no longer wanted'));
+  };

@@ -1,0 +1,43 @@
+/** The call `images`: lists the images of another host, or removes those that nothing needs. */
+import { encode } from '../../../protocol/wire/codec.ts';
+import { flag, integer, list, nullable, object, oneOf, text } from '../../../protocol/wire/shape.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import { accept, begin, type Peer, receive, refuse } from '../../between/calls/opening.ts';
+import type { CallStream } from '../../drivers/mesh/mesh.ts';
+import type { HostImages } from './cleanup.ts';
+import type { Images } from './open.ts';
+
+const MOST = 10_000;
+const question = object({ prune: flag });
+const head = object({ count: integer(), faults: list(text(2_000), MOST) });
+const image = object({
+  ...{ id: text(), names: list(text(1_000), MOST), bytes: integer(), services: list(text(), MOST) },
+  origin: nullable(oneOf('pulled', 'built')),
+  use: oneOf('current', 'container', 'deploying', 'history', 'tagged', 'unused'),
+});
+
+/** Sends a message for each image, since a message has a size limit. */
+export async function serveImages(
+  images: Pick<Images, 'list' | 'prune'>,
+  request: unknown,
+  stream: CallStream,
+): Promise<void> {
+  let found: HostImages;
+  try {
+    found = await (question(request, 'images').prune ? images.prune() : images.list());
+  } catch (error) {
+    return refuse(stream, 'NOT_RUNNING', firstLineOf(error));
+  }
+  await accept(stream);
+  await stream.write(encode({ count: found.images.length, faults: found.faults.slice(0, 100) }));
+  for (const one of found.images) await stream.write(encode(one));
+  await stream.end();
+}
+
+export async function remoteImages(stream: CallStream, peer: Peer, prune: boolean): Promise<HostImages> {
+  await begin(stream, 'images', { prune }, peer);
+  const { count, faults } = head(await receive(stream), 'images');
+  const images: HostImages['images'] = [];
+  while (images.length < Math.min(count, MOST)) images.push(image(await receive(stream), 'image'));
+  return { images, faults };
+}

@@ -1,0 +1,218 @@
+/** Lists this host's images with their use, and removes those that `protocol/images` gives up (rule N22). */
+import type { ImageInfo } from '../../../protocol/contract/images.ts';
+import { settingsOf } from '../../../protocol/domains/documents.ts';
+import {
+  imageNeeds,
+  isAccountedFor,
+  type Need,
+  needFinder,
+  whyIncomplete,
+} from '../../../protocol/images/needs.ts';
+import {
+  mayRemove,
+  type Occasion,
+  pressureOf,
+  type StoredImage,
+  useOf,
+  withNeeds,
+} from '../../../protocol/images/removal.ts';
+import type { State } from '../../../protocol/state.ts';
+import { oneLineOf } from '../../base/system/error-text.ts';
+import type { Log } from '../../base/system/log.ts';
+import type { ImageStore } from '../../drivers/engine/docker/image-store.ts';
+import type { Loop } from '../../loop/loop.ts';
+import type { Ledger } from './ledger.ts';
+
+/** Pause before the engine is asked again about an image that had to stay, for example for an ended container. */
+const RETRY_MS = 5 * 60_000;
+/** Pause after an image of a history has gone, so that the disk is measured again before the next one goes. */
+const MEASURE_MS = 10_000;
+
+export interface HostImages {
+  images: Omit<ImageInfo, 'host'>[];
+  faults: string[];
+}
+
+export interface Cleanup {
+  /** Brings the notes up to date with the services, and saves them. */
+  review(): void;
+  /** Removes the images that are due. Asks the engine nothing while none is. Never rejects. */
+  look(): Promise<void>;
+  list(): Promise<HostImages>;
+  /** Removes unneeded images at once, and returns them. */
+  prune(): Promise<HostImages>;
+}
+
+interface Parts {
+  store: ImageStore;
+  ledger: Ledger;
+  read: Loop['read'];
+  log: Log;
+  /** the state of the services at the last review */
+  reviewed: string;
+  find: ReturnType<typeof needFinder>;
+  /** needs by image id, as of the last review */
+  needs: Map<string, Need[]>;
+  /** by image id: no try before this time of the monotonic clock */
+  retryAt: Map<string, number>;
+}
+
+export function openCleanup(store: ImageStore, ledger: Ledger, read: Loop['read'], log: Log): Cleanup {
+  const parts: Parts = {
+    store,
+    ledger,
+    read,
+    log,
+    reviewed: '',
+    find: () => [],
+    needs: new Map(),
+    retryAt: new Map(),
+  };
+  let running: Promise<unknown> = Promise.resolve();
+  let isLooking = false;
+  const inTurn = (isAsked: boolean): Promise<HostImages> => {
+    const result = running.then(() => sweep(parts, isAsked));
+    running = result.catch(() => undefined);
+    return result;
+  };
+  return {
+    review: () => review(parts),
+    async look() {
+      if (ledger.notes.size === 0) return;
+      if (read(versionOf) !== parts.reviewed) review(parts);
+      const due = isLooking ? [] : dueImages(parts);
+      if (due.length === 0 || read(whyIncomplete) !== null) return;
+      isLooking = true;
+      for (const id of due) parts.retryAt.set(id, performance.now() + RETRY_MS);
+      const { faults } = await inTurn(false).catch((error) => ({ faults: [oneLineOf(error)] }));
+      for (const fault of faults) log('info', `cleanup of images: ${fault}`);
+      isLooking = false;
+    },
+    async list() {
+      const stored = await store.list();
+      review(parts);
+      const images = stored.map((image) => describe(parts, image));
+      return {
+        images: images.filter(
+          ({ origin, services, use }) => origin !== null || services.length > 0 || use === 'current',
+        ),
+        faults: waitLine(parts),
+      };
+    },
+    prune: () => inTurn(true),
+  };
+}
+
+const versionOf = (state: State): string => `${state.table.servicesChangedAt} ${settingsOf(state).image}`;
+
+function review(parts: Parts): void {
+  const { ledger, read } = parts;
+  read((state) => {
+    parts.reviewed = versionOf(state);
+    parts.find = needFinder(imageNeeds(state));
+    parts.needs.clear();
+    for (const note of ledger.notes.values()) {
+      const needs = parts.find(note.id, note.names);
+      parts.needs.set(note.id, needs);
+      ledger.notes.set(
+        note.id,
+        withNeeds(note, needs, Date.now(), (service) => !isAccountedFor(state, service)),
+      );
+    }
+  });
+  ledger.save();
+}
+
+const occasionOf = ({ read }: Parts, isAsked: boolean): Occasion => ({
+  wall: Date.now(),
+  pressure: read(({ local, config }) => pressureOf(local.usage.disks, config.tunables)),
+  isAsked,
+});
+
+/** Images that may go, unless the engine knows a container or a user's name for them. */
+function dueImages(parts: Parts): string[] {
+  const occasion = occasionOf(parts, false);
+  const now = performance.now();
+  return [...parts.ledger.notes.values()]
+    .filter(({ id }) => now >= (parts.retryAt.get(id) ?? 0))
+    .filter((note) =>
+      mayRemove({ names: [], hasContainer: false }, note, parts.needs.get(note.id) ?? [], occasion),
+    )
+    .map(({ id }) => id);
+}
+
+function waitLine({ read }: Parts): string[] {
+  const why = read(whyIncomplete);
+  return why === null ? [] : [`removes no image now: ${why}`];
+}
+
+const needsOf = ({ find, ledger }: Parts, { id, names }: StoredImage): Need[] =>
+  find(id, [...names, ...(ledger.notes.get(id)?.names ?? [])]);
+
+function describe(parts: Parts, image: StoredImage): HostImages['images'][number] {
+  const { id, names, bytes } = image;
+  const note = parts.ledger.notes.get(id);
+  const needs = needsOf(parts, image);
+  const services = parts.read((state) =>
+    needs.flatMap(({ service }) => (service === null ? [] : (state.services.get(service)?.name ?? service))),
+  );
+  const use = useOf(image, note, needs, Date.now());
+  return { id, names, bytes, origin: note?.origin ?? null, use, services: [...new Set(services)].sort() };
+}
+
+async function sweep(parts: Parts, isAsked: boolean): Promise<HostImages> {
+  const { store, ledger, retryAt } = parts;
+  const ids = [...ledger.notes.keys()];
+  const stored = new Map((await store.list()).map((image) => [image.id, image]));
+  const done: HostImages = { images: [], faults: [] };
+  review(parts);
+  // Images that nothing needs go first, then those of histories, the oldest first.
+  const isNeeded = (id: string): number => Number((parts.needs.get(id)?.length ?? 0) > 0);
+  for (const id of ids.toSorted((a, b) => isNeeded(a) - isNeeded(b))) {
+    if (isNeeded(id) && done.images.length > 0) {
+      for (const other of ids.filter(isNeeded)) retryAt.set(other, performance.now() + MEASURE_MS);
+      break;
+    }
+    try {
+      const removed = await removeIfDue(parts, id, stored.get(id), isAsked);
+      if (removed) done.images.push(removed);
+    } catch (error) {
+      done.faults.push(`kept ${stored.get(id)?.names[0] ?? id}: ${oneLineOf(error)}`);
+    }
+  }
+  ledger.save();
+  return { ...done, faults: [...waitLine(parts), ...done.faults] };
+}
+
+async function removeIfDue(
+  parts: Parts,
+  id: string,
+  listed: StoredImage | undefined,
+  isAsked: boolean,
+): Promise<HostImages['images'][number] | null> {
+  const { store, ledger, read, log } = parts;
+  const forget = (): null => {
+    ledger.notes.delete(id);
+    parts.retryAt.delete(id);
+    return null;
+  };
+  // Names and services may have changed while earlier images were removed.
+  const found = await store.find(id);
+  if (!found) return forget();
+  if (read(versionOf) !== parts.reviewed) review(parts);
+  const note = ledger.notes.get(id);
+  if (!note || !listed || read(whyIncomplete) !== null) return null;
+  const image = { ...listed, ...found };
+  if (!mayRemove(image, note, needsOf(parts, image), occasionOf(parts, isAsked))) return null;
+  const info = describe(parts, image);
+  await store.remove(image);
+  forget();
+  const name = image.names[0] ?? id;
+  if (info.use === 'history')
+    log(
+      'warn',
+      `the disk is tight: removed image ${name} of an older version of ${info.services.join(', ')}`,
+    );
+  else log('info', `removed image ${name}, which no version needs`);
+  return info;
+}

@@ -1,0 +1,43 @@
+/** Fetches images that are in no registry from other hosts. */
+
+import { hostName, liveHosts } from '../../../protocol/membership/view.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import { type Caller, peerOf, reach } from '../../between/calls/reach.ts';
+import type { Count } from '../../drivers/engine/docker/pull.ts';
+import { remoteImage, type Taker } from './call-image.ts';
+
+/** Asks the live hosts in turn, and loads the image from the first host that has it. Rejects with one line. */
+export async function fetchImage(caller: Caller & Taker, image: string, count: Count): Promise<void> {
+  const hosts = caller.loop.read((state) =>
+    liveHosts(state)
+      .filter((host) => host !== state.self)
+      .map((host) => ({ host, name: hostName(state, host) })),
+  );
+  const reasons: string[] = [];
+  const chains = await caller.engine.layerChains();
+  for (const { host, name } of hosts) {
+    let hasBegun = false;
+    const fetch = async (offered: string[]): Promise<void> => {
+      const over = new AbortController();
+      try {
+        const stream = await reach(caller, host, over.signal);
+        const load = await remoteImage(stream, image, offered, peerOf(caller, host));
+        hasBegun = true;
+        await load(caller, (bytes) => count({ bytes, from: name }));
+      } finally {
+        over.abort();
+      }
+    };
+    try {
+      // If a partial transfer fails, fetch the whole image: the engine may have lost a layer meanwhile, or store it
+      // in another form.
+      return await fetch(chains).catch((error) =>
+        hasBegun && chains.length > 0 ? fetch([]) : Promise.reject(error),
+      );
+    } catch (error) {
+      reasons.push(`${name}: ${firstLineOf(error)}`);
+    }
+  }
+  const why = reasons.length > 0 ? ` (${reasons.join('; ')})` : '';
+  throw new Error(`no other host has image ${image}${why}: deploy again with --build`);
+}

@@ -1,0 +1,39 @@
+import { layerFilter, sharedLayers } from '../../../protocol/shared/image-archive.ts';
+import { startSum } from '../../between/bulk/trailer.ts';
+import { OUTPUT_ALONE } from '../../drivers/engine/copy.ts';
+import type { Engine, ExecOutput, ExecSession } from '../../drivers/engine/engine.ts';
+
+/** Yields the archive of an image without the layers in the receiver's `chains`. */
+export async function* imageArchive(
+  engine: Pick<Engine, 'imageLayers' | 'saveImage'>,
+  image: string,
+  chains: readonly string[],
+  over: AbortSignal,
+): AsyncIterable<Uint8Array> {
+  const layers = await engine.imageLayers(image);
+  const filter = layerFilter(layers, sharedLayers(layers, chains));
+  const save = () => engine.saveImage(image, over);
+  for await (const bytes of await save())
+    for (const piece of filter(bytes))
+      if (piece instanceof Uint8Array) yield piece;
+      else for await (const again of await save()) piece.add(again);
+}
+
+/** Streams that archive with a trailer, for `takeImage`. Rejects with one line if this host does not have the image. */
+export async function giveImage(
+  engine: Engine,
+  image: string,
+  chains: readonly string[] = [],
+): Promise<ExecSession> {
+  if (!(await engine.hasImage(image))) throw new Error(`this host has no image ${image}`);
+  const over = new AbortController();
+  async function* output(): AsyncIterable<ExecOutput> {
+    const sum = startSum();
+    for await (const bytes of imageArchive(engine, image, chains, over.signal)) {
+      sum.add(bytes);
+      yield { stream: 'stdout', bytes };
+    }
+    yield { stream: 'stdout', bytes: sum.trailer() };
+  }
+  return { ...OUTPUT_ALONE, output: output(), close: () => over.abort() };
+}

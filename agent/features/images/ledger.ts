@@ -1,0 +1,57 @@
+/** The file in which a host notes the images that shoal has brought. Docker cannot add a label to an existing image. */
+import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { z } from 'zod';
+import type { Brought } from '../../../protocol/images/removal.ts';
+import { sameValue } from '../../../protocol/wire/same.ts';
+import { oneLineOf } from '../../base/system/error-text.ts';
+import type { Log } from '../../base/system/log.ts';
+
+const shape = z.array(
+  z.object({
+    id: z.string(),
+    origin: z.enum(['pulled', 'built']),
+    names: z.array(z.string()),
+    services: z.array(z.string()),
+    unneededSince: z.number().nullable(),
+    heldUntil: z.number(),
+  }),
+);
+
+export interface Ledger {
+  /** by image id, in the order of arrival */
+  readonly notes: Map<string, Brought>;
+  /** Writes the notes if they have changed. Never throws, since a full disk is a reason to go on removing images. */
+  save(): void;
+}
+
+export function openLedger(file: string, log: Log): Ledger {
+  let saved = read(file, log);
+  const notes = new Map(saved.map((note) => [note.id, note]));
+  return {
+    notes,
+    save() {
+      const now = [...notes.values()];
+      if (sameValue(now, saved)) return;
+      try {
+        writeFileSync(`${file}.new`, JSON.stringify(now), { mode: 0o600 });
+        renameSync(`${file}.new`, file);
+        saved = now;
+      } catch (error) {
+        log('warn', `cannot write ${file}: ${oneLineOf(error)}`);
+      }
+    },
+  };
+}
+
+function read(file: string, log: Log): Brought[] {
+  try {
+    return shape.parse(JSON.parse(readFileSync(file, 'utf8')));
+  } catch (error) {
+    if (Object(error).code !== 'ENOENT')
+      log(
+        'warn',
+        `${file} cannot be read, so the images that this host has now stay: remove old ones with docker rmi`,
+      );
+    return [];
+  }
+}

@@ -1,0 +1,89 @@
+/** Starts the care of this host's images: the notes of those that shoal brought, their names and their removal. */
+
+import { imageNeeds } from '../../../protocol/images/needs.ts';
+import { familiarImage, isImageId } from '../../../protocol/shared/image-name.ts';
+import type { Settings } from '../../base/settings.ts';
+import type { Log } from '../../base/system/log.ts';
+import { everySeconds } from '../../base/system/periodic.ts';
+import { connectDocker } from '../../drivers/engine/docker/connection.ts';
+import { type ImageStore, imageStore } from '../../drivers/engine/docker/image-store.ts';
+import { TIMING } from '../../drivers/engine/timing.ts';
+import { readEngineUrl } from '../../drivers/engine/url.ts';
+import type { Loop } from '../../loop/loop.ts';
+import { type Arrivals, noteArrivals } from './arrivals.ts';
+import { type Cleanup, openCleanup } from './cleanup.ts';
+import { type Ledger, openLedger } from './ledger.ts';
+import { type HostPlatforms, hostPlatforms } from './platforms.ts';
+
+const LOOK_EVERY_S = 2;
+
+export interface Images extends Arrivals, Pick<Cleanup, 'list' | 'prune'> {
+  /** Gives a built image its name again if the engine has it only by its id, as after `docker system prune -a`. False: it has no such image. */
+  nameAgain(image: string): Promise<boolean>;
+  platforms(images: readonly string[]): Promise<HostPlatforms>;
+  close(): void;
+}
+
+const nothing = async () => ({ images: [], faults: [] });
+const NO_IMAGES: Images = {
+  watch: (_image, _origin, bring) => bring(),
+  built: async () => undefined,
+  hold: () => undefined,
+  list: nothing,
+  prune: nothing,
+  nameAgain: async () => false,
+  platforms: async () => ({ copies: [], emulated: [] }),
+  close: () => undefined,
+};
+
+/** `inbox.read` is null until the loop runs. */
+export function openImages(
+  { engine, dataDir }: Settings,
+  inbox: { read: Loop['read'] | null },
+  log: Log,
+): Images {
+  const address = readEngineUrl(engine);
+  if (address.kind !== 'docker') return NO_IMAGES;
+  const read: Loop['read'] = (query) => {
+    if (!inbox.read) throw new Error('its agent is still starting: try again in a few seconds');
+    return inbox.read(query);
+  };
+  const connection = connectDocker(address.target);
+  const store = imageStore(connection, TIMING);
+  const ledger = openLedger(`${dataDir}/images.json`, log);
+  const { review, look, list, prune } = openCleanup(store, ledger, read, log);
+  const stop = everySeconds(LOOK_EVERY_S, () => void (inbox.read && look()));
+  return {
+    ...noteArrivals(store, ledger, review),
+    list,
+    prune,
+    platforms: (images) => hostPlatforms(connection, images),
+    async nameAgain(image) {
+      const isFound = await nameById(store, ledger, read, image);
+      if (isFound) log('info', `image ${image} had lost its name, and has it again`);
+      return isFound;
+    },
+    close() {
+      stop();
+      connection.close();
+    },
+  };
+}
+
+/** The containerd image store gives an image another id than the machine that built it, so the notes are asked too. */
+async function nameById(
+  store: ImageStore,
+  { notes }: Ledger,
+  read: Loop['read'],
+  image: string,
+): Promise<boolean> {
+  const built = read(imageNeeds).flatMap((need) => (need.image === image ? (need.builtId ?? []) : []));
+  if (built.length === 0) return false;
+  const noted = [...notes.values()].filter(({ names }) => names.includes(familiarImage(image)));
+  for (const id of new Set([...built, ...noted.map((note) => note.id)].filter(isImageId))) {
+    if (!(await store.find(id))) continue;
+    await store.tag(id, image);
+    return true;
+  }
+  return false;
+}

@@ -1,0 +1,24 @@
+import { z } from 'zod';
+import { labelsCheck } from '../../../protocol/objects/types/shapes.ts';
+import { escapeBreaks } from '../../../protocol/shared/line-breaks.ts';
+import { readStored } from '../../../protocol/wire/shape.ts';
+import { ApiError } from '../../base/api-error.ts';
+
+/** Checks a request body. The error names the wrong key. */
+export function readBody<T>(shape: z.ZodType<T>, body: unknown): T {
+  const result = shape.safeParse(body);
+  if (result.success) return result.data;
+  const issue = result.error.issues[0];
+  throw new ApiError(
+    'BAD_REQUEST',
+    escapeBreaks(`request body: ${issue?.path.join('.') || 'value'}: ${issue?.message ?? 'not valid'}`),
+  );
+}
+
+/** Labels of a config, secret or network, within the limits in which hosts read them. */
+export const labelsField = z
+  .record(z.string(), z.string())
+  .refine(
+    (labels) => readStored(labelsCheck, labels, ''),
+    'give at most 200 labels of up to 4096 characters',
+  );

@@ -1,0 +1,20 @@
+/** The body of a request that deploys services. */
+import { z } from 'zod';
+import { PULL_CHOICES, type ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { MOST_REFUSED } from '../../../protocol/services/auto-release.ts';
+import { fileBody } from './file-input.ts';
+
+/** The core checks each specification; this schema only requires at least one. */
+export const deployBody = z.strictObject({
+  stack: z
+    .string()
+    .regex(/^[a-z0-9][a-z0-9_-]*$/i, "a stack's name may contain letters, digits, '-' and '_'")
+    .optional(),
+  services: z.array(z.custom<ServiceSpec>((value) => typeof value === 'object' && value !== null)).min(1),
+  prune: z.boolean().optional(),
+  exact: z.boolean().optional(),
+  pull: z.enum(PULL_CHOICES).optional(),
+  succeeds: z.record(z.string(), z.array(z.string()).max(100)).optional(),
+  refused: z.record(z.string(), z.array(z.string().max(140)).max(MOST_REFUSED)).optional(),
+  files: z.array(fileBody).optional(),
+});

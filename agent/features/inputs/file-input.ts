@@ -1,0 +1,77 @@
+/** Turns the files of a request into the form of the core, and back. */
+import { z } from 'zod';
+import type { BackupFile } from '../../../protocol/contract/backup.ts';
+import { FILE_KINDS, type FileInput } from '../../../protocol/contract/files.ts';
+import { packFolder, unpackFolder } from '../../../protocol/files/folder.ts';
+import { type Content, readContent } from '../../../protocol/objects/files/content.ts';
+import { changedAt, detailsOf } from '../../../protocol/objects/files/details.ts';
+import type { Version } from '../../../protocol/objects/files/versions.ts';
+import { FILE_TYPES } from '../../../protocol/objects/index.ts';
+import type { State } from '../../../protocol/state.ts';
+import { stampedAt } from '../../../protocol/time.ts';
+import { ShapeError } from '../../../protocol/wire/shape.ts';
+import { ApiError } from '../../base/api-error.ts';
+
+const content = z.base64();
+
+export const fileBody = z.strictObject({
+  kind: z.enum(FILE_KINDS),
+  name: z.string(),
+  content: content.optional(),
+  folder: z
+    .array(
+      z.strictObject({
+        path: z.string(),
+        mode: z.number().int(),
+        uid: z.number().int().optional(),
+        gid: z.number().int().optional(),
+        content: content.optional(),
+      }),
+    )
+    .optional(),
+});
+
+const bytesOf = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, 'base64'));
+
+/** Throws one line if the folder has a wrong path. */
+export function contentOf({ kind, name, content: text = '', folder }: FileInput): Content {
+  if (!folder) return { kind, name, bytes: bytesOf(text), isFolder: false };
+  try {
+    const files = folder.map(({ content: inner, ...file }) => ({
+      ...file,
+      ...(inner !== undefined && { content: bytesOf(inner) }),
+    }));
+    return { kind, name, bytes: packFolder(files), isFolder: true };
+  } catch (error) {
+    if (error instanceof ShapeError) throw new ApiError('BAD_REQUEST', `${kind} ${name}: ${error.message}`);
+    throw error;
+  }
+}
+
+const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
+
+/** Converts a file's content to the form of a request, for a backup. Returns null if this host cannot read the file. */
+function inputOf(
+  held: Pick<Content, 'bytes' | 'isFolder'> | null,
+): Pick<FileInput, 'content' | 'folder'> | null {
+  if (!held?.isFolder) return held && { content: textOf(held.bytes) };
+  const folder = unpackFolder(held.bytes).map(({ path, mode, uid, gid, content: inner }) => ({
+    ...{ path, mode },
+    ...(uid !== undefined && { uid }),
+    ...(gid !== undefined && { gid }),
+    ...(inner && { content: textOf(inner) }),
+  }));
+  return { folder };
+}
+
+/** Describes one version of a file for a backup. A backup without keys has no sealed content. */
+export const backupFileOf = (
+  state: State,
+  { id, kind, name, stack }: Pick<Version, 'id' | 'kind' | 'name' | 'stack'>,
+  isWithKeys: boolean,
+): BackupFile => ({
+  ...{ kind, name, stack, stamp: Math.min(Number.MAX_SAFE_INTEGER, stampedAt(id)) },
+  labels: detailsOf(state.table, id).labels,
+  labelsStamp: changedAt(state.table, id),
+  content: !FILE_TYPES[kind].sealedFor || isWithKeys ? inputOf(readContent(state, id)) : null,
+});

@@ -1,0 +1,34 @@
+/** Keeps a host that cannot encrypt from making or joining an encrypted mesh. */
+
+import { isEncrypted } from '../../../protocol/network/encrypted.ts';
+import { encryption, OVERLAY } from '../../../protocol/objects/types/encryption.ts';
+import { INSTALL_TEXT } from '../../../protocol/shared/encryption.ts';
+import { commandAt } from '../../loop/core.ts';
+import type { Member } from '../../member.ts';
+
+/** Returns why this host cannot encrypt, or null. */
+async function lackOf({ loop, network }: Member): Promise<string | null> {
+  if (loop.read((state) => state.config.network))
+    return (await network?.canEncrypt())
+      ? null
+      : `this host has no WireGuard: ${INSTALL_TEXT.replace(' there', '')}`;
+  return `this host has ${network?.status().trouble ?? 'no overlay network, which needs Docker on this machine'}`;
+}
+
+/** Returns one line if the mesh is encrypted and this host's containers would be cut off. */
+export async function cutOffText(member: Member): Promise<string | null> {
+  const lack = member.loop.read(isEncrypted) ? await lackOf(member) : null;
+  return lack && `the mesh's network is encrypted, so the containers here would be cut off, since ${lack}`;
+}
+
+/** Turns encryption on for a new mesh before its network starts, so that containers get the smaller MTU from the beginning. */
+export async function beginEncrypted(member: Member): Promise<void> {
+  const lack = await lackOf(member);
+  if (lack !== null) throw new Error(`--encrypt cannot hold, since ${lack}`);
+  await commandAt(member, {
+    command: 'putObject',
+    type: encryption.type,
+    name: OVERLAY,
+    value: { isOn: true },
+  });
+}

@@ -1,0 +1,48 @@
+/** Takes a host with a new identity into its mesh, and out again if that fails. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ownLimit, surplusText } from '../../../protocol/invites/list.ts';
+import { saveIdentity } from '../../base/keys/keys.ts';
+import type { Member } from '../../member.ts';
+import { checkMembers } from './check.ts';
+import { cutOffText } from './encryption.ts';
+import { meetMembers } from './meet.ts';
+import { JOIN_MS } from './patience.ts';
+
+/** Timeout for members to confirm that this host has left. */
+const WITHDRAW_MS = 5_000;
+/** Time for that record to reach the neighbours before the links close. */
+const FAREWELL_MS = 500;
+/** Time for the certificates of hosts that join through other members at the same moment to arrive. */
+const RIVALS_MS = 1_000;
+
+/** Returns lines on members that were not reached. Throws one line if this host cannot work in the mesh. */
+export async function getIn(
+  member: Member,
+  addresses: string[],
+  dataDir: string,
+  force: boolean,
+): Promise<string[]> {
+  const deadline = performance.now() + JOIN_MS;
+  await meetMembers(member, addresses, deadline);
+  // The members know this host now. If its agent ends during the check, it must come back as the same host.
+  saveIdentity(dataDir, member.identity);
+  const { fault: unreached, notes } = await checkMembers(member, deadline);
+  const fault = [unreached, await cutOffText(member)].filter(Boolean).join('; ') || null;
+  if (member.loop.read(ownLimit) !== undefined) await sleep(RIVALS_MS);
+  const surplus = member.loop.read(surplusText);
+  if (surplus !== null) throw new Error(surplus);
+  if (fault === null) return notes;
+  if (force) return [fault, ...notes];
+  throw new Error(`${fault}; \`shoal join --force\` joins anyway`);
+}
+
+/** Tells the members that know this host that it has left. Otherwise they would list it as failed for ever. */
+export async function withdraw({ loop }: Member): Promise<void> {
+  if (loop.read((state) => state.gossip.peers.size === 0)) return;
+  const told = new Promise((resolve) =>
+    loop.command({ command: 'leave', force: true, withdrawn: true }, resolve),
+  );
+  await Promise.race([told, sleep(WITHDRAW_MS)]);
+  await sleep(FAREWELL_MS);
+}

@@ -1,0 +1,121 @@
+/** The first step of a join: dials the addresses of an invite until a member has sent its list of members. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Address, HostId } from '../../../protocol/identity.ts';
+import { INVITE_REFUSED } from '../../../protocol/invites/judge.ts';
+import { isStarting } from '../../../protocol/membership/unproven.ts';
+import { knownHosts } from '../../../protocol/membership/view.ts';
+import { textOf } from '../../base/system/error-text.ts';
+import { probeTcp } from '../../drivers/mesh/probe.ts';
+import type { Member } from '../../member.ts';
+import { CONNECT_MS, createPatience, FAULT_MS, isSlow, JOIN_MS } from './patience.ts';
+import { sourceFor } from './route.ts';
+
+const LOOK_MS = 50;
+const RETRY_MS = 1_000;
+/** Longest pause before a busy member is dialled again. Pauses are random, so that many joining hosts take turns. */
+const BUSY_PAUSE_MS = 4_000;
+/** A connection that brings no list in this time is made again, since the request for the list may have been lost. */
+const LIST_MS = 20_000;
+
+const BUSY = 'its port is open, but its agent is too busy or hangs';
+const CLOSED = {
+  refused: 'nothing listens there: check that the agent runs',
+  timeout: 'no answer: check that the agent runs there and that its port is open',
+  unreachable: 'no answer: no route leads there',
+};
+
+type Joining = Pick<Member, 'mesh' | 'loop' | 'address'>;
+
+/** One address of the invite, and the result of its last try. */
+interface Door extends Address {
+  /** one line that begins with the address */
+  fault: string;
+  isBusy: boolean;
+  /** the member that has answered there */
+  host?: HostId;
+}
+
+function doorOf(text: string): Door {
+  const at = text.lastIndexOf(':');
+  return {
+    address: text.slice(0, at),
+    port: Number(text.slice(at + 1)),
+    fault: `${text}: no answer`,
+    isBusy: false,
+  };
+}
+
+const isLinked = ({ loop }: Joining, doors: Door[]): boolean =>
+  loop.read(({ gossip }) => doors.some(({ host }) => host !== undefined && gossip.peers.has(host)));
+
+/** Other joining hosts do not count: two of them may find each other by a seed, and reach no member. */
+const knowsMember = ({ loop }: Joining, doors: Door[]): boolean =>
+  loop.read((state) =>
+    knownHosts(state).some((host) => !isStarting(state, host) || doors.some((door) => door.host === host)),
+  );
+
+/** Throws one line with the fault of each address. One connection is not enough: that member may die before it has sent its list. */
+export async function meetMembers(member: Joining, addresses: string[], deadline: number): Promise<void> {
+  const doors = addresses.map(doorOf);
+  const patience = createPatience();
+  const hasMet = (): boolean => knowsMember(member, doors);
+  let dialledAt = 0;
+  while (!hasMet()) {
+    if (patience.isOver() || performance.now() > deadline) {
+      const seconds = (patience.isOver() ? FAULT_MS : JOIN_MS) / 1000;
+      throw new Error(
+        `no member answered within ${seconds} s: ${doors.map(({ fault }) => fault).join('; ')}`,
+      );
+    }
+    if (!isLinked(member, doors)) {
+      await tryDoors(member, doors);
+      dialledAt = performance.now();
+    } else if (performance.now() - dialledAt > LIST_MS)
+      for (const { host } of doors) if (host) member.mesh.drop(host);
+    const isBusy = doors.some((door) => door.isBusy);
+    if (isBusy || isLinked(member, doors)) patience.renew();
+    else patience.fail();
+    const until = performance.now() + (isBusy ? Math.random() * BUSY_PAUSE_MS : RETRY_MS);
+    while (!hasMet() && !patience.isOver() && performance.now() < until) await sleep(LOOK_MS);
+  }
+}
+
+/** Dials the open addresses in the order of the invite, so that no race decides which network the mesh uses. */
+async function tryDoors(member: Joining, doors: Door[]): Promise<void> {
+  const tries = doors.map((door) => ({ door, probe: probeTcp(door.address, door.port, CONNECT_MS) }));
+  let busy: Door | undefined;
+  for (const { door, probe } of tries) {
+    const outcome = await probe;
+    // The queue of a busy agent's port may be full, and then its kernel answers no more.
+    if (outcome === 'timeout' && door.isBusy) busy ??= door;
+    else if (outcome !== 'open') note(door, CLOSED[outcome], false);
+    // A busy member must not lead this host to another network.
+    else if (busy && (await sourceFor(busy.address)) !== (await sourceFor(door.address)))
+      note(door, BUSY, false);
+    else if (await dial(member, door)) return;
+    else if (door.isBusy) busy ??= door;
+  }
+}
+
+function note(door: Door, why: string, isBusy: boolean): void {
+  Object.assign(door, { fault: `${door.address}:${door.port}: ${why}`, isBusy });
+}
+
+async function dial(member: Joining, door: Door): Promise<boolean> {
+  // The first record that the member gets must name the right address: heartbeats stay on the way that they first took.
+  await member.address.turnTo(door.address);
+  const startedAt = performance.now();
+  try {
+    door.host = await member.mesh.dial(door.address, door.port);
+    note(door, BUSY, false);
+    return true;
+  } catch (error) {
+    const [, reason] = textOf(error).split(`refused this host: ${INVITE_REFUSED}`);
+    if (reason !== undefined)
+      throw new Error(`${door.address}:${door.port} refused this host: ${INVITE_REFUSED}${reason}`);
+    if (isSlow(startedAt)) note(door, BUSY, true);
+    else Object.assign(door, { fault: textOf(error), isBusy: false });
+    return knowsMember(member, []);
+  }
+}

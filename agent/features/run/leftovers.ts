@@ -1,0 +1,32 @@
+/** Removes ended one-off commands whose agent and client were both lost. The next run of the same service calls this. */
+import type { ServiceDetail } from '../../../protocol/contract/api.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import { ONE_OFF_LABEL } from '../../../protocol/shared/labels.ts';
+import { ApiError } from '../../base/api-error.ts';
+import type { OwnRoutes } from '../../between/operations/own-routes.ts';
+import { oneOffPrefix } from './spec.ts';
+
+/** leaves time to read the output of the command */
+const KEPT_MS = 3_600_000;
+
+const isLeftOver = ({ spec, tasks }: ServiceDetail, service: ServiceSpec): boolean =>
+  spec.Labels?.[ONE_OFF_LABEL] === service.Name &&
+  tasks.length > 0 &&
+  tasks.every(
+    ({ exitCode, since }) =>
+      typeof exitCode === 'number' && since !== null && Date.now() - Date.parse(since) > KEPT_MS,
+  );
+
+export const removeLeftovers = async (routes: OwnRoutes, service: ServiceSpec): Promise<void> => {
+  try {
+    const { data } = await routes.call('GET /services');
+    for (const { id } of data.filter(({ name }) => name.startsWith(oneOffPrefix(service)))) {
+      const found = await routes.call('GET /services/:service', { params: { service: id } });
+      if (isLeftOver(found.data, service))
+        await routes.call('DELETE /services/:service', { params: { service: id } });
+    }
+  } catch (error) {
+    // Ignore failures: another run may have removed the service, and the next one tries again.
+    if (!(error instanceof ApiError)) throw error;
+  }
+};

@@ -1,0 +1,159 @@
+/** The operation that runs a one-off command: creates its service, passes on its output, and removes the service at the end. */
+import { randomInt } from 'node:crypto';
+import { z } from 'zod';
+import type { RunNews, RunResult } from '../../../protocol/contract/run.ts';
+import { isOneOff } from '../../../protocol/placement/one-off.ts';
+import { failure } from '../../../protocol/shared/errors.ts';
+import { ApiError } from '../../base/api-error.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import { delay } from '../../base/waiting.ts';
+import type { Report } from '../../between/operations/operation.ts';
+import type { OwnRoutes, RouteRequest } from '../../between/operations/own-routes.ts';
+import type { Followers, Planned } from '../../between/operations/registry.ts';
+import type { Answer } from '../../loop/core.ts';
+import type { Member } from '../../member.ts';
+import { followLogs } from '../gather/follow-logs.ts';
+import { readBody } from '../inputs/body.ts';
+import { namedService } from '../inputs/named-service.ts';
+import { removeLeftovers } from './leftovers.ts';
+import { oneOffSpec } from './spec.ts';
+import { awaitEnd } from './wait.ts';
+
+/** A client whose connection broke has this long to come back. Otherwise a reset would end a migration halfway. */
+const GRACE_MS = 5_000;
+const LOOK_MS = 250;
+
+const runBody = z.strictObject({
+  service: z.string().min(1),
+  command: z.array(z.string()).optional(),
+  env: z.array(z.string().regex(/^[^=]+=/, 'write NAME=value')).optional(),
+  workdir: z.string().optional(),
+  user: z.string().optional(),
+  host: z.string().min(1).optional(),
+});
+
+type PlannedRun = Planned<Answer<RunResult>, RunNews>;
+
+interface Run {
+  routes: OwnRoutes;
+  /** name of the one-off service */
+  name: string;
+  report: Report<RunNews>;
+  cancelled: AbortSignal;
+  followers: Followers<RunNews>;
+}
+
+/** The operation that will remove a one-off service, by the service's name. A later operation takes that duty over. */
+const keepers = new Map<string, AbortController>();
+
+const shortfall: NonNullable<PlannedRun['shortfall']> = ({ data: { exitCode } }) =>
+  exitCode === 0 ? null : failure('NOT_RUNNING', `the command ended with code ${exitCode}`);
+
+export function beginRun(member: Member, request: RouteRequest, routes: OwnRoutes): PlannedRun {
+  const wanted = readBody(runBody, request.body);
+  const original = member.loop.read((state) => namedService(state, wanted.service));
+  return {
+    title: `run a command of ${original.name}`,
+    isCancellable: true,
+    shortfall,
+    async run(report, cancelled, followers) {
+      const { data: service } = await routes.call('GET /services/:service', {
+        params: { service: original.id },
+      });
+      const host =
+        wanted.host && (await routes.call('GET /hosts/:host', { params: { host: wanted.host } })).data.id;
+      await removeLeftovers(routes, service.spec);
+      const spec = oneOffSpec(service.spec, { ...wanted, host }, randomInt(36 ** 3, 36 ** 4).toString(36));
+      const run = { routes, name: spec.Name, report, cancelled, followers };
+      return keep(run, async (stop) => {
+        const { data } = await routes.call('POST /deploy', { body: { services: [spec] } });
+        return Promise.all([awaitExit(run, stop), passOutput(member, run, data[0]!.id, stop)]).then(
+          ([code]) => code,
+        );
+      });
+    },
+  };
+}
+
+/** Takes up a command whose operation the client has lost, as after a restart of the agent. */
+export function resumeRun(member: Member, request: RouteRequest, routes: OwnRoutes): PlannedRun {
+  const service = member.loop.read((state) => namedService(state, request.params['service'] ?? ''));
+  const { name } = service;
+  if (!isOneOff(service))
+    throw new ApiError(
+      'BAD_REQUEST',
+      `${name} is no one-off command: give the service that POST /run has named`,
+    );
+  return {
+    title: `wait for ${name}`,
+    isCancellable: true,
+    shortfall,
+    run(report, cancelled, followers) {
+      const run = { routes, name, report, cancelled, followers };
+      return keep(run, (stop) => awaitExit(run, stop));
+    },
+  };
+}
+
+/** Runs `job` for as long as a client follows, and then removes the service. */
+async function keep(run: Run, job: (stop: AbortSignal) => Promise<number>): Promise<Answer<RunResult>> {
+  const { name, cancelled } = run;
+  cancelled.throwIfAborted();
+  const over = new AbortController();
+  const stop = AbortSignal.any([cancelled, over.signal]);
+  keepers.get(name)?.abort(new ApiError('CANCELLED', 'another operation waits for the command now'));
+  keepers.set(name, over);
+  run.report({ service: name });
+  void awaitDesertion(run, stop).then(() => over.abort(new ApiError('CANCELLED', 'its client is gone')));
+  try {
+    return { data: { exitCode: await job(stop) } };
+  } finally {
+    over.abort();
+    // The command outlives an agent that ends, as every container does. Its client resumes the wait.
+    const isAgentEnding = cancelled.aborted && cancelled.reason.failure.code !== 'CANCELLED';
+    if (keepers.get(name) === over) {
+      keepers.delete(name);
+      if (!isAgentEnding) await remove(run);
+    }
+  }
+}
+
+/** Resolves once no client has followed for `GRACE_MS`, or `stop` aborts. */
+async function awaitDesertion({ followers }: Run, stop: AbortSignal): Promise<void> {
+  for (
+    let aloneMs = 0;
+    aloneMs < GRACE_MS && !stop.aborted;
+    aloneMs = followers.count() > 0 ? 0 : aloneMs + LOOK_MS
+  )
+    await delay(LOOK_MS, stop);
+}
+
+const awaitExit = ({ routes, name, report }: Run, stop: AbortSignal): Promise<number> =>
+  awaitEnd(routes, name, (note) => report({ note }), stop);
+
+/** Passes on the output to its last line, at the pace of the clients. Throws once `stop` aborts, even if a client does not read. */
+async function passOutput(member: Member, { followers }: Run, id: string, stop: AbortSignal): Promise<void> {
+  const query = {
+    ...{ slot: null, hostId: null, tail: undefined, sinceMs: undefined },
+    ...{ follow: true, untilEnd: true, previous: false, silent: new Set<string>() },
+  };
+  stop.throwIfAborted();
+  const stopped = new Promise((resolve) => stop.addEventListener('abort', resolve, { once: true }));
+  const passed = followLogs(member, id, query, stop, async (log) => {
+    while (followers.count() === 0 && !stop.aborted) await delay(LOOK_MS, stop);
+    if (!stop.aborted) await followers.pass({ log });
+  });
+  await Promise.race([passed, stopped]);
+  stop.throwIfAborted();
+}
+
+async function remove({ routes, name, report }: Run): Promise<void> {
+  try {
+    // Ask first: a deploy that was refused has left nothing, and the removal would be refused too.
+    await routes.call('GET /services/:service', { params: { service: name } });
+    await routes.call('DELETE /services/:service', { params: { service: name } });
+  } catch (error) {
+    if (error instanceof ApiError && error.failure.code === 'NOT_FOUND') return;
+    report({ note: `${name} could not be removed (${firstLineOf(error)}): run \`shoal rm ${name}\`` });
+  }
+}

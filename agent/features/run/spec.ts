@@ -1,0 +1,74 @@
+/**
+ * Derives the specification of a one-off command from its service, without the names and labels by which clients and
+ * proxies find the service.
+ */
+
+import type { RunRequest } from '../../../protocol/contract/run.ts';
+import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
+import {
+  LABEL_PREFIX,
+  ONE_OFF_LABEL,
+  PULL_POLICY_LABEL,
+  SELINUX_LABEL,
+} from '../../../protocol/shared/labels.ts';
+import { STACK_LABEL } from '../../../protocol/shared/spec.ts';
+
+/** `host` is the host's id. */
+type OneOff = Omit<RunRequest, 'service'>;
+
+const MAX_NAME = 63;
+
+/** Common start of the names of all one-off commands of a service. */
+export const oneOffPrefix = ({ Name }: ServiceSpec): string => `${Name.slice(0, MAX_NAME - 9)}-run-`;
+
+const nameOf = (variable: string): string => variable.split('=', 1)[0] ?? '';
+
+const withVariables = (held: string[] = [], given: string[]): string[] => {
+  const names = new Set(given.map(nameOf));
+  return [...held.filter((variable) => !names.has(nameOf(variable))), ...given];
+};
+
+const keptLabels = ({ Labels = {} }: ServiceSpec): [string, string][] =>
+  Object.entries(Labels).filter(([key]) => [STACK_LABEL, PULL_POLICY_LABEL, SELINUX_LABEL].includes(key));
+
+/** Drops network aliases. Otherwise requests to the service would reach the one-off command. */
+const withoutAliases = (networks: unknown): unknown =>
+  Array.isArray(networks)
+    ? networks.map((network: unknown) =>
+        typeof network === 'object' ? { ...network, Aliases: undefined } : network,
+      )
+    : networks;
+
+/** `mark`: end of the name, different for each command of a service. */
+export const oneOffSpec = (service: ServiceSpec, oneOff: OneOff, mark: string): ServiceSpec => {
+  // The caller reads the output from the log, so the engine's own log driver must keep it.
+  const { ForceUpdate: _, LogDriver: _driver, Networks, ...task } = service.TaskTemplate;
+  const { Hostname: _hostname, Labels = {}, ...container } = task.ContainerSpec;
+  const options = Object.entries(Labels).filter(([key]) => key.startsWith(LABEL_PREFIX));
+  const { command = [], env = [], workdir, user, host } = oneOff;
+  const constraints = task.Placement?.Constraints ?? [];
+  return {
+    Name: `${oneOffPrefix(service)}${mark}`,
+    Labels: { ...Object.fromEntries(keptLabels(service)), [ONE_OFF_LABEL]: service.Name },
+    Mode: { Replicated: { Replicas: 1 } },
+    ...(service.Networks && { Networks: withoutAliases(service.Networks) as unknown[] }),
+    TaskTemplate: {
+      ...task,
+      ...(Networks !== undefined && { Networks: withoutAliases(Networks) }),
+      ...(host !== undefined && {
+        Placement: { ...task.Placement, Constraints: [...constraints, `node.id==${host}`] },
+      }),
+      RestartPolicy: { Condition: 'none' },
+      ContainerSpec: {
+        ...container,
+        // Options without a key of their own in Docker's specification, such as `shoal.privileged`.
+        Labels: { ...Object.fromEntries(options), [ONE_OFF_LABEL]: service.Name },
+        Healthcheck: { Test: ['NONE'] },
+        Env: withVariables(container.Env, env),
+        ...(command.length > 0 && { Args: command }),
+        ...(workdir !== undefined && { Dir: workdir }),
+        ...(user !== undefined && { User: user }),
+      },
+    },
+  };
+};

@@ -1,0 +1,27 @@
+/** What the wings below the loop use of the core: they read its state, and give it commands. */
+import type { Kept } from '../../protocol/effect.ts';
+import type { Command } from '../../protocol/input.ts';
+import { ApiError } from '../base/api-error.ts';
+import type { Loop } from './loop.ts';
+
+export interface Answer<T> {
+  data: T;
+  kept?: Kept;
+  notInFile?: string[];
+  /** warnings of this route, beside those that every answer has */
+  warnings?: string[];
+}
+
+export interface Core {
+  loop: Pick<Loop, 'read' | 'command'>;
+}
+
+/** Runs a command in the core, and waits until it is acknowledged. Throws ApiError if the core refuses. */
+export function commandAt<T>({ loop }: Core, wanted: Command): Promise<Answer<T>> {
+  return new Promise((resolve, reject) => {
+    loop.command(wanted, (result) => {
+      if (result.ok) resolve({ data: result.data as T, kept: result.kept });
+      else reject(new ApiError(result.failure.code, result.failure.message));
+    });
+  });
+}

@@ -1,0 +1,237 @@
+/** Registers the calls: requests from one host to another, outside of gossip. A call has its file with its feature, or in calls/. */
+
+import type { Failure } from '../../../protocol/contract/errors.ts';
+import { CALLER_NAME, type Caller } from '../../../protocol/contract/rights.ts';
+import type { HostId } from '../../../protocol/identity.ts';
+import type { EndedContainer } from '../../../protocol/queries/ended.ts';
+import { decode } from '../../../protocol/wire/codec.ts';
+import { nullable, object, text } from '../../../protocol/wire/shape.ts';
+import type { Log } from '../../base/system/log.ts';
+import { serveActivity } from '../../between/calls/activity.ts';
+import { type CheckupContext, serveCheckup } from '../../between/calls/checkup.ts';
+import { serveDockerLine } from '../../between/calls/docker.ts';
+import { serveEnded } from '../../between/calls/ended.ts';
+import { serveEvents } from '../../between/calls/events.ts';
+import { serveExec } from '../../between/calls/exec.ts';
+import { serveLogs } from '../../between/calls/logs.ts';
+import { refuse } from '../../between/calls/opening.ts';
+import { serveRestart } from '../../between/calls/restart.ts';
+import { serveUsage } from '../../between/calls/usage.ts';
+import { serveOperation } from '../../between/operations/call.ts';
+import { serveMirrorCall } from '../../data/mirror/serve.ts';
+import { AS_COUNTS, AS_JSON, serveMove } from '../../data/move/call-move.ts';
+import { servePartialMoves } from '../../data/move/call-partial.ts';
+import { moveVolume } from '../../data/move/move.ts';
+import { serveTakeVolumes } from '../../data/move/target.ts';
+import { serveComposeProject } from '../../data/replace-compose/call.ts';
+import { presenceOf } from '../../data/replace-compose/containers.ts';
+import { replaceCompose } from '../../data/replace-compose/replace.ts';
+import { writeFromBackup } from '../../data/restore/write.ts';
+import { serveRemoveStandby, serveStandby, serveStandbys } from '../../data/standby/calls.ts';
+import { serveStandbyFolder } from '../../data/standby/folders.ts';
+import { serveVolumeData } from '../../data/tar/call-data.ts';
+import type { Arrivals } from '../../data/volumes/arrivals.ts';
+import { serveRemoveVolume, serveVolumes } from '../../data/volumes/call-volumes.ts';
+import { serveWriters } from '../../data/volumes/call-writers.ts';
+import type { Engine } from '../../drivers/engine/engine.ts';
+import type { CallStream } from '../../drivers/mesh/mesh.ts';
+import { serveCopy } from '../../features/copy/call.ts';
+import { serveEntry, serveProxy } from '../../features/domains/calls.ts';
+import type { Domains } from '../../features/domains/open.ts';
+import { serveHistory } from '../../features/history/call.ts';
+import { serveImage } from '../../features/images/call-image.ts';
+import { serveImages } from '../../features/images/call-images.ts';
+import { servePlatforms } from '../../features/images/call-platforms.ts';
+import type { Images } from '../../features/images/open.ts';
+import { prepareImage } from '../../features/images/prepare.ts';
+import type { EventRing } from '../../loop/events.ts';
+import type { Member } from '../../member.ts';
+
+/** The context that call handlers work with. */
+export interface CallContext extends CheckupContext {
+  engine: Engine & Arrivals;
+  images: Pick<Images, 'list' | 'prune'>;
+  events: EventRing;
+  domains(): Domains;
+  /** undefined while the agent starts */
+  member(): Member | undefined;
+  /** ended containers of a service that this host still has */
+  endedOf(service: string, signal: AbortSignal): Promise<EndedContainer[]>;
+  /** true if that host has the operator role */
+  isOperator(host: HostId): boolean;
+  /** replaces the container of a task on this host; null: the restart has begun */
+  restart(slot: string): Promise<Failure | null>;
+  /** deletes a volume of this host; null: the volume is gone */
+  removeVolume(volume: string): Promise<Failure | null>;
+  log: Log;
+}
+
+type Serve = (
+  context: CallContext,
+  request: unknown,
+  stream: CallStream,
+  caller: Caller,
+  from: HostId,
+) => Promise<void>;
+
+/** A worker has the right `read`, and an operator `admin`. `action` completes "a worker cannot …". */
+type Call = { needs: 'read'; serve: Serve } | { needs: 'admin'; action: string; serve: Serve };
+
+const forReaders = (serve: Serve): Call => ({ needs: 'read', serve });
+const forAdmins = (action: string, serve: Serve): Call => ({ needs: 'admin', action, serve });
+
+class StillStarting extends Error {}
+
+function started({ member }: CallContext): Member {
+  const found = member();
+  if (!found) throw new StillStarting('its agent is still starting: try again in a few seconds');
+  return found;
+}
+
+const moveCall = (format: typeof AS_JSON): Call =>
+  forAdmins('move the volumes of other hosts', (context, request, stream, caller, by) =>
+    serveMove(
+      async (wanted) => moveVolume(started(context), wanted, { by, caller: caller.name }),
+      format,
+      request,
+      stream,
+    ),
+  );
+
+export const CALLS: Record<string, Call> = {
+  activity: forReaders((context, _request, stream) => serveActivity(started(context), stream)),
+  ended: forReaders(({ endedOf }, request, stream) => serveEnded(endedOf, request, stream)),
+  events: forReaders(({ events }, request, stream) => serveEvents(events, request, stream)),
+  history: forReaders((context, request, stream) => serveHistory(started(context).history, request, stream)),
+  // Workers fetch images too, since they run tasks.
+  image: forReaders(({ engine }, request, stream) => serveImage(engine, request, stream)),
+  logs: forReaders(({ engine }, request, stream) => serveLogs(engine, request, stream)),
+  platforms: forReaders((context, request, stream) =>
+    servePlatforms(started(context).images, request, stream),
+  ),
+  proxy: forReaders(({ domains }, _request, stream) => serveProxy(domains().status(), stream)),
+  standby: forReaders((context, request, stream, _caller, from) =>
+    serveStandby(started(context), request, stream, from),
+  ),
+  standbyFolder: forReaders((context, request, stream) =>
+    serveStandbyFolder(started(context), request, stream),
+  ),
+  standbys: forReaders((context, _request, stream) => serveStandbys(started(context), stream)),
+  usage: forReaders(({ engine }, _request, stream) => serveUsage(engine, stream)),
+
+  exec: forAdmins('run commands on other hosts', ({ engine }, request, stream) =>
+    serveExec(engine, request, stream),
+  ),
+  copy: forAdmins('copy files on other hosts', ({ engine }, request, stream) =>
+    serveCopy(engine, request, stream),
+  ),
+  docker: forAdmins('use the engines of other hosts', ({ engine }, _request, stream) =>
+    serveDockerLine(engine, stream),
+  ),
+  checkup: forAdmins('check other hosts', (context, _request, stream) => serveCheckup(context, stream)),
+  entry: forAdmins('check other hosts', ({ domains }, _request, stream) =>
+    serveEntry(domains().check, stream),
+  ),
+  restart: forAdmins('restart tasks on other hosts', ({ restart }, request, stream) =>
+    serveRestart(restart, request, stream),
+  ),
+  // Volume names may reveal what an operator runs.
+  volumes: forAdmins('ask other hosts for their volumes', ({ engine }, request, stream) =>
+    serveVolumes(engine, request, stream),
+  ),
+  writers: forAdmins('ask other hosts for their containers', ({ engine }, request, stream) =>
+    serveWriters(engine, request, stream),
+  ),
+  removeVolume: forAdmins('remove the volumes of other hosts', ({ removeVolume }, request, stream) =>
+    serveRemoveVolume(removeVolume, request, stream),
+  ),
+  volumeData: forAdmins('read or write the volumes of other hosts', (context, request, stream) =>
+    serveVolumeData(started(context), request, stream),
+  ),
+  removeStandby: forAdmins('remove the standbys of other hosts', (context, request, stream) =>
+    serveRemoveStandby(started(context), request, stream),
+  ),
+  mirror: forAdmins('copy volumes to other hosts', (context, request, stream) =>
+    serveMirrorCall(started(context), request, stream),
+  ),
+  moveVolume: moveCall(AS_COUNTS),
+  moveLive: moveCall(AS_JSON),
+  takeVolumes: forAdmins('move volumes to other hosts', (context, request, stream) =>
+    serveTakeVolumes(started(context), request, stream),
+  ),
+  partialMoves: forAdmins('ask other hosts for their volumes', (context, request, stream) =>
+    servePartialMoves(started(context).partialMoves, request, stream),
+  ),
+  readBackup: forAdmins('restore backups on other hosts', (context, _request, stream) =>
+    serveOperation((body) => writeFromBackup(started(context), body, stream.closed), stream),
+  ),
+  images: forAdmins('list or remove the images of other hosts', ({ images }, request, stream) =>
+    serveImages(images, request, stream),
+  ),
+  composeProject: forAdmins('ask other hosts for their containers', (context, request, stream) =>
+    serveComposeProject((stack) => presenceOf(started(context).compose.docker, stack), request, stream),
+  ),
+  replaceCompose: forAdmins('replace Compose projects', (context, _request, stream, caller) =>
+    serveOperation((body) => replaceCompose(started(context), body, caller), stream),
+  ),
+  backUp: forAdmins('back up the volumes of other hosts', async (context, _request, stream) => {
+    const { takeStep } = await import('../../data/backups/steps.ts');
+    return serveOperation((body) => () => takeStep(started(context), body, stream.closed), stream);
+  }),
+  cloneStep: forAdmins('clone the stacks of other hosts', async (context, _request, stream) => {
+    const { takeStep } = await import('../../data/clone/steps.ts');
+    return serveOperation(
+      (body) => (report) => takeStep(started(context), body, report, stream.closed),
+      stream,
+    );
+  }),
+  prepareImage: forAdmins('have other hosts pull images', (context, _request, stream) =>
+    serveOperation((body) => prepareImage(started(context), body), stream),
+  ),
+};
+
+/** `caller`: the name of the client on whose behalf the other agent asks */
+const named = object({ call: text(40), caller: nullable(text()) });
+
+/** A peer must send its request within this time after it opened a stream. */
+const FIRST_MS = 10_000;
+
+/** Refuses an unknown call, and a host without the call's right (rule A5). */
+function admit(context: CallContext, from: HostId, request: unknown, stream: CallStream): Promise<void> {
+  const { call: name, caller } = named(request, 'request');
+  const call = Object.hasOwn(CALLS, name) ? CALLS[name] : undefined;
+  if (!call) return refuse(stream, 'BAD_REQUEST', `this agent does not know the call ${name}: update it`);
+  const right = context.isOperator(from) ? 'admin' : 'read';
+  if (call.needs === 'admin' && right !== 'admin')
+    return refuse(stream, 'NOT_ALLOWED', `a host that joined as a worker cannot ${call.action}`);
+  return call.serve(
+    context,
+    request,
+    stream,
+    {
+      name: CALLER_NAME.test(caller ?? '') ? caller : null,
+      right,
+    },
+    from,
+  );
+}
+
+/** Answers one request stream of a peer. Never throws. */
+export async function serveCall(context: CallContext, from: HostId, stream: CallStream): Promise<void> {
+  const late = setTimeout(() => stream.abort('no request came'), FIRST_MS);
+  try {
+    const first = await stream.read();
+    clearTimeout(late);
+    if (!first) return;
+    await admit(context, from, decode(first), stream);
+  } catch (error) {
+    const why = error instanceof Error ? error.message : String(error);
+    context.log('debug', 'a call of another host failed', { from, reason: why });
+    // The caller would take a reset for an agent that is too old, and a move would stop its tasks for the whole copy.
+    if (error instanceof StillStarting)
+      await refuse(stream, 'UNREACHABLE', why).catch(() => stream.abort(why));
+    else stream.abort(why);
+  } finally {
+    clearTimeout(late);
+  }
+}

@@ -1,0 +1,79 @@
+/** Endpoints that list the backups on a schedule, and ask for one now. */
+import { randomBytes } from 'node:crypto';
+import { z } from 'zod';
+import type { BackupInfo } from '../../../../protocol/contract/backups.ts';
+import { contentsOf } from '../../../../protocol/data/backups/contents.ts';
+import { backupInfo } from '../../../../protocol/data/backups/info.ts';
+import { type BackupPlan, backupPlans } from '../../../../protocol/data/backups/plans.ts';
+import { backupStanding } from '../../../../protocol/data/backups/standing.ts';
+import { read as readObject } from '../../../../protocol/objects/store.ts';
+import { backupRequest } from '../../../../protocol/objects/types/backup-request.ts';
+import { hint } from '../../../../protocol/shared/nearest.ts';
+import type { State } from '../../../../protocol/state.ts';
+import { ApiError } from '../../../base/api-error.ts';
+import { delay } from '../../../base/waiting.ts';
+import type { Planned } from '../../../between/operations/registry.ts';
+import { readBody } from '../../../features/inputs/body.ts';
+import type { Answer } from '../../../loop/core.ts';
+import { command, type Handlers, type Request, read } from '../../requests/handler.ts';
+
+const LOOK_MS = 250;
+
+function namedPlan(state: State, { params: { name = '' } }: Request): BackupPlan {
+  const plans = backupPlans(state);
+  const found = plans.find((plan) => plan.name === name);
+  if (found) return found;
+  const outer = plans.find((plan) => contentsOf(state, plan).volumes.some((one) => one.name === name));
+  if (outer) throw new ApiError('NOT_FOUND', `${name} is in the backups of ${outer.name}: give that name`);
+  const near = hint(name, new Set(plans.map((plan) => plan.name)));
+  throw new ApiError(
+    'NOT_FOUND',
+    `${name} has no backups on a schedule${near || ': write `x-shoal: {backup: ...}` into its compose file'}`,
+  );
+}
+
+export const backups = {
+  'GET /backups': async (request) => ({
+    data: read(request, (state) => backupPlans(state).map((plan) => backupInfo(state, plan))),
+  }),
+  'GET /backups/:name': async (request) => ({
+    data: read(request, (state) => backupInfo(state, namedPlan(state, request))),
+  }),
+} satisfies Partial<Handlers>;
+
+/** Returns the result of the latest request, or a line about its progress. Throws its failure. */
+function outcomeOf(state: State, request: Request, planId: string): BackupInfo | string {
+  const plan = namedPlan(state, request);
+  if (plan.id !== planId)
+    throw new ApiError('CANCELLED', `a deploy has changed the repository of ${plan.name}: try again`);
+  const { memory, error, tries, isRunning } = backupStanding(state, plan);
+  if (!memory || memory.asked !== readObject(state, backupRequest, plan.name)?.id)
+    return isRunning ? 'waits for the backup that runs' : 'begins';
+  if (memory.begun === null) return backupInfo(state, plan);
+  if (memory.begun === tries) return 'runs';
+  throw new ApiError(
+    'NOT_RUNNING',
+    `the backup of ${plan.name} has failed, and will be tried again: ${error}`,
+  );
+}
+
+/** The duty makes the backup, so that it never overlaps with one of the schedule, and outlives this agent. */
+export function planBackupRun(request: Request): Planned<Answer<BackupInfo>> {
+  const { init = false } = readBody(z.strictObject({ init: z.boolean().optional() }), request.body ?? {});
+  const { name, id, settings } = read(request, (state) => namedPlan(state, request));
+  return {
+    title: `back up ${name}`,
+    isCancellable: false,
+    async run(report, cancelled) {
+      const value = { id: randomBytes(8).toString('hex'), plan: id, mayInit: init };
+      await command(request, { command: 'putObject', type: backupRequest.type, name, value });
+      report({ step: `backing up ${name} to ${settings.to}` });
+      for (; ; await delay(LOOK_MS)) {
+        cancelled.throwIfAborted();
+        const outcome = read(request, (state) => outcomeOf(state, request, id));
+        if (typeof outcome !== 'string') return { data: outcome };
+        report({ progress: [`${name}: ${outcome}`] });
+      }
+    },
+  };
+}

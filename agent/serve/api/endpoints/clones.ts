@@ -1,0 +1,58 @@
+/** Endpoints for clones and drills. */
+import { z } from 'zod';
+import { type Clone, DATA_SOURCES, type Drill, SAVED_SOURCES } from '../../../../protocol/contract/clones.ts';
+import { listDrills } from '../../../../protocol/data/clone/drills.ts';
+import { isDrillStack } from '../../../../protocol/shared/clones.ts';
+import { stackFault } from '../../../../protocol/shared/stack-name.ts';
+import { ApiError } from '../../../base/api-error.ts';
+import type { Planned } from '../../../between/operations/registry.ts';
+import { refuseWorker } from '../../../data/restore/data.ts';
+import { readBody } from '../../../features/inputs/body.ts';
+import type { Answer } from '../../../loop/core.ts';
+import { type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+
+const names = z.array(z.string().min(1)).optional();
+const choice = z.strictObject({ without: names, empty: names });
+const cloneBody = choice.extend({ as: z.string(), from: z.enum(DATA_SOURCES).default('live') });
+const drillBody = choice.extend({
+  from: z.enum(SAVED_SOURCES).optional(),
+  check: z.record(z.string(), z.string().trim().min(1)).optional(),
+  timeoutMs: z.number().int().min(1).max(86_400_000).optional(),
+});
+
+export const clones = {
+  'GET /drills': async (request) => ({ data: read(request, listDrills) }),
+} satisfies Partial<Handlers>;
+
+export function beginClone(request: Request): Planned<Answer<Clone>> {
+  const { as, ...wanted } = readBody(cloneBody, request.body);
+  const { stack = '' } = request.params;
+  const fault = isDrillStack(as) ? `the name ${as} is reserved for drills; choose another` : stackFault(as);
+  if (fault) throw new ApiError('BAD_REQUEST', fault);
+  const member = memberOf(request);
+  refuseWorker(member);
+  return {
+    title: `clone ${stack} as ${as}`,
+    isCancellable: true,
+    async run(report, signal) {
+      const { makeClone, planOrThrow } = await import('../../../data/clone/make.ts');
+      const job = { member, caller: request.caller.name, report, signal };
+      return makeClone(job, stack, as, planOrThrow(member, stack, as, wanted));
+    },
+  };
+}
+
+export function beginDrill(request: Request): Planned<Answer<Drill>> {
+  const wanted = readBody(drillBody, request.body ?? {});
+  const { stack = '' } = request.params;
+  const member = memberOf(request);
+  refuseWorker(member);
+  return {
+    title: `drill ${stack}`,
+    isCancellable: true,
+    async run(report, signal) {
+      const { runDrill } = await import('../../../data/clone/drill.ts');
+      return { data: await runDrill({ member, caller: request.caller.name, report, signal }, stack, wanted) };
+    },
+  };
+}

@@ -1,0 +1,21 @@
+/** Copies files from and to a task's container, as tar archives. */
+import { z } from 'zod';
+import type { ExecSession } from '../../../drivers/engine/engine.ts';
+import { remoteCopy } from '../../../features/copy/call.ts';
+import { readBody } from '../../../features/inputs/body.ts';
+import type { Request } from '../../requests/handler.ts';
+import { beginIn } from '../session.ts';
+
+const copyBody = z.strictObject({
+  target: z.string().min(1),
+  action: z.enum(['look', 'read', 'write']),
+  path: z.string().max(4_096).startsWith('/', 'a path in a container begins with a slash'),
+});
+
+export function beginCopy(request: Request): Promise<ExecSession> {
+  const { target, ...options } = readBody(copyBody, request.body);
+  return beginIn(request, target, {
+    here: (engine, container) => engine.copy(container, options),
+    there: (stream, container, peer) => remoteCopy(stream, container, options, peer),
+  });
+}

@@ -1,0 +1,99 @@
+/** Endpoints for domains, their certificates and settings. No answer contains a key. */
+
+import { z } from 'zod';
+import { changingSettings, settingsOf, storing } from '../../../../protocol/domains/documents.ts';
+import { isNamedRange } from '../../../../protocol/domains/trusted.ts';
+import { MOST_TRUSTED } from '../../../../protocol/objects/types/domain-settings.ts';
+import { certificateInfo } from '../../../../protocol/queries/domains.ts';
+import { imageFault } from '../../../../protocol/shared/image-name.ts';
+import { cleanName, nameFault, type Route, readRoutes } from '../../../../protocol/shared/route.ts';
+import { ApiError } from '../../../base/api-error.ts';
+import { textOf } from '../../../base/system/error-text.ts';
+import { askedOrder } from '../../../features/domains/acme/retry.ts';
+import { certificatesIn, readCertificate } from '../../../features/domains/certificate.ts';
+import { rangeFault } from '../../../features/domains/ranges.ts';
+import { reportDomains } from '../../../features/domains/report.ts';
+import { readBody } from '../../../features/inputs/body.ts';
+import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+
+const pem = z
+  .string()
+  .max(50_000, 'the file has over 50,000 characters: leave out the certificates that are not needed');
+const routesBody = z.strictObject({ routes: z.string().max(4_096) });
+const certificateBody = z.strictObject({ chain: pem, key: pem });
+const settingsBody = z.strictObject({
+  authority: z
+    .url({ protocol: /^https$/, error: 'write the https:// address of an ACME directory' })
+    .max(2_000)
+    .optional(),
+  root: pem.nullable().optional(),
+  email: z.email('write an address in the form NAME@DOMAIN').max(254).nullable().optional(),
+  image: z.string().max(500).optional(),
+  trustedProxies: z.array(z.string().max(50)).max(MOST_TRUSTED).optional(),
+});
+
+function routesIn({ body }: Request): Route[] {
+  const routes = readRoutes(readBody(routesBody, body).routes);
+  if ('why' in routes) throw new ApiError('BAD_REQUEST', routes.why);
+  if (routes.length === 0) throw new ApiError('BAD_REQUEST', 'write a name such as shop.example.com');
+  return routes;
+}
+
+function nameIn({ params }: Request): string {
+  const name = cleanName(params['name'] ?? '');
+  const fault = nameFault(name);
+  if (fault !== null) throw new ApiError('BAD_REQUEST', `'${name}': ${fault}`);
+  return name;
+}
+
+/** Turns the error of a check into a bad request. */
+function checked<T>(check: () => T): T {
+  try {
+    return check();
+  } catch (error) {
+    throw new ApiError('BAD_REQUEST', textOf(error));
+  }
+}
+
+function settingsFault({ image, trustedProxies = [] }: z.infer<typeof settingsBody>): string | null {
+  const [fault] = trustedProxies.flatMap((one) => (isNamedRange(one) ? [] : (rangeFault(one) ?? [])));
+  return fault ?? (image === undefined ? null : imageFault(image));
+}
+
+export const domains = {
+  'GET /domains': async (request) => ({ data: await reportDomains(memberOf(request)) }),
+  'POST /services/:service/expose': (request) =>
+    command(request, {
+      command: 'expose',
+      service: request.params['service'] ?? '',
+      routes: routesIn(request),
+    }),
+  'POST /unexpose': (request) => command(request, { command: 'unexpose', routes: routesIn(request) }),
+  'POST /domains/:name/certificate': async (request) => {
+    const [name, pair] = [nameIn(request), readBody(certificateBody, request.body)];
+    const certificate = checked(() => readCertificate(name, pair, null));
+    const answer = await command(request, storing('certificate', name, certificate));
+    return { ...answer, data: certificateInfo(certificate) };
+  },
+  'POST /domains/:name/retry': async (request) => {
+    const name = nameIn(request);
+    const order = read(request, (state) => askedOrder(state, name));
+    if ('code' in order) throw new ApiError(order.code, order.message);
+    const answer = await command(request, storing('order', name, order));
+    return { ...answer, data: { name, replaces: order.replaces ?? null } };
+  },
+  'GET /domain-settings': async (request) => ({ data: read(request, settingsOf) }),
+  'POST /domain-settings': async (request) => {
+    const given = readBody(settingsBody, request.body);
+    const fault = settingsFault(given);
+    if (fault) throw new ApiError('BAD_REQUEST', fault);
+    const held = read(request, settingsOf);
+    // Drop the stored root certificate when the CA changes: the new CA would not be trusted.
+    const { root: text = (given.authority ?? held.authority) === held.authority ? held.root : null } = given;
+    const root = text === null ? null : checked(() => certificatesIn(text, 'the root').join(''));
+    const { email = held.email } = given;
+    const change = read(request, (state) => changingSettings(state, { ...given, root, email }));
+    const answer = await command(request, change);
+    return { ...answer, data: read(request, settingsOf) };
+  },
+} satisfies Partial<Handlers>;

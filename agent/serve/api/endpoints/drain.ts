@@ -1,0 +1,130 @@
+/** The operation that drains a host. A task with data can leave the host only together with that data. */
+
+import { z } from 'zod';
+import type { HostInfo } from '../../../../protocol/contract/api.ts';
+import type { Copied, Drain, Drained, Left } from '../../../../protocol/contract/moves.ts';
+import type { HostId } from '../../../../protocol/identity.ts';
+import { hostInfo } from '../../../../protocol/queries/hosts.ts';
+import { listVolumes } from '../../../../protocol/queries/volumes.ts';
+import { findHost, isFailure } from '../../../../protocol/services/find.ts';
+import { failure } from '../../../../protocol/shared/errors.ts';
+import {
+  containersOn,
+  isEmpty,
+  leftLines,
+  leftText,
+  stayingLines,
+  usedOn,
+} from '../../../../protocol/shared/moves.ts';
+import { DEFAULT_TIMEOUT_MS } from '../../../../protocol/shared/waiting.ts';
+import type { State } from '../../../../protocol/state.ts';
+import { ApiError } from '../../../base/api-error.ts';
+import { delay } from '../../../base/waiting.ts';
+import type { Report } from '../../../between/operations/operation.ts';
+import type { Planned } from '../../../between/operations/registry.ts';
+import { readBody } from '../../../features/inputs/body.ts';
+import type { Answer } from '../../../loop/core.ts';
+import { command, envelopeOf, type Request, read } from '../../requests/handler.ts';
+import { namedHost } from './hosts.ts';
+import { bandwidthLimit, carryVolume } from './move-volume.ts';
+import { listTasks } from './tasks.ts';
+
+const LOOK_MS = 250;
+
+const drainBody = z.strictObject({
+  withData: z.boolean().optional(),
+  timeoutMs: z.number().min(0).optional(),
+  bytesPerSecond: bandwidthLimit,
+});
+
+export function planDrain(request: Request): Planned<Answer<Drain>, Copied | Drained> {
+  const {
+    withData = false,
+    timeoutMs = DEFAULT_TIMEOUT_MS,
+    bytesPerSecond,
+  } = readBody(drainBody, request.body ?? {});
+  if (bytesPerSecond !== undefined && !withData)
+    throw new ApiError('BAD_REQUEST', 'a bandwidth limit is for the moves of volumes: add `--with-data`');
+  const host = read(request, (state) => hostInfo(state, namedHost(state, request.params['host'] ?? '')));
+  // Use the id from here on, since two hosts may share a name.
+  const { id, name } = host;
+  return {
+    title: `${timeoutMs === 0 ? 'begin to ' : ''}drain ${name}${withData ? ' with its data' : ''}`,
+    isCancellable: true,
+    shortfall: ({ data }) =>
+      data.converged || timeoutMs === 0
+        ? null
+        : failure('TIMED_OUT', `${name} is not empty yet: ${leftText(data)}`),
+    async run(report, cancelled) {
+      if (withData)
+        await prefixed(
+          `${name} was not drained`,
+          moveData(request, { host: id, bytesPerSecond }, report, cancelled),
+        );
+      const answer = await command<HostInfo>(request, {
+        command: 'setAvailability',
+        host: id,
+        availability: 'drain',
+      });
+      report({ drained: envelopeOf(request, answer) });
+      for (const message of stayingLines(read(request, listVolumes), host)) report({ message });
+      const look = (waitedMs: number): Left => read(request, (state) => leftOn(state, id, waitedMs));
+      const end = await prefixed(
+        `${name} stays drained`,
+        untilEmpty(look, name, timeoutMs, report, cancelled),
+      );
+      return { ...answer, data: { host: answer.data, ...end } };
+    },
+  };
+}
+
+/** Lets an error say how far the drain has come. */
+const prefixed = <T>(outcome: string, part: Promise<T>): Promise<T> =>
+  part.catch((error) => {
+    throw error instanceof ApiError
+      ? new ApiError(error.failure.code, `${outcome}: ${error.message}`)
+      : error;
+  });
+
+async function moveData(
+  request: Request,
+  { host, bytesPerSecond }: { host: HostId; bytesPerSecond: number | undefined },
+  report: Report<Copied>,
+  cancelled: AbortSignal,
+): Promise<void> {
+  // Volumes of one task move together, so list the volumes again after each move.
+  for (;;) {
+    cancelled.throwIfAborted();
+    const next = usedOn(read(request, listVolumes), host).find(({ unnamed }) => !unnamed);
+    if (!next) return;
+    const moved = await carryVolume(request, { volume: next.name, bytesPerSecond }, report, cancelled);
+    report({ message: `moved ${next.name} to ${moved.host}, with ${next.usedBy.join(', ')}` });
+  }
+}
+
+function leftOn(state: State, host: HostId, waitedMs: number): Left {
+  const tasks = listTasks(state, null, null, false).filter(
+    (task) => task.hostId === host && task.state !== 'finished',
+  );
+  if (tasks.length > 0 || isFailure(findHost(state, host))) return { tasks, containers: 0 };
+  return { tasks, containers: containersOn(hostInfo(state, host), waitedMs) };
+}
+
+export async function untilEmpty(
+  look: (waitedMs: number) => Left,
+  host: string,
+  timeoutMs: number,
+  report: Report,
+  cancelled: AbortSignal,
+): Promise<Omit<Drain, 'host'>> {
+  const start = performance.now();
+  for (;;) {
+    const waitedMs = Math.round(performance.now() - start);
+    const left = look(waitedMs);
+    const converged = isEmpty(left);
+    if (converged || waitedMs >= timeoutMs) return { ...left, converged, waitedMs };
+    report({ progress: leftLines(left, host) });
+    await delay(LOOK_MS, cancelled);
+    cancelled.throwIfAborted();
+  }
+}

@@ -1,0 +1,53 @@
+/** Endpoints that list the networks, and turn encryption between hosts on or off. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { z } from 'zod';
+import type { ListedNetwork } from '../../../../protocol/contract/encryption.ts';
+import { hostsWithout } from '../../../../protocol/membership/level.ts';
+import { changeoverOf } from '../../../../protocol/network/changeover.ts';
+import { networksNeedingEncryption } from '../../../../protocol/network/needs-encryption.ts';
+import { OVERLAY, encryption as setting } from '../../../../protocol/objects/types/encryption.ts';
+import { encryptionInfo } from '../../../../protocol/queries/encryption.ts';
+import type { State } from '../../../../protocol/state.ts';
+import { meshNetworksOf, swarmNetworks } from '../../../../protocol/swarm/networks.ts';
+import { readBody } from '../../../features/inputs/body.ts';
+import { command, type Handlers, read } from '../../requests/handler.ts';
+
+/** An agent finds WireGuard within 4 s of its installation, and needs as long after a join. */
+const FIND_MS = 6_000;
+const LOOK_MS = 200;
+
+const body = z.strictObject({ isOn: z.boolean() });
+
+const lacksPrograms = (state: State): boolean =>
+  state.config.network !== null &&
+  changeoverOf(state).unable.length > 0 &&
+  hostsWithout(state, 'encryption').length === 0;
+
+export const encryption = {
+  'GET /networks': async (request) => ({ data: read(request, listNetworks) }),
+  'GET /networks/encryption': async (request) => ({ data: read(request, encryptionInfo) }),
+  'POST /networks/encryption': async (request) => {
+    const value = readBody(body, request.body);
+    const end = performance.now() + FIND_MS;
+    while (value.isOn && read(request, lacksPrograms) && performance.now() < end) await sleep(LOOK_MS);
+    const answer = await command(request, { command: 'putObject', type: setting.type, name: OVERLAY, value });
+    return { ...answer, data: read(request, encryptionInfo) };
+  },
+} satisfies Partial<Handlers>;
+
+function listNetworks(state: State): ListedNetwork[] {
+  const { traffic } = encryptionInfo(state);
+  const needing = networksNeedingEncryption(state);
+  const users = [...state.services.values()].map((one) => ({ name: one.name, on: meshNetworksOf(one) }));
+  return swarmNetworks(state)
+    .map(({ Name, Id, Internal, Attachable }) => ({
+      name: Name,
+      id: Id,
+      services: users.flatMap(({ name, on }) => (on.includes(Name) ? name : [])).sort(),
+      isInternal: Internal,
+      isAttachable: Attachable,
+      needsEncryption: needing.includes(Name),
+      traffic,
+    }))
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+}

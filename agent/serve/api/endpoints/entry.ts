@@ -1,0 +1,34 @@
+/** Has all hosts test the published ports and domains of services. A fault that several hosts find is reported once. */
+
+import { knowsDomains } from '../../../../protocol/membership/proxies.ts';
+import { hostName, liveHosts } from '../../../../protocol/membership/view.ts';
+import { countAddresses } from '../../../../protocol/queries/addresses.ts';
+import { entryTargets } from '../../../../protocol/queries/entry.ts';
+import { faultLines } from '../../../../protocol/shared/domains.ts';
+import { askHosts } from '../../../between/calls/ask-hosts.ts';
+import { remoteEntry } from '../../../features/domains/calls.ts';
+import { reportDomains } from '../../../features/domains/report.ts';
+import { type Handlers, memberOf } from '../../requests/handler.ts';
+
+const CHECK_MS = 10_000;
+
+export const entry = {
+  'GET /entry': async (request) => {
+    const member = memberOf(request);
+    const { loop, domains } = member;
+    const { names, ports } = loop.read(entryTargets);
+    const able = loop.read((state) => liveHosts(state).filter((host) => knowsDomains(state, host)));
+    const addresses = loop.read(countAddresses);
+    const hosts = names.length + ports.length + addresses > 0 ? able : [];
+    const [reported, asked] = await Promise.all([
+      reportDomains(member),
+      askHosts(member, hosts, CHECK_MS, { here: domains.check, there: remoteEntry }),
+    ]);
+    const tried = asked.map((one) => ({
+      name: loop.read((state) => hostName(state, one.host)),
+      faults: 'answer' in one ? one.answer : [`nothing was tried: ${one.reason}`],
+    }));
+    const faults = [...faultLines(reported), ...faultLines(tried).map((line) => `from ${line}`)];
+    return { data: { names: names.length, ports: ports.length, addresses, hosts: hosts.length, faults } };
+  },
+} satisfies Partial<Handlers>;

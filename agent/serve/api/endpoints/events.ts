@@ -1,0 +1,61 @@
+/** Streams the events of the mesh as lines of JSON. */
+import type { ServerResponse } from 'node:http';
+import type { Failure } from '../../../../protocol/contract/errors.ts';
+import type { MeshEvent } from '../../../../protocol/events.ts';
+import { hostName } from '../../../../protocol/membership/view.ts';
+import { findHost, findService, isFailure } from '../../../../protocol/services/find.ts';
+import { ApiError } from '../../../base/api-error.ts';
+import { gatherEvents } from '../../../features/gather/events.ts';
+import type { Member } from '../../../member.ts';
+import { memberOf, type Request, read } from '../../requests/handler.ts';
+import { openLines } from '../../requests/lines.ts';
+import { wholeNumber } from '../../requests/query.ts';
+
+type Test = (event: MeshEvent) => boolean;
+
+export async function streamEvents(request: Request, response: ServerResponse): Promise<void> {
+  const member = memberOf(request);
+  const { query } = request;
+  const isFollowing = query.get('follow') === 'true';
+  const untilMs = wholeNumber(query, 'untilMs') ?? Number.POSITIVE_INFINITY;
+  const tests = [serviceTest(request, member), hostTest(request, member)];
+  const options = {
+    follow: isFollowing,
+    sinceMs: wholeNumber(query, 'sinceMs') ?? (isFollowing ? Date.now() : 0),
+    untilMs,
+    matches: (event: MeshEvent) => tests.every((test) => test(event)),
+  };
+  const lines = openLines(response);
+  const over = new AbortController();
+  const leftMs = untilMs - Date.now();
+  const timer = leftMs < LONGEST_MS ? setTimeout(() => over.abort(), Math.max(0, leftMs)) : undefined;
+  const signal = isFollowing ? AbortSignal.any([lines.gone, over.signal]) : lines.gone;
+  await gatherEvents(member, options, signal, lines.write);
+  clearTimeout(timer);
+  lines.end();
+}
+
+const LONGEST_MS = 2 ** 31 - 1;
+
+function serviceTest(request: Request, member: Member): Test {
+  const name = request.query.get('service');
+  if (name === null) return () => true;
+  const found = read(request, (state) => findService(state, name));
+  if (!isFailure(found)) return ({ serviceId }) => serviceId === found.id;
+  return pastOr(member, found, ({ service, serviceId }) => service === name || serviceId === name);
+}
+
+function hostTest(request: Request, member: Member): Test {
+  const name = request.query.get('host');
+  if (name === null) return () => true;
+  const found = read(request, (state) => findHost(state, name));
+  if (isFailure(found)) return pastOr(member, found, ({ host, hostId }) => host === name || hostId === name);
+  const known = read(request, (state) => hostName(state, found));
+  return ({ hostId, from }) => hostId === found || from === known;
+}
+
+/** Accepts the name of a removed service or host as a filter, as long as this host still has its events. */
+function pastOr(member: Member, miss: Failure, test: Test): Test {
+  if (member.events.since(0).some(test)) return test;
+  throw new ApiError(miss.code, miss.message);
+}

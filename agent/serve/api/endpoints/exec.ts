@@ -1,0 +1,30 @@
+/** Runs a command in a task's container. An error before it starts is an ordinary HTTP error. */
+import { z } from 'zod';
+import { remoteExec } from '../../../between/calls/exec.ts';
+import type { ExecSession } from '../../../drivers/engine/engine.ts';
+import { readBody } from '../../../features/inputs/body.ts';
+import type { Request } from '../../requests/handler.ts';
+import { beginIn } from '../session.ts';
+
+const size = z.strictObject({
+  columns: z.number().int().min(0).max(65_535),
+  rows: z.number().int().min(0).max(65_535),
+});
+const execBody = z.strictObject({
+  target: z.string().min(1),
+  command: z.array(z.string()).min(1, 'give a command to run'),
+  env: z.array(z.string().regex(/^[^=]+=/, 'an environment variable is written NAME=value')).default([]),
+  workingDir: z.string().optional(),
+  user: z.string().optional(),
+  tty: z.boolean().default(false),
+  input: z.boolean().default(false),
+  size: size.optional(),
+});
+
+export function beginExec(request: Request): Promise<ExecSession> {
+  const { target, ...options } = readBody(execBody, request.body);
+  return beginIn(request, target, {
+    here: (engine, container) => engine.exec(container, options),
+    there: (stream, container, peer) => remoteExec(stream, container, options, peer),
+  });
+}

@@ -1,0 +1,87 @@
+/** Endpoints for configs, secrets and logins. No answer contains their content. */
+
+import { z } from 'zod';
+import { FILE_KINDS, type FileKind, type StoredFile } from '../../../../protocol/contract/files.ts';
+import { exposureLines } from '../../../../protocol/queries/exposed.ts';
+import { listFiles } from '../../../../protocol/queries/files.ts';
+import { swarmFiles } from '../../../../protocol/swarm/files.ts';
+import { ApiError } from '../../../base/api-error.ts';
+import { firstLineOf } from '../../../base/system/error-text.ts';
+import type { LoginCheck, RegistryLogin } from '../../../drivers/engine/contract.ts';
+import { labelsField, readBody } from '../../../features/inputs/body.ts';
+import { contentOf, fileBody } from '../../../features/inputs/file-input.ts';
+import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+import { monitorIn } from '../../requests/query.ts';
+
+const setBody = fileBody.extend({ stack: z.string().nullable().optional() });
+
+const labelsBody = z.strictObject({ labels: labelsField });
+
+const loginBody = z.strictObject({
+  registry: z.string().min(1),
+  username: z.string().min(1),
+  password: z.string().min(1),
+});
+
+async function checked(request: Request, login: RegistryLogin): Promise<LoginCheck> {
+  try {
+    return await memberOf(request).engine.checkLogin(login);
+  } catch (error) {
+    throw new ApiError('NOT_ALLOWED', `${login.registry} refuses this login: ${firstLineOf(error)}`);
+  }
+}
+
+function kindIn({ params }: Request): FileKind {
+  const kind = FILE_KINDS.find((known) => known === params['kind']);
+  if (kind) return kind;
+  throw new ApiError('BAD_REQUEST', `'${params['kind']}' is no kind of file: write ${FILE_KINDS.join(', ')}`);
+}
+
+export const files = {
+  'GET /files/:kind': async (request) => {
+    const kind = kindIn(request);
+    return read(request, (state) => ({
+      data: listFiles(state, kind),
+      warnings: kind === 'secret' ? exposureLines(state) : [],
+    }));
+  },
+  'POST /files': (request) => {
+    const { stack = null, ...file } = readBody(setBody, request.body);
+    return command(request, {
+      command: 'setFile',
+      file: contentOf(file),
+      stack,
+      ...monitorIn(request.query),
+    });
+  },
+  'POST /files/:kind/:name/labels': (request) => {
+    const { labels } = readBody(labelsBody, request.body);
+    const [kind, name] = [kindIn(request), request.params['name'] ?? ''];
+    if (kind !== 'config' && kind !== 'secret') throw new ApiError('BAD_REQUEST', `a ${kind} has no labels`);
+    const held = read(request, (state) => swarmFiles(state, kind)).find(({ Spec }) => Spec.Name === name);
+    if (!held) throw new ApiError('NOT_FOUND', `no such ${kind}: ${name}`);
+    return command(request, {
+      command: 'editFile',
+      kind,
+      name,
+      labels,
+      bytes: null,
+      version: held.Version.Index,
+    });
+  },
+  'POST /logins': async (request) => {
+    const { registry, ...login } = readBody(loginBody, request.body);
+    const { unchecked, identitytoken } = await checked(request, { registry, ...login });
+    const text = JSON.stringify(identitytoken ? { identitytoken } : login);
+    const file = {
+      kind: 'login',
+      name: registry,
+      bytes: new Uint8Array(Buffer.from(text)),
+      isFolder: false,
+    } as const;
+    const answer = await command<StoredFile>(request, { command: 'setFile', file, stack: null });
+    return { ...answer, data: { ...answer.data, unchecked: unchecked ?? null } };
+  },
+  'DELETE /files/:kind/:name': (request) =>
+    command(request, { command: 'removeFile', kind: kindIn(request), name: request.params['name'] ?? '' }),
+} satisfies Partial<Handlers>;

@@ -1,0 +1,42 @@
+/** Answers with the past usage of hosts and services. */
+import { findHost, findService, isFailure } from '../../../../protocol/services/find.ts';
+import { ApiError } from '../../../base/api-error.ts';
+import { gatherHistory } from '../../../features/gather/history.ts';
+import { MOST_POINTS, rangeOf } from '../../../features/history/range.ts';
+import { type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+import { wholeNumber } from '../../requests/query.ts';
+
+const HOUR_MS = 3_600_000;
+/** The client's clock may be this far ahead. */
+const AHEAD_MS = 60_000;
+const POINTS_OF_ONE = { usual: 300, most: MOST_POINTS };
+const POINTS_OF_ALL = { usual: 60, most: 100 };
+
+export const history = {
+  'GET /history': async (request) => {
+    const member = memberOf(request);
+    const [name, hostName] = [request.query.get('service'), request.query.get('host')];
+    const range = rangeIn(request, name === null && hostName === null ? POINTS_OF_ALL : POINTS_OF_ONE);
+    const host = hostName === null ? undefined : read(request, (state) => findHost(state, hostName));
+    if (isFailure(host)) throw new ApiError(host.code, host.message);
+    const found = name === null ? undefined : read(request, (state) => findService(state, name));
+    const service = isFailure(found) ? (name ?? '').slice(0, 200) : found?.name;
+    const data = await gatherHistory(member, range, { service, host });
+    // A removed service is found by its full name, as long as a host has its figures.
+    if (isFailure(found) && data.services.length === 0) throw new ApiError(found.code, found.message);
+    return { data };
+  },
+} satisfies Partial<Handlers>;
+
+function rangeIn({ query }: Request, { usual, most }: typeof POINTS_OF_ALL) {
+  const now = Date.now();
+  const points = wholeNumber(query, 'points') ?? usual;
+  if (points < 1 || points > most) throw new ApiError('BAD_REQUEST', `points=${points}: give 1 to ${most}`);
+  const sinceMs = wholeNumber(query, 'sinceMs') ?? now - HOUR_MS;
+  if (sinceMs > now + AHEAD_MS)
+    throw new ApiError(
+      'BAD_REQUEST',
+      "the start is in the future by this host's clock: give an earlier time",
+    );
+  return rangeOf(sinceMs, now, points);
+}

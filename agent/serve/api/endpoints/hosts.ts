@@ -1,0 +1,50 @@
+/** Endpoints for hosts: state, availability, labels, removal. */
+import { z } from 'zod';
+import { demotionTexts } from '../../../../protocol/membership/demoted.ts';
+import { levelAdvice } from '../../../../protocol/membership/level.ts';
+import { hostInfo, listHosts } from '../../../../protocol/queries/hosts.ts';
+import { findHost, isFailure } from '../../../../protocol/services/find.ts';
+import type { State } from '../../../../protocol/state.ts';
+import { ApiError } from '../../../base/api-error.ts';
+import { readBody } from '../../../features/inputs/body.ts';
+import { command, type Handlers, read } from '../../requests/handler.ts';
+
+const availabilityBody = z.strictObject({ availability: z.enum(['active', 'pause', 'drain']) });
+const labelsBody = z.strictObject({
+  set: z.record(z.string().min(1), z.string()).optional(),
+  remove: z.array(z.string().min(1)).optional(),
+});
+
+export const hosts = {
+  'GET /hosts': async (request) =>
+    read(request, (state) => ({
+      data: listHosts(state),
+      warnings: [...levelAdvice(state, ['revocation']), ...demotionTexts(state)],
+    })),
+  'GET /hosts/:host': async (request) => ({
+    data: read(request, (state) => hostInfo(state, namedHost(state, request.params['host'] ?? ''))),
+  }),
+  'POST /hosts/:host/availability': (request) =>
+    command(request, {
+      command: 'setAvailability',
+      host: request.params['host'] ?? '',
+      ...readBody(availabilityBody, request.body),
+    }),
+  'POST /hosts/:host/labels': (request) => {
+    const { set = {}, remove = [] } = readBody(labelsBody, request.body);
+    return command(request, { command: 'setHostLabels', host: request.params['host'] ?? '', set, remove });
+  },
+  'DELETE /hosts/:host': (request) =>
+    command(request, {
+      command: 'removeHost',
+      host: request.params['host'] ?? '',
+      others: request.query.get('others')?.split(',') ?? [],
+      force: request.query.get('force') === 'true',
+    }),
+} satisfies Partial<Handlers>;
+
+export function namedHost(state: State, name: string): string {
+  const found = findHost(state, name);
+  if (isFailure(found)) throw new ApiError(found.code, found.message);
+  return found;
+}

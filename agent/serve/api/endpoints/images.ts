@@ -1,0 +1,97 @@
+/** Endpoints that receive locally built images, and that list and prune the images of all hosts. */
+
+import { z } from 'zod';
+import { serviceNamed } from '../../../../protocol/commands/pin.ts';
+import { hostsFor, processorFault } from '../../../../protocol/commands/platforms.ts';
+import type { ImageFit, ImageList } from '../../../../protocol/contract/images.ts';
+import { hostName } from '../../../../protocol/membership/view.ts';
+import { listAutoUpdates } from '../../../../protocol/queries/auto-updates.ts';
+import { checkSpec } from '../../../../protocol/services/check.ts';
+import { platformOf } from '../../../../protocol/shared/platform.ts';
+import { ApiError } from '../../../base/api-error.ts';
+import { firstLineOf } from '../../../base/system/error-text.ts';
+import { askHosts, presentHosts } from '../../../between/calls/ask-hosts.ts';
+import type { ExecSession } from '../../../drivers/engine/engine.ts';
+import { findEmulated } from '../../../features/gather/platforms.ts';
+import { remoteImages } from '../../../features/images/call-images.ts';
+import { takeImage } from '../../../features/images/take.ts';
+import { readBody } from '../../../features/inputs/body.ts';
+import type { Member } from '../../../member.ts';
+import { type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+
+/** Timeouts for a host's answer. The result names the hosts that are left out. */
+const LIST_MS = 12_000;
+const PRUNE_MS = 120_000;
+
+const built = z.strictObject({ tag: z.string().min(1).max(500) });
+
+function engineDown(error: unknown): never {
+  throw new ApiError('NOT_RUNNING', firstLineOf(error));
+}
+
+async function onAllHosts(member: Member, isPruned: boolean): Promise<ImageList> {
+  const asked = await askHosts(member, presentHosts(member), isPruned ? PRUNE_MS : LIST_MS, {
+    here: isPruned ? member.images.prune : member.images.list,
+    there: (stream, peer) => remoteImages(stream, peer, isPruned),
+  });
+  const named = member.loop
+    .read((state) => asked.map((one) => ({ ...one, host: hostName(state, one.host) })))
+    .sort((a, b) => a.host.localeCompare(b.host));
+  const answers = named.flatMap((one) => ('answer' in one ? [{ ...one.answer, host: one.host }] : []));
+  return {
+    images: answers.flatMap(({ host, images }) => images.map((image) => ({ host, ...image }))),
+    silent: named.flatMap((one) => ('reason' in one ? [one] : [])),
+    faults: answers.flatMap(({ host, faults }) => faults.map((reason) => ({ host, reason }))),
+  };
+}
+
+const fitBody = z.strictObject({ services: z.array(z.unknown()), platform: z.string().max(100).optional() });
+
+/** Skips wrong specifications: the deploy names their faults. */
+async function fitOf(member: Member, { services, platform }: z.infer<typeof fitBody>): Promise<ImageFit> {
+  const specs = services.map(checkSpec).flatMap((checked) => ('spec' in checked ? checked.spec : []));
+  const emulated = await findEmulated(member, specs);
+  return member.loop.read((state) => {
+    const faults = specs.map((spec) => {
+      const images = platform ? { [spec.TaskTemplate.ContainerSpec.Image]: [platform] } : {};
+      const wanted = { spec, held: serviceNamed(state, spec.Name), pin: null };
+      return processorFault(state, wanted, { images, ...emulated });
+    });
+    const ofEach = specs
+      .map((spec) => hostsFor(state, spec).flatMap((host) => (host.arch ? platformOf(host) : [])))
+      .filter(({ length }) => length > 0);
+    const shared = ofEach.flat().filter((one) => ofEach.every((others) => others.includes(one)));
+    const counted = [...Map.groupBy(shared.sort(), (one) => one)].sort(([, a], [, b]) => b.length - a.length);
+    return { platforms: counted.map(([one]) => one), fault: faults.find(Boolean) ?? null };
+  });
+}
+
+export const images = {
+  'POST /images/fit': async (request) => ({
+    data: await fitOf(memberOf(request), readBody(fitBody, request.body)),
+  }),
+  'GET /images': async (request) => ({ data: await onAllHosts(memberOf(request), false) }),
+  'GET /image-updates': async (request) => ({ data: read(request, listAutoUpdates) }),
+  'POST /images/prune': async (request) => ({ data: await onAllHosts(memberOf(request), true) }),
+  'POST /images/:image/built': async (request) => {
+    const { tag } = readBody(built, request.body);
+    const image = request.params['image'] ?? '';
+    await memberOf(request).images.built(image, tag).catch(engineDown);
+    return { data: { image } };
+  },
+  'GET /images/:image': async (request) => {
+    const { engine, images } = memberOf(request);
+    const image = request.params['image'] ?? '';
+    // A deploy asks this before it names the image, and sends nothing if the image is here.
+    images.hold(image);
+    const isHere = await engine.hasImage(image).catch(engineDown);
+    return { data: { isHere, chains: isHere ? [] : await engine.layerChains() } };
+  },
+} satisfies Partial<Handlers>;
+
+const wanted = z.strictObject({ image: z.string().min(1) });
+
+export async function beginImageData(request: Request): Promise<ExecSession> {
+  const { image } = readBody(wanted, request.body);
+  return takeImage(memberOf(request).engine, image, false);
+}

@@ -1,0 +1,116 @@
+/**
+ * Collects all endpoint groups. To add an endpoint, write its row in protocol/contract/api.ts and its handler in a
+ * group here.
+ */
+
+import type { OPERATIONS, STREAMS, UPGRADES } from '../../../../protocol/contract/route-kinds.ts';
+import type { Planned } from '../../../between/operations/registry.ts';
+import { beginRestore } from '../../../data/mesh-backup/restore.ts';
+import { beginStackRestore } from '../../../data/restore/stack.ts';
+import { beginVolumeRestore } from '../../../data/restore/volume.ts';
+import type { ExecSession } from '../../../drivers/engine/engine.ts';
+import { beginRun, resumeRun } from '../../../features/run/run.ts';
+import type { Answer } from '../../../loop/core.ts';
+import type { Handlers, Request } from '../../requests/handler.ts';
+import { memberOf, ownRoutes } from '../../requests/handler.ts';
+import { backup } from './backup.ts';
+import { backups, planBackupRun } from './backups.ts';
+import { beginClone, beginDrill, clones } from './clones.ts';
+import { beginCopy } from './copy.ts';
+import { domains } from './domains.ts';
+import { planDrain } from './drain.ts';
+import { encryption } from './encryption.ts';
+import { entry } from './entry.ts';
+import { streamEvents } from './events.ts';
+import { beginExec } from './exec.ts';
+import { files } from './files.ts';
+import { history } from './history.ts';
+import { hosts } from './hosts.ts';
+import { beginImageData, images } from './images.ts';
+import { invites } from './invites.ts';
+import { jobs } from './jobs.ts';
+import { localFiles } from './local-files.ts';
+import { streamLogs } from './logs.ts';
+import { membership } from './membership.ts';
+import { beginVolumeMove, lostMove, planVolumeMove } from './move-volume.ts';
+import { names } from './names.ts';
+import { network } from './network.ts';
+import { notify } from './notify.ts';
+import { operations, streamOperation } from './operations.ts';
+import { beginReplaceCompose } from './replace-compose.ts';
+import { services } from './services.ts';
+import { streamState } from './state.ts';
+import { tasks } from './tasks.ts';
+import { usage } from './usage.ts';
+import { beginVolumeData } from './volume-data.ts';
+import { volumes } from './volumes.ts';
+import { whatif } from './whatif.ts';
+
+export const HANDLERS = {
+  ...membership,
+  ...invites,
+  ...backup,
+  ...backups,
+  ...clones,
+  ...hosts,
+  ...services,
+  ...localFiles,
+  ...tasks,
+  ...jobs,
+  ...names,
+  ...usage,
+  ...history,
+  ...network,
+  ...encryption,
+  ...volumes,
+  ...images,
+  ...files,
+  ...domains,
+  ...entry,
+  ...whatif,
+  ...notify,
+  ...operations,
+} satisfies Handlers;
+
+/** Endpoints that write their answer line by line. */
+export const STREAMED = {
+  'GET /services/:service/logs': streamLogs,
+  'GET /events': streamEvents,
+  'GET /state': streamState,
+  'GET /operations/:operation': streamOperation,
+} satisfies Record<(typeof STREAMS)[number], unknown>;
+
+/** Endpoints that check a request and return its operation. */
+export const OPERATED = {
+  'POST /deploy/replace-compose': beginReplaceCompose,
+  'POST /restore': (request) => beginRestore(request, ownRoutes(HANDLERS, request)),
+  'POST /stacks/:stack/restore': (request) =>
+    beginStackRestore(memberOf(request), request, ownRoutes(HANDLERS, request)),
+  'POST /volumes/:volume/restore': (request) => beginVolumeRestore(memberOf(request), request),
+  'POST /run': (request) => beginRun(memberOf(request), request, ownRoutes(HANDLERS, request)),
+  'POST /run/:service/resume': (request) =>
+    resumeRun(memberOf(request), request, ownRoutes(HANDLERS, request)),
+  'POST /backups/:name/run': planBackupRun,
+  'POST /stacks/:stack/clone': beginClone,
+  'POST /stacks/:stack/drill': beginDrill,
+  'POST /hosts/:host/drain': planDrain,
+  'POST /volumes/:volume/move': planVolumeMove,
+} satisfies Record<(typeof OPERATIONS)[number], (request: Request) => Planned<Answer<unknown>, object>>;
+
+interface Upgraded {
+  begin(request: Request): Promise<ExecSession>;
+  /** the message when the session breaks, instead of an exit code */
+  lost(why: string): string;
+}
+
+/** Endpoints that upgrade the connection to a two-way stream: exec, copy, and transfers of volumes and images. */
+export const UPGRADED = {
+  'POST /exec': {
+    begin: beginExec,
+    lost: (why) => `the connection to the command broke (${why}): it may still run`,
+  },
+  'POST /copy': { begin: beginCopy, lost: (why) => `copying stopped: ${why}` },
+  'POST /volume-move': { begin: beginVolumeMove, lost: lostMove },
+  'POST /image-data': { begin: beginImageData, lost: (why) => `the image was not sent: ${why}` },
+  'POST /volume-data': { begin: beginVolumeData, lost: (why) => `copying stopped: ${why}` },
+} satisfies Record<(typeof UPGRADES)[number], Upgraded>;

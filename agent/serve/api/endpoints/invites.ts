@@ -1,0 +1,48 @@
+/** Endpoints that make, list and remove invites. */
+import { z } from 'zod';
+import { listInvites } from '../../../../protocol/invites/list.ts';
+import { noteOf } from '../../../../protocol/invites/uses.ts';
+import type { InviteNote } from '../../../../protocol/objects/types/invite.ts';
+import { MOST_USES } from '../../../../protocol/trust/certificate.ts';
+import { parseInvite } from '../../../../protocol/trust/invite.ts';
+import { ApiError } from '../../../base/api-error.ts';
+import { createVerifier, sha256 } from '../../../base/keys/node-crypto.ts';
+import { readBody } from '../../../features/inputs/body.ts';
+import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+
+/** A thousand years: longer times would not fit into a certificate. */
+const MOST_MS = 1_000 * 365 * 86_400_000;
+/** Anything longer is no id, and may be part of an invite's text, which no message should repeat. */
+const MOST_ID_CHARACTERS = 25;
+
+const inviteBody = z.strictObject({
+  role: z.enum(['operator', 'worker']).optional(),
+  expiresMs: z.number().int().positive().max(MOST_MS).optional(),
+  uses: z.number().int().positive().max(MOST_USES).optional(),
+});
+const removeBody = z.strictObject({ invites: z.array(z.string().min(1)).min(1).max(500) });
+
+/** Returns an id unchanged, and reads the text of an invite. */
+function named(request: Request, given: string): string | InviteNote {
+  if (given.length <= MOST_ID_CHARACTERS) return given;
+  const parsed = parseInvite(given, { verify: createVerifier(), hash: sha256 }, Date.now());
+  if (!parsed.ok) throw new ApiError('BAD_REQUEST', `nothing was removed: ${parsed.why}`);
+  const { mesh } = parsed.invite;
+  if (mesh !== memberOf(request).identity.mesh)
+    throw new ApiError('BAD_REQUEST', `this invite is for another mesh (${mesh}): remove it there`);
+  return noteOf(parsed.certificate, sha256);
+}
+
+export const invites = {
+  'POST /invite': async (request) => {
+    memberOf(request);
+    const { text, note } = request.host.invite(readBody(inviteBody, request.body ?? {}));
+    const { data } = await command<{ notes?: string[] }>(request, { command: 'recordInvite', invite: note });
+    return { data: { invite: text, ...data } };
+  },
+  'GET /invites': async (request) => ({ data: read(request, listInvites) }),
+  'POST /invites/remove': (request) => {
+    const given = readBody(removeBody, request.body).invites;
+    return command(request, { command: 'removeInvites', invites: given.map((one) => named(request, one)) });
+  },
+} satisfies Partial<Handlers>;

@@ -1,0 +1,27 @@
+/** Endpoints that list scheduled jobs and run one. */
+import type { JobInfo } from '../../../../protocol/contract/jobs.ts';
+import { jobInfo, listJobs } from '../../../../protocol/queries/jobs.ts';
+import { findService, isFailure } from '../../../../protocol/services/find.ts';
+import type { State } from '../../../../protocol/state.ts';
+import { ApiError } from '../../../base/api-error.ts';
+import { command, type Handlers, read } from '../../requests/handler.ts';
+
+function namedJob(state: State, name: string): JobInfo {
+  const service = findService(state, name);
+  if (isFailure(service)) throw new ApiError(service.code, service.message);
+  const job = jobInfo(state, service);
+  if (job) return job;
+  throw new ApiError(
+    'BAD_REQUEST',
+    `${service.name} has no schedule: \`shoal job ls\` lists the scheduled jobs`,
+  );
+}
+
+export const jobs = {
+  'GET /jobs': async (request) => ({ data: read(request, listJobs) }),
+  'GET /jobs/:service': async (request) => ({
+    data: read(request, (state) => namedJob(state, request.params['service'] ?? '')),
+  }),
+  'POST /jobs/:service/run': (request) =>
+    command(request, { command: 'runJob', service: request.params['service'] ?? '' }),
+} satisfies Partial<Handlers>;

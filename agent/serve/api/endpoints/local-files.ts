@@ -1,0 +1,62 @@
+/** The endpoint that compares the client's sources of bind mounts with the hosts', before a deploy. */
+import { stat } from 'node:fs/promises';
+import { z } from 'zod';
+import { type Compared, checkLocalFiles } from '../../../../protocol/commands/local-files.ts';
+import type { LocalFile } from '../../../../protocol/contract/local-files.ts';
+import { isFailure } from '../../../../protocol/services/find.ts';
+import { inodeOf } from '../../../../protocol/shared/local-files.ts';
+import { ApiError } from '../../../base/api-error.ts';
+import { askHosts, presentHosts } from '../../../between/calls/ask-hosts.ts';
+import { remoteVolumes } from '../../../data/volumes/call-volumes.ts';
+import { findVolumes } from '../../../data/volumes/find.ts';
+import { readBody } from '../../../features/inputs/body.ts';
+import { deployBody } from '../../../features/inputs/deploy-body.ts';
+import { contentOf } from '../../../features/inputs/file-input.ts';
+import type { Member } from '../../../member.ts';
+import { type Handlers, memberOf, read } from '../../requests/handler.ts';
+
+const LOOK_MS = 2_000;
+
+const localFile = z.strictObject({
+  path: z.string().startsWith('/'),
+  written: z.string(),
+  isFile: z.boolean(),
+  isOfProject: z.boolean(),
+  inode: z.string(),
+});
+const localBody = deployBody.required({ stack: true }).extend({ local: z.array(localFile) });
+
+export const localFiles = {
+  'POST /deploy/local-files': async (request) => {
+    const { local, files = [], ...rest } = readBody(localBody, request.body);
+    const wanted = { command: 'deploy' as const, ...rest, files: files.map(contentOf) };
+    const member = memberOf(request);
+    const [volumes, compared] = await Promise.all([findVolumes(member, wanted), compare(member, local)]);
+    const notes = read(request, (state) => checkLocalFiles(state, { ...wanted, volumes }, compared));
+    if (isFailure(notes)) throw new ApiError(notes.code, notes.message);
+    return { data: { notes } };
+  },
+} satisfies Partial<Handlers>;
+
+async function compare(member: Member, local: readonly LocalFile[]): Promise<Compared[]> {
+  const paths = local.map(({ path }) => path);
+  const asked = await askHosts(member, presentHosts(member), LOOK_MS, {
+    here: () => member.engine.volumes(paths, false),
+    there: (stream, peer) => remoteVolumes(stream, peer, paths, false),
+  });
+  const hostsWith = (path: string, isEmpty: boolean) =>
+    asked.flatMap((one) =>
+      'answer' in one && one.answer.some((found) => found.name === path && Boolean(found.isEmpty) === isEmpty)
+        ? one.host
+        : [],
+    );
+  return Promise.all(
+    local.map(async (file) => ({
+      ...file,
+      filled: hostsWith(file.path, false),
+      empty: hostsWith(file.path, true),
+      silent: asked.flatMap((one) => ('reason' in one ? one.host : [])),
+      isHere: (await stat(file.path).then(inodeOf, () => null)) === file.inode,
+    })),
+  );
+}

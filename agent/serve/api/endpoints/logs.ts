@@ -1,0 +1,46 @@
+/** Streams the logs of services, stacks and hosts as lines of JSON. */
+import type { ServerResponse } from 'node:http';
+import type { Failure } from '../../../../protocol/contract/errors.ts';
+import { findHost, isFailure } from '../../../../protocol/services/find.ts';
+import type { State } from '../../../../protocol/state.ts';
+import { ApiError } from '../../../base/api-error.ts';
+import { readSeveral } from '../../../features/gather/follow-several.ts';
+import { type Chosen, findTargets } from '../../../features/gather/targets.ts';
+import { memberOf, type Request } from '../../requests/handler.ts';
+import { openLines } from '../../requests/lines.ts';
+import { wholeNumber } from '../../requests/query.ts';
+
+export async function streamLogs(request: Request, response: ServerResponse): Promise<void> {
+  const member = memberOf(request);
+  const { query, params } = request;
+  const find = () => member.loop.read((state) => chosenOn(state, params['service'] ?? '', query.get('host')));
+  const options = {
+    follow: query.get('follow') === 'true',
+    untilEnd: query.get('untilEnd') === 'true',
+    previous: query.get('previous') === 'true',
+    latest: query.get('latest') === 'true',
+    run: query.get('run') ?? undefined,
+    tail: wholeNumber(query, 'tail'),
+    sinceMs: wholeNumber(query, 'sinceMs'),
+  };
+  const first = find();
+  if (isFailure(first)) throw new ApiError(first.code, first.message);
+  const lines = openLines(response);
+  const findAgain = (): Chosen[] | null => {
+    const chosen = find();
+    return isFailure(chosen) ? null : chosen;
+  };
+  await readSeveral(member, findAgain, options, lines.gone, lines.write);
+  lines.end();
+}
+
+/** Finds the tasks that the names mean; with `host`, only those on that host. */
+function chosenOn(state: State, names: string, host: string | null): Chosen[] | Failure {
+  const chosen = findTargets(state, names);
+  if (isFailure(chosen) || host === null) return chosen;
+  const only = findHost(state, host);
+  if (isFailure(only)) return only;
+  return chosen.flatMap((one) =>
+    one.hostId === null || one.hostId === only ? { ...one, hostId: only } : [],
+  );
+}

@@ -1,0 +1,145 @@
+/** The endpoints that move a volume: an operation, and an upgraded connection whose end gives the move up. */
+
+import { z } from 'zod';
+import type { VolumeInfo } from '../../../../protocol/contract/api.ts';
+import type { Copied } from '../../../../protocol/contract/moves.ts';
+import { hostName } from '../../../../protocol/membership/view.ts';
+import { listVolumes, volumeInfo } from '../../../../protocol/queries/volumes.ts';
+import { isVolumeName } from '../../../../protocol/records/volume.ts';
+import {
+  copiedText,
+  isNoSpace,
+  keptText,
+  LEAST_BYTES_PER_SECOND,
+  leftBehind,
+} from '../../../../protocol/shared/moves.ts';
+import { ApiError } from '../../../base/api-error.ts';
+import { firstLineOf } from '../../../base/system/error-text.ts';
+import { delay } from '../../../base/waiting.ts';
+import { CallRefused } from '../../../between/calls/opening.ts';
+import type { Report } from '../../../between/operations/operation.ts';
+import type { Planned } from '../../../between/operations/registry.ts';
+import { AS_COUNTS, asExecSession, remoteMove } from '../../../data/move/call-move.ts';
+import { type MoveRequest, type MoveSession, moveVolume } from '../../../data/move/move.ts';
+import type { ExecSession } from '../../../drivers/engine/engine.ts';
+import { readBody } from '../../../features/inputs/body.ts';
+import type { Answer } from '../../../loop/core.ts';
+import { memberOf, type Request, read } from '../../requests/handler.ts';
+import { beginThere } from '../session.ts';
+import { hostOf } from './volume-data.ts';
+import { asFound } from './volumes.ts';
+
+const LOOK_MS = 50;
+/** Timeout for the record of a finished move to arrive from the volume's former host. */
+const NEWS_MS = 30_000;
+
+export const bandwidthLimit = z.int().min(LEAST_BYTES_PER_SECOND).optional();
+const targetBody = z.strictObject({ to: z.string().min(1).optional(), bytesPerSecond: bandwidthLimit });
+const moveBody = targetBody.extend({
+  volume: z.string().refine(isVolumeName, 'this is no name of a volume'),
+});
+
+export const lostMove = (why: string): string => `the data stays where it is: ${why}`;
+
+export const beginVolumeMove = async (request: Request): Promise<ExecSession> =>
+  asExecSession(await beginMove(request, readBody(moveBody, request.body)), AS_COUNTS);
+
+export function planVolumeMove(request: Request): Planned<Answer<VolumeInfo>, Copied> {
+  const volume = request.params['volume'] ?? '';
+  const { to, bytesPerSecond } = readBody(targetBody, request.body ?? {});
+  read(request, (state) => hostOf(state, volume, 'read'));
+  return {
+    title: `move ${volume}${to === undefined ? '' : ` to ${to}`}`,
+    isCancellable: true,
+    async run(report, cancelled) {
+      const moved = await carryVolume(request, { volume, to, bytesPerSecond }, report, cancelled);
+      const [data = moved] = await asFound(request, [moved]);
+      return { data };
+    },
+  };
+}
+
+/** The host that has the data runs the move, since only that host can tell that no task writes to the volume any more. */
+async function beginMove(request: Request, options: MoveRequest): Promise<MoveSession> {
+  const member = memberOf(request);
+  const { hostId, name } = read(request, (state) => {
+    const found = hostOf(state, options.volume, 'read');
+    return { hostId: found, name: hostName(state, found) };
+  });
+  const place = { hostId, host: name, subject: options.volume, where: 'which has it' };
+  const asker = { by: member.identity.host, caller: request.caller.name };
+  if (hostId !== asker.by)
+    return beginThere(member, place, (stream, peer) =>
+      remoteMove(member, { host: hostId, stream, peer }, { ...options, caller: asker.caller }),
+    );
+  return moveVolume(member, options, asker).catch((error) => {
+    throw new ApiError(error instanceof CallRefused ? error.code : 'NOT_RUNNING', firstLineOf(error));
+  });
+}
+
+/** Moves a volume, and returns it once this host knows its new place. Throws ApiError. */
+export async function carryVolume(
+  request: Request,
+  options: MoveRequest,
+  report: Report<Copied>,
+  cancelled: AbortSignal,
+): Promise<VolumeInfo> {
+  const { volume } = options;
+  const look = (): VolumeInfo => read(request, (state) => volumeInfo(state, volume));
+  const before = look();
+  const left = leftByMove(read(request, listVolumes), volume);
+  await untilCopied(await beginMove(request, options), volume, report, cancelled);
+  for (const message of left) report({ message });
+  const end = performance.now() + NEWS_MS;
+  while (look().hostId === before.hostId) {
+    if (performance.now() > end)
+      throw new ApiError(
+        'TIMED_OUT',
+        `${before.host} has moved ${volume}, but this host has not heard where to: look at \`shoal volume ls\``,
+      );
+    await delay(LOOK_MS);
+  }
+  return look();
+}
+
+async function untilCopied(
+  session: MoveSession,
+  volume: string,
+  report: Report<Copied>,
+  cancelled: AbortSignal,
+): Promise<void> {
+  const giveUp = (): void => session.close();
+  let copied: Copied['copied'] | undefined;
+  cancelled.addEventListener('abort', giveUp);
+  try {
+    cancelled.throwIfAborted();
+    for await (const news of session.news) {
+      if ('copied' in news) {
+        copied = { volume, ...news.copied };
+        report({ progress: [copiedText(copied)], copied });
+      } else report(news);
+    }
+  } catch (error) {
+    giveUp();
+    const why = firstLineOf(error);
+    const kept = isNoSpace(why) ? null : keptText(copied);
+    const more = kept === null ? '' : `; ${kept}`;
+    if (!cancelled.aborted) throw new ApiError('UNREACHABLE', lostMove(why) + more);
+    const { code, message } = (cancelled.reason as ApiError).failure;
+    throw new ApiError(
+      code,
+      `${volume} stays where it is, unless all its files had arrived: ${message}${more}`,
+    );
+  } finally {
+    cancelled.removeEventListener('abort', giveUp);
+    report({ progress: [] });
+  }
+}
+
+/** Says what the services of a volume leave behind when it moves. `all`: the volumes before the move. */
+export function leftByMove(all: readonly VolumeInfo[], volume: string): string[] {
+  const moved = all.find(({ name }) => name === volume);
+  const isBeside = ({ hostId, usedBy }: VolumeInfo): boolean =>
+    hostId === moved?.hostId && usedBy.some((service) => moved.usedBy.includes(service));
+  return leftBehind(all.filter(isBeside));
+}

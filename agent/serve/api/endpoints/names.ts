@@ -1,0 +1,15 @@
+/** Endpoints that show the status of the agent's DNS server, and its answer to a query from this host. */
+import { explain } from '../../../../protocol/naming/explain.ts';
+import { type Handlers, memberOf } from '../../requests/handler.ts';
+
+export const names = {
+  'GET /dns': async (request) => {
+    const { bound, failed, zone } = memberOf(request).dns;
+    return { data: { domain: zone.domain, listen: bound, failed } };
+  },
+  'GET /dns/:name': async (request) => {
+    const { dns } = memberOf(request);
+    const type = (request.query.get('type') ?? 'ANY').toUpperCase();
+    return { data: explain(dns.zone, request.params['name'] ?? '', type, '127.0.0.1') };
+  },
+} satisfies Partial<Handlers>;

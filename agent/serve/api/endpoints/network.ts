@@ -1,0 +1,195 @@
+/** Checks the network: every host opens test ports, then connects to the test ports of all other hosts. */
+
+import { blockText, rangeText } from '../../../../protocol/addresses/range.ts';
+import type { NetworkInfo } from '../../../../protocol/contract/api.ts';
+import { disputeTexts } from '../../../../protocol/gossip/removed.ts';
+import type { HostId } from '../../../../protocol/identity.ts';
+import { overuseTexts } from '../../../../protocol/invites/list.ts';
+import { demotionTexts } from '../../../../protocol/membership/demoted.ts';
+import { discoveryText } from '../../../../protocol/membership/discovery.ts';
+import { levelAdvice } from '../../../../protocol/membership/level.ts';
+import { unheardText } from '../../../../protocol/membership/unheard.ts';
+import { hostName, hostState, knownHosts } from '../../../../protocol/membership/view.ts';
+import { changeoverOf, hostEncryption, unableText } from '../../../../protocol/network/changeover.ts';
+import { leasesOf } from '../../../../protocol/network/lease.ts';
+import { networksNeedingEncryption } from '../../../../protocol/network/needs-encryption.ts';
+import { unencryptedText } from '../../../../protocol/network/unencrypted.ts';
+import { unmetText } from '../../../../protocol/queries/encryption.ts';
+import { exposureLines } from '../../../../protocol/queries/exposed.ts';
+import { slowText, WIREGUARD_PORT } from '../../../../protocol/shared/encryption.ts';
+import type { State } from '../../../../protocol/state.ts';
+import { textOf } from '../../../base/system/error-text.ts';
+import { TUNNEL_PORT } from '../../../base/system/link-names.ts';
+import { remoteCheckup } from '../../../between/calls/checkup.ts';
+import { peerOf, reach } from '../../../between/calls/reach.ts';
+import {
+  type Checkup,
+  openCheckup,
+  type Reached,
+  type Target,
+  targetOf,
+} from '../../../drivers/network/checkup.ts';
+import type { Member } from '../../../member.ts';
+import { type Handlers, memberOf } from '../../requests/handler.ts';
+
+/** Timeout for each step of the check on one host. The answer names the hosts that timed out. */
+const PART_MS = 5_000;
+
+export const network = {
+  'GET /network': async (request) => ({ data: await examine(memberOf(request)) }),
+} satisfies Partial<Handlers>;
+
+interface Part {
+  host: HostId;
+  checkup: Checkup | null;
+  reached: Reached[];
+  faults: string[];
+}
+
+async function examine(member: Member): Promise<NetworkInfo> {
+  const over = new AbortController();
+  const hosts = member.loop.read((state) =>
+    knownHosts(state).filter((host) => !['left', 'failed'].includes(hostState(state, host))),
+  );
+  const parts = await Promise.all(hosts.map((host) => open(member, host, over.signal)));
+  try {
+    const targets = member.loop.read((state) =>
+      parts.flatMap(({ host, checkup }) => targetOf(state, host, checkup?.echo?.port ?? null) ?? []),
+    );
+    await Promise.all(parts.map((part) => tryAll(part, targets)));
+    parts.find(({ host }) => host === member.identity.host)?.faults.push(...member.loop.read(disputeTexts));
+    return member.loop.read((state) => infoOf(state, parts));
+  } finally {
+    for (const { checkup } of parts) checkup?.close();
+    over.abort();
+  }
+}
+
+async function open(member: Member, host: HostId, signal: AbortSignal): Promise<Part> {
+  const part: Part = { host, checkup: null, reached: [], faults: [] };
+  try {
+    const opening =
+      host === member.identity.host
+        ? openCheckup(member.network, member.firewall, member.engine.faults?.())
+        : reach(member, host, signal).then((stream) => remoteCheckup(stream, peerOf(member, host)));
+    part.checkup = await inTime(opening);
+    part.faults = [...part.checkup.faults];
+  } catch (error) {
+    part.faults.push(`its agent did not take part in the check: ${textOf(error)}`);
+  }
+  return part;
+}
+
+async function tryAll(part: Part, targets: Target[]): Promise<void> {
+  if (!part.checkup) return;
+  try {
+    part.reached = await inTime(part.checkup.reach(targets.filter(({ host }) => host !== part.host)));
+  } catch (error) {
+    part.faults.push(`its agent did not finish the check: ${textOf(error)}`);
+  }
+}
+
+async function inTime<T>(promise: Promise<T>): Promise<T> {
+  const late = Promise.withResolvers<never>();
+  const timer = setTimeout(() => late.reject(new Error(`no answer within ${PART_MS / 1000} s`)), PART_MS);
+  return Promise.race([promise, late.promise]).finally(() => clearTimeout(timer));
+}
+
+function infoOf(state: State, parts: Part[]): NetworkInfo {
+  const { range, of, holders } = leasesOf(state);
+  return {
+    range: range && rangeText(range),
+    hosts: parts.map(({ host, checkup, faults }) => {
+      const lease = of.get(host);
+      const holder = lease && holders.get(lease.block);
+      const conflict = `${lease && blockText(lease.block)} also belongs to ${holder && hostName(state, holder.host)}: this host will take another block by itself`;
+      const { wireGuard } = hostEncryption(state, host);
+      return {
+        host: hostName(state, host),
+        hostId: host,
+        state: hostState(state, host),
+        path: checkup?.echo ? (lease?.path ?? null) : null,
+        addresses: lease ? blockText(lease.block) : null,
+        ...(wireGuard && { wireGuard }),
+        faults: [
+          ...faults,
+          ...(lease && holder !== lease ? [conflict] : []),
+          ...encryptionFaults(state, host),
+        ],
+      };
+    }),
+    pairs: parts.flatMap(({ host, reached }) => reached.map((one) => pairOf(state, host, one))),
+    advice: [
+      ...exposureLines(state),
+      ...demotionTexts(state),
+      unheardText(state),
+      discoveryText(state),
+      unencryptedText(state),
+      slowHostsText(state),
+      ...overuseTexts(state),
+      ...levelAdvice(state),
+      ...parts.map((part) => slowPathText(state, part)),
+    ].filter((text) => text !== null),
+  };
+}
+
+const slowPathText = (state: State, { host, checkup }: Part): string | null =>
+  checkup?.hindrance
+    ? `the fast path is off on ${hostName(state, host)}, so packets between containers are slower: ${checkup.hindrance}`
+    : null;
+
+function encryptionFaults(state: State, host: HostId): string[] {
+  if (hostEncryption(state, host).traffic === 'cut-off')
+    return [`its containers are cut off from the encrypted network, since ${unableText(state, [host])}`];
+  const unmet = host === state.self ? unmetText(state, networksNeedingEncryption(state)) : null;
+  return unmet === null ? [] : [unmet];
+}
+
+function slowHostsText(state: State): string | null {
+  const { isOn, members } = changeoverOf(state);
+  const slow = members.filter((host) => hostEncryption(state, host).wireGuard === 'wireguard-go');
+  return isOn && slow.length > 0 ? slowText(slow.map((host) => hostName(state, host)).sort()) : null;
+}
+
+type Pair = NetworkInfo['pairs'][number];
+
+function encryptionOf(state: State, from: HostId, { host, overlay }: Reached): Pair['encryption'] {
+  const { isOn, unable, open } = changeoverOf(state);
+  if (isOn && (unable.includes(from) || unable.includes(host))) return 'cut-off';
+  if (open.get(from)?.includes(host)) return 'changing';
+  if (!isOn) return undefined;
+  return overlay && 'fault' in overlay && overlay.fault === 'closed' ? 'down' : 'encrypted';
+}
+
+function encryptionFault(state: State, to: string, encryption: Pair['encryption']): string | null {
+  const fix = `allow UDP ${WIREGUARD_PORT} between the hosts`;
+  if (encryption === 'cut-off')
+    return `containers of ${to} cannot be reached, since one of the two hosts cannot encrypt`;
+  if (encryption === 'down') return `containers of ${to} cannot be reached through WireGuard: ${fix}`;
+  return encryption === 'changing' && changeoverOf(state).isOn
+    ? `traffic is not encrypted yet: ${fix}`
+    : null;
+}
+
+function pairOf(state: State, from: HostId, reached: Reached): Pair {
+  const { underlayMicros, overlay } = reached;
+  const [to, isReached] = [hostName(state, reached.host), underlayMicros !== null];
+  const encryption = encryptionOf(state, from, reached);
+  return {
+    from: hostName(state, from),
+    to,
+    underlayMs: underlayMicros === null ? null : underlayMicros / 1000,
+    overlayMs: overlay && 'micros' in overlay ? overlay.micros / 1000 : null,
+    ...(encryption && { encryption }),
+    fault: (isReached && encryptionFault(state, to, encryption)) || faultOf(to, isReached, overlay),
+  };
+}
+
+function faultOf(to: string, isReached: boolean, overlay: Reached['overlay']): string | null {
+  if (!isReached)
+    return `the agent of ${to} cannot be reached by TCP: check firewalls and routes between the hosts`;
+  if (!overlay || 'micros' in overlay) return null;
+  return overlay.fault === 'closed'
+    ? `containers of ${to} cannot be reached: allow UDP ${TUNNEL_PORT} between the hosts, and with host-gw also the containers' own packets`
+    : `large packets to containers of ${to} are lost: a link between the hosts carries less than its MTU says; lower the MTU on both hosts, as with \`shoal agent --mtu 1400\``;
+}

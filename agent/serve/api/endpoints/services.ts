@@ -1,0 +1,155 @@
+/** Endpoints for services: deploy, list, inspect, scale, update, roll back, remove. */
+
+import { z } from 'zod';
+import { planDeploy } from '../../../../protocol/commands/dry-run.ts';
+import type { TagFindings } from '../../../../protocol/commands/pin.ts';
+import type { PlatformFindings } from '../../../../protocol/commands/platforms.ts';
+import type { DeployResult, ServiceInfo } from '../../../../protocol/contract/api.ts';
+import { PULL_CHOICES } from '../../../../protocol/contract/spec.ts';
+import type { VolumeFindings } from '../../../../protocol/data/volumes/search.ts';
+import type { Command } from '../../../../protocol/input.ts';
+import { isOneOff } from '../../../../protocol/placement/one-off.ts';
+import { withRunNote } from '../../../../protocol/queries/job-room.ts';
+import { listServices, serviceDetail } from '../../../../protocol/queries/services.ts';
+import { detailedHistory } from '../../../../protocol/queries/versions.ts';
+import { findStack, isFailure } from '../../../../protocol/services/find.ts';
+import { historyOf } from '../../../../protocol/services/history.ts';
+import type { State } from '../../../../protocol/state.ts';
+import { ApiError } from '../../../base/api-error.ts';
+import { besideCompose } from '../../../data/replace-compose/find.ts';
+import { findVolumes } from '../../../data/volumes/find.ts';
+import { findPlatforms } from '../../../features/gather/platforms.ts';
+import { findTags } from '../../../features/gather/tags.ts';
+import { withUnnamedNotes } from '../../../features/gather/unnamed-notes.ts';
+import { readBody } from '../../../features/inputs/body.ts';
+import { deployBody } from '../../../features/inputs/deploy-body.ts';
+import { contentOf } from '../../../features/inputs/file-input.ts';
+import { namedService } from '../../../features/inputs/named-service.ts';
+import type { Answer } from '../../../loop/core.ts';
+import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+import { monitorIn } from '../../requests/query.ts';
+
+const version = z.number().int().optional();
+const updateBody = z.strictObject({
+  image: z.string().min(1).optional(),
+  pull: z.enum(PULL_CHOICES).optional(),
+  envAdd: z.array(z.string().regex(/^[^=\s]+=/, 'write NAME=value')).optional(),
+  envRemove: z.array(z.string()).optional(),
+  replicas: z.number().int().min(0).optional(),
+  force: z.boolean().optional(),
+  version,
+});
+const rollbackBody = z.strictObject({ to: z.number().int().min(1).optional(), version });
+const scaleBody = z.strictObject({ replicas: z.number().int().min(0), version });
+
+export const services = {
+  'POST /deploy': async (request) => {
+    const wanted = deployIn(request);
+    const beside = besideCompose(memberOf(request), wanted.stack);
+    const answer = await informed<DeployResult[]>(request, wanted);
+    addNotes(answer.data, await beside);
+    const notInFile = read(request, (state) => othersIn(state, wanted.stack, answer.data));
+    const data = await withUnnamedNotes(memberOf(request), wanted.services, answer.data);
+    return {
+      ...answer,
+      data: read(request, (state) => data.map((one) => withRunNote(state, one))),
+      notInFile,
+    };
+  },
+  'POST /deploy/plan': async (request) => {
+    const wanted = deployIn(request);
+    const [known, beside] = await Promise.all([
+      lookUp(request, wanted),
+      besideCompose(memberOf(request), wanted.stack),
+    ]);
+    const data = read(request, (state) => planDeploy(state, { ...wanted, ...known }));
+    if (isFailure(data)) throw new ApiError(data.code, data.message);
+    addNotes(data, beside);
+    const notInFile = read(request, (state) => othersIn(state, wanted.stack, data));
+    return { data: await withUnnamedNotes(memberOf(request), wanted.services, data), notInFile };
+  },
+  'GET /services': async (request) => {
+    const stack = request.query.get('stack');
+    return { data: read(request, (state) => (stack === null ? listServices(state) : inStack(state, stack))) };
+  },
+  'GET /services/:service': async (request) => ({
+    data: read(request, (state) =>
+      serviceDetail(state, namedService(state, request.params['service'] ?? '')),
+    ),
+  }),
+  'POST /services/:service/scale': (request) =>
+    informed(request, {
+      command: 'scale',
+      service: request.params['service'] ?? '',
+      ...readBody(scaleBody, request.body),
+    }),
+  'POST /services/:service/update': (request) =>
+    informed(request, {
+      command: 'update',
+      service: request.params['service'] ?? '',
+      change: readBody(updateBody, request.body),
+      ...monitorIn(request.query),
+    }),
+  'POST /services/:service/rollback': (request) =>
+    command(request, {
+      command: 'rollback',
+      service: request.params['service'] ?? '',
+      ...readBody(rollbackBody, request.body ?? {}),
+      ...monitorIn(request.query),
+    }),
+  'GET /services/:service/history': async (request) => ({
+    data: read(request, (state) => {
+      const service = namedService(state, request.params['service'] ?? '');
+      return request.query.get('details') === 'true'
+        ? detailedHistory(state, service, request.caller.right)
+        : historyOf(state, service.id);
+    }),
+  }),
+  'DELETE /services/:service': (request) =>
+    command(request, { command: 'removeServices', services: [request.params['service'] ?? ''] }),
+  'DELETE /stacks/:stack': (request) =>
+    command(request, { command: 'removeStack', stack: request.params['stack'] ?? '' }),
+} satisfies Partial<Handlers>;
+
+type Informed = Extract<Command, { command: 'deploy' | 'scale' | 'update' }>;
+
+/** Asks registries and other hosts about the images and volumes of a command. */
+async function lookUp(
+  request: Request,
+  wanted: Informed,
+): Promise<{ tags: TagFindings; platforms: PlatformFindings; volumes: VolumeFindings }> {
+  const member = memberOf(request);
+  const [tags, volumes] = await Promise.all([findTags(member, wanted), findVolumes(member, wanted)]);
+  return { tags, platforms: await findPlatforms(member, wanted, tags), volumes };
+}
+
+async function informed<T>(request: Request, wanted: Informed): Promise<Answer<T>> {
+  const { volumes, ...ofImages } = await lookUp(request, wanted);
+  return command(
+    request,
+    wanted.command === 'scale' ? { ...wanted, volumes } : { ...wanted, ...ofImages, volumes },
+  );
+}
+
+function addNotes([first]: DeployResult[], notes: string[]): void {
+  if (first) first.notes = [...(first.notes ?? []), ...notes];
+}
+
+function deployIn({ body, query }: Request): Extract<Command, { command: 'deploy' }> {
+  const { stack = null, files = [], ...wanted } = readBody(deployBody, body);
+  return { command: 'deploy', stack, ...wanted, files: files.map(contentOf), ...monitorIn(query) };
+}
+
+/** Lists services of the stack that the deployed file no longer contains. They run until an operator removes them. */
+const othersIn = (state: State, stack: string | null, deployed: readonly DeployResult[]): string[] =>
+  [...state.services.values()]
+    .filter((service) => service.stack !== null && service.stack === stack && !isOneOff(service))
+    .filter(({ id }) => !deployed.some((result) => result.id === id))
+    .map(({ name }) => name)
+    .sort();
+
+function inStack(state: State, stack: string): ServiceInfo[] {
+  const found = findStack(state, stack);
+  if (isFailure(found)) throw new ApiError(found.code, found.message);
+  return listServices(state).filter((service) => service.stack === stack);
+}

@@ -1,0 +1,25 @@
+/** Streams the state of the mesh as lines of JSON. */
+import type { ServerResponse } from 'node:http';
+import type { Host } from '../../../host.ts';
+import type { Member } from '../../../member.ts';
+import { envelopeOf, memberOf, type Request } from '../../requests/handler.ts';
+import { openLines } from '../../requests/lines.ts';
+import { createStateFeed, type StateFeed } from '../state-feed.ts';
+
+/** A host that leaves its mesh and joins one again is a new member, and gets a new feed. */
+const feeds = new WeakMap<Member, StateFeed>();
+
+const feedOf = (host: Host, member: Member): StateFeed =>
+  createStateFeed({
+    read: member.loop.read,
+    freshness: () => (host.member === member ? envelopeOf({ host }, { data: null }).freshness : null),
+  });
+
+export async function streamState(request: Request, response: ServerResponse): Promise<void> {
+  const member = memberOf(request);
+  const feed = feeds.get(member) ?? feedOf(request.host, member);
+  feeds.set(member, feed);
+  const lines = openLines(response);
+  await feed.follow(lines);
+  lines.end();
+}

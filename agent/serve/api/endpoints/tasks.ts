@@ -1,0 +1,88 @@
+/** Endpoints for tasks, for `inspect` of any object by name, and for why a task runs where it does. */
+
+import type { Routes } from '../../../../protocol/contract/api.ts';
+import type { Failure } from '../../../../protocol/contract/errors.ts';
+import { hostName, knownHosts } from '../../../../protocol/membership/view.ts';
+import { hostInfo } from '../../../../protocol/queries/hosts.ts';
+import { serviceDetail } from '../../../../protocol/queries/services.ts';
+import { tasksOf } from '../../../../protocol/queries/tasks.ts';
+import { whyService } from '../../../../protocol/queries/why.ts';
+import { findHost, findService, isFailure, notFound } from '../../../../protocol/services/find.ts';
+import type { State } from '../../../../protocol/state.ts';
+import { ApiError } from '../../../base/api-error.ts';
+import { withActivity } from '../../../features/gather/activity.ts';
+import { findTarget } from '../../../features/gather/containers.ts';
+import { findMeant, findTargets, isChosen } from '../../../features/gather/targets.ts';
+import { type Handlers, memberOf, read } from '../../requests/handler.ts';
+import { restartTask } from '../restart-task.ts';
+
+export const tasks = {
+  'GET /tasks': async (request) => {
+    const { query } = request;
+    const all = query.get('all') === 'true';
+    const tasks = read(request, (state) => listTasks(state, query.get('service'), query.get('host'), all));
+    return { data: query.get('activity') === 'true' ? withActivity(memberOf(request), tasks) : tasks };
+  },
+  'POST /tasks/:task/restart': async (request) => ({ data: await restartTask(request) }),
+  'GET /targets/:names': async (request) => ({
+    data: read(request, (state) => targets(state, request.params['names'] ?? '')),
+  }),
+  'GET /inspect/:name': async (request) => ({
+    data: read(request, (state) => inspect(state, request.params['name'] ?? '')),
+  }),
+  'GET /why/:target': async (request) => ({
+    data: read(request, (state) => why(state, request.params['target'] ?? '')),
+  }),
+} satisfies Partial<Handlers>;
+
+export function listTasks(
+  state: State,
+  names: string | null,
+  host: string | null,
+  all: boolean,
+): Routes['GET /tasks']['out'] {
+  const chosen = names === null ? null : found(findTargets(state, names));
+  const services = chosen ? new Set(chosen.map(({ service }) => service)) : state.services.values();
+  const tasks = [...services]
+    .sort((a, b) => a.name.localeCompare(b.name))
+    .flatMap((service) => tasksOf(state, service, all))
+    .filter((task) => !chosen || isChosen(chosen, task));
+  if (host === null) return tasks;
+  const id = found(findHost(state, host));
+  return tasks.filter((task) => task.hostId === id);
+}
+
+/** Returns the result, or ends the request with the reason of the failure. */
+function found<T>(result: T | Failure): T {
+  if (isFailure(result)) throw new ApiError(result.code, result.message);
+  return result;
+}
+
+function targets(state: State, names: string): Routes['GET /targets/:names']['out'] {
+  return names.split(',').map((name) => {
+    const { kind, chosen } = found(findMeant(state, name));
+    return { name, kind, services: chosen.map(({ service }) => ({ id: service.id, name: service.name })) };
+  });
+}
+
+function inspect(state: State, name: string): Routes['GET /inspect/:name']['out'] {
+  const service = findService(state, name);
+  if (!isFailure(service)) return { type: 'service', object: serviceDetail(state, service) };
+  const host = findHost(state, name);
+  if (!isFailure(host)) return { type: 'host', object: hostInfo(state, host) };
+  const all = listTasks(state, null, null, true);
+  const task = all.find(
+    (t) =>
+      t.name === name || t.containerId === name || (name.length >= 12 && t.containerId?.startsWith(name)),
+  );
+  if (task) return { type: 'task', object: task };
+  const hosts = knownHosts(state).map((id) => hostName(state, id));
+  const names = [...state.services.values(), ...all].map((one) => one.name);
+  const miss = notFound('service, host or task', name, [...names, ...hosts]);
+  throw new ApiError(miss.code, miss.message);
+}
+
+function why(state: State, target: string): Routes['GET /why/:target']['out'] {
+  const { service, slot } = found(findTarget(state, target));
+  return whyService(state, service, slot);
+}

@@ -1,0 +1,134 @@
+/** Saves the files of a volume as a tar, and writes them back. */
+
+import { z } from 'zod';
+import { refuseUnnamed } from '../../../../protocol/commands/volumes.ts';
+import type { RestoredTask } from '../../../../protocol/contract/sessions.ts';
+import { filledHome, holdersOf } from '../../../../protocol/data/volumes/home.ts';
+import { isOnEachHost } from '../../../../protocol/data/volumes/known.ts';
+import { lostOn } from '../../../../protocol/data/volumes/lost.ts';
+import { unnamedUseOf } from '../../../../protocol/data/volumes/of-slot.ts';
+import type { HostId } from '../../../../protocol/identity.ts';
+import { hostName } from '../../../../protocol/membership/view.ts';
+import { hostForLost } from '../../../../protocol/placement/lost-data.ts';
+import { publishedClaim } from '../../../../protocol/placement/slots.ts';
+import { listVolumes, volumeInfo } from '../../../../protocol/queries/volumes.ts';
+import { isVolumeName } from '../../../../protocol/records/volume.ts';
+import { findHost, isFailure, notFound } from '../../../../protocol/services/find.ts';
+import type { State } from '../../../../protocol/state.ts';
+import { ApiError } from '../../../base/api-error.ts';
+import { firstLineOf } from '../../../base/system/error-text.ts';
+import { remoteClientSession } from '../../../between/bulk/client.ts';
+import { type VolumeRequest, volumeSession } from '../../../data/tar/call-data.ts';
+import { slotsWithVolume, tasksToRestart } from '../../../data/volumes/users.ts';
+import type { ExecOutput, ExecSession } from '../../../drivers/engine/engine.ts';
+import { readBody } from '../../../features/inputs/body.ts';
+import { command, memberOf, type Request, read } from '../../requests/handler.ts';
+import { beginThere } from '../session.ts';
+
+const dataBody = z.strictObject({
+  volume: z.string().refine(isVolumeName, 'this is no name of a volume'),
+  action: z.enum(['read', 'write']),
+  host: z.string().min(1).optional(),
+  before: z.string().min(1).optional(),
+  after: z.string().min(1).optional(),
+});
+
+export async function beginVolumeData(request: Request): Promise<ExecSession> {
+  const { volume, action, host, before, after } = readBody(dataBody, request.body);
+  const found = read(request, (state) => {
+    const hostId = host === undefined ? hostOf(state, volume, action) : findHost(state, host);
+    if (isFailure(hostId)) throw new ApiError(hostId.code, hostId.message);
+    const isHome = isOnEachHost(state, volume) || volumeInfo(state, volume).hostId === hostId;
+    const refused = action === 'write' && !isHome && refuseUnnamed(state, volume);
+    if (refused) throw new ApiError(refused.code, refused.message);
+    return { hostId, name: hostName(state, hostId), isHome, role: state.identity.role };
+  });
+  const becomesHome = action === 'write' && !found.isHome;
+  if (becomesHome && found.role !== 'operator')
+    throw new ApiError('NOT_ALLOWED', 'this host joined as a worker: give the command on an operator host');
+  const commands =
+    before === undefined && after === undefined
+      ? undefined
+      : { container: read(request, (state) => taskWith(state, volume, found.hostId)), before, after };
+  const session = await beginAt(request, found, { volume, action, mayReplace: true, commands });
+  if (action === 'read') return session;
+  let tasks: RestoredTask[] = [];
+  async function* output(): AsyncIterable<ExecOutput> {
+    yield* session.output;
+    yield { stream: 'stdout', bytes: Buffer.from(JSON.stringify(tasks)) };
+  }
+  return {
+    ...session,
+    output: output(),
+    endInput() {
+      tasks = read(request, (state) => tasksToRestart(state, volume, found.hostId));
+      session.endInput();
+    },
+    async exitCode() {
+      const code = await session.exitCode();
+      const isChosen =
+        becomesHome || (found.role === 'operator' && read(request, (state) => beganEmpty(state, volume)));
+      if (code === 0 && isChosen)
+        await command(request, { command: 'useVolume', volume, host: found.hostId, isThere: true });
+      return code;
+    },
+  };
+}
+
+/** True for the only copy of a volume that a task has created. `shoal restore` reports such a volume until its files are restored (rule D22). */
+const beganEmpty = (state: State, volume: string): boolean =>
+  filledHome(state, volume) === null &&
+  holdersOf(state, volume).length <= 1 &&
+  !isOnEachHost(state, volume) &&
+  !unnamedUseOf(state, volume);
+
+/** The container of a task that has the volume on this host. */
+function taskWith(state: State, volume: string, host: HostId): string {
+  const claims = slotsWithVolume(state, volume, host).map((slot) => publishedClaim(state, slot));
+  const found = claims.find((claim) => claim?.row.origin === host)?.body.container;
+  if (found) return found;
+  throw new ApiError(
+    'NOT_RUNNING',
+    `no task with ${volume} runs on ${hostName(state, host)}, so leave out --before and --after`,
+  );
+}
+
+/** Finds the host that has the volume's data. A new volume is written on this host. */
+export function hostOf(state: State, volume: string, action: VolumeRequest['action']): HostId {
+  const { hostId, copies } = volumeInfo(state, volume);
+  const used = copies.filter(({ isUsed }) => isUsed);
+  if (used.length > 1) {
+    const names = used.map(({ host }) => host).join(', ');
+    throw new ApiError('BAD_REQUEST', `${volume} has other data on each of ${names}: choose one with --host`);
+  }
+  const found = used[0]?.hostId ?? hostId;
+  if (found !== null && (action === 'write' || used.length > 0)) return found;
+  if (action === 'write') return hostForLost(state, volume) ?? state.self;
+  if (lostOn(state, volume) !== null)
+    throw new ApiError('NOT_FOUND', `${volume} is lost: no host has its files`);
+  if (found !== null)
+    throw new ApiError(
+      'NOT_FOUND',
+      `${volume} has no data yet: wait until \`shoal ps\` shows its task running`,
+    );
+  const known = listVolumes(state).map(({ name }) => name);
+  const { code, message } = notFound('volume', volume, known);
+  throw new ApiError(code, message);
+}
+
+function beginAt(
+  request: Request,
+  { hostId, name }: { hostId: HostId; name: string },
+  options: VolumeRequest,
+): Promise<ExecSession> {
+  const member = memberOf(request);
+  if (hostId !== member.identity.host)
+    return beginThere(
+      member,
+      { hostId, host: name, subject: options.volume, where: 'which has it' },
+      (stream, peer) => remoteClientSession(stream, 'volumeData', options, peer),
+    );
+  return volumeSession(member, options).catch((error) => {
+    throw new ApiError('NOT_RUNNING', `${options.volume} on ${name}: ${firstLineOf(error)}`);
+  });
+}

@@ -1,0 +1,224 @@
+/** Endpoints for volumes: list, inspect, delete, choose a copy, give one up. */
+
+import { z } from 'zod';
+import type { VolumeInfo } from '../../../../protocol/contract/api.ts';
+import { hasStandby } from '../../../../protocol/data/standby/take-over.ts';
+import { holdersOf, homeOf } from '../../../../protocol/data/volumes/home.ts';
+import { bestStandby } from '../../../../protocol/data/volumes/standbys.ts';
+import { isTakingOver } from '../../../../protocol/data/volumes/takeover.ts';
+import type { HostId } from '../../../../protocol/identity.ts';
+import type { Command } from '../../../../protocol/input.ts';
+import { hostName } from '../../../../protocol/membership/view.ts';
+import { listVolumes, volumeInfo } from '../../../../protocol/queries/volumes.ts';
+import { findHost, isFailure, notFound } from '../../../../protocol/services/find.ts';
+import { ApiError } from '../../../base/api-error.ts';
+import { firstLineOf } from '../../../base/system/error-text.ts';
+import { type Asked, askHosts } from '../../../between/calls/ask-hosts.ts';
+import { CallRefused } from '../../../between/calls/opening.ts';
+import { peerOf, reach } from '../../../between/calls/reach.ts';
+import { withPartialMoves } from '../../../data/move/call-partial.ts';
+import { removeAllPartial, removeNamedPartial } from '../../../data/move/remove-partial.ts';
+import { askStandbys, withTimes } from '../../../data/standby/ask.ts';
+import { removeStandbys, standbysToRemove } from '../../../data/standby/remove.ts';
+import { remoteRemoveVolume, remoteVolumes, removeVolumeHere } from '../../../data/volumes/call-volumes.ts';
+import { goingBackNotes, refuseRemoval } from '../../../data/volumes/remove.ts';
+import type { StoredVolume } from '../../../drivers/engine/engine.ts';
+import { readBody } from '../../../features/inputs/body.ts';
+import type { Answer } from '../../../loop/core.ts';
+import type { Member } from '../../../member.ts';
+import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+
+const LOOK_MS = 2_000;
+/** An engine reads every file of all its volumes to measure them. */
+const MEASURE_MS = 110_000;
+/** An engine deletes a large volume file by file. */
+const REMOVE_MS = 30_000;
+
+const hostBody = z.strictObject({ host: z.string().min(1) });
+const useBody = hostBody.extend({ isShared: z.boolean().optional() });
+const nameIn = (request: Request): string => request.params['volume'] ?? '';
+
+export const volumes = {
+  'GET /volumes': async (request) => ({ data: await asFound(request, read(request, listVolumes)) }),
+  'GET /volumes/:volume': async (request) => {
+    const [volume] = await asFound(request, [knownVolume(request)]);
+    return { data: volume! };
+  },
+  'DELETE /volumes/:volume': async (request) => {
+    const volume = knownVolume(request);
+    // Refuse on a worker: it could delete its own copy, but may not record the deletion.
+    if (read(request, (state) => state.identity.role) !== 'operator')
+      throw new ApiError('NOT_ALLOWED', 'this host joined as a worker: give the command on an operator host');
+    const partial = await removeNamedPartial(memberOf(request), request, volume);
+    if (partial) return { data: partial };
+    const standbys = standbysToRemove(volume, request.query.get('host'));
+    const isOnlyStandby = request.query.has('host') && standbys.length > 0;
+    const copies = isOnlyStandby ? [] : copiesToRemove(request, volume);
+    const hosts = volume.copies.map(({ hostId }) => hostId);
+    const asked = await look(memberOf(request), hosts, [volume.name]);
+    if (!isOnlyStandby) read(request, (state) => refuseRemoval(state, volume, copies, asked));
+    // Standbys go first: one that outlives its volume is kept as a volume of its own.
+    const gone = await removeStandbys(memberOf(request), volume, standbys, asked);
+    if (isOnlyStandby && gone.hosts.length === 0) throw new ApiError('UNREACHABLE', gone.notes.join());
+    const goingBack = beforeChange(request, volume.name);
+    const staying = await removeAllPartial(memberOf(request), request, volume);
+    let kept = {};
+    // The copy in use goes last. Otherwise a failure in between would leave tasks with an older one.
+    for (const { hostId } of copies.toSorted((a, b) => Number(a.isUsed) - Number(b.isUsed))) {
+      await removeFrom(memberOf(request), volume.name, hostId);
+      kept = await command(request, { command: 'endVolume', volume: volume.name, host: hostId });
+    }
+    const devices = asked.flatMap((one) =>
+      'answer' in one ? one.answer.flatMap(({ device }) => device ?? []) : [],
+    );
+    const notes = [
+      ...staying,
+      ...goingBack(),
+      ...gone.notes,
+      ...[...new Set(devices)].map((device) => `the files in ${device} stay`),
+    ];
+    const emptied = new Set([...copies.map(({ host }) => host), ...gone.hosts]);
+    return { ...kept, data: { removed: volume.name, hosts: [...emptied], notes } };
+  },
+  'POST /volumes/:volume/use': async (request) => {
+    const { host: name, isShared } = readBody(useBody, request.body);
+    const volume = nameIn(request);
+    const host = read(request, (state) => findHost(state, name));
+    if (isFailure(host)) throw new ApiError(host.code, host.message);
+    if (read(request, (state) => hasStandby(state, volume, host))) return takeOver(request, volume, host);
+    const [asked] = await look(memberOf(request), [host], [volume]);
+    const isThere = asked !== undefined && 'answer' in asked;
+    if (isThere && asked.answer.length === 0 && !read(request, (state) => isTakingOver(state, volume, host)))
+      throw new ApiError('NOT_FOUND', `${name} has no volume ${volume}${keeperText(request, volume)}`);
+    const notes = isThere && asked.answer[0]?.isEmpty ? [`${volume} on ${name} is empty`] : [];
+    const chosen = { command: 'useVolume', volume, host, isThere } as const;
+    return decide(request, { ...chosen, ...(isShared !== undefined && { isShared }) }, notes);
+  },
+  'POST /volumes/:volume/forget': (request) =>
+    decide(request, {
+      command: 'forgetVolume',
+      volume: knownVolume(request).name,
+      ...readBody(hostBody.partial(), request.body),
+    }),
+} satisfies Partial<Handlers>;
+
+const keeperText = (request: Request, volume: string): string =>
+  read(request, (state) => {
+    const best = bestStandby(state, volume);
+    return best ? `: its standby is on ${hostName(state, best.host)}` : '';
+  });
+
+async function takeOver(request: Request, volume: string, host: HostId): ReturnType<typeof decide> {
+  // The records may still list a standby that was deleted from its disk a moment ago.
+  const member = memberOf(request);
+  if ((await askStandbys(member)).get(host)?.has(volume) === false)
+    throw new ApiError(
+      'NOT_FOUND',
+      `the standby of ${volume} is gone from the disk of ${peerOf(member, host).name}: wait for its owner, or restore a backup`,
+    );
+  const answer = await command<{ notes: string[] }>(request, { command: 'takeOver', volume, host });
+  return { ...answer, data: { ...read(request, (state) => volumeInfo(state, volume)), ...answer.data } };
+}
+
+/** Runs a command on one volume, and returns the volume's new state. */
+async function decide(
+  request: Request,
+  options: Extract<Command, { command: 'useVolume' | 'forgetVolume' }>,
+  notes: string[] = [],
+): Promise<Answer<VolumeInfo & { notes: string[] }>> {
+  const goingBack = beforeChange(request, options.volume);
+  const answer = await command<null>(request, options);
+  const volume = read(request, (state) => volumeInfo(state, options.volume));
+  return { ...answer, data: { ...volume, notes: [...notes, ...goingBack()] } };
+}
+
+/** Call this before a command. The result, called after the command, says whether tasks have got an older copy. */
+function beforeChange(request: Request, name: string): () => string[] {
+  const notes = read(request, (state) => goingBackNotes(state, volumeInfo(state, name)));
+  return () => {
+    const home = read(request, (state) => homeOf(state, name));
+    return home === null ? [] : notes(home);
+  };
+}
+
+function knownVolume(request: Request): VolumeInfo {
+  const name = nameIn(request);
+  const known = read(request, listVolumes);
+  const found = known.find((volume) => volume.name === name);
+  if (found) return found;
+  const { code, message } = notFound(
+    'volume',
+    name,
+    known.map((volume) => volume.name),
+  );
+  throw new ApiError(code, message);
+}
+
+const look = (
+  member: Member,
+  hosts: HostId[],
+  names: string[],
+  isMeasured = false,
+): Promise<Asked<StoredVolume[]>[]> =>
+  askHosts(member, hosts, isMeasured ? MEASURE_MS : LOOK_MS, {
+    here: () => member.engine.volumes(names, isMeasured),
+    there: (stream, peer) => remoteVolumes(stream, peer, names, isMeasured),
+  });
+
+/** Marks the copies that their hosts have lost, and adds the times of standbys, and sizes if the client asks for them. Hosts that do not answer add nothing. */
+export async function asFound(request: Request, listed: VolumeInfo[]): Promise<VolumeInfo[]> {
+  const hosts = new Set(listed.flatMap(({ copies }) => copies.map(({ hostId }) => hostId)));
+  const names = listed.map(({ name }) => name);
+  const [member, isMeasured] = [memberOf(request), request.query.get('sizes') === 'true'];
+  const looking = look(member, [...hosts], names, isMeasured);
+  // Measuring may take minutes, and standbys get new copies meanwhile.
+  if (isMeasured) await looking;
+  const [asked, times, all] = await Promise.all([
+    looking,
+    askStandbys(member),
+    withPartialMoves(member, listed),
+  ]);
+  const answers = new Map(asked.flatMap((one) => ('answer' in one ? [[one.host, one.answer] as const] : [])));
+  return all.map((volume) => ({
+    ...withTimes(volume, times),
+    copies: volume.copies.map((copy) => {
+      const answer = answers.get(copy.hostId);
+      const found = answer?.find(({ name }) => name === volume.name);
+      // A file server keeps the files of a volume that an engine has forgotten.
+      const isMissing = answer !== undefined && !found && !volume.isRemote;
+      return { ...copy, bytes: found?.bytes ?? null, ...(isMissing && { isMissing }) };
+    }),
+  }));
+}
+
+type Copies = VolumeInfo['copies'];
+
+/** Returns all copies of the volume, or only the copy on the host that the request names. */
+function copiesToRemove(request: Request, { name, copies }: VolumeInfo): Copies {
+  const host = request.query.get('host');
+  if (host === null) {
+    // A host that is out of the mesh never answers again, so its copy would block the deletion even after `volume forget`.
+    const counted = read(request, (state) => holdersOf(state, name));
+    return copies.filter(
+      ({ state, hostId, isUsed }) => state !== 'left' || isUsed || counted.includes(hostId),
+    );
+  }
+  const found = copies.filter((copy) => copy.host === host || copy.hostId === host);
+  if (found.length === 1) return found;
+  throw new ApiError('NOT_FOUND', `${name} has no copy on ${host}: run \`shoal volume inspect ${name}\``);
+}
+
+async function removeFrom(member: Member, volume: string, host: HostId): Promise<void> {
+  if (host === member.identity.host) {
+    const refused = await removeVolumeHere(member.engine, member.loop.command, volume);
+    if (refused) throw new ApiError(refused.code, refused.message);
+    return;
+  }
+  const peer = peerOf(member, host);
+  try {
+    await remoteRemoveVolume(await reach(member, host, AbortSignal.timeout(REMOVE_MS)), peer, volume);
+  } catch (error) {
+    const code = error instanceof CallRefused ? error.code : 'UNREACHABLE';
+    throw new ApiError(code, `${volume} on ${peer.name}: ${firstLineOf(error)}`);
+  }
+}

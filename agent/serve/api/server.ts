@@ -1,0 +1,263 @@
+/** Serves the agent's API on a unix socket that only root and Docker's group may use. Bodies have a size limit, and no request can end the agent. */
+
+import { chmodSync, lstatSync, mkdirSync, unlinkSync } from 'node:fs';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { connect } from 'node:net';
+import { dirname } from 'node:path';
+import type { Duplex } from 'node:stream';
+import { API_PREFIX } from '../../../protocol/contract/api.ts';
+import type { Failure } from '../../../protocol/contract/errors.ts';
+import { type Caller, type Right, ROUTE_RIGHTS } from '../../../protocol/contract/rights.ts';
+import { OPERATIONS, type Route, STREAMS, UPGRADES } from '../../../protocol/contract/route-kinds.ts';
+import { MAX_RESTORE_BYTES } from '../../../protocol/shared/backup-file.ts';
+import { failure, httpStatus } from '../../../protocol/shared/errors.ts';
+import { EXEC_PROTOCOL } from '../../../protocol/shared/exec-frames.ts';
+import { allows } from '../../../protocol/shared/rights.ts';
+import { ApiError } from '../../base/api-error.ts';
+import type { Settings } from '../../base/settings.ts';
+import type { Log } from '../../base/system/log.ts';
+import { keepRoom } from '../../base/system/room.ts';
+import { MAX_BODY_BYTES } from '../../between/operations/own-routes.ts';
+import type { Planned } from '../../between/operations/registry.ts';
+import { addressOf, socketPaths } from '../../drivers/engine/docker/mesh-socket/paths.ts';
+import { dialOf, localDocker } from '../../drivers/engine/engine.ts';
+import type { Host } from '../../host.ts';
+import type { Answer } from '../../loop/core.ts';
+import { keepGuests } from '../docker-api/attachable/keep.ts';
+import { type ServerContext, serveDocker, upgradeDocker } from '../docker-api/serve.ts';
+import { callerIn, jsonFor, needsAdmin } from '../requests/caller.ts';
+import { envelopeOf, isOperation, isStream, isUpgrade, memberOf, type Request } from '../requests/handler.ts';
+import { parseJson, readBody } from '../requests/read-body.ts';
+import { matchRoute } from '../requests/router.ts';
+import { readUpgradeBody, refuseUpgrade } from '../requests/upgrade.ts';
+import { HANDLERS, OPERATED, STREAMED, UPGRADED } from './endpoints/index.ts';
+import { streamOperation } from './endpoints/operations.ts';
+import { joinSession } from './session.ts';
+import { shareSocket } from './socket-group.ts';
+
+/**
+ * Connection limits for all clients of the socket together. Streams may take only half, so that commands still
+ * work.
+ */
+const CONNECTIONS_MAX = 512;
+const STREAMS_MAX = 256;
+/** Length of the listen queue, so that a command is not refused during a burst of connections. */
+const BACKLOG = 4_096;
+/** `docker build` sends its arguments in the path, and the logins of all registries in a header. */
+const MAX_HEAD_BYTES = 128 * 1024;
+const ROUTES = [...(Object.keys(HANDLERS) as Route[]), ...STREAMS, ...OPERATIONS, ...UPGRADES] as const;
+
+/** True for a path of shoal's own API. All other paths, and all requests from containers, go to the Docker API. */
+const isOwn = ({ isMounted }: ServerContext, { url = '' }: IncomingMessage): boolean =>
+  !isMounted && url.startsWith('/shoal/');
+
+/**
+ * Opens the API socket and, if Docker runs on this machine, the sockets for containers. Rejects with one line on
+ * failure.
+ */
+export async function startApi({ socket, engine }: Settings, host: Host, log: Log): Promise<Server[]> {
+  const parts = { host, log, engine: dialOf(engine) };
+  const server = await listen(socket, { ...parts, isMounted: false, caller: { name: null, right: 'admin' } });
+  const dockerSocket = localDocker(engine)?.socketPath;
+  if (dockerSocket === undefined) return [server];
+  shareSocket(server, socket, dockerSocket, log);
+  const { folder, agent } = socketPaths(socket);
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  const mounted = (right: Right) => ({ ...parts, isMounted: true, caller: { name: 'a container', right } });
+  const reading = addressOf(socketPaths(socket, true).agent);
+  server.once('close', keepGuests(parts));
+  return [server, await listen(addressOf(agent), mounted('admin')), await listen(reading, mounted('read'))];
+}
+
+/** Each socket has its own limits, so that containers cannot lock operators out. */
+async function listen(socket: string, parts: Omit<ServerContext, 'room' | 'countStream'>): Promise<Server> {
+  const { log } = parts;
+  await clearSocket(socket);
+  const server = createServer(
+    { maxHeaderSize: MAX_HEAD_BYTES },
+    (request, response) => void serve(context, request, response),
+  );
+  const room = keepRoom(server, { most: CONNECTIONS_MAX, mostOfOne: CONNECTIONS_MAX });
+  const context: ServerContext = { ...parts, room, countStream: streamCounter() };
+  server.on('upgrade', (request, socket, head) => void upgrade(context, request, socket, head));
+  // Uploading an image to the engine may take any time. Bodies that the agent reads have their own timeout.
+  server.requestTimeout = 0;
+  // Docker's clients expect idle connections to stay open.
+  server.keepAliveTimeout = 0;
+  server.headersTimeout = 10_000;
+  await new Promise<void>((resolve, reject) => {
+    server.once('error', (error) =>
+      reject(new Error(`cannot listen on --socket ${socket}: ${error.message}`)),
+    );
+    server.listen({ path: socket, backlog: BACKLOG }, resolve);
+  });
+  // A failed accept, as when file descriptors run out, must not end the agent.
+  server.removeAllListeners('error').on('error', (error) => log('warn', `API: ${error.message}`));
+  chmodSync(socket, 0o600);
+  return server;
+}
+
+/** Deletes a stale socket file. Throws if another agent answers on the socket, or if the file is not a socket. */
+async function clearSocket(socket: string): Promise<void> {
+  mkdirSync(dirname(socket), { recursive: true });
+  const there = lstatSync(socket, { throwIfNoEntry: false });
+  if (!there) return;
+  if (!there.isSocket()) throw new Error(`--socket ${socket}: this file is not a socket; give another path`);
+  const answered = await new Promise<boolean>((resolve) => {
+    const probe = connect(socket, () => resolve(true)).on('error', () => resolve(false));
+    probe.unref().on('connect', () => probe.destroy());
+  });
+  if (answered)
+    throw new Error(`--socket ${socket}: another agent answers there (stop it, or give another --socket)`);
+  unlinkSync(socket);
+}
+
+async function serve(
+  context: ServerContext,
+  message: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  const { host, log } = context;
+  if (!isOwn(context, message)) return serveDocker(context, message, response);
+  try {
+    const url = URL.parse(message.url ?? '/', 'http://agent');
+    if (!url) throw new ApiError('BAD_REQUEST', `${message.url} is not a path`);
+    const found = admit(context, message, url.pathname);
+    const request: Request = {
+      params: found.params,
+      caller: found.caller,
+      query: url.searchParams,
+      body: parseJson(
+        await readBody(message, found.route === 'POST /restore' ? MAX_RESTORE_BYTES : MAX_BODY_BYTES),
+      ),
+      host,
+    };
+    // The request is complete: protect its connection from eviction until the answer is sent.
+    response.once('close', context.room.occupy(message.socket));
+    if (isUpgrade(found.route))
+      throw new ApiError('BAD_REQUEST', `${url.pathname} needs an upgraded connection`);
+    if (isStream(found.route)) {
+      const answer = STREAMED[found.route];
+      return await streaming(context, () => answer(request, response));
+    }
+    if (isOperation(found.route)) {
+      const planned = OPERATED[found.route](request);
+      return await streaming(context, () => operate(planned, request, response));
+    }
+    const answer = await HANDLERS[found.route](request);
+    const envelope = envelopeOf<unknown>(request, answer);
+    reply(response, 200, jsonFor(found.caller, envelope));
+  } catch (error) {
+    fail(response, failureOf(error, message, log));
+  }
+}
+
+/** Begins an operation, which goes on when this client is gone, and lets the client follow it. */
+function operate(
+  { run, ...about }: Planned<Answer<unknown>, object>,
+  request: Request,
+  response: ServerResponse,
+): Promise<void> {
+  const id = memberOf(request).operations.begin(
+    {
+      ...about,
+      run: async (...given) => envelopeOf(request, await run(...given)),
+    },
+    request.caller.name,
+  );
+  return streamOperation(request, response, id);
+}
+
+function streamCounter(): ServerContext['countStream'] {
+  let open = 0;
+  return () => {
+    if (open >= STREAMS_MAX)
+      throw new ApiError(
+        'BUSY',
+        `this host already serves ${STREAMS_MAX} logs, events and commands: end some of them first`,
+      );
+    open += 1;
+    return () => {
+      open -= 1;
+    };
+  };
+}
+
+/** Runs a streaming answer, which may never end. Throws when too many streams are open. */
+async function streaming(context: ServerContext, run: () => Promise<void>): Promise<void> {
+  const done = context.countStream();
+  try {
+    await run();
+  } finally {
+    done();
+  }
+}
+
+async function upgrade(
+  context: ServerContext,
+  message: IncomingMessage,
+  socket: Duplex,
+  head: Buffer,
+): Promise<void> {
+  const { host, log, room } = context;
+  // Ignore socket errors: a client that disconnects must not end the agent.
+  socket.on('error', () => undefined);
+  try {
+    if (!isOwn(context, message)) return await upgradeDocker(context, message, head);
+    const { pathname } = new URL(message.url ?? '/', 'http://agent');
+    const { route, params, caller } = admit(context, message, pathname);
+    if (!isUpgrade(route)) throw new ApiError('BAD_REQUEST', `${pathname} takes no upgrade`);
+    if (message.headers.upgrade !== EXEC_PROTOCOL)
+      throw new ApiError('BAD_REQUEST', `${pathname} speaks ${EXEC_PROTOCOL} only`);
+    const { body, rest } = await readUpgradeBody(message, socket, head, MAX_BODY_BYTES);
+    const request: Request = { params, query: new URLSearchParams(), body: parseJson(body), host, caller };
+    socket.once('close', room.occupy(message.socket));
+    const { begin, lost } = UPGRADED[route];
+    await streaming(context, async () => joinSession(message.socket, await begin(request), rest, lost));
+  } catch (error) {
+    refuseUpgrade(socket, failureOf(error, message, log));
+  }
+}
+
+function failureOf(error: unknown, message: IncomingMessage, log: Log): Failure {
+  if (error instanceof ApiError) return error.failure;
+  log('error', 'an API request failed', { url: message.url, error: String(error) });
+  return failure('INTERNAL', errorLine(error));
+}
+
+/** Finds the route of a request, and refuses a caller without the route's right (rule A5). */
+function admit(
+  context: ServerContext,
+  message: IncomingMessage,
+  path: string,
+): ReturnType<typeof findRoute> & { caller: Caller } {
+  const { method = 'GET' } = message;
+  const found = findRoute(method, path);
+  const caller = callerIn(message, context.caller);
+  if (!allows(caller.right, ROUTE_RIGHTS[found.route])) throw needsAdmin(method, path);
+  return { ...found, caller };
+}
+
+function findRoute(
+  method: string,
+  path: string,
+): { route: (typeof ROUTES)[number]; params: Record<string, string> } {
+  const inside = path.startsWith(`${API_PREFIX}/`) ? path.slice(API_PREFIX.length) : '';
+  const found = matchRoute(ROUTES, method, inside);
+  if (!Array.isArray(found)) return found;
+  if (found.length > 0) throw new ApiError('BAD_REQUEST', `${method} ${path}: use ${found.join(' or ')}`);
+  throw new ApiError('NOT_FOUND', `${method} ${path}: there is no such endpoint`);
+}
+
+function reply(response: ServerResponse, status: number, json: string): void {
+  response.writeHead(status, { 'content-type': 'application/json' });
+  response.end(json);
+}
+
+function fail(response: ServerResponse, error: Failure): void {
+  if (response.headersSent) response.end();
+  else reply(response, httpStatus(error.code), `${JSON.stringify({ error })}\n`);
+}
+
+const errorLine = (error: unknown): string =>
+  (error instanceof Error ? error.message.split('\n')[0] : String(error)) ?? '';

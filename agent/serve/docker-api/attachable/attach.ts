@@ -1,0 +1,241 @@
+/** Puts plain containers on attachable networks: `docker run --network`, `docker network connect` and `disconnect` (rule A4). */
+import { isIP } from 'node:net';
+import { addressIn, blockWith } from '../../../../protocol/addresses/range.ts';
+import type { GuestChange } from '../../../../protocol/commands/guests.ts';
+import { leftNames } from '../../../../protocol/naming/left-names.ts';
+import { guestAt } from '../../../../protocol/network/guests.ts';
+import { leasedBlocks } from '../../../../protocol/network/lease.ts';
+import { spareResolver } from '../../../../protocol/network/spare-resolver.ts';
+import { isLoopback } from '../../../../protocol/services/options/dns.ts';
+import { SERVICE_LABEL } from '../../../../protocol/shared/labels.ts';
+import { type SwarmNetwork, swarmNetworks } from '../../../../protocol/swarm/networks.ts';
+import { oneLineOf } from '../../../base/system/error-text.ts';
+import { NOBODY } from '../../../drivers/engine/docker/create.ts';
+import { parseExactly, passToEngine, tellEngine } from '../engine.ts';
+import { locate } from '../fleet/locate.ts';
+import { bridgeOf, chosenAddress, type Endpoint } from '../fleet/networks.ts';
+import { DockerError, type DockerHandler, type DockerRequest } from '../handler.ts';
+import { jsonOf } from '../input.ts';
+import { look, order } from '../swarm/core.ts';
+import { isLocal, meshNetwork } from '../swarm/networks.ts';
+import { callerOf, inspected, inTurn } from './own-engine.ts';
+import { unwire, wireGuests } from './wiring.ts';
+
+const SHORT_ID = 12;
+
+const textsIn = (value: unknown): string[] =>
+  Array.isArray(value) ? value.filter((item) => typeof item === 'string' && item !== '') : [];
+
+function checkAttachable({ Name, Attachable }: SwarmNetwork, endpoint: Endpoint | null | undefined): void {
+  if (!Attachable)
+    throw new DockerError(
+      403,
+      `network ${Name} is not manually attachable: create it with --attachable, or write attachable: true in its compose file`,
+    );
+  if (endpoint?.IPAMConfig?.IPv4Address)
+    throw new DockerError(
+      400,
+      `network ${Name}: the host chooses the address, so leave out --ip and use names`,
+    );
+}
+
+/** Only a host's own agent gives out the addresses of its block. */
+function checkOwnHost({ host, onlyHost }: DockerRequest, at = onlyHost ?? host.name): void {
+  if (at !== host.name)
+    throw new DockerError(
+      400,
+      `a container on ${at} joins and leaves overlay networks by the socket of ${at}: give the command there`,
+    );
+}
+
+type Settings = Omit<NonNullable<GuestChange['guest']>, 'isEnclosed'>;
+
+/** Returns the address once the neighbours know it. */
+async function setGuest(
+  request: DockerRequest,
+  address: string | null,
+  settings: Settings | null,
+): Promise<string> {
+  const internal = look(request, swarmNetworks).flatMap(({ Name, Internal }) => (Internal ? Name : []));
+  const guest = settings && {
+    networks: [...new Set(settings.networks)],
+    names: [...new Set(settings.names)],
+    resolvers: settings.resolvers,
+    isEnclosed: settings.networks.every((name) => internal.includes(name)),
+  };
+  return (await order<{ address: string }>(request, { command: 'setGuest', address, guest })).address;
+}
+
+/**
+ * Describes a guest's endpoint on the host's bridge. Aliases stay out of it, since the engine would answer them to containers of all
+ * networks. `dns`: empty if this host runs no DNS for containers.
+ */
+const placeAt = (request: DockerRequest, address: string) =>
+  look(request, (state) => {
+    const Links = leftNames(state, { stack: null }).map((name) => `${NOBODY}:${name}`);
+    const own = addressIn(blockWith(address) ?? 0, 1);
+    const GwPriority = guestAt(state, address)?.isEnclosed ? -1 : 1;
+    return {
+      bridge: state.network.up?.name ?? '',
+      endpoint: { IPAMConfig: { IPv4Address: address }, Links, GwPriority },
+      dns: state.config.containerDns.length > 0 ? [own, ...spareResolver(state)] : [],
+    };
+  });
+
+/** Finds the overlay networks among the names and ids of a create call. A network of the engine with the same name takes precedence. */
+async function overlaysAmong(request: DockerRequest, wanted: unknown[]): Promise<Map<string, SwarmNetwork>> {
+  const all = request.host.member?.loop.read(swarmNetworks) ?? [];
+  const found = new Map<string, SwarmNetwork>();
+  // For an engine, `default` means its own bridge network.
+  for (const word of new Set(textsIn(wanted).filter((one) => one !== 'default'))) {
+    const named = all.find(
+      ({ Id, Name }) => Name === word || (word.length >= SHORT_ID && Id.startsWith(word)),
+    );
+    if (named && !(await isLocal(request, word))) found.set(word, named);
+  }
+  return found;
+}
+
+/** Leaves out the mesh's own resolvers, which a tool may have copied from a former container. */
+function resolversIn(request: DockerRequest, given: unknown): string[] {
+  const blocks = look(request, leasedBlocks);
+  return textsIn(given).filter(
+    (one) => isIP(one) && !isLoopback(one) && !blocks.includes(blockWith(one) ?? -1),
+  );
+}
+
+export const createContainer: DockerHandler = async (request) => {
+  const { HostConfig: given, NetworkingConfig } = Object(await jsonOf(request));
+  const endpoints: Record<string, Endpoint | null> = Object(NetworkingConfig?.EndpointsConfig);
+  const overlays = await overlaysAmong(request, [given?.NetworkMode, ...Object.keys(endpoints)]);
+  if (overlays.size === 0) return passToEngine(request);
+  for (const [word, network] of overlays) checkAttachable(network, endpoints[word]);
+  checkOwnHost(request);
+  const aliases = [...overlays.keys()].flatMap((word) => textsIn(endpoints[word]?.Aliases));
+  const settings = {
+    networks: [...overlays.values()].map(({ Name }) => Name),
+    names: textsIn([request.query.get('name')?.replace(/^\//, ''), ...aliases]),
+    resolvers: resolversIn(request, given?.Dns),
+  };
+  const body = await withAddress(request, settings, ({ bridge, endpoint, dns }) => {
+    const whole = parseExactly(String(request.bytes));
+    const NetworkMode = overlays.has(given?.NetworkMode) ? bridge : given?.NetworkMode;
+    const HostConfig = { ...whole.HostConfig, NetworkMode, ...(dns.length > 0 && { Dns: dns }) };
+    const others = Object.entries(endpoints).filter(([word]) => !overlays.has(word));
+    return createOn(request, { ...whole, HostConfig }, NetworkMode, [...others, [bridge, endpoint]]);
+  });
+  return { status: 201, body };
+};
+
+/** Gives `attach` the place of a new guest, and frees the address if that fails. */
+const withAddress = <T>(
+  request: DockerRequest,
+  settings: Settings,
+  attach: (place: ReturnType<typeof placeAt>) => Promise<T>,
+): Promise<T> =>
+  inTurn(async () => {
+    const address = await setGuest(request, null, settings);
+    try {
+      return await attach(placeAt(request, address));
+    } catch (error) {
+      // After a timeout the container may exist. `keep.ts` frees the address if it does not.
+      if (error instanceof DockerError && error.status !== 502) await setGuest(request, address, null);
+      throw error;
+    }
+  });
+
+/** Engines before Docker 25 take one network in the create call, so the others are connected afterwards. */
+async function createOn(
+  request: DockerRequest,
+  body: object,
+  first: string,
+  endpoints: [string, unknown][],
+): Promise<object> {
+  const EndpointsConfig = Object.fromEntries(endpoints.filter(([name]) => name === first));
+  const made = await tellEngine<{ Id: string }>(
+    callerOf(request),
+    'POST',
+    `/containers/create?${request.query}`,
+    {
+      ...body,
+      NetworkingConfig: { EndpointsConfig },
+    },
+  );
+  try {
+    for (const [network, EndpointConfig] of endpoints)
+      if (network !== first)
+        await tellNetwork(request, network, 'connect', { Container: made.Id, EndpointConfig });
+    return made;
+  } catch (error) {
+    await tellEngine(callerOf(request), 'DELETE', `/containers/${made.Id}?v=1`);
+    throw error;
+  }
+}
+
+const tellNetwork = (
+  request: DockerRequest,
+  network: string,
+  action: string,
+  body: object,
+): Promise<unknown> =>
+  tellEngine(callerOf(request), 'POST', `/networks/${encodeURIComponent(network)}/${action}`, body);
+
+/** Finds the container that the body names, and its guest if it is one. */
+async function subjectOf(request: DockerRequest) {
+  const { Container } = Object(await jsonOf(request));
+  if (typeof Container !== 'string' || Container === '')
+    throw new DockerError(400, 'Container: expected the name or id of a container');
+  const { host, name } = await locate(request, 'containers', Container);
+  checkOwnHost(request, host.name);
+  const container = await inspected(request, name);
+  const service = container.Config?.Labels?.[SERVICE_LABEL];
+  if (service !== undefined)
+    throw new DockerError(
+      403,
+      `${name} is a task of ${service}: change its networks with \`docker service update --network-add\` or \`--network-rm\``,
+    );
+  const { guest } = look(request, (state) => ({ guest: guestAt(state, chosenAddress(container)) }));
+  return { container, guest, name: container.Name.slice(1) };
+}
+
+export const connect: DockerHandler = async (request) => {
+  const network = await meshNetwork(request);
+  if (!network) return passToEngine(request);
+  const { EndpointConfig } = Object(await jsonOf(request));
+  checkAttachable(network, EndpointConfig);
+  const aliases = textsIn(EndpointConfig?.Aliases);
+  const { container, guest, name } = await subjectOf(request);
+  if (guest?.networks.includes(network.Name))
+    throw new DockerError(403, `endpoint with name ${name} already exists in network ${network.Name}`);
+  const networks = [...(guest?.networks ?? []), network.Name];
+  const names = [name, ...(guest?.names ?? []), ...aliases];
+  if (guest) await inTurn(() => setGuest(request, guest.address, { ...guest, networks, names }));
+  else
+    await withAddress(request, { networks, names, resolvers: [] }, ({ bridge, endpoint }) =>
+      tellNetwork(request, bridge, 'connect', { Container: container.Id, EndpointConfig: endpoint }),
+    );
+  await wireGuests(request, container.Id).catch((error) => {
+    throw new DockerError(
+      500,
+      `${name} is on ${network.Name}, but may lack its routes and names: ${oneLineOf(error)}`,
+    );
+  });
+  return {};
+};
+
+export const disconnect: DockerHandler = async (request) => {
+  const network = await meshNetwork(request);
+  if (!network) return passToEngine(request);
+  const { container, guest, name } = await subjectOf(request);
+  if (!guest?.networks.includes(network.Name))
+    throw new DockerError(403, `container ${name} is not connected to network ${network.Name}`);
+  const networks = guest.networks.filter((one) => one !== network.Name);
+  await inTurn(async () => {
+    if (networks.length === 0) {
+      await tellNetwork(request, bridgeOf(container)?.[0] ?? '', 'disconnect', { Container: container.Id });
+      await unwire(container);
+    }
+    await setGuest(request, guest.address, networks.length > 0 ? { ...guest, networks } : null);
+  });
+  return {};
+};

@@ -1,0 +1,73 @@
+/** The routes that concern both containers and overlay networks. */
+
+import { SERVICE_ID_LABEL } from '../../../../protocol/shared/labels.ts';
+import { passToEngine } from '../engine.ts';
+import { containersOf } from '../fleet/list.ts';
+import { endpointsOf } from '../fleet/networks.ts';
+import { toItsHost } from '../fleet/routes.ts';
+import {
+  DockerError,
+  type DockerHandler,
+  type DockerRequest,
+  type DockerRoutes,
+  forAdmins,
+  forReaders,
+} from '../handler.ts';
+import { order } from '../swarm/core.ts';
+import { meshNetwork } from '../swarm/networks.ts';
+import { briefly } from '../system.ts';
+import { connect, createContainer, disconnect } from './attach.ts';
+import { wireGuests } from './wiring.ts';
+
+/** Lists the running containers on a network. The list is empty while no engine answers, since stacks can be deployed without one. */
+function containersOn(request: DockerRequest, id: string) {
+  const query = new URLSearchParams({ filters: JSON.stringify({ network: [id] }) });
+  return containersOf({ ...briefly(request), query }).catch(() => []);
+}
+
+const nameOf = ({ Names }: { Names: string[] }): string => Names[0]?.slice(1) ?? '';
+
+const inspect: DockerHandler = async (request) => {
+  const network = await meshNetwork(request);
+  if (!network) return passToEngine(request);
+  const members = (await containersOn(request, network.Id)).map((container) => {
+    const { EndpointID, MacAddress, IPAddress, IPPrefixLen } =
+      new Map(endpointsOf(container)).get(network.Name) ?? {};
+    const IPv4Address = IPAddress ? `${IPAddress}/${IPPrefixLen}` : '';
+    return [container.Id, { Name: nameOf(container), EndpointID, MacAddress, IPv4Address, IPv6Address: '' }];
+  });
+  return { body: { ...network, Containers: Object.fromEntries(members) } };
+};
+
+const remove: DockerHandler = async (request) => {
+  const network = await meshNetwork(request);
+  if (!network) return passToEngine(request);
+  const members = network.Attachable ? await containersOn(request, network.Id) : [];
+  const guests = members.filter(({ Labels }) => Labels?.[SERVICE_ID_LABEL] === undefined).map(nameOf);
+  if (guests.length > 0)
+    throw new DockerError(
+      403,
+      `network ${network.Name} has active endpoints: stop or disconnect ${guests.join(', ')}`,
+    );
+  await order(request, { command: 'removeNetwork', name: network.Name });
+  return { status: 204 };
+};
+
+/** A container gets a new network namespace with each start. */
+const starting =
+  (action: string): DockerHandler =>
+  async (request) => {
+    await toItsHost('containers', action)(request);
+    if (request.onlyHost === null || request.onlyHost === request.host.name)
+      await wireGuests(request).catch(() => undefined);
+  };
+
+export const ATTACHABLE: DockerRoutes = {
+  'POST /containers/create': forAdmins(createContainer),
+  'POST /containers/*wanted/start': forAdmins(starting('/start')),
+  'POST /containers/*wanted/restart': forAdmins(starting('/restart')),
+  'GET /networks/:id': forReaders(inspect),
+  'DELETE /networks/:id': forAdmins(remove),
+  'POST /networks/:id/connect': forAdmins(connect),
+  'POST /networks/:id/disconnect': forAdmins(disconnect),
+};

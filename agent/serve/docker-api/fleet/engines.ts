@@ -1,0 +1,115 @@
+/** Lists the engines of all hosts, and connects a request to each. */
+import type { HostState } from '../../../../protocol/contract/api.ts';
+import type { HostId } from '../../../../protocol/identity.ts';
+import { hostState } from '../../../../protocol/membership/view.ts';
+import { findHost, isFailure } from '../../../../protocol/services/find.ts';
+import { ApiError } from '../../../base/api-error.ts';
+import { oneLineOf } from '../../../base/system/error-text.ts';
+import { presentHosts } from '../../../between/calls/ask-hosts.ts';
+import { remoteDockerLine } from '../../../between/calls/docker.ts';
+import { CallRefused } from '../../../between/calls/opening.ts';
+import { peerOf, reach } from '../../../between/calls/reach.ts';
+import { type Dial, NoDocker } from '../../../drivers/engine/docker/dial.ts';
+import type { CallStream } from '../../../drivers/mesh/mesh.ts';
+import type { Member } from '../../../member.ts';
+import { memberOf } from '../../requests/handler.ts';
+import { DockerError, type DockerRequest } from '../handler.ts';
+
+export interface HostEngine {
+  id: HostId;
+  name: string;
+  dial: Dial;
+  /** absent for the request's own engine */
+  isAway?(): boolean;
+}
+
+/** Hosts in these states are not asked. */
+const AWAY: Partial<Record<HostState, string>> = {
+  stalled: 'its agent is stalled',
+  'agent-down': 'its agent is down',
+  failed: 'it has failed',
+  left: 'it has left the mesh',
+};
+
+/** Timeout for connecting to a host's engine, and for the engine's answer to a request that goes to several hosts. */
+export const TIMEOUT_MS = 1_800;
+export const LATE = `no answer within ${TIMEOUT_MS / 1000} s`;
+/**
+ * One docker command makes several requests. A host that timed out is skipped for this long, so that only the first
+ * request waits.
+ */
+const LEFT_OUT_MS = 2_000;
+const lateHosts = new Set<HostId>();
+/** A stream ends when its host is away at two checks in a row. A short stall must not end a shell. */
+const WATCH_MS = 3_000;
+
+export const isLate = (id: HostId): boolean => lateHosts.has(id);
+
+export function noteLate(id: HostId): void {
+  lateHosts.add(id);
+  setTimeout(() => lateHosts.delete(id), LEFT_OUT_MS).unref();
+}
+
+/** The engines whose containers this request sees. The request's own engine is the first. */
+export function enginesOf({
+  host: { member, name },
+  engine,
+  onlyHost,
+}: DockerRequest): [HostEngine, ...HostEngine[]] {
+  if (!member || onlyHost !== null) return [{ id: '', name: onlyHost ?? name, dial: engine }];
+  const self = member.identity.host;
+  const others = presentHosts(member).filter((id) => id !== self);
+  return [{ id: self, name, dial: engine }, ...others.map((id) => remoteEngine(member, id))];
+}
+
+/** Restricts the request to the engine of the host with this name or id. */
+export function atHost(request: DockerRequest, wanted: string): DockerRequest {
+  const member = memberOf(request);
+  const id = member.loop.read((state) => findHost(state, wanted));
+  if (isFailure(id)) throw new ApiError(id.code, id.message);
+  const { name, dial } = remoteEngine(member, id);
+  return { ...request, onlyHost: name, engine: id === member.identity.host ? request.engine : dial };
+}
+
+const whyAway = ({ loop }: Member, id: HostId): string | undefined =>
+  AWAY[loop.read((state) => hostState(state, id))];
+
+/**
+ * Aborts the stream when its host is away. The connection to a stalled agent stays open, so a client would wait for
+ * ever.
+ */
+function endWhenAway(member: Member, id: HostId, stream: CallStream): void {
+  let wasAway = false;
+  const timer = setInterval(() => {
+    const away = whyAway(member, id);
+    if (stream.closed.aborted) clearInterval(timer);
+    else if (away && wasAway) stream.abort(away);
+    wasAway = away !== undefined;
+  }, WATCH_MS).unref();
+}
+
+function remoteEngine(member: Member, id: HostId): HostEngine {
+  const peer = peerOf(member, id);
+  const unreachable = (why: string): Error =>
+    new DockerError(502, `host ${peer.name} cannot be asked: ${why}`);
+  const dial: Dial = async (signal) => {
+    const away = whyAway(member, id);
+    if (away || isLate(id)) throw unreachable(away ?? LATE);
+    const late = new AbortController();
+    const timer = setTimeout(() => late.abort(), TIMEOUT_MS);
+    try {
+      const stream = await reach(member, id, AbortSignal.any([signal, late.signal]));
+      endWhenAway(member, id, stream);
+      return await remoteDockerLine(stream, peer);
+    } catch (error) {
+      if (error instanceof CallRefused && error.code === 'NOT_FOUND')
+        throw new NoDocker(`host ${peer.name} has no Docker`);
+      if (!late.signal.aborted) throw unreachable(oneLineOf(error));
+      noteLate(id);
+      throw unreachable(LATE);
+    } finally {
+      clearTimeout(timer);
+    }
+  };
+  return { id, name: peer.name, dial, isAway: () => whyAway(member, id) !== undefined };
+}

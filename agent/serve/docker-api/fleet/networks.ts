@@ -1,0 +1,86 @@
+/** Shows a container on its overlay networks. Its engine knows only the host's bridge, which carries them all. */
+
+import { guestAt } from '../../../../protocol/network/guests.ts';
+import { leasesOf } from '../../../../protocol/network/lease.ts';
+import { attachmentsOf } from '../../../../protocol/services/attachments.ts';
+import { SERVICE_ID_LABEL } from '../../../../protocol/shared/labels.ts';
+import type { State } from '../../../../protocol/state.ts';
+import { meshNetworksOf } from '../../../../protocol/swarm/networks.ts';
+import { idFromName } from '../../../../protocol/swarm/objects.ts';
+import type { DockerRequest } from '../handler.ts';
+
+export interface Endpoint {
+  NetworkID?: string;
+  EndpointID?: string;
+  IPAddress?: string;
+  IPPrefixLen?: number;
+  MacAddress?: string;
+  IPAMConfig?: { IPv4Address?: string } | null;
+  Aliases?: string[] | null;
+  Links?: string[] | null;
+}
+
+/** The parts of a listed or inspected container that concern networks. */
+export interface Networked {
+  Labels?: Record<string, string> | null;
+  Config?: { Labels?: Record<string, string> | null };
+  HostConfig?: { NetworkMode?: string; Dns?: string[] | null };
+  NetworkSettings?: { Networks?: Record<string, Endpoint> | null; SandboxKey?: string };
+}
+
+/** Names that `network/bridge.ts` gives. */
+const BRIDGE = /^shoal(-[\d.]+)?$/;
+
+export const endpointsOf = (container: Networked): [name: string, endpoint: Endpoint][] =>
+  Object.entries(container.NetworkSettings?.Networks ?? {});
+
+export const bridgeOf = (container: Networked): [name: string, endpoint: Endpoint] | undefined =>
+  endpointsOf(container).find(([name]) => BRIDGE.test(name));
+
+/** The address that the mesh has chosen. A container keeps it while it is stopped. */
+export const chosenAddress = (container: Networked): string | undefined =>
+  bridgeOf(container)?.[1]?.IPAMConfig?.IPv4Address;
+
+/** Lists the overlay networks of a task's container or of a guest, each with the aliases there. */
+function overlaysOf(state: State, container: Networked): [name: string, aliases: string[]][] {
+  const service = state.services.get((container.Config ?? container).Labels?.[SERVICE_ID_LABEL] ?? '');
+  const guest = guestAt(state, chosenAddress(container));
+  if (guest) return guest.networks.map((name) => [name, guest.names]);
+  if (!service) return [];
+  const attachments = attachmentsOf(service.spec);
+  return meshNetworksOf(service).map((name) => [
+    name,
+    attachments.find(({ network }) => network === name)?.aliases ?? [],
+  ]);
+}
+
+export function withOverlays<T extends Networked>({ host }: DockerRequest, container: T): T {
+  const [bridge, endpoint] = bridgeOf(container) ?? [];
+  if (!host.member || !endpoint) return container;
+  const overlays = host.member.loop.read((state) => {
+    const IPPrefixLen = endpoint.IPAddress ? leasesOf(state).range?.bits : 0;
+    const common = { ...endpoint, IPPrefixLen, IPAMConfig: null, Links: null };
+    return overlaysOf(state, container).map(
+      ([name, Aliases]) =>
+        [name, { ...common, Aliases, NetworkID: idFromName(state, 'network', name) }] as const,
+    );
+  });
+  const [first] = overlays;
+  if (!first) return container;
+  const Networks = Object.fromEntries([
+    ...endpointsOf(container).filter(([name]) => name !== bridge),
+    ...overlays,
+  ]);
+  const { HostConfig, NetworkSettings } = container;
+  return {
+    ...container,
+    ...(HostConfig?.NetworkMode === bridge && { HostConfig: { ...HostConfig, NetworkMode: first[0] } }),
+    NetworkSettings: { ...NetworkSettings, Networks },
+  };
+}
+
+/** Applies Docker's filter `network`: a name, or the beginning of an id. */
+export const isOnAny = (container: Networked, wanted: readonly string[]): boolean =>
+  endpointsOf(container).some(([name, endpoint]) =>
+    wanted.some((one) => one === name || endpoint?.NetworkID?.startsWith(one)),
+  );

@@ -1,0 +1,64 @@
+/** The request, the reply and the errors of a handler of Docker's API. */
+
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Right } from '../../../protocol/contract/rights.ts';
+import type { Dial } from '../../drivers/engine/docker/dial.ts';
+import type { Request } from '../requests/handler.ts';
+
+export interface DockerRequest extends Omit<Request, 'body'> {
+  /** without version and query, and still escaped */
+  path: string;
+  /** minor version of the API that the client speaks: 41 for /v1.41 */
+  version: number;
+  message: IncomingMessage;
+  response: ServerResponse;
+  /** the body, once it has been read */
+  bytes: Buffer | null;
+  /** true: the client asks for an HTTP upgrade */
+  isUpgrade: boolean;
+  /** aborts when the answer is complete or the client is gone */
+  gone: AbortSignal;
+  /** the engine of this host, or of the host that the client has chosen */
+  engine: Dial;
+  /** the host's name if the request sees only that host's containers; null: the request sees all hosts */
+  onlyHost: string | null;
+  /** the request comes from a container that mounts the socket */
+  isMounted: boolean;
+  /** Counts the answer towards the limit of open streams. Throws when too many streams are open. */
+  countAsStream(): void;
+}
+
+export interface Reply {
+  /** 200 by default */
+  status?: number;
+  /** sent as JSON; a Buffer is JSON already */
+  body?: unknown;
+}
+
+/** A handler returns nothing if it has written the answer itself. */
+export type DockerHandler = (request: DockerRequest) => Reply | Promise<Reply | undefined> | Promise<void>;
+
+export interface DockerRoute {
+  needs: Right;
+  handler: DockerHandler;
+}
+
+/**
+ * The method does not decide: `archive`, `export`, `attach/ws`, `top` and `/configs` are GET too, and show files, input or
+ * variables. If the answer has `Env`, the handler must return the body, so that the values can be left out.
+ */
+export const forReaders = (handler: DockerHandler): DockerRoute => ({ needs: 'read', handler });
+export const forAdmins = (handler: DockerHandler): DockerRoute => ({ needs: 'admin', handler });
+
+/** Keys are like `GET /nodes/:id`. A parameter `*name` may contain slashes, and the method `*` is any method. */
+export type DockerRoutes = Record<string, DockerRoute>;
+
+/** An error that a handler throws. The answer is `{ message }` with this status. */
+export class DockerError extends Error {
+  readonly status: number;
+
+  constructor(status: number, message: string) {
+    super(message);
+    this.status = status;
+  }
+}

@@ -1,0 +1,174 @@
+/** Answers one request of Docker's API. No request can end the agent. */
+
+import { type IncomingMessage, ServerResponse } from 'node:http';
+import type { Caller } from '../../../protocol/contract/rights.ts';
+import { httpStatus } from '../../../protocol/shared/errors.ts';
+import { allows } from '../../../protocol/shared/rights.ts';
+import { ApiError } from '../../base/api-error.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import type { Log } from '../../base/system/log.ts';
+import type { Room } from '../../base/system/room.ts';
+import { MAX_BODY_BYTES } from '../../between/operations/own-routes.ts';
+import { CallFailed } from '../../drivers/engine/docker/connection.ts';
+import { type Dial, NoDocker } from '../../drivers/engine/docker/dial.ts';
+import type { Host } from '../../host.ts';
+import { callerIn, needsAdmin } from '../requests/caller.ts';
+import { readUpgradeBody } from '../requests/upgrade.ts';
+import { atHost } from './fleet/engines.ts';
+import { DockerError, type DockerHandler, type DockerRequest, type Reply } from './handler.ts';
+import { readingOnly } from './read-only.ts';
+import { routerOf } from './router.ts';
+import { ROUTES } from './routes.ts';
+import { NEWEST, splitVersion } from './version.ts';
+
+/** The context that request handlers work with. */
+export interface ServerContext {
+  host: Host;
+  log: Log;
+  room: Room;
+  engine: Dial;
+  /** true: the socket that containers mount, which shows the containers of this host alone (rule A1) */
+  isMounted: boolean;
+  /** the caller of a request on this socket, unless headers name it or lower its right */
+  caller: Caller;
+  /** Counts a stream until the returned function is called. Throws when too many are open. */
+  countStream(): () => void;
+}
+
+const PROBE_MS = 1_000;
+const findRoute = routerOf(ROUTES);
+
+/** `bytes`: the body of a request that asks for an upgrade. */
+export async function serveDocker(
+  context: ServerContext,
+  message: IncomingMessage,
+  response: ServerResponse,
+  bytes: Buffer | null = null,
+): Promise<void> {
+  response.setHeader('Api-Version', `1.${NEWEST}`);
+  try {
+    const request = requestOf(context, message, response, bytes);
+    const { handler, params } = admit(context, request);
+    // Wait for the first news of other hosts. Until then their tasks look lost, and a proxy would drop its routes
+    // to them.
+    await context.host.settled;
+    const answer = await handler({ ...request, params });
+    if (answer) reply(response, answer);
+  } catch (error) {
+    const status = statusOf(error);
+    if (status === null && !response.destroyed)
+      context.log('error', 'an API request failed', {
+        url: message.url?.split('?')[0],
+        error: String(error),
+      });
+    if (response.headersSent) response.destroy();
+    else reply(response, { status: status ?? 500, body: { message: firstLineOf(error) } });
+  }
+}
+
+/** Finds the handler of a request, and refuses a caller without the route's right (rule A5). */
+function admit(
+  context: ServerContext,
+  { message, path, isUpgrade, caller }: DockerRequest,
+): { handler: DockerHandler; params: DockerRequest['params'] } {
+  const { method = 'GET' } = message;
+  const route = findRoute(method, path);
+  if (!route) throw new DockerError(404, 'page not found');
+  // A body or an upgraded connection would carry bytes to the engine that no route has named.
+  if (allows(caller.right, isUpgrade || hasBody(message) ? 'admin' : route.needs))
+    return caller.right === 'admin' ? route : { ...route, handler: readingOnly(route.handler) };
+  if (context.caller.right === 'admin') throw needsAdmin(method, path);
+  throw new DockerError(
+    403,
+    `${method} ${path} is refused: this socket is read-only (x-shoal: {socket: read-only})`,
+  );
+}
+
+const hasBody = ({ headers }: IncomingMessage): boolean =>
+  Number(headers['content-length']) > 0 || headers['transfer-encoding'] !== undefined;
+
+/**
+ * Serves an upgrade request. Node creates no response for it and does not read its body, so this function does both
+ * for the usual handlers.
+ */
+export async function upgradeDocker(
+  context: ServerContext,
+  message: IncomingMessage,
+  head: Buffer,
+): Promise<void> {
+  const { socket } = message;
+  const { body, rest } = await readUpgradeBody(message, socket, head, MAX_BODY_BYTES);
+  socket.unshift(rest);
+  const response = new ServerResponse(message);
+  response.shouldKeepAlive = false;
+  response.assignSocket(socket);
+  response.once('finish', () => socket.destroySoon());
+  socket.on('drain', () => response.emit('drain'));
+  // A disconnected client looks like a client that has only closed its input. An empty write fails only if the
+  // client is gone.
+  const probe = setInterval(() => {
+    if (socket.destroyed) clearInterval(probe);
+    else if (socket.readableEnded && socket.writable && socket.writableLength === 0) socket.write('');
+  }, PROBE_MS);
+  await serveDocker(context, message, response, body);
+}
+
+function requestOf(
+  { host, room, engine, isMounted, caller, countStream }: ServerContext,
+  message: IncomingMessage,
+  response: ServerResponse,
+  bytes: Buffer | null,
+): DockerRequest {
+  const url = URL.parse(message.url ?? '/', 'http://agent');
+  if (!url) throw new DockerError(400, `${message.url} is not a path`);
+  const gone = new AbortController();
+  response.once('close', () => gone.abort('the client is gone'));
+  const whenGone = (free: () => void): void =>
+    gone.signal.aborted ? free() : gone.signal.addEventListener('abort', free);
+  const occupy = (): void => whenGone(room.occupy(message.socket));
+  // Protect only complete requests and streams from eviction. Otherwise endless bodies could use up the connection
+  // limit.
+  if (hasBody(message)) message.once('end', occupy);
+  else occupy();
+  const [, inPath, path = url.pathname] = /^\/node\/([^/]+)(\/.*)$/.exec(url.pathname) ?? [];
+  const request: DockerRequest = {
+    ...{ host, engine, message, response, bytes },
+    ...splitVersion(path),
+    caller: callerIn(message, caller),
+    isMounted,
+    onlyHost: isMounted ? host.name : null,
+    params: {},
+    query: url.searchParams,
+    isUpgrade: bytes !== null,
+    gone: gone.signal,
+    countAsStream() {
+      gone.signal.throwIfAborted();
+      whenGone(countStream());
+      occupy();
+    },
+  };
+  const chosen = inPath ?? message.headers['x-shoal-node'];
+  if (!chosen) return request;
+  if (isMounted)
+    throw new DockerError(
+      403,
+      'a container cannot choose a host: its socket reaches the engine of its own host only',
+    );
+  return atHost(request, String(chosen));
+}
+
+/** Returns the HTTP status of an error. Null: the error is a bug. */
+function statusOf(error: unknown): number | null {
+  if (error instanceof DockerError) return error.status;
+  if (error instanceof ApiError) return httpStatus(error.failure.code);
+  // `docker inspect` tries containers and images before services, and goes on only after 404.
+  if (error instanceof NoDocker) return 404;
+  return error instanceof CallFailed ? 502 : null;
+}
+
+function reply(response: ServerResponse, { status = 200, body }: Reply): void {
+  response.statusCode = status;
+  // With a charset in the type, the docker command prints errors as raw JSON.
+  if (body !== undefined) response.setHeader('Content-Type', 'application/json');
+  response.end(body === undefined || Buffer.isBuffer(body) ? body : `${JSON.stringify(body)}\n`);
+}

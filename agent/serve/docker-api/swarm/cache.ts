@@ -1,0 +1,46 @@
+/**
+ * Caches lists and their JSON between requests. A waiting docker command polls five times a second, and dashboards
+ * poll for ever.
+ */
+import { viewOf } from '../../../../protocol/membership/view.ts';
+import type { State } from '../../../../protocol/state.ts';
+import type { Reply } from '../handler.ts';
+
+/** Some answers change by time alone, as when an update has settled. */
+const KEEP_MS = 500;
+
+/** Keeps the result for each subject until a row or a verdict changes. */
+export function cached<Subject extends object, T>(
+  compute: (state: State, subject: Subject) => T,
+  keepMs = KEEP_MS,
+): (state: State, subject: Subject) => T {
+  const known = new WeakMap<Subject, { changes: number; view: object; at: number; value: T }>();
+  return (state, subject) => {
+    const { changes } = state.table;
+    const view = viewOf(state);
+    const held = known.get(subject);
+    if (held?.changes === changes && held.view === view && state.now - held.at < keepMs) return held.value;
+    const value = compute(state, subject);
+    known.set(subject, { changes, view, at: state.now, value });
+    return value;
+  };
+}
+
+const encoded = new WeakMap<object, Buffer>();
+
+/** The JSON of an item with a comma in front. */
+function encode(item: object): Buffer {
+  const held = encoded.get(item);
+  if (held) return held;
+  const bytes = Buffer.from(`,${JSON.stringify(item)}`);
+  encoded.set(item, bytes);
+  return bytes;
+}
+
+/** Answers with a list of items that never change. */
+export function listOf(items: readonly object[]): Reply {
+  if (items.length === 0) return { body: [] };
+  const body = Buffer.concat([...items.map(encode), Buffer.from(']\n')]);
+  body.write('[');
+  return { body };
+}

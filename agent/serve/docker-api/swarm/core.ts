@@ -1,0 +1,43 @@
+/** Gives handlers access to the core, and turns the core's failures into Swarm's errors. */
+import type { Failure } from '../../../../protocol/contract/errors.ts';
+import type { Command } from '../../../../protocol/input.ts';
+import { isFailure } from '../../../../protocol/services/find.ts';
+import { httpStatus } from '../../../../protocol/shared/errors.ts';
+import type { State } from '../../../../protocol/state.ts';
+import { ApiError } from '../../../base/api-error.ts';
+import type { Member } from '../../../member.ts';
+import { command } from '../../requests/handler.ts';
+import { DockerError, type DockerRequest } from '../handler.ts';
+
+const NO_MEMBER =
+  'This node is not a swarm manager. Use "docker swarm init" or "docker swarm join" to connect this node to swarm and try again.';
+
+export function swarmMember({ host }: DockerRequest): Member {
+  if (host.member) return host.member;
+  throw new DockerError(503, host.notice ?? NO_MEMBER);
+}
+
+/** Statuses in which Swarm differs from shoal's own API. */
+const STATUSES: Partial<Record<Failure['code'], number>> = { STALE_VERSION: 500, NOT_ALLOWED: 503 };
+
+export const refusal = ({ code, message }: Failure): DockerError =>
+  new DockerError(STATUSES[code] ?? httpStatus(code), message);
+
+export function orRefuse<T>(result: T | Failure): T {
+  if (isFailure(result)) throw refusal(result);
+  return result;
+}
+
+/** Reads the state. Throws if the query returns a failure. */
+export const look = <T>(request: DockerRequest, query: (state: State) => T | Failure): T =>
+  orRefuse(swarmMember(request).loop.read(query));
+
+/** Runs a command, and waits until it is stored. */
+export async function order<T>(request: DockerRequest, wanted: Command): Promise<T> {
+  swarmMember(request);
+  try {
+    return (await command<T>(request, wanted)).data;
+  } catch (error) {
+    throw error instanceof ApiError ? refusal(error.failure) : error;
+  }
+}

@@ -1,0 +1,56 @@
+/** The route of `docker info`: the engine's answer, with the mesh in the `Swarm` field. */
+
+import { freshness } from '../../../../protocol/queries/hosts.ts';
+import { idleSettings } from '../../../../protocol/swarm/cluster.ts';
+import { askEngine } from '../engine.ts';
+import { type DockerRequest, type DockerRoutes, forReaders } from '../handler.ts';
+import { briefly } from '../system.ts';
+import { look, swarmMember } from './core.ts';
+import { allNodes } from './nodes.ts';
+import { clusterOf } from './settings.ts';
+
+const INACTIVE = {
+  NodeID: '',
+  NodeAddr: '',
+  LocalNodeState: 'inactive',
+  ControlAvailable: false,
+  RemoteManagers: null,
+};
+
+function swarmInfo(request: DockerRequest): object {
+  const nodes = allNodes(request);
+  const NodeID = swarmMember(request).identity.host;
+  const RemoteManagers = nodes.flatMap(({ ID, ManagerStatus }) =>
+    ManagerStatus ? { NodeID: ID, Addr: ManagerStatus.Addr } : [],
+  );
+  return {
+    NodeID,
+    NodeAddr: nodes.find(({ ID }) => ID === NodeID)?.Status.Addr ?? '',
+    LocalNodeState: 'active',
+    ControlAvailable: look(request, ({ identity }) => identity.role === 'operator'),
+    RemoteManagers,
+    Nodes: nodes.length,
+    Managers: RemoteManagers.length,
+    Cluster: clusterOf(request),
+  };
+}
+
+function warningsOf(request: DockerRequest): string[] {
+  const { silent, warnings } = look(request, freshness);
+  const idle = look(request, idleSettings).map((key) => `the swarm's setting ${key} has no effect in a mesh`);
+  return [...silent.map((host) => `host ${host} does not answer`), ...warnings, ...idle].map(
+    (line) => `WARNING: ${line}`,
+  );
+}
+
+export const INFO: DockerRoutes = {
+  'GET /info': forReaders(async (request) => {
+    const engine = await askEngine<{ Warnings?: string[] | null }>(briefly(request), '/info').catch(
+      () => null,
+    );
+    const { member, name, notice } = request.host;
+    const Swarm = { ...(member ? swarmInfo(request) : INACTIVE), Error: notice ?? '' };
+    const Warnings = [...(engine?.Warnings ?? []), ...(member ? warningsOf(request) : [])];
+    return { body: { OSType: 'linux', ...engine, Name: name, Swarm, Warnings } };
+  }),
+};

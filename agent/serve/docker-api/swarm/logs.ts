@@ -1,0 +1,74 @@
+/** The routes of `docker service logs`: the output of tasks on all hosts, in order of time. */
+import type { LogLine } from '../../../../protocol/contract/api.ts';
+import type { Service } from '../../../../protocol/services/read.ts';
+import { slotOf } from '../../../../protocol/slot.ts';
+import type { SwarmTask } from '../../../../protocol/swarm/tasks.ts';
+import { taskId } from '../../../../protocol/task-id.ts';
+import { followLogs, logOf } from '../../../features/gather/follow-logs.ts';
+import type { LogQuery } from '../../../features/gather/log-reader.ts';
+import { DockerError, type DockerRequest, type DockerRoutes, forReaders } from '../handler.ts';
+import { flagOf, timeOf } from '../input.ts';
+import { frameOf, openStream, outputType } from '../streams.ts';
+import { swarmMember } from './core.ts';
+import { namedService } from './services.ts';
+import { namedTask } from './tasks.ts';
+
+async function stream(request: DockerRequest, service: Service, task?: SwarmTask): Promise<void> {
+  if (!flagOf(request, 'stdout') && !flagOf(request, 'stderr'))
+    throw new DockerError(400, 'Bad parameters: you must choose at least one stream');
+  const member = swarmMember(request);
+  const query = logQueryOf(request, task);
+  const hasTerminal = service.spec.TaskTemplate.ContainerSpec['TTY'] === true;
+  const out = openStream(request, outputType(request, hasTerminal));
+  const write = async (line: LogLine): Promise<void> => {
+    const kind = line.stream === 'stdout' ? 'stdout' : 'stderr';
+    const text = textOf(request, service, line);
+    if (flagOf(request, kind)) await out.write(hasTerminal ? text : frameOf(kind, text));
+  };
+  if (query.follow) await followLogs(member, service.id, query, request.gone, write);
+  else for await (const line of logOf(member, service.id, query, request.gone)) await write(line);
+  out.end();
+}
+
+function logQueryOf(request: DockerRequest, task: SwarmTask | undefined): LogQuery {
+  const tail = request.query.get('tail') || 'all';
+  if (!/^(all|-?\d{1,9})$/.test(tail))
+    throw new DockerError(400, 'tail value must be a positive integer or "all"');
+  const sinceMs = timeOf(request, 'since');
+  return {
+    slot: null,
+    hostId: task?.NodeID ?? null,
+    taskId: task?.ID,
+    withIds: true,
+    follow: flagOf(request, 'follow'),
+    untilEnd: false,
+    previous: false,
+    tail: Number(tail) >= 0 ? Number(tail) : undefined,
+    sinceMs: sinceMs && Math.max(0, Math.floor(sinceMs)),
+    silent: new Set(),
+  };
+}
+
+/**
+ * Formats a log line. The docker command stops at a line without a task, so a notice about a silent host gets slot
+ * 0, which no service has.
+ */
+function textOf(request: DockerRequest, { id }: Service, given: LogLine): string {
+  const { ids, at, line, stream, isPartial } = given;
+  const task = ids?.task ?? taskId(slotOf(id, 0));
+  const details = `com.docker.swarm.node.id=${ids?.host},com.docker.swarm.service.id=${id},com.docker.swarm.task.id=${task}`;
+  const parts = [
+    ...(flagOf(request, 'timestamps') ? [at ?? new Date().toISOString()] : []),
+    ...(flagOf(request, 'details') ? [details] : []),
+    stream === 'shoal' ? `shoal: ${line}` : line,
+  ];
+  return `${parts.join(' ')}${isPartial ? '' : '\n'}`;
+}
+
+export const LOGS: DockerRoutes = {
+  'GET /services/:id/logs': forReaders((request) => stream(request, namedService(request))),
+  'GET /tasks/:id/logs': forReaders((request) => {
+    const { task } = namedTask(request);
+    return stream(request, namedService(request, task.ServiceID), task);
+  }),
+};

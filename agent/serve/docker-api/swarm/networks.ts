@@ -1,0 +1,174 @@
+/** The routes of `docker network`. Overlay networks belong to the mesh, and all other networks to the engine. */
+
+import { rangeText } from '../../../../protocol/addresses/range.ts';
+import { leasesOf } from '../../../../protocol/network/lease.ts';
+import { labelsCheck } from '../../../../protocol/objects/types/shapes.ts';
+import { isFailure } from '../../../../protocol/services/find.ts';
+import { NETWORK_KEYS } from '../../../../protocol/swarm/api-keys.ts';
+import { meshRange } from '../../../../protocol/swarm/cluster.ts';
+import { isNetworkOutdone } from '../../../../protocol/swarm/lost-edits.ts';
+import {
+  BUILT_IN,
+  findNetwork,
+  meshNetworksOf,
+  type SwarmNetwork,
+  swarmNetworks,
+} from '../../../../protocol/swarm/networks.ts';
+import { idFromName } from '../../../../protocol/swarm/objects.ts';
+import {
+  dictionary,
+  flag,
+  list as listOf,
+  object,
+  oneOf,
+  optional,
+  text,
+} from '../../../../protocol/wire/shape.ts';
+import { TUNNEL_BYTES } from '../../../base/system/link-names.ts';
+import { askEngine, passToEngine } from '../engine.ts';
+import {
+  DockerError,
+  type DockerRequest,
+  type DockerRoutes,
+  forAdmins,
+  forReaders,
+  type Reply,
+} from '../handler.ts';
+import { filtersOf, hasLabels } from '../input.ts';
+import { briefly } from '../system.ts';
+import { look, order, orRefuse } from './core.ts';
+import { beginsWith, bodyOf, COMMON_FILTERS, checkedBody, idIn, isAmong } from './input.ts';
+import { allServices } from './services.ts';
+
+async function list(request: DockerRequest): Promise<Reply | undefined> {
+  if (!request.host.member) return passToEngine(request);
+  const filters = filtersOf(request, [...COMMON_FILTERS, 'driver', 'scope', 'type', 'dangling']);
+  const used = new Set(allServices(request).flatMap(meshNetworksOf));
+  const own = look(request, swarmNetworks).filter(
+    ({ Id, Name, Driver, Scope, Labels }) =>
+      beginsWith(Id, filters.id) &&
+      // Names match in any part. Scripts ask for a whole name by `^NAME$`.
+      (filters.name?.some((part) => `^${Name}$`.includes(part)) ?? true) &&
+      hasLabels(Labels, filters.label) &&
+      isAmong(Driver, filters.driver) &&
+      isAmong(Scope, filters.scope) &&
+      isAmong('custom', filters.type) &&
+      (filters.dangling?.some((word) => ['1', 'true'].includes(word) !== used.has(Name)) ?? true),
+  );
+  return {
+    body: [...(isAmong('local', filters.scope) ? await localNetworks(request, request.query) : []), ...own],
+  };
+}
+
+/**
+ * Lists the engine's networks. The list is empty while the engine is down, since stacks can be deployed without the
+ * engine.
+ */
+const localNetworks = (request: DockerRequest, query = new URLSearchParams()): Promise<SwarmNetwork[]> =>
+  askEngine<SwarmNetwork[]>(briefly(request), `/networks?${query}`).catch((error) => {
+    if (error instanceof DockerError && error.status === 400) throw error;
+    return [];
+  });
+
+/** Finds the overlay network that the path names. A network name on the engine takes precedence over an id prefix. */
+export async function meshNetwork(request: DockerRequest): Promise<SwarmNetwork | undefined> {
+  const wanted = idIn(request);
+  const scope = request.query.get('scope');
+  const found = request.host.member?.loop.read((state) => findNetwork(state, wanted));
+  if (!found || scope === 'local') return undefined;
+  if (scope === 'swarm') return orRefuse(found);
+  if (isFailure(found) || BUILT_IN.includes(wanted)) return undefined;
+  return found.Name === wanted || found.Id === wanted || !(await isLocal(request, wanted))
+    ? found
+    : undefined;
+}
+
+export const isLocal = async (request: DockerRequest, name: string): Promise<boolean> =>
+  (await localNetworks(request)).some(({ Name }) => Name === name);
+
+const networkSpec = object({
+  Name: text(),
+  Driver: optional(oneOf('overlay')),
+  Scope: optional(oneOf('swarm')),
+  Labels: optional(labelsCheck),
+  Internal: optional(flag),
+  Attachable: optional(flag),
+  IPAM: optional(
+    object({
+      Driver: optional(oneOf('default')),
+      Config: optional(listOf(object({ Subnet: optional(text()) }))),
+    }),
+  ),
+  Options: optional(dictionary(text())),
+  EnableIPv4: optional(flag),
+  CheckDuplicate: optional(flag),
+});
+
+const ONE_KIND = 'all networks of the mesh share one IPv4 range (`shoal agent --network-range`)';
+
+/** Refuses any subnet except the mesh's own range, which a client may have read and sent back. */
+function checkSubnets(request: DockerRequest, pools: { Subnet?: string | undefined }[]): void {
+  const range = look(request, meshRange);
+  const own = range && rangeText(range);
+  const other = pools.find(({ Subnet = own }) => Subnet !== own);
+  if (other)
+    throw new DockerError(
+      400,
+      `IPAM.Config: subnet ${other.Subnet} is not supported: leave it out, since all networks share the range of the mesh (${own ?? 'it has none'})`,
+    );
+}
+
+const MTU_OPTION = 'com.docker.network.driver.mtu';
+
+/** Checks the option for the MTU. Containers have one interface for all networks, so a network cannot have its own. */
+function mtuWarning(request: DockerRequest, given: string | undefined): string {
+  if (given === undefined) return '';
+  if (!/^\d{1,5}$/.test(given))
+    throw new DockerError(400, `Options.${MTU_OPTION}: expected a number of bytes, such as 1400`);
+  const mtu = look(request, (state) =>
+    Math.max(0, ...[...leasesOf(state).of.values()].map((lease) => lease.mtu - TUNNEL_BYTES)),
+  );
+  return Number(given) === 0 || mtu <= Number(given)
+    ? ''
+    : `the MTU ${given} has no effect: containers get that of their host's network, less ${TUNNEL_BYTES} (now up to ${mtu})`;
+}
+
+async function create(request: DockerRequest): Promise<Reply | undefined> {
+  const { Driver, Scope, Options, EnableIPv4 } = await bodyOf(request, NETWORK_KEYS);
+  if (Driver !== 'overlay' && Scope !== 'swarm') return passToEngine(request);
+  // Refuse these options here: their values may be empty or false and still have a meaning.
+  const others = Object.keys(Object(Options)).filter((key) => key !== MTU_OPTION && key !== 'encrypted');
+  const [unapplied] = EnableIPv4 === false ? ['EnableIPv4=false'] : others.map((key) => `Options.${key}`);
+  if (unapplied) throw new DockerError(400, `${unapplied} is not supported: ${ONE_KIND}`);
+  const {
+    Name: name,
+    Labels = {},
+    Internal = false,
+    Attachable = false,
+    IPAM,
+    Options: given,
+  } = await checkedBody(request, NETWORK_KEYS, networkSpec, ONE_KIND);
+  // `--opt encrypted` sends an empty value, which the checked body may leave out.
+  const { encrypted } = Object(Options);
+  const options = { ...given, ...(typeof encrypted === 'string' && { encrypted }) };
+  const Warning = mtuWarning(request, given?.[MTU_OPTION]);
+  checkSubnets(request, IPAM?.Config ?? []);
+  const taken = new DockerError(409, `network with name ${name} already exists`);
+  if (await isLocal(request, name)) throw taken;
+  const network = {
+    name,
+    labels: Labels,
+    isInternal: Internal,
+    isAttachable: Attachable,
+    ...(Object.keys(options).length > 0 && { options }),
+  };
+  await order(request, { command: 'createNetwork', network });
+  if (look(request, (state) => isNetworkOutdone(state, network))) throw taken;
+  const Id = look(request, (state) => idFromName(state, 'network', name));
+  return { status: 201, body: { Id, Warning } };
+}
+
+export const NETWORKS: DockerRoutes = {
+  'GET /networks': forReaders(list),
+  'POST /networks/create': forAdmins(create),
+};

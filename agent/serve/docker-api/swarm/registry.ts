@@ -1,0 +1,77 @@
+/** Looks up images for clients, and reads the logins that they send along. */
+import { z } from 'zod';
+import type { TagFinding, TagFindings } from '../../../../protocol/commands/pin.ts';
+import { clientQuery } from '../../../../protocol/commands/tags.ts';
+import type { Content } from '../../../../protocol/objects/files/content.ts';
+import { familiarImage, imageFault, registryIn } from '../../../../protocol/shared/image-name.ts';
+import { isDenied } from '../../../drivers/engine/docker/registry-login.ts';
+import type { Member } from '../../../member.ts';
+import { passToEngine } from '../engine.ts';
+import { DockerError, type DockerRequest, type DockerRoutes, forAdmins } from '../handler.ts';
+
+const part = z.string().nullish();
+const loginForm = z.object({ username: part, password: part, identitytoken: part, registrytoken: part });
+
+function parseLogin(header: string): z.infer<typeof loginForm> {
+  try {
+    const given = Object.entries(JSON.parse(Buffer.from(header, 'base64').toString() || '{}') ?? {});
+    return loginForm.parse(Object.fromEntries(given.map(([key, value]) => [key.toLowerCase(), value])));
+  } catch {
+    throw new DockerError(400, 'invalid X-Registry-Auth: expected a login as JSON in base64');
+  }
+}
+
+/** Returns the login that the request carries. Clients without a login send `{}`. */
+export function loginIn({ message }: DockerRequest): object | undefined {
+  const login = parseLogin(String(message.headers['x-registry-auth'] ?? ''));
+  return login.password || login.identitytoken || login.registrytoken ? login : undefined;
+}
+
+/** Returns the request's login for this image's registry, as `shoal login` stores it. */
+export function loginsIn(request: DockerRequest, image: string): Content[] {
+  const login = loginIn(request);
+  if (!login) return [];
+  const bytes = new TextEncoder().encode(JSON.stringify(login));
+  return [{ kind: 'login', name: registryIn(familiarImage(image)) ?? 'docker.io', bytes, isFolder: false }];
+}
+
+/** A client sends its update right after its lookup. */
+const FAILURE_MS = 10_000;
+/** lookups of clients that have just failed, by image */
+const failures = new WeakMap<Member, Map<string, TagFinding>>();
+
+function noteLookup(member: Member, image: string, found: TagFinding): void {
+  const failed = failures.get(member) ?? new Map<string, TagFinding>();
+  failures.set(member, failed);
+  failed.delete(image);
+  if (!('why' in found)) return;
+  failed.set(image, found);
+  setTimeout(() => failed.get(image) === found && failed.delete(image), FAILURE_MS).unref();
+}
+
+/**
+ * Returns a client's failed lookup of this image, once. Docker's clients only warn after it, and send the bare tag, which
+ * looks like `--no-resolve-image`.
+ */
+export function takeFailedLookup(member: Member, image: string): TagFindings | undefined {
+  const found = failures.get(member)?.get(familiarImage(image));
+  failures.get(member)?.delete(familiarImage(image));
+  return found && { [image]: found };
+}
+
+export const REGISTRY: DockerRoutes = {
+  /** An engine waits half a minute for a silent registry, and knows no logins of the mesh. So the agent looks the tag up. */
+  'GET /distribution/*name/json': forAdmins(async (request) => {
+    const image = request.params['name'] ?? '';
+    const fault = imageFault(image);
+    if (fault) throw new DockerError(400, fault);
+    const { member } = request.host;
+    if (!member) return passToEngine(request);
+    const query = member.loop.read((state) => clientQuery(state, image));
+    const found = await member.engine.readTag(query, loginIn(request));
+    if (!found) return passToEngine(request);
+    noteLookup(member, familiarImage(image), found);
+    if ('why' in found) throw new DockerError(isDenied(found.why) ? 403 : 500, `${image}: ${found.why}`);
+    return { body: found.description ?? { Descriptor: { digest: found.digest }, Platforms: [] } };
+  }),
+};

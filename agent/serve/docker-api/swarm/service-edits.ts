@@ -1,0 +1,123 @@
+/** The routes that create, change and roll back services. */
+
+import { randomBytes } from 'node:crypto';
+import type { Edit } from '../../../../protocol/commands/edit-service.ts';
+import { refuseLostFiles } from '../../../../protocol/commands/files.ts';
+import type { DeployResult } from '../../../../protocol/contract/api.ts';
+import type { ServiceSpec } from '../../../../protocol/contract/spec.ts';
+import type { Command } from '../../../../protocol/input.ts';
+import { lastEdit } from '../../../../protocol/services/last-edit.ts';
+import type { Service } from '../../../../protocol/services/read.ts';
+import { isServiceOverwritten } from '../../../../protocol/services/rows.ts';
+import { digestOf, familiarImage, withoutDigest } from '../../../../protocol/shared/image-name.ts';
+import { unnamedWarning } from '../../../../protocol/shared/unnamed-note.ts';
+import { SERVICE_KEYS } from '../../../../protocol/swarm/api-keys.ts';
+import { editedSpec, givenSpec } from '../../../../protocol/swarm/given-spec.ts';
+import { STALE } from '../../../../protocol/swarm/objects.ts';
+import { findVolumes } from '../../../data/volumes/find.ts';
+import { findPlatforms } from '../../../features/gather/platforms.ts';
+import { findTags } from '../../../features/gather/tags.ts';
+import { withUnnamedNotes } from '../../../features/gather/unnamed-notes.ts';
+import { DockerError, type DockerRequest, type DockerRoutes, forAdmins, type Reply } from '../handler.ts';
+import { look, order, refusal, swarmMember } from './core.ts';
+import { bodyOf, versionIn } from './input.ts';
+import { loginIn, loginsIn, takeFailedLookup } from './registry.ts';
+import { namedService } from './services.ts';
+
+/** Parameters of the request that dockerode repeats in the body. */
+const PARAMETER = /^(version|registryAuthFrom|rollback|authconfig|abortSignal|id)$/i;
+const MOST_NAMED = 10;
+
+/** Reads the body, with a warning that names ignored keys: such a key may be a misspelt setting. */
+async function serviceBody(request: DockerRequest) {
+  const ignored: string[] = [];
+  const body = await bodyOf(request, SERVICE_KEYS, ignored);
+  const named = ignored.filter((key) => !PARAMETER.test(key)).slice(0, MOST_NAMED);
+  const warnings =
+    named.length > 0 ? [`ignored, since Docker's API has no such key: ${named.join(', ')}`] : [];
+  return { body, warnings };
+}
+
+async function create(request: DockerRequest): Promise<Reply> {
+  const { body: given, warnings } = await serviceBody(request);
+  const body = { Name: `service-${randomBytes(4).toString('hex')}`, ...given };
+  const { id, notes = [] } = await store(
+    request,
+    look(request, (state) => givenSpec(state, body)),
+    'new',
+  );
+  const Warnings = [...warnings, ...notes];
+  return { status: 201, body: { ID: id, ...(Warnings.length > 0 && { Warnings }) } };
+}
+
+async function update(request: DockerRequest): Promise<Reply> {
+  const { body, warnings } = await serviceBody(request);
+  const version = versionIn(request, 'service');
+  const held = namedService(request);
+  if (held.conflict !== null)
+    throw new DockerError(409, `${held.name} has the name of an older service: remove one of the two first`);
+  const rollback = request.query.get('rollback') || 'none';
+  const isRollback = rollback === 'previous';
+  if (!isRollback && rollback !== 'none')
+    throw new DockerError(400, `unrecognized rollback option ${rollback}: write previous`);
+  const spec = isRollback ? previousSpec(request, held) : changedSpec(request, held, body);
+  const edit = { id: held.id, version, isRollback };
+  const { changed, notes = [] } = await store(
+    request,
+    spec,
+    edit,
+    !isRollback && dropsDigest(held.spec, spec),
+  );
+  // The neighbours have confirmed the change. A neighbour may have accepted a later change meanwhile, and the
+  // client must be told.
+  if (look(request, (state) => isServiceOverwritten(state, held.id, changed))) throw refusal(STALE);
+  const Warnings = [...warnings, ...notes];
+  return { body: { Warnings: Warnings.length > 0 ? Warnings : null } };
+}
+
+function previousSpec(request: DockerRequest, held: Service): ServiceSpec {
+  const { before } = look(request, ({ table }) => lastEdit(table, held));
+  if (!before) throw new DockerError(400, `service ${held.name} does not have a previous spec`);
+  return look(request, (state) => refuseLostFiles(state, before) ?? { ...before, Name: held.name });
+}
+
+function changedSpec(request: DockerRequest, held: Service, body: Record<string, unknown>): ServiceSpec {
+  const given = look(request, (state) => givenSpec(state, { Name: held.name, ...body }));
+  if (given.Name !== held.name) throw new DockerError(501, 'renaming services is not supported');
+  return look(request, (state) => editedSpec(state, held.spec, given, request.version));
+}
+
+const imageOf = (spec: ServiceSpec): string => spec.TaskTemplate.ContainerSpec.Image;
+
+/**
+ * True if the update only removes the image's digest. Docker's clients resolve digests themselves, so a client that
+ * removes the digest asks for the newest image of the tag.
+ */
+const dropsDigest = (held: ServiceSpec, spec: ServiceSpec): boolean =>
+  digestOf(imageOf(held)) !== null &&
+  familiarImage(withoutDigest(imageOf(held))) === familiarImage(imageOf(spec));
+
+async function store(
+  request: DockerRequest,
+  spec: ServiceSpec,
+  edit: Edit,
+  asksRegistry = false,
+): Promise<DeployResult> {
+  const member = swarmMember(request);
+  const files = loginsIn(request, imageOf(spec));
+  const wanted = { command: 'deploy', stack: null, services: [spec], files, edit } satisfies Command;
+  const failed = edit === 'new' || edit.isRollback ? undefined : takeFailedLookup(member, imageOf(spec));
+  const [volumes, tags] = await Promise.all([
+    findVolumes(member, wanted),
+    failed ?? (asksRegistry ? findTags(member, wanted, loginIn(request)) : {}),
+  ]);
+  const platforms = await findPlatforms(member, wanted, tags);
+  const [stored] = await order<[DeployResult]>(request, { ...wanted, volumes, tags, platforms });
+  const [result = stored] = await withUnnamedNotes(member, [spec], [stored], unnamedWarning);
+  return result;
+}
+
+export const SERVICE_EDITS: DockerRoutes = {
+  'POST /services/create': forAdmins(create),
+  'POST /services/:id/update': forAdmins(update),
+};

@@ -1,0 +1,35 @@
+/** Serves the pages on the overlay network too, while a service has `x-shoal: {metrics: true}`, and only to the tasks of such services. */
+import type { Server } from 'node:http';
+import { addressIn } from '../../../protocol/addresses/range.ts';
+import { METRICS_PORT } from '../../../protocol/contract/names.ts';
+import type { Log } from '../../base/system/log.ts';
+import { everySeconds } from '../../base/system/periodic.ts';
+import type { Host } from '../../host.ts';
+import { startHttp } from './server.ts';
+
+const LOOK_EVERY_S = 2;
+/** Looks between two tries of a port that is taken. Each try writes a line into the log. */
+const RETRY_EVERY = 15;
+
+/** Returns the function that ends it. */
+export function serveServices(host: Host, log: Log): () => void {
+  let open: { address: string; server: Server } | null = null;
+  let looks = 0;
+  const planNow = () => host.member?.network?.status().plan;
+  const isReader = (client: string): boolean => planNow()?.metricsReaders?.includes(client) ?? false;
+  const close = (): void => {
+    open?.server.close().closeAllConnections();
+    open = null;
+  };
+  const stopLooking = everySeconds(LOOK_EVERY_S, () => {
+    const block = planNow()?.metricsReaders && host.member?.loop.read(({ network }) => network.up?.block);
+    const address = block === undefined ? undefined : addressIn(block, 1);
+    if (address === open?.address && (open?.server.listening || ++looks % RETRY_EVERY !== 0)) return;
+    close();
+    if (address) open = { address, server: startHttp({ address, port: METRICS_PORT }, host, log, isReader) };
+  });
+  return () => {
+    stopLooking();
+    close();
+  };
+}

@@ -1,0 +1,173 @@
+/**
+ * Shows the mesh in the view of this host, and this process, in the text format of Prometheus. Values are read at
+ * each scrape.
+ */
+
+import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client';
+import type { HostInfo } from '../../../protocol/contract/api.ts';
+import type { JobInfo } from '../../../protocol/contract/jobs.ts';
+import { listDomains } from '../../../protocol/queries/domains.ts';
+import { listHosts } from '../../../protocol/queries/hosts.ts';
+import { listJobs } from '../../../protocol/queries/jobs.ts';
+import { serviceInfo, updateWaitMs } from '../../../protocol/queries/services.ts';
+import { isFailed, lastEnded } from '../../../protocol/shared/job-words.ts';
+import type { State } from '../../../protocol/state.ts';
+import { VERSION } from '../../base/system/version.ts';
+import type { DnsNumbers } from '../../drivers/dns/counters.ts';
+import type { Host } from '../../host.ts';
+import { restartsOf } from './restarts.ts';
+
+/** The help texts are also those of docs/reference/metrics.md: run `npm run docs` after a change. */
+export const registry = new Registry();
+/** Metrics of the process. Its counters only grow, so this registry is never reset. */
+const processRegistry = new Registry();
+const spent = process.cpuUsage();
+collectDefaultMetrics({ register: processRegistry });
+// The library starts counting at the first scrape, so add the CPU time used before.
+for (const [name, micros] of [
+  ['process_cpu_user_seconds_total', spent.user],
+  ['process_cpu_system_seconds_total', spent.system],
+  ['process_cpu_seconds_total', spent.user + spent.system],
+] as const) {
+  const counter = processRegistry.getSingleMetric(name);
+  if (counter instanceof Counter) counter.inc(micros / 1e6);
+}
+
+const gauge = <L extends string>(name: string, help: string, ...labelNames: L[]): Gauge<L> =>
+  new Gauge({ name: `shoal_${name}`, help, labelNames, registers: [registry] });
+
+const info = gauge(
+  'info',
+  'always 1; the labels name version, host and mesh of this agent',
+  'version',
+  'host',
+  'mesh',
+);
+const ready = gauge('ready', '1 once the agent has learned, after its start, which tasks run where');
+const readOnly = gauge('store_read_only', '1 while the agent cannot write its state, as on a full disk');
+const engineUp = gauge('engine_up', '1 while the Docker Engine of this host answers');
+const rows = gauge('rows', 'rows of the replicated state on this host, by kind', 'kind');
+const hosts = gauge(
+  'hosts',
+  'hosts of the mesh as this host sees them, by state: alive, unknown, suspect, stalled, agent-down, failed or left',
+  'state',
+);
+const heard = gauge('host_heard_seconds', 'seconds since another host was last heard', 'host');
+const roundTrip = gauge(
+  'host_round_trip_seconds',
+  'seconds for a round trip between this host and another',
+  'host',
+);
+const clock = gauge('host_clock_offset_seconds', "another host's clock minus this host's", 'host');
+const cpu = gauge('host_cpu_ratio', 'CPU use of a host, 0 to 1', 'host');
+const memory = gauge('host_memory_ratio', 'memory use of a host, 0 to 1', 'host');
+const disk = gauge('host_disk_ratio', 'use of the fullest disk that the host needs, 0 to 1', 'host');
+const tasks = gauge('host_tasks', 'tasks that run on a host', 'host');
+const running = gauge(
+  'service_tasks_running',
+  'tasks of a service that run, or are jobs that have finished',
+  'service',
+);
+const desired = gauge('service_tasks_desired', 'tasks that a service should run', 'service');
+const restarts = new Counter({
+  name: 'shoal_service_task_restarts_total',
+  help: 'tasks of a service that failed on this host since its agent started, and were started again',
+  labelNames: ['service'],
+  registers: [registry],
+});
+const updateWait = gauge(
+  'service_update_waiting_seconds',
+  'seconds since the rolling update last replaced a task; 0 without an update',
+  'service',
+);
+const jobFailed = gauge(
+  'job_last_run_failed',
+  '1 if the last run of a scheduled job has failed, timed out or was lost; absent before its first',
+  'service',
+);
+const jobEnded = gauge(
+  'job_last_run_seconds',
+  'seconds since the last run of a scheduled job has ended',
+  'service',
+);
+const jobNext = gauge('job_next_run_seconds', 'seconds until the next run of a scheduled job', 'service');
+const certificateLeft = gauge(
+  'certificate_valid_seconds',
+  'seconds until the certificate of a domain expires',
+  'name',
+);
+const questions = gauge(
+  'dns_questions',
+  'DNS queries since this agent started, by outcome: reply, forward or drop',
+  'outcome',
+);
+const stale = gauge(
+  'dns_stale_seconds',
+  'longest time since the last scrape that DNS answered without news from the agent',
+);
+
+/** `type` is the content type of the format. */
+export async function metrics(host: Host): Promise<{ type: string; text: string }> {
+  // Hosts and services that are gone must disappear from the metrics.
+  registry.resetMetrics();
+  const { member } = host;
+  info.set({ version: VERSION, host: host.name, mesh: member?.identity.mesh ?? '' }, 1);
+  ready.set(host.ping().ready ? 1 : 0);
+  if (member) member.loop.read((state) => readState(state, restartsOf(member.events)));
+  if (member) setDns(member.dns.numbers());
+  const texts = await Promise.all([registry.metrics(), processRegistry.metrics()]);
+  return { type: registry.contentType, text: texts.join('\n') };
+}
+
+function readState(state: State, restarted: ReadonlyMap<string, number>): void {
+  readOnly.set(state.commands.readOnly ? 1 : 0);
+  engineUp.set(state.local.engine ? 1 : 0);
+  for (const [kind, held] of state.table.kinds) {
+    let count = 0;
+    for (const entries of held.values()) count += entries.size;
+    rows.set({ kind }, count);
+  }
+  for (const one of listHosts(state)) setHost(one);
+  for (const { name, certificate } of listDomains(state))
+    if (certificate) certificateLeft.set({ name }, (Date.parse(certificate.until) - state.wall) / 1000);
+  for (const job of listJobs(state)) setJob(job, state.wall);
+  // Two services of one name are a conflict until an operator removes one. Show one of them.
+  const services = new Map([...state.services.values()].map((service) => [service.name, service]));
+  for (const service of services.values()) {
+    const name = { service: service.name };
+    const { running: now, desired: wanted } = serviceInfo(state, service);
+    running.set(name, now);
+    desired.set(name, wanted);
+    restarts.inc(name, restarted.get(service.name) ?? 0);
+    updateWait.set(name, updateWaitMs(state, service) / 1000);
+  }
+}
+
+function setJob(job: JobInfo, wall: number): void {
+  const name = { service: job.name };
+  const last = lastEnded(job);
+  if (last) jobFailed.set(name, Number(isFailed(last.result)));
+  if (last?.endedAt) jobEnded.set(name, (wall - Date.parse(last.endedAt)) / 1000);
+  if (job.next) jobNext.set(name, (Date.parse(job.next) - wall) / 1000);
+}
+
+function setDns(numbers: DnsNumbers): void {
+  stale.set(numbers.staleSeconds);
+  for (const [outcome, count] of Object.entries(numbers.questions)) questions.set({ outcome }, count);
+}
+
+const setIf = (to: Gauge<'host'>, host: string, value: number | null | undefined): void => {
+  if (value !== null && value !== undefined) to.set({ host }, value);
+};
+
+function setHost(one: HostInfo): void {
+  const { name: host } = one;
+  hosts.inc({ state: one.state });
+  setIf(heard, host, one.heardMsAgo === null ? null : one.heardMsAgo / 1000);
+  setIf(roundTrip, host, one.rttMs === null ? null : one.rttMs / 1000);
+  setIf(clock, host, one.clockOffsetMs === null ? null : one.clockOffsetMs / 1000);
+  setIf(cpu, host, one.load ? one.load.cpuMille / 1000 : null);
+  setIf(memory, host, one.load ? one.load.memoryMille / 1000 : null);
+  setIf(disk, host, one.load?.disk ? one.load.disk.usedMille / 1000 : null);
+  tasks.set({ host }, one.tasks);
+}

@@ -1,0 +1,80 @@
+/** Serves `/healthz` and `/metrics` over HTTP to everybody who can reach `--http`. These pages change nothing. */
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import type { Address } from '../../../protocol/identity.ts';
+import { ownTroubles } from '../../../protocol/queries/hosts.ts';
+import type { Log } from '../../base/system/log.ts';
+import { holderText } from '../../base/system/port-holder.ts';
+import { keepRoom } from '../../base/system/room.ts';
+import type { Host } from '../../host.ts';
+
+interface Page {
+  status: number;
+  type: string;
+  text: string;
+}
+
+const PLAIN = 'text/plain; charset=utf-8';
+/** Time for a client to send its request. */
+const REQUEST_MS = 10_000;
+const LIMITS = { most: 200, mostOfOne: 100 };
+
+const PAGES: Readonly<Record<string, (host: Host) => Page | Promise<Page>>> = {
+  '/healthz': health,
+  // Load the metrics library at the first request.
+  '/metrics': async (host) => {
+    const { metrics } = await import('./metrics.ts');
+    return { status: 200, ...(await metrics(host)) };
+  },
+};
+
+const FORBIDDEN = { status: 403, type: PLAIN, text: 'only for services with x-shoal: {metrics: true}\n' };
+
+/** `isAllowed`: decides by the address of the client. */
+export function startHttp(
+  listen: Address,
+  host: Host,
+  log: Log,
+  isAllowed = (_client: string) => true,
+): Server {
+  const server = createServer((request, response) => {
+    if (!isAllowed(request.socket.remoteAddress ?? '')) return write(response, FORBIDDEN);
+    answer(host, request, response).catch((error: unknown) => {
+      log('error', 'an HTTP page failed', { url: request.url, error: String(error) });
+      write(response, { status: 500, type: PLAIN, text: 'internal error: the agent has logged it\n' });
+    });
+  });
+  server.requestTimeout = REQUEST_MS;
+  server.headersTimeout = REQUEST_MS;
+  keepRoom(server, LIMITS);
+  // The agent runs on without these pages if their port is taken.
+  server.on('error', async (error) => {
+    const isTaken = 'code' in error && error.code === 'EADDRINUSE';
+    const why = isTaken ? `the port is taken by ${await holderText('tcp', listen.port)}` : error.message;
+    log('warn', `/healthz and /metrics are not served on ${listen.address}:${listen.port}: ${why}`);
+  });
+  server.listen(listen.port, listen.address);
+  return server;
+}
+
+async function answer(host: Host, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  const path = request.url?.split('?', 1)[0] ?? '';
+  const page = Object.hasOwn(PAGES, path) ? PAGES[path] : undefined;
+  const known = Object.keys(PAGES).join(', ');
+  if (!page) return write(response, { status: 404, type: PLAIN, text: `there is only ${known}\n` });
+  if (request.method !== 'GET' && request.method !== 'HEAD')
+    return write(response, { status: 405, type: PLAIN, text: `${path}: only GET\n` });
+  write(response, await page(host));
+}
+
+function write(response: ServerResponse, { status, type, text }: Page): void {
+  if (response.headersSent) return void response.end();
+  response.writeHead(status, { 'content-type': type, 'content-length': Buffer.byteLength(text) });
+  response.end(response.req.method === 'HEAD' ? undefined : text);
+}
+
+/** Answers 200 while this host works as it should, else 503 with one reason a line. */
+function health(host: Host): Page {
+  const troubles = host.member?.loop.read(ownTroubles) ?? ['not a member of a mesh yet'];
+  if (troubles.length === 0) return { status: 200, type: PLAIN, text: 'ok\n' };
+  return { status: 503, type: PLAIN, text: `${troubles.join('\n')}\n` };
+}

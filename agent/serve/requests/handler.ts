@@ -1,0 +1,60 @@
+/** Types of the endpoint groups: each exports one handler for each of its routes in protocol/contract/api.ts. */
+
+import type { Envelope, Routes } from '../../../protocol/contract/api.ts';
+import { OPERATIONS, type Route, STREAMS, UPGRADES } from '../../../protocol/contract/route-kinds.ts';
+import type { Command } from '../../../protocol/input.ts';
+import { freshness } from '../../../protocol/queries/hosts.ts';
+import type { State } from '../../../protocol/state.ts';
+import { ApiError } from '../../base/api-error.ts';
+import type { OwnRoutes, RouteRequest } from '../../between/operations/own-routes.ts';
+import type { Host } from '../../host.ts';
+import { type Answer, commandAt } from '../../loop/core.ts';
+import type { Member } from '../../member.ts';
+
+export interface Request extends RouteRequest {
+  host: Host;
+}
+
+export const isStream = (route: string): route is (typeof STREAMS)[number] =>
+  STREAMS.some((each) => each === route);
+export const isOperation = (route: string): route is (typeof OPERATIONS)[number] =>
+  OPERATIONS.some((each) => each === route);
+export const isUpgrade = (route: string): route is (typeof UPGRADES)[number] =>
+  UPGRADES.some((each) => each === route);
+
+export type Handler<R extends Route> = (request: Request) => Promise<Answer<Routes[R]['out']>>;
+export type Handlers = { [R in Route]: Handler<R> };
+
+/** Returns the member behind a request, or throws one line that says how to become a member. */
+export function memberOf(request: Pick<Request, 'host'>): Member {
+  const { member, notice } = request.host;
+  if (member) return member;
+  if (notice !== null) throw new ApiError('NOT_A_MEMBER', notice);
+  throw new ApiError(
+    'NOT_A_MEMBER',
+    'this host is not a member of a mesh yet: run `shoal init` for the first host, `shoal join INVITE` for others',
+  );
+}
+
+/** Adds to an answer how fresh it is. */
+export function envelopeOf<T>(
+  { host }: Pick<Request, 'host'>,
+  { warnings: own = [], ...answer }: Answer<T>,
+): Envelope<T> {
+  const { name, member } = host;
+  if (!member) return { ...answer, freshness: { host: name, hosts: [], silent: [], warnings: [] } };
+  const { warnings, ...fresh } = member.loop.read(freshness);
+  return { ...answer, freshness: { ...fresh, warnings: [...warnings, ...member.firewall.known(), ...own] } };
+}
+
+export const read = <T>(request: Pick<Request, 'host'>, query: (state: State) => T): T =>
+  memberOf(request).loop.read(query);
+
+/** Runs a command in the core and waits until it is acknowledged. The contract fixes the type of the answer. */
+export const command = <T>(request: Pick<Request, 'host' | 'caller'>, wanted: Command): Promise<Answer<T>> =>
+  commandAt(memberOf(request), { ...wanted, caller: request.caller.name });
+
+export const ownRoutes = (handlers: Handlers, request: Request): OwnRoutes => ({
+  call: async (route, { params = {}, query, body } = {}) =>
+    handlers[route]({ ...request, params, query: new URLSearchParams(query), body }),
+});

@@ -1,0 +1,72 @@
+/** Decides when this host takes over by itself, for `failover: auto` (rule F7). */
+
+import type { StandbySettings } from '../../contract/standby.ts';
+import type { HostId } from '../../identity.ts';
+import type { Command } from '../../input.ts';
+import { members } from '../../membership/level.ts';
+import { hostName, hostState, liveHosts } from '../../membership/view.ts';
+import { MAX_WHY } from '../../records/standby.ts';
+import { isFailure } from '../../services/find.ts';
+import { timeWord } from '../../shared/auto-update.ts';
+import { shorten } from '../../shared/shorten.ts';
+import type { State } from '../../state.ts';
+import { homeOf } from '../volumes/home.ts';
+import { standbysOf } from '../volumes/standbys.ts';
+import { setsOf } from './sets.ts';
+
+/** After a longer gap between two looks, this host's verdicts may be old. */
+const STANDSTILL_MS = 5_000;
+/** Each keeper leaves this time to the one with the next younger copy. */
+const TURN_MS = 5_000;
+
+/** Checks and executes a command like an operator's. */
+export type CarryOut = (state: State, command: Extract<Command, { command: 'takeOver' }>) => unknown;
+
+const isMajority = (state: State, hosts: readonly HostId[]): boolean =>
+  2 * hosts.length > members(state).length;
+
+/** Call this at each look. */
+export function watchMajority(state: State): void {
+  const { majority } = state.standbys;
+  const isBroken = state.now - majority.lookedAt > STANDSTILL_MS;
+  majority.lookedAt = state.now;
+  if (!isMajority(state, liveHosts(state))) majority.since = null;
+  else if (isBroken || majority.since === null) majority.since = state.now;
+}
+
+/** Takes over each set whose conditions hold, and notes why the others wait. */
+export function failOver(state: State, carryOut: CarryOut): void {
+  const { held, refusals } = state.standbys;
+  const isOrphan = (volume: string): boolean =>
+    hostState(state, homeOf(state, volume) ?? state.self) === 'failed';
+  const orphans = [...(held?.keys() ?? [])].filter(isOrphan);
+  refusals.clear();
+  for (const { volumes, settings } of setsOf(state, orphans)) {
+    const volume = volumes.find((one) => orphans.includes(one));
+    if (volume === undefined || !settings?.isAuto) continue;
+    const early = whyNotYet(state, volume, settings);
+    const result = early ?? carryOut(state, { command: 'takeOver', volume, host: state.self, isAuto: true });
+    const why = early ?? (isFailure(result) ? result.message : null);
+    if (why !== null) for (const one of volumes) refusals.set(one, shorten(why, MAX_WHY));
+  }
+}
+
+function whyNotYet(state: State, volume: string, { afterMs, maxAgeMs }: StandbySettings): string | null {
+  const { now, self, membership, standbys } = state;
+  const owner = homeOf(state, volume) ?? self;
+  const here = hostName(state, self);
+  if (state.identity.role !== 'operator') return `${here} is a worker`;
+  const alive = liveHosts(state).filter((host) => hostState(state, host) === 'alive');
+  const { since } = standbys.majority;
+  if (since === null || !isMajority(state, alive)) return `${here} does not hear a majority of the hosts`;
+  const ranked = standbysOf(state, volume).filter(({ host }) => liveHosts(state).includes(host));
+  const turn = ranked.findIndex(({ host }) => host === self);
+  if ((ranked[turn]?.lostMs ?? Number.POSITIVE_INFINITY) > maxAgeMs)
+    return `the copy is older than max_age (${timeWord(maxAgeMs)})`;
+  const fault = ranked[turn]?.fault;
+  if (fault !== undefined) return fault;
+  const failedMs = now - Math.max(since, membership.peers.get(owner)?.stateSince ?? now);
+  return failedMs >= afterMs + turn * TURN_MS
+    ? null
+    : `${hostName(state, owner)} has not been failed for ${timeWord(afterMs)} yet`;
+}

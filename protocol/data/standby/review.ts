@@ -1,0 +1,42 @@
+/** Looks at this host's standbys once a second. */
+import type { State } from '../../state.ts';
+import { sameValue } from '../../wire/same.ts';
+import { type CarryOut, failOver, watchMajority } from './auto.ts';
+import { beginJob, jobFor, mayTry } from './jobs.ts';
+import { reportStandby } from './keeper.ts';
+import { planSends } from './sender.ts';
+import { askedBy } from './sets.ts';
+import { volumesWithRows } from './write.ts';
+
+/** In a mesh that never had a standby this costs one lookup for each service. */
+export function reviewStandbys(state: State, carryOut: CarryOut): void {
+  const { local, standbys, table } = state;
+  const isUsed =
+    table.kinds.get('standby')?.size || [...state.services.values()].some(({ spec }) => askedBy(spec).size);
+  // A row that waits for a new epoch would not count.
+  if (!(isUsed || standbys.held) || !local.isReady || local.nextEpoch !== null) return;
+  watchMajority(state);
+  const sends = planSends(state);
+  const volumes = [...new Set([...volumesWithRows(state), ...(standbys.held?.keys() ?? [])])].sort();
+  const running = [...standbys.jobs.values()].map((job) => job.do);
+  if (local.engine !== null && local.hasInventory) {
+    if (!running.includes('follow') && !sameValue(sends, standbys.sends) && mayTry(state, '')) {
+      standbys.sends = sends;
+      beginJob(state, { do: 'follow', sends });
+    }
+    if (running.length === 0 && standbys.held) beginNext(state, volumes);
+  }
+  for (const volume of volumes) reportStandby(state, volume);
+  // The takeover comes last, since it reads the ages that were just written.
+  failOver(state, carryOut);
+}
+
+/** Begins one job, since each may rename volumes. */
+function beginNext(state: State, volumes: readonly string[]): void {
+  for (const volume of volumes) {
+    if (!mayTry(state, volume)) continue;
+    const job = jobFor(state, volume);
+    if (job) return beginJob(state, job);
+    state.standbys.failures.delete(volume);
+  }
+}

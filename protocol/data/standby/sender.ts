@@ -1,0 +1,60 @@
+/** The owner's part: chooses keepers for its volumes, and lists the passes that its agent is to make. */
+
+import type { StandbySend, StandbySettings } from '../../contract/standby.ts';
+import { happened } from '../../events.ts';
+import type { HostId } from '../../identity.ts';
+import { liveHosts } from '../../membership/view.ts';
+import { MAX_WHY } from '../../records/standby.ts';
+import { shorten } from '../../shared/shorten.ts';
+import type { State } from '../../state.ts';
+import { sameValue } from '../../wire/same.ts';
+import { homeOf } from '../volumes/home.ts';
+import { standbyRow } from '../volumes/standbys.ts';
+import { chooseKeepers } from './choose.ts';
+import { allAskedVolumes, lineOf, setsOf, sourceOf } from './sets.ts';
+import { volumesWithRows, writeOwn } from './write.ts';
+
+export function planSends(state: State): StandbySend[] {
+  const { self } = state;
+  const own = allAskedVolumes(state).filter((volume) => homeOf(state, volume) === self);
+  const sends = setsOf(state, own).flatMap((set) => {
+    const volumes = set.volumes.filter((volume) => sourceOf(state, volume)?.host === self);
+    if (!set.settings || volumes.length === 0) return [];
+    const before = new Set(volumes.flatMap((one) => standbyRow(state, one, self)?.plan?.keepers ?? []));
+    const keepers = chooseKeepers(state, set, set.settings, self, [...before].sort());
+    for (const volume of volumes) writePlan(state, volume, keepers, set.settings);
+    const isReady = (host: HostId): boolean =>
+      liveHosts(state).includes(host) &&
+      volumes.every((one) => standbyRow(state, one, host)?.accepts === sourceOf(state, one)?.since);
+    return {
+      volumes,
+      to: keepers.filter(isReady),
+      everyMs: set.settings.everyMs,
+      line: lineOf(state, volumes),
+    };
+  });
+  for (const volume of volumesWithRows(state)) {
+    if (sends.some(({ volumes }) => volumes.includes(volume))) continue;
+    writeOwn(state, volume, { plan: null });
+    state.standbys.errors.delete(volume);
+  }
+  return sends.filter(({ to }) => to.length > 0);
+}
+
+function writePlan(state: State, volume: string, keepers: HostId[], { everyMs }: StandbySettings): void {
+  const { errors } = state.standbys;
+  const before = standbyRow(state, volume, state.self)?.plan;
+  const isSame = before && sameValue(before.keepers, keepers) && before.everyMs === everyMs;
+  if (!isSame) errors.set(volume, null);
+  // After a start the error of the last pass stays, until the next pass has ended.
+  const error = errors.has(volume) ? (errors.get(volume) ?? null) : (before?.error ?? null);
+  const since = isSame ? before.since : Math.max(0, Math.floor(state.wall));
+  writeOwn(state, volume, { plan: { keepers, since, everyMs, error } });
+  for (const host of keepers.filter((one) => !before?.keepers.includes(one)))
+    happened(state, { kind: 'volume.standby', host, detail: volume });
+}
+
+/** Notes the end of a pass. The next look writes a row only if the error has changed. */
+export function noteSent(state: State, volumes: readonly string[], error: string | null): void {
+  for (const volume of volumes) state.standbys.errors.set(volume, error && shorten(error, MAX_WHY));
+}

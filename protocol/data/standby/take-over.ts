@@ -1,0 +1,91 @@
+/** Makes a standby the data of its volumes (rule F4). */
+import type { Failure } from '../../contract/errors.ts';
+import { happened } from '../../events.ts';
+import type { HostId } from '../../identity.ts';
+import type { Command } from '../../input.ts';
+import { hostName, hostState, hostWord, liveHosts } from '../../membership/view.ts';
+import { whyNoRoom } from '../../placement/volume-users.ts';
+import { findHost, isFailure } from '../../services/find.ts';
+import { failure } from '../../shared/errors.ts';
+import type { State } from '../../state.ts';
+import { isOut } from '../volumes/advice.ts';
+import { homeOf, isCreated, writeHome } from '../volumes/home.ts';
+import { lossText, standbysOf } from '../volumes/standbys.ts';
+import { writeTakeover } from '../volumes/takeover.ts';
+import { isWellOn, setOf, sourceOf, type VolumeSet } from './sets.ts';
+
+/** True if `shoal volume use` with this host means its standby. */
+export const hasStandby = (state: State, volume: string, host: HostId): boolean =>
+  homeOf(state, volume) !== host && standbysOf(state, volume).some((one) => one.host === host);
+
+export function takeOver(
+  state: State,
+  { volume, host: name, isAuto = false }: Extract<Command, { command: 'takeOver' }>,
+): { notes: string[] } | Failure {
+  const host = findHost(state, name);
+  if (isFailure(host)) return host;
+  const set = setOf(state, volume);
+  const owner = homeOf(state, volume);
+  const refusal = refuseTakeover(state, set, volume, host);
+  if (refusal) return refusal;
+  const away = [...set.volumes, ...set.fixed].filter((one) => homeOf(state, one) !== host);
+  const taken = away.filter((one) => hasStandby(state, one, host));
+  const standbys = taken.flatMap((one) => standbysOf(state, one).filter((held) => held.host === host));
+  const loss = `gives up ${lossText(state, volume, Math.max(...standbys.map(({ lostMs }) => lostMs)))}`;
+  const from = owner === null ? null : hostName(state, owner);
+  for (const one of away) {
+    if (!taken.includes(one)) writeHome(state, one, host, false);
+    else {
+      writeTakeover(state, one, host);
+      const cause = isAuto ? `\`failover: auto\` ${loss}` : `that ${loss}`;
+      happened(state, {
+        kind: 'volume.taken-over',
+        host,
+        from,
+        detail: one,
+        cause,
+        by: isAuto ? null : state.self,
+      });
+    }
+  }
+  const notes = [
+    `${hostName(state, host)} takes over ${taken.join(', ')} with its standby copy, which ${loss}`,
+    ...new Set(standbys.flatMap(({ fault }) => fault ?? [])),
+  ];
+  return { notes: owner === null || isOut(state, owner) ? notes : [...notes, fateOfFormer(state, owner)] };
+}
+
+const fateOfFormer = (state: State, owner: HostId): string =>
+  liveHosts(state).includes(owner)
+    ? `${hostName(state, owner)} stops its tasks, and sets its data aside`
+    : `if tasks still run on ${hostName(state, owner)}, they write until it hears of this; it then stops them, and sets its data aside`;
+
+function refuseTakeover(state: State, set: VolumeSet, volume: string, host: HostId): Failure | null {
+  const target = hostName(state, host);
+  if (!hasStandby(state, volume, host))
+    return failure('NOT_FOUND', `${target} has no standby copy of ${volume}`);
+  if (!liveHosts(state).includes(host))
+    return failure(
+      'UNREACHABLE',
+      `${target}, which has the standby copy of ${volume}, is ${hostState(state, host)}`,
+    );
+  const owner = sourceOf(state, volume)?.host;
+  const tasks = set.users.filter(({ service }) => !service.schedule);
+  if (owner && liveHosts(state).includes(owner) && tasks.every(({ slot }) => isWellOn(state, slot, owner)))
+    return failure(
+      'BUSY',
+      `${hostName(state, owner)} is alive and has ${volume}, so a takeover would lose writes: \`shoal volume move ${volume} --to ${hostWord(state, host)}\` loses none`,
+    );
+  const why = whyNotThere(state, set, volume, host);
+  return why === null ? null : failure('BAD_REQUEST', why);
+}
+
+/** Returns why the tasks of the set could not run on this host after a takeover, or null. */
+export function whyNotThere(state: State, set: VolumeSet, volume: string, host: HostId): string | null {
+  for (const one of [...set.volumes, ...set.fixed]) {
+    const home = homeOf(state, one);
+    if (home === null || home === host || !isCreated(state, one) || hasStandby(state, one, host)) continue;
+    return `the tasks of ${volume} also need ${one}, of which ${hostName(state, host)} has no standby copy: \`shoal volume forget ${one} --host ${hostWord(state, home)}\` lets that one begin empty`;
+  }
+  return whyNoRoom(state, host, set.users);
+}

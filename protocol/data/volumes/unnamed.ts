@@ -1,0 +1,59 @@
+/**
+ * Reads the records of volumes without a name: those that an image declares, and mounts without a source. Only the engine knows these volumes,
+ * so a host records each one as a copy that names its slot (rule D18).
+ */
+import type { HostId } from '../../identity.ts';
+import type { CopyBody, UnnamedUse } from '../../records/copy.ts';
+import type { Generation } from '../../records/generation.ts';
+import type { Entry } from '../../records/kind.ts';
+import { unnamedOfSlot } from '../../records/table.ts';
+import type { Service } from '../../services/read.ts';
+import { configGroupOf } from '../../services/update-policy.ts';
+import { type Slot, slotService } from '../../slot.ts';
+import type { State } from '../../state.ts';
+import type { Millis } from '../../time.ts';
+import { isExclusive } from './replacement.ts';
+
+export interface Unnamed extends UnnamedUse {
+  volume: string;
+  host: HostId;
+  since: Millis;
+}
+
+const SCRATCH = /^\/(?:tmp|run|var\/(?:run|cache|log))(?:\/|$)/;
+
+/** True for paths whose files no program needs after an update. */
+export const isScratchPath = (path: string): boolean => SCRATCH.test(path);
+
+const read = ({ row, body }: Entry<CopyBody>): Unnamed[] =>
+  body.unnamed ? [{ ...body.unnamed, volume: row.id, host: row.origin, since: body.since }] : [];
+
+/** Lists the volumes that a slot has or had, on all hosts, the oldest first. */
+export const unnamedOf = ({ table }: State, slot: Slot): Unnamed[] =>
+  unnamedOfSlot(table, slot)
+    .flatMap(read)
+    .sort((a, b) => a.since - b.since || (a.volume < b.volume ? -1 : 1));
+
+export const allUnnamed = (state: State): Unnamed[] =>
+  [...state.table.unnamedBySlot.keys()].flatMap((slot) => unnamedOf(state, slot));
+
+/** True if the service asks for new tasks beside the old ones, and nothing else rules that out. */
+export const startsFirst = (service: Service): boolean =>
+  service.spec[configGroupOf(service)]?.Order === 'start-first' && !isExclusive(service);
+
+/** Lists the volumes that a new container of this generation takes over. An update that starts first leaves them to the old container. */
+export function unnamedFor(state: State, slot: Slot, generation?: Generation): Unnamed[] {
+  const service = state.table.unnamedBySlot.has(slot) && state.services.get(slotService(slot));
+  if (!service) return [];
+  const wanted = generation === undefined ? [service.generation, ...service.alike] : [generation];
+  return unnamedOf(state, slot).filter(
+    (one) => !one.isFormer && (wanted.includes(one.generation) || !startsFirst(service)),
+  );
+}
+
+/** True if an update hands volumes without a name from the slot's old container to its new one. `host`: only on that host. */
+export function handsOver(state: State, slot: Slot, host?: HostId): boolean {
+  const service = state.table.unnamedBySlot.has(slot) && state.services.get(slotService(slot));
+  if (!service || startsFirst(service)) return false;
+  return unnamedFor(state, slot).some((one) => host === undefined || one.host === host);
+}

@@ -1,0 +1,29 @@
+/** Checks and words the settings of backups on a schedule. */
+import { KEEP_RULES, type Keep } from '../contract/backups.ts';
+
+export const TESTED_RESTIC = '0.18.1';
+export const RESTIC_IMAGE = `restic/restic:${TESTED_RESTIC}`;
+
+export const MOST_KEPT = 100_000;
+export const kindOfAddress = (to: string): 's3' | 'sftp' | 'folder' =>
+  to.startsWith('s3:') ? 's3' : to.startsWith('sftp:') ? 'sftp' : 'folder';
+
+const FORMS = {
+  s3: /^s3:(https?:\/\/)?[\w[][\w.:[\]-]*\/[\w.-]+(\/.*)?$/,
+  sftp: /^sftp:(\/\/\w[\w.-]*@[\w[][\w.:[\]-]*\/|\w[\w.-]*@\w[\w.-]*:).+$/,
+  folder: /^(\/(?!\.\.?(\/|$))[^/]+)+\/?$/,
+};
+const EXAMPLES = {
+  s3: 's3:s3.amazonaws.com/BUCKET/PATH or s3:https://HOST:PORT/BUCKET/PATH',
+  sftp: 'sftp:USER@HOST:/PATH or sftp://USER@HOST:PORT//PATH',
+  folder: 's3:HOST/BUCKET/PATH, sftp:USER@HOST:/PATH, or a folder that begins with /',
+};
+
+/** Returns what is wrong with the address of a repository, or null. The line omits the address, which may contain a password. */
+export function addressFault(to: string): string | null {
+  const kind = kindOfAddress(to);
+  return FORMS[kind].test(to) && to.length <= 500 ? null : `expected an address such as ${EXAMPLES[kind]}`;
+}
+
+export const keepText = (keep: Keep | null): string =>
+  keep ? KEEP_RULES.flatMap((rule) => (keep[rule] ? `${rule} ${keep[rule]}` : [])).join(', ') : 'all';

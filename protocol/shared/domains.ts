@@ -1,0 +1,23 @@
+/** The certificate authorities and the proxy image that shoal knows, and the faults of domains as lines. */
+
+/** Directories of the certificate authorities that have a short name. */
+export const AUTHORITIES = {
+  letsencrypt: 'https://acme-v02.api.letsencrypt.org/directory',
+  staging: 'https://acme-staging-v02.api.letsencrypt.org/directory',
+} as const;
+
+/** The Caddy that the tests run. A mesh gets it with its first domain, and keeps it through upgrades of shoal (rule E9). */
+export const TESTED_CADDY = '2.11.2';
+export const TESTED_IMAGE = `caddy:${TESTED_CADDY}`;
+
+/** Returns one line for each fault, prefixed with all names that have this fault. */
+export function faultLines(all: readonly { name: string; faults: readonly string[] }[]): string[] {
+  const found = all.flatMap(({ name, faults }) => faults.map((fault) => ({ name, fault })));
+  return [...Map.groupBy(found, ({ fault }) => fault)].map(
+    ([fault, owners]) =>
+      `${owners
+        .map(({ name }) => name)
+        .sort()
+        .join(', ')}: ${fault}`,
+  );
+}

@@ -1,0 +1,26 @@
+/** The names and limits of configs, secrets and logins. */
+import type { DomainKind, FileKind, StoredFile } from '../contract/files.ts';
+import { DOMAIN_KINDS } from '../contract/files.ts';
+
+export const isDomainKind = (kind: string): kind is DomainKind => DOMAIN_KINDS.some((one) => one === kind);
+
+const SMALL = 64 * 1024;
+/** Size limit of one version, as with Docker. */
+export const MOST_BYTES: Record<FileKind, number> = {
+  config: 1000 * 1024,
+  secret: 500 * 1024,
+  login: SMALL,
+  ...{ settings: SMALL, account: SMALL, challenge: SMALL, order: SMALL, certificate: SMALL },
+};
+/** Size limit of all present files of one stack: they must fit into one request. */
+export const MOST_STACK_BYTES = 2000 * 1024;
+
+export const FILE_NAME = /^[a-zA-Z0-9][\w.-]{0,99}$/;
+/** A registry name may have a port. */
+export const REGISTRY_NAME = /^[a-zA-Z0-9][\w.-]{0,200}(:\d{1,5})?$/;
+
+/** Names a file in a list of files of all kinds. */
+export function titleOf({ kind, name }: Pick<StoredFile, 'kind' | 'name'>): string {
+  if (kind === 'account') return 'the ACME account';
+  return isDomainKind(kind) ? `the ${kind} of ${name}` : name;
+}

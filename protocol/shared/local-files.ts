@@ -1,0 +1,4 @@
+/** Identifies a file, so that the client and a host can tell whether they see the same one. */
+
+export const inodeOf = ({ dev, ino, birthtimeMs }: Record<'dev' | 'ino' | 'birthtimeMs', number>): string =>
+  `${dev}:${ino}:${birthtimeMs}`;

@@ -1,0 +1,67 @@
+/** Reads and writes the label that asks for standby copies. */
+
+import type { GivenStandby, StandbySettings } from '../contract/standby.ts';
+import { timeMs, timeWord } from './auto-update.ts';
+
+export const MAX_COPIES = 3;
+const LEAST_AFTER_MS = 10_000;
+const LONGEST_MS = 365 * 86_400_000;
+
+function withDefaults({ copies, everyMs = 60_000, ...given }: GivenStandby): StandbySettings {
+  const { isAuto = false, afterMs = 120_000, maxAgeMs = Math.max(300_000, 3 * everyMs) } = given;
+  return { copies, everyMs, isAuto, afterMs, maxAgeMs };
+}
+
+/** Returns what is wrong with the settings, or null. */
+export function standbyFault(given: GivenStandby): string | null {
+  const { copies, everyMs, afterMs, maxAgeMs } = withDefaults(given);
+  if (!Number.isInteger(copies) || copies < 1 || copies > MAX_COPIES)
+    return `copies must be a whole number from 1 to ${MAX_COPIES}`;
+  const times = { every: given.everyMs, after: given.afterMs, max_age: given.maxAgeMs };
+  const odd = Object.entries(times).find(([, ms = 0]) => ms % 1_000 !== 0 || ms > LONGEST_MS);
+  if (odd) return `${odd[0]} must be whole seconds, and at most ${timeWord(LONGEST_MS)}`;
+  if (everyMs < 1_000) return 'every must be 1s or more';
+  if (afterMs < LEAST_AFTER_MS) return `after must be ${timeWord(LEAST_AFTER_MS)} or more`;
+  return maxAgeMs > everyMs ? null : `max_age must be longer than every, which is ${timeWord(everyMs)}`;
+}
+
+const TIMES = { every: 'everyMs', after: 'afterMs', max_age: 'maxAgeMs' } as const;
+
+function settingsText(given: GivenStandby): string {
+  const times = Object.entries(TIMES).flatMap(([key, field]) => {
+    const ms = given[field];
+    return ms === undefined ? [] : `${key}=${timeWord(ms)}`;
+  });
+  return [`copies=${given.copies}`, ...(given.isAuto ? ['failover=auto'] : []), ...times].join(',');
+}
+
+/** Writes the value of the label `shoal.copies`. The keys are the sources of a service's mounts. */
+export const standbyLabel = (bySource: Readonly<Record<string, GivenStandby>>): string =>
+  Object.entries(bySource)
+    .map(([source, given]) => `${source}:${settingsText(given)}`)
+    .join(';');
+
+/** Reads the value of the label. A string says what is wrong with it. */
+export function readStandbyLabel(label: string): Map<string, StandbySettings> | string {
+  const found = new Map<string, StandbySettings>();
+  for (const entry of label.split(';')) {
+    const at = entry.lastIndexOf(':');
+    if (at < 1) return `'${entry}' is not of the form VOLUME:copies=1,every=1m`;
+    const given: GivenStandby = { copies: 0 };
+    for (const part of entry.slice(at + 1).split(',')) {
+      const [, key = '', value = ''] = /^(\w+)=(\w+)$/.exec(part.trim()) ?? [];
+      const ms = timeMs(value);
+      if (key === 'copies') given.copies = Number(value);
+      else if (key === 'failover' && ['auto', 'manual'].includes(value)) given.isAuto = value === 'auto';
+      else if (Object.hasOwn(TIMES, key) && ms !== null) given[TIMES[key as keyof typeof TIMES]] = ms;
+      else return `'${part}' is none of copies=1, every=1m, failover=auto, after=2m and max_age=5m`;
+    }
+    const fault = standbyFault(given);
+    if (fault !== null) return fault;
+    found.set(entry.slice(0, at).trim(), withDefaults(given));
+  }
+  return found;
+}
+
+/** True for a volume with data that was set aside. Only a command that names such a volume deletes it (rule F5). */
+export const isSetAside = (volume: string): boolean => /-aside-\d{8}-\d{6}$/.test(volume);

@@ -1,0 +1,105 @@
+/** Judges from the API's answers whether a deployed service runs as its command has asked. */
+import type { DeployResult, ServiceInfo, TaskInfo } from '../contract/api.ts';
+import type { Wanted } from '../contract/results.ts';
+import type { ServiceSpec } from '../contract/spec.ts';
+
+export interface Standing {
+  id: string;
+  name: string;
+  /** includes finished tasks */
+  running: number;
+  finished: number;
+  desired: number;
+  /** true if every task runs or has finished, and no update is under way */
+  isDone: boolean;
+  /** true if the service can no longer become done */
+  isLost: boolean;
+  /** a scheduled job: no command waits for its runs */
+  isScheduled: boolean;
+  /** a later command has asked for another release */
+  isReplaced: boolean;
+  /** nothing is missing for now but the end of a watch */
+  isWatched: boolean;
+  update: ServiceInfo['update'];
+  /** what the update does now, or why it has failed; null if there is nothing to say */
+  progress: string | null;
+  /** the version that this command deployed has failed, and the service was rolled back */
+  wentBack: boolean;
+  /** tasks that do not run, or run an old version because the new one failed */
+  troubled: TaskInfo[];
+  /** tasks of the wanted release that run or have finished */
+  arrived: TaskInfo[];
+  /** running tasks of a job whose end other services wait for */
+  jobs: TaskInfo[];
+  /** other services wait for this job, and it has begun a run that this command has asked for or waits for */
+  hasOutput: boolean;
+}
+
+/** Changes of these field groups make a new version of a service. */
+const NEW_VERSION = new Set(['TaskTemplate', 'HostPorts']);
+
+export const makesVersion = (groups: readonly string[]): boolean =>
+  groups.some((one) => NEW_VERSION.has(one));
+
+const isSettled = ({ state }: TaskInfo): boolean => state === 'running' || state === 'finished';
+
+/**
+ * Judges one service. A service that the agent does not list yet, or only in an earlier release, runs nothing.
+ * `wasForward`: an earlier answer has shown the command's release before any rollback.
+ */
+export const judge = (
+  { result, spec }: Wanted,
+  listed: ServiceInfo | undefined,
+  tasks: TaskInfo[],
+  wasForward = false,
+): Standing => {
+  const [asked, known] = [result.release ?? listed?.release ?? '', listed?.release ?? result.release ?? ''];
+  const service = known < asked ? undefined : listed;
+  const isScheduled = service?.schedule !== undefined;
+  const awaited = isScheduled ? undefined : service;
+  // Do not wait for old tasks that are still stopping.
+  const own = tasks.filter(({ serviceId, state }) => awaited?.id === serviceId && state !== 'stopping');
+  const { running = 0, desired = 0, update = null, progress = null } = awaited ?? {};
+  const troubled = own.filter(
+    (task) => !isSettled(task) || (update === 'paused' && task.message !== null && task.message !== progress),
+  );
+  const arrived = own.filter((task) => isSettled(task) && !task.isFormer);
+  const jobs = service?.isAwaited ? arrived.filter(({ state }) => state === 'running') : [];
+  // Ignore an earlier rollback if this command made no new version: the service is then as the command asked.
+  const wentBack = service?.wentBack === true && (makesVersion(result.changed) || wasForward);
+  const isReplaced = known > asked;
+  const isOver = ({ state, isFormer, exitCode }: TaskInfo): boolean =>
+    state === 'failed' &&
+    !isFormer &&
+    (typeof exitCode === 'number' || spec.TaskTemplate.RestartPolicy?.Condition === 'none');
+  const isLost = isReplaced || update === 'paused' || (wentBack && update === null) || troubled.some(isOver);
+  const hasFormer = own.some(({ state, isFormer }) => state === 'running' && isFormer);
+  const isComplete =
+    update === null && troubled.length + jobs.length === 0 && running >= desired && !hasFormer;
+  const isNew = result.result === 'created' || makesVersion(result.changed);
+  const hasBegun = own.some(({ isFormer, state }) => isFormer === false && (isNew || state !== 'finished'));
+  return {
+    id: result.id,
+    hasOutput: service?.isAwaited === true && hasBegun && !isReplaced,
+    name: service?.name ?? result.service,
+    ...{ running, desired, update, wentBack, troubled, arrived, jobs, isLost, isReplaced, isScheduled },
+    finished: arrived.filter(({ state }) => state === 'finished').length,
+    isDone: service !== undefined && isComplete && !isLost,
+    isWatched: service?.isWatched === true,
+    progress: isReplaced
+      ? 'another command has changed it meanwhile'
+      : (progress ?? restText(jobs, hasFormer)),
+  };
+};
+
+const restText = (jobs: readonly TaskInfo[], hasFormer: boolean): string | null => {
+  if (jobs.length > 0) return 'has not ended yet';
+  return hasFormer ? 'tasks of a former release still run' : null;
+};
+
+/** Pairs the specifications of a deploy with its results. */
+export const wantedOf = (specs: readonly ServiceSpec[], results: readonly DeployResult[]): Wanted[] =>
+  specs.flatMap((spec) => {
+    const result = results.find(({ service, result }) => service === spec.Name && result !== 'removed');
+    return result ? [{ result, spec }] : [];
+  });

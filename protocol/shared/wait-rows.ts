@@ -1,0 +1,46 @@
+/** Describes what a wait waits for, as the rows of a table. */
+
+import type { WaitRow } from '../contract/operations.ts';
+import type { TaskInfo, TaskState } from '../contract/services.ts';
+import type { Standing } from './standing.ts';
+
+/** limit for each service: more rows would push other services off the screen */
+const SHOWN_TASKS = 8;
+
+const kindOf = ({ isDone, isWatched }: Standing): WaitRow['kind'] => {
+  if (isDone) return 'done';
+  return isWatched ? 'watch' : 'wait';
+};
+
+const hasFailed = ({ state, isFormer }: TaskInfo): boolean =>
+  (state === 'failed' || state === 'unhealthy') && !isFormer;
+
+/** Joins a task's message with what its host has told. */
+export const taskText = ({ message, activity }: TaskInfo): string | null =>
+  [activity?.step, message].filter((text) => text).join('; ') || null;
+
+/** Only the host of a task knows that it pulls. */
+export const shownState = ({ state, activity }: TaskInfo): TaskState =>
+  activity?.isPulling ? 'pulling' : state;
+
+const taskRow = (task: TaskInfo): WaitRow => ({
+  name: task.name,
+  host: task.host,
+  state: shownState(task),
+  message: taskText(task),
+  detail: task.activity?.detail ?? null,
+  kind: hasFailed(task) ? 'failure' : 'wait',
+});
+
+/** Failed tasks come first, then those whose image moves. */
+const rank = (task: TaskInfo): number => (hasFailed(task) ? 2 : Number(Boolean(task.activity?.moves)));
+
+/** Returns a row for the service, and one for each of its tasks that does not run. */
+export function rowsOf(standing: Standing): WaitRow[] {
+  const { name, running, finished, desired, update, progress, troubled, isDone } = standing;
+  const hasFinished = isDone && finished > 0 && finished >= desired;
+  const state = hasFinished ? 'finished' : `${running} of ${desired} run`;
+  const message = [update, progress].filter((text) => text).join(', ') || null;
+  const tasks = troubled.toSorted((a, b) => rank(b) - rank(a)).slice(0, SHOWN_TASKS);
+  return [{ name, host: null, state, message, detail: null, kind: kindOf(standing) }, ...tasks.map(taskRow)];
+}

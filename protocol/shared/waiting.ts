@@ -1,0 +1,141 @@
+/** Decides when a command has waited enough for its services. The command line and the agent wait by these rules. */
+import type { ServiceInfo, TaskInfo } from '../contract/api.ts';
+import type { Wanted } from '../contract/results.ts';
+import { judge, makesVersion, type Standing } from './standing.ts';
+
+export const DEFAULT_TIMEOUT_MS = 60_000;
+
+/** A changed service must stay complete for this long. Older agents show old tasks that still run as if they were new. */
+const SETTLE_MS = 500;
+
+export interface WaitLimits {
+  /** longest time to wait, without the watches; absent: `DEFAULT_TIMEOUT_MS` after the last progress */
+  timeoutMs?: number;
+  /** how long new tasks must run; absent: as their services say */
+  monitorMs?: number;
+  /** watch the first tasks of a service also if they have a health check */
+  watchesAll?: boolean;
+}
+
+/** One answer of the agent. */
+export interface Look {
+  /** returns the milliseconds since an ISO time */
+  ageOf(time: string): number;
+  services: ServiceInfo[];
+  tasks: TaskInfo[];
+}
+
+interface Verdict {
+  standings: Standing[];
+  /** all services are done, one can no longer become so, or the time is up */
+  isOver: boolean;
+}
+
+/**
+ * Returns a function that takes the agent's answers one after the other. `now`: milliseconds of a clock that never
+ * jumps. `look` is null if the agent did not answer, which proves nothing about the tasks.
+ */
+export function createWait(
+  wanted: readonly Wanted[],
+  limits: WaitLimits,
+): (now: number, look: Look | null) => Verdict {
+  const watch = createWatch(limits);
+  const isChanged = wanted.some(({ result }) => result.result !== 'unchanged');
+  const known = new Set<string>();
+  const forward = new Set<string>();
+  const isProgress = createProgressCheck();
+  const standingOf = (now: number, look: Look, one: Wanted): Standing => {
+    const service = look.services.find(({ id }) => id === one.result.id);
+    const standing = judge(one, service, look.tasks, forward.has(one.result.id));
+    if (!service) return known.has(one.result.id) ? { ...standing, ...REMOVED } : standing;
+    known.add(service.id);
+    // A repeated command changes nothing, and yet waits for the update that the first one has begun.
+    if (service.wentBack === false && service.release === one.result.release) forward.add(service.id);
+    return watch(now, look, one, service, standing);
+  };
+  let standings = wanted.map((one) => judge(one, undefined, []));
+  let lastAt: number | undefined;
+  let doneAt: number | undefined;
+  let spentMs = 0;
+  return (now, look) => {
+    standings = look
+      ? wanted.map((one) => standingOf(now, look, one))
+      : standings.map((standing) => ({ ...standing, ...UNANSWERED }));
+    const isMoving = isProgress(now, standings);
+    if (isMoving && limits.timeoutMs === undefined) spentMs = 0;
+    else if (!standings.some(({ isWatched }) => isWatched)) spentMs += now - (lastAt ?? now);
+    lastAt = now;
+    doneAt = standings.every(({ isDone }) => isDone) ? (doneAt ?? now) : undefined;
+    const isStable = doneAt !== undefined && (!isChanged || now - doneAt >= SETTLE_MS);
+    const isLate = spentMs >= (limits.timeoutMs ?? DEFAULT_TIMEOUT_MS);
+    return { standings, isOver: isStable || isLate || standings.some(({ isLost }) => isLost) };
+  };
+}
+
+/** Attempts of a pull or a job that always count as progress. Otherwise one that fails again and again would hold the wait for ever. */
+const FREE_ATTEMPTS = 3;
+
+/** Returns a function that tells whether more tasks run, bytes of an image have moved, or an awaited job works. */
+function createProgressCheck(): (now: number, standings: readonly Standing[]) => boolean {
+  const counts = new Map<string, { last: number; attempts: number; best: number }>();
+  const begunAt = new Map<string, number>();
+  let mostArrived = 0;
+  /** `count` grows during an attempt. A later attempt counts once it has come twice as far as all before. */
+  const grows = (key: string, count: number): boolean => {
+    const { last, attempts, best } = counts.get(key) ?? { last: 0, attempts: 1, best: 0 };
+    const next = count < last ? { attempts: attempts + 1, best: Math.max(best, last) } : { attempts, best };
+    counts.set(key, { ...next, last: count });
+    return count !== last && (next.attempts <= FREE_ATTEMPTS || count > 2 * next.best);
+  };
+  return (now, standings) => {
+    const arrived = standings.reduce((sum, standing) => sum + standing.arrived.length, 0);
+    const hasMore = arrived > mostArrived;
+    mostArrived = Math.max(mostArrived, arrived);
+    const pulls = standings
+      .flatMap(({ troubled }) => troubled)
+      .filter(({ name, hostId, activity }) => activity?.moves && grows(`${name} ${hostId}`, activity.moves));
+    const jobs = standings
+      .flatMap((standing) => standing.jobs)
+      .filter(({ name, containerId }) => {
+        const since = begunAt.get(`${name} ${containerId}`) ?? now;
+        begunAt.set(`${name} ${containerId}`, since);
+        return grows(name, now - since + 1);
+      });
+    return hasMore || pulls.length + jobs.length > 0;
+  };
+}
+
+const UNANSWERED = { isDone: false, isWatched: false, jobs: [], progress: 'the agent does not answer' };
+const REMOVED = { isLost: true, isReplaced: true, progress: 'another command has removed it meanwhile' };
+
+/**
+ * Returns a function that holds a service back until each of its containers has run long enough (rule C28). After a
+ * first deploy a health check is proof enough.
+ */
+function createWatch({ monitorMs, watchesAll }: WaitLimits) {
+  const seenAt = new Map<string, number>();
+  return (
+    now: number,
+    { ageOf }: Look,
+    { result }: Wanted,
+    service: ServiceInfo,
+    standing: Standing,
+  ): Standing => {
+    const isUpdate = result.result === 'updated' && makesVersion(result.changed);
+    const watchMs = monitorMs ?? service.monitorMs ?? 0;
+    const young = standing.arrived.filter(({ state, name, containerId, since, hasHealthCheck }) => {
+      const key = `${name} ${containerId}`;
+      // Clocks may differ, so the task's own time counts only for containers that this command has not asked for.
+      const ageMs = isUpdate || result.result === 'created' || !since ? 0 : Math.max(0, ageOf(since));
+      if (!seenAt.has(key)) seenAt.set(key, now - ageMs);
+      return (
+        state === 'running' &&
+        (isUpdate || watchesAll || !hasHealthCheck) &&
+        now - (seenAt.get(key) ?? now) < watchMs
+      );
+    });
+    if (!standing.isDone || young.length === 0) return standing;
+    const progress = `watches the new tasks for ${Math.round(watchMs / 100) / 10} s`;
+    return { ...standing, isDone: false, isWatched: true, progress };
+  };
+}
