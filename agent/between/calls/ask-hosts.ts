@@ -2,14 +2,17 @@
 import type { HostId } from '../../../protocol/identity.ts';
 import { hostState, knownHosts } from '../../../protocol/membership/view.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import type { Member } from '../../member.ts';
 import type { Peer } from './opening.ts';
+import type { Reaching } from './reach.ts';
 import { peerOf, reach } from './reach.ts';
 
 /** The answer of a host, or the reason why there is none. */
 export type Asked<T> = { host: HostId; answer: T } | { host: HostId; reason: string };
 
-export type Caller = Pick<Member, 'loop' | 'mesh' | 'identity'>;
+/** The parts with which a host asks any host, itself too. */
+export interface Asking extends Reaching {
+  identity: { host: HostId };
+}
 
 export interface Question<T> {
   here(): Promise<T>;
@@ -17,19 +20,19 @@ export interface Question<T> {
 }
 
 /** All hosts that have not left. */
-export const presentHosts = (member: Member): HostId[] =>
+export const presentHosts = (member: Pick<Asking, 'loop'>): HostId[] =>
   member.loop.read((state) => knownHosts(state).filter((host) => hostState(state, host) !== 'left'));
 
 /** Resolves after `ms` at the latest. Hosts that have failed are not asked. */
 export const askHosts = <T>(
-  member: Caller,
+  member: Asking,
   hosts: HostId[],
   ms: number,
   question: Question<T>,
 ): Promise<Asked<T>[]> => Promise.all(hosts.map((host) => ask(member, host, ms, question)));
 
 async function ask<T>(
-  member: Caller,
+  member: Asking,
   host: HostId,
   ms: number,
   { here, there }: Question<T>,

@@ -3,11 +3,10 @@ import type { HostId } from '../../../protocol/identity.ts';
 import { hostBody, hostName, hostState } from '../../../protocol/membership/view.ts';
 import type { CallStream, Mesh } from '../../drivers/mesh/mesh.ts';
 import type { Loop } from '../../loop/loop.ts';
-import type { Member } from '../../member.ts';
 import type { Peer } from './opening.ts';
 
 /** The parts of a member that calls to other hosts use. */
-export interface Caller {
+export interface Reaching {
   mesh: Pick<Mesh, 'call'>;
   loop: Pick<Loop, 'read'>;
 }
@@ -19,7 +18,7 @@ const REACH_MS = 2_000;
  * days.
  */
 export async function reach(
-  member: Caller,
+  member: Reaching,
   host: HostId,
   signal: AbortSignal,
   ms = REACH_MS,
@@ -42,12 +41,12 @@ const rejectedBy = (signal: AbortSignal): Promise<never> =>
     signal.addEventListener('abort', () => reject(new Error('too late')), { once: true });
   });
 
-export const peerOf = (member: Caller, host: HostId): Peer =>
+export const peerOf = (member: Pick<Reaching, 'loop'>, host: HostId): Peer =>
   member.loop.read((state) => ({
     name: hostName(state, host),
     version: hostBody(state, host)?.version ?? 'unknown',
   }));
 
 /** True if the agent of this host should answer. */
-export const isAnswering = (member: Member, host: HostId): boolean =>
+export const isAnswering = (member: Pick<Reaching, 'loop'>, host: HostId): boolean =>
   member.loop.read((state) => ['alive', 'suspect'].includes(hostState(state, host)));

@@ -3,7 +3,7 @@ import { realpathSync } from 'node:fs';
 import type { HostId } from '../../../protocol/identity.ts';
 import { type Channel, localChannel, openChannel } from '../../between/bulk/channel.ts';
 import { begin, CallRefused, isUnknownCall } from '../../between/calls/opening.ts';
-import { type Caller, peerOf, reach } from '../../between/calls/reach.ts';
+import { peerOf, type Reaching, reach } from '../../between/calls/reach.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { missingVolume } from '../../drivers/engine/missing-volume.ts';
 import type { Progress } from './blocks/sender.ts';
@@ -17,7 +17,7 @@ export { PauseTooLong } from './pause.ts';
 /** One of the two hosts cannot copy by blocks: its agent is too old, or its system is not supported. */
 export class NoMirror extends Error {}
 
-export interface Mirroring extends Caller {
+export interface Mirroring extends Reaching {
   engine: Engine;
 }
 

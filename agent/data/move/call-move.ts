@@ -7,7 +7,7 @@ import type { HostId } from '../../../protocol/identity.ts';
 import { integer, object, optional, text } from '../../../protocol/wire/shape.ts';
 import { remoteSession, serveSession } from '../../between/calls/exec.ts';
 import { CallRefused, isUnknownCall, type Peer } from '../../between/calls/opening.ts';
-import { type Caller, reach } from '../../between/calls/reach.ts';
+import { type Reaching, reach } from '../../between/calls/reach.ts';
 import { OUTPUT_ALONE } from '../../drivers/engine/copy.ts';
 import type { ExecOutput, ExecSession } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
@@ -59,7 +59,7 @@ export function serveMove(
 
 /** Throws CallRefused when the other host cannot move the volume. */
 export async function remoteMove(
-  member: Caller,
+  member: Reaching,
   { host, stream, peer }: { host: HostId; stream: CallStream; peer: Peer },
   request: MoveRequest & { caller: string | null },
 ): Promise<MoveSession> {

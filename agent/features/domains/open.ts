@@ -1,15 +1,16 @@
 /** Starts what this host needs for domains: its proxy, and the ordering of certificates. */
 import { resolve } from 'node:path';
-import type { HostId } from '../../../protocol/identity.ts';
+import type { HostId, MeshId } from '../../../protocol/identity.ts';
 import { hasProxy } from '../../../protocol/membership/proxies.ts';
 import { liveHosts } from '../../../protocol/membership/view.ts';
 import { addressTargets } from '../../../protocol/queries/addresses.ts';
 import { entryTargets } from '../../../protocol/queries/entry.ts';
 import type { Log } from '../../base/system/log.ts';
-import { type Asked, askHosts, type Caller } from '../../between/calls/ask-hosts.ts';
+import { type Asked, type Asking, askHosts } from '../../between/calls/ask-hosts.ts';
 import type { Connection } from '../../drivers/engine/docker/connection.ts';
 import { loginsFrom } from '../../drivers/files/from-core.ts';
 import { tryAddresses } from '../../drivers/network/try-addresses.ts';
+import type { Loop } from '../../loop/loop.ts';
 import type { Images } from '../images/open.ts';
 import { keepOrdering } from './acme/orderer.ts';
 import { remoteProxy } from './calls.ts';
@@ -27,7 +28,7 @@ export interface Domains extends HostProxy {
 
 /** `docker`: null if this host has no Docker engine of its own. */
 export function openDomains(
-  member: Caller & { images: Images },
+  member: Asking & { loop: Loop; identity: { mesh: MeshId }; images: Images },
   docker: Connection | null,
   dataDir: string,
   log: Log,

@@ -2,12 +2,12 @@
 
 import { hostName, liveHosts } from '../../../protocol/membership/view.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { type Caller, peerOf, reach } from '../../between/calls/reach.ts';
+import { peerOf, type Reaching, reach } from '../../between/calls/reach.ts';
 import type { Count } from '../../drivers/engine/docker/pull.ts';
 import { remoteImage, type Taker } from './call-image.ts';
 
 /** Asks the live hosts in turn, and loads the image from the first host that has it. Rejects with one line. */
-export async function fetchImage(caller: Caller & Taker, image: string, count: Count): Promise<void> {
+export async function fetchImage(caller: Reaching & Taker, image: string, count: Count): Promise<void> {
   const hosts = caller.loop.read((state) =>
     liveHosts(state)
       .filter((host) => host !== state.self)
