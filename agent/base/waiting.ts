@@ -1,8 +1,11 @@
 /** Node's timers run for at most 24 days. A longer timer would fire at once. */
 export const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
-/** Resolves after `ms`, or at once if `signal` aborts. The caller must check the signal afterwards. */
-export function delay(ms: number, signal?: AbortSignal): Promise<void> {
+/**
+ * Resolves after `ms`, or at once if `signal` aborts. The caller must check the signal afterwards. Without `ref` the
+ * timer does not keep the process alive.
+ */
+export function delay(ms: number, signal?: AbortSignal, ref = true): Promise<void> {
   return new Promise((resolve) => {
     if (signal?.aborted) return resolve();
     const done = () => {
@@ -11,6 +14,7 @@ export function delay(ms: number, signal?: AbortSignal): Promise<void> {
       resolve();
     };
     const timer = setTimeout(done, Math.min(ms, LONGEST_TIMER_MS));
+    if (!ref) timer.unref();
     signal?.addEventListener('abort', done, { once: true });
   });
 }
@@ -31,13 +35,81 @@ export function backOff(firstMs: number, ceilingMs: number): { next(): number; r
 }
 
 /** Whether `promise` settled within `ms`. */
-export async function settledWithin(promise: Promise<unknown>, ms: number): Promise<boolean> {
+export async function settledWithin(
+  promise: Promise<unknown>,
+  ms: number,
+  { ref = true } = {},
+): Promise<boolean> {
   const late = new AbortController();
   const settled = promise.then(
     () => true,
     () => true,
   );
-  const result = await Promise.race([settled, delay(ms, late.signal).then(() => false)]);
+  const result = await Promise.race([settled, delay(ms, late.signal, ref).then(() => false)]);
   late.abort();
   return result;
+}
+
+/**
+ * Settles as `promise` does, or rejects once `limit` milliseconds have passed or the signal `limit` has aborted. The
+ * work behind the promise goes on. The default error is "no answer within 2 s", or the reason of the signal.
+ */
+export function within<T>(
+  promise: Promise<T>,
+  limit: number | AbortSignal,
+  error?: () => unknown,
+): Promise<T> {
+  const late = Promise.withResolvers<never>();
+  const first = Promise.race([promise, late.promise]);
+  if (typeof limit === 'number') {
+    const giveUp = () => late.reject(error?.() ?? noAnswer(limit));
+    const timer = setTimeout(giveUp, Math.min(limit, LONGEST_TIMER_MS));
+    return first.finally(() => clearTimeout(timer));
+  }
+  const giveUp = () => late.reject(error?.() ?? limit.reason);
+  if (limit.aborted) giveUp();
+  limit.addEventListener('abort', giveUp);
+  return first.finally(() => limit.removeEventListener('abort', giveUp));
+}
+
+export const noAnswer = (ms: number): Error => new Error(`no answer within ${ms / 1000} s`);
+
+interface Pace {
+  /** the pause between two tries */
+  everyMs: number;
+  /** no pause begins after this time; the default is no limit */
+  forMs?: number;
+  signal?: AbortSignal | undefined;
+  /** false: the pauses do not keep the process alive */
+  ref?: boolean;
+}
+
+/** Looks at once and after each pause. True as soon as `holds` does; false once the time is up or `signal` has aborted. */
+export async function until(
+  holds: () => unknown,
+  { everyMs, forMs = Infinity, signal, ref }: Pace,
+): Promise<boolean> {
+  for (const end = performance.now() + forMs; !signal?.aborted; await delay(everyMs, signal, ref)) {
+    if (await holds()) return true;
+    if (performance.now() >= end) break;
+  }
+  return false;
+}
+
+/**
+ * Tries `action` until it succeeds. Throws its last error once the time is up or `when` refuses that error, and the
+ * reason of `signal` once that has aborted.
+ */
+export async function retry<T>(
+  action: () => Promise<T>,
+  { everyMs, forMs = Infinity, signal, ref, when }: Pace & { when?: (error: unknown) => boolean },
+): Promise<T> {
+  for (const end = performance.now() + forMs; ; await delay(everyMs, signal, ref)) {
+    signal?.throwIfAborted();
+    try {
+      return await action();
+    } catch (error) {
+      if (performance.now() >= end || when?.(error) === false) throw error;
+    }
+  }
 }

@@ -9,8 +9,9 @@ import { networksNeedingEncryption } from '../network/needs-encryption.ts';
 import { put } from '../objects/store.ts';
 import { encryption } from '../objects/types/encryption.ts';
 import { encryptionInfo, unmetText } from '../queries/encryption.ts';
-import { fewOf, mixedText } from '../shared/encryption.ts';
+import { mixedText } from '../shared/encryption.ts';
 import { failure } from '../shared/errors.ts';
+import { fewOf } from '../shared/few-of.ts';
 import type { State } from '../state.ts';
 
 /** `value` may come from a backup, so `put` checks its shape. */

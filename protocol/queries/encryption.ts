@@ -8,7 +8,8 @@ import { leasesOf } from '../network/lease.ts';
 import { networksNeedingEncryption } from '../network/needs-encryption.ts';
 import { list } from '../objects/store.ts';
 import { encryption } from '../objects/types/encryption.ts';
-import { ENCRYPT_COMMAND, fewOf, WIREGUARD_PORT } from '../shared/encryption.ts';
+import { ENCRYPT_COMMAND, WIREGUARD_PORT } from '../shared/encryption.ts';
+import { fewOf } from '../shared/few-of.ts';
 import type { State } from '../state.ts';
 import { hlcWall } from '../time.ts';
 

@@ -1,24 +1,18 @@
 /** Words the state of encryption between hosts. */
 import type { EncryptionInfo } from '../contract/encryption.ts';
+import { fewOf } from './few-of.ts';
 
 /** UDP port of WireGuard, which carries the tunnel's packets when the network is encrypted */
 export const WIREGUARD_PORT = 7949;
 
 export const ENCRYPT_COMMAND = 'shoal network encrypt on';
 
-const MOST_NAMED = 8;
-
-/** Joins names with commas, and counts those beyond the first few. */
-export function fewOf(names: readonly string[], total = names.length): string {
-  const named = names.slice(0, MOST_NAMED);
-  return named.join(', ') + (total > named.length ? ` and ${total - named.length} more` : '');
-}
-
 /** Says in one line why `traffic` is `mixed`, and what to do. */
 export function mixedText({ isOn, hosts, pairs, openPairs, obstacle }: EncryptionInfo): string {
   const cutOff = hosts.filter(({ traffic }) => traffic === 'cut-off').map(({ host }) => host);
   const named = fewOf(
     pairs.map((pair) => pair.hosts.join(' <-> ')),
+    undefined,
     openPairs,
   );
   const fixes = [
