@@ -1,12 +1,12 @@
 /** The running parts of a member of a mesh. `startup/member.ts` makes and connects them. */
 
 import type { Identity } from './base/keys/keys.ts';
+import type { Log } from './base/system/log.ts';
 import type { Operations } from './between/operations/registry.ts';
-import type { PartialMoves } from './data/move/partial-moves.ts';
-import type { ComposeHost } from './data/replace-compose/open.ts';
-import type { Standby } from './data/standby/open.ts';
+import type { Data } from './data/open.ts';
 import type { Arrivals } from './data/volumes/arrivals.ts';
 import type { Dns } from './drivers/dns/server.ts';
+import type { Connection } from './drivers/engine/docker/connection.ts';
 import type { Mesh } from './drivers/mesh/mesh.ts';
 import type { FirewallCheck } from './drivers/network/firewall-check.ts';
 import type { Network } from './drivers/network/network.ts';
@@ -19,7 +19,7 @@ import type { EventRing } from './loop/events.ts';
 import type { Loop } from './loop/loop.ts';
 import type { RetirableEngine } from './loop/retire.ts';
 
-export interface Member {
+export interface Member extends Data {
   loop: Loop;
   mesh: Mesh;
   engine: RetirableEngine & Arrivals;
@@ -30,11 +30,13 @@ export interface Member {
   network: Network | null;
   firewall: FirewallCheck;
   domains: Domains;
-  compose: ComposeHost;
+  /** null: the engine is not Docker */
+  docker: Connection | null;
+  log: Log;
+  /** aborts when the agent ends */
+  closing: AbortSignal;
   operations: Operations;
-  partialMoves: PartialMoves;
   images: Images & Transfers;
-  standby: Standby;
   identity: Identity;
   address: Advertised;
   /** Connects the engine, so that this host takes tasks. A joining host does so only once it has passed its checks. */

@@ -14,15 +14,12 @@ import { keepMemorySmall } from '../base/system/memory.ts';
 import { ownEnded } from '../between/calls/ended.ts';
 import { restartHere } from '../between/calls/restart.ts';
 import { openOperations } from '../between/operations/registry.ts';
-import { removeMirror } from '../data/mirror/copies.ts';
-import { removeLeftSnapshots } from '../data/mirror/snapshot.ts';
-import { openPartialMoves } from '../data/move/partial-moves.ts';
-import { openCompose } from '../data/replace-compose/open.ts';
-import { resumeReplacements } from '../data/replace-compose/replace.ts';
-import { openStandby } from '../data/standby/open.ts';
+import { openData, resumeData } from '../data/open.ts';
 import { removeVolumeHere } from '../data/volumes/call-volumes.ts';
 import { keepNamesOpen, openDns, resolverOfContainers } from '../drivers/dns/local.ts';
 import type { Dns } from '../drivers/dns/server.ts';
+import { connectDocker } from '../drivers/engine/docker/connection.ts';
+import { readEngineUrl } from '../drivers/engine/url.ts';
 import { type Heartbeat, startHeartbeat } from '../drivers/heartbeat/index.ts';
 import { keepVisitingRemoved, standingOf } from '../drivers/mesh/gate.ts';
 import { createMesh, type Mesh } from '../drivers/mesh/mesh.ts';
@@ -192,42 +189,37 @@ async function openNetworks({ settings, identity, log, inbox, closers }: Parts, 
 
 function memberOf(
   parts: Parts,
-  running: Omit<
+  running: Pick<
     Member,
-    'address' | 'compose' | 'history' | 'operations' | 'partialMoves' | 'standby' | 'work' | 'close'
+    'loop' | 'mesh' | 'engine' | 'images' | 'dns' | 'events' | 'network' | 'firewall' | 'domains' | 'identity'
   >,
 ): Member {
   const { settings, address, closers, log } = parts;
   const { loop, engine, dns, network, events } = running;
-  const compose = openCompose(settings, log);
+  const url = readEngineUrl(settings.engine);
+  const docker = url.kind === 'docker' ? connectDocker(url.target) : null;
+  const closing = new AbortController();
+  const shared = { ...running, address, docker, log, closing: closing.signal };
   const history = openHistory({ dataDir: settings.dataDir, measure: measurer(engine, loop), events, log });
   const stops = [
     measureLoad(engine, loop, settings),
     history.close,
     keepVisitingRemoved(running.mesh, loop.read),
   ];
-  const partialMoves = openPartialMoves(`${settings.dataDir}/moves.json`, running.identity.host, (volume) =>
-    removeMirror(running, volume, 'move'),
-  );
-  stops.push(partialMoves.close);
   const member: Member = {
-    ...running,
-    address,
-    compose,
+    ...shared,
+    ...openData(shared, settings.dataDir),
     history,
     operations: openOperations(log),
-    standby: openStandby(settings.dataDir, log),
-    partialMoves,
     work: () => {
       parts.isWorking = true;
       stops.push(runEngine(engine, loop, dns, network), address.follow(loop));
-      resumeReplacements(member);
-      void removeLeftSnapshots(engine);
+      resumeData(member);
     },
     close: async () => {
       member.operations.close();
-      member.standby.close();
-      compose.close();
+      closing.abort(new Error('the agent is ending'));
+      docker?.close();
       for (const stop of stops) stop();
       loop.stop();
       for (const close of closers.reverse()) {

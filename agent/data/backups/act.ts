@@ -6,8 +6,8 @@ import type { Outcome } from '../../../protocol/duties/duty.ts';
 import type { BackupJob, BackupResult } from '../../../protocol/duties/types/backup.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { peerOf, reach } from '../../between/calls/reach.ts';
-import { remoteOperation } from '../../between/operations/call.ts';
+import { peerOf } from '../../between/calls/reach.ts';
+import { stepAt } from '../../between/operations/step.ts';
 import type { Member } from '../../member.ts';
 import { describeStack } from './definition.ts';
 import type { Step } from './request.ts';
@@ -18,22 +18,14 @@ import { type StepResults, takeStep } from './steps.ts';
 const RETRY_MS = 60_000;
 const CREATE_MS = 20_000;
 
-async function askStep<Asked extends Step>(
-  member: Member,
-  host: HostId,
-  step: Asked,
-  signal: AbortSignal,
-): Promise<StepResults[Asked['step']]> {
-  const peer = peerOf(member, host);
-  try {
-    if (host === member.identity.host)
-      return (await takeStep(member, step, signal)) as StepResults[Asked['step']];
-    const stream = await reach(member, host, signal);
-    return await remoteOperation<StepResults[Asked['step']]>(stream, 'backUp', step, peer)(() => undefined);
-  } catch (error) {
-    throw new Error(`on ${peer.name}: ${firstLineOf(error)}`);
-  }
-}
+const askStep = <Asked extends Step>(member: Member, host: HostId, body: Asked, signal: AbortSignal) =>
+  stepAt<StepResults[Asked['step']]>(
+    member,
+    host,
+    { call: 'backUp', body, here: () => takeStep(member, body, signal) },
+    () => undefined,
+    signal,
+  );
 
 const orThrow = <T extends object>(found: T | string): T => {
   if (typeof found === 'string') throw new Error(found);
@@ -88,7 +80,7 @@ async function save(job: Try, { host, volumes, commands, standby }: Part): Promi
     } catch (error) {
       signal.throwIfAborted();
       const text = `the backup of ${common.run.name} cannot read the standby of ${volumes.join(', ')}`;
-      member.standby.log('warn', text, { error: firstLineOf(error) });
+      member.log('warn', text, { error: firstLineOf(error) });
     }
   return askStep(member, host, { ...common, volumes, commands, step: 'volumes' }, signal);
 }

@@ -3,23 +3,15 @@ import { mkdirSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { isFolder } from '../../../protocol/shared/folder.ts';
 import type { Member } from '../../member.ts';
-import { removeMirror, wholeMirror } from '../mirror/copies.ts';
-import { openMirror } from '../mirror/open.ts';
+import type { WholeMirror } from '../mirror/copies.ts';
 import { whileFrozen } from '../mirror/pause.ts';
+import { openSnapshot, PAUSE_LIMIT_MS, type Snapshot } from '../mirror/snapshot.ts';
 import { removeFolder, runTool } from '../mirror/store.ts';
 import type { Still } from './snapshot.ts';
 
-export interface Copier {
-  /** Copies most files while the tasks run. */
-  prepare(): Promise<unknown>;
-  /** Completes the copies in one pause. */
+export interface Copier extends Omit<Snapshot, 'take'> {
   take(): Promise<{ stills: Omit<Still, 'host'>[]; pauseMs: number }>;
-  /** Deletes the copies. Never throws. */
-  remove(): Promise<void>;
 }
-
-/** Far above the limit of a standby: a backup is rare, and a long pause is better than no backup. */
-const PAUSE_LIMIT_MS = 60_000;
 
 /** Throws for a bind mount of a socket, pipe or device. */
 export function isSingleFile(volume: string): boolean {
@@ -29,29 +21,22 @@ export function isSingleFile(volume: string): boolean {
 }
 
 export async function folderCopier(member: Member, volumes: string[], signal: AbortSignal): Promise<Copier> {
-  const wanted = { volumes, host: member.identity.host, signal, pauseLimitMs: PAUSE_LIMIT_MS };
-  const mirror = await openMirror(member, { ...wanted, purpose: 'snapshot' });
-  const releases: (() => void)[] = [];
+  const snapshot = await openSnapshot(member, { volumes, signal, purpose: 'snapshot' });
   return {
-    prepare: () => mirror.pass('running'),
+    ...snapshot,
     async take() {
-      const { takenAtMs: takenAt, pauseMs } = await mirror.pass('frozen');
-      const stills = [];
-      for (const name of volumes) {
-        const copy = await wholeMirror(member, name, 'snapshot');
-        if (!copy) throw new Error(`the copy of ${name} was removed before restic could read it`);
-        releases.push(copy.release);
-        stills.push({ name, takenAt, source: copy.folder, lost: copy.lost });
-      }
-      return { stills, pauseMs };
-    },
-    async remove() {
-      for (const release of releases) release();
-      for (const name of volumes) await removeMirror(member, name, 'snapshot').catch(() => undefined);
-      await mirror.close().catch(() => undefined);
+      const { copies, pauseMs } = await snapshot.take();
+      return { stills: copies.map((copy, at) => stillOf(volumes[at]!, copy)), pauseMs };
     },
   };
 }
+
+export const stillOf = (name: string, { takenAtMs: takenAt, folder: source, lost }: WholeMirror) => ({
+  name,
+  takenAt,
+  source,
+  lost,
+});
 
 /** Each copy lies in a private folder beside its file, where reflinks work. */
 export function fileCopier({ engine }: Member, files: string[]): Copier {

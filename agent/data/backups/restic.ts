@@ -16,11 +16,16 @@ import { puller } from '../../drivers/engine/docker/pull.ts';
 import { TIMING } from '../../drivers/engine/timing.ts';
 import { roomIn } from '../../drivers/engine/writing.ts';
 import { loginsFrom } from '../../drivers/files/from-core.ts';
-import type { Member } from '../../member.ts';
+import type { Loop } from '../../loop/loop.ts';
 import { type Access, accessTo, FOLDER } from './access.ts';
 import { isOutOfReach, ResticFailed, reasonIn } from './failure.ts';
 
-export type ResticHost = Pick<Member, 'compose' | 'loop'>;
+export interface ResticHost {
+  loop: Pick<Loop, 'read'>;
+  /** null: the engine is not Docker */
+  docker: Connection | null;
+  closing: AbortSignal;
+}
 
 export interface ResticOptions {
   /** `source`: a path of this host */
@@ -85,8 +90,8 @@ function bodyOf({ to, image }: Repository, access: Access, args: string[], optio
   };
 }
 
-function dockerOf({ compose }: ResticHost): Connection {
-  if (compose.docker) return compose.docker;
+function dockerOf({ docker }: ResticHost): Connection {
+  if (docker) return docker;
   throw new Error('restic needs Docker, and the engine of this host is another one');
 }
 
@@ -142,7 +147,7 @@ export async function runRestic(
   const secrets = accessTo(repository);
   const access = { ...secrets, files: { ...secrets.files, ...options.files } };
   const [failed, over] = [new AbortController(), new AbortController()];
-  const signal = AbortSignal.any([failed.signal, host.compose.closing, options.signal ?? failed.signal]);
+  const signal = AbortSignal.any([failed.signal, host.closing, options.signal ?? failed.signal]);
   signal.throwIfAborted();
   const body = { ...bodyOf(repository, access, args, options), Hostname: hostnameOf(host, options) };
   const id = await create(host, repository, body);

@@ -4,6 +4,7 @@ import { hostName } from '../../../protocol/membership/view.ts';
 import type { Member } from '../../member.ts';
 import { type WholeMirror, wholeMirror } from '../mirror/copies.ts';
 import { originIn } from '../standby/origin.ts';
+import { stillOf } from './copies.ts';
 import type { StepOf, StepOptions } from './request.ts';
 import { type SavedPart, saveStills } from './snapshot.ts';
 
@@ -28,7 +29,7 @@ export async function saveStandbys(
       const takenAt = held[0]?.takenAtMs ?? 0;
       const fresh = held.filter((one) => one.takenAtMs === takenAt && originIn(one.note)?.from === from);
       if (takenAt < since || fresh.length < volumes.length) continue;
-      const stills = held.map(({ name, folder, lost }) => ({ name, host, takenAt, source: folder, lost }));
+      const stills = held.map((copy) => ({ ...stillOf(copy.name, copy), host }));
       return { ...(await saveStills(member, request, stills, options)), pauseMs: 0 };
     } finally {
       for (const { release } of held) release();

@@ -55,7 +55,7 @@ export async function takeStep(member: Member, body: unknown, gone: AbortSignal)
     own = { at, replaced: new AbortController(), steps: new Set(), ready };
     backups.set(name, own);
   }
-  const signal = AbortSignal.any([gone, own.replaced.signal, member.compose.closing]);
+  const signal = AbortSignal.any([gone, own.replaced.signal, member.closing]);
   const step = own.ready.then(() => perform(member, request, { signal, owner: name }));
   own.steps.add(step);
   try {

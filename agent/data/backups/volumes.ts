@@ -1,10 +1,10 @@
 /** Saves the volumes of this host. restic reads a copy that was made in one short pause, so the tasks run on meanwhile (rule G2). */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { homeOf } from '../../../protocol/data/volumes/home.ts';
 import { hostName } from '../../../protocol/membership/view.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { VolumeFreeze } from '../../drivers/engine/engine.ts';
 import type { Member } from '../../member.ts';
+import { expectHome } from '../mirror/snapshot.ts';
 import { freezeByCommands } from '../tar/commands.ts';
 import { type Copier, fileCopier, folderCopier, isSingleFile } from './copies.ts';
 import type { StepOf, StepOptions } from './request.ts';
@@ -12,9 +12,6 @@ import { type SavedPart, saveStills } from './snapshot.ts';
 
 const COMMAND_MS = 3_600_000;
 const LOOK_MS = 250;
-
-/** the volumes that a backup is copying or reading */
-const busy = new Set<string>();
 
 /** Gives up on a command that hangs. The command itself goes on, since Docker cannot end it. */
 async function awaitCommand<T>(command: Promise<T>, signal: AbortSignal): Promise<T> {
@@ -65,6 +62,7 @@ export async function saveVolumes(
 ): Promise<SavedPart> {
   const { volumes } = request;
   const { signal } = options;
+  const busy = member.locks.backedUp;
   const files = volumes.filter(isSingleFile);
   const folders = volumes.filter((name) => !files.includes(name));
   while (volumes.some((name) => busy.has(name))) await sleep(LOOK_MS, null, { signal });
@@ -87,16 +85,14 @@ async function saveCopies(
   options: StepOptions,
 ): Promise<SavedPart> {
   const { volumes, commands } = request;
-  const self = member.identity.host;
   // Most files are copied first, so that little time passes between the commands.
   for (const copier of commands.length > 0 ? copiers : []) await copier.prepare();
   const taken: Awaited<ReturnType<Copier['take']>>[] = [];
   await between(member, commands, options.signal, async () => {
     for (const copier of copiers) taken.push(await copier.take());
   });
-  const moved = member.loop.read((state) => volumes.find((name) => homeOf(state, name) !== self));
-  if (moved !== undefined) throw new Error(`${moved} has moved to another host meanwhile`);
-  const host = member.loop.read((state) => hostName(state, self));
+  expectHome(member, volumes);
+  const host = member.loop.read((state) => hostName(state, state.self));
   const stills = taken.flatMap((one) => one.stills.map((still) => ({ ...still, host })));
   const pauseMs = Math.round(Math.max(0, ...taken.map((one) => one.pauseMs)));
   return { ...(await saveStills(member, request, stills, options)), pauseMs };

@@ -25,7 +25,7 @@ import type { Member } from '../../member.ts';
 import { untilRunning } from '../replace-compose/watch.ts';
 import { type Job, makeClone, planOrThrow, strayVolumes } from './make.ts';
 import { removeDrill } from './remove.ts';
-import { askStep, drilled } from './steps.ts';
+import { askStep } from './steps.ts';
 
 /** The data is thrown away, so no task needs time to stop. */
 const STOP_NANOS = 1_000_000_000;
@@ -135,6 +135,7 @@ async function prove(job: Job, stack: string, as: string, choice: DrillChoice): 
 async function drillOnce(job: Job, stack: string, choice: DrillChoice): Promise<Drill> {
   const { member, report } = job;
   const as = drillStackOf(member.identity.mesh, stack);
+  const { drilled } = member.locks;
   if (drilled.has(stack)) throw busy(stack, 'this host');
   drilled.add(stack);
   try {

@@ -11,7 +11,7 @@ import { isFailure } from '../../../protocol/services/find.ts';
 import { wantedOf } from '../../../protocol/shared/standing.ts';
 import { isoText } from '../../../protocol/time.ts';
 import { ApiError } from '../../base/api-error.ts';
-import { askHosts, presentHosts } from '../../between/calls/ask-hosts.ts';
+import { presentHosts } from '../../between/calls/ask-hosts.ts';
 import { peerOf } from '../../between/calls/reach.ts';
 import type { Report } from '../../between/operations/operation.ts';
 import { findPlatforms } from '../../features/gather/platforms.ts';
@@ -19,7 +19,7 @@ import { type Answer, commandAt } from '../../loop/core.ts';
 import type { Member } from '../../member.ts';
 import { fillVolume } from '../restore/fill.ts';
 import { type FoundBackup, findVolumeBackup } from '../restore/find.ts';
-import { remoteVolumes } from '../volumes/call-volumes.ts';
+import { askVolumes } from '../volumes/call-volumes.ts';
 import { findVolumes } from '../volumes/find.ts';
 import { removeVolumes } from './remove.ts';
 import { askStep, noFolder } from './steps.ts';
@@ -47,10 +47,7 @@ export async function strayVolumes(
   member: Member,
   names: string[],
 ): Promise<{ name: string; host: HostId }[]> {
-  const asked = await askHosts(member, presentHosts(member), LOOK_MS, {
-    here: () => member.engine.volumes(names, false),
-    there: (stream, peer) => remoteVolumes(stream, peer, names, false),
-  });
+  const asked = await askVolumes(member, presentHosts(member), LOOK_MS, names);
   return asked.flatMap((one) =>
     'answer' in one ? one.answer.map(({ name }) => ({ name, host: one.host })) : [],
   );

@@ -3,7 +3,6 @@ import { execFile } from 'node:child_process';
 import { statfsSync, statSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { z } from 'zod';
-import { homeOf } from '../../../protocol/data/volumes/home.ts';
 import { usersOf } from '../../../protocol/data/volumes/of-slot.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { isVolumeName } from '../../../protocol/records/volume.ts';
@@ -11,15 +10,13 @@ import { bytes } from '../../../protocol/shared/bytes.ts';
 import { isFolder } from '../../../protocol/shared/folder.ts';
 import { shellWord } from '../../../protocol/shared/shell-word.ts';
 import { VOLUME_NAME } from '../../../protocol/shared/spec.ts';
-import { ApiError } from '../../base/api-error.ts';
-import { firstLineOf, oneLine } from '../../base/system/error-text.ts';
+import { oneLine } from '../../base/system/error-text.ts';
 import { delay } from '../../base/waiting.ts';
-import { peerOf, reach } from '../../between/calls/reach.ts';
-import { remoteOperation } from '../../between/operations/call.ts';
 import type { Report } from '../../between/operations/operation.ts';
+import { stepAt } from '../../between/operations/step.ts';
 import type { Member } from '../../member.ts';
-import { installMirror, removeMirror, type WholeMirror, wholeMirror } from '../mirror/copies.ts';
-import { openMirror } from '../mirror/open.ts';
+import { installMirror, type WholeMirror, wholeMirror } from '../mirror/copies.ts';
+import { expectHome, openSnapshot } from '../mirror/snapshot.ts';
 import { removeVolumeHere } from '../volumes/call-volumes.ts';
 
 const newName = z.string().regex(VOLUME_NAME);
@@ -42,11 +39,6 @@ interface Results {
   drills: { stacks: string[] };
 }
 
-/** The stacks whose drills this agent runs now. */
-export const drilled = new Set<string>();
-
-/** As for a backup: a long pause is better than no copy. */
-const PAUSE_LIMIT_MS = 60_000;
 const MOST_OUTPUT = 500;
 const BRIEF_MS = 10_000;
 const LOOK_MS = 100;
@@ -83,21 +75,18 @@ async function copyLive(member: Member, pairs: Pair[], report: Report, signal: A
   const volumes = pairs.map(({ volume }) => volume);
   const file = volumes.find((name) => isFolder(name) && statSync(name, { throwIfNoEntry: false })?.isFile());
   if (file) throw new Error(noFolder(file));
-  const host = member.identity.host;
-  const mirror = await openMirror(member, {
-    ...{ volumes, host, purpose: 'clone', signal, pauseLimitMs: PAUSE_LIMIT_MS },
+  const snapshot = await openSnapshot(member, {
+    ...{ volumes, purpose: 'clone', signal },
     onProgress: ({ doneBytes, totalBytes }) =>
       report({ progress: [`${bytes(doneBytes)} of ${bytes(totalBytes)}`] }),
   });
   try {
-    const { pauseMs } = await mirror.pass('frozen');
+    const { pauseMs } = await snapshot.take();
     report({ message: `the tasks with ${volumes.join(', ')} paused for ${(pauseMs / 1_000).toFixed(1)} s` });
-    const moved = member.loop.read((state) => volumes.find((name) => homeOf(state, name) !== host));
-    if (moved !== undefined) throw new Error(`${moved} has moved to another host meanwhile`);
+    expectHome(member, volumes);
     return await install(member, pairs, 'clone', signal);
   } finally {
-    await mirror.close();
-    for (const name of volumes) await removeMirror(member, name, 'clone').catch(() => undefined);
+    await snapshot.remove();
   }
 }
 
@@ -158,7 +147,7 @@ export async function takeStep(
   signal: AbortSignal,
 ): Promise<object> {
   const asked = stepShape.parse(body);
-  if (asked.step === 'drills') return { stacks: [...drilled] };
+  if (asked.step === 'drills') return { stacks: [...member.locks.drilled] };
   if (asked.step === 'check') return check(member, asked.container, asked.command);
   if (asked.step === 'copy')
     return asked.from === 'live'
@@ -168,25 +157,13 @@ export async function takeStep(
 }
 
 /** Has a host take a step. Throws one line that names the host. */
-export async function askStep<Asked extends Step>(
+export function askStep<Asked extends Step>(
   member: Member,
   host: HostId,
-  step: Asked,
+  body: Asked,
   report: Report = () => undefined,
   signal: AbortSignal = new AbortController().signal,
 ): Promise<Results[Asked['step']]> {
-  const peer = peerOf(member, host);
-  const over = new AbortController();
-  try {
-    signal.throwIfAborted();
-    if (host === member.identity.host)
-      return (await takeStep(member, step, report, signal)) as Results[Asked['step']];
-    const stream = await reach(member, host, AbortSignal.any([signal, over.signal]));
-    return await remoteOperation<Results[Asked['step']]>(stream, 'cloneStep', step, peer)(report);
-  } catch (error) {
-    signal.throwIfAborted();
-    throw new ApiError('NOT_RUNNING', `on ${peer.name}: ${firstLineOf(error)}`);
-  } finally {
-    over.abort();
-  }
+  const here = () => takeStep(member, body, report, signal);
+  return stepAt(member, host, { call: 'cloneStep', body, here }, report, signal);
 }

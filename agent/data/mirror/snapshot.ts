@@ -1,53 +1,63 @@
-/** Takes a copy of a volume on its own host for `volume backup`, so that the tasks pause only for a moment. */
+/** Snapshots: short-lived copies of volumes on their own host, so that the tasks pause only for a moment. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LONGEST_TIMER_MS } from '../../base/waiting.ts';
-import type { Engine, VolumeFreeze } from '../../drivers/engine/engine.ts';
-import { listMirrors, removeMirror, wholeMirror } from './copies.ts';
-import { type Mirroring, openMirror } from './open.ts';
-import type { Purpose } from './store.ts';
+import { homeOf } from '../../../protocol/data/volumes/home.ts';
+import type { Engine } from '../../drivers/engine/engine.ts';
+import { listMirrors, removeMirror, type WholeMirror, wholeMirror } from './copies.ts';
+import { type Mirroring, type MirrorOptions, openMirror } from './open.ts';
 
-/** The files of a volume, kept from changing until `release`. */
-export interface Still extends Omit<VolumeFreeze, 'commit'> {
-  folder: string;
-  /** timeout for a reader that takes no data */
-  timeoutMs?: number | undefined;
+const RETRY_MS = 30_000;
+/** Far above the limit of a standby: a snapshot is rare, and a long pause is better than none. */
+export const PAUSE_LIMIT_MS = 60_000;
+
+/** The mirrors that live no longer than the command that made them. */
+const SHORT_LIVED = ['export', 'snapshot', 'clone'] as const;
+
+export interface Snapshot {
+  /** Copies most files while the tasks run. */
+  prepare(): Promise<unknown>;
+  /** Completes the copies in one pause, and holds them for reading, in the order of the volumes. */
+  take(): Promise<{ copies: WholeMirror[]; pauseMs: number }>;
+  /** Deletes the copies. Never throws. */
+  remove(): Promise<void>;
 }
 
-/** Without a snapshot the tasks pause for the whole backup, so a long pause is still the better one. */
-const PAUSE_LIMIT_MS = 10_000;
-const RETRY_MS = 30_000;
-/** The mirrors that live no longer than the command that made them. */
-const SHORT_LIVED: readonly Purpose[] = ['export', 'snapshot', 'clone'];
+type Options = Omit<MirrorOptions, 'host' | 'purpose'> & { purpose: (typeof SHORT_LIVED)[number] };
 
-/** the volumes that have a snapshot now */
-const taken = new Set<string>();
+/** Rejects with one line, as when the disk has no room for the copies. */
+export async function openSnapshot(context: Mirroring, options: Options): Promise<Snapshot> {
+  const { volumes, purpose } = options;
+  const host = context.loop.read(({ self }) => self);
+  const mirror = await openMirror(context, { pauseLimitMs: PAUSE_LIMIT_MS, ...options, host });
+  return {
+    prepare: () => mirror.pass('running'),
+    async take() {
+      const { pauseMs } = await mirror.pass('frozen').finally(mirror.close);
+      const copies: WholeMirror[] = [];
+      for (const volume of volumes) {
+        const copy = await wholeMirror(context, volume, purpose);
+        if (!copy) throw new Error(`the copy of ${volume} was removed meanwhile`);
+        copies.push(copy);
+      }
+      return { copies, pauseMs };
+    },
+    async remove() {
+      await mirror.close();
+      for (const volume of volumes) await removeMirror(context, volume, purpose).catch(() => undefined);
+    },
+  };
+}
 
-/** Rejects with one line, as when the disk has no room for the copy. */
-export async function takeSnapshot(context: Mirroring, volume: string, signal: AbortSignal): Promise<Still> {
-  if (taken.has(volume)) throw new Error('another backup of it runs');
-  taken.add(volume);
-  const release = (): Promise<void> =>
-    removeMirror(context, volume, 'export').finally(() => taken.delete(volume));
-  try {
-    const host = context.loop.read(({ self }) => self);
-    const wanted = { volumes: [volume], host, signal, pauseLimitMs: PAUSE_LIMIT_MS };
-    const mirror = await openMirror(context, { ...wanted, purpose: 'export' });
-    await mirror.pass('frozen').finally(mirror.close);
-    const copy = await wholeMirror(context, volume, 'export');
-    if (!copy) throw new Error('the copy was removed meanwhile');
-    const check = async (): Promise<void> => copy.lost.throwIfAborted();
-    return { folder: copy.folder, timeoutMs: LONGEST_TIMER_MS, check, release };
-  } catch (error) {
-    await release().catch(() => undefined);
-    throw error;
-  }
+/** Throws if a volume has moved while its snapshot was taken, which then is of the former copy. */
+export function expectHome({ loop }: Mirroring, volumes: readonly string[]): void {
+  const moved = loop.read((state) => volumes.find((name) => homeOf(state, name) !== state.self));
+  if (moved !== undefined) throw new Error(`${moved} has moved to another host meanwhile`);
 }
 
 /** Removes the copies that a killed agent has left, as soon as the engine answers (rule D21). Never throws. */
 export async function removeLeftSnapshots(engine: Engine, beforeMs = Date.now()): Promise<void> {
   try {
     for (const { volume, purpose, touchedAtMs } of await listMirrors({ engine }))
-      if (SHORT_LIVED.includes(purpose) && touchedAtMs < beforeMs)
+      if (SHORT_LIVED.some((one) => one === purpose) && touchedAtMs < beforeMs)
         await removeMirror({ engine }, volume, purpose);
   } catch {
     await sleep(RETRY_MS, null, { ref: false });

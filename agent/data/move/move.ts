@@ -42,11 +42,8 @@ export interface MoveSession {
   close(): void;
 }
 
-/** The moves under way, by the signal that aborts when one is given up or ends. */
-const underWay = new Map<AbortSignal, readonly string[]>();
-
-const movesOf = (volume: string): AbortSignal[] =>
-  [...underWay].flatMap(([over, volumes]) => (volumes.includes(volume) ? over : []));
+const movesOf = ({ locks }: Member, volume: string): AbortSignal[] =>
+  [...locks.moved].flatMap(([over, volumes]) => (volumes.includes(volume) ? over : []));
 
 const LOOK_MS = 50;
 const MOST_LOOKS = 1_200;
@@ -60,7 +57,11 @@ export async function moveVolume(member: Member, request: MoveRequest, asker: As
   const { engine, loop } = member;
   const { volume, bytesPerSecond } = request;
   // A move that was given up holds its volumes until their tasks have stopped.
-  for (let looks = 0; looks < HELD_LOOKS && movesOf(volume).some(({ aborted }) => aborted); looks += 1)
+  for (
+    let looks = 0;
+    looks < HELD_LOOKS && movesOf(member, volume).some(({ aborted }) => aborted);
+    looks += 1
+  )
     await sleep(LOOK_MS);
   const host = loop.read((state) => targetOf(member, state, request));
   const plan = planOf(member, volume, host);
@@ -106,9 +107,9 @@ const servicesOf = ({ loop }: Member, volume: string) =>
 
 async function carry(moving: Moving, volume: string, plan: Move, asker: Asker): Promise<void> {
   const { member, host, over } = moving;
-  const busy = plan.volumes.find((each) => movesOf(each).length > 0);
+  const busy = plan.volumes.find((each) => movesOf(member, each).length > 0);
   if (busy !== undefined) throw new Error(`${busy} is being moved already: wait for that move, or cancel it`);
-  underWay.set(over.signal, plan.volumes);
+  member.locks.moved.set(over.signal, plan.volumes);
   let way: Way | undefined;
   let fault: unknown;
   try {
@@ -126,7 +127,7 @@ async function carry(moving: Moving, volume: string, plan: Move, asker: Asker): 
   } finally {
     await way?.close(fault);
     over.abort();
-    underWay.delete(over.signal);
+    member.locks.moved.delete(over.signal);
   }
 }
 

@@ -18,7 +18,7 @@ export const askForProject = (
   ms = ASK_MS,
 ): Promise<Asked<Presence>[]> =>
   askHosts(member, hosts, ms, {
-    here: () => presenceOf(member.compose.docker, stack),
+    here: () => presenceOf(member.docker, stack),
     there: (stream, peer) => remoteComposeProject(stream, stack, peer),
   });
 

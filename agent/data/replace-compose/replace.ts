@@ -28,13 +28,13 @@ import type { Connection } from '../../drivers/engine/docker/connection.ts';
 import { isKeptPath } from '../../drivers/engine/docker/image-files.ts';
 import { findPlatforms } from '../../features/gather/platforms.ts';
 import { findTags } from '../../features/gather/tags.ts';
-import { prepareImages } from '../../features/images/prepare.ts';
 import { type Answer, commandAt } from '../../loop/core.ts';
 import type { Member } from '../../member.ts';
 import { findVolumes } from '../volumes/find.ts';
 import { readProject, setPolicy, stopContainer } from './containers.ts';
 import { hostNames } from './find.ts';
-import type { Entry } from './open.ts';
+import { prepareImages } from './images.ts';
+import type { Entry } from './journal.ts';
 import { readRequest } from './request.ts';
 import { undo } from './undo.ts';
 import { untilRunning } from './watch.ts';
@@ -43,7 +43,7 @@ export const replaceCompose =
   (member: Member, body: unknown, caller: Caller): Operation<Answer<Replacement>> =>
   async (report) => {
     const { deploy, limits, dryRun } = readRequest(body);
-    const { docker } = member.compose;
+    const { docker } = member;
     if (!docker) throw new ApiError('NOT_FOUND', 'this host has no Docker, and so no Compose project');
     return alone(member, deploy.stack, async () => {
       const tags = await findTags(member, deploy);
@@ -65,7 +65,7 @@ export const replaceCompose =
 
 /** Goes on with the replacements that an earlier agent has left: it waits for a stack that was deployed, and undoes all others. */
 export function resumeReplacements(member: Member): void {
-  const { docker, journal, log } = member.compose;
+  const { docker, journal, log } = member;
   if (!docker) return;
   for (const entry of journal.entries()) {
     const { stack, wanted, limits } = entry;
@@ -80,7 +80,7 @@ export function resumeReplacements(member: Member): void {
 }
 
 async function alone<T>(member: Member, stack: string, action: () => Promise<T>): Promise<T> {
-  const { busy } = member.compose;
+  const busy = member.locks.replaced;
   if (busy.has(stack))
     throw new ApiError(
       'BUSY',
@@ -138,7 +138,7 @@ async function carryOut(
   report: Report,
 ): Promise<Answer<Replacement>> {
   const { command: deploy, containers } = planned;
-  const { journal } = member.compose;
+  const { journal } = member;
   const entry: Entry = { stack: deploy.stack, containers, stopping: [], limits, wanted: null };
   const update = (change: Partial<Entry>): void => journal.write(Object.assign(entry, change));
   journal.write(entry);
@@ -171,7 +171,7 @@ async function orUndo<T>(
   report: Report,
   rest: () => Promise<T>,
 ): Promise<T> {
-  const { journal, log, closing } = member.compose;
+  const { journal, log, closing } = member;
   const { stack } = entry;
   try {
     const result = await rest();

@@ -15,7 +15,7 @@ import { commandAt } from '../../loop/core.ts';
 import type { Member } from '../../member.ts';
 import { isStarting, readProject, setPolicy, startContainer, stopContainer } from './containers.ts';
 import { askForProject, hostNames, hostsWith } from './find.ts';
-import type { Entry } from './open.ts';
+import type { Entry } from './journal.ts';
 
 const AGAIN_MS = 500;
 /** Timeout for a host that does not say whether its tasks have ended, for the start of a container, and for its first health check. */
@@ -42,7 +42,7 @@ export async function undo(
   const faults: string[] = [];
   const attempt = (container: ComposeContainer, action: () => Promise<unknown>) =>
     insist(action, PATIENCE_MS).catch((error) => {
-      member.compose.closing.throwIfAborted();
+      member.closing.throwIfAborted();
       faults.push(`${container.name}: ${oneLineOf(error)}`);
     });
   // The engine goes on with a stop that an earlier agent has asked for, and would end a container that looks as if it still ran.
@@ -65,7 +65,7 @@ export async function undo(
 
 /** Repeats an action until it succeeds, or for `ms`. Its error is the progress meanwhile. */
 async function retried<T>(
-  { compose: { closing } }: Member,
+  { closing }: Member,
   report: Report,
   action: () => Promise<T>,
   ms = Number.POSITIVE_INFINITY,

@@ -55,7 +55,7 @@ export async function untilRunning(
   wanted: readonly Wanted[],
   limits: WaitLimits,
   report: Report,
-  stop: AbortSignal = member.compose.closing,
+  stop: AbortSignal = member.closing,
 ): Promise<void> {
   const over = new AbortController();
   const write = async ({ task, line }: LogLine): Promise<void> =>

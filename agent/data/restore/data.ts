@@ -12,28 +12,20 @@ import type { HostId } from '../../../protocol/identity.ts';
 import { isFailure } from '../../../protocol/services/find.ts';
 import { cleanPath, isFolder } from '../../../protocol/shared/folder.ts';
 import { ApiError } from '../../base/api-error.ts';
-import { askHosts, presentHosts } from '../../between/calls/ask-hosts.ts';
+import { presentHosts } from '../../between/calls/ask-hosts.ts';
 import { peerOf } from '../../between/calls/reach.ts';
 import type { Member } from '../../member.ts';
 import { repositoryBody } from '../backups/request.ts';
-import { remoteVolumes } from '../volumes/call-volumes.ts';
+import { askVolumes } from '../volumes/call-volumes.ts';
 
 const LOOK_MS = 10_000;
 
 export const choiceBody = z.strictObject({ from: repositoryBody.optional(), atMs: z.number().optional() });
 
-export function refuseWorker(member: Member): void {
-  if (member.loop.read((state) => state.identity.role) === 'operator') return;
-  throw new ApiError('NOT_ALLOWED', 'this host joined as a worker: give the command on an operator host');
-}
-
 async function findData(member: Member, { to }: Repository, volumes: string[]): Promise<DataFindings> {
   const folder = isFolder(to) ? cleanPath(to) : null;
   const names = [...new Set(volumes.concat(folder ?? []))];
-  const asked = await askHosts(member, presentHosts(member), LOOK_MS, {
-    here: () => member.engine.volumes(names, false),
-    there: (stream, peer) => remoteVolumes(stream, peer, names, false),
-  });
+  const asked = await askVolumes(member, presentHosts(member), LOOK_MS, names);
   const answers = asked.flatMap((one) => ('answer' in one ? one : []));
   const holders = (name: string): HostId[] =>
     answers.flatMap(({ host, answer }) =>

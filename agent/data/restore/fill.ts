@@ -3,9 +3,8 @@ import type { Repository } from '../../../protocol/contract/backups.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { peerOf, reach } from '../../between/calls/reach.ts';
-import { remoteOperation } from '../../between/operations/call.ts';
 import type { Report } from '../../between/operations/operation.ts';
+import { stepAt } from '../../between/operations/step.ts';
 import { commandAt } from '../../loop/core.ts';
 import type { Member } from '../../member.ts';
 import type { Manifest } from '../backups/layout.ts';
@@ -47,22 +46,10 @@ export const loadImage = (
   return writeAt(member, host, { repository, snapshot, path, target: { image } }, report, signal);
 };
 
-async function writeAt(member: Member, host: HostId, wanted: Wanted, report: Report, signal: AbortSignal) {
-  const peer = peerOf(member, host);
-  const over = new AbortController();
-  try {
-    signal.throwIfAborted();
-    if (host === member.identity.host) await writeFromBackup(member, wanted, signal)(report);
-    else {
-      const stream = await reach(member, host, AbortSignal.any([signal, over.signal]));
-      await remoteOperation(stream, 'readBackup', wanted, peer)(report);
-    }
-  } catch (error) {
-    signal.throwIfAborted();
-    const name = 'image' in wanted.target ? wanted.target.image : wanted.target.volume;
-    throw new ApiError('NOT_RUNNING', `cannot restore ${name} on ${peer.name}: ${firstLineOf(error)}`);
-  } finally {
-    over.abort();
-    report({ progress: [] });
-  }
+function writeAt(member: Member, host: HostId, body: Wanted, report: Report, signal: AbortSignal) {
+  const name = 'image' in body.target ? body.target.image : body.target.volume;
+  const failure = (on: string, error: unknown) =>
+    new ApiError('NOT_RUNNING', `cannot restore ${name} on ${on}: ${firstLineOf(error)}`);
+  const step = { call: 'readBackup', body, here: writeFromBackup(member, body, signal), failure };
+  return stepAt<void>(member, host, step, report, signal).finally(() => report({ progress: [] }));
 }

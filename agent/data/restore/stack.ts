@@ -19,9 +19,10 @@ import type { Report } from '../../between/operations/operation.ts';
 import type { OwnRoutes, RouteRequest } from '../../between/operations/own-routes.ts';
 import type { Planned } from '../../between/operations/registry.ts';
 import { readBody } from '../../features/inputs/body.ts';
+import { refuseWorker } from '../../features/inputs/worker.ts';
 import { type Answer, commandAt } from '../../loop/core.ts';
 import type { Member } from '../../member.ts';
-import { choiceBody, formerNote, keptText, planData, refuseWorker } from './data.ts';
+import { choiceBody, formerNote, keptText, planData } from './data.ts';
 import {
   changesOf,
   type Definition,

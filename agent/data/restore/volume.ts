@@ -11,10 +11,11 @@ import { peerOf } from '../../between/calls/reach.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';
 import type { Planned } from '../../between/operations/registry.ts';
 import { readBody } from '../../features/inputs/body.ts';
+import { refuseWorker } from '../../features/inputs/worker.ts';
 import type { Answer } from '../../loop/core.ts';
 import type { Member } from '../../member.ts';
 import { tasksToRestart } from '../volumes/users.ts';
-import { choiceBody, formerNote, keptText, planData, refuseWorker } from './data.ts';
+import { choiceBody, formerNote, keptText, planData } from './data.ts';
 import { fillVolume } from './fill.ts';
 import { findVolumeBackup, secondOf } from './find.ts';
 

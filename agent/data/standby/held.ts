@@ -34,8 +34,8 @@ export function reportHeld(member: Member): Promise<HeldCopy[]> {
 }
 
 function watch(member: Member, hasAny: boolean): void {
-  const { standby } = member;
+  const { standby, closing } = member;
   clearInterval(standby.watch);
-  if (hasAny && !standby.closing.aborted)
-    standby.watch = setInterval(() => reportHeld(member).catch(() => undefined), LOOK_EVERY_MS).unref();
+  const again = () => closing.aborted || reportHeld(member).catch(() => undefined);
+  if (hasAny) standby.watch = setInterval(again, LOOK_EVERY_MS).unref();
 }

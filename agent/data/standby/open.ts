@@ -2,7 +2,6 @@
 import { join } from 'node:path';
 import type { HeldCopy } from '../../../protocol/contract/standby.ts';
 import type { HostId } from '../../../protocol/identity.ts';
-import type { Log } from '../../base/system/log.ts';
 
 /** The passes of some volumes to one other host. */
 export interface Sending {
@@ -25,24 +24,11 @@ export interface Standby {
   watch?: NodeJS.Timeout;
   /** the standbys whose owner now has another folder, by volume */
   orphans: Map<string, Pick<HeldCopy, 'takenAt' | 'newFolder'>>;
-  log: Log;
-  closing: AbortSignal;
-  close(): void;
 }
 
-export function openStandby(dataDir: string, log: Log): Standby {
-  const closed = new AbortController();
-  const standby: Standby = {
-    takeoversFile: join(dataDir, 'takeovers.json'),
-    sendings: new Map(),
-    report: Promise.resolve(),
-    orphans: new Map(),
-    log,
-    closing: closed.signal,
-    close() {
-      closed.abort();
-      clearInterval(standby.watch);
-    },
-  };
-  return standby;
-}
+export const openStandby = (dataDir: string): Standby => ({
+  takeoversFile: join(dataDir, 'takeovers.json'),
+  sendings: new Map(),
+  report: Promise.resolve(),
+  orphans: new Map(),
+});

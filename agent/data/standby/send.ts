@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StandbySend } from '../../../protocol/contract/standby.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
+import { LONGEST_TIMER_MS } from '../../base/waiting.ts';
 import { peerOf } from '../../between/calls/reach.ts';
 import type { Member } from '../../member.ts';
 import { foldersOf, type Mirror, openMirror, PauseTooLong } from '../mirror/open.ts';
@@ -18,9 +19,6 @@ const AFTER_LONG_PAUSE_MS = 8_000;
 const MOST_STEPS = 8;
 /** The tasks run at least this many times as long as they were paused. */
 const RUN_PER_PAUSE = 4;
-/** Timers of Node.js overflow after 24 days. */
-const LONGEST_SLEEP_MS = 2 ** 31 - 1;
-
 /** Begins the passes that are new in `sends`, and ends those that it lacks. */
 export function follow(member: Member, sends: readonly StandbySend[]): void {
   const { sendings } = member.standby;
@@ -44,7 +42,7 @@ export function follow(member: Member, sends: readonly StandbySend[]): void {
 
 async function keepSending(member: Member, sending: Sending): Promise<void> {
   const { volumes, to: host, everyMs, stop } = sending;
-  const { closing, log } = member.standby;
+  const { closing, log } = member;
   const signal = AbortSignal.any([stop.signal, closing]);
   let note = '';
   let mirror: Mirror | null = null;
@@ -83,7 +81,7 @@ async function keepSending(member: Member, sending: Sending): Promise<void> {
           ? Math.max(everyMs, failures * AFTER_LONG_PAUSE_MS)
           : Math.min(everyMs, RETRY_MS * 2 ** (failures - 1));
     }
-    await sleep(Math.min(waitMs, LONGEST_SLEEP_MS), undefined, { signal, ref: false }).catch(() => undefined);
+    await sleep(Math.min(waitMs, LONGEST_TIMER_MS), undefined, { signal, ref: false }).catch(() => undefined);
   }
   await close();
 }
@@ -95,11 +93,10 @@ async function describeOrigin({ engine, identity }: Member, { volumes, line }: S
 }
 
 /** The core has one error for a set of volumes, so a pass to one host must not clear the error of another. */
-function tell({ standby, loop }: Member, sending: Sending, error: string | null): void {
+function tell({ standby, loop, log, closing }: Member, sending: Sending, error: string | null): void {
   const { volumes, stop } = sending;
-  if (stop.signal.aborted || standby.closing.aborted) return;
-  if (error !== null && error !== sending.error)
-    standby.log('warn', `standby of ${volumes.join(', ')}: ${error}`);
+  if (stop.signal.aborted || closing.aborted) return;
+  if (error !== null && error !== sending.error) log('warn', `standby of ${volumes.join(', ')}: ${error}`);
   sending.error = error;
   const failed = [...standby.sendings.values()].find((one) => one.error && `${one.volumes}` === `${volumes}`);
   loop.command({ command: 'standbySent', volumes, error: failed?.error ?? null }, () => undefined);

@@ -12,7 +12,7 @@ export function sweepSoon(member: Member): void {
 }
 
 async function sweep(member: Member): Promise<void> {
-  if (member.standby.closing.aborted) return;
+  if (member.closing.aborted) return;
   const isKeeper = (volume: string): boolean =>
     member.loop.read((state) => planOf(state, volume)?.keepers.includes(state.self) === true);
   const stale = (await listMirrors(member)).find(

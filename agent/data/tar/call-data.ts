@@ -5,12 +5,11 @@ import { remoteSession } from '../../between/calls/exec.ts';
 import type { Peer } from '../../between/calls/opening.ts';
 import type { ExecSession } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import type { Mirroring } from '../mirror/open.ts';
-import { takeSnapshot } from '../mirror/snapshot.ts';
 import type { Arrivals } from '../volumes/arrivals.ts';
 import { volumeName } from '../volumes/call-volumes.ts';
 import type { VolumeCarrier } from './carrier.ts';
-import { readVolume } from './read.ts';
+import type { Exporting } from './read.ts';
+import { readVolume, takeSnapshot } from './read.ts';
 import { writeVolume } from './write.ts';
 
 const PROGRAM = new URL('./carrier.ts', import.meta.url);
@@ -24,7 +23,7 @@ const wanted = object({
 });
 export type VolumeRequest = ReturnType<typeof wanted>;
 
-type Holder = Mirroring & { engine: Arrivals };
+type Holder = Exporting & { engine: Arrivals };
 
 export function volumeSession(
   holder: Holder,

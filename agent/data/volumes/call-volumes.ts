@@ -1,6 +1,7 @@
 /** The calls `volumes` and `removeVolume`: look up or delete volumes on another host. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Failure } from '../../../protocol/contract/errors.ts';
+import type { HostId } from '../../../protocol/identity.ts';
 import { isVolumeName } from '../../../protocol/records/volume.ts';
 import { failure } from '../../../protocol/shared/errors.ts';
 import {
@@ -15,6 +16,7 @@ import {
   text,
 } from '../../../protocol/wire/shape.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
+import { type Asked, type Asking, askHosts } from '../../between/calls/ask-hosts.ts';
 import { accept, begin, type Peer, receive, refuse, reply } from '../../between/calls/opening.ts';
 import { type Engine, type StoredVolume, VolumeInUse } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
@@ -56,17 +58,23 @@ export async function serveVolumes(engine: Engine, request: unknown, stream: Cal
   await reply(stream, { volumes });
 }
 
-/** Throws CallRefused when the other engine does not answer, or one line when the stream breaks. */
-export async function remoteVolumes(
-  stream: CallStream,
-  peer: Peer,
+export type Looking = Asking & { engine: Engine };
+
+/** Asks hosts which of these volumes they have. `keys` adds those with such a key in a Compose project. */
+export const askVolumes = (
+  member: Looking,
+  hosts: HostId[],
+  ms: number,
   names: readonly string[],
-  isMeasured: boolean,
-  keys: readonly string[] = [],
-): Promise<StoredVolume[]> {
-  await begin(stream, 'volumes', { names, isMeasured, keys }, peer);
-  return answer(await receive(stream), 'volumes').volumes;
-}
+  { isMeasured = false, keys = [] }: { isMeasured?: boolean; keys?: readonly string[] } = {},
+): Promise<Asked<StoredVolume[]>[]> =>
+  askHosts(member, hosts, ms, {
+    here: () => member.engine.volumes(names, isMeasured, keys),
+    async there(stream, peer) {
+      await begin(stream, 'volumes', { names, isMeasured, keys }, peer);
+      return answer(await receive(stream), 'volumes').volumes;
+    },
+  });
 
 /** Tasks that have moved to another host may still be ending here, so a volume in use is tried again for a while. */
 async function removeUnused(engine: Engine, volume: string): Promise<void> {

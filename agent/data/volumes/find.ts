@@ -14,7 +14,7 @@ import { liveHosts } from '../../../protocol/membership/view.ts';
 import { STACK_LABEL } from '../../../protocol/shared/spec.ts';
 import { askHosts, presentHosts } from '../../between/calls/ask-hosts.ts';
 import type { Member } from '../../member.ts';
-import { remoteVolumes } from './call-volumes.ts';
+import { askVolumes } from './call-volumes.ts';
 import { remoteWriters } from './call-writers.ts';
 
 /** Timeout for a host's answer. A deploy names the hosts that timed out. */
@@ -49,10 +49,7 @@ async function findCopies(member: Member, wanted: Command): Promise<VolumeFindin
   const all = [...new Set([...names, ...external])];
   if (all.length === 0) return { found: {}, silent: [] };
   const keys = keysOf(wanted, names);
-  const asked = await askHosts(member, presentHosts(member), SEARCH_MS, {
-    here: () => member.engine.volumes(all, false, keys),
-    there: (stream, peer) => remoteVolumes(stream, peer, all, false, keys),
-  });
+  const asked = await askVolumes(member, presentHosts(member), SEARCH_MS, all, { keys });
   const copies = asked.flatMap((one) =>
     'answer' in one ? one.answer.map((volume) => ({ ...volume, host: one.host })) : [],
   );

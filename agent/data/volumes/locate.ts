@@ -8,13 +8,12 @@ import { hostsFor } from '../../../protocol/placement/lost-data.ts';
 import { isVolumeName } from '../../../protocol/records/volume.ts';
 import type { State } from '../../../protocol/state.ts';
 import { ApiError } from '../../base/api-error.ts';
-import { askHosts } from '../../between/calls/ask-hosts.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';
 import { readBody } from '../../features/inputs/body.ts';
 import type { Answer } from '../../loop/core.ts';
 import { commandAt } from '../../loop/core.ts';
 import type { Member } from '../../member.ts';
-import { remoteVolumes } from './call-volumes.ts';
+import { askVolumes } from './call-volumes.ts';
 
 const LOOK_MS = 5_000;
 
@@ -63,9 +62,6 @@ const isSettled = (state: State, volume: string, backupAt: number): boolean =>
 
 /** An empty volume or folder does not count: whoever sets up a new host often creates those. */
 async function haveFiles(member: Member, hosts: HostId[], volume: string): Promise<boolean> {
-  const asked = await askHosts(member, hosts, LOOK_MS, {
-    here: () => member.engine.volumes([volume], false),
-    there: (stream, peer) => remoteVolumes(stream, peer, [volume], false),
-  });
+  const asked = await askVolumes(member, hosts, LOOK_MS, [volume]);
   return asked.every((one) => 'answer' in one && one.answer.some(({ isEmpty }) => !isEmpty));
 }

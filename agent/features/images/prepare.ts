@@ -1,24 +1,16 @@
-/** Makes the images of a replacement present on the hosts that will run them, while the Compose project still serves. */
+/** Makes an image present on a host before a task there needs it. Also serves the call `prepareImage`. */
 
-import { z } from 'zod';
-import { serviceNamed, settleTag } from '../../../protocol/commands/pin.ts';
-import type { ReplacePlan } from '../../../protocol/commands/replace-compose.ts';
-import type { WaitRow } from '../../../protocol/contract/operations.ts';
-import { specsAfter } from '../../../protocol/data/volumes/search.ts';
 import type { HostId } from '../../../protocol/identity.ts';
-import { pullOf } from '../../../protocol/placement/images.ts';
-import { findHost, isFailure } from '../../../protocol/services/find.ts';
 import { cleanPath } from '../../../protocol/shared/folder.ts';
 import { withoutDigest } from '../../../protocol/shared/image-name.ts';
-import { DEFAULT_TIMEOUT_MS, type WaitLimits } from '../../../protocol/shared/waiting.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
-import { LONGEST_TIMER_MS } from '../../base/waiting.ts';
 import { CallRefused } from '../../between/calls/opening.ts';
-import { peerOf, reach } from '../../between/calls/reach.ts';
-import { remoteOperation } from '../../between/operations/call.ts';
+import { peerOf } from '../../between/calls/reach.ts';
 import type { Operation, Report } from '../../between/operations/operation.ts';
+import { asItIs, stepAt } from '../../between/operations/step.ts';
+import { type Image, type Pull, pullBody } from '../../data/replace-compose/images.ts';
 import { makePresent } from '../../drivers/engine/docker/image.ts';
 import { puller } from '../../drivers/engine/docker/pull.ts';
 import { TIMING } from '../../drivers/engine/timing.ts';
@@ -27,25 +19,12 @@ import type { Member } from '../../member.ts';
 import { readBody } from '../inputs/body.ts';
 import { fetchImage } from './fetch.ts';
 
-const pullBody = z.object({
-  image: z.string(),
-  policy: z.enum(['always', 'never', 'mesh']).optional(),
-  platform: z.string().optional(),
-});
-type Pull = z.infer<typeof pullBody>;
-
-interface Image {
-  id: string;
-  /** paths that it declares as volumes */
-  volumes: string[];
-}
-
 /** Makes an image present on this host, and reports its bytes in words and their `moves`. An engine other than Docker has no images. */
 export const prepareImage =
   (member: Member, body: unknown): Operation<Partial<Image>> =>
   async (report) => {
     const { image, policy, platform } = readBody(pullBody, body);
-    const { docker } = member.compose;
+    const { docker } = member;
     if (!docker) return {};
     const { track, transferOf } = member.images;
     const stop = everySeconds(1, () => {
@@ -68,119 +47,15 @@ export const prepareImage =
     return { id: Id, volumes: Object.keys(Config?.Volumes ?? {}).map(cleanPath) };
   };
 
-/** Throws one line if a host cannot get an image, or if no bytes move for `DEFAULT_TIMEOUT_MS` or a longer `timeoutMs`. */
-export async function prepareImages(
-  member: Member,
-  plan: ReplacePlan,
-  { timeoutMs = 0 }: WaitLimits,
-  report: Report,
-): Promise<void> {
-  const { command, services } = plan;
-  const needed = member.loop.read((state) =>
-    specsAfter(state, command).flatMap((given) => {
-      const { spec } = settleTag(state, serviceNamed(state, given.Name), given, command.tags ?? {});
-      const tasks = services.find(({ service }) => service === spec.Name)?.tasks ?? [];
-      const hosts = [...new Set(tasks.flatMap(({ to }) => to ?? []))].map((name) => findHost(state, name));
-      return hosts.flatMap((host) => (isFailure(host) ? [] : { name: spec.Name, host, pull: pullOf(spec) }));
-    }),
-  );
-  const begun = new Map<string, Promise<Partial<Image>>>();
-  const pulls = watchPulls(member, Math.max(timeoutMs, DEFAULT_TIMEOUT_MS), report);
-  const all = Promise.all(
-    needed.map(async ({ name, host, pull }) => {
-      const key = JSON.stringify([host, pull]);
-      if (!begun.has(key)) begun.set(key, pulls.prepare(host, pull));
-      const image = await begun.get(key);
-      if (image && host === member.identity.host) compare(plan, name, image, report);
-    }),
-  );
-  await Promise.race([all, pulls.stalled]).finally(pulls.end);
-}
-
-/** Reports the bytes of all pulls as one table. `stalled` rejects when none has moved for `stallMs`. */
-function watchPulls(member: Member, stallMs: number, report: Report) {
-  const rows: WaitRow[] = [];
-  const lineOf = ({ name, host, detail, state }: WaitRow): string => `${name} on ${host}: ${detail ?? state}`;
-  const { promise: stalled, reject } = Promise.withResolvers<never>();
-  let isOver = false;
-  const timer = setTimeout(
-    () => {
-      const open = rows.filter(({ kind }) => kind === 'wait').map(lineOf);
-      const message = `no bytes of the images came for ${stallMs / 1000} s, so nothing was stopped (${open.join('; ')})`;
-      reject(new ApiError('NOT_RUNNING', message));
-    },
-    Math.min(stallMs, LONGEST_TIMER_MS),
-  );
-  async function prepare(host: HostId, pull: Pull): Promise<Partial<Image>> {
-    const about = { name: withoutDigest(pull.image), host: peerOf(member, host).name, message: null };
-    const at = rows.push({ ...about, state: 'pulling', detail: null, kind: 'wait' }) - 1;
-    let lastMoves = '0';
-    const show = (kind: WaitRow['kind'], [text, moves = '0']: string[]): void => {
-      if (isOver) return;
-      if (kind === 'done' || moves !== lastMoves) timer.refresh();
-      lastMoves = moves;
-      rows[at] = { ...about, state: kind === 'done' ? 'pulled' : 'pulling', detail: text || null, kind };
-      report({ progress: rows.map(lineOf), rows: [...rows] });
-    };
-    const image = await prepareAt(member, host, pull, (news) =>
-      'progress' in news ? show('wait', news.progress) : report(news),
-    );
-    show('done', []);
-    return image;
-  }
-  const end = (): void => {
-    isOver = true;
-    clearTimeout(timer);
-  };
-  return { prepare, stalled, end };
-}
-
-/** Compares the image of a service with what its containers have under Compose. */
-function compare(
-  { command, containers, handovers }: ReplacePlan,
-  name: string,
-  { id, volumes = [] }: Partial<Image>,
-  report: Report,
-): void {
-  const lost = handovers.find(
-    ({ service, path, isInFile }) => service === name && !isInFile && !volumes.includes(path),
-  );
-  if (lost)
-    throw new ApiError(
-      'BAD_SPEC',
-      `${name} would start without the unnamed volume at ${lost.path}, which its image does not declare: write \`volumes: [${lost.path}]\``,
-    );
-  const old = containers.find(
-    ({ service, data }) => `${command.stack}_${service}` === name && data.length > 0,
-  );
-  if (old && old.imageId !== id)
-    report({ note: `${name} starts on the data of ${old.name} with another image than that container has` });
-}
-
 /** Makes an image present on a host. Throws ApiError. */
-export async function prepareAt(
-  member: Member,
-  host: HostId,
-  pull: Pull,
-  report: Report,
-): Promise<Partial<Image>> {
-  const peer = peerOf(member, host);
-  const remote = async () =>
-    remoteOperation<Partial<Image>>(
-      await reach(member, host, member.compose.closing),
-      'prepareImage',
-      pull,
-      peer,
-    );
-  try {
-    const operation = host === member.identity.host ? prepareImage(member, pull) : await remote();
-    return await operation(report);
-  } catch (error) {
-    const fault = `${peer.name} did not get image ${withoutDigest(pull.image)}`;
+export function prepareAt(member: Member, host: HostId, body: Pull, report: Report): Promise<Partial<Image>> {
+  const step = { call: 'prepareImage', body, here: prepareImage(member, body), failure: asItIs };
+  return stepAt<Partial<Image>>(member, host, step, report, member.closing).catch((error) => {
+    const fault = `${peerOf(member, host).name} did not get image ${withoutDigest(body.image)}`;
     // An older agent does not know the call, and pulls when its task starts.
     if (!(error instanceof CallRefused && ['UNREACHABLE', 'BAD_REQUEST'].includes(error.code)))
       throw new ApiError('BAD_SPEC', `${fault}, so nothing was stopped: ${oneLineOf(error)}`);
     report({ note: `${fault} beforehand: ${error.message}` });
     return {};
-  }
+  });
 }

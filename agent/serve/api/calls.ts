@@ -169,7 +169,7 @@ export const CALLS: Record<string, Call> = {
     serveImages(images, request, stream),
   ),
   composeProject: forAdmins('ask other hosts for their containers', (context, request, stream) =>
-    serveComposeProject((stack) => presenceOf(started(context).compose.docker, stack), request, stream),
+    serveComposeProject((stack) => presenceOf(started(context).docker, stack), request, stream),
   ),
   replaceCompose: forAdmins('replace Compose projects', (context, _request, stream, caller) =>
     serveOperation((body) => replaceCompose(started(context), body, caller), stream),

@@ -8,8 +8,9 @@ import { BLOCK, STRIPE } from '../../../agent/data/mirror/blocks/sums.ts';
 import { removeMirror, wholeMirror } from '../../../agent/data/mirror/copies.ts';
 import { openMirror } from '../../../agent/data/mirror/open.ts';
 import { serveMirror } from '../../../agent/data/mirror/serve.ts';
-import { takeSnapshot } from '../../../agent/data/mirror/snapshot.ts';
 import { findStore } from '../../../agent/data/mirror/store.ts';
+import { takeSnapshot } from '../../../agent/data/tar/read.ts';
+import { createLocks } from '../../../agent/data/volumes/locks.ts';
 import { openEngine } from '../../../agent/drivers/engine/engine.ts';
 import { HOST, MESH } from '../../engine/beds.ts';
 import { bytesBy, change, described, diceOf } from '../../engine/mirror/folders.ts';
@@ -94,7 +95,7 @@ describe.skipIf(!available().ok)('a mirror on a real file system', () => {
     const rows = join(await host.engine.volumeFolder('db'), 'rows');
     const take = (megabytes: number) => {
       fs.writeFileSync(rows, bytesBy(dice, megabytes * 1e6));
-      return takeSnapshot(host, 'db', new AbortController().signal);
+      return takeSnapshot({ ...host, locks: createLocks() }, 'db', new AbortController().signal);
     };
     await expect(take(10)).rejects.toThrow('no room for db');
     await (await take(4)).release();

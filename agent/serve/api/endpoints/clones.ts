@@ -6,8 +6,8 @@ import { isDrillStack } from '../../../../protocol/shared/clones.ts';
 import { stackFault } from '../../../../protocol/shared/stack-name.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import type { Planned } from '../../../between/operations/registry.ts';
-import { refuseWorker } from '../../../data/restore/data.ts';
 import { readBody } from '../../../features/inputs/body.ts';
+import { refuseWorker } from '../../../features/inputs/worker.ts';
 import type { Answer } from '../../../loop/core.ts';
 import { type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
 

@@ -6,6 +6,7 @@
 import type { OPERATIONS, STREAMS, UPGRADES } from '../../../../protocol/contract/route-kinds.ts';
 import type { Planned } from '../../../between/operations/registry.ts';
 import { beginRestore } from '../../../data/mesh-backup/restore.ts';
+import { beginReplaceCompose } from '../../../data/replace-compose/begin.ts';
 import { beginStackRestore } from '../../../data/restore/stack.ts';
 import { beginVolumeRestore } from '../../../data/restore/volume.ts';
 import type { ExecSession } from '../../../drivers/engine/engine.ts';
@@ -37,7 +38,6 @@ import { names } from './names.ts';
 import { network } from './network.ts';
 import { notify } from './notify.ts';
 import { operations, streamOperation } from './operations.ts';
-import { beginReplaceCompose } from './replace-compose.ts';
 import { services } from './services.ts';
 import { streamState } from './state.ts';
 import { tasks } from './tasks.ts';
@@ -82,7 +82,7 @@ export const STREAMED = {
 
 /** Endpoints that check a request and return its operation. */
 export const OPERATED = {
-  'POST /deploy/replace-compose': beginReplaceCompose,
+  'POST /deploy/replace-compose': (request) => beginReplaceCompose(memberOf(request), request),
   'POST /restore': (request) => beginRestore(request, ownRoutes(HANDLERS, request)),
   'POST /stacks/:stack/restore': (request) =>
     beginStackRestore(memberOf(request), request, ownRoutes(HANDLERS, request)),

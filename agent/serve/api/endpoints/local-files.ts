@@ -6,8 +6,8 @@ import type { LocalFile } from '../../../../protocol/contract/local-files.ts';
 import { isFailure } from '../../../../protocol/services/find.ts';
 import { inodeOf } from '../../../../protocol/shared/local-files.ts';
 import { ApiError } from '../../../base/api-error.ts';
-import { askHosts, presentHosts } from '../../../between/calls/ask-hosts.ts';
-import { remoteVolumes } from '../../../data/volumes/call-volumes.ts';
+import { presentHosts } from '../../../between/calls/ask-hosts.ts';
+import { askVolumes } from '../../../data/volumes/call-volumes.ts';
 import { findVolumes } from '../../../data/volumes/find.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { deployBody } from '../../../features/inputs/deploy-body.ts';
@@ -40,10 +40,7 @@ export const localFiles = {
 
 async function compare(member: Member, local: readonly LocalFile[]): Promise<Compared[]> {
   const paths = local.map(({ path }) => path);
-  const asked = await askHosts(member, presentHosts(member), LOOK_MS, {
-    here: () => member.engine.volumes(paths, false),
-    there: (stream, peer) => remoteVolumes(stream, peer, paths, false),
-  });
+  const asked = await askVolumes(member, presentHosts(member), LOOK_MS, paths);
   const hostsWith = (path: string, isEmpty: boolean) =>
     asked.flatMap((one) =>
       'answer' in one && one.answer.some((found) => found.name === path && Boolean(found.isEmpty) === isEmpty)

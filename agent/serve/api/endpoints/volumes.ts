@@ -13,14 +13,14 @@ import { listVolumes, volumeInfo } from '../../../../protocol/queries/volumes.ts
 import { findHost, isFailure, notFound } from '../../../../protocol/services/find.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
-import { type Asked, askHosts } from '../../../between/calls/ask-hosts.ts';
+import type { Asked } from '../../../between/calls/ask-hosts.ts';
 import { CallRefused } from '../../../between/calls/opening.ts';
 import { peerOf, reach } from '../../../between/calls/reach.ts';
 import { withPartialMoves } from '../../../data/move/call-partial.ts';
 import { removeAllPartial, removeNamedPartial } from '../../../data/move/remove-partial.ts';
 import { askStandbys, withTimes } from '../../../data/standby/ask.ts';
 import { removeStandbys, standbysToRemove } from '../../../data/standby/remove.ts';
-import { remoteRemoveVolume, remoteVolumes, removeVolumeHere } from '../../../data/volumes/call-volumes.ts';
+import { askVolumes, remoteRemoveVolume, removeVolumeHere } from '../../../data/volumes/call-volumes.ts';
 import { goingBackNotes, refuseRemoval } from '../../../data/volumes/remove.ts';
 import type { StoredVolume } from '../../../drivers/engine/engine.ts';
 import { readBody } from '../../../features/inputs/body.ts';
@@ -160,10 +160,7 @@ const look = (
   names: string[],
   isMeasured = false,
 ): Promise<Asked<StoredVolume[]>[]> =>
-  askHosts(member, hosts, isMeasured ? MEASURE_MS : LOOK_MS, {
-    here: () => member.engine.volumes(names, isMeasured),
-    there: (stream, peer) => remoteVolumes(stream, peer, names, isMeasured),
-  });
+  askVolumes(member, hosts, isMeasured ? MEASURE_MS : LOOK_MS, names, { isMeasured });
 
 /** Marks the copies that their hosts have lost, and adds the times of standbys, and sizes if the client asks for them. Hosts that do not answer add nothing. */
 export async function asFound(request: Request, listed: VolumeInfo[]): Promise<VolumeInfo[]> {

@@ -1,0 +1,49 @@
+/** Runs one step of a procedure on the host that it concerns, which may be this one. */
+import type { Caller } from '../../../protocol/contract/rights.ts';
+import type { HostId } from '../../../protocol/identity.ts';
+import { ApiError } from '../../base/api-error.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import type { Asking } from '../calls/ask-hosts.ts';
+import { peerOf, reach } from '../calls/reach.ts';
+import { remoteOperation } from './call.ts';
+import type { Report } from './operation.ts';
+
+export interface Step {
+  /** the call that other hosts serve with `serveOperation`, and its request */
+  call: string;
+  body: unknown;
+  /** takes the step on this host */
+  here(report: Report): Promise<unknown>;
+  caller?: Caller;
+  /** words the failure; by default "on HOST: why" */
+  failure?(host: string, error: unknown): unknown;
+}
+
+const named = (host: string, error: unknown): ApiError =>
+  new ApiError('NOT_RUNNING', `on ${host}: ${firstLineOf(error)}`);
+
+/** The `failure` of a step whose own errors say enough. */
+export const asItIs = (_host: string, error: unknown): unknown => error;
+
+/** The result has the type that the call's contract gives it. Once `signal` has aborted, its reason is the failure. */
+export async function stepAt<T>(
+  member: Asking,
+  host: HostId,
+  { call, body, here, caller, failure = named }: Step,
+  report: Report,
+  signal: AbortSignal,
+): Promise<T> {
+  const peer = peerOf(member, host);
+  const over = new AbortController();
+  try {
+    signal.throwIfAborted();
+    if (host === member.identity.host) return (await here(report)) as T;
+    const stream = await reach(member, host, AbortSignal.any([signal, over.signal]));
+    return await remoteOperation<T>(stream, call, body, peer, caller)(report);
+  } catch (error) {
+    signal.throwIfAborted();
+    throw failure(peer.name, error);
+  } finally {
+    over.abort();
+  }
+}

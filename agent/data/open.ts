@@ -1,0 +1,37 @@
+/** Opens what the procedures on data remember, and goes on with what an earlier agent has left. */
+import { join } from 'node:path';
+import type { HostId } from '../../protocol/identity.ts';
+import type { Log } from '../base/system/log.ts';
+import type { Engine } from '../drivers/engine/engine.ts';
+import { removeMirror } from './mirror/copies.ts';
+import { removeLeftSnapshots } from './mirror/snapshot.ts';
+import { openPartialMoves } from './move/partial-moves.ts';
+import { openJournal, type Replacing } from './replace-compose/journal.ts';
+import { resumeReplacements } from './replace-compose/replace.ts';
+import { openStandby } from './standby/open.ts';
+import { createLocks } from './volumes/locks.ts';
+
+interface Opening {
+  engine: Engine;
+  identity: { host: HostId };
+  log: Log;
+  /** aborts when the agent ends */
+  closing: AbortSignal;
+}
+
+export function openData(parts: Opening, dataDir: string) {
+  const { identity, log, closing } = parts;
+  const remove = (volume: string): Promise<void> => removeMirror(parts, volume, 'move');
+  const partialMoves = openPartialMoves(join(dataDir, 'moves.json'), identity.host, remove);
+  closing.addEventListener('abort', partialMoves.close);
+  const journal = openJournal(join(dataDir, 'compose'), log, closing);
+  return { partialMoves, journal, standby: openStandby(dataDir), locks: createLocks() };
+}
+
+export type Data = ReturnType<typeof openData>;
+
+/** Call this once the engine is started. */
+export function resumeData(member: Replacing): void {
+  resumeReplacements(member);
+  void removeLeftSnapshots(member.engine);
+}

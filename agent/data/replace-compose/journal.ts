@@ -1,0 +1,53 @@
+/** The journal of the replacements of Compose projects, which outlives the agent (rule D17). */
+
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Wanted } from '../../../protocol/contract/results.ts';
+import type { ComposeContainer } from '../../../protocol/data/volumes/compose-project.ts';
+import type { WaitLimits } from '../../../protocol/shared/waiting.ts';
+import { writePrivateFile } from '../../base/keys/keys.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import type { Log } from '../../base/system/log.ts';
+import type { Member } from '../../member.ts';
+
+/** A replacement that is under way, with all that is needed to finish it or to undo it. */
+export interface Entry {
+  stack: string;
+  /** the containers as they were before the first change */
+  containers: ComposeContainer[];
+  /** ids of the containers whose stop was asked for last */
+  stopping: string[];
+  limits: WaitLimits;
+  /** the deployed services; null before the deploy, and once the replacement is being undone */
+  wanted: Wanted[] | null;
+}
+
+interface Journal {
+  entries(): Entry[];
+  write(entry: Entry): void;
+  remove(stack: string): void;
+}
+
+export type Replacing = Member;
+
+/** Once `closing` has aborted, the journal belongs to the next agent. */
+export function openJournal(folder: string, log: Log, closing: AbortSignal): Journal {
+  const read = (file: string): Entry[] => {
+    try {
+      return [JSON.parse(readFileSync(join(folder, file), 'utf8'))];
+    } catch (error) {
+      log('error', `cannot read ${join(folder, file)}, so check that Compose project: ${firstLineOf(error)}`);
+      return [];
+    }
+  };
+  function fileOf(stack: string): string {
+    if (!closing.aborted) return join(folder, `${stack}.json`);
+    throw new Error('the agent is ending, and goes on with the replacement at its next start');
+  }
+  return {
+    entries: () =>
+      (existsSync(folder) ? readdirSync(folder) : []).filter((file) => file.endsWith('.json')).flatMap(read),
+    write: (entry) => writePrivateFile(fileOf(entry.stack), JSON.stringify(entry)),
+    remove: (stack) => rmSync(fileOf(stack), { force: true }),
+  };
+}

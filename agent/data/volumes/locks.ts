@@ -1,0 +1,15 @@
+/** The work on data that this agent does now, so that it does none twice at once. A lock ends with its agent. */
+export const createLocks = () => ({
+  /** the volumes of each move, by the signal that aborts when the move is given up or ends */
+  moved: new Map<AbortSignal, readonly string[]>(),
+  /** volumes that `volume backup` reads */
+  exported: new Set<string>(),
+  /** volumes that a backup on a schedule copies or reads */
+  backedUp: new Set<string>(),
+  /** stacks with a drill */
+  drilled: new Set<string>(),
+  /** stacks that replace a Compose project */
+  replaced: new Set<string>(),
+});
+
+export type Locks = ReturnType<typeof createLocks>;
