@@ -4,13 +4,19 @@ import { ownSteps, type Step } from '../../../protocol/queries/steps.ts';
 import { shorten } from '../../../protocol/shared/shorten.ts';
 import { decode, encode } from '../../../protocol/wire/codec.ts';
 import { flag, integer, list, object, optional, text } from '../../../protocol/wire/shape.ts';
+import type { Engine } from '../../drivers/engine/engine.ts';
 import { LAST_LINES, lastLineOf } from '../../drivers/engine/last-words.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import type { Member } from '../../member.ts';
+import type { Loop } from '../../loop/loop.ts';
 import { accept, begin, type Peer } from './opening.ts';
 
+export interface Working {
+  loop: Pick<Loop, 'read'>;
+  engine: Pick<Engine, 'logs'>;
+  images: { transferOf(image: string): { text: string; moves: number } | undefined };
+}
+
 export type SlotActivity = Activity & { slot: string };
-type Source = Pick<Member, 'loop' | 'engine' | 'images'>;
 
 /** Most tasks in one answer, as a message has a size limit. */
 const MOST = 500;
@@ -33,7 +39,7 @@ const answer = object({
   ),
 });
 
-export function ownActivity({ loop, engine, images }: Source): Promise<SlotActivity[]> {
+export function ownActivity({ loop, engine, images }: Working): Promise<SlotActivity[]> {
   let logs = 0;
   const activityOf = async ({ slot, text: said, image, container }: Step): Promise<SlotActivity> => {
     const about = { slot, step: said === null ? undefined : shorten(said, MOST_CHARACTERS) };
@@ -49,7 +55,7 @@ export function ownActivity({ loop, engine, images }: Source): Promise<SlotActiv
   return Promise.all(loop.read(ownSteps).slice(0, MOST).map(activityOf));
 }
 
-export async function serveActivity(source: Source, stream: CallStream): Promise<void> {
+export async function serveActivity(source: Working, stream: CallStream): Promise<void> {
   await accept(stream);
   await stream.write(encode({ tasks: await ownActivity(source) }));
   await stream.end();

@@ -16,11 +16,12 @@ import { entryTargets } from '../../../protocol/queries/entry.ts';
 import { TESTED_IMAGE } from '../../../protocol/shared/domains.ts';
 import { INGRESS_LABEL } from '../../../protocol/shared/labels.ts';
 import type { State } from '../../../protocol/state.ts';
-import type { Member } from '../../member.ts';
+import type { Core } from '../../loop/core.ts';
 import { refusedPorts } from './checkup.ts';
+import type { Domains } from './open.ts';
 import { lookUpName, type Surroundings } from './public-dns.ts';
 
-export async function reportDomains({ loop, domains }: Member): Promise<DomainInfo[]> {
+export async function reportDomains({ loop, domains }: Core & { domains: Domains }): Promise<DomainInfo[]> {
   const known = loop.read(listDomains);
   if (known.length === 0) return [];
   const around = loop.read(surroundingsOf);

@@ -2,9 +2,15 @@
 import type { TaskInfo } from '../../../protocol/contract/api.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { slotOf } from '../../../protocol/slot.ts';
-import { ownActivity, remoteActivity, type SlotActivity } from '../../between/calls/activity.ts';
-import { askHosts } from '../../between/calls/ask-hosts.ts';
-import type { Member } from '../../member.ts';
+import {
+  ownActivity,
+  remoteActivity,
+  type SlotActivity,
+  type Working,
+} from '../../between/calls/activity.ts';
+import { type Asking, askHosts } from '../../between/calls/ask-hosts.ts';
+
+export interface Watching extends Asking, Omit<Working, 'loop'> {}
 
 /** Shortest time between two questions to a host, however many commands wait. */
 const AGAIN_MS = 1_000;
@@ -17,9 +23,9 @@ interface Heard {
   tasks: SlotActivity[];
 }
 
-const heardBy = new WeakMap<Member, Map<HostId, Heard>>();
+const heardBy = new WeakMap<Watching, Map<HostId, Heard>>();
 
-async function ask(member: Member, host: HostId, heard: Heard): Promise<void> {
+async function ask(member: Watching, host: HostId, heard: Heard): Promise<void> {
   heard.askAt = Number.POSITIVE_INFINITY;
   const question = { here: () => ownActivity(member), there: remoteActivity };
   const [asked] = await askHosts(member, [host], ASK_MS, question);
@@ -27,7 +33,7 @@ async function ask(member: Member, host: HostId, heard: Heard): Promise<void> {
   heard.askAt = performance.now() + AGAIN_MS;
 }
 
-export function withActivity(member: Member, tasks: TaskInfo[]): TaskInfo[] {
+export function withActivity(member: Watching, tasks: TaskInfo[]): TaskInfo[] {
   const hosts = heardBy.get(member) ?? new Map<HostId, Heard>();
   heardBy.set(member, hosts);
   const now = performance.now();

@@ -9,10 +9,10 @@ import type { Service } from '../../../protocol/services/read.ts';
 import { slotService } from '../../../protocol/slot.ts';
 import type { State } from '../../../protocol/state.ts';
 import { taskIdOf } from '../../../protocol/task-id.ts';
+import type { Asking } from '../../between/calls/ask-hosts.ts';
 import { ownEnded, remoteEnded } from '../../between/calls/ended.ts';
 import { CallRefused } from '../../between/calls/opening.ts';
 import { peerOf, reach } from '../../between/calls/reach.ts';
-import type { Member } from '../../member.ts';
 import type { TaskContainer } from './containers.ts';
 
 export interface EndedSearch {
@@ -36,7 +36,7 @@ interface Asked {
   error?: unknown;
 }
 
-export function searchEnded(member: Member, serviceId: string, signal: AbortSignal): EndedSearch {
+export function searchEnded(member: Asking, serviceId: string, signal: AbortSignal): EndedSearch {
   const asked = new Map<HostId, Asked>();
 
   async function ask(host: HostId, claims: string): Promise<void> {
@@ -83,7 +83,7 @@ function newsOf(state: State, service: string): { host: HostId; claims: string }
 }
 
 async function endedOn(
-  member: Member,
+  member: Asking,
   service: string,
   host: HostId,
   signal: AbortSignal,

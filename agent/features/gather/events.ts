@@ -2,13 +2,19 @@
 import type { EventGap, EventInfo } from '../../../protocol/contract/api.ts';
 import type { MeshEvent } from '../../../protocol/events.ts';
 import type { HostId } from '../../../protocol/identity.ts';
-import { hostName, hostState, knownHosts } from '../../../protocol/membership/view.ts';
+import { hostName, hostState } from '../../../protocol/membership/view.ts';
 import { hlcWall } from '../../../protocol/time.ts';
 import { delay } from '../../base/waiting.ts';
+import type { Asking } from '../../between/calls/ask-hosts.ts';
+import { presentHosts } from '../../between/calls/ask-hosts.ts';
 import { eventsOf, remoteEvents } from '../../between/calls/events.ts';
 import { isAnswering, peerOf, reach } from '../../between/calls/reach.ts';
-import type { Member } from '../../member.ts';
+import type { EventRing } from '../../loop/events.ts';
 import { createStory, type Story } from './event-story.ts';
+
+export interface Recording extends Asking {
+  events: EventRing;
+}
 
 export interface EventQuery {
   follow: boolean;
@@ -24,7 +30,7 @@ const MERGE_DELAY_MS = 300;
 const AGAIN_MS = 1_000;
 
 interface Gathering {
-  member: Member;
+  member: Recording;
   query: EventQuery;
   signal: AbortSignal;
   story: Story;
@@ -34,7 +40,7 @@ interface Gathering {
 
 /** Writes the events in order. While following, it runs until the signal aborts. */
 export async function gatherEvents(
-  member: Member,
+  member: Recording,
   query: EventQuery,
   signal: AbortSignal,
   write: (line: EventInfo | EventGap) => Promise<void>,
@@ -42,15 +48,12 @@ export async function gatherEvents(
   const gathering: Gathering = { member, query, signal, story: createStory(), silent: new Map() };
   if (query.follow) return follow(gathering, write);
   const late = AbortSignal.any([signal, AbortSignal.timeout(GATHER_MS)]);
-  const sources = hostsOf(member).map((host) => askOnce(gathering, host, late));
+  const sources = presentHosts(member).map((host) => askOnce(gathering, host, late));
   await Promise.all(sources);
   for (const event of gathering.story.take()) await write(event);
   const gap = gapOf(gathering.silent);
   if (gap) await write(gap);
 }
-
-const hostsOf = (member: Member): HostId[] =>
-  member.loop.read((state) => knownHosts(state).filter((host) => hostState(state, host) !== 'left'));
 
 async function askOnce(gathering: Gathering, host: HostId, signal: AbortSignal): Promise<void> {
   const { member, silent, query } = gathering;
@@ -92,7 +95,7 @@ async function follow(
   const { member, signal, story, silent } = gathering;
   const followed = new Set<HostId>();
   while (!signal.aborted) {
-    for (const host of hostsOf(member)) {
+    for (const host of presentHosts(member)) {
       if (followed.has(host)) continue;
       followed.add(host);
       void followOne(gathering, host);

@@ -8,16 +8,15 @@ import { isOver } from '../../../protocol/queries/ended.ts';
 import { jobInfo } from '../../../protocol/queries/jobs.ts';
 import { isRunOver, runFrom } from '../../../protocol/shared/job-words.ts';
 import { delay } from '../../base/waiting.ts';
-import type { Member } from '../../member.ts';
 import { containersOf, type TaskContainer } from './containers.ts';
 import { type EndedSearch, searchEnded } from './ended.ts';
 import { inOrder, lastLines } from './in-order.ts';
-import { hasEnded, type LogQuery, type LogReader, logReader } from './log-reader.ts';
+import { hasEnded, type Logging, type LogQuery, type LogReader, logReader } from './log-reader.ts';
 
 const LOOK_MS = 500;
 
 interface Following {
-  member: Member;
+  member: Logging;
   serviceId: string;
   query: LogQuery;
   signal: AbortSignal;
@@ -27,7 +26,7 @@ interface Following {
 
 /** Returns all lines that exist now, in order of time. */
 export async function* logOf(
-  member: Member,
+  member: Logging,
   serviceId: string,
   query: LogQuery,
   signal: AbortSignal,
@@ -39,7 +38,7 @@ export async function* logOf(
 
 /** Follows the log until the signal aborts or the service and all its containers are gone. */
 export async function followLogs(
-  member: Member,
+  member: Logging,
   serviceId: string,
   query: LogQuery,
   signal: AbortSignal,
@@ -67,7 +66,7 @@ export async function followLogs(
   }
 }
 
-const begin = (member: Member, serviceId: string, query: LogQuery, signal: AbortSignal): Following => ({
+const begin = (member: Logging, serviceId: string, query: LogQuery, signal: AbortSignal): Following => ({
   member,
   serviceId,
   query,

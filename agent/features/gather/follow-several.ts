@@ -2,10 +2,9 @@
 import type { LogLine } from '../../../protocol/contract/api.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { delay } from '../../base/waiting.ts';
-import type { Member } from '../../member.ts';
 import { followLogs, logOf } from './follow-logs.ts';
 import { inOrder } from './in-order.ts';
-import type { LogQuery } from './log-reader.ts';
+import type { Logging, LogQuery } from './log-reader.ts';
 import type { Chosen } from './targets.ts';
 
 const LOOK_MS = 1_000;
@@ -24,7 +23,7 @@ const withoutParts = (chosen: readonly Chosen[]): Chosen[] => {
  * the names no longer match anything.
  */
 export async function readSeveral(
-  member: Member,
+  member: Logging,
   find: () => Chosen[] | null,
   common: Omit<LogQuery, 'slot' | 'hostId' | 'silent'>,
   signal: AbortSignal,

@@ -2,12 +2,16 @@
 import type { HistoryInfo, UsageSeries } from '../../../protocol/contract/history.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { hostName } from '../../../protocol/membership/view.ts';
-import { askHosts, presentHosts } from '../../between/calls/ask-hosts.ts';
-import type { Member } from '../../member.ts';
+import { type Asking, askHosts, presentHosts } from '../../between/calls/ask-hosts.ts';
 import { remoteHistory } from '../history/call.ts';
 import { OWN_HOST, SEEN_HOST, SERVICE } from '../history/names.ts';
+import type { History } from '../history/open.ts';
 import { type Point, summed } from '../history/point.ts';
 import { type Range, timesOf } from '../history/range.ts';
+
+export interface Remembering extends Asking {
+  history: Pick<History, 'read'>;
+}
 
 /** Timeout for a host's answer. The result names the hosts that are left out. */
 const GATHER_MS = 4_000;
@@ -16,7 +20,7 @@ type Points = (Point | null)[];
 
 /** With neither `service` nor `host`, the answer has all hosts and services. */
 export async function gatherHistory(
-  member: Member,
+  member: Remembering,
   range: Range,
   { service, host }: { service: string | undefined; host: HostId | undefined },
 ): Promise<HistoryInfo> {
@@ -52,7 +56,7 @@ export async function gatherHistory(
   };
 }
 
-async function ask(member: Member, hosts: HostId[], range: Range, names: string[] | null) {
+async function ask(member: Remembering, hosts: HostId[], range: Range, names: string[] | null) {
   const asked = await askHosts(member, hosts, GATHER_MS, {
     here: () => member.history.read(range, names),
     there: (stream, peer) => remoteHistory(stream, { range, names }, peer),
@@ -64,7 +68,7 @@ async function ask(member: Member, hosts: HostId[], range: Range, names: string[
 }
 
 /** For each silent host, the longest series that another host has kept from its heartbeats. */
-async function seenByOthers(member: Member, silent: HostId[], range: Range) {
+async function seenByOthers(member: Remembering, silent: HostId[], range: Range) {
   if (silent.length === 0) return [];
   const others = presentHosts(member).filter((host) => !silent.includes(host));
   const names = silent.map((host) => SEEN_HOST + host);

@@ -6,12 +6,16 @@
 import type { LogLine, TaskState } from '../../../protocol/contract/api.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { textOf } from '../../base/system/error-text.ts';
+import type { Asking } from '../../between/calls/ask-hosts.ts';
 import { LogFailed, remoteLogs } from '../../between/calls/logs.ts';
 import { isAnswering, reach } from '../../between/calls/reach.ts';
-import type { LogLine as EngineLine } from '../../drivers/engine/engine.ts';
-import type { Member } from '../../member.ts';
+import type { Engine, LogLine as EngineLine } from '../../drivers/engine/engine.ts';
 import type { TaskContainer } from './containers.ts';
 import { wholeLines } from './whole-lines.ts';
+
+export interface Logging extends Asking {
+  engine: Pick<Engine, 'logs'>;
+}
 
 export interface LogQuery {
   /** slot of the task to read; null: all tasks */
@@ -78,7 +82,7 @@ const BEGINNING_MS = 250;
 const GOES_ON = new Set<TaskState>(['running', 'unhealthy', 'starting']);
 export const hasEnded = ({ state }: TaskContainer): boolean => state === 'finished' || state === 'failed';
 
-export function logReader(member: Member, query: LogQuery, signal: AbortSignal): LogReader {
+export function logReader(member: Logging, query: LogQuery, signal: AbortSignal): LogReader {
   const beganMs = Date.now();
   /** by container id */
   const read = new Map<string, Progress>();

@@ -17,10 +17,16 @@ import { digestOf, familiarImage, imageFault, withoutDigest } from '../../../pro
 import { platformOf, runsOn } from '../../../protocol/shared/platform.ts';
 import type { State } from '../../../protocol/state.ts';
 import { settledWithin } from '../../base/waiting.ts';
-import { type Asked, askHosts, presentHosts } from '../../between/calls/ask-hosts.ts';
-import type { Member } from '../../member.ts';
+import { type Asked, type Asking, askHosts, presentHosts } from '../../between/calls/ask-hosts.ts';
+import type { Engine } from '../../drivers/engine/engine.ts';
 import { remotePlatforms } from '../images/call-platforms.ts';
+import type { Images } from '../images/open.ts';
 import type { HostPlatforms } from '../images/platforms.ts';
+
+export interface Inspecting extends Asking {
+  engine: Pick<Engine, 'readTag'>;
+  images: Pick<Images, 'platforms'>;
+}
 
 /** Without an answer the command goes on, and the image rules out no host. */
 const HOSTS_MS = 2_000;
@@ -34,7 +40,7 @@ interface Named {
 
 /** `tags`: the findings for the same command. */
 export async function findPlatforms(
-  member: Member,
+  member: Inspecting,
   wanted: Command,
   tags: TagFindings,
 ): Promise<PlatformFindings> {
@@ -103,13 +109,13 @@ function namedBy(image: string, held: ServiceSpec | undefined, isOwn: boolean): 
   return keepsDigest ? [] : [{ image, source: 'all hosts' }];
 }
 
-async function readPinned({ engine }: Member, image: string) {
+async function readPinned({ engine }: Inspecting, image: string) {
   const finding = engine.readTag({ image });
   return (await settledWithin(finding, REGISTRY_MS)) ? finding : null;
 }
 
 /** Hosts that are not alive count as silent at once. */
-async function askAll(member: Member, images: string[]): Promise<Asked<HostPlatforms>[]> {
+async function askAll(member: Inspecting, images: string[]): Promise<Asked<HostPlatforms>[]> {
   const { alive = [], away = [] } = member.loop.read((state) =>
     Object.groupBy(presentHosts(member), (host) => (hostState(state, host) === 'alive' ? 'alive' : 'away')),
   );
@@ -122,7 +128,7 @@ async function askAll(member: Member, images: string[]): Promise<Asked<HostPlatf
 
 /** Hosts may have different images under one name, so all copies count. A silent host may have one for its own processor. */
 async function loadedPlatforms(
-  member: Member,
+  member: Inspecting,
   images: string[],
   tags: TagFindings,
 ): Promise<[string, string[]][]> {
@@ -148,7 +154,7 @@ async function loadedPlatforms(
 
 /** Asks the hosts only if a service names a `platform` that none of its hosts has. */
 export async function findEmulated(
-  member: Member,
+  member: Inspecting,
   specs: readonly ServiceSpec[],
 ): Promise<Pick<PlatformFindings, 'emulated'>> {
   if (!member.loop.read((state) => specs.some((spec) => foreignPlatform(state, spec)))) return {};

@@ -3,11 +3,12 @@
 import type { TagFinding, TagFindings } from '../../../protocol/commands/pin.ts';
 import { tagsToRead } from '../../../protocol/commands/tags.ts';
 import type { Command } from '../../../protocol/input.ts';
-import type { Member } from '../../member.ts';
+import type { Engine } from '../../drivers/engine/engine.ts';
+import type { Core } from '../../loop/core.ts';
 
 /** Resolves all tags at once. `login` is the one that a client of Docker's API has sent along. */
 export async function findTags(
-  { engine, loop }: Member,
+  { engine, loop }: Core & { engine: Engine },
   wanted: Command,
   login?: object,
 ): Promise<TagFindings> {

@@ -10,14 +10,15 @@ import { makesVersion } from '../../../protocol/shared/standing.ts';
 import { filledNote, unnamedNote } from '../../../protocol/shared/unnamed-note.ts';
 import { slotService } from '../../../protocol/slot.ts';
 import { settledWithin } from '../../base/waiting.ts';
-import type { Member } from '../../member.ts';
+import type { Engine } from '../../drivers/engine/engine.ts';
+import type { Core } from '../../loop/core.ts';
 
 /** A busy engine must not delay the answer. The command names the paths later then. */
 const LOOK_MS = 2_000;
 
 /** Adds the notes to the results of a deploy. A kept path is named once, and a path that begins anew at each update. */
 export async function withUnnamedNotes<R extends DeployResult>(
-  { engine, loop }: Member,
+  { engine, loop }: Core & { engine: Engine },
   specs: readonly ServiceSpec[],
   results: readonly R[],
   noteOf = unnamedNote,

@@ -7,7 +7,7 @@ import type { HostId } from '../../../protocol/identity.ts';
 import { type Unproven, unprovenMembers } from '../../../protocol/membership/unproven.ts';
 import { knownHosts } from '../../../protocol/membership/view.ts';
 import { probeTcp } from '../../drivers/mesh/probe.ts';
-import type { Member } from '../../member.ts';
+import type { Joining } from './meet.ts';
 import { CONNECT_MS, createPatience, isSlow, type Patience } from './patience.ts';
 
 const LOOK_MS = 50;
@@ -35,8 +35,6 @@ export interface Checked {
   /** lines on members that could not be checked */
   notes: string[];
 }
-
-type Joining = Pick<Member, 'mesh' | 'loop' | 'address'>;
 
 export async function checkMembers(member: Joining, deadline: number): Promise<Checked> {
   const trials = new Map<HostId, Trial>();

@@ -3,11 +3,15 @@
 import { isEncrypted } from '../../../protocol/network/encrypted.ts';
 import { encryption, OVERLAY } from '../../../protocol/objects/types/encryption.ts';
 import { INSTALL_TEXT } from '../../../protocol/shared/encryption.ts';
-import { commandAt } from '../../loop/core.ts';
-import type { Member } from '../../member.ts';
+import type { Network } from '../../drivers/network/network.ts';
+import { type Core, commandAt } from '../../loop/core.ts';
+
+export interface Encrypting extends Core {
+  network: Network | null;
+}
 
 /** Returns why this host cannot encrypt, or null. */
-async function lackOf({ loop, network }: Member): Promise<string | null> {
+async function lackOf({ loop, network }: Encrypting): Promise<string | null> {
   if (loop.read((state) => state.config.network))
     return (await network?.canEncrypt())
       ? null
@@ -16,13 +20,13 @@ async function lackOf({ loop, network }: Member): Promise<string | null> {
 }
 
 /** Returns one line if the mesh is encrypted and this host's containers would be cut off. */
-export async function cutOffText(member: Member): Promise<string | null> {
+export async function cutOffText(member: Encrypting): Promise<string | null> {
   const lack = member.loop.read(isEncrypted) ? await lackOf(member) : null;
   return lack && `the mesh's network is encrypted, so the containers here would be cut off, since ${lack}`;
 }
 
 /** Turns encryption on for a new mesh before its network starts, so that containers get the smaller MTU from the beginning. */
-export async function beginEncrypted(member: Member): Promise<void> {
+export async function beginEncrypted(member: Encrypting): Promise<void> {
   const lack = await lackOf(member);
   if (lack !== null) throw new Error(`--encrypt cannot hold, since ${lack}`);
   await commandAt(member, {

@@ -2,11 +2,11 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ownLimit, surplusText } from '../../../protocol/invites/list.ts';
-import { saveIdentity } from '../../base/keys/keys.ts';
-import type { Member } from '../../member.ts';
+import { type Identity, saveIdentity } from '../../base/keys/keys.ts';
+import type { Core } from '../../loop/core.ts';
 import { checkMembers } from './check.ts';
-import { cutOffText } from './encryption.ts';
-import { meetMembers } from './meet.ts';
+import { cutOffText, type Encrypting } from './encryption.ts';
+import { type Joining, meetMembers } from './meet.ts';
 import { JOIN_MS } from './patience.ts';
 
 /** Timeout for members to confirm that this host has left. */
@@ -18,7 +18,7 @@ const RIVALS_MS = 1_000;
 
 /** Returns lines on members that were not reached. Throws one line if this host cannot work in the mesh. */
 export async function getIn(
-  member: Member,
+  member: Joining & Encrypting & { identity: Identity },
   addresses: string[],
   dataDir: string,
   force: boolean,
@@ -38,7 +38,7 @@ export async function getIn(
 }
 
 /** Tells the members that know this host that it has left. Otherwise they would list it as failed for ever. */
-export async function withdraw({ loop }: Member): Promise<void> {
+export async function withdraw({ loop }: Core): Promise<void> {
   if (loop.read((state) => state.gossip.peers.size === 0)) return;
   const told = new Promise((resolve) =>
     loop.command({ command: 'leave', force: true, withdrawn: true }, resolve),

@@ -6,10 +6,17 @@ import { INVITE_REFUSED } from '../../../protocol/invites/judge.ts';
 import { isStarting } from '../../../protocol/membership/unproven.ts';
 import { knownHosts } from '../../../protocol/membership/view.ts';
 import { textOf } from '../../base/system/error-text.ts';
+import type { Mesh } from '../../drivers/mesh/mesh.ts';
 import { probeTcp } from '../../drivers/mesh/probe.ts';
-import type { Member } from '../../member.ts';
+import type { Core } from '../../loop/core.ts';
+import type { Advertised } from './advertised.ts';
 import { CONNECT_MS, createPatience, FAULT_MS, isSlow, JOIN_MS } from './patience.ts';
 import { sourceFor } from './route.ts';
+
+export interface Joining extends Core {
+  mesh: Mesh;
+  address: Advertised;
+}
 
 const LOOK_MS = 50;
 const RETRY_MS = 1_000;
@@ -24,8 +31,6 @@ const CLOSED = {
   timeout: 'no answer: check that the agent runs there and that its port is open',
   unreachable: 'no answer: no route leads there',
 };
-
-type Joining = Pick<Member, 'mesh' | 'loop' | 'address'>;
 
 /** One address of the invite, and the result of its last try. */
 interface Door extends Address {

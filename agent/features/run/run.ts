@@ -11,8 +11,8 @@ import type { Report } from '../../between/operations/operation.ts';
 import type { OwnRoutes, RouteRequest } from '../../between/operations/own-routes.ts';
 import type { Followers, Planned } from '../../between/operations/registry.ts';
 import type { Answer } from '../../loop/core.ts';
-import type { Member } from '../../member.ts';
 import { followLogs } from '../gather/follow-logs.ts';
+import type { Logging } from '../gather/log-reader.ts';
 import { readBody } from '../inputs/body.ts';
 import { namedService } from '../inputs/named-service.ts';
 import { removeLeftovers } from './leftovers.ts';
@@ -49,7 +49,7 @@ const keepers = new Map<string, AbortController>();
 const shortfall: NonNullable<PlannedRun['shortfall']> = ({ data: { exitCode } }) =>
   exitCode === 0 ? null : failure('NOT_RUNNING', `the command ended with code ${exitCode}`);
 
-export function beginRun(member: Member, request: RouteRequest, routes: OwnRoutes): PlannedRun {
+export function beginRun(member: Logging, request: RouteRequest, routes: OwnRoutes): PlannedRun {
   const wanted = readBody(runBody, request.body);
   const original = member.loop.read((state) => namedService(state, wanted.service));
   return {
@@ -76,7 +76,7 @@ export function beginRun(member: Member, request: RouteRequest, routes: OwnRoute
 }
 
 /** Takes up a command whose operation the client has lost, as after a restart of the agent. */
-export function resumeRun(member: Member, request: RouteRequest, routes: OwnRoutes): PlannedRun {
+export function resumeRun(member: Logging, request: RouteRequest, routes: OwnRoutes): PlannedRun {
   const service = member.loop.read((state) => namedService(state, request.params['service'] ?? ''));
   const { name } = service;
   if (!isOneOff(service))
@@ -132,7 +132,7 @@ const awaitExit = ({ routes, name, report }: Run, stop: AbortSignal): Promise<nu
   awaitEnd(routes, name, (note) => report({ note }), stop);
 
 /** Passes on the output to its last line, at the pace of the clients. Throws once `stop` aborts, even if a client does not read. */
-async function passOutput(member: Member, { followers }: Run, id: string, stop: AbortSignal): Promise<void> {
+async function passOutput(member: Logging, { followers }: Run, id: string, stop: AbortSignal): Promise<void> {
   const query = {
     ...{ slot: null, hostId: null, tail: undefined, sinceMs: undefined },
     ...{ follow: true, untilEnd: true, previous: false, silent: new Set<string>() },
