@@ -19,17 +19,17 @@ export function delay(ms: number, signal?: AbortSignal, ref = true): Promise<voi
   });
 }
 
+/** The pause after `doublings` failures in a row: it doubles from the first to the longest. */
+export const doubled = (firstMs: number, ceilingMs: number, doublings: number): number =>
+  Math.min(ceilingMs, firstMs * 2 ** doublings);
+
 /** Delays that double from the first to the longest. Up to a quarter is random, so that hosts do not reconnect all at once. */
 export function backOff(firstMs: number, ceilingMs: number): { next(): number; reset(): void } {
-  let current = firstMs;
+  let failures = 0;
   return {
-    next() {
-      const ms = current;
-      current = Math.min(current * 2, ceilingMs);
-      return ms * (1 - Math.random() / 4);
-    },
+    next: () => doubled(firstMs, ceilingMs, failures++) * (1 - Math.random() / 4),
     reset() {
-      current = firstMs;
+      failures = 0;
     },
   };
 }

@@ -11,6 +11,7 @@ import { isOneOff } from '../placement/one-off.ts';
 import { listVolumes } from '../queries/volumes.ts';
 import { isGlobal, type Service, shortName } from '../services/read.ts';
 import { failure } from '../shared/errors.ts';
+import { fewOf } from '../shared/few-of.ts';
 import { isFolder } from '../shared/folder.ts';
 import { repositoryOf } from '../shared/image-name.ts';
 import { STACK_LABEL } from '../shared/spec.ts';
@@ -130,9 +131,8 @@ function mayBeFormerSelf(other: Service, { spec, stack }: NewMount, specs: reado
 const MOST_NAMED = 3;
 
 function listed(former: readonly Former[]): string {
-  const named = former.slice(0, MOST_NAMED).map(({ name, host }) => `${name} on ${host}`);
-  const rest = former.length - named.length;
-  return `${named.join(', ')}${rest > 0 ? ` and ${rest} more` : ''}`;
+  const names = former.map(({ name, host }) => `${name} on ${host}`);
+  return fewOf(names, MOST_NAMED);
 }
 
 /** Names the hosts that have files in a folder for which the command has chosen another host. */

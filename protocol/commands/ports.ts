@@ -7,6 +7,7 @@ import { EVERY_HOST } from '../services/needs.ts';
 import { isOnMeshNetwork } from '../services/options/network-mode.ts';
 import { portsOf, sharedPortsOf } from '../services/read.ts';
 import { failure } from '../shared/errors.ts';
+import { fewOf } from '../shared/few-of.ts';
 import type { State } from '../state.ts';
 
 /**
@@ -42,8 +43,7 @@ export function ipv6Notes(state: State, spec: ServiceSpec): string[] {
 }
 
 const NAMED = 3;
-const firstOf = (all: readonly string[]): string =>
-  all.slice(0, NAMED).join(', ') + (all.length > NAMED ? ` and ${all.length - NAMED} more` : '');
+const firstOf = (all: readonly string[]): string => fewOf(all, NAMED);
 
 interface Held {
   name: string;

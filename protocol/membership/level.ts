@@ -3,6 +3,7 @@
 import type { Failure } from '../contract/errors.ts';
 import type { HostId } from '../identity.ts';
 import { failure } from '../shared/errors.ts';
+import { fewOf } from '../shared/few-of.ts';
 import type { State } from '../state.ts';
 import { hostBody, hostName, hostState, knownHosts } from './view.ts';
 
@@ -68,7 +69,4 @@ export const levelAdvice = (state: State, features = Object.keys(FEATURES) as Fe
 const namesOf = (state: State, hosts: HostId[]): string[] =>
   hosts.map((host) => hostName(state, host)).sort();
 
-function listOf(state: State, hosts: HostId[]): string {
-  const named = namesOf(state, hosts).slice(0, MOST_NAMED).join(', ');
-  return hosts.length > MOST_NAMED ? `${named} and ${hosts.length - MOST_NAMED} more` : named;
-}
+const listOf = (state: State, hosts: HostId[]): string => fewOf(namesOf(state, hosts), MOST_NAMED);

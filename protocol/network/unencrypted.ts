@@ -2,6 +2,7 @@
 
 import { addressOf, hostName, liveHosts } from '../membership/view.ts';
 import { ENCRYPT_COMMAND } from '../shared/encryption.ts';
+import { fewOf } from '../shared/few-of.ts';
 import { isPublic } from '../shared/public-address.ts';
 import type { State } from '../state.ts';
 import { isEncrypted } from './encrypted.ts';
@@ -17,7 +18,5 @@ export function unencryptedText(state: State): string | null {
     return isPublic(address) ? `${hostName(state, host)} at ${address}` : [];
   });
   if (isEncrypted(state) || hosts.length < 2 || exposed.length === 0) return null;
-  const more = exposed.length > NAMED ? ` and ${exposed.length - NAMED} more` : '';
-  const named = `${exposed.sort().slice(0, NAMED).join(', ')}${more}`;
-  return `traffic between containers is not encrypted, and uses public addresses (${named}): run \`${ENCRYPT_COMMAND}\``;
+  return `traffic between containers is not encrypted, and uses public addresses (${fewOf(exposed.sort(), NAMED)}): run \`${ENCRYPT_COMMAND}\``;
 }

@@ -7,6 +7,7 @@ import type { HostId } from '../identity.ts';
 import { hostName } from '../membership/view.ts';
 import { runningClaims } from '../placement/slots.ts';
 import type { Service } from '../services/read.ts';
+import { fewOf } from '../shared/few-of.ts';
 import { digestOf } from '../shared/image-name.ts';
 import type { State } from '../state.ts';
 
@@ -34,9 +35,5 @@ export function differingImages(state: State, service: Service): Map<HostId, str
 const short = (id: string): string => id.replace(/^sha256:/, '').slice(0, SHOWN);
 
 function listed(state: State, hosts: HostId[]): string {
-  const names = hosts
-    .map((host) => hostName(state, host))
-    .sort()
-    .slice(0, MOST_HOSTS);
-  return names.join(', ') + (hosts.length > MOST_HOSTS ? ` and ${hosts.length - MOST_HOSTS} more` : '');
+  return fewOf(hosts.map((host) => hostName(state, host)).sort(), MOST_HOSTS);
 }

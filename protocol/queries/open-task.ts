@@ -20,6 +20,7 @@ import { taskName } from '../placement/task-name.ts';
 import { hasQueue } from '../placement/turns.ts';
 import { RUN } from '../records/claim.ts';
 import { concurrencyOf, reservationsOf, type Service } from '../services/read.ts';
+import { fewOf } from '../shared/few-of.ts';
 import { digestOf, withoutDigest } from '../shared/image-name.ts';
 import { type Slot, slotIndex } from '../slot.ts';
 import type { State } from '../state.ts';
@@ -156,9 +157,8 @@ function refusalText(state: State, { item, refused }: Nomination, told: Nominati
     common && (unmetEverywhere(item, common[0], isAll) ?? missingEverywhere(item, common[0], isAll));
   if (everywhere) return everywhere;
   const parts = groups.slice(0, MOST_REASONS).map(([reason, hosts]) => {
-    const names = hosts.slice(0, MOST_HOSTS).map(({ host }) => hostName(state, host));
-    const rest = hosts.length - names.length;
-    return `${names.join(', ')}${rest > 0 ? ` and ${rest} more` : ''}: ${reason}`;
+    const names = hosts.map(({ host }) => hostName(state, host));
+    return `${fewOf(names, MOST_HOSTS)}: ${reason}`;
   });
   const rest = groups.length - parts.length;
   return `no host takes it: ${[...parts, ...(rest > 0 ? [`${rest} more reasons`] : [])].join('; ')}`;

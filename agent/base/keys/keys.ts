@@ -1,14 +1,5 @@
 /** Keeps the identity of this host on disk, in one file that only root can read. */
-import {
-  closeSync,
-  existsSync,
-  fsyncSync,
-  mkdirSync,
-  openSync,
-  readFileSync,
-  renameSync,
-  writeSync,
-} from 'node:fs';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { HostId, MeshId } from '../../../protocol/identity.ts';
 import {
@@ -18,6 +9,8 @@ import {
   sameBytes,
 } from '../../../protocol/trust/certificate.ts';
 import { keyId } from '../../../protocol/trust/crypto.ts';
+import { writeStateFile } from '../state-file.ts';
+import { textOf } from '../system/error-text.ts';
 import { publicKeyOf, type RawKeyPair, sha256 } from './node-crypto.ts';
 
 export interface Identity {
@@ -45,8 +38,9 @@ export function loadIdentity(dataDir: string): Identity {
   try {
     return readIdentity(readFileSync(path, 'utf8'));
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    throw new Error(`cannot use ${path}: ${why}; restore it from a backup, or delete it and join again`);
+    throw new Error(
+      `cannot use ${path}: ${textOf(error)}; restore it from a backup, or delete it and join again`,
+    );
   }
 }
 
@@ -79,32 +73,13 @@ export function readKeyFiles(dataDir: string, mesh: MeshId): KeyFiles {
   };
 }
 
-/**
- * Writes a file of mode 0600 atomically, even across a power cut: writes a temporary file, syncs and renames it,
- * then syncs the folder.
- */
+/** Writes a file of mode 0600 atomically, even across a power cut. */
 export function writePrivateFile(path: string, text: string): void {
-  const aside = `${path}.new`;
   try {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-    withFile(aside, 'w', (file) => {
-      writeSync(file, text);
-      fsyncSync(file);
-    });
-    renameSync(aside, path);
-    withFile(dirname(path), 'r', fsyncSync);
+    writeStateFile(path, text, { mode: 0o600, sync: true });
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    throw new Error(`cannot write ${path}: ${why}; run as root or choose another --data-dir`);
-  }
-}
-
-function withFile(path: string, flags: 'r' | 'w', use: (file: number) => void): void {
-  const file = openSync(path, flags, 0o600);
-  try {
-    use(file);
-  } finally {
-    closeSync(file);
+    throw new Error(`cannot write ${path}: ${textOf(error)}; run as root or choose another --data-dir`);
   }
 }
 

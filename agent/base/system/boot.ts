@@ -1,8 +1,9 @@
 /** Identifies each boot of the machine (rule C4) and each start of the agent. */
 import { randomUUID } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { startsAbove } from '../../../protocol/heartbeat/types.ts';
+import { writeStateFile } from '../state-file.ts';
 
 const KERNEL_BOOT_ID = '/proc/sys/kernel/random/boot_id';
 
@@ -44,10 +45,8 @@ function storedStarts(dataDir: string): number {
 }
 
 function keepStarts(dataDir: string, starts: number): boolean {
-  const path = startsPath(dataDir);
   try {
-    writeFileSync(`${path}.new`, `${starts}\n`);
-    renameSync(`${path}.new`, path);
+    writeStateFile(startsPath(dataDir), `${starts}\n`);
     return true;
   } catch {
     // The disk may be full. The next start then takes its count from the clock.

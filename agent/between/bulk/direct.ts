@@ -1,9 +1,9 @@
 /** Lets the two agents of a call agree on a TCP connection of its own, and on a key for this connection alone (rule B1). */
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { encode } from '../../../protocol/wire/codec.ts';
 import { bytes, flag, object } from '../../../protocol/wire/shape.ts';
+import { settledWithin } from '../../base/waiting.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { type SecondConnection, TICKET_BYTES } from '../../drivers/mesh/second-connection.ts';
 import { receive } from '../calls/opening.ts';
@@ -60,10 +60,10 @@ async function listen(
   let direct: Direct | null = null;
   try {
     await stream.write(encode({ ticket, key }));
-    const socket =
-      (await isConnected(stream)) && (await Promise.race([arrival, sleep(ARRIVAL_MS, null, { ref: false })]));
-    await stream.write(encode({ isConnected: Boolean(socket) }));
-    if (socket) direct = { socket, secret: { key, isServer: false } };
+    const hasArrived =
+      (await isConnected(stream)) && (await settledWithin(arrival, ARRIVAL_MS, { ref: false }));
+    await stream.write(encode({ isConnected: hasArrived }));
+    if (hasArrived) direct = { socket: await arrival, secret: { key, isServer: false } };
     return direct;
   } finally {
     forget();

@@ -2,13 +2,13 @@
 import type { Activity } from '../../../protocol/contract/services.ts';
 import { ownSteps, type Step } from '../../../protocol/queries/steps.ts';
 import { shorten } from '../../../protocol/shared/shorten.ts';
-import { decode, encode } from '../../../protocol/wire/codec.ts';
+import { encode } from '../../../protocol/wire/codec.ts';
 import { flag, integer, list, object, optional, text } from '../../../protocol/wire/shape.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { LAST_LINES, lastLineOf } from '../../drivers/engine/last-words.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { Loop } from '../../loop/loop.ts';
-import { accept, begin, type Peer } from './opening.ts';
+import { accept, begin, type Peer, receive } from './opening.ts';
 
 export interface Working {
   loop: Pick<Loop, 'read'>;
@@ -64,8 +64,5 @@ export async function serveActivity(source: Working, stream: CallStream): Promis
 /** Throws CallRefused when the other agent is too old for this call, or one line when the stream breaks. */
 export async function remoteActivity(stream: CallStream, peer: Peer): Promise<SlotActivity[]> {
   await begin(stream, 'activity', {}, peer);
-  const bytes = await stream.read();
-  await stream.end();
-  if (!bytes) throw new Error('the connection broke');
-  return answer(decode(bytes), 'activity').tasks;
+  return answer(await receive(stream).finally(() => stream.end()), 'activity').tasks;
 }

@@ -1,6 +1,8 @@
 /** Sends the same request to many hosts at once. */
 import type { HostId } from '../../../protocol/identity.ts';
 import { hostState, knownHosts } from '../../../protocol/membership/view.ts';
+import { textOf } from '../../base/system/error-text.ts';
+import { noAnswer, within } from '../../base/waiting.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { Peer } from './opening.ts';
 import type { Reaching } from './reach.ts';
@@ -40,14 +42,11 @@ async function ask<T>(
   if (member.loop.read((state) => hostState(state, host)) === 'failed')
     return { host, reason: 'it has failed' };
   const late = AbortSignal.timeout(ms);
-  const tooLate = new Promise<never>((_, reject) => {
-    late.addEventListener('abort', () => reject(new Error(`no answer within ${ms / 1000} s`)));
-  });
   const remote = async (): Promise<T> => there(await reach(member, host, late), peerOf(member, host));
   try {
     const answer = host === member.identity.host ? here() : remote();
-    return { host, answer: await Promise.race([answer, tooLate]) };
+    return { host, answer: await within(answer, late, () => noAnswer(ms)) };
   } catch (error) {
-    return { host, reason: error instanceof Error ? error.message : String(error) };
+    return { host, reason: textOf(error) };
   }
 }

@@ -1,11 +1,10 @@
 /** The call `ended`: which ended containers of a service another host still has. */
 import { type EndedContainer, endedContainers } from '../../../protocol/queries/ended.ts';
-import { decode } from '../../../protocol/wire/codec.ts';
 import { integer, list, object, optional, text } from '../../../protocol/wire/shape.ts';
-import { delay } from '../../base/waiting.ts';
+import { until } from '../../base/waiting.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { Loop } from '../../loop/loop.ts';
-import { begin, type Peer, reply } from './opening.ts';
+import { begin, type Peer, receive, reply } from './opening.ts';
 
 const request = object({ service: text(200) });
 /** Most containers in one answer, as a message has a size limit. A host keeps one ended container for each slot. */
@@ -31,8 +30,8 @@ export async function ownEnded(
   service: string,
   signal: AbortSignal,
 ): Promise<EndedContainer[]> {
-  while (!signal.aborted && read(({ local }) => !local.hasInventory && local.engineDown === ''))
-    await delay(LOOK_MS, signal);
+  const isListed = () => read(({ local }) => local.hasInventory || local.engineDown !== '');
+  await until(isListed, { everyMs: LOOK_MS, signal });
   return read((state) => endedContainers(state, service));
 }
 
@@ -53,8 +52,5 @@ export async function remoteEnded(
   peer: Peer,
 ): Promise<EndedContainer[]> {
   await begin(stream, 'ended', { service }, peer);
-  const bytes = await stream.read();
-  await stream.end();
-  if (!bytes) throw new Error('the connection broke');
-  return answer(decode(bytes), 'containers').containers;
+  return answer(await receive(stream).finally(() => stream.end()), 'containers').containers;
 }

@@ -1,6 +1,7 @@
 /** The call `logs`: the log of a container on another host. */
 import { decode, encode } from '../../../protocol/wire/codec.ts';
 import { flag, integer, object, oneOf, optional, text } from '../../../protocol/wire/shape.ts';
+import { textOf } from '../../base/system/error-text.ts';
 import type { Engine, LogLine } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 
@@ -32,7 +33,7 @@ export async function serveLogs(engine: Engine, request: unknown, stream: CallSt
     }
   } catch (error) {
     if (stream.closed.aborted) return;
-    await stream.write(encode({ failed: error instanceof Error ? error.message : String(error) }));
+    await stream.write(encode({ failed: textOf(error) }));
   }
   await stream.end();
 }

@@ -1,6 +1,7 @@
 /** Opens a call to another host, or throws one line with the reason. */
 import type { HostId } from '../../../protocol/identity.ts';
 import { hostBody, hostName, hostState } from '../../../protocol/membership/view.ts';
+import { noAnswer, within } from '../../base/waiting.ts';
 import type { CallStream, Mesh } from '../../drivers/mesh/mesh.ts';
 import type { Loop } from '../../loop/loop.ts';
 import type { Peer } from './opening.ts';
@@ -27,19 +28,14 @@ export async function reach(
   const timer = setTimeout(() => late.abort(), ms);
   try {
     const opening = member.mesh.call(host, AbortSignal.any([signal, late.signal]));
-    return await Promise.race([opening, rejectedBy(late.signal)]);
+    // A dial in progress ignores the signal.
+    return await within(opening, late.signal);
   } catch (error) {
-    throw late.signal.aborted ? new Error(`no answer within ${ms / 1000} s`) : error;
+    throw late.signal.aborted ? noAnswer(ms) : error;
   } finally {
     clearTimeout(timer);
   }
 }
-
-/** Rejects when the signal aborts. A dial in progress ignores the signal. */
-const rejectedBy = (signal: AbortSignal): Promise<never> =>
-  new Promise((_, reject) => {
-    signal.addEventListener('abort', () => reject(new Error('too late')), { once: true });
-  });
 
 export const peerOf = (member: Pick<Reaching, 'loop'>, host: HostId): Peer =>
   member.loop.read((state) => ({

@@ -1,5 +1,6 @@
 /** The call `usage`: the CPU and memory usage of another host's containers. */
 import { integer, list, object, text } from '../../../protocol/wire/shape.ts';
+import { textOf } from '../../base/system/error-text.ts';
 import type { ContainerUsage, Engine } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { begin, type Peer, receive, refuse, reply } from './opening.ts';
@@ -15,7 +16,7 @@ export async function serveUsage(engine: Engine, stream: CallStream): Promise<vo
   try {
     containers = await engine.containerUsage();
   } catch (error) {
-    return refuse(stream, 'NOT_RUNNING', error instanceof Error ? error.message : String(error));
+    return refuse(stream, 'NOT_RUNNING', textOf(error));
   }
   await reply(stream, { containers: containers.slice(0, MOST) });
 }

@@ -4,6 +4,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
+import { textOf } from '../../base/system/error-text.ts';
 import { bringOpenings, openingsOfNames } from '../../base/system/firewall-openings.ts';
 import { run } from '../../base/system/tools.ts';
 
@@ -30,8 +31,7 @@ export async function ensureLinkLocal(): Promise<string | null> {
     await run('ip', ['address', 'replace', `${LINK_LOCAL}/32`, 'dev', 'lo']);
     return null;
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    return `cannot add ${LINK_LOCAL} to the loopback device: ${why} (containers then have no mesh names; run as root with iproute2 installed)`;
+    return `cannot add ${LINK_LOCAL} to the loopback device: ${textOf(error)} (containers then have no mesh names; run as root with iproute2 installed)`;
   }
 }
 

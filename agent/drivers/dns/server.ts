@@ -10,6 +10,7 @@ import {
 } from '../../../protocol/naming/zone.ts';
 import type { ZoneDelta } from '../../../protocol/naming/zone-view.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
+import { doubled } from '../../base/waiting.ts';
 import { createDnsWords, createStaleness, type DnsNumbers, questionsIn } from './counters.ts';
 import type { DnsAddress, FailedAddress, FromWorker, WorkerSettings } from './messages.ts';
 import { startThread } from './thread.ts';
@@ -86,7 +87,7 @@ export async function startDns(options: DnsOptions): Promise<Dns> {
       .then(({ standIn }) => standIn(zone, [...places], settings))
       .catch(() => () => {});
     // If the new thread dies too, this function runs again.
-    const pauseMs = youngDeaths <= 1 ? 0 : Math.min(PAUSE_MAX_MS, 25 * 2 ** youngDeaths);
+    const pauseMs = youngDeaths <= 1 ? 0 : doubled(25, PAUSE_MAX_MS, youngDeaths);
     setTimeout(() => replaceActive().catch(() => {}), pauseMs);
   }
   async function replaceActive(): Promise<void> {

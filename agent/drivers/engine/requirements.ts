@@ -16,7 +16,7 @@ type Look = (path: string) => Promise<boolean>;
  * server blocks only one thread of Node's pool. The agent needs the other threads to store rows.
  */
 export function requirementChecker(look: Look = isThere) {
-  const exists = withTimeout(look);
+  const exists = unlessHanging(look);
   return async (requirements: readonly Requirement[], traits: Traits | null): Promise<Requirement[]> => {
     const missing: Requirement[] = [];
     for (const requirement of requirements)
@@ -42,7 +42,7 @@ const TIMEOUT_MS = 5_000;
  * Adds a timeout to path checks. A path that hangs counts as missing, since no task could use it. While that check
  * hangs, all other paths count as present. Otherwise new services would wait for the hung path.
  */
-function withTimeout(look: Look): Look {
+function unlessHanging(look: Look): Look {
   let hanging: string | null = null;
   return async (path) => {
     if (hanging !== null) return path !== hanging;

@@ -1,6 +1,8 @@
 /** Keeps connections to the ring neighbours, and connects to other hosts on demand. */
 import type { Connection, Stream } from '@libp2p/interface';
 import type { HostId } from '../../../protocol/identity.ts';
+import { textOf } from '../../base/system/error-text.ts';
+import { doubled } from '../../base/waiting.ts';
 import { activeLink, hostBehind, type Link, type LinkTable, waitForLink } from './links.ts';
 
 /** A member and the address where it listens. */
@@ -153,7 +155,7 @@ async function attempt(dialler: Dialler, host: HostId, neighbour: Neighbour): Pr
     neighbour.failures = 0;
   } catch (error) {
     neighbour.failures += 1;
-    if (neighbour.failures === 1) dialler.log(`the neighbour ${host} does not answer: ${reason(error)}`);
+    if (neighbour.failures === 1) dialler.log(`the neighbour ${host} does not answer: ${textOf(error)}`);
   } finally {
     neighbour.dialling = false;
   }
@@ -166,7 +168,7 @@ async function attempt(dialler: Dialler, host: HostId, neighbour: Neighbour): Pr
  * once.
  */
 const retryDelay = (failures: number): number =>
-  Math.min(LAST_RETRY_MS, FIRST_RETRY_MS * 2 ** Math.min(failures - 1, 10)) * (0.5 + Math.random() / 2);
+  doubled(FIRST_RETRY_MS, LAST_RETRY_MS, failures - 1) * (0.5 + Math.random() / 2);
 
 async function openLink(dialler: Dialler, host: HostId): Promise<Link> {
   const target = dialler.neighbours.get(host)?.target ?? dialler.known.get(host);
@@ -180,7 +182,7 @@ async function openLink(dialler: Dialler, host: HostId): Promise<Link> {
   } catch (error) {
     dialler.quietUntil.set(host, performance.now() + ON_DEMAND_PAUSE_MS);
     const where = `${target.address}:${target.port}`;
-    const why = reason(error);
+    const why = textOf(error);
     // Callers put the host's name in front of this text.
     throw new Error(`it does not answer${why.includes(where) ? '' : ` at ${where}`}: ${why}`);
   }
@@ -196,5 +198,3 @@ function dialAndWait(dialler: Dialler, target: Target): Promise<Link> {
     .then(() => waiting);
   return Promise.race([waiting, dialled]);
 }
-
-const reason = (error: unknown): string => (error instanceof Error ? error.message : String(error));

@@ -4,6 +4,7 @@
  */
 import type { Stream } from '@libp2p/interface';
 import type { HostId } from '../../../protocol/identity.ts';
+import { textOf } from '../../base/system/error-text.ts';
 import { frame, MAX_FRAME_BYTES, roomFor } from './frame-stream.ts';
 import type { Link } from './links.ts';
 
@@ -84,7 +85,7 @@ async function drain(outbox: Outbox, host: HostId, queue: Queue): Promise<void> 
       await sendOver(stream, message);
     }
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = textOf(error);
     outbox.log(`dropped ${queue.messages.length} messages for ${host}: ${why}`);
     queue.messages.length = 0;
     queue.bytes = 0;

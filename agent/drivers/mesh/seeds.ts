@@ -1,6 +1,7 @@
 /** Resolves the names given with `--seed`, and dials the members at their current addresses. */
 import { lookup } from 'node:dns/promises';
 import type { Address } from '../../../protocol/identity.ts';
+import { textOf } from '../../base/system/error-text.ts';
 
 export interface Seeds {
   /** dials all addresses of all names, except the addresses in `linked`; a name that is still being tried is skipped */
@@ -33,7 +34,7 @@ export function createSeeds(
         if (trying.has(seed)) continue;
         trying.add(seed);
         tryOne(seed, linked)
-          .catch((error) => complain(seed, error instanceof Error ? error.message : String(error)))
+          .catch((error) => complain(seed, textOf(error)))
           .finally(() => trying.delete(seed));
       }
     },

@@ -5,6 +5,7 @@ import type { HostId } from '../../../protocol/identity.ts';
 import { addressOf } from '../../../protocol/membership/view.ts';
 import { blockOf } from '../../../protocol/network/lease.ts';
 import type { State } from '../../../protocol/state.ts';
+import { textOf } from '../../base/system/error-text.ts';
 import { probeTcp } from '../mesh/probe.ts';
 import { askEcho, type Echo, type Echoed, openEcho } from './echo.ts';
 import type { FirewallCheck } from './firewall-check.ts';
@@ -73,9 +74,7 @@ async function echoAt(address: string, faults: string[]): Promise<Echo | null> {
   try {
     return await openEcho(address);
   } catch (error) {
-    faults.push(
-      `cannot listen at ${address} for the check: ${error instanceof Error ? error.message : String(error)}`,
-    );
+    faults.push(`cannot listen at ${address} for the check: ${textOf(error)}`);
     return null;
   }
 }

@@ -7,6 +7,7 @@ import { type Block, blockText } from '../../../protocol/addresses/range.ts';
 import { type NetworkPeer, type NetworkPlan, WIREGUARD_BYTES } from '../../../protocol/network/plan.ts';
 import type { HostNetwork } from '../../../protocol/network/state.ts';
 import { WIREGUARD_PORT } from '../../../protocol/shared/encryption.ts';
+import { textOf } from '../../base/system/error-text.ts';
 import { bringOpenings, MARK } from '../../base/system/firewall-openings.ts';
 import { TUNNEL, TUNNEL_BYTES, TUNNEL_PORT } from '../../base/system/link-names.ts';
 import type { Log } from '../../base/system/log.ts';
@@ -152,7 +153,7 @@ export function openNetwork(options: NetworkOptions): Network {
     tell();
   };
   const fail = (error: unknown): void => {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = textOf(error);
     if (reason === trouble) return;
     trouble = reason;
     log('warn', `the overlay network cannot be checked or repaired: ${reason}`);

@@ -5,6 +5,7 @@ import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectByTls } from 'node:tls';
 import { createTransport } from 'nodemailer';
 import type { AlertMessage, Target } from '../../../protocol/contract/notify.ts';
+import { within } from '../../base/waiting.ts';
 import { CONNECTING } from './connect.ts';
 import { Refusal } from './fault.ts';
 import { longBodyOf, titleOf } from './text.ts';
@@ -34,10 +35,7 @@ export async function sendMail(
     const sent = createTransport({ connection, host, port: place.port, ...security, ...(auth && { auth }) })
       .sendMail(mailOf(message, from, to))
       .catch((error: unknown) => Promise.reject(refusalOf(error) ?? error));
-    const { rejected = [] } = await Promise.race([
-      sent,
-      once(signal, 'abort').then(() => Promise.reject(signal.reason)),
-    ]);
+    const { rejected = [] } = await within(sent, signal);
     return rejected.length > 0
       ? `its server has refused ${rejected.length} of ${to.length} recipients`
       : null;

@@ -3,8 +3,8 @@
  * grace period is over (rule E5).
  */
 import { readFile } from 'node:fs/promises';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { drainOf } from '../../../protocol/domains/drain.ts';
+import { until } from '../../base/waiting.ts';
 import type { Connection } from '../../drivers/engine/docker/connection.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { TIMING } from '../../drivers/engine/timing.ts';
@@ -45,17 +45,11 @@ async function untilIdle(
     (docker) => docker.getContainer(id).inspect(),
   );
   const tableOf = (name: string) => readFile(`/proc/${State.Pid}/net/${name}`, 'utf8').catch(() => '');
-  while (performance.now() < end) {
-    const tables = await Promise.all(['tcp', 'tcp6'].map(tableOf));
-    if (
-      !tables
-        .join('')
-        .split('\n')
-        .some((line) => isFromProxy(line, endpoints))
-    )
-      return;
-    await sleep(LOOK_MS, undefined, { ref: false });
-  }
+  const isIdle = async (): Promise<boolean> => {
+    const lines = (await Promise.all(['tcp', 'tcp6'].map(tableOf))).join('').split('\n');
+    return !lines.some((line) => isFromProxy(line, endpoints));
+  };
+  await until(isIdle, { everyMs: LOOK_MS, forMs: end - performance.now(), ref: false });
 }
 
 /**

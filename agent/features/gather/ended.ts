@@ -9,6 +9,7 @@ import type { Service } from '../../../protocol/services/read.ts';
 import { slotService } from '../../../protocol/slot.ts';
 import type { State } from '../../../protocol/state.ts';
 import { taskIdOf } from '../../../protocol/task-id.ts';
+import { noAnswer, within } from '../../base/waiting.ts';
 import type { Asking } from '../../between/calls/ask-hosts.ts';
 import { ownEnded, remoteEnded } from '../../between/calls/ended.ts';
 import { CallRefused } from '../../between/calls/opening.ts';
@@ -91,12 +92,7 @@ async function endedOn(
   if (host === member.identity.host) return ownEnded(member.loop.read, service, signal);
   const late = AbortSignal.any([signal, AbortSignal.timeout(ASK_MS)]);
   const stream = await reach(member, host, late);
-  const tooLate = new Promise<never>((_, reject) => {
-    late.addEventListener('abort', () => reject(new Error(`no answer within ${ASK_MS / 1000} s`)), {
-      once: true,
-    });
-  });
-  return Promise.race([remoteEnded(stream, service, peerOf(member, host)), tooLate]);
+  return within(remoteEnded(stream, service, peerOf(member, host)), late, () => noAnswer(ASK_MS));
 }
 
 const isLatest = (service: Service | undefined, generation: string | undefined): boolean =>

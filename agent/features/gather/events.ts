@@ -4,6 +4,7 @@ import type { MeshEvent } from '../../../protocol/events.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { hostName, hostState } from '../../../protocol/membership/view.ts';
 import { hlcWall } from '../../../protocol/time.ts';
+import { textOf } from '../../base/system/error-text.ts';
 import { delay } from '../../base/waiting.ts';
 import type { Asking } from '../../between/calls/ask-hosts.ts';
 import { presentHosts } from '../../between/calls/ask-hosts.ts';
@@ -64,7 +65,7 @@ async function askOnce(gathering: Gathering, host: HostId, signal: AbortSignal):
     await read(gathering, host, query.sinceMs, signal);
     if (signal.aborted) throw new Error(`no answer within ${GATHER_MS / 1000} s`);
   } catch (error) {
-    silent.set(name, error instanceof Error ? error.message : String(error));
+    silent.set(name, textOf(error));
   }
 }
 
@@ -122,7 +123,7 @@ async function followOne(gathering: Gathering, host: HostId): Promise<void> {
         isSaid = false;
       });
     } catch (error) {
-      const why = error instanceof Error ? error.message : String(error);
+      const why = textOf(error);
       const name = member.loop.read((state) => hostName(state, host));
       if (!isSaid && !signal.aborted) silent.set(name, why);
       isSaid = true;

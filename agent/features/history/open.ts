@@ -2,6 +2,7 @@
 import { constants, rmSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
+import { fewOf } from '../../../protocol/shared/few-of.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
@@ -89,10 +90,9 @@ function samplesOf(figures: Map<string, Figures>, restarts: Map<string, number>)
 }
 
 function noRoom(leftOut: string[]): string | null {
-  const [first, ...more] = leftOut.filter((name) => name.startsWith(SERVICE));
-  if (first === undefined) return null;
-  const services = first.slice(SERVICE.length) + (more.length > 0 ? ` and ${more.length} more` : '');
-  return `the usage of ${services} is not kept, since a host has room for ${MOST_SERIES} series: run fewer services on it`;
+  const names = leftOut.filter((name) => name.startsWith(SERVICE)).map((name) => name.slice(SERVICE.length));
+  if (names.length === 0) return null;
+  return `the usage of ${fewOf(names, 1)} is not kept, since a host has room for ${MOST_SERIES} series: run fewer services on it`;
 }
 
 async function readFile(path: string, range: Range, names: string[] | null): Promise<Kept['series']> {

@@ -1,8 +1,9 @@
 /** The file in which a host notes the images that shoal has brought. Docker cannot add a label to an existing image. */
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import type { Brought } from '../../../protocol/images/removal.ts';
 import { sameValue } from '../../../protocol/wire/same.ts';
+import { writeStateFile } from '../../base/state-file.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 
@@ -33,8 +34,7 @@ export function openLedger(file: string, log: Log): Ledger {
       const now = [...notes.values()];
       if (sameValue(now, saved)) return;
       try {
-        writeFileSync(`${file}.new`, JSON.stringify(now), { mode: 0o600 });
-        renameSync(`${file}.new`, file);
+        writeStateFile(file, JSON.stringify(now), { mode: 0o600 });
         saved = now;
       } catch (error) {
         log('warn', `cannot write ${file}: ${oneLineOf(error)}`);

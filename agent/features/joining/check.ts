@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { HostId } from '../../../protocol/identity.ts';
 import { type Unproven, unprovenMembers } from '../../../protocol/membership/unproven.ts';
 import { knownHosts } from '../../../protocol/membership/view.ts';
+import { fewOf } from '../../../protocol/shared/few-of.ts';
 import { probeTcp } from '../../drivers/mesh/probe.ts';
 import type { Joining } from './meet.ts';
 import { CONNECT_MS, createPatience, isSlow, type Patience } from './patience.ts';
@@ -128,8 +129,6 @@ function verdictOf(member: Joining, open: Unproven[], trials: ReadonlyMap<HostId
 }
 
 function namesOf(members: Unproven[]): string {
-  const names = members
-    .slice(0, MOST_NAMED)
-    .map(({ name, address, port }) => `${name} at ${address}:${port}`);
-  return names.join(', ') + (members.length > MOST_NAMED ? ` and ${members.length - MOST_NAMED} more` : '');
+  const names = members.map(({ name, address, port }) => `${name} at ${address}:${port}`);
+  return fewOf(names, MOST_NAMED);
 }

@@ -1,9 +1,10 @@
 /** Takes a host with a new identity into its mesh, and out again if that fails. */
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { ownLimit, surplusText } from '../../../protocol/invites/list.ts';
 import { type Identity, saveIdentity } from '../../base/keys/keys.ts';
+import { delay, settledWithin } from '../../base/waiting.ts';
 import type { Core } from '../../loop/core.ts';
+import { commandAt } from '../../loop/core.ts';
 import { checkMembers } from './check.ts';
 import { cutOffText, type Encrypting } from './encryption.ts';
 import { type Joining, meetMembers } from './meet.ts';
@@ -29,7 +30,7 @@ export async function getIn(
   saveIdentity(dataDir, member.identity);
   const { fault: unreached, notes } = await checkMembers(member, deadline);
   const fault = [unreached, await cutOffText(member)].filter(Boolean).join('; ') || null;
-  if (member.loop.read(ownLimit) !== undefined) await sleep(RIVALS_MS);
+  if (member.loop.read(ownLimit) !== undefined) await delay(RIVALS_MS);
   const surplus = member.loop.read(surplusText);
   if (surplus !== null) throw new Error(surplus);
   if (fault === null) return notes;
@@ -40,9 +41,6 @@ export async function getIn(
 /** Tells the members that know this host that it has left. Otherwise they would list it as failed for ever. */
 export async function withdraw({ loop }: Core): Promise<void> {
   if (loop.read((state) => state.gossip.peers.size === 0)) return;
-  const told = new Promise((resolve) =>
-    loop.command({ command: 'leave', force: true, withdrawn: true }, resolve),
-  );
-  await Promise.race([told, sleep(WITHDRAW_MS)]);
-  await sleep(FAREWELL_MS);
+  await settledWithin(commandAt({ loop }, { command: 'leave', force: true, withdrawn: true }), WITHDRAW_MS);
+  await delay(FAREWELL_MS);
 }

@@ -1,11 +1,11 @@
 /** The first step of a join: dials the addresses of an invite until a member has sent its list of members. */
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Address, HostId } from '../../../protocol/identity.ts';
 import { INVITE_REFUSED } from '../../../protocol/invites/judge.ts';
 import { isStarting } from '../../../protocol/membership/unproven.ts';
 import { knownHosts } from '../../../protocol/membership/view.ts';
 import { textOf } from '../../base/system/error-text.ts';
+import { until } from '../../base/waiting.ts';
 import type { Mesh } from '../../drivers/mesh/mesh.ts';
 import { probeTcp } from '../../drivers/mesh/probe.ts';
 import type { Core } from '../../loop/core.ts';
@@ -81,8 +81,8 @@ export async function meetMembers(member: Joining, addresses: string[], deadline
     const isBusy = doors.some((door) => door.isBusy);
     if (isBusy || isLinked(member, doors)) patience.renew();
     else patience.fail();
-    const until = performance.now() + (isBusy ? Math.random() * BUSY_PAUSE_MS : RETRY_MS);
-    while (!hasMet() && !patience.isOver() && performance.now() < until) await sleep(LOOK_MS);
+    const forMs = isBusy ? Math.random() * BUSY_PAUSE_MS : RETRY_MS;
+    await until(() => hasMet() || patience.isOver(), { everyMs: LOOK_MS, forMs });
   }
 }
 

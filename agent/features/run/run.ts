@@ -6,7 +6,7 @@ import { isOneOff } from '../../../protocol/placement/one-off.ts';
 import { failure } from '../../../protocol/shared/errors.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { delay } from '../../base/waiting.ts';
+import { delay, until, within } from '../../base/waiting.ts';
 import type { Report } from '../../between/operations/operation.ts';
 import type { OwnRoutes, RouteRequest } from '../../between/operations/own-routes.ts';
 import type { Followers, Planned } from '../../between/operations/registry.ts';
@@ -138,12 +138,11 @@ async function passOutput(member: Logging, { followers }: Run, id: string, stop:
     ...{ follow: true, untilEnd: true, previous: false, silent: new Set<string>() },
   };
   stop.throwIfAborted();
-  const stopped = new Promise((resolve) => stop.addEventListener('abort', resolve, { once: true }));
   const passed = followLogs(member, id, query, stop, async (log) => {
-    while (followers.count() === 0 && !stop.aborted) await delay(LOOK_MS, stop);
-    if (!stop.aborted) await followers.pass({ log });
+    if (await until(() => followers.count() > 0, { everyMs: LOOK_MS, signal: stop }))
+      await followers.pass({ log });
   });
-  await Promise.race([passed, stopped]);
+  await within(passed, stop);
   stop.throwIfAborted();
 }
 

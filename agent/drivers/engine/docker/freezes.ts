@@ -2,7 +2,7 @@
 
 import { fileURLToPath } from 'node:url';
 import type { ObservedContainer, VolumePlan } from '../../../../protocol/engine.ts';
-import { delay } from '../../../base/waiting.ts';
+import { delay, until } from '../../../base/waiting.ts';
 import {
   type BriefFreeze,
   DEFAULT_GRACE_MS,
@@ -317,12 +317,11 @@ async function isPaused({ connection, timing }: Freezer, id: string): Promise<bo
 /** Retries until the container runs or is gone. If the agent ends first, the container stays listed. */
 async function unpause(freezer: Freezer, id: string): Promise<void> {
   const { closing, observer, list } = freezer;
-  for (;;) {
-    if (closing.aborted) return;
+  const isRunning = async (): Promise<boolean> => {
     await act(freezer, id, 'unpause').catch(() => undefined);
-    if (!(await isPaused(freezer, id))) break;
-    await delay(RETRY_MS, closing);
-  }
+    return !(await isPaused(freezer, id));
+  };
+  if (!(await until(isRunning, { everyMs: RETRY_MS, signal: closing }))) return;
   observer.pauses.end(id);
   list.remove([id]);
 }

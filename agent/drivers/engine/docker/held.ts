@@ -2,7 +2,8 @@
  * The list of containers that are paused or stopped for a copy. The next agent reads the list, and so does the
  * watchdog once this agent no longer touches the file (rule D21).
  */
-import { readFileSync, renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, utimesSync } from 'node:fs';
+import { writeStateFile } from '../../../base/state-file.ts';
 import type { FreezeMeans } from '../contract.ts';
 
 export const TICK_MS = 1_000;
@@ -74,8 +75,7 @@ export function heldList(
     const listed = [...held].map(([id, means]) => (means === 'stop' ? STOPPED + id : id));
     timer = setInterval(() => touch(path), TICK_MS).unref();
     touchedAt = performance.now();
-    writeFileSync(`${path}.new`, JSON.stringify(listed));
-    renameSync(`${path}.new`, path);
+    writeStateFile(path, JSON.stringify(listed));
   }
 
   return {

@@ -1,7 +1,8 @@
-import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Healthcheck } from '../../../../protocol/contract/spec.ts';
 import type { ObservedContainer, PortPlan } from '../../../../protocol/engine.ts';
+import { writeStateFile } from '../../../base/state-file.ts';
 import type { Labels } from '../owner.ts';
 
 /** The data of a container that the next agent needs. It is stored in `state.json` in the container's folder. */
@@ -43,10 +44,8 @@ export const filesOf = (folder: string) => ({
 
 /** Writes synchronously, so that the small file is never older than what was reported. */
 export function writeStored(folder: string, stored: Stored): void {
-  const { state } = filesOf(folder);
   // Only its owner may read the file, since the environment may contain passwords.
-  writeFileSync(`${state}.new`, JSON.stringify(stored), { mode: 0o600 });
-  renameSync(`${state}.new`, state);
+  writeStateFile(filesOf(folder).state, JSON.stringify(stored), { mode: 0o600 });
 }
 
 export function makeFolder(folder: string): void {

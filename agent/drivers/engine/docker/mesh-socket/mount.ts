@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ContainerPlan } from '../../../../../protocol/engine.ts';
 import { asksReadOnly, isDockerSocket } from '../../../../../protocol/services/options/mesh-socket.ts';
 import { HOST_LABEL, MESH_SOCKET_LABEL } from '../../../../../protocol/shared/labels.ts';
+import { until } from '../../../../base/waiting.ts';
 import type { EngineSetup } from '../../contract.ts';
 import { CallFailed, type Connection, text } from '../connection.ts';
 import { launchKeeper } from './launch.ts';
@@ -53,9 +54,9 @@ export function meshSocket(
   const provide = async (paths: SocketPaths): Promise<void> => {
     await clearDead(paths);
     if ((await faultOf(paths.mounted)) === 'ENOENT') await launchKeeper(connection, paths, timing.createMs);
-    for (const end = performance.now() + timing.createMs; await faultOf(paths.mounted); await sleep(LOOK_MS))
-      if (performance.now() > end)
-        throw new CallFailed(`the mesh's socket for containers did not open at ${paths.mounted}`);
+    const isOpen = async () => !(await faultOf(paths.mounted));
+    if (!(await until(isOpen, { everyMs: LOOK_MS, forMs: timing.createMs })))
+      throw new CallFailed(`the mesh's socket for containers did not open at ${paths.mounted}`);
     // Copy the group and mode of the engine's socket, so that the same users have access, as with `group_add`.
     const { gid, mode } = statSync(engineSocket);
     chownSync(paths.mounted, -1, gid);
