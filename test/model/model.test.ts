@@ -10,7 +10,7 @@ const CRASH = ['HELD', 'SUSPICIONS=1', 'CRASHES=1'];
 const PAIR = ['PAIR', 'HELD', 'SINGLY', 'SUSPICIONS=1', 'CRASHES=1'];
 
 /**
- * Searches with their exact number of states. After a change of the model, update the numbers here and in docs/reference/benchmarks.md.
+ * Searches with their exact number of states. After a change of the model, update the numbers here and in README.md.
  */
 const WHOLE = [
   { states: 16_547, name: 'an open slot, no fault', switches: ['SUSPICIONS=0', 'CRASHES=0'] },

@@ -8,7 +8,7 @@ const DEVICES = see('GPUs and devices', 'placement.md#gpus-and-devices');
 const FILES = see('Secrets and configs', 'secrets-and-configs.md');
 const NETWORKS = see('Networks', 'networks.md');
 const VOLUMES = see('Volumes and bind mounts', 'volumes.md');
-const DRIVERS = see('NFS and volume drivers', 'volumes.md#nfs-and-volume-drivers');
+const DRIVERS = see('NFS and volume drivers', 'share-volumes.md#nfs-and-volume-drivers');
 const VARIABLES = see('Environment variables', 'deploy.md#environment-variables');
 const WHICH_FILES = see('Which files are read', 'deploy.md#which-files-are-read');
 const CGROUP_V1 = 'Only on hosts with cgroup v1. The deploy notes that.';
@@ -67,7 +67,7 @@ export const REMARKS: Record<string, Record<string, string>> = {
     'deploy.placement.constraints': see('Constraints', 'placement.md#constraints'),
     'deploy.placement.max_replicas_per_node': PLACEMENT,
     'deploy.placement.preferences': PLACEMENT,
-    'deploy.replicas': see('Replicas and shared volumes', 'volumes.md#replicas-and-shared-volumes'),
+    'deploy.replicas': see('Replicas and shared volumes', 'share-volumes.md#replicas-and-shared-volumes'),
     'deploy.resources.reservations': PLACEMENT,
     'deploy.resources.reservations.devices': DEVICES,
     'deploy.restart_policy': `Wins over \`restart\`. ${RESTARTS}`,
