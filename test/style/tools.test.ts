@@ -61,23 +61,44 @@ beforeAll(() => {
 
 afterAll(() => rmSync(sandbox, { recursive: true, force: true }));
 
-/** Runs the tool on a project with this one file, and returns its result. */
-function judge(tool: 'tsc' | 'biome', args: string[], path: string, text: string): Outcome {
-  const file = join(sandbox, path);
-  mkdirSync(dirname(file), { recursive: true });
-  writeFileSync(file, text);
+/** Runs the tool on a project with only these files, and returns its result. */
+function judge(tool: 'tsc' | 'biome', args: string[], files: Record<string, string>): Outcome {
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(sandbox, path)), { recursive: true });
+    writeFileSync(join(sandbox, path), text);
+  }
   try {
     return run(tool, args, sandbox);
   } finally {
-    rmSync(file);
+    for (const path of Object.keys(files)) rmSync(join(sandbox, path));
   }
 }
 
-describe('the core must not use', () => {
-  const check = (text: string): Outcome =>
-    judge('tsc', ['-p', 'protocol/tsconfig.json', '--noEmit'], 'protocol/a.ts', text);
+/** Gives each fault a file, and lets one run of the type checker judge all: its start takes most of its time. */
+function refusedByTypes(
+  project: string,
+  folder: string,
+  faults: [what: string, said: string, text: string][],
+): void {
+  let outcome: Outcome;
+  beforeAll(() => {
+    const files = faults.map(([, , text], at) => [`${folder}/a${at}.ts`, text]);
+    outcome = judge('tsc', ['-p', project, '--noEmit'], Object.fromEntries(files));
+  });
+  for (const [at, [what, said]] of faults.entries())
+    test(what, () => {
+      expect(outcome.ok).toBe(false);
+      expect(outcome.text).toMatch(new RegExp(`${folder}/a${at}\\.ts.*${said}`));
+    });
+}
 
-  test.each([
+function passesTypes(project: string, files: Record<string, string>): void {
+  test('(and clean code passes)', () =>
+    mended(judge('tsc', ['-p', project, '--noEmit'], files), 'a clean file'));
+}
+
+describe('the core must not use', () => {
+  const uses: [name: string, text: string][] = [
     ['node:fs', "import { readFileSync } from 'node:fs';\nexport const read = readFileSync;\n"],
     ['setTimeout', 'export const a = (): void => void setTimeout(() => undefined, 1);\n'],
     ['console', "console.log('a');\nexport {};\n"],
@@ -87,21 +108,17 @@ describe('the core must not use', () => {
     ['Buffer', "export const a = Buffer.from('a');\n"],
     ['fetch', "export const a = fetch('a');\n"],
     ['document', 'export const a = document;\n'],
-  ])('%s', (name, text) => {
-    const { ok, text: said } = check(text);
-    expect(ok).toBe(false);
-    expect(said).toMatch(new RegExp(`protocol/a\\.ts.*'${name}'`));
-  });
-
-  test('(and clean code passes)', () =>
-    mended(check('export const a = new Map([[1, 2]]).size;\n'), 'a clean file'));
+  ];
+  refusedByTypes(
+    'protocol/tsconfig.json',
+    'protocol',
+    uses.map(([name, text]) => [name, `'${name}'`, text]),
+  );
+  passesTypes('protocol/tsconfig.json', { 'protocol/a.ts': 'export const a = new Map([[1, 2]]).size;\n' });
 });
 
 describe('the type checker refuses', () => {
-  const check = (text: string): Outcome =>
-    judge('tsc', ['-p', 'tsconfig.json', '--noEmit'], 'agent/a.ts', text);
-
-  test.each([
+  refusedByTypes('tsconfig.json', 'agent', [
     ['an enum', 'TS1294', 'export enum A { a }\n'],
     ['a parameter property', 'TS1294', 'export class A {\n  constructor(readonly a: number) {}\n}\n'],
     [
@@ -112,13 +129,8 @@ describe('the type checker refuses', () => {
     ['an implicit any', 'TS7006', 'export const a = (b) => b;\n'],
     ['an index that may be out of range', 'TS2322', 'export const a: number = [1][3];\n'],
     ['an unused name', 'TS6133', 'const a = 1;\nexport {};\n'],
-  ])('%s', (_what, code, text) => {
-    const { ok, text: said } = check(text);
-    expect(ok).toBe(false);
-    expect(said).toContain(code);
-  });
-
-  test('(and clean code passes)', () => mended(check('export const a = process.pid;\n'), 'a clean file'));
+  ]);
+  passesTypes('tsconfig.json', { 'agent/a.ts': 'export const a = process.pid;\n' });
 });
 
 describe('the linter refuses', () => {
@@ -127,17 +139,17 @@ describe('the linter refuses', () => {
     ['an unused import', 'noUnusedImports', "import { join } from 'node:path';\n"],
     ['a loop over a constant', 'noConstantCondition', 'while (false) {\n  Object();\n}\n'],
   ])('%s', (_what, rule, text) => {
-    const { ok, text: said } = judge('biome', ['lint', '--error-on-warnings'], 'agent/a.ts', text);
+    const { ok, text: said } = judge('biome', ['lint', '--error-on-warnings'], { 'agent/a.ts': text });
     expect(ok).toBe(false);
     expect(said).toContain(rule);
   });
 
   test('(and clean code passes)', () =>
-    mended(judge('biome', ['check'], 'agent/a.ts', 'export const a = 1;\n'), 'a clean file'));
+    mended(judge('biome', ['check'], { 'agent/a.ts': 'export const a = 1;\n' }), 'a clean file'));
 });
 
 test('the formatter refuses double quotes and tabs', () => {
-  expect(judge('biome', ['format'], 'agent/a.ts', 'export const a = () => {\n\treturn "a";\n};\n').ok).toBe(
-    false,
-  );
+  expect(
+    judge('biome', ['format'], { 'agent/a.ts': 'export const a = () => {\n\treturn "a";\n};\n' }).ok,
+  ).toBe(false);
 });
