@@ -36,4 +36,9 @@ export const scripts = (tree: Tree, ...folders: string[]): [path: string, text: 
   );
 
 export const topOf = (path: string): string => path.slice(0, Math.max(0, path.indexOf('/')));
-export const lineOf = (text: string, offset: number): number => text.slice(0, offset).split('\n').length;
+
+export function lineOf(text: string, offset: number): number {
+  let line = 1;
+  for (let at = text.indexOf('\n'); at >= 0 && at < offset; at = text.indexOf('\n', at + 1)) line++;
+  return line;
+}

@@ -39,9 +39,9 @@ export const cycles: Rule = {
 function valueImports(tree: Tree): Map<string, string[]> {
   const edges = new Map<string, string[]>();
   for (const [path, text] of scripts(tree)) {
-    const targets = sourceOf(path, text).imports.flatMap((found) => {
-      return found.isType || found.isLazy || found.target === undefined ? [] : [found.target];
-    });
+    const targets = sourceOf(path, text).imports.flatMap(({ kind, target }) =>
+      kind === 'static' && target ? [target] : [],
+    );
     edges.set(path, targets);
   }
   return edges;

@@ -62,5 +62,7 @@ const indexOf = (path: string): string => path.replace(/[^/]+$/, 'index.ts');
 function isListed(tree: Tree, { path, name }: Found): boolean {
   const index = sourceOf(indexOf(path), tree.get(indexOf(path)) ?? '');
   const found = index.imports.find(({ target }) => target === path);
-  return found !== undefined && (found.isLazy || index.code.split(new RegExp(`\\b${name}\\b`)).length > 2);
+  return (
+    found !== undefined && (found.kind === 'lazy' || index.code.split(new RegExp(`\\b${name}\\b`)).length > 2)
+  );
 }
