@@ -3,6 +3,7 @@ import type { Rule } from '../rule.ts';
 import { ambient } from './ambient.ts';
 import { boundaries } from './boundaries.ts';
 import { citations } from './citations.ts';
+import { contract } from './contract.ts';
 import { cycles } from './cycles.ts';
 import { unusedExports } from './exports.ts';
 import { labels } from './labels.ts';
@@ -19,6 +20,7 @@ export const RULES: Rule[] = [
   boundaries,
   cycles,
   layers,
+  contract,
   storedKind,
   ambient,
   syntax,

@@ -41,6 +41,22 @@ export const layers: Rule = {
       fault: /protocol\/a\/one\.ts: protocol\/a\/ needs b\/, which needs a\/ in its turn/,
     },
     {
+      what: 'two folders of protocol/data/',
+      files: {
+        'protocol/data/a/one.ts': "import '../b/two.ts';\n",
+        'protocol/data/b/two.ts': "import type { One } from '../a/other.ts';\n",
+      },
+      fault: /protocol\/data\/a\/ needs data\/b\//,
+    },
+    {
+      what: 'a folder of protocol/data/ and one outside',
+      files: {
+        'protocol/data/a/one.ts': "import '../../b/two.ts';\n",
+        'protocol/b/two.ts': "type One = import('../data/a/other.ts').One;\n",
+      },
+      fault: /protocol\/data\/a\/ needs b\//,
+    },
+    {
       what: 'three folders',
       files: {
         'protocol/a/one.ts': "import type { Two } from '../b/two.ts';\nexport type One = Two;\n",
