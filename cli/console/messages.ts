@@ -1,8 +1,8 @@
 /** The messages between a tab and `shoal console`: JSON on one WebSocket, since a browser has only six connections for all tabs. */
 import type { ExecRequest } from '../../protocol/contract/api.ts';
 import type { Failure } from '../../protocol/contract/errors.ts';
+import type { RouteWith } from '../../protocol/contract/routes.ts';
 import type { StateLine } from '../../protocol/contract/state.ts';
-import type { CallRoute, StreamRoute } from './routes.ts';
 
 export const SOCKET_PATH = '/socket';
 /** A tab offers this subprotocol and, as a second one, its token. A browser can set no other header of a WebSocket. */
@@ -12,6 +12,10 @@ export const WRONG_TOKEN = 4401;
 
 /** This sentence follows the reason when the answer to a change is lost. */
 export const IN_DOUBT = 'The change may or may not have been made: check that before you repeat it.';
+
+export type CallRoute = RouteWith<{ inConsole: true; kind: 'json' }>;
+/** Routes that answer in lines. Those that change something are operations, which end with a `result`. */
+export type StreamRoute = RouteWith<{ inConsole: true; kind: 'stream' | 'operation' }>;
 
 export interface Input {
   params?: Record<string, string> | undefined;

@@ -9,9 +9,9 @@ import { addressOf, socketPaths } from '../../agent/drivers/engine/docker/mesh-s
 import type { CallStream } from '../../agent/drivers/mesh/mesh.ts';
 import { CALLS, type CallContext, serveCall } from '../../agent/serve/api/calls.ts';
 import { ROUTES } from '../../agent/serve/docker-api/routes.ts';
-import { isUpgrade } from '../../agent/serve/requests/handler.ts';
-import { API_PREFIX } from '../../protocol/contract/api.ts';
-import { CALLER_HEADER, RIGHT_HEADER, type Right, ROUTE_RIGHTS } from '../../protocol/contract/rights.ts';
+import { API_PREFIX, type Routes } from '../../protocol/contract/api.ts';
+import { CALLER_HEADER, RIGHT_HEADER, type Right } from '../../protocol/contract/rights.ts';
+import { ROUTE_TABLE } from '../../protocol/contract/routes.ts';
 import { EXEC_PROTOCOL } from '../../protocol/shared/exec-frames.ts';
 import { decode, encode } from '../../protocol/wire/codec.ts';
 import { createHost, endAll, type Host, on, startAgent } from './hosts.ts';
@@ -76,10 +76,8 @@ const filled = (route: string, name: string): string =>
     .replace(':kind', 'config')
     .replace(/[:*]\w+/g, name);
 
-const needing = (right: Right, table: Record<string, Right | { needs: Right }>): string[] =>
-  Object.entries(table).flatMap(([key, row]) =>
-    (typeof row === 'string' ? row : row.needs) === right ? key : [],
-  );
+const needing = (right: Right, table: Record<string, { needs: Right }>): string[] =>
+  Object.entries(table).flatMap(([key, row]) => (row.needs === right ? key : []));
 
 beforeAll(async () => {
   host = await createHost('h1');
@@ -108,18 +106,21 @@ const expectHarmless = (answer: string): void => {
 };
 
 it('one route that a reader may use is no GET or HEAD', () => {
-  const open = [...needing('read', ROUTE_RIGHTS), ...needing('read', ROUTES)];
+  const open = [...needing('read', ROUTE_TABLE), ...needing('read', ROUTES)];
   expect(open.filter((route) => !/^(GET|HEAD) /.test(route))).toEqual(['POST /images/fit', 'POST /whatif']);
 });
 
 describe("a reader of shoal's API", () => {
-  it.each(needing('admin', ROUTE_RIGHTS))('is refused %s', async (route) => {
-    const upgrade = isUpgrade(route) && { connection: 'Upgrade', upgrade: EXEC_PROTOCOL };
+  it.each(needing('admin', ROUTE_TABLE))('is refused %s', async (route) => {
+    const upgrade = ROUTE_TABLE[route as keyof Routes].kind === 'upgrade' && {
+      connection: 'Upgrade',
+      upgrade: EXEC_PROTOCOL,
+    };
     const answer = await own(filled(route, 'web'), { headers: { ...READ, ...upgrade } });
     expect(answer).toMatch(/^403 .*NOT_ALLOWED.*needs the right admin/);
   });
 
-  it.each(needing('read', ROUTE_RIGHTS))('gets no secret from %s', async (route) => {
+  it.each(needing('read', ROUTE_TABLE))('gets no secret from %s', async (route) => {
     expectHarmless(await own(filled(route, 'web'), { headers: READ }));
   });
 

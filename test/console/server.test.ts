@@ -2,8 +2,7 @@
 import type { ServerResponse } from 'node:http';
 import { afterEach, expect, test } from 'vitest';
 import { IN_DOUBT } from '../../cli/console/messages.ts';
-import { CALLS, STREAMS } from '../../cli/console/routes.ts';
-import { ROUTE_RIGHTS } from '../../protocol/contract/rights.ts';
+import { ROUTE_TABLE } from '../../protocol/contract/routes.ts';
 import { STATE_LISTS } from '../../protocol/shared/state.ts';
 import { freshness, refuse, SILENCE, startFakeAgent, WRITTEN } from '../cli/fake-agent.ts';
 import { startConsole } from './harness.ts';
@@ -49,10 +48,9 @@ const inDoubt = { type: 'error', error: { message: expect.stringContaining(IN_DO
 test('--read-only refuses each change, shell and plug before an agent hears of it', async () => {
   const agent = await startAgent('a');
   const tab = await readyTab((await serve([agent], '--read-only')).url);
-  const changes = [
-    ...CALLS.map((route) => ({ type: 'call', route, input: { params } })),
-    ...STREAMS.map((route) => ({ type: 'stream', route, input: { params } })),
-  ].filter(({ route }) => ROUTE_RIGHTS[route] === 'admin');
+  const changes = Object.entries(ROUTE_TABLE)
+    .filter(([, row]) => 'inConsole' in row && row.needs === 'admin')
+    .map(([route, { kind }]) => ({ type: kind === 'json' ? 'call' : 'stream', route, input: { params } }));
   expect(changes.length).toBeGreaterThan(6);
   const shell = { type: 'shell', request: { target: 'web.1', command: ['sh'] } };
   for (const request of [...changes, shell, { type: 'power', host: 'a', isOn: false }])

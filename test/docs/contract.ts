@@ -74,3 +74,9 @@ export function routesOf(name = 'Routes'): Route[] {
   const bases = /^interface \w+\s+extends ([^{]+) \{/m.exec(text)?.[1]?.split(/,\s+/) ?? [];
   return [...own, ...bases.flatMap((base) => routesOf(base))];
 }
+
+/** The headings in the table of routes, each with the names of the routes below it. */
+export function routeGroups(): Map<string, string[]> {
+  const [, ...groups] = readFileSync(join(ROOT, 'protocol/contract/routes.ts'), 'utf8').split('\n  // # ');
+  return new Map(groups.map((text) => [text.split('\n')[0]!, text.match(/(?<=^ {2}')[^']+/gm) ?? []]));
+}

@@ -3,9 +3,8 @@ import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { HANDLERS } from '../../agent/serve/api/endpoints/index.ts';
+import { HANDLERS, OPERATED, STREAMED, UPGRADED } from '../../agent/serve/api/endpoints/index.ts';
 import { readSettings } from '../../agent/startup/settings.ts';
-import { OPERATIONS, STREAMS, UPGRADES } from '../../protocol/contract/route-kinds.ts';
 import * as LABELS from '../../protocol/shared/labels.ts';
 import { ROOT } from '../style/tree.ts';
 import { routesOf } from './contract.ts';
@@ -23,7 +22,7 @@ test.each(Object.keys(PAGES))('docs/reference/%s.md is up to date', async (name)
 test('the page of the API has exactly the routes that the agent serves, each with its answer', () => {
   const described = routesOf().filter(({ parts }) => parts['out'] !== undefined);
   expect(described.map(({ name }) => name).sort()).toEqual(
-    [...Object.keys(HANDLERS), ...STREAMS, ...OPERATIONS, ...UPGRADES].sort(),
+    [HANDLERS, STREAMED, OPERATED, UPGRADED].flatMap(Object.keys).sort(),
   );
 });
 

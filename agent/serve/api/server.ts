@@ -5,10 +5,10 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { connect } from 'node:net';
 import { dirname } from 'node:path';
 import type { Duplex } from 'node:stream';
-import { API_PREFIX } from '../../../protocol/contract/api.ts';
+import { API_PREFIX, type Routes } from '../../../protocol/contract/api.ts';
 import type { Failure } from '../../../protocol/contract/errors.ts';
-import { type Caller, type Right, ROUTE_RIGHTS } from '../../../protocol/contract/rights.ts';
-import { OPERATIONS, type Route, STREAMS, UPGRADES } from '../../../protocol/contract/route-kinds.ts';
+import type { Caller, Right } from '../../../protocol/contract/rights.ts';
+import { ROUTE_TABLE, type RouteKind, type RouteWith } from '../../../protocol/contract/routes.ts';
 import { MAX_RESTORE_BYTES } from '../../../protocol/shared/backup-file.ts';
 import { failure, httpStatus } from '../../../protocol/shared/errors.ts';
 import { EXEC_PROTOCOL } from '../../../protocol/shared/exec-frames.ts';
@@ -26,9 +26,9 @@ import type { Answer } from '../../loop/core.ts';
 import { keepGuests } from '../docker-api/attachable/keep.ts';
 import { type ServerContext, serveDocker, upgradeDocker } from '../docker-api/serve.ts';
 import { callerIn, jsonFor, needsAdmin } from '../requests/caller.ts';
-import { envelopeOf, isOperation, isStream, isUpgrade, memberOf, type Request } from '../requests/handler.ts';
+import { envelopeOf, memberOf, type Request } from '../requests/handler.ts';
 import { parseJson, readBody } from '../requests/read-body.ts';
-import { matchRoute } from '../requests/router.ts';
+import { type Match, matchRoute } from '../requests/router.ts';
 import { readUpgradeBody, refuseUpgrade } from '../requests/upgrade.ts';
 import { HANDLERS, OPERATED, STREAMED, UPGRADED } from './endpoints/index.ts';
 import { streamOperation } from './endpoints/operations.ts';
@@ -45,7 +45,12 @@ const STREAMS_MAX = 256;
 const BACKLOG = 4_096;
 /** `docker build` sends its arguments in the path, and the logins of all registries in a header. */
 const MAX_HEAD_BYTES = 128 * 1024;
-const ROUTES = [...(Object.keys(HANDLERS) as Route[]), ...STREAMS, ...OPERATIONS, ...UPGRADES] as const;
+const ROUTES = Object.keys({ ...HANDLERS, ...STREAMED, ...OPERATED, ...UPGRADED }) as (keyof Routes)[];
+
+const isKind = <Kind extends RouteKind>(
+  route: keyof Routes,
+  kind: Kind,
+): route is RouteWith<{ kind: Kind }> => ROUTE_TABLE[route].kind === kind;
 
 /** True for a path of shoal's own API. All other paths, and all requests from containers, go to the Docker API. */
 const isOwn = ({ isMounted }: ServerContext, { url = '' }: IncomingMessage): boolean =>
@@ -134,13 +139,13 @@ async function serve(
     };
     // The request is complete: protect its connection from eviction until the answer is sent.
     response.once('close', context.room.occupy(message.socket));
-    if (isUpgrade(found.route))
+    if (isKind(found.route, 'upgrade'))
       throw new ApiError('BAD_REQUEST', `${url.pathname} needs an upgraded connection`);
-    if (isStream(found.route)) {
+    if (isKind(found.route, 'stream')) {
       const answer = STREAMED[found.route];
       return await streaming(context, () => answer(request, response));
     }
-    if (isOperation(found.route)) {
+    if (isKind(found.route, 'operation')) {
       const planned = OPERATED[found.route](request);
       return await streaming(context, () => operate(planned, request, response));
     }
@@ -206,7 +211,7 @@ async function upgrade(
     if (!isOwn(context, message)) return await upgradeDocker(context, message, head);
     const { pathname } = new URL(message.url ?? '/', 'http://agent');
     const { route, params, caller } = admit(context, message, pathname);
-    if (!isUpgrade(route)) throw new ApiError('BAD_REQUEST', `${pathname} takes no upgrade`);
+    if (!isKind(route, 'upgrade')) throw new ApiError('BAD_REQUEST', `${pathname} takes no upgrade`);
     if (message.headers.upgrade !== EXEC_PROTOCOL)
       throw new ApiError('BAD_REQUEST', `${pathname} speaks ${EXEC_PROTOCOL} only`);
     const { body, rest } = await readUpgradeBody(message, socket, head, MAX_BODY_BYTES);
@@ -230,18 +235,15 @@ function admit(
   context: ServerContext,
   message: IncomingMessage,
   path: string,
-): ReturnType<typeof findRoute> & { caller: Caller } {
+): Match<keyof Routes> & { caller: Caller } {
   const { method = 'GET' } = message;
   const found = findRoute(method, path);
   const caller = callerIn(message, context.caller);
-  if (!allows(caller.right, ROUTE_RIGHTS[found.route])) throw needsAdmin(method, path);
+  if (!allows(caller.right, ROUTE_TABLE[found.route].needs)) throw needsAdmin(method, path);
   return { ...found, caller };
 }
 
-function findRoute(
-  method: string,
-  path: string,
-): { route: (typeof ROUTES)[number]; params: Record<string, string> } {
+function findRoute(method: string, path: string): Match<keyof Routes> {
   const inside = path.startsWith(`${API_PREFIX}/`) ? path.slice(API_PREFIX.length) : '';
   const found = matchRoute(ROUTES, method, inside);
   if (!Array.isArray(found)) return found;

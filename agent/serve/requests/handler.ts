@@ -1,7 +1,7 @@
 /** Types of the endpoint groups: each exports one handler for each of its routes in protocol/contract/api.ts. */
 
 import type { Envelope, Routes } from '../../../protocol/contract/api.ts';
-import { OPERATIONS, type Route, STREAMS, UPGRADES } from '../../../protocol/contract/route-kinds.ts';
+import type { Route } from '../../../protocol/contract/routes.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { freshness } from '../../../protocol/queries/hosts.ts';
 import type { State } from '../../../protocol/state.ts';
@@ -14,13 +14,6 @@ import type { Member } from '../../member.ts';
 export interface Request extends RouteRequest {
   host: Host;
 }
-
-export const isStream = (route: string): route is (typeof STREAMS)[number] =>
-  STREAMS.some((each) => each === route);
-export const isOperation = (route: string): route is (typeof OPERATIONS)[number] =>
-  OPERATIONS.some((each) => each === route);
-export const isUpgrade = (route: string): route is (typeof UPGRADES)[number] =>
-  UPGRADES.some((each) => each === route);
 
 export type Handler<R extends Route> = (request: Request) => Promise<Answer<Routes[R]['out']>>;
 export type Handlers = { [R in Route]: Handler<R> };

@@ -1,6 +1,6 @@
 /** Carries out one request of a tab. A change is sent once, and a lost answer is reported as such. */
 import type { Routes } from '../../../protocol/contract/api.ts';
-import { ROUTE_RIGHTS } from '../../../protocol/contract/rights.ts';
+import { ROUTE_TABLE } from '../../../protocol/contract/routes.ts';
 import type { Client } from '../../client/client.ts';
 import { CommandError, isUnknownRoute } from '../../failure.ts';
 import { IN_DOUBT, type Request } from '../messages.ts';
@@ -17,7 +17,7 @@ type ToAgent = Exclude<Request, { type: 'power' }>;
 
 const routeOf = (request: ToAgent): keyof Routes => (request.type === 'shell' ? 'POST /exec' : request.route);
 const isChange = (request: Request): boolean =>
-  request.type === 'power' || ROUTE_RIGHTS[routeOf(request)] !== 'read';
+  request.type === 'power' || ROUTE_TABLE[routeOf(request)].needs !== 'read';
 
 /** Returns the value for the request's `end`. Throws CommandError. */
 export async function relay(

@@ -4,10 +4,10 @@ import type { WebSocket } from 'ws';
 import { z } from 'zod';
 import type { ExecRequest } from '../../../protocol/contract/api.ts';
 import type { Failure } from '../../../protocol/contract/errors.ts';
+import { ROUTE_TABLE, type RouteKind } from '../../../protocol/contract/routes.ts';
 import { EXEC_FRAME, execFrame, resizeFrame } from '../../../protocol/shared/exec-frames.ts';
 import { CommandError } from '../../failure.ts';
 import type { Request, ToPage, ToServer } from '../messages.ts';
-import { CALLS, STREAMS } from '../routes.ts';
 import { messageOf } from './agents.ts';
 import { relay } from './relay.ts';
 import type { Settings, Uplink } from './uplink.ts';
@@ -25,10 +25,16 @@ const input = z.object({
   query: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()])).optional(),
   body: z.unknown().optional(),
 });
-const NOT_PASSED = 'is none that the console passes on';
+const passedOn = (...kinds: RouteKind[]) =>
+  z.enum(
+    Object.entries(ROUTE_TABLE).flatMap(([route, row]) =>
+      'inConsole' in row && kinds.includes(row.kind) ? route : [],
+    ),
+    'is none that the console passes on',
+  );
 const MESSAGE = z.discriminatedUnion('type', [
-  z.object({ id, type: z.literal('call'), route: z.enum(CALLS, NOT_PASSED), input }),
-  z.object({ id, type: z.literal('stream'), route: z.enum(STREAMS, NOT_PASSED), input }),
+  z.object({ id, type: z.literal('call'), route: passedOn('json'), input }),
+  z.object({ id, type: z.literal('stream'), route: passedOn('stream', 'operation'), input }),
   z.object({ id, type: z.literal('shell'), request: z.custom<ExecRequest>() }),
   z.object({ id, type: z.literal('power'), host: z.string(), isOn: z.boolean() }),
   z.object({ id, type: z.literal('write'), bytes: z.base64() }),

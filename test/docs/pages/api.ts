@@ -1,44 +1,13 @@
 /** The page of the HTTP API, from the routes and types of protocol/contract/ with their comments. */
-import { isOperation, isUpgrade } from '../../../agent/serve/requests/handler.ts';
 import { API_PREFIX } from '../../../protocol/contract/api.ts';
 import type { ErrorCode } from '../../../protocol/contract/errors.ts';
-import {
-  CALLER_HEADER,
-  MOST_CALLER_CHARACTERS,
-  RIGHT_HEADER,
-  ROUTE_RIGHTS,
-} from '../../../protocol/contract/rights.ts';
-import { STREAMS } from '../../../protocol/contract/route-kinds.ts';
+import { CALLER_HEADER, MOST_CALLER_CHARACTERS, RIGHT_HEADER } from '../../../protocol/contract/rights.ts';
+import { ROUTE_TABLE, type RouteKind } from '../../../protocol/contract/routes.ts';
 import { httpStatus } from '../../../protocol/shared/errors.ts';
 import { EXEC_FRAME, EXEC_PROTOCOL } from '../../../protocol/shared/exec-frames.ts';
-import { declarationOf, type Route, routesOf, typesIn } from '../contract.ts';
+import { declarationOf, type Route, routeGroups, routesOf, typesIn } from '../contract.ts';
 import { type Blocks, code, fenced, linkTo, plain, table } from '../markdown.ts';
 import { stateStream } from './state-stream.ts';
-
-/** Headings of the page, each with the first parts of its paths. */
-const GROUPS: Record<string, string[]> = {
-  'Mesh and hosts': [
-    'ping',
-    'init',
-    'join',
-    'invite',
-    'invites',
-    'leave',
-    'backup',
-    'restore',
-    'objects',
-    'hosts',
-  ],
-  'Services and stacks': ['deploy', 'services', 'stacks', 'jobs'],
-  Tasks: ['tasks', 'run', 'exec', 'copy'],
-  Volumes: ['volumes', 'volume-data', 'volume-move', 'backups', 'drills'],
-  'Configs, secrets and images': ['files', 'logins', 'images', 'image-data', 'image-updates'],
-  'Networks, DNS and domains': ['networks', 'dns', 'domains', 'unexpose', 'domain-settings'],
-  Alerts: ['alerts', 'notify'],
-  'The state as a stream': ['state'],
-  Operations: ['operations'],
-  Diagnosis: ['events', 'usage', 'history', 'network', 'entry', 'inspect', 'targets', 'why', 'whatif'],
-};
 
 const ERRORS: Record<ErrorCode, string> = {
   BAD_REQUEST: 'The method, a parameter or the body is wrong.',
@@ -73,13 +42,6 @@ const FRAMES: Record<keyof typeof EXEC_FRAME, [sender: string, data: string]> = 
 /** Docker documents this type and its parts. */
 const DOCKERS = 'ServiceSpec';
 
-function groupOf({ name }: Route): string {
-  const first = name.split('/')[1] ?? '';
-  const group = Object.keys(GROUPS).find((heading) => GROUPS[heading]?.includes(first));
-  if (group === undefined) throw new Error(`${name}: add '${first}' to GROUPS in test/docs/pages/api.ts`);
-  return group;
-}
-
 /** Shows a type, with links to the named types in it. */
 function typeText(type: string): string {
   const names = typesIn(type);
@@ -87,20 +49,21 @@ function typeText(type: string): string {
   return `${code(type)}${names.length > 0 ? `, with ${names.map((name) => linkTo(name)).join(', ')}` : ''}`;
 }
 
-function answerText({ name, parts: { out = '' } }: Route): string {
-  if (isUpgrade(name)) return `Answer: an ${linkTo('Upgraded connections', 'upgraded connection')}`;
-  return `${isOperation(name) || STREAMS.some((route) => route === name) ? 'Each line' : '`data`'}: ${typeText(out)}`;
+function answerText(kind: RouteKind, { parts: { out = '' } }: Route): string {
+  if (kind === 'upgrade') return `Answer: an ${linkTo('Upgraded connections', 'upgraded connection')}`;
+  return `${kind === 'json' ? '`data`' : 'Each line'}: ${typeText(out)}`;
 }
 
 function routeBlocks(route: Route): Blocks {
   const { name, about, parts } = route;
   if (about === '')
     throw new Error(`${name}: write a comment above it in protocol/contract/ that says what it does`);
+  const { needs, kind } = ROUTE_TABLE[name as keyof typeof ROUTE_TABLE];
   const lines = [
-    `Needs: ${linkTo('Rights', code(ROUTE_RIGHTS[name as keyof typeof ROUTE_RIGHTS]))}`,
+    `Needs: ${linkTo('Rights', code(needs))}`,
     ...(parts['query'] ? [`Query: ${typeText(parts['query'])}`] : []),
     ...(parts['body'] ? [`Body: ${typeText(parts['body'])}`] : []),
-    answerText(route),
+    answerText(kind, route),
   ];
   return [`### ${name}`, plain(about), lines.map((line) => `* ${line}`).join('\n')];
 }
@@ -176,16 +139,16 @@ const operations = (): Blocks => [
 
 export function api(): Blocks {
   const routes = routesOf();
-  const groups = Map.groupBy(routes, groupOf);
-  const headings = [...Object.keys(GROUPS), 'Rights', 'Errors', 'Upgraded connections', 'Types'];
+  const groups = routeGroups();
+  const headings = [...groups.keys(), 'Rights', 'Errors', 'Upgraded connections', 'Types'];
   return [
     ...introduction(),
     headings.map((heading) => `* ${linkTo(heading)}`).join('\n'),
-    ...Object.keys(GROUPS).flatMap((heading) => [
+    ...[...groups].flatMap(([heading, names]) => [
       `## ${heading}`,
       ...(heading === 'Operations' ? operations() : []),
       ...(heading === 'The state as a stream' ? stateStream() : []),
-      ...(groups.get(heading) ?? []).flatMap(routeBlocks),
+      ...routes.filter(({ name }) => names.includes(name)).flatMap(routeBlocks),
     ]),
     ...rights(),
     '## Errors',

@@ -1,9 +1,6 @@
-/**
- * Collects all endpoint groups. To add an endpoint, write its row in protocol/contract/api.ts and its handler in a
- * group here.
- */
+/** Collects all endpoint groups. The compiler names each route of protocol/contract/routes.ts that has no handler here. */
 
-import type { OPERATIONS, STREAMS, UPGRADES } from '../../../../protocol/contract/route-kinds.ts';
+import type { RouteWith } from '../../../../protocol/contract/routes.ts';
 import type { Planned } from '../../../between/operations/registry.ts';
 import { beginRestore } from '../../../data/mesh-backup/restore.ts';
 import { beginReplaceCompose } from '../../../data/replace-compose/begin.ts';
@@ -78,7 +75,7 @@ export const STREAMED = {
   'GET /events': streamEvents,
   'GET /state': streamState,
   'GET /operations/:operation': streamOperation,
-} satisfies Record<(typeof STREAMS)[number], unknown>;
+} satisfies Record<RouteWith<{ kind: 'stream' }>, unknown>;
 
 /** Endpoints that check a request and return its operation. */
 export const OPERATED = {
@@ -95,7 +92,7 @@ export const OPERATED = {
   'POST /stacks/:stack/drill': beginDrill,
   'POST /hosts/:host/drain': planDrain,
   'POST /volumes/:volume/move': planVolumeMove,
-} satisfies Record<(typeof OPERATIONS)[number], (request: Request) => Planned<Answer<unknown>, object>>;
+} satisfies Record<RouteWith<{ kind: 'operation' }>, (request: Request) => Planned<Answer<unknown>, object>>;
 
 interface Upgraded {
   begin(request: Request): Promise<ExecSession>;
@@ -113,4 +110,4 @@ export const UPGRADED = {
   'POST /volume-move': { begin: beginVolumeMove, lost: lostMove },
   'POST /image-data': { begin: beginImageData, lost: (why) => `the image was not sent: ${why}` },
   'POST /volume-data': { begin: beginVolumeData, lost: (why) => `copying stopped: ${why}` },
-} satisfies Record<(typeof UPGRADES)[number], Upgraded>;
+} satisfies Record<RouteWith<{ kind: 'upgrade' }>, Upgraded>;

@@ -1,12 +1,10 @@
 /** Everything that screens may ask of the mesh. Errors have the agent's one line as `message`, and its `code`. */
 import type { Envelope, ExecRequest, Routes } from '../../../../protocol/contract/api.ts';
-import { ROUTE_RIGHTS } from '../../../../protocol/contract/rights.ts';
-import type { Input, Request } from '../../messages.ts';
-import type { CallRoute, StreamRoute } from '../../routes.ts';
+import { ROUTE_TABLE } from '../../../../protocol/contract/routes.ts';
+import type { CallRoute, Input, Request, StreamRoute } from '../../messages.ts';
 import { begin } from './socket.ts';
 
-export type { Link } from '../../messages.ts';
-export type { CallRoute, StreamRoute } from '../../routes.ts';
+export type { CallRoute, Link, StreamRoute } from '../../messages.ts';
 export { freshness, heardAtMs, link, mesh } from './socket.ts';
 
 export interface InputOf<R extends keyof Routes> extends Input {
@@ -14,7 +12,7 @@ export interface InputOf<R extends keyof Routes> extends Input {
   body?: Routes[R] extends { body: infer Body } ? Body : never;
 }
 
-const isChange = (route: keyof Routes): boolean => ROUTE_RIGHTS[route] === 'admin';
+const isChange = (route: keyof Routes): boolean => ROUTE_TABLE[route].needs === 'admin';
 
 const ask = <T>(request: Request, changes: boolean): Promise<T> =>
   new Promise((resolve, fail) => void begin(request, { end: (value) => resolve(value as T), fail }, changes));
