@@ -1,23 +1,15 @@
 /** The frame around every screen: navigation, search, and the age of the view. */
 import './frame.css';
-import { useEffect, useErrorBoundary, useRef } from 'preact/hooks';
+import { useEffect, useErrorBoundary, useMemo, useRef } from 'preact/hooks';
 import { Empty, Failed, OnDemand, Page } from '../parts/index.ts';
 import { LinkNotice, ViewAge } from './link.tsx';
 import { address, links } from './links.ts';
-import { SCREENS } from './screens.ts';
+import { SCREENS, type ScreenRow } from './screens.ts';
 import { Search } from './search.tsx';
 import { hasView, isLive } from './view.ts';
 
-const NAVIGATION = [
-  { label: 'Map', href: links.map(), screens: ['', 'hosts'] },
-  { label: 'Services', href: links.stack(), screens: ['stacks', 'services', 'shell'] },
-  { label: 'Alerts', href: links.alerts(), screens: ['alerts'] },
-  { label: 'Timeline', href: links.timeline(), screens: ['timeline'] },
-  { label: 'Logs', href: links.logs(), screens: ['logs'] },
-  { label: 'Volumes', href: links.volumes(), screens: ['volumes'] },
-  { label: 'Names', href: links.names(), screens: ['names'] },
-  { label: 'Invites', href: links.invites(), screens: ['invites'] },
-];
+const ROWS: ScreenRow[] = Object.values(SCREENS);
+const NAVIGATION = ROWS.filter((row) => row === ROWS.find(({ menu }) => menu === row.menu));
 
 const Logo = () => (
   <svg viewBox="0 0 26 22" aria-hidden="true">
@@ -33,6 +25,7 @@ const Logo = () => (
 
 export function Frame() {
   const { screen, name } = address.value;
+  const row = ROWS.find(({ path }) => path === screen);
   const main = useRef<HTMLElement>(null);
   const isFirst = useRef(true);
   useEffect(() => {
@@ -53,9 +46,9 @@ export function Frame() {
             shoal
           </a>
           <nav aria-label="Screens">
-            {NAVIGATION.map(({ label, href, screens }) => (
-              <a key={href} href={href} aria-current={screens.includes(screen) ? 'page' : undefined}>
-                {label}
+            {NAVIGATION.map(({ menu, path }) => (
+              <a key={menu} href={`#/${path}`} aria-current={menu === row?.menu ? 'page' : undefined}>
+                {menu}
               </a>
             ))}
           </nav>
@@ -65,16 +58,16 @@ export function Frame() {
       </header>
       <main ref={main} tabIndex={-1}>
         <LinkNotice />
-        {hasView.value && <Screen key={`${screen}/${name}`} screen={screen} />}
+        {hasView.value && <Screen key={`${screen}/${name}`} row={row} />}
       </main>
     </div>
   );
 }
 
 /** Screens are shown only once the first snapshot is there. */
-function Screen({ screen }: { screen: string }) {
+function Screen({ row }: { row: ScreenRow | undefined }) {
   const [crash] = useErrorBoundary((error) => console.error(error));
-  const load = Object.hasOwn(SCREENS, screen) ? SCREENS[screen] : undefined;
+  const load = useMemo(() => row && (async () => (await row.load()).Screen), [row]);
   if (!load)
     return (
       <Page title="Not found">

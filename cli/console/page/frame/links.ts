@@ -1,14 +1,8 @@
 /** All addresses of the console. They stand behind `#`, so the server has one page and every view can be bookmarked. */
 import { signal } from '@preact/signals';
+import { SCREENS, type ScreenProps } from './screens.ts';
 
 type Query = Record<string, string | number | boolean | null | undefined>;
-
-/** The parts of `#/SCREEN/NAME/TAB?QUERY`; a missing part is empty. */
-export interface ScreenProps {
-  name: string;
-  tab: string;
-  query: URLSearchParams;
-}
 
 function href(parts: (string | undefined)[], query: Query = {}): string {
   const given = Object.entries(query).filter(([, value]) => value || value === 0);
@@ -16,19 +10,18 @@ function href(parts: (string | undefined)[], query: Query = {}): string {
   return `#/${parts.flatMap((part) => (part ? encodeURIComponent(part) : [])).join('/')}${search && `?${search}`}`;
 }
 
-export const links = {
-  map: (query?: Query) => href([], query),
-  host: (name: string) => href(['hosts', name]),
-  stack: (name?: string) => href(['stacks', name]),
-  service: (name: string, tab?: string, query?: Query) => href(['services', name, tab], query),
-  logs: (query?: Query) => href(['logs'], query),
-  shell: (task: string) => href(['shell', task]),
-  timeline: (query?: Query) => href(['timeline'], query),
-  volumes: (query?: Query) => href(['volumes'], query),
-  names: (query?: Query) => href(['names'], query),
-  alerts: () => href(['alerts']),
-  invites: () => href(['invites']),
+type Links = {
+  [Key in keyof typeof SCREENS]: (typeof SCREENS)[Key] extends { isNamed: true }
+    ? (name: string, tab?: string, query?: Query) => string
+    : (query?: Query) => string;
 };
+
+const linkTo = (path: string) => (first?: string | Query, tab?: string, query?: Query) =>
+  typeof first === 'string' ? href([path, first, tab], query) : href([path], first);
+
+export const links = Object.fromEntries(
+  Object.entries(SCREENS).map(([key, { path }]) => [key, linkTo(path)]),
+) as Links;
 
 function decoded(part: string): string {
   try {

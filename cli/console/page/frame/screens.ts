@@ -1,18 +1,42 @@
-/** The screens, by the first part of their address. All but the map are loaded when they are first shown. */
+/** One row for each screen, in the order of the navigation. Links and the navigation follow this table. */
 import type { ComponentType } from 'preact';
-import { MapScreen } from '../screens/map/index.tsx';
-import type { ScreenProps } from './links.ts';
 
-export const SCREENS: Record<string, () => Promise<ComponentType<ScreenProps>>> = {
-  '': async () => MapScreen,
-  hosts: async () => (await import('../screens/host/index.tsx')).HostScreen,
-  stacks: async () => (await import('../screens/stack/index.tsx')).StackScreen,
-  services: async () => (await import('../screens/service/index.tsx')).ServiceScreen,
-  volumes: async () => (await import('../screens/volumes/index.tsx')).VolumesScreen,
-  names: async () => (await import('../screens/names/index.tsx')).NamesScreen,
-  alerts: async () => (await import('../screens/alerts/index.tsx')).AlertsScreen,
-  invites: async () => (await import('../screens/invites/index.tsx')).InvitesScreen,
-  logs: async () => (await import('../screens/logs/index.tsx')).LogsScreen,
-  shell: async () => (await import('../screens/shell/index.tsx')).ShellScreen,
-  timeline: async () => (await import('../screens/timeline/index.tsx')).TimelineScreen,
-};
+/** The parts of `#/PATH/NAME/TAB?QUERY`; a missing part is empty. */
+export interface ScreenProps {
+  name: string;
+  tab: string;
+  query: URLSearchParams;
+}
+
+export interface ScreenRow {
+  path: string;
+  /** The navigation marks this entry, which leads to the first screen that names it. */
+  menu: string;
+  /** true: a link to the screen takes a name */
+  isNamed?: true;
+  load(): Promise<{ Screen: ComponentType<ScreenProps> }>;
+}
+
+export const SCREENS = {
+  map: { path: '', menu: 'Map', load: () => import('../screens/map/index.tsx') },
+  host: { path: 'hosts', menu: 'Map', isNamed: true, load: () => import('../screens/host/index.tsx') },
+  stack: {
+    path: 'stacks',
+    menu: 'Services',
+    isNamed: true,
+    load: () => import('../screens/stack/index.tsx'),
+  },
+  service: {
+    path: 'services',
+    menu: 'Services',
+    isNamed: true,
+    load: () => import('../screens/service/index.tsx'),
+  },
+  shell: { path: 'shell', menu: 'Services', isNamed: true, load: () => import('../screens/shell/index.tsx') },
+  alerts: { path: 'alerts', menu: 'Alerts', load: () => import('../screens/alerts/index.tsx') },
+  timeline: { path: 'timeline', menu: 'Timeline', load: () => import('../screens/timeline/index.tsx') },
+  logs: { path: 'logs', menu: 'Logs', load: () => import('../screens/logs/index.tsx') },
+  volumes: { path: 'volumes', menu: 'Volumes', load: () => import('../screens/volumes/index.tsx') },
+  names: { path: 'names', menu: 'Names', load: () => import('../screens/names/index.tsx') },
+  invites: { path: 'invites', menu: 'Invites', load: () => import('../screens/invites/index.tsx') },
+} satisfies Record<string, ScreenRow>;

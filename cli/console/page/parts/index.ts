@@ -1,6 +1,7 @@
 /** The parts from which all screens are made. */
 export { now } from '../frame/clock.ts';
-export { go, links, replaceAddress, type ScreenProps } from '../frame/links.ts';
+export { go, links, replaceAddress } from '../frame/links.ts';
+export type { ScreenProps } from '../frame/screens.ts';
 export { isLive } from '../frame/view.ts';
 export { Age } from './age.tsx';
 export { Bar } from './bar.tsx';

@@ -122,7 +122,7 @@ function Targets() {
   );
 }
 
-export function AlertsScreen() {
+export function Screen() {
   const troubles = (mesh.value?.troubles ?? []).toSorted((a, b) => a.severity.localeCompare(b.severity));
   return (
     <Page title="Alerts">

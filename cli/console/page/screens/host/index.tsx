@@ -27,7 +27,7 @@ import { cores, LastHeard, LoadBars } from './load.tsx';
 
 const CRUMBS = [{ label: 'Map', href: links.map() }];
 
-export function HostScreen({ name }: ScreenProps) {
+export function Screen({ name }: ScreenProps) {
   const { hosts, tasks, troubles } = mesh.value!;
   // A host that has left may have had the same name.
   const named = hosts.filter((one) => one.name === name || one.id === name);

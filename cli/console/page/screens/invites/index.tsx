@@ -32,7 +32,7 @@ const COLUMNS: Column<InviteInfo>[] = [
   { title: 'Hosts', isMinor: true, cell: ({ hosts }) => hosts.join(', ') },
 ];
 
-export function InvitesScreen() {
+export function Screen() {
   const { data, error, reload } = useCall('GET /invites', {}, [Math.floor(now.value / REFRESH_MS)]);
   const [asked, setAsked] = useState<InviteInfo | null>(null);
   const [notes, setNotes] = useState<string[]>([]);

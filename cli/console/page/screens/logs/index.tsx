@@ -38,7 +38,7 @@ const bare = (name: string): string => name.replace(/^(stack|host):/, '');
 const addressOf = (names: string[], { search, since, isEnded, isDeep }: LogFilter): string =>
   links.logs({ of: names.join(), q: search, since, ended: isEnded, older: isDeep });
 
-export function LogsScreen({ query }: ScreenProps) {
+export function Screen({ query }: ScreenProps) {
   const names = [...new Set((query.get('of') ?? '').split(',').filter(Boolean))];
   const search = query.get('q') ?? '';
   const filter: LogFilter = {

@@ -86,7 +86,7 @@ const LINKS: Partial<Record<Trouble['subject']['type'], (name: string) => string
   host: links.host,
   service: links.service,
   domain: (name: string) => links.names({ name }),
-  target: links.alerts,
+  target: () => links.alerts(),
   backup: () => links.volumes(),
   drill: links.stack,
 };

@@ -16,7 +16,7 @@ const MOST_NAMED = 160;
 const loadWhatIf = async () => (await import('./whatif.tsx')).WhatIfPanel;
 const closeWhatIf = () => replaceAddress(links.map());
 
-export function MapScreen({ query }: ScreenProps) {
+export function Screen({ query }: ScreenProps) {
   const asked = query.get('whatif');
   const state = mesh.value!;
   const grid = useRef<HTMLElement>(null);

@@ -74,7 +74,7 @@ function Files({ kind, files }: { kind: keyof typeof KINDS; files: StoredFile[] 
   );
 }
 
-export function NamesScreen({ query }: ScreenProps) {
+export function Screen({ query }: ScreenProps) {
   const name = query.get('name');
   const isShown = (one: { name: string }): boolean => name === null || one.name === name;
   const domains = mesh.value?.domains.filter(isShown) ?? [];

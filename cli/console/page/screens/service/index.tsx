@@ -34,7 +34,7 @@ type Action =
   | { kind: 'restart'; task?: string }
   | { kind: 'rollback'; to?: number };
 
-export function ServiceScreen({ name, ...rest }: ScreenProps) {
+export function Screen({ name, ...rest }: ScreenProps) {
   const service = mesh.value?.services.find((one) => one.name === name || one.id === name);
   if (service) return <Service key={service.id} service={service} {...rest} />;
   return (

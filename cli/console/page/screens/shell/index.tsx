@@ -15,7 +15,7 @@ import {
 import type { ShellState } from './session.ts';
 import './shell.css';
 
-export function ShellScreen({ name }: ScreenProps) {
+export function Screen({ name }: ScreenProps) {
   const service = mesh.value?.tasks.find((task) => task.name === name)?.service;
   return (
     <Page

@@ -27,7 +27,7 @@ import { TroublesOf, Update } from '../service/troubles.tsx';
 import './stack.css';
 import { Backups } from '../volumes/backups.tsx';
 
-export function StackScreen({ name }: ScreenProps) {
+export function Screen({ name }: ScreenProps) {
   const all = mesh.value?.services.toSorted(byName) ?? [];
   return name ? (
     <Stack name={name} services={all.filter(({ stack }) => stack === name)} />

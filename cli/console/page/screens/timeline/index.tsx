@@ -53,7 +53,7 @@ function isIn(event: EventInfo, { lane, fromMs, toMs }: Picked): boolean {
   return laneOf(event) === lane && atMs >= fromMs && atMs < toMs;
 }
 
-export function TimelineScreen({ query }: ScreenProps) {
+export function Screen({ query }: ScreenProps) {
   const filter = filterOf(query);
   const read = useEvents(filter.since);
   const [held, setHeld] = useState<{ events: Told['events']; atMs: number } | null>(null);

@@ -117,7 +117,7 @@ const columnsOf = (hasSizes: boolean, move: (volume: string) => void): Column<Ro
   },
 ];
 
-export function VolumesScreen({ query }: ScreenProps) {
+export function Screen({ query }: ScreenProps) {
   const [measuredAt, setMeasuredAt] = useState<number | null>(null);
   const [moved, setMoved] = useState<string | null>(null);
   const sizes = useCall('GET /volumes', measuredAt === null ? null : { query: { sizes: true } }, [
