@@ -8,6 +8,7 @@ import type { DrillJob } from '../../protocol/duties/types/drill.ts';
 import type { CheckJob } from '../../protocol/duties/types/image-check.ts';
 import type { Question } from '../../protocol/whatif/trial.ts';
 import { oneLineOf } from '../base/system/error-text.ts';
+import { noAnswer, within } from '../base/waiting.ts';
 import { askWhatIf } from '../data/standby/whatif.ts';
 import { checkTag } from '../features/images/check-tag.ts';
 import type { Drivers } from '../loop/loop.ts';
@@ -39,14 +40,11 @@ export const actFor =
     const [act, member] = [ACTS[type], memberNow()];
     if (!act || !member) return done({ ok: false, error: 'this agent cannot do it now' });
     const late = new AbortController();
-    const timer = setTimeout(() => {
+    const giveUp = (): Error => {
       late.abort();
-      done({ ok: false, error: `no answer within ${timeoutMs / 1_000} s` });
-    }, timeoutMs).unref();
-    void act(member, job as never, late.signal)
+      return noAnswer(timeoutMs);
+    };
+    void within(act(member, job as never, late.signal), timeoutMs, giveUp)
       .catch((error): Outcome => ({ ok: false, error: oneLineOf(error) }))
-      .then((outcome) => {
-        clearTimeout(timer);
-        if (!late.signal.aborted) done(outcome);
-      });
+      .then(done);
   };

@@ -6,6 +6,7 @@ import type { HostId } from '../../../protocol/identity.ts';
 import type { EndedContainer } from '../../../protocol/queries/ended.ts';
 import { decode } from '../../../protocol/wire/codec.ts';
 import { nullable, object, text } from '../../../protocol/wire/shape.ts';
+import { textOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 import { serveActivity } from '../../between/calls/activity.ts';
 import { type CheckupContext, serveCheckup } from '../../between/calls/checkup.ts';
@@ -204,16 +205,8 @@ function admit(context: CallContext, from: HostId, request: unknown, stream: Cal
   const right = context.isOperator(from) ? 'admin' : 'read';
   if (call.needs === 'admin' && right !== 'admin')
     return refuse(stream, 'NOT_ALLOWED', `a host that joined as a worker cannot ${call.action}`);
-  return call.serve(
-    context,
-    request,
-    stream,
-    {
-      name: CALLER_NAME.test(caller ?? '') ? caller : null,
-      right,
-    },
-    from,
-  );
+  const asker: Caller = { name: CALLER_NAME.test(caller ?? '') ? caller : null, right };
+  return call.serve(context, request, stream, asker, from);
 }
 
 /** Answers one request stream of a peer. Never throws. */
@@ -225,7 +218,7 @@ export async function serveCall(context: CallContext, from: HostId, stream: Call
     if (!first) return;
     await admit(context, from, decode(first), stream);
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = textOf(error);
     context.log('debug', 'a call of another host failed', { from, reason: why });
     // The caller would take a reset for an agent that is too old, and a move would stop its tasks for the whole copy.
     if (error instanceof StillStarting)

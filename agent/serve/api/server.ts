@@ -15,6 +15,7 @@ import { EXEC_PROTOCOL } from '../../../protocol/shared/exec-frames.ts';
 import { allows } from '../../../protocol/shared/rights.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { Settings } from '../../base/settings.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 import { keepRoom } from '../../base/system/room.ts';
 import { MAX_BODY_BYTES } from '../../between/operations/own-routes.ts';
@@ -227,7 +228,7 @@ async function upgrade(
 function failureOf(error: unknown, message: IncomingMessage, log: Log): Failure {
   if (error instanceof ApiError) return error.failure;
   log('error', 'an API request failed', { url: message.url, error: String(error) });
-  return failure('INTERNAL', errorLine(error));
+  return failure('INTERNAL', firstLineOf(error));
 }
 
 /** Finds the route of a request, and refuses a caller without the route's right (rule A5). */
@@ -260,6 +261,3 @@ function fail(response: ServerResponse, error: Failure): void {
   if (response.headersSent) response.end();
   else reply(response, httpStatus(error.code), `${JSON.stringify({ error })}\n`);
 }
-
-const errorLine = (error: unknown): string =>
-  (error instanceof Error ? error.message.split('\n')[0] : String(error)) ?? '';

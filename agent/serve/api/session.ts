@@ -4,7 +4,6 @@
  */
 import type { Socket } from 'node:net';
 import type { HostId } from '../../../protocol/identity.ts';
-import { isFailure } from '../../../protocol/services/find.ts';
 import {
   EXEC_FRAME,
   EXEC_PROTOCOL,
@@ -22,7 +21,7 @@ import { roomIn } from '../../drivers/engine/writing.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { findRunning } from '../../features/gather/containers.ts';
 import type { Member } from '../../member.ts';
-import { memberOf, type Request, read } from '../requests/handler.ts';
+import { memberOf, orFail, type Request, read } from '../requests/handler.ts';
 
 /** Starts the session, by this host's engine or by another agent. */
 export interface Beginning {
@@ -33,8 +32,7 @@ export interface Beginning {
 /** Starts a session in the container that `target` names (see `findRunning`). Throws ApiError. */
 export async function beginIn(request: Request, target: string, beginning: Beginning): Promise<ExecSession> {
   const member = memberOf(request);
-  const found = read(request, (state) => findRunning(state, target));
-  if (isFailure(found)) throw new ApiError(found.code, found.message);
+  const found = orFail(read(request, (state) => findRunning(state, target)));
   const { hostId, host, task, container } = found;
   if (hostId !== member.identity.host)
     return beginThere(member, { hostId, host, subject: task, where: `where ${task} runs` }, (stream, peer) =>

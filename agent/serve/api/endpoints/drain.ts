@@ -24,8 +24,7 @@ import type { Report } from '../../../between/operations/operation.ts';
 import type { Planned } from '../../../between/operations/registry.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import type { Answer } from '../../../loop/core.ts';
-import { command, envelopeOf, type Request, read } from '../../requests/handler.ts';
-import { namedHost } from './hosts.ts';
+import { command, envelopeOf, orFail, type Request, read } from '../../requests/handler.ts';
 import { bandwidthLimit, carryVolume } from './move-volume.ts';
 import { listTasks } from './tasks.ts';
 
@@ -45,7 +44,9 @@ export function planDrain(request: Request): Planned<Answer<Drain>, Copied | Dra
   } = readBody(drainBody, request.body ?? {});
   if (bytesPerSecond !== undefined && !withData)
     throw new ApiError('BAD_REQUEST', 'a bandwidth limit is for the moves of volumes: add `--with-data`');
-  const host = read(request, (state) => hostInfo(state, namedHost(state, request.params['host'] ?? '')));
+  const host = read(request, (state) =>
+    hostInfo(state, orFail(findHost(state, request.params['host'] ?? ''))),
+  );
   // Use the id from here on, since two hosts may share a name.
   const { id, name } = host;
   return {

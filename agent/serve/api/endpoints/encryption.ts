@@ -1,5 +1,4 @@
 /** Endpoints that list the networks, and turn encryption between hosts on or off. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import type { ListedNetwork } from '../../../../protocol/contract/encryption.ts';
 import { hostsWithout } from '../../../../protocol/membership/level.ts';
@@ -9,6 +8,7 @@ import { OVERLAY, encryption as setting } from '../../../../protocol/objects/typ
 import { encryptionInfo } from '../../../../protocol/queries/encryption.ts';
 import type { State } from '../../../../protocol/state.ts';
 import { meshNetworksOf, swarmNetworks } from '../../../../protocol/swarm/networks.ts';
+import { until } from '../../../base/waiting.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { command, type Handlers, read } from '../../requests/handler.ts';
 
@@ -28,8 +28,7 @@ export const encryption = {
   'GET /networks/encryption': async (request) => ({ data: read(request, encryptionInfo) }),
   'POST /networks/encryption': async (request) => {
     const value = readBody(body, request.body);
-    const end = performance.now() + FIND_MS;
-    while (value.isOn && read(request, lacksPrograms) && performance.now() < end) await sleep(LOOK_MS);
+    if (value.isOn) await until(() => !read(request, lacksPrograms), { everyMs: LOOK_MS, forMs: FIND_MS });
     const answer = await command(request, { command: 'putObject', type: setting.type, name: OVERLAY, value });
     return { ...answer, data: read(request, encryptionInfo) };
   },

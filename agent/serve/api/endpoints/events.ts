@@ -5,6 +5,7 @@ import type { MeshEvent } from '../../../../protocol/events.ts';
 import { hostName } from '../../../../protocol/membership/view.ts';
 import { findHost, findService, isFailure } from '../../../../protocol/services/find.ts';
 import { ApiError } from '../../../base/api-error.ts';
+import { LONGEST_TIMER_MS } from '../../../base/waiting.ts';
 import { gatherEvents } from '../../../features/gather/events.ts';
 import type { Member } from '../../../member.ts';
 import { memberOf, type Request, read } from '../../requests/handler.ts';
@@ -28,14 +29,12 @@ export async function streamEvents(request: Request, response: ServerResponse): 
   const lines = openLines(response);
   const over = new AbortController();
   const leftMs = untilMs - Date.now();
-  const timer = leftMs < LONGEST_MS ? setTimeout(() => over.abort(), Math.max(0, leftMs)) : undefined;
+  const timer = leftMs < LONGEST_TIMER_MS ? setTimeout(() => over.abort(), Math.max(0, leftMs)) : undefined;
   const signal = isFollowing ? AbortSignal.any([lines.gone, over.signal]) : lines.gone;
   await gatherEvents(member, options, signal, lines.write);
   clearTimeout(timer);
   lines.end();
 }
-
-const LONGEST_MS = 2 ** 31 - 1;
 
 function serviceTest(request: Request, member: Member): Test {
   const name = request.query.get('service');

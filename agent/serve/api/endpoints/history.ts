@@ -3,7 +3,7 @@ import { findHost, findService, isFailure } from '../../../../protocol/services/
 import { ApiError } from '../../../base/api-error.ts';
 import { gatherHistory } from '../../../features/gather/history.ts';
 import { MOST_POINTS, rangeOf } from '../../../features/history/range.ts';
-import { type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+import { type Handlers, memberOf, orFail, type Request, read } from '../../requests/handler.ts';
 import { wholeNumber } from '../../requests/query.ts';
 
 const HOUR_MS = 3_600_000;
@@ -17,13 +17,12 @@ export const history = {
     const member = memberOf(request);
     const [name, hostName] = [request.query.get('service'), request.query.get('host')];
     const range = rangeIn(request, name === null && hostName === null ? POINTS_OF_ALL : POINTS_OF_ONE);
-    const host = hostName === null ? undefined : read(request, (state) => findHost(state, hostName));
-    if (isFailure(host)) throw new ApiError(host.code, host.message);
+    const host = hostName === null ? undefined : orFail(read(request, (state) => findHost(state, hostName)));
     const found = name === null ? undefined : read(request, (state) => findService(state, name));
     const service = isFailure(found) ? (name ?? '').slice(0, 200) : found?.name;
     const data = await gatherHistory(member, range, { service, host });
     // A removed service is found by its full name, as long as a host has its figures.
-    if (isFailure(found) && data.services.length === 0) throw new ApiError(found.code, found.message);
+    if (data.services.length === 0) orFail(found);
     return { data };
   },
 } satisfies Partial<Handlers>;

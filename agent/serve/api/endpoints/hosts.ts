@@ -3,11 +3,9 @@ import { z } from 'zod';
 import { demotionTexts } from '../../../../protocol/membership/demoted.ts';
 import { levelAdvice } from '../../../../protocol/membership/level.ts';
 import { hostInfo, listHosts } from '../../../../protocol/queries/hosts.ts';
-import { findHost, isFailure } from '../../../../protocol/services/find.ts';
-import type { State } from '../../../../protocol/state.ts';
-import { ApiError } from '../../../base/api-error.ts';
+import { findHost } from '../../../../protocol/services/find.ts';
 import { readBody } from '../../../features/inputs/body.ts';
-import { command, type Handlers, read } from '../../requests/handler.ts';
+import { command, type Handlers, orFail, read } from '../../requests/handler.ts';
 
 const availabilityBody = z.strictObject({ availability: z.enum(['active', 'pause', 'drain']) });
 const labelsBody = z.strictObject({
@@ -22,7 +20,7 @@ export const hosts = {
       warnings: [...levelAdvice(state, ['revocation']), ...demotionTexts(state)],
     })),
   'GET /hosts/:host': async (request) => ({
-    data: read(request, (state) => hostInfo(state, namedHost(state, request.params['host'] ?? ''))),
+    data: read(request, (state) => hostInfo(state, orFail(findHost(state, request.params['host'] ?? '')))),
   }),
   'POST /hosts/:host/availability': (request) =>
     command(request, {
@@ -42,9 +40,3 @@ export const hosts = {
       force: request.query.get('force') === 'true',
     }),
 } satisfies Partial<Handlers>;
-
-export function namedHost(state: State, name: string): string {
-  const found = findHost(state, name);
-  if (isFailure(found)) throw new ApiError(found.code, found.message);
-  return found;
-}

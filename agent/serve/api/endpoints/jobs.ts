@@ -1,14 +1,13 @@
 /** Endpoints that list scheduled jobs and run one. */
 import type { JobInfo } from '../../../../protocol/contract/jobs.ts';
 import { jobInfo, listJobs } from '../../../../protocol/queries/jobs.ts';
-import { findService, isFailure } from '../../../../protocol/services/find.ts';
+import { findService } from '../../../../protocol/services/find.ts';
 import type { State } from '../../../../protocol/state.ts';
 import { ApiError } from '../../../base/api-error.ts';
-import { command, type Handlers, read } from '../../requests/handler.ts';
+import { command, type Handlers, orFail, read } from '../../requests/handler.ts';
 
 function namedJob(state: State, name: string): JobInfo {
-  const service = findService(state, name);
-  if (isFailure(service)) throw new ApiError(service.code, service.message);
+  const service = orFail(findService(state, name));
   const job = jobInfo(state, service);
   if (job) return job;
   throw new ApiError(

@@ -3,9 +3,7 @@ import { stat } from 'node:fs/promises';
 import { z } from 'zod';
 import { type Compared, checkLocalFiles } from '../../../../protocol/commands/local-files.ts';
 import type { LocalFile } from '../../../../protocol/contract/local-files.ts';
-import { isFailure } from '../../../../protocol/services/find.ts';
 import { inodeOf } from '../../../../protocol/shared/local-files.ts';
-import { ApiError } from '../../../base/api-error.ts';
 import { presentHosts } from '../../../between/calls/ask-hosts.ts';
 import { askVolumes } from '../../../data/volumes/call-volumes.ts';
 import { findVolumes } from '../../../data/volumes/find.ts';
@@ -13,7 +11,7 @@ import { readBody } from '../../../features/inputs/body.ts';
 import { deployBody } from '../../../features/inputs/deploy-body.ts';
 import { contentOf } from '../../../features/inputs/file-input.ts';
 import type { Member } from '../../../member.ts';
-import { type Handlers, memberOf, read } from '../../requests/handler.ts';
+import { type Handlers, memberOf, orFail, read } from '../../requests/handler.ts';
 
 const LOOK_MS = 2_000;
 
@@ -32,8 +30,7 @@ export const localFiles = {
     const wanted = { command: 'deploy' as const, ...rest, files: files.map(contentOf) };
     const member = memberOf(request);
     const [volumes, compared] = await Promise.all([findVolumes(member, wanted), compare(member, local)]);
-    const notes = read(request, (state) => checkLocalFiles(state, { ...wanted, volumes }, compared));
-    if (isFailure(notes)) throw new ApiError(notes.code, notes.message);
+    const notes = orFail(read(request, (state) => checkLocalFiles(state, { ...wanted, volumes }, compared)));
     return { data: { notes } };
   },
 } satisfies Partial<Handlers>;

@@ -3,10 +3,9 @@ import type { ServerResponse } from 'node:http';
 import type { Failure } from '../../../../protocol/contract/errors.ts';
 import { findHost, isFailure } from '../../../../protocol/services/find.ts';
 import type { State } from '../../../../protocol/state.ts';
-import { ApiError } from '../../../base/api-error.ts';
 import { readSeveral } from '../../../features/gather/follow-several.ts';
 import { type Chosen, findTargets } from '../../../features/gather/targets.ts';
-import { memberOf, type Request } from '../../requests/handler.ts';
+import { memberOf, orFail, type Request } from '../../requests/handler.ts';
 import { openLines } from '../../requests/lines.ts';
 import { wholeNumber } from '../../requests/query.ts';
 
@@ -23,8 +22,7 @@ export async function streamLogs(request: Request, response: ServerResponse): Pr
     tail: wholeNumber(query, 'tail'),
     sinceMs: wholeNumber(query, 'sinceMs'),
   };
-  const first = find();
-  if (isFailure(first)) throw new ApiError(first.code, first.message);
+  orFail(find());
   const lines = openLines(response);
   const findAgain = (): Chosen[] | null => {
     const chosen = find();

@@ -20,6 +20,7 @@ import { slowText, WIREGUARD_PORT } from '../../../../protocol/shared/encryption
 import type { State } from '../../../../protocol/state.ts';
 import { textOf } from '../../../base/system/error-text.ts';
 import { TUNNEL_PORT } from '../../../base/system/link-names.ts';
+import { within } from '../../../base/waiting.ts';
 import { remoteCheckup } from '../../../between/calls/checkup.ts';
 import { peerOf, reach } from '../../../between/calls/reach.ts';
 import {
@@ -72,7 +73,7 @@ async function open(member: Member, host: HostId, signal: AbortSignal): Promise<
       host === member.identity.host
         ? openCheckup(member.network, member.firewall, member.engine.faults?.())
         : reach(member, host, signal).then((stream) => remoteCheckup(stream, peerOf(member, host)));
-    part.checkup = await inTime(opening);
+    part.checkup = await within(opening, PART_MS);
     part.faults = [...part.checkup.faults];
   } catch (error) {
     part.faults.push(`its agent did not take part in the check: ${textOf(error)}`);
@@ -83,16 +84,13 @@ async function open(member: Member, host: HostId, signal: AbortSignal): Promise<
 async function tryAll(part: Part, targets: Target[]): Promise<void> {
   if (!part.checkup) return;
   try {
-    part.reached = await inTime(part.checkup.reach(targets.filter(({ host }) => host !== part.host)));
+    part.reached = await within(
+      part.checkup.reach(targets.filter(({ host }) => host !== part.host)),
+      PART_MS,
+    );
   } catch (error) {
     part.faults.push(`its agent did not finish the check: ${textOf(error)}`);
   }
-}
-
-async function inTime<T>(promise: Promise<T>): Promise<T> {
-  const late = Promise.withResolvers<never>();
-  const timer = setTimeout(() => late.reject(new Error(`no answer within ${PART_MS / 1000} s`)), PART_MS);
-  return Promise.race([promise, late.promise]).finally(() => clearTimeout(timer));
 }
 
 function infoOf(state: State, parts: Part[]): NetworkInfo {

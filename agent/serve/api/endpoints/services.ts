@@ -12,10 +12,9 @@ import { isOneOff } from '../../../../protocol/placement/one-off.ts';
 import { withRunNote } from '../../../../protocol/queries/job-room.ts';
 import { listServices, serviceDetail } from '../../../../protocol/queries/services.ts';
 import { detailedHistory } from '../../../../protocol/queries/versions.ts';
-import { findStack, isFailure } from '../../../../protocol/services/find.ts';
+import { findStack } from '../../../../protocol/services/find.ts';
 import { historyOf } from '../../../../protocol/services/history.ts';
 import type { State } from '../../../../protocol/state.ts';
-import { ApiError } from '../../../base/api-error.ts';
 import { besideCompose } from '../../../data/replace-compose/find.ts';
 import { findVolumes } from '../../../data/volumes/find.ts';
 import { findPlatforms } from '../../../features/gather/platforms.ts';
@@ -26,7 +25,7 @@ import { deployBody } from '../../../features/inputs/deploy-body.ts';
 import { contentOf } from '../../../features/inputs/file-input.ts';
 import { namedService } from '../../../features/inputs/named-service.ts';
 import type { Answer } from '../../../loop/core.ts';
-import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+import { command, type Handlers, memberOf, orFail, type Request, read } from '../../requests/handler.ts';
 import { monitorIn } from '../../requests/query.ts';
 
 const version = z.number().int().optional();
@@ -62,8 +61,7 @@ export const services = {
       lookUp(request, wanted),
       besideCompose(memberOf(request), wanted.stack),
     ]);
-    const data = read(request, (state) => planDeploy(state, { ...wanted, ...known }));
-    if (isFailure(data)) throw new ApiError(data.code, data.message);
+    const data = orFail(read(request, (state) => planDeploy(state, { ...wanted, ...known })));
     addNotes(data, beside);
     const notInFile = read(request, (state) => othersIn(state, wanted.stack, data));
     return { data: await withUnnamedNotes(memberOf(request), wanted.services, data), notInFile };
@@ -149,7 +147,6 @@ const othersIn = (state: State, stack: string | null, deployed: readonly DeployR
     .sort();
 
 function inStack(state: State, stack: string): ServiceInfo[] {
-  const found = findStack(state, stack);
-  if (isFailure(found)) throw new ApiError(found.code, found.message);
+  orFail(findStack(state, stack));
   return listServices(state).filter((service) => service.stack === stack);
 }

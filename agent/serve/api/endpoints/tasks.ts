@@ -1,7 +1,6 @@
 /** Endpoints for tasks, for `inspect` of any object by name, and for why a task runs where it does. */
 
 import type { Routes } from '../../../../protocol/contract/api.ts';
-import type { Failure } from '../../../../protocol/contract/errors.ts';
 import { hostName, knownHosts } from '../../../../protocol/membership/view.ts';
 import { hostInfo } from '../../../../protocol/queries/hosts.ts';
 import { serviceDetail } from '../../../../protocol/queries/services.ts';
@@ -9,11 +8,10 @@ import { tasksOf } from '../../../../protocol/queries/tasks.ts';
 import { whyService } from '../../../../protocol/queries/why.ts';
 import { findHost, findService, isFailure, notFound } from '../../../../protocol/services/find.ts';
 import type { State } from '../../../../protocol/state.ts';
-import { ApiError } from '../../../base/api-error.ts';
 import { withActivity } from '../../../features/gather/activity.ts';
 import { findTarget } from '../../../features/gather/containers.ts';
 import { findMeant, findTargets, isChosen } from '../../../features/gather/targets.ts';
-import { type Handlers, memberOf, read } from '../../requests/handler.ts';
+import { type Handlers, memberOf, orFail, read } from '../../requests/handler.ts';
 import { restartTask } from '../restart-task.ts';
 
 export const tasks = {
@@ -41,26 +39,20 @@ export function listTasks(
   host: string | null,
   all: boolean,
 ): Routes['GET /tasks']['out'] {
-  const chosen = names === null ? null : found(findTargets(state, names));
+  const chosen = names === null ? null : orFail(findTargets(state, names));
   const services = chosen ? new Set(chosen.map(({ service }) => service)) : state.services.values();
   const tasks = [...services]
     .sort((a, b) => a.name.localeCompare(b.name))
     .flatMap((service) => tasksOf(state, service, all))
     .filter((task) => !chosen || isChosen(chosen, task));
   if (host === null) return tasks;
-  const id = found(findHost(state, host));
+  const id = orFail(findHost(state, host));
   return tasks.filter((task) => task.hostId === id);
-}
-
-/** Returns the result, or ends the request with the reason of the failure. */
-function found<T>(result: T | Failure): T {
-  if (isFailure(result)) throw new ApiError(result.code, result.message);
-  return result;
 }
 
 function targets(state: State, names: string): Routes['GET /targets/:names']['out'] {
   return names.split(',').map((name) => {
-    const { kind, chosen } = found(findMeant(state, name));
+    const { kind, chosen } = orFail(findMeant(state, name));
     return { name, kind, services: chosen.map(({ service }) => ({ id: service.id, name: service.name })) };
   });
 }
@@ -78,11 +70,10 @@ function inspect(state: State, name: string): Routes['GET /inspect/:name']['out'
   if (task) return { type: 'task', object: task };
   const hosts = knownHosts(state).map((id) => hostName(state, id));
   const names = [...state.services.values(), ...all].map((one) => one.name);
-  const miss = notFound('service, host or task', name, [...names, ...hosts]);
-  throw new ApiError(miss.code, miss.message);
+  return orFail<never>(notFound('service, host or task', name, [...names, ...hosts]));
 }
 
 function why(state: State, target: string): Routes['GET /why/:target']['out'] {
-  const { service, slot } = found(findTarget(state, target));
+  const { service, slot } = orFail(findTarget(state, target));
   return whyService(state, service, slot);
 }

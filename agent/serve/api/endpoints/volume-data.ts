@@ -13,7 +13,7 @@ import { hostForLost } from '../../../../protocol/placement/lost-data.ts';
 import { publishedClaim } from '../../../../protocol/placement/slots.ts';
 import { listVolumes, volumeInfo } from '../../../../protocol/queries/volumes.ts';
 import { isVolumeName } from '../../../../protocol/records/volume.ts';
-import { findHost, isFailure, notFound } from '../../../../protocol/services/find.ts';
+import { findHost, notFound } from '../../../../protocol/services/find.ts';
 import type { State } from '../../../../protocol/state.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
@@ -22,7 +22,8 @@ import { type VolumeRequest, volumeSession } from '../../../data/tar/call-data.t
 import { slotsWithVolume, tasksToRestart } from '../../../data/volumes/users.ts';
 import type { ExecOutput, ExecSession } from '../../../drivers/engine/engine.ts';
 import { readBody } from '../../../features/inputs/body.ts';
-import { command, memberOf, type Request, read } from '../../requests/handler.ts';
+import { refuseWorker } from '../../../features/inputs/worker.ts';
+import { command, memberOf, orFail, type Request, read } from '../../requests/handler.ts';
 import { beginThere } from '../session.ts';
 
 const dataBody = z.strictObject({
@@ -36,16 +37,13 @@ const dataBody = z.strictObject({
 export async function beginVolumeData(request: Request): Promise<ExecSession> {
   const { volume, action, host, before, after } = readBody(dataBody, request.body);
   const found = read(request, (state) => {
-    const hostId = host === undefined ? hostOf(state, volume, action) : findHost(state, host);
-    if (isFailure(hostId)) throw new ApiError(hostId.code, hostId.message);
+    const hostId = orFail(host === undefined ? hostOf(state, volume, action) : findHost(state, host));
     const isHome = isOnEachHost(state, volume) || volumeInfo(state, volume).hostId === hostId;
-    const refused = action === 'write' && !isHome && refuseUnnamed(state, volume);
-    if (refused) throw new ApiError(refused.code, refused.message);
+    if (action === 'write' && !isHome) orFail(refuseUnnamed(state, volume));
     return { hostId, name: hostName(state, hostId), isHome, role: state.identity.role };
   });
   const becomesHome = action === 'write' && !found.isHome;
-  if (becomesHome && found.role !== 'operator')
-    throw new ApiError('NOT_ALLOWED', 'this host joined as a worker: give the command on an operator host');
+  if (becomesHome) refuseWorker(memberOf(request));
   const commands =
     before === undefined && after === undefined
       ? undefined
@@ -112,8 +110,7 @@ export function hostOf(state: State, volume: string, action: VolumeRequest['acti
       `${volume} has no data yet: wait until \`shoal ps\` shows its task running`,
     );
   const known = listVolumes(state).map(({ name }) => name);
-  const { code, message } = notFound('volume', volume, known);
-  throw new ApiError(code, message);
+  return orFail<never>(notFound('volume', volume, known));
 }
 
 function beginAt(

@@ -10,7 +10,7 @@ import type { HostId } from '../../../../protocol/identity.ts';
 import type { Command } from '../../../../protocol/input.ts';
 import { hostName } from '../../../../protocol/membership/view.ts';
 import { listVolumes, volumeInfo } from '../../../../protocol/queries/volumes.ts';
-import { findHost, isFailure, notFound } from '../../../../protocol/services/find.ts';
+import { findHost, notFound } from '../../../../protocol/services/find.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import type { Asked } from '../../../between/calls/ask-hosts.ts';
@@ -24,9 +24,10 @@ import { askVolumes, remoteRemoveVolume, removeVolumeHere } from '../../../data/
 import { goingBackNotes, refuseRemoval } from '../../../data/volumes/remove.ts';
 import type { StoredVolume } from '../../../drivers/engine/engine.ts';
 import { readBody } from '../../../features/inputs/body.ts';
+import { refuseWorker } from '../../../features/inputs/worker.ts';
 import type { Answer } from '../../../loop/core.ts';
 import type { Member } from '../../../member.ts';
-import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+import { command, type Handlers, memberOf, orFail, type Request, read } from '../../requests/handler.ts';
 
 const LOOK_MS = 2_000;
 /** An engine reads every file of all its volumes to measure them. */
@@ -47,8 +48,7 @@ export const volumes = {
   'DELETE /volumes/:volume': async (request) => {
     const volume = knownVolume(request);
     // Refuse on a worker: it could delete its own copy, but may not record the deletion.
-    if (read(request, (state) => state.identity.role) !== 'operator')
-      throw new ApiError('NOT_ALLOWED', 'this host joined as a worker: give the command on an operator host');
+    refuseWorker(memberOf(request));
     const partial = await removeNamedPartial(memberOf(request), request, volume);
     if (partial) return { data: partial };
     const standbys = standbysToRemove(volume, request.query.get('host'));
@@ -83,8 +83,7 @@ export const volumes = {
   'POST /volumes/:volume/use': async (request) => {
     const { host: name, isShared } = readBody(useBody, request.body);
     const volume = nameIn(request);
-    const host = read(request, (state) => findHost(state, name));
-    if (isFailure(host)) throw new ApiError(host.code, host.message);
+    const host = orFail(read(request, (state) => findHost(state, name)));
     if (read(request, (state) => hasStandby(state, volume, host))) return takeOver(request, volume, host);
     const [asked] = await look(memberOf(request), [host], [volume]);
     const isThere = asked !== undefined && 'answer' in asked;
@@ -144,14 +143,8 @@ function beforeChange(request: Request, name: string): () => string[] {
 function knownVolume(request: Request): VolumeInfo {
   const name = nameIn(request);
   const known = read(request, listVolumes);
-  const found = known.find((volume) => volume.name === name);
-  if (found) return found;
-  const { code, message } = notFound(
-    'volume',
-    name,
-    known.map((volume) => volume.name),
-  );
-  throw new ApiError(code, message);
+  const names = known.map((volume) => volume.name);
+  return orFail(known[names.indexOf(name)] ?? notFound('volume', name, names));
 }
 
 const look = (

@@ -1,11 +1,9 @@
 /** The endpoint that tells what the loss or the drain of hosts would do. */
 import { z } from 'zod';
-import { isFailure } from '../../../../protocol/services/find.ts';
 import { questionsOf } from '../../../../protocol/whatif/answer.ts';
-import { ApiError } from '../../../base/api-error.ts';
 import { askWhatIf } from '../../../data/standby/whatif.ts';
 import { readBody } from '../../../features/inputs/body.ts';
-import { type Handlers, memberOf, read } from '../../requests/handler.ts';
+import { type Handlers, memberOf, orFail, read } from '../../requests/handler.ts';
 
 const hostNames = z.array(z.string().min(1).max(253)).max(1_000).optional();
 const whatIfBody = z.strictObject({ lose: hostNames, drain: hostNames });
@@ -13,8 +11,7 @@ const whatIfBody = z.strictObject({ lose: hostNames, drain: hostNames });
 export const whatif = {
   'POST /whatif': async (request) => {
     const { lose = [], drain = [] } = readBody(whatIfBody, request.body ?? {});
-    const questions = read(request, (state) => questionsOf(state, lose, drain));
-    if (isFailure(questions)) throw new ApiError(questions.code, questions.message);
+    const questions = orFail(read(request, (state) => questionsOf(state, lose, drain)));
     return { data: await askWhatIf(memberOf(request), questions) };
   },
 } satisfies Partial<Handlers>;

@@ -2,9 +2,9 @@
 import type { HostState } from '../../../../protocol/contract/api.ts';
 import type { HostId } from '../../../../protocol/identity.ts';
 import { hostState } from '../../../../protocol/membership/view.ts';
-import { findHost, isFailure } from '../../../../protocol/services/find.ts';
-import { ApiError } from '../../../base/api-error.ts';
+import { findHost } from '../../../../protocol/services/find.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
+import { noAnswer } from '../../../base/waiting.ts';
 import { presentHosts } from '../../../between/calls/ask-hosts.ts';
 import { remoteDockerLine } from '../../../between/calls/docker.ts';
 import { CallRefused } from '../../../between/calls/opening.ts';
@@ -12,7 +12,7 @@ import { peerOf, reach } from '../../../between/calls/reach.ts';
 import { type Dial, NoDocker } from '../../../drivers/engine/docker/dial.ts';
 import type { CallStream } from '../../../drivers/mesh/mesh.ts';
 import type { Member } from '../../../member.ts';
-import { memberOf } from '../../requests/handler.ts';
+import { memberOf, orFail } from '../../requests/handler.ts';
 import { DockerError, type DockerRequest } from '../handler.ts';
 
 export interface HostEngine {
@@ -33,7 +33,7 @@ const AWAY: Partial<Record<HostState, string>> = {
 
 /** Timeout for connecting to a host's engine, and for the engine's answer to a request that goes to several hosts. */
 export const TIMEOUT_MS = 1_800;
-export const LATE = `no answer within ${TIMEOUT_MS / 1000} s`;
+export const LATE = noAnswer(TIMEOUT_MS).message;
 /**
  * One docker command makes several requests. A host that timed out is skipped for this long, so that only the first
  * request waits.
@@ -65,8 +65,7 @@ export function enginesOf({
 /** Restricts the request to the engine of the host with this name or id. */
 export function atHost(request: DockerRequest, wanted: string): DockerRequest {
   const member = memberOf(request);
-  const id = member.loop.read((state) => findHost(state, wanted));
-  if (isFailure(id)) throw new ApiError(id.code, id.message);
+  const id = orFail(member.loop.read((state) => findHost(state, wanted)));
   const { name, dial } = remoteEngine(member, id);
   return { ...request, onlyHost: name, engine: id === member.identity.host ? request.engine : dial };
 }
