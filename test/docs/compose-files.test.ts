@@ -2,6 +2,7 @@
  * `shoal deploy --dry-run` accepts each compose file of the docs and of examples/, and finds hosts for its tasks.
  *
  * - A block of `yaml` with `services:` at its top level is a whole compose file. Write a fragment without that line.
+ * - A block that is indented by four spaces holds keys of a service. It must be accepted, but needs no host.
  * - Variables need a default, as in `${TAG:-1}`. External secrets and configs are stored first.
  * - Files of `env_file`, `build` and `file` are made for a block. An example must have them, unless its README names them.
  */
@@ -15,11 +16,14 @@ import { outlinesOf } from './outline.ts';
 
 const tree = readTree();
 
-const BLOCKS = [...outlinesOf(tree)].flatMap(([path, { blocks }]) =>
-  blocks
-    .filter(({ language, text }) => /^ya?ml$/.test(language) && /^services:/m.test(text))
-    .map(({ line, text }) => [`${path}:${line}`, text]),
-);
+const blocksLike = (pattern: RegExp): string[][] =>
+  [...outlinesOf(tree)].flatMap(([path, { blocks }]) =>
+    blocks
+      .filter(({ language, text }) => /^ya?ml$/.test(language) && pattern.test(text))
+      .map(({ line, text }) => [`${path}:${line}`, text]),
+  );
+const BLOCKS = blocksLike(/^services:/m);
+const FRAGMENTS = blocksLike(/^ {4}\w/);
 const EXAMPLES = [...tree.keys()].filter((path) => /^examples\/[^/]+\/(docker-)?compose\.ya?ml$/.test(path));
 
 /** The folder's name is the default name of the stack. */
@@ -44,6 +48,11 @@ test('the docs have compose files, and each folder of examples/ has one', () => 
 
 test.each(BLOCKS)('the compose file at %s deploys', async (_, text) => {
   expect(await faultOfBlock(text)).toBe('');
+});
+
+test.each(FRAGMENTS)('the keys of a service at %s are accepted', async (_, text) => {
+  const fault = await faultOfBlock(`services:\n  web:\n    image: nginx\n${text}`);
+  expect(fault).toMatch(/^$|no host takes it/);
 });
 
 test.each(EXAMPLES)('%s deploys', async (path) => {

@@ -1,0 +1,63 @@
+/** Each `shoal` line in a code block of the manual names a real command, and only flags that this command has. */
+import { Command } from 'commander';
+import { expect, test } from 'vitest';
+import { COMMANDS } from '../../cli/commands/index.ts';
+import { addGlobals } from '../../cli/main.ts';
+import { readTree } from '../style/tree.ts';
+import { outlinesOf } from './outline.ts';
+
+const program = new Command('shoal').enablePositionalOptions();
+addGlobals(program, {});
+for (const [name, { load }] of Object.entries(COMMANDS))
+  (await load()).define(program.command(name), async () => {});
+
+/** A call ends at a comment, a pipe, a redirection or `--`. */
+const CALL = /(?:^ *(?:\$ )?(?:\w+=\S+ )?|\| |&& )shoal ((?:(?! [#|<>&]| -- ).)*)/gm;
+const QUOTED = /'[^'\n]*'|"[^"\n]*"/g;
+/** The other words of these commands belong to another program. */
+const PASSING_ON = ['agent', 'exec'];
+
+function faultOf(call: string): string | undefined {
+  let command = program;
+  const words = call.split(/ +/).values();
+  for (const word of words) {
+    if (word.startsWith('-')) {
+      const option = [...command.options, ...program.options].find(({ short, long }) =>
+        [short, long].includes(word),
+      );
+      if (option === undefined && word !== '-') return `${call}: there is no ${word}`;
+      if (option?.required) words.next();
+      continue;
+    }
+    const next = command.commands.find((one) => one.name() === word);
+    if (next === undefined && word !== '' && command.registeredArguments.length === 0)
+      return `${call}: ${command.name()} takes no ${word}`;
+    command = next ?? command;
+    if (PASSING_ON.includes(command.name())) break;
+  }
+  return undefined;
+}
+
+const callsIn = (text: string): string[] =>
+  [...text.replace(QUOTED, 'TEXT').matchAll(CALL)].map(([, call = '']) => call.trim());
+
+test('the manual shows only real commands and flags', () => {
+  const calls = [...outlinesOf(readTree())]
+    .filter(([path]) => path === 'README.md' || path.startsWith('docs/'))
+    .flatMap(([path, { blocks }]) =>
+      blocks.flatMap(({ language, line, text }) => {
+        const typed = text.split('\n').filter((one) => language === 'sh' || one.startsWith('$ '));
+        return callsIn(typed.join('\n')).map((call) => ({ place: `${path}:${line}`, fault: faultOf(call) }));
+      }),
+    );
+  expect(calls.length).toBeGreaterThan(0);
+  expect(calls.filter(({ fault }) => fault !== undefined)).toEqual([]);
+});
+
+test.each([
+  ['an unknown command', 'shoal volumes', 'shoal takes no volumes'],
+  ['an unknown subcommand', '$ shoal volume list', 'volume takes no list'],
+  ['the flag of another command', 'cat a | shoal -H ssh://h1 volume rm a --to h2  # x', 'there is no --to'],
+])('the check finds %s', (_, line, fault) => {
+  expect(callsIn(line).map(faultOf)).toEqual([expect.stringContaining(fault)]);
+});
