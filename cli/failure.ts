@@ -11,6 +11,11 @@ export class CommandError extends Error {
   }
 }
 
+export const badRequest = (message: string): CommandError =>
+  new CommandError({ code: 'BAD_REQUEST', message });
+export const unreachable = (message: string): CommandError =>
+  new CommandError({ code: 'UNREACHABLE', message });
+
 /** The agent did not answer, or the connection to it broke. */
 export class ConnectionFault extends CommandError {}
 

@@ -6,6 +6,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { appendFile, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { MeshEvent } from '../../protocol/events.ts';
+import { tryOr } from '../../protocol/shared/try-or.ts';
 import { hlcWall } from '../../protocol/time.ts';
 import { integer, nullable, object, text } from '../../protocol/wire/shape.ts';
 import type { Log } from '../base/system/log.ts';
@@ -133,17 +134,8 @@ async function append(file: string, older: string, lines: string, most: number):
 /** Reads a file of events and skips lines that a crash cut off or that cannot be parsed. */
 function readEvents(file: string): MeshEvent[] {
   if (!existsSync(file)) return [];
-  try {
-    return readFileSync(file, 'utf8').split('\n').flatMap(parse);
-  } catch {
-    return [];
-  }
+  return tryOr([], () => readFileSync(file, 'utf8').split('\n').flatMap(parse));
 }
 
-function parse(line: string): MeshEvent[] {
-  try {
-    return line === '' ? [] : [readEvent(JSON.parse(line))];
-  } catch {
-    return [];
-  }
-}
+const parse = (line: string): MeshEvent[] =>
+  tryOr([], () => (line === '' ? [] : [readEvent(JSON.parse(line))]));

@@ -8,6 +8,7 @@ import { Level } from 'level';
 import type { Meta } from '../../protocol/effect.ts';
 import { decodeRow, encodeRow } from '../../protocol/gossip/validate.ts';
 import { type Row, rowKey } from '../../protocol/records/row.ts';
+import { tryOr } from '../../protocol/shared/try-or.ts';
 import { decode, encode } from '../../protocol/wire/codec.ts';
 import { integer, object } from '../../protocol/wire/shape.ts';
 import type { Log } from '../base/system/log.ts';
@@ -145,11 +146,7 @@ const FIRST: Meta = { epoch: 1, seq: 0, hlc: 0 };
 
 function readMeta(value: Uint8Array | undefined): Meta {
   if (!value) return { ...FIRST };
-  try {
-    return metaShape(decode(value), 'meta');
-  } catch {
-    return { ...FIRST };
-  }
+  return tryOr({ ...FIRST }, () => metaShape(decode(value), 'meta'));
 }
 
 function causeCode(error: unknown): string {

@@ -5,7 +5,7 @@ import type { Backup } from '../../protocol/contract/api.ts';
 import type { BackupDocument } from '../../protocol/contract/backup.ts';
 import { documentOf, faultOfDocument, MAX_RESTORE_BYTES } from '../../protocol/shared/backup-file.ts';
 import { placeOf } from '../compose/read/position.ts';
-import { CommandError } from '../failure.ts';
+import { badRequest } from '../failure.ts';
 import { readTextFile, STDIN, TextFileError } from '../text/text-file.ts';
 
 const sha256 = (text: string): string => hash('sha256', text);
@@ -28,7 +28,7 @@ export const writeBackup = (path: string, backup: Backup): void => {
     renameSync(aside, path);
   } catch (error) {
     rmSync(aside, { force: true });
-    throw failed(`cannot write ${path}: ${error instanceof Error ? error.message : String(error)}`);
+    throw badRequest(`cannot write ${path}: ${error instanceof Error ? error.message : String(error)}`);
   }
 };
 
@@ -38,7 +38,7 @@ export const writeBackup = (path: string, backup: Backup): void => {
 export const readBackup = (path: string): Backup => {
   const file = parse(path, readText(path));
   const fault = faultOfDocument(file, sha256);
-  if (fault !== null) throw failed(`${path} ${fault}`);
+  if (fault !== null) throw badRequest(`${path} ${fault}`);
   return (file as BackupDocument).backup;
 };
 
@@ -46,7 +46,7 @@ export const readBackup = (path: string): Backup => {
 export const readForRestore = (path: string): BackupDocument => {
   const document = documentOf({ ...readBackup(path), rows: [], keys: null }, sha256);
   if (Buffer.byteLength(JSON.stringify(document)) < MAX_RESTORE_BYTES) return document;
-  throw failed(
+  throw badRequest(
     `${path} has over ${MAX_RESTORE_BYTES / 2 ** 20} MiB of services and files, more than one host may write: deploy the stacks from several hosts`,
   );
 };
@@ -56,7 +56,7 @@ const parse = (path: string, text: string): unknown => {
     return JSON.parse(text);
   } catch {
     const isCut = text.trimStart().startsWith('{');
-    throw failed(
+    throw badRequest(
       isCut ? `${path} is damaged: it is cut short or was edited` : `${path} is not a backup of shoal`,
     );
   }
@@ -68,8 +68,6 @@ const readText = (path: string): string => {
   } catch (error) {
     if (!(error instanceof TextFileError)) throw error;
     const { line, column, message } = error;
-    throw failed(`cannot read ${placeOf({ file: path, line, column })}: ${message}`);
+    throw badRequest(`cannot read ${placeOf({ file: path, line, column })}: ${message}`);
   }
 };
-
-const failed = (message: string): CommandError => new CommandError({ code: 'BAD_REQUEST', message });

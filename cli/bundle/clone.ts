@@ -15,6 +15,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, join } from 'node:path';
+import { tryOr } from '../../protocol/shared/try-or.ts';
 import { reflogOf } from './build.ts';
 import { bundle } from './bundle.ts';
 
@@ -50,10 +51,4 @@ function removeUnused(): void {
   }
 }
 
-function commandOf(pid: string): string {
-  try {
-    return readFileSync(`/proc/${pid}/cmdline`, 'utf8');
-  } catch {
-    return '';
-  }
-}
+const commandOf = (pid: string): string => tryOr('', () => readFileSync(`/proc/${pid}/cmdline`, 'utf8'));

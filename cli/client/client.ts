@@ -16,7 +16,8 @@ import {
   type VolumeDataRequest,
 } from '../../protocol/contract/api.ts';
 import { EXEC_PROTOCOL } from '../../protocol/shared/exec-frames.ts';
-import { CommandError, ConnectionFault } from '../failure.ts';
+import { tryOr } from '../../protocol/shared/try-or.ts';
+import { badRequest, CommandError, ConnectionFault, unreachable } from '../failure.ts';
 import { bySocket, type Way } from './way.ts';
 
 export const DEFAULT_SOCKET = '/run/shoal/shoal.sock';
@@ -128,7 +129,7 @@ const connectionError = (
 const pathOf = (path: string, { params = {}, query = {} }: LooseInput): string => {
   const filled = path.replace(/:(\w+)/g, (_, name: string) => {
     if (params[name]) return encodeURIComponent(params[name]);
-    throw new CommandError({ code: 'BAD_REQUEST', message: 'a name is empty: is a variable not set?' });
+    throw badRequest('a name is empty: is a variable not set?');
   });
   const search = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) if (value !== undefined) search.set(name, String(value));
@@ -196,13 +197,7 @@ const openUpgrade = (
       });
   });
 
-const parseJson = (text: string): unknown => {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-};
+const parseJson = (text: string): unknown => tryOr(undefined, () => JSON.parse(text));
 
 const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
 
@@ -229,10 +224,7 @@ const readText = async (response: IncomingMessage): Promise<string> => {
 };
 
 const foreign = ({ name }: Way): CommandError =>
-  new CommandError({
-    code: 'UNREACHABLE',
-    message: `the program that answers at ${name} is not a shoal agent; ${howToStart}`,
-  });
+  unreachable(`the program that answers at ${name} is not a shoal agent; ${howToStart}`);
 
 const parseAnswer = (way: Way, text: string): Envelope<unknown> => {
   const answer = parseJson(text);

@@ -5,7 +5,7 @@ import { packHere, sourceHere, targetHere, unpackHere } from '../copy/here.ts';
 import { isContents, placeFor } from '../copy/place.ts';
 import { rebase } from '../copy/rebase.ts';
 import { copyThere, lookThere, pathThere, targetThere } from '../copy/there.ts';
-import { CommandError, UsageError } from '../failure.ts';
+import { badRequest, CommandError, UsageError } from '../failure.ts';
 import type { CommandModule } from './command.ts';
 
 interface InTask {
@@ -26,7 +26,7 @@ const inTask = (text: string): InTask | null => {
 /** Writes the task's files into `tar`. Fails when `tar` is closed, which ends the copy. */
 const sinkOf = (tar: PassThrough): Sink => ({
   write(data) {
-    if (tar.destroyed) throw new CommandError({ code: 'BAD_REQUEST', message: 'the copy was stopped' });
+    if (tar.destroyed) throw badRequest('the copy was stopped');
     return tar.write(data);
   },
   once(_, listener) {
@@ -62,10 +62,7 @@ const copyIn = async (context: Context, from: string, { target, path }: InTask):
   if (from === '-') {
     const { path: folder, found } = await targetThere(context, target, path);
     if (!found?.isFolder)
-      throw new CommandError({
-        code: 'BAD_REQUEST',
-        message: `${target} has no folder ${folder}: name one to unpack the tar in`,
-      });
+      throw badRequest(`${target} has no folder ${folder}: name one to unpack the tar in`);
     return copyThere(context, { target, path: folder, action: 'write' }, { stdin: io.stdin });
   }
   const source = sourceHere(io.cwd, from);

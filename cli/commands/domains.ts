@@ -7,7 +7,7 @@ import { cleanName } from '../../protocol/shared/route.ts';
 import { type Context, show } from '../context.ts';
 import { certificateText, domainTable } from '../domains/table.ts';
 import { untilServed } from '../domains/wait.ts';
-import { CommandError, UsageError } from '../failure.ts';
+import { badRequest, UsageError } from '../failure.ts';
 import { tree } from '../output/output.ts';
 import { readTextFile, TextFileError } from '../text/text-file.ts';
 import { type WaitOptions, withWaitOptions } from '../wait/settle.ts';
@@ -28,7 +28,7 @@ const readPem = ({ io }: Context, file: string): string => {
   } catch (error) {
     if (!(error instanceof TextFileError)) throw error;
     const why = error.line === 0 ? error.message : 'this is no text in PEM: convert it with openssl';
-    throw new CommandError({ code: 'BAD_REQUEST', message: `${file}: ${why}` });
+    throw badRequest(`${file}: ${why}`);
   }
 };
 

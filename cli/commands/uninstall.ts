@@ -1,7 +1,7 @@
 /** `shoal uninstall [--keep] [--yes]`: replaces this process by the installer's script, which deletes the program. */
 import { fileURLToPath } from 'node:url';
 import type { Context } from '../context.ts';
-import { CommandError, EXIT } from '../failure.ts';
+import { badRequest, CommandError, EXIT } from '../failure.ts';
 import { confirm } from '../output/confirm.ts';
 import type { CommandModule } from './command.ts';
 
@@ -28,8 +28,9 @@ const uninstall = async (context: Context, { keep = false, yes = false }: Option
     const folder = fileURLToPath(new URL('../..', import.meta.url)).replace(/\.build\/[^/]+\/$/, '');
     const isByNpm = folder.includes('/node_modules/shoal/');
     const last = isByNpm ? 'run `npm uninstall shoal`, with -g if it is global' : `delete ${folder}`;
-    const message = `this shoal was not installed by its own installer: run \`shoal leave\`, stop the agent, ${last}`;
-    throw new CommandError({ code: 'BAD_REQUEST', message });
+    throw badRequest(
+      `this shoal was not installed by its own installer: run \`shoal leave\`, stop the agent, ${last}`,
+    );
   }
   if (!yes && !(await isWanted(context, keep))) {
     context.tell('nothing was changed');

@@ -1,7 +1,7 @@
 /** The meshes that this user's machine remembers, each with the hosts by which it is reached. */
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { CommandError } from '../failure.ts';
+import { badRequest, type CommandError } from '../failure.ts';
 
 type Env = Readonly<Record<string, string | undefined>>;
 
@@ -40,10 +40,7 @@ export function readContexts(env: Env): Contexts {
 }
 
 const unusable = (file: string | null, why: string): CommandError =>
-  new CommandError({
-    code: 'BAD_REQUEST',
-    message: `${file} ${why}: delete it, and run \`shoal host add\` for one host of each mesh`,
-  });
+  badRequest(`${file} ${why}: delete it, and run \`shoal host add\` for one host of each mesh`);
 
 function parsed(text: string): Contexts | null {
   try {
@@ -63,8 +60,7 @@ export const currentOf = ({ current, contexts }: Contexts): Remembered | undefin
 /** Reads the file, lets `change` edit it, and replaces it in one step. */
 export function changeContexts<T>(env: Env, change: (all: Contexts) => T): T {
   const file = contextsFile(env);
-  if (file === null)
-    throw new CommandError({ code: 'BAD_REQUEST', message: 'there is no folder for contexts: set HOME' });
+  if (file === null) throw badRequest('there is no folder for contexts: set HOME');
   const all = readContexts(env);
   const result = change(all);
   try {
@@ -72,8 +68,7 @@ export function changeContexts<T>(env: Env, change: (all: Contexts) => T): T {
     writeFileSync(`${file}.${process.pid}`, `${JSON.stringify(all, null, 2)}\n`, { mode: 0o600 });
     renameSync(`${file}.${process.pid}`, file);
   } catch (error) {
-    const message = `${file} cannot be written (${Object(error).code}): give this user its folder`;
-    throw new CommandError({ code: 'BAD_REQUEST', message });
+    throw badRequest(`${file} cannot be written (${Object(error).code}): give this user its folder`);
   }
   return result;
 }

@@ -1,7 +1,7 @@
 /** Sends requests to one host of a remembered mesh, and takes the next host when that one cannot be reached. */
 import { createClient } from '../client/client.ts';
 import type { Way } from '../client/way.ts';
-import { CommandError } from '../failure.ts';
+import { unreachable } from '../failure.ts';
 import { readSshAddress } from '../ssh/address.ts';
 import { bySsh } from '../ssh/way.ts';
 import { changeContexts, type Remembered } from './store.ts';
@@ -42,10 +42,7 @@ export function byContext(context: Remembered, env: NodeJS.ProcessEnv, tell: (li
       }
     }
     const why = faults.join('; ') || 'it has none: run `shoal host add`';
-    throw new CommandError({
-      code: 'UNREACHABLE',
-      message: `no host of the context ${context.name} answers: ${why}`,
-    });
+    throw unreachable(`no host of the context ${context.name} answers: ${why}`);
   };
 
   const searchOnce = (faults: string[]): Promise<void> => {

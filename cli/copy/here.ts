@@ -8,11 +8,9 @@ import { lstatSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { CommandError } from '../failure.ts';
+import { badRequest } from '../failure.ts';
 import { isContents, type Place, type Source, type Target } from './place.ts';
 import { rebase } from './rebase.ts';
-
-const failed = (message: string): CommandError => new CommandError({ code: 'BAD_REQUEST', message });
 
 /** Finds the file or folder to copy, or throws CommandError. A link is copied as a link, unless a slash follows it. */
 export const sourceHere = (cwd: string, text: string): Source & { path: string } => {
@@ -26,7 +24,7 @@ export const sourceHere = (cwd: string, text: string): Source & { path: string }
       isContents: isContents(text),
     };
   } catch {
-    throw failed(`this machine has no ${given}`);
+    throw badRequest(`this machine has no ${given}`);
   }
 };
 
@@ -43,9 +41,11 @@ export const targetHere = (cwd: string, text: string): Target => {
 /** Resolves when `tar` succeeds; throws its first line of output when it fails. */
 const endOf = async (child: ChildProcess, words: () => string): Promise<void> => {
   const [code] = await once(child, 'close').catch((error) => {
-    throw failed(error.code === 'ENOENT' ? 'this machine has no `tar`: install it' : `tar: ${error.message}`);
+    throw badRequest(
+      error.code === 'ENOENT' ? 'this machine has no `tar`: install it' : `tar: ${error.message}`,
+    );
   });
-  if (code !== 0) throw failed(words().trim().split('\n')[0] || `tar ended with code ${code}`);
+  if (code !== 0) throw badRequest(words().trim().split('\n')[0] || `tar ended with code ${code}`);
 };
 
 const startTar = (args: string[]) => {
@@ -69,7 +69,7 @@ export const packHere = (path: string): { tar: Readable; ended: Promise<void> } 
 /** Unpacks files with their modes. They belong to the user who copies. */
 export const unpackHere = async (tar: Readable, { folder, name }: Place): Promise<void> => {
   if (!statSync(folder, { throwIfNoEntry: false })?.isDirectory())
-    throw failed(`there is no folder ${folder}`);
+    throw badRequest(`there is no folder ${folder}`);
   const { child, ended } = startTar(['-C', folder, '-xpof', '-']);
   await Promise.all([pipeline(rebase(tar, name), child.stdin).catch(() => ended), ended]);
 };

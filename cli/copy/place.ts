@@ -1,6 +1,6 @@
 /** Finds the place of a copy by the rules of `cp` and `docker cp`, the same for both directions. */
 import { posix } from 'node:path';
-import { CommandError } from '../failure.ts';
+import { badRequest } from '../failure.ts';
 
 export interface Source {
   name: string;
@@ -30,12 +30,11 @@ export const isContents = (path: string): boolean => /(^|\/)\.\/*$/.test(path);
 
 /** Finds the place for a copy. Throws CommandError if `cp` would refuse it. */
 export const placeFor = (source: Source, { path, found, mustBeFolder }: Target): Place => {
-  const refuse = (message: string): CommandError => new CommandError({ code: 'BAD_REQUEST', message });
   if (found?.isFolder) return { folder: path, name: source.isContents ? null : source.name };
   // Never replace a device, pipe or socket: a machine without its /dev/null is broken.
-  if (found?.isSpecial) throw refuse(`${path} is a device, a pipe or a socket: name a file or a folder`);
-  if (found && source.isFolder) throw refuse(`${path} is a file: a folder cannot be copied onto it`);
-  if (found && mustBeFolder) throw refuse(`${path} is a file, not a folder`);
-  if (!found && mustBeFolder && !source.isFolder) throw refuse(`there is no folder ${path}`);
+  if (found?.isSpecial) throw badRequest(`${path} is a device, a pipe or a socket: name a file or a folder`);
+  if (found && source.isFolder) throw badRequest(`${path} is a file: a folder cannot be copied onto it`);
+  if (found && mustBeFolder) throw badRequest(`${path} is a file, not a folder`);
+  if (!found && mustBeFolder && !source.isFolder) throw badRequest(`there is no folder ${path}`);
   return { folder: posix.dirname(path), name: posix.basename(path) };
 };

@@ -3,7 +3,7 @@ import { posix } from 'node:path';
 import type { Duplex } from 'node:stream';
 import type { CopyRequest, FileInfo } from '../../protocol/contract/api.ts';
 import type { Context, Sink, Source } from '../context.ts';
-import { CommandError } from '../failure.ts';
+import { badRequest } from '../failure.ts';
 import { joinExec } from '../process/exec-session.ts';
 import { isContents, type Target } from './place.ts';
 
@@ -45,8 +45,7 @@ export const joinCopy = async (
   const code = await joinExec(connection, io, { tty: false, input: ends.stdin !== undefined });
   const [why] = stderr.text().split('\n');
   if (code === 0) return why ? context.tell(`note: ${why}`) : undefined;
-  const message = `${subject}: ${why || `copying ended with code ${code}`}`;
-  throw new CommandError({ code: 'BAD_REQUEST', message });
+  throw badRequest(`${subject}: ${why || `copying ended with code ${code}`}`);
 };
 
 export const lookThere = async (context: Context, target: string, path: string): Promise<FileInfo | null> => {

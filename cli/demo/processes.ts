@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { tryOr } from '../../protocol/shared/try-or.ts';
 
 /** Command line of a process; empty if it has ended. */
 export const commandLine = (pid: number): string => {
@@ -46,26 +47,10 @@ export const containedIn = (dataDir: string): Contained[] => {
   });
 };
 
-const foldersOf = (root: string): string[] => {
-  try {
-    return readdirSync(root).filter((name) => !name.startsWith('.'));
-  } catch {
-    return [];
-  }
-};
+const foldersOf = (root: string): string[] =>
+  tryOr([], () => readdirSync(root).filter((name) => !name.startsWith('.')));
 
-const readText = (file: string): string => {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch {
-    return '';
-  }
-};
+const readText = (file: string): string => tryOr('', () => readFileSync(file, 'utf8'));
 
-const readJson = (file: string): { pid?: unknown; instance?: unknown } => {
-  try {
-    return { ...JSON.parse(readText(file)) };
-  } catch {
-    return {};
-  }
-};
+const readJson = (file: string): { pid?: unknown; instance?: unknown } =>
+  tryOr({}, () => ({ ...JSON.parse(readText(file)) }));

@@ -3,6 +3,7 @@ import { opendirSync, type Stats, statSync } from 'node:fs';
 import type { LocalFile, LocalFileRoutes } from '../../protocol/contract/local-files.ts';
 import { isEmptyFolder } from '../../protocol/shared/empty-folder.ts';
 import { inodeOf } from '../../protocol/shared/local-files.ts';
+import { tryOr } from '../../protocol/shared/try-or.ts';
 import type { BindSource } from '../compose/resolve/folders.ts';
 import type { Context } from '../context.ts';
 import { CommandError } from '../failure.ts';
@@ -10,13 +11,7 @@ import { oneLine } from '../output/output.ts';
 
 type Deploy = Omit<LocalFileRoutes['POST /deploy/local-files']['body'], 'local'>;
 
-const statOf = (path: string): Stats | undefined => {
-  try {
-    return statSync(path);
-  } catch {
-    return undefined;
-  }
-};
+const statOf = (path: string): Stats | undefined => tryOr(undefined, () => statSync(path));
 
 /** An empty file counts too, since a host would create a folder in its place. */
 const withContent = (source: BindSource): LocalFile[] => {

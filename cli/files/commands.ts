@@ -6,7 +6,7 @@ import type { CommandModule } from '../commands/command.ts';
 import { resultTable } from '../commands/deploy.ts';
 import { settleAll } from '../commands/update.ts';
 import { type Context, show } from '../context.ts';
-import { CommandError, EXIT } from '../failure.ts';
+import { badRequest, EXIT } from '../failure.ts';
 import { since } from '../output/output.ts';
 import { type Cell, table } from '../output/table.ts';
 import { monitorQuery, type ReleaseOptions, withReleaseOptions } from '../wait/settle.ts';
@@ -32,11 +32,7 @@ const set = async (
   { standalone, ...waitOptions }: SetOptions,
 ): Promise<number> => {
   const content = Buffer.from(await readContent(context, { kind, name: given, file }));
-  if (content.length === 0)
-    throw new CommandError({
-      code: 'BAD_REQUEST',
-      message: `the content of ${kind} ${given} is empty: ${EMPTY}`,
-    });
+  if (content.length === 0) throw badRequest(`the content of ${kind} ${given} is empty: ${EMPTY}`);
   const name = standalone ? given : await meantName(context, kind, given);
   const body = { kind, name, content: content.toString('base64') };
   const envelope = await context.call('POST /files', { body, query: monitorQuery(waitOptions) });

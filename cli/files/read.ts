@@ -5,7 +5,7 @@ import { createInterface, type Interface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import type { Context } from '../context.ts';
-import { CommandError, UsageError } from '../failure.ts';
+import { badRequest, UsageError } from '../failure.ts';
 
 /** `file`: `-` is standard input; undefined asks on a terminal, and reads standard input elsewhere. */
 export const readContent = async (
@@ -34,7 +34,7 @@ const readFile = (path: string, shown: string): Uint8Array => {
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? String(error.code) : '';
     const why = REASONS[code] ?? String(error);
-    throw new CommandError({ code: 'BAD_REQUEST', message: `cannot read ${shown}: ${why}` });
+    throw badRequest(`cannot read ${shown}: ${why}`);
   }
 };
 

@@ -2,7 +2,7 @@
 import type { StoredFile } from '../../protocol/contract/files.ts';
 import { ComposeError } from '../compose/report.ts';
 import type { Context } from '../context.ts';
-import { CommandError, UsageError } from '../failure.ts';
+import { badRequest, UsageError } from '../failure.ts';
 
 type Kind = 'config' | 'secret';
 
@@ -38,10 +38,9 @@ export const meantName = async (context: Context, kind: Kind, name: string): Pro
   }
   const meant = ofStacks.length === 1 ? ofStacks[0] : ofStacks.find((file) => here.includes(file.name));
   if (!meant)
-    throw new CommandError({
-      code: 'BAD_REQUEST',
-      message: `several stacks have a ${kind} ${name}: write ${ofStacks.map((file) => file.name).join(' or ')}, or add --standalone for a new one of no stack`,
-    });
+    throw badRequest(
+      `several stacks have a ${kind} ${name}: write ${ofStacks.map((file) => file.name).join(' or ')}, or add --standalone for a new one of no stack`,
+    );
   context.tell(
     `note: ${name} means ${meant.name} of the stack ${stackOf(meant)}; --standalone stores a ${kind} of no stack instead`,
   );

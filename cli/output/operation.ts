@@ -4,7 +4,7 @@ import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import type { Envelope } from '../../protocol/contract/api.ts';
 import type { OperationLine } from '../../protocol/contract/operations.ts';
 import type { Context } from '../context.ts';
-import { agentTooOld, CommandError, ConnectionFault, isUnknownRoute } from '../failure.ts';
+import { agentTooOld, CommandError, ConnectionFault, isUnknownRoute, unreachable } from '../failure.ts';
 import { endOnInterrupt } from '../process/interrupt.ts';
 import { tellDetached } from '../wait/detachable.ts';
 import { createWaitDisplay, type WaitDisplay } from '../wait/wait-display.ts';
@@ -126,8 +126,7 @@ async function cancel(context: Context, operation: string | null): Promise<void>
 export function explained(error: CommandError, id: string | null): CommandError {
   if (id === null && isUnknownRoute(error)) return agentTooOld();
   if (id === null || !(error instanceof ConnectionFault)) return error;
-  return new CommandError({
-    code: 'UNREACHABLE',
-    message: `the connection broke: unless the agent has ended, it carries operation ${id} to its end, and its log tells the result`,
-  });
+  return unreachable(
+    `the connection broke: unless the agent has ended, it carries operation ${id} to its end, and its log tells the result`,
+  );
 }

@@ -9,7 +9,7 @@ import {
   resizeFrame,
 } from '../../protocol/shared/exec-frames.ts';
 import { type Io, type Sink, type Source, writeTo } from '../context.ts';
-import { CommandError } from '../failure.ts';
+import { CommandError, unreachable } from '../failure.ts';
 import { harmlessChunks } from '../output/harmless.ts';
 import { enterRawMode } from './raw-mode.ts';
 
@@ -83,14 +83,12 @@ const takeOutput = async (connection: Duplex, io: Io, tty: boolean): Promise<num
         if (frame.type === EXEC_FRAME.exit) return exitCodeOf(frame);
         if (frame.type === EXEC_FRAME.stdout) await stdout(frame.payload);
         else if (frame.type === EXEC_FRAME.stderr) await stderr(frame.payload);
-        else if (frame.type === EXEC_FRAME.error) throw lost(new TextDecoder().decode(frame.payload));
+        else if (frame.type === EXEC_FRAME.error) throw unreachable(new TextDecoder().decode(frame.payload));
       }
     }
   } catch (error) {
     if (error instanceof CommandError) throw error;
-    throw lost(`the agent broke off: ${error instanceof Error ? error.message : String(error)}`);
+    throw unreachable(`the agent broke off: ${error instanceof Error ? error.message : String(error)}`);
   }
-  throw lost('the agent ended the connection before the command ended; it may still run');
+  throw unreachable('the agent ended the connection before the command ended; it may still run');
 };
-
-const lost = (message: string): CommandError => new CommandError({ code: 'UNREACHABLE', message });

@@ -4,7 +4,7 @@ import type { HostInfo, Ping } from '../../protocol/contract/api.ts';
 import { WIREGUARD_PORT } from '../../protocol/shared/encryption.ts';
 import { type Context, sayJson } from '../context.ts';
 import { readContexts, rememberHost } from '../contexts/store.ts';
-import { CommandError, EXIT } from '../failure.ts';
+import { badRequest, CommandError, EXIT } from '../failure.ts';
 import type { Package, Processor } from '../install/archive.ts';
 import { count, oneLine } from '../output/output.ts';
 import { versionText } from '../process/own-version.ts';
@@ -22,7 +22,7 @@ import {
   readFlags,
 } from './flags.ts';
 import { install, restart } from './install.ts';
-import { type Job, type JobOptions, readTarget, refusal, urlOf, withJob } from './job.ts';
+import { type Job, type JobOptions, readTarget, urlOf, withJob } from './job.ts';
 import { isMeshNamed, type Mesh, memberFinder, type Reached, reach, readMesh } from './members.ts';
 import { checkMachine, checkNeighbours, firewallAdvice, lackOf } from './needs.ts';
 import { openPackages, type Packages } from './packages.ts';
@@ -62,16 +62,16 @@ async function supply(host: Addition): Promise<void> {
   const isForWireGuard = lack.what !== lackOf(host.facts, flags)?.what;
   const { fix } = lack;
   const what = isForWireGuard ? `${lack.what} (WireGuard is needed ${host.encrypts})` : lack.what;
-  if (fix === null) throw refusal(`${shell.name} ${what}: install that there, and run this again`);
+  if (fix === null) throw badRequest(`${shell.name} ${what}: install that there, and run this again`);
   if (!options.installPackages)
-    throw refusal(`${shell.name} ${what}: add --install-packages, or run there: sudo sh -c ${quote(fix)}`);
+    throw badRequest(`${shell.name} ${what}: add --install-packages, or run there: sudo sh -c ${quote(fix)}`);
   context.tell(`${shell.name} ${what}: running ${fix}`);
   const ran = await shell.run(fix);
-  if (ran.code !== 0) throw refusal(`${shell.name} ${what}, and the fix has failed: ${reasonOf(ran)}`);
+  if (ran.code !== 0) throw badRequest(`${shell.name} ${what}, and the fix has failed: ${reasonOf(ran)}`);
   if (!host.changes.includes('packages')) host.changes.push('packages');
   host.facts = await readFacts(shell);
   const left = lackOf(host.facts, flags, host.encrypts !== undefined);
-  if (left) throw refusal(`${shell.name} still ${left.what} after \`${fix}\``);
+  if (left) throw badRequest(`${shell.name} still ${left.what} after \`${fix}\``);
   checkNeighbours(shell.name, host.facts, flags);
 }
 
@@ -87,7 +87,7 @@ async function meshFor({ context, options, shell, facts }: Addition): Promise<Me
   });
   const own = facts.agent?.mesh ?? mesh.id;
   if (own === mesh.id) return mesh;
-  throw refusal(
+  throw badRequest(
     `${shell.name} is a member of another mesh, ${own}: run \`shoal leave\` there first, or add --new-mesh to use that mesh`,
   );
 }
@@ -99,7 +99,7 @@ function checkName({ shell, facts, given }: Addition, mesh: Mesh | null): void {
   const twin = mesh?.hosts.find(isTwin);
   if (!twin || (facts.agent?.mesh && facts.agent.host === name)) return;
   const or = twin.state === 'alive' ? '' : `, or run \`shoal host remove ${twin.name}\` if that host is gone`;
-  throw refusal(
+  throw badRequest(
     `the mesh has a host ${twin.name} already, at ${twin.address}: give ${shell.name} another with --name${or}`,
   );
 }
@@ -123,7 +123,7 @@ async function whyEncrypt(host: Addition, mesh: Mesh | null): Promise<string | u
     const info = mesh ? await readEncryption(context) : await encryptionAt(shell);
     const isOn = info?.isOn ?? false;
     if (options.encrypt === !isOn)
-      throw refusal(
+      throw badRequest(
         `the mesh's encryption is ${isOn ? 'on' : 'off'}: leave out the flag, or run \`shoal network encrypt ${isOn ? 'off' : 'on'}\` first`,
       );
     return isOn ? "since the mesh's network is encrypted" : undefined;
@@ -147,7 +147,7 @@ async function startAgent(host: Addition, flags: readonly string[] | null): Prom
 }
 
 async function installAgent(host: Addition, found: Package): Promise<void> {
-  if (found.build === undefined) throw refusal('`host add` needs a package of version 0.3 or later');
+  if (found.build === undefined) throw badRequest('`host add` needs a package of version 0.3 or later');
   await install(host.context, host.shell, found, flagsFor(host));
   host.changes.push('installed');
   host.facts = await readFacts(host.shell);
@@ -171,7 +171,9 @@ async function setUpAgent(host: Addition, packages: Packages): Promise<void> {
   const flags = flagsFor(host);
   if (!facts.isInstalled && facts.agent) {
     if (flags)
-      throw refusal(`the agent of ${shell.name} was not started by the installer: give it its flags there`);
+      throw badRequest(
+        `the agent of ${shell.name} was not started by the installer: give it its flags there`,
+      );
     return;
   }
   const found = facts.agent?.mesh ? null : await packages.get(checkMachine(shell.name, facts), shell.name);
@@ -201,7 +203,7 @@ async function enter(host: Addition, mesh: Mesh | null): Promise<void> {
   if (ran.code !== 0) {
     tellFirewall(context, host.facts, mesh?.hosts ?? []);
     const why = reasonOf(ran).includes('--encrypt') ? ` (encryption is needed ${host.encrypts})` : '';
-    throw refusal(
+    throw badRequest(
       `${shell.name} is installed, but ${mesh ? 'cannot join' : 'cannot make a mesh'}: ${reasonOf(ran)}${why}`,
     );
   }
@@ -327,7 +329,7 @@ export function addHost(
     if (host.facts.isInstalled && !host.facts.agent) await revive(host, packages);
     mesh = await meshFor(host);
     if (!mesh && options.role === 'worker' && !host.facts.agent?.mesh)
-      throw refusal('the first host of a mesh is an operator: leave out --role');
+      throw badRequest('the first host of a mesh is an operator: leave out --role');
     checkName(host, mesh);
     host.encrypts = await whyEncrypt(host, mesh);
     await supply(host);
@@ -339,7 +341,7 @@ export function addHost(
     await setUpAgent(host, packages);
     if (!host.facts.agent?.mesh) await enter(host, mesh);
     const { agent } = host.facts;
-    if (!agent?.mesh) throw refusal(`the agent of ${address.name} does not answer: run this again`);
+    if (!agent?.mesh) throw badRequest(`the agent of ${address.name} does not answer: run this again`);
     const hasJoined = host.changes.includes('joined');
     if (mesh && options.role === 'worker' && (await confirmWorker(context, agent, given, hasJoined)))
       host.changes.push('confirmed');

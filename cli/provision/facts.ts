@@ -1,8 +1,9 @@
 /** Reads what a host is and has, and runs `shoal` there. Reading changes nothing. */
 import type { Ping } from '../../protocol/contract/api.ts';
+import { tryOr } from '../../protocol/shared/try-or.ts';
+import { badRequest } from '../failure.ts';
 import type { Processor } from '../install/archive.ts';
 import { oneLine } from '../output/output.ts';
-import { refusal } from './job.ts';
 import { type Ran, reasonOf, type Shell } from './shell.ts';
 
 export interface Facts {
@@ -79,7 +80,7 @@ export async function readFacts(shell: Shell): Promise<Facts> {
   const ran = await shell.run(SCRIPT);
   const pairs = [...String(ran.out).matchAll(/^(\w+)=(.*)$/gm)];
   const values = new Map(pairs.map(([, key, value = '']) => [key, oneLine(value)]));
-  if (!values.has('version')) throw refusal(`${shell.name} cannot be examined: ${reasonOf(ran)}`);
+  if (!values.has('version')) throw badRequest(`${shell.name} cannot be examined: ${reasonOf(ran)}`);
   const text = (key: string): string => values.get(key) ?? '';
   const list = (key: string): string[] => text(key).split(' ').filter(Boolean);
   const [docker = '', dockerRoot = ''] = list('docker');
@@ -107,13 +108,8 @@ export async function readFacts(shell: Shell): Promise<Facts> {
 }
 
 /** Returns `data` of an answer with --json, or undefined if the text is none. */
-export function dataOf<T>(answer: string | Buffer): T | undefined {
-  try {
-    return JSON.parse(String(answer)).data;
-  } catch {
-    return undefined;
-  }
-}
+export const dataOf = <T>(answer: string | Buffer): T | undefined =>
+  tryOr(undefined, () => JSON.parse(String(answer)).data);
 
 /** Runs a script in which `shoal` and `$SHOAL_SOCKET` are those of the host's agent. */
 export const runWithAgent = (shell: Shell, script: string, input?: string): Promise<Ran> =>

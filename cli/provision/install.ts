@@ -2,10 +2,10 @@
 import { createReadStream, statSync } from 'node:fs';
 import { bytes } from '../../protocol/shared/bytes.ts';
 import type { Context } from '../context.ts';
+import { badRequest } from '../failure.ts';
 import type { Package } from '../install/archive.ts';
 import { oneLine } from '../output/output.ts';
 import { versionText } from '../process/own-version.ts';
-import { refusal } from './job.ts';
 import { quote, type Ran, reasonOf, type Shell } from './shell.ts';
 
 const INSTALLER = new URL('../install/install.sh', import.meta.url);
@@ -27,7 +27,7 @@ exit 1`;
 function check(shell: Shell, ran: Ran): void {
   if (ran.code === 0) return;
   const logged = /^shoal agent: (.*)\n(?!.)/m.exec(String(ran.out))?.[1];
-  throw refusal(`${shell.name}: ${reasonOf(ran)}${logged ? ` (${oneLine(logged)})` : ''}`);
+  throw badRequest(`${shell.name}: ${reasonOf(ran)}${logged ? ` (${oneLine(logged)})` : ''}`);
 }
 
 /** Copies a package to the host, and runs the installer in it. */

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { Context } from '../context.ts';
-import { CommandError, UsageError } from '../failure.ts';
+import { UsageError } from '../failure.ts';
 import { endOnInterrupt } from '../process/interrupt.ts';
 import { readSshAddress, type SshAddress } from '../ssh/address.ts';
 
@@ -23,8 +23,6 @@ export interface Job {
   password: string | null;
   isPasswordGiven: boolean;
 }
-
-export const refusal = (message: string): CommandError => new CommandError({ code: 'BAD_REQUEST', message });
 
 /** Reads `USER@HOST[:PORT]`, with or without `ssh://`. */
 export const readTarget = (written: string): SshAddress =>

@@ -4,11 +4,11 @@ import type { HostInfo } from '../../protocol/contract/api.ts';
 import { DEFAULT_SOCKET } from '../client/client.ts';
 import type { Context } from '../context.ts';
 import { readContexts } from '../contexts/store.ts';
-import { CommandError } from '../failure.ts';
+import { badRequest, CommandError } from '../failure.ts';
 import type { SshAddress } from '../ssh/address.ts';
 import { type Facts, readFacts } from './facts.ts';
 import { addressesOf } from './flags.ts';
-import { type Job, readTarget, refusal, urlOf } from './job.ts';
+import { type Job, readTarget, urlOf } from './job.ts';
 import { openShell, type Shell } from './shell.ts';
 
 export interface Mesh {
@@ -28,7 +28,7 @@ export const isMeshNamed = ({ remote, socket }: Context): boolean =>
 
 export async function readMesh(context: Context): Promise<Mesh> {
   const { mesh, host } = (await context.call('GET /ping', {})).data;
-  if (mesh === null) throw refusal(`the agent of ${host} is in no mesh: run \`shoal init\` there`);
+  if (mesh === null) throw badRequest(`the agent of ${host} is in no mesh: run \`shoal init\` there`);
   const { data } = await context.call('GET /hosts', {});
   return { id: mesh, hosts: data.filter(({ state }) => state !== 'left') };
 }
@@ -67,7 +67,7 @@ export function memberFinder(job: Job, mesh: Mesh, user?: string): (host: HostIn
       if (!(reached instanceof CommandError) && reached.facts.agent?.id === host.id) return reached;
     }
     const first = await tryOnce(candidates[0] === null ? null : (likely[0] ?? guess));
-    throw refusal(
+    throw badRequest(
       first instanceof CommandError
         ? `${host.name} cannot be reached: ${first.message}`
         : `no agent of ${host.name} answers at ${first.shell.name}`,

@@ -1,8 +1,9 @@
 /** Judges whether a host can run shoal, and names the command that installs what is missing. */
+
+import { badRequest } from '../failure.ts';
 import type { Processor } from '../install/archive.ts';
 import type { Facts } from './facts.ts';
 import { isSet } from './flags.ts';
-import { refusal } from './job.ts';
 
 export interface Lack {
   /** `has no Docker, nft` */
@@ -32,13 +33,13 @@ export const isOlder = (version: string, than: string): boolean =>
 
 /** Returns the host's processor. Throws CommandError if no package can be installed there. */
 export function checkMachine(name: string, { machine, processor, glibc, freeMegabytes }: Facts): Processor {
-  if (!processor) throw refusal(`${name} is ${machine}: shoal needs Linux on x86_64 or aarch64`);
+  if (!processor) throw badRequest(`${name} is ${machine}: shoal needs Linux on x86_64 or aarch64`);
   if (isOlder(glibc, OLDEST_GLIBC))
-    throw refusal(
+    throw badRequest(
       `${name} has ${glibc ? `glibc ${glibc}` : 'no glibc'}: shoal needs ${OLDEST_GLIBC} or later, or run the agent in a container`,
     );
   if (freeMegabytes < NEEDED_MEGABYTES)
-    throw refusal(
+    throw badRequest(
       `${name} has ${freeMegabytes} MB free in /opt or /var/tmp: make room for ${NEEDED_MEGABYTES} MB`,
     );
   return processor;
@@ -49,14 +50,14 @@ export function checkNeighbours(name: string, facts: Facts, flags: readonly stri
   const { docker, dockerRoot, listener, agent } = facts;
   if (docker && !isSet('--engine', flags, facts)) {
     if (isOlder(docker, OLDEST_DOCKER))
-      throw refusal(`${name} has Docker ${docker}: upgrade it to ${OLDEST_DOCKER} or later`);
+      throw badRequest(`${name} has Docker ${docker}: upgrade it to ${OLDEST_DOCKER} or later`);
     if (dockerRoot.startsWith('/var/snap/'))
-      throw refusal(
+      throw badRequest(
         `${name} has Docker from snap, which cannot mount shoal's files: save its volumes, run \`sudo snap remove docker\` there, and run this again with --install-packages`,
       );
   }
   if (listener && !agent && !facts.pids && !isSet('--listen', flags, facts))
-    throw refusal(
+    throw badRequest(
       `port 7946 of ${name} is taken by ${listener === 'dockerd' ? "Docker's Swarm mode" : listener}: end that, or add \`-- --listen 0.0.0.0:7950\``,
     );
 }

@@ -3,10 +3,11 @@ import { createWriteStream, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { fileURLToPath } from 'node:url';
+import { badRequest } from '../failure.ts';
 import { type Package, type Processor, readPackage } from '../install/archive.ts';
 import { hasMachineCode, makePackage, programOf, unpack } from '../install/make.ts';
 import { versionText } from '../process/own-version.ts';
-import { type Job, refusal } from './job.ts';
+import type { Job } from './job.ts';
 import { reasonOf, type Shell } from './shell.ts';
 
 /** Yields shells on members whose program may be copied for this processor. */
@@ -42,14 +43,14 @@ async function readGiven({ context, work }: Job, source: string, index: number):
     context.tell(`downloading ${shown}`);
     return await readPackage(await download(source, join(work, `given-${index}.tgz`)));
   } catch (error) {
-    throw refusal(`--package ${shown}: ${messageOf(error)}`);
+    throw badRequest(`--package ${shown}: ${messageOf(error)}`);
   }
 }
 
 async function copyFrom(member: Shell, processor: Processor, { context, work }: Job): Promise<Package> {
   context.tell(`copying the program of ${member.name}`);
   const ran = await member.run('tar -czf - -C /opt/shoal/current/ --exclude=.cache .');
-  if (ran.code !== 0) throw refusal(`the program of ${member.name} cannot be copied: ${reasonOf(ran)}`);
+  if (ran.code !== 0) throw badRequest(`the program of ${member.name} cannot be copied: ${reasonOf(ran)}`);
   const archive = join(work, 'member.tgz');
   writeFileSync(archive, ran.out);
   return readPackage(await makePackage(await unpack(archive, work), processor, work));
@@ -68,7 +69,7 @@ async function make(job: Job, processor: Processor, members: Members): Promise<P
       context.tell(`note: ${why}`);
       return copyFrom(member, processor, job);
     }
-    throw refusal(`${why}: give one with --package FILE or --package URL`);
+    throw badRequest(`${why}: give one with --package FILE or --package URL`);
   }
 }
 
@@ -81,13 +82,13 @@ export async function openPackages(
   const known: Package[] = [];
   for (const [index, source] of sources.entries()) known.push(await readGiven(job, source, index));
   const versions = new Set(known.map(versionText));
-  if (versions.size > 1) throw refusal(`--package names ${[...versions].join(' and ')}: give one version`);
+  if (versions.size > 1) throw badRequest(`--package names ${[...versions].join(' and ')}: give one version`);
   return {
     async get(processor, name) {
       const found = known.find((one) => one.processor === processor);
       if (found) return found;
       if (sources.length > 0)
-        throw refusal(`${name} needs the package for linux-${processor}: add it with a further --package`);
+        throw badRequest(`${name} needs the package for linux-${processor}: add it with a further --package`);
       const made = await make(job, processor, members);
       known.push(made);
       return made;

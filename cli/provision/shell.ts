@@ -5,12 +5,13 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { badRequest } from '../failure.ts';
 import { askHidden } from '../files/read.ts';
 import { oneLine } from '../output/output.ts';
 import type { SshAddress } from '../ssh/address.ts';
 import { argumentsOf } from '../ssh/connection.ts';
 import { explainEnd } from '../ssh/explain.ts';
-import { type Job, refusal } from './job.ts';
+import type { Job } from './job.ts';
 
 export interface Ran {
   code: number | null;
@@ -96,14 +97,16 @@ const WITH_PASSWORD = "sudo -k -S -p ''";
 async function findPassword(job: Job, send: Send, name: string): Promise<string> {
   const mayAsk = job.context.io.stdin?.isTTY && !job.isPasswordGiven;
   if (job.password === null && !mayAsk)
-    throw refusal(`sudo asks ${name} for a password: run this on a terminal, or add --sudo-password-stdin`);
+    throw badRequest(
+      `sudo asks ${name} for a password: run this on a terminal, or add --sudo-password-stdin`,
+    );
   for (let tries = 1; ; tries++) {
     job.password ??= await askHidden(job.context, `Password of ${name} for sudo`);
     const ran = await send(`env LC_ALL=C ${WITH_PASSWORD} sh -c true`, `${job.password}\n`);
     if (ran.code === 0) return job.password;
     if (!/password|try again|authentication/i.test(ran.words))
-      throw refusal(`${name} may not use sudo: ${reasonOf(ran)}`);
-    if (!mayAsk || tries === PASSWORD_TRIES) throw refusal(`sudo does not accept the password of ${name}`);
+      throw badRequest(`${name} may not use sudo: ${reasonOf(ran)}`);
+    if (!mayAsk || tries === PASSWORD_TRIES) throw badRequest(`sudo does not accept the password of ${name}`);
     job.password = null;
   }
 }
@@ -116,7 +119,7 @@ export async function openShell(job: Job, address: SshAddress | null): Promise<S
     : (command, ...inputs) => execute(['/bin/sh', '-c', command], job.context.io.env, inputs);
   const login = await send(shellCommand('id -un; id -u; [ $(id -u) = 0 ] || LC_ALL=C sudo -k -n sh -c true'));
   const [user = '', id] = String(login.out).split('\n');
-  if (id === undefined) throw refusal(`${name} gets no shell: ${reasonOf(login)}`);
+  if (id === undefined) throw badRequest(`${name} gets no shell: ${reasonOf(login)}`);
   const shellBy = (sudo: string, first = ''): Shell => ({
     name,
     address,
@@ -126,8 +129,8 @@ export async function openShell(job: Job, address: SshAddress | null): Promise<S
   });
   if (login.code === 0) return shellBy(id === '0' ? '' : 'sudo -n ');
   if (login.code === NO_SUCH_COMMAND)
-    throw refusal(`${name} is not root, and the host has no sudo: log in as root, or install sudo`);
+    throw badRequest(`${name} is not root, and the host has no sudo: log in as root, or install sudo`);
   if (!/password is required|authentication is required/.test(login.words))
-    throw refusal(`${name} may not use sudo: ${reasonOf(login)}`);
+    throw badRequest(`${name} may not use sudo: ${reasonOf(login)}`);
   return shellBy(`${WITH_PASSWORD} `, `${await findPassword(job, send, name)}\n`);
 }

@@ -3,12 +3,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { HostInfo } from '../../protocol/contract/api.ts';
 import { hint } from '../../protocol/shared/nearest.ts';
 import { type Context, sayJson } from '../context.ts';
-import { CommandError, EXIT, UsageError } from '../failure.ts';
+import { badRequest, CommandError, EXIT, UsageError } from '../failure.ts';
 import type { Package, Processor } from '../install/archive.ts';
 import { OWN, type Versioned, versionText } from '../process/own-version.ts';
 import { dataOf, readFacts, runWithAgent } from './facts.ts';
 import { install } from './install.ts';
-import { type Job, type JobOptions, readTarget, refusal, withJob } from './job.ts';
+import { type Job, type JobOptions, readTarget, withJob } from './job.ts';
 import { type Mesh, memberFinder, type Reached, reach, readMesh } from './members.ts';
 import { checkMachine, isOlder } from './needs.ts';
 import { openPackages, type Packages } from './packages.ts';
@@ -43,18 +43,18 @@ async function reachAll(job: Job, mesh: Mesh, names: string[], user?: string): P
     const host = mesh.hosts.find((one) => [one.id, one.name].includes(direct?.facts.agent?.id ?? name));
     const known = mesh.hosts.map((one) => one.name);
     if (!host)
-      throw refusal(
+      throw badRequest(
         direct ? `no agent of this mesh answers at ${name}` : `there is no host ${name}${hint(name, known)}`,
       );
     if (!direct && host.state !== 'alive')
-      throw refusal(
+      throw badRequest(
         `${host.name} is not alive but ${host.state}: bring it back, remove it, or name the other hosts`,
       );
     const reached =
       direct ??
       (await find(host).catch((error) => {
         if (!(error instanceof CommandError)) throw error;
-        throw refusal(`${error.message}; add --user, or name the host as USER@HOST`);
+        throw badRequest(`${error.message}; add --user, or name the host as USER@HOST`);
       }));
     steps.set(host.id, { ...reached, host, found: null });
   }
@@ -72,11 +72,11 @@ async function packageFor(
   const runs = facts.agent ?? host;
   if (!isGiven && isSame(runs, OWN)) return null;
   if (!isGiven && isOlder(OWN.version, runs.version))
-    throw refusal(
+    throw badRequest(
       `${host.name} runs ${runs.version}, and this program is ${OWN.version}: use a newer one, or give --package`,
     );
   if (!facts.isInstalled)
-    throw refusal(
+    throw badRequest(
       `the agent of ${host.name} is from npm or in a container: upgrade it there, and name the other hosts`,
     );
   const found = await packages.get(checkMachine(host.name, facts), host.name);
@@ -124,7 +124,7 @@ async function untilBack(
       // The first good answer may come after the timeout, since a busy host answers slowly.
       if (performance.now() > end && (pids instanceof Error || typeof last === 'string')) {
         const why = pids instanceof Error ? pids.message : 'its agent keeps restarting';
-        throw refusal(`${step.host.name} has not come back with ${versionText(found)}: ${why}`);
+        throw badRequest(`${step.host.name} has not come back with ${versionText(found)}: ${why}`);
       }
       [last, since] = [pids, performance.now()];
     }
@@ -139,7 +139,7 @@ async function notePaths({ host, shell }: Step, mesh: Mesh): Promise<(() => Prom
   if (!before || before.faults.length > 0) return null;
   return async () => {
     const [fault] = (await tryPaths(doctorOn(shell), host.name, others)).faults;
-    if (fault) throw refusal(`its network worked before the upgrade, and fails now: ${fault}`);
+    if (fault) throw badRequest(`its network worked before the upgrade, and fails now: ${fault}`);
   };
 }
 

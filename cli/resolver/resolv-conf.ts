@@ -2,7 +2,8 @@
  * Plain /etc/resolv.conf, which each program reads itself. Programs ask the agent first, which forwards names outside the
  * mesh. While the agent is down its port refuses at once, and programs ask the next server.
  */
-import { CommandError } from '../failure.ts';
+
+import { badRequest } from '../failure.ts';
 import type { Files } from './files.ts';
 import type { Resolver } from './resolver.ts';
 
@@ -54,10 +55,9 @@ export const resolvConf: Resolver = {
     const isMade = before === null || before.includes(MADE);
     if (agent === null) return { path, before, after: isMade && theirs === '' ? null : theirs };
     if (agent.port !== 53)
-      throw new CommandError({
-        code: 'BAD_REQUEST',
-        message: `${PATH} cannot name a port, but the agent answers at ${agent.address}:${agent.port} because another program has port 53: limit that program to its own addresses and restart the agent, or let it forward ${agent.domain} to the agent`,
-      });
+      throw badRequest(
+        `${PATH} cannot name a port, but the agent answers at ${agent.address}:${agent.port} because another program has port 53: limit that program to its own addresses and restart the agent, or let it forward ${agent.domain} to the agent`,
+      );
     // The program that writes the file already lists the agent as the first server.
     if (serversIn(theirs)[0] === agent.address) return { path, before, after: theirs };
     const ours = `nameserver ${agent.address}`;

@@ -2,7 +2,8 @@
  * systemd-resolved: asks the agent for names of the mesh. For other names it asks the agent and each link's own servers,
  * and takes the first answer, so that they resolve without the agent too.
  */
-import { CommandError } from '../failure.ts';
+
+import { badRequest } from '../failure.ts';
 import type { Files } from './files.ts';
 import { dropIn, type Resolver } from './resolver.ts';
 
@@ -47,11 +48,9 @@ export const resolved: Resolver = {
     STUB.test(files.read('/etc/resolv.conf') ?? ''),
   edit(files, agent) {
     if (agent && isOnFallback(files))
-      throw new CommandError({
-        code: 'BAD_REQUEST',
-        message:
-          'no network interface has a DNS server, so systemd-resolved would ask only the agent: give an interface a DNS server first',
-      });
+      throw badRequest(
+        'no network interface has a DNS server, so systemd-resolved would ask only the agent: give an interface a DNS server first',
+      );
     const lines = agent && [
       '[Resolve]',
       `DNS=${agent.port === 53 ? agent.address : `${agent.address}:${agent.port}`}`,

@@ -1,5 +1,6 @@
 /** The interface of a kind of resolver. `index.ts` lists all kinds. */
-import { CommandError } from '../failure.ts';
+
+import { badRequest } from '../failure.ts';
 import { type Edit, type Files, OWN_FOLDER } from './files.ts';
 
 /** Domain of the mesh, and where this host's agent answers DNS. */
@@ -29,11 +30,7 @@ export function dropIn(files: Files, path: string, lines: readonly string[] | nu
   const before = files.read(path);
   const isOurs = before?.startsWith(HEAD) ?? true;
   if (lines === null) return { path, before, after: isOurs ? null : before };
-  if (!isOurs)
-    throw new CommandError({
-      code: 'BAD_REQUEST',
-      message: `${path} was not written by shoal: move it away and run this command again`,
-    });
+  if (!isOurs) throw badRequest(`${path} was not written by shoal: move it away and run this command again`);
   const folder = path.slice(0, path.lastIndexOf('/'));
   const isOwnFolder = before === null ? files.list(folder) === null : before.includes(OWN_FOLDER);
   const after = [HEAD, ...(isOwnFolder ? [OWN_FOLDER] : []), ...lines, ''].join('\n');

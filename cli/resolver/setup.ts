@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { isIP } from 'node:net';
 import type { DnsPlaces } from '../../protocol/contract/api.ts';
 import { type Context, sayJson } from '../context.ts';
-import { CommandError } from '../failure.ts';
+import { badRequest, CommandError } from '../failure.ts';
 import { apply, type Edit, type Files, filesBelow } from './files.ts';
 import { type Plan, planFor } from './index.ts';
 import type { Agent } from './resolver.ts';
@@ -42,11 +42,9 @@ function checkNoContainer(files: Files): void {
   if (files.read('/.dockerenv') === null) return;
   const mounts = files.read('/proc/self/mountinfo');
   if (mounts !== null && !DOCKERS_FILE.test(mounts)) return;
-  throw new CommandError({
-    code: 'BAD_REQUEST',
-    message:
-      "this is a container, not a host: run the command on the host, or mount the host's / and name it with --root",
-  });
+  throw badRequest(
+    "this is a container, not a host: run the command on the host, or mount the host's / and name it with --root",
+  );
 }
 
 /**
@@ -60,10 +58,7 @@ function chooseAgent({ domain, listen, failed }: DnsPlaces): Agent {
   if (best) return { domain, ...best };
   const why = failed.map(({ address, port, reason }) => `${address}:${port}: ${reason}`).join('; ');
   const otherwise = listen.length > 0 ? 'it answers only over IPv6' : 'it was started with --dns none';
-  throw new CommandError({
-    code: 'BAD_REQUEST',
-    message: `this host's agent answers no DNS (${why || otherwise})`,
-  });
+  throw badRequest(`this host's agent answers no DNS (${why || otherwise})`);
 }
 
 function write(edit: Edit, root: string): void {

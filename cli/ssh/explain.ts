@@ -1,5 +1,5 @@
 /** Explains in one line why ssh has ended. */
-import { CommandError } from '../failure.ts';
+import { type CommandError, unreachable } from '../failure.ts';
 import type { SshAddress } from './address.ts';
 
 /** exit code of ssh's own failures; other codes come from the remote command */
@@ -8,24 +8,27 @@ const NO_SUCH_COMMAND = 127;
 
 /** `words`: standard error of ssh and the remote command. */
 export const explainEnd = ({ name, host }: SshAddress, cause: unknown, words: string): CommandError => {
-  const because = (message: string): CommandError => new CommandError({ code: 'UNREACHABLE', message });
   if (cause instanceof Error) {
     const isMissing = 'code' in cause && cause.code === 'ENOENT';
-    return because(isMissing ? "this machine has no ssh: install OpenSSH's client" : `ssh: ${cause.message}`);
+    return unreachable(
+      isMissing ? "this machine has no ssh: install OpenSSH's client" : `ssh: ${cause.message}`,
+    );
   }
   const lines = words.split('\n').flatMap((line) => line.trim() || []);
   const last = (lines.at(-1) ?? 'it gave no reason').replace(/^ssh: /, '');
   if (cause === SSH_FAILED) {
     if (last.includes('Host key verification failed'))
-      return because(`this machine does not know the key of ${host}, or it has changed: try \`ssh ${name}\``);
-    if (last.includes('Permission denied')) return because(`${name} accepts none of our keys: ${last}`);
-    return because(`ssh cannot connect to ${name}: ${last}`);
+      return unreachable(
+        `this machine does not know the key of ${host}, or it has changed: try \`ssh ${name}\``,
+      );
+    if (last.includes('Permission denied')) return unreachable(`${name} accepts none of our keys: ${last}`);
+    return unreachable(`ssh cannot connect to ${name}: ${last}`);
   }
   const said = lines.findLast((line) => line.startsWith('shoal: '))?.replace(/^shoal: /, '');
   if (said?.startsWith('no such command'))
-    return because(`the shoal on ${host} is too old for -H: upgrade it`);
-  if (said !== undefined) return because(`${host}: ${said}`);
+    return unreachable(`the shoal on ${host} is too old for -H: upgrade it`);
+  if (said !== undefined) return unreachable(`${host}: ${said}`);
   if (cause === NO_SUCH_COMMAND)
-    return because(`ssh finds no shoal on ${host}: install it there, or link it into /usr/local/bin`);
-  return because(`${host}: shoal ended with code ${String(cause)}: ${last}`);
+    return unreachable(`ssh finds no shoal on ${host}: install it there, or link it into /usr/local/bin`);
+  return unreachable(`${host}: shoal ended with code ${String(cause)}: ${last}`);
 };

@@ -1,5 +1,6 @@
 /** Reads text files in UTF-8 and UTF-16 (as PowerShell writes it). Other encodings are refused, never guessed. */
 import { closeSync, openSync, readSync } from 'node:fs';
+import { tryOr } from '../../protocol/shared/try-or.ts';
 import { likelyEncoding } from './likely-encoding.ts';
 
 export const STDIN = 0;
@@ -82,13 +83,8 @@ const markedEncoding = ([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'ut
   return (first === 0xfe && second === 0xff) || (first === 0 && second) ? 'utf-16be' : 'utf-8';
 };
 
-const strictly = (encoding: string, bytes: Uint8Array): string | undefined => {
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
-  } catch {
-    return undefined;
-  }
-};
+const strictly = (encoding: string, bytes: Uint8Array): string | undefined =>
+  tryOr(undefined, () => new TextDecoder(encoding, { fatal: true }).decode(bytes));
 
 const foreignBytes = (bytes: Uint8Array): TextFileError => {
   const length = readableLength(bytes);

@@ -4,7 +4,7 @@ import type { HostInfo } from '../../protocol/contract/api.ts';
 import type { Drain, Left } from '../../protocol/contract/moves.ts';
 import { containersOn, isEmpty, leftLines } from '../../protocol/shared/moves.ts';
 import type { Context } from '../context.ts';
-import { CommandError } from '../failure.ts';
+import { unreachable } from '../failure.ts';
 import { harmless } from '../output/harmless.ts';
 import { detachable } from './detachable.ts';
 import { orLast } from './look.ts';
@@ -35,10 +35,9 @@ export const watchDrain = (
       if (left && (isEmpty(left) || waitedMs >= timeoutMs))
         return { host, ...left, converged: isEmpty(left), waitedMs };
       if (waitedMs >= timeoutMs)
-        throw new CommandError({
-          code: 'UNREACHABLE',
-          message: `${host.name} stays drained, but the agent no longer answers: \`shoal ps\` on another host shows whether its tasks have moved`,
-        });
+        throw unreachable(
+          `${host.name} stays drained, but the agent no longer answers: \`shoal ps\` on another host shows whether its tasks have moved`,
+        );
       progress.show(left ? leftLines(left, host.name).map(harmless) : ['waiting for the agent']);
       await sleep(POLL_MS);
     }

@@ -21,7 +21,7 @@ export function giveAddresses(state: State, id: string, name: string, taken: Set
 }
 
 /** One service of a deploy. `held`: the service before the deploy; undefined if it is new. */
-interface Deployed {
+export interface Deployed {
   spec: ServiceSpec;
   held: Service | undefined;
 }

@@ -5,12 +5,12 @@ import type { Failure } from '../contract/errors.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
 import { mountedBy, whyLeftOut } from '../data/backups/contents.ts';
 import { backupPlans, nameOfPlan } from '../data/backups/plans.ts';
-import { hostBody, hostName, hostState, knownHosts } from '../membership/view.ts';
+import { hostBody, hostName, presentHosts } from '../membership/view.ts';
 import { newestOf } from '../objects/files/versions.ts';
 import { isOperator } from '../objects/readers.ts';
 import { backupSecretsOf, backupSettingsOf, parseBackupLabel } from '../services/backups.ts';
 import { BACKUPS_NEED } from '../services/needs.ts';
-import { isJob, type Service } from '../services/read.ts';
+import { isJob } from '../services/read.ts';
 import { addressFault, kindOfAddress } from '../shared/backups.ts';
 import { failure } from '../shared/errors.ts';
 import { FILE_NAME } from '../shared/files.ts';
@@ -21,14 +21,8 @@ import { STACK_LABEL } from '../shared/spec.ts';
 import type { State } from '../state.ts';
 import { sameValue } from '../wire/same.ts';
 import { ShapeError } from '../wire/shape.ts';
+import type { Deployed } from './addresses.ts';
 import { keyOf, type Prepared } from './new-files.ts';
-
-interface Deployed {
-  spec: ServiceSpec;
-  held: Service | undefined;
-}
-
-const members = (state: State) => knownHosts(state).filter((host) => hostState(state, host) !== 'left');
 
 export function refuseBackups(state: State, deployed: readonly Deployed[], files: Prepared): Failure | null {
   const kinds = new Map<string, boolean>();
@@ -65,7 +59,7 @@ function secretFault(state: State, spec: ServiceSpec, { ids }: Prepared): string
     const isOfFile = ids.has(keyOf({ kind: 'secret', name }));
     if (!isOfFile && !newestOf(state.table, 'secret', name))
       return `its backup needs the secret ${name}; \`shoal secret set --standalone ${name} FILE\` makes it`;
-    const older = members(state).find(
+    const older = presentHosts(state).find(
       (host) => isOperator(state, host) && !hostBody(state, host)?.meets?.includes(BACKUPS_NEED),
     );
     if (isOfFile && older !== undefined)
@@ -134,7 +128,7 @@ const newNotes = (state: State, name: string, { to, password, volume }: BackupSe
         `the backups of ${name} go to ${to} on the host of the data: unless that is a mounted share, they are lost with it`,
       ]
     : []),
-  ...(volume === undefined && members(state).some((host) => !isOperator(state, host))
+  ...(volume === undefined && presentHosts(state).some((host) => !isOperator(state, host))
     ? [
         `a worker that has a volume of ${name}, or its standby, gets the password of its backups, which hold all secrets of the stack`,
       ]

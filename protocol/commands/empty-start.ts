@@ -6,7 +6,7 @@ import { homeOf, isCreated } from '../data/volumes/home.ts';
 import { sourcesByTarget, sourcesOf } from '../data/volumes/of-slot.ts';
 import { filledHosts, specsAfter, type VolumeFindings } from '../data/volumes/search.ts';
 import type { Command } from '../input.ts';
-import { hostName } from '../membership/view.ts';
+import { hostName, sortedNames } from '../membership/view.ts';
 import { isOneOff } from '../placement/one-off.ts';
 import { listVolumes } from '../queries/volumes.ts';
 import { isGlobal, type Service, shortName } from '../services/read.ts';
@@ -22,7 +22,7 @@ import { imageIn, serviceNamed } from './pin.ts';
 export function refuseAbsent(state: State, { absent = [], silent }: VolumeFindings): Failure | null {
   const [name] = absent;
   if (name === undefined) return null;
-  const hosts = silent.map((host) => hostName(state, host)).sort();
+  const hosts = sortedNames(state, silent);
   const unsure = hosts.length > 0 ? ` that answered (${hosts.join(', ')} did not)` : '';
   return failure(
     'BAD_SPEC',
@@ -141,7 +141,7 @@ function passedOverNotes(state: State, spec: ServiceSpec, findings: VolumeFindin
     const home = homeOf(state, folder);
     const others = filledHosts(findings, folder).filter((host) => host !== home);
     if (home === null || others.length === 0) return [];
-    const names = others.map((host) => hostName(state, host)).sort();
+    const names = sortedNames(state, others);
     const own = filledHosts(findings, folder).includes(home) ? 'uses' : 'starts empty in';
     return `${spec.Name} ${own} ${folder} on ${hostName(state, home)}, not with the files of that folder on ${names.join(' and ')}: \`shoal volume use ${folder} ${names.length > 1 ? 'HOST' : names[0]}\` chooses those`;
   });

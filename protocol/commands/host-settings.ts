@@ -2,7 +2,7 @@
 import type { Failure } from '../contract/errors.ts';
 import { happened } from '../events.ts';
 import type { Command } from '../input.ts';
-import { availabilityOf, hostName, hostState, knownHosts, labelsOf } from '../membership/view.ts';
+import { availabilityOf, hostName, labelsOf, presentHosts } from '../membership/view.ts';
 import { hostInfo } from '../queries/hosts.ts';
 import { labelGroup } from '../records/label.ts';
 import { isWorker } from '../records/member.ts';
@@ -102,7 +102,7 @@ function roleFault(state: State, host: string, role: NodeSpec['Role']): string |
   if (role === roleOf(state, host)) return null;
   if (isWorker(state.table, host))
     return 'joined as a worker, and its certificate says so: let it leave, and join with the token for managers';
-  const others = knownHosts(state).filter((one) => one !== host && hostState(state, one) !== 'left');
+  const others = presentHosts(state).filter((one) => one !== host);
   const isLast = role === 'worker' && others.every((one) => roleOf(state, one) === 'worker');
   return isLast ? 'is the last manager of the swarm: promote another node first' : null;
 }

@@ -2,7 +2,7 @@
 
 import type { Failure } from '../contract/errors.ts';
 import type { Command } from '../input.ts';
-import { hostBody, hostName, hostState, knownHosts, liveHosts } from '../membership/view.ts';
+import { hostBody, hostName, liveHosts, presentHosts } from '../membership/view.ts';
 import { writeRow } from '../records/write.ts';
 import { failure } from '../shared/errors.ts';
 import type { State } from '../state.ts';
@@ -29,7 +29,7 @@ export function leave(
 /** Describes what would be lost if this host left; null while another host is alive. */
 function lossOf(state: State): string | null {
   if (liveHosts(state).some((host) => host !== state.self)) return null;
-  const silent = knownHosts(state).filter((host) => host !== state.self && hostState(state, host) !== 'left');
+  const silent = presentHosts(state).filter((host) => host !== state.self);
   const services = [...state.services.values()].map(({ name }) => name).sort();
   const what = services.length === 0 ? 'the mesh' : `the mesh and ${listed(services, 'service')}`;
   if (silent.length === 0) return `is the last host: ${what} would end with it`;

@@ -1,7 +1,7 @@
 /** Stores the platforms of a command's images, and refuses an image that no host can run (rule N23). */
 import type { Failure } from '../contract/errors.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
-import { hostBody, hostState, knownHosts } from '../membership/view.ts';
+import { hostBody, presentHosts } from '../membership/view.ts';
 import { runningClaims } from '../placement/slots.ts';
 import { RUN } from '../records/claim.ts';
 import { describeHost } from '../services/constraints/describe.ts';
@@ -81,8 +81,8 @@ const provenHosts = (state: State, wanted: Wanted): Described[] =>
 /** The hosts that meet the service's own constraints, also those that are away. */
 export function hostsFor(state: State, { TaskTemplate }: ServiceSpec): Described[] {
   const constraints = (TaskTemplate.Placement?.Constraints ?? []).map(parseConstraint);
-  return knownHosts(state)
-    .filter((host) => hostState(state, host) !== 'left' && hostBody(state, host)?.engineKind !== 'none')
+  return presentHosts(state)
+    .filter((host) => hostBody(state, host)?.engineKind !== 'none')
     .map((host) => describeHost(state, host))
     .filter((host) => constraints.every((parsed) => 'why' in parsed || isMet(parsed, host)));
 }

@@ -1,7 +1,7 @@
 /** Settles on which hosts the ports of deployed services open, and refuses a port that another service has (rule E1). */
 import type { Failure } from '../contract/errors.ts';
 import type { PortConfig, ServiceSpec } from '../contract/spec.ts';
-import { hostBody, hostName, liveHosts } from '../membership/view.ts';
+import { hostBody, liveHosts, sortedNames } from '../membership/view.ts';
 import { isOneOff } from '../placement/one-off.ts';
 import { EVERY_HOST } from '../services/needs.ts';
 import { isOnMeshNetwork } from '../services/options/network-mode.ts';
@@ -36,7 +36,7 @@ export function ipv6Notes(state: State, spec: ServiceSpec): string[] {
   if (ports.length === 0) return [];
   const hosts = liveHosts(state).filter((host) => hostBody(state, host)?.ipv6);
   if (hosts.length === 0) return [];
-  const names = hosts.map((host) => hostName(state, host)).sort();
+  const names = sortedNames(state, hosts);
   return [
     `${spec.Name}: IPv6 clients of ${firstOf(names)} get no answer at ${firstOf(ports)}, since ports on every host are IPv4 only; for IPv6 use mode: host, or a domain`,
   ];

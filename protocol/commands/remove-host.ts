@@ -7,7 +7,7 @@ import type { HostId } from '../identity.ts';
 import type { Command } from '../input.ts';
 import { endInviteOf } from '../invites/records.ts';
 import { hostsWithout } from '../membership/level.ts';
-import { hostName, hostState, knownHosts, liveHosts } from '../membership/view.ts';
+import { hostName, hostState, knownHosts, liveHosts, sortedNames } from '../membership/view.ts';
 import { isOperator, secretsOf } from '../objects/readers.ts';
 import { takeOverFinished } from '../placement/finished.ts';
 import { removalOf } from '../records/node.ts';
@@ -59,9 +59,6 @@ function removeOne(state: State, host: HostId): string[] {
 
 const isLive = (state: State, host: HostId): boolean => liveHosts(state).includes(host);
 
-const namesOf = (state: State, hosts: HostId[]): string[] =>
-  hosts.map((host) => hostName(state, host)).sort();
-
 function refuseAlways(state: State, hosts: HostId[]): Failure | null {
   const self = hostName(state, state.self);
   if (hosts.includes(state.self))
@@ -89,16 +86,16 @@ function missingNotes(state: State, hosts: HostId[]): string[] {
     .filter((host) => !hosts.includes(host) && isOperator(state, host))
     .filter((host) => !isLive(state, host) && hostState(state, host) !== 'left');
   if (missing.length === 0 || !hosts.some((host) => isOperator(state, host))) return [];
-  const silent = `${namesOf(state, missing).join(', ')} ${missing.length > 1 ? 'do' : 'does'} not answer`;
+  const silent = `${sortedNames(state, missing).join(', ')} ${missing.length > 1 ? 'do' : 'does'} not answer`;
   return [
-    `${silent}, and changes by ${namesOf(state, hosts).join(', ')} that are known only there will be dropped: repeat those that you need`,
+    `${silent}, and changes by ${sortedNames(state, hosts).join(', ')} that are known only there will be dropped: repeat those that you need`,
   ];
 }
 
 function olderNotes(state: State, hosts: HostId[]): string[] {
   const older = hostsWithout(state, 'revocation').filter((host) => !hosts.includes(host));
-  const removed = namesOf(state, hosts).join(', ');
-  return namesOf(state, older).map(
+  const removed = sortedNames(state, hosts).join(', ');
+  return sortedNames(state, older).map(
     (name) =>
       `${name} runs an older version that obeys no revocation, and still trusts ${removed}: run \`shoal host upgrade ${name}\``,
   );

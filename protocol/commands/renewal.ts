@@ -10,14 +10,10 @@ import { GROUPS, readService, releaseOf, type Service } from '../services/read.t
 import { groupsToWrite, writeGroup } from '../services/write.ts';
 import { makesVersion } from '../shared/standing.ts';
 import type { State } from '../state.ts';
+import type { Deployed } from './addresses.ts';
 import { DROPPED, type Renewal } from './release.ts';
 
-interface Given {
-  spec: ServiceSpec;
-  held: Service | undefined;
-}
-
-export const renewalOf = (state: State, given: readonly Given[], found: Renewal['found']): Renewal => ({
+export const renewalOf = (state: State, given: readonly Deployed[], found: Renewal['found']): Renewal => ({
   names: new Set(
     given.flatMap(({ held, spec }) =>
       held && makesVersion(groupsToWrite(state, held.id, spec)) ? spec.Name : [],

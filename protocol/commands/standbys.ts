@@ -9,8 +9,7 @@ import { madeOf, sourcesOf } from '../data/volumes/of-slot.ts';
 import { specsAfter } from '../data/volumes/search.ts';
 import { planOf } from '../data/volumes/standbys.ts';
 import type { Command } from '../input.ts';
-import { members } from '../membership/level.ts';
-import { hostName } from '../membership/view.ts';
+import { hostName, presentHosts } from '../membership/view.ts';
 import { isOperator } from '../objects/readers.ts';
 import { isGlobal } from '../services/read.ts';
 import { failure } from '../shared/errors.ts';
@@ -72,7 +71,7 @@ function notesOf(state: State, set: VolumeSet): string[] {
   if (!settings || owner === null) return [];
   const name = hostName(state, owner);
   const keepers = chooseKeepers(state, set, settings, owner, planOf(state, first)?.keepers ?? []);
-  const isFew = members(state).length < 3;
+  const isFew = presentHosts(state).length < 3;
   const hasOperator = keepers.length === 0 || keepers.some((host) => isOperator(state, host));
   return [
     !knowsStandbys(state, owner) && `${name} makes no standby copies until \`shoal host upgrade ${name}\``,

@@ -4,7 +4,7 @@ import type { DomainKind } from '../contract/files.ts';
 import type { HostId } from '../identity.ts';
 import { knowsDomains } from '../membership/proxies.ts';
 import { responsibleFor } from '../membership/responsible.ts';
-import { hostState, isEverybodyHeard, knownHosts } from '../membership/view.ts';
+import { hostState, isEverybodyHeard, knownHosts, presentHosts } from '../membership/view.ts';
 import { isExposed } from '../objects/exposed.ts';
 import { isHere } from '../objects/files/content.ts';
 import { newestOf, type Version, versions } from '../objects/files/versions.ts';
@@ -42,9 +42,7 @@ const BREAK_PAUSE = 2_000;
 const KEEP_ORDER = 7 * DAY;
 
 const ableHosts = (state: State): HostId[] =>
-  knownHosts(state).filter(
-    (host) => isOperator(state, host) && knowsDomains(state, host) && hostState(state, host) !== 'left',
-  );
+  presentHosts(state).filter((host) => isOperator(state, host) && knowsDomains(state, host));
 
 const isPresent = (state: State, host: HostId): boolean =>
   ['alive', 'suspect'].includes(hostState(state, host));

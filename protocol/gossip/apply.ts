@@ -16,6 +16,7 @@ import { compareRows, mergeRow, setAside, takeAside } from '../records/merge.ts'
 import { isRemoval } from '../records/node.ts';
 import { type Row, rowKey } from '../records/row.ts';
 import { verifyRow } from '../records/sign.ts';
+import { tryOr } from '../shared/try-or.ts';
 import { log, type State } from '../state.ts';
 import { hlcWall } from '../time.ts';
 import { sameBytes } from '../trust/certificate.ts';
@@ -145,11 +146,7 @@ function mergeOwnRow(state: State, row: Row): boolean {
  */
 function isFinishedJob(row: Row): boolean {
   if (row.kind !== 'claim') return false;
-  try {
-    return KINDS.claim.parse(decode(row.body), '').finished;
-  } catch {
-    return false;
-  }
+  return tryOr(false, () => KINDS.claim.parse(decode(row.body), '').finished);
 }
 
 const mayWriteKind = (member: MemberIdentity, row: Row): boolean =>
@@ -168,13 +165,8 @@ function memberIn(state: State, row: Row, from: HostId): MemberIdentity | false 
   return member;
 }
 
-function chainIn(row: Row): Uint8Array | undefined {
-  try {
-    return memberShape(decode(row.body), '').chain;
-  } catch {
-    return undefined;
-  }
-}
+const chainIn = (row: Row): Uint8Array | undefined =>
+  tryOr(undefined, () => memberShape(decode(row.body), '').chain);
 
 /** Reads the members from the certificates in the store, when the agent starts. */
 export function learnStoredMembers(state: State, hosts: HostId[]): void {

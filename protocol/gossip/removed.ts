@@ -10,6 +10,7 @@ import { removedHosts } from '../records/merge.ts';
 import { isRemoval, type NodeBody, node } from '../records/node.ts';
 import type { Row } from '../records/row.ts';
 import { entriesOf, entriesOfOrigin, entryOf, idsOf } from '../records/table.ts';
+import { tryOr } from '../shared/try-or.ts';
 import { emit, type State } from '../state.ts';
 import { hlcWall } from '../time.ts';
 import { decode } from '../wire/codec.ts';
@@ -67,13 +68,7 @@ export function isIgnorantRemoval(state: State, row: Row): boolean {
 }
 
 /** The merge refuses a body that cannot be read. */
-function bodyOf(row: Row): NodeBody {
-  try {
-    return node.parse(decode(row.body), '');
-  } catch {
-    return {};
-  }
-}
+const bodyOf = (row: Row): NodeBody => tryOr({}, () => node.parse(decode(row.body), ''));
 
 /** Notes that this host does not obey a genuine removal of a member. */
 export function noteDispute(state: State, row: Row): void {

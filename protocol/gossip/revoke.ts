@@ -13,7 +13,7 @@ import {
   rowHash,
   rowKeyHash,
 } from '../membership/revoked.ts';
-import { hostState, isOnlyMember, knownHosts, listedAddress, noteChanged } from '../membership/view.ts';
+import { hostState, isOnlyMember, listedAddress, noteChanged, presentHosts } from '../membership/view.ts';
 import { noteChange, queueRemove } from '../records/changed.ts';
 import { endsWithEpoch, isOperators } from '../records/index.ts';
 import type { Entry } from '../records/kind.ts';
@@ -67,7 +67,7 @@ export function revokeRemoved(state: State): void {
   const unrevoked = [...removedHosts(state.table)].filter((host) => !keptOf(state, host)?.isComplete);
   if (unrevoked.length === 0 || unrevoked.includes(state.self)) return;
   const { synced, peers, members } = state.gossip;
-  const staying = knownHosts(state).filter((host) => hostState(state, host) !== 'left');
+  const staying = presentHosts(state);
   if (!(synced || isOnlyMember(state)) || staying.some((host) => hostState(state, host) !== 'alive')) return;
   if (staying.some((host) => peers.get(host)?.synced === false)) return;
   const able = staying.filter(

@@ -7,15 +7,22 @@ import type { Fingerprint, Message } from '../message.ts';
 import { WIRE_VERSION } from '../message.ts';
 import { MAX_NAME, type Row } from '../records/row.ts';
 import { decode, encode } from '../wire/codec.ts';
-import { bytes, type Check, integer, list, object, oneOf, pair, ShapeError, text } from '../wire/shape.ts';
+import {
+  bytes,
+  type Check,
+  integer,
+  list,
+  object,
+  oneOf,
+  only,
+  pair,
+  ShapeError,
+  text,
+} from '../wire/shape.ts';
 
 const word = integer(0, 0xffffffff);
 const fingerprint: Check<Fingerprint> = pair(word, word);
-const noSlash: Check<string> = (value, path) => {
-  const name = text(MAX_NAME)(value, path);
-  if (name.includes('/') || name === '') throw new ShapeError(`${path}: expected text without '/'`);
-  return name;
-};
+const noSlash = only(text(MAX_NAME), (read) => read !== '' && !read.includes('/'), "text without '/'");
 
 const MAX_ROWS = 20_000;
 const BUCKET_BYTES = 2048;

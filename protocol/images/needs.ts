@@ -1,7 +1,7 @@
 /** Finds the images that the versions of services need, and tells whether this host knows all of them (rule N22). */
 
 import { settingsOf } from '../domains/documents.ts';
-import { hostState, isEverybodyHeard, knownHosts, liveHosts } from '../membership/view.ts';
+import { isEverybodyHeard, liveHosts, presentHosts } from '../membership/view.ts';
 import { TASK_GROUP } from '../records/generation.ts';
 import { isRemovedService } from '../records/service.ts';
 import { isOfThePast, PREVIOUS_GROUP } from '../services/history.ts';
@@ -71,7 +71,7 @@ export const isAccountedFor = ({ table }: State, service: string): boolean =>
 /** Says why this host may lack versions that other hosts know; null if its state is complete. */
 export function whyIncomplete(state: State): string | null {
   if (!state.local.isReady || !isEverybodyHeard(state)) return 'it has not heard from all hosts yet';
-  const others = knownHosts(state).filter((host) => host !== state.self && hostState(state, host) !== 'left');
+  const others = presentHosts(state).filter((host) => host !== state.self);
   if (others.length === 0) return null;
   const peers = liveHosts(state).flatMap((host) => state.gossip.peers.get(host) ?? []);
   if (peers.length === 0) return 'it reaches no other host; bring one back, or remove the lost ones';

@@ -3,7 +3,7 @@ import type { InviteInfo } from '../contract/invites.ts';
 import type { HostId } from '../identity.ts';
 import { isRevoked } from '../membership/revoked.ts';
 import { isStarting } from '../membership/unproven.ts';
-import { hostName, hostState, knownHosts } from '../membership/view.ts';
+import { hostName, presentHosts, sortedNames } from '../membership/view.ts';
 import { list } from '../objects/store.ts';
 import { type InviteNote, madeInvites } from '../objects/types/invite.ts';
 import type { State } from '../state.ts';
@@ -29,9 +29,6 @@ export function knownInvites(state: State): Known[] {
   return [...found.values()];
 }
 
-const namesOf = (state: State, hosts: HostId[]): string[] =>
-  hosts.map((host) => hostName(state, host)).sort();
-
 export const listInvites = (state: State): InviteInfo[] =>
   knownInvites(state)
     .filter(({ invite, by }) => isCurrent(state, invite) && !isRevoked(state, by))
@@ -41,19 +38,19 @@ export const listInvites = (state: State): InviteInfo[] =>
       by: hostName(state, by),
       expiresAt,
       uses,
-      hosts: namesOf(state, hosts),
+      hosts: sortedNames(state, hosts),
       isToken,
     }))
     .sort((a, b) => a.expiresAt - b.expiresAt || (a.id < b.id ? -1 : 1));
 
 /** Returns one line for each invite that has more hosts in the mesh than it was for. */
 export function overuseTexts(state: State): string[] {
-  const members = new Set(knownHosts(state).filter((host) => hostState(state, host) !== 'left'));
+  const members = new Set(presentHosts(state));
   return knownInvites(state).flatMap(({ invite: { id, uses }, hosts }) => {
     const staying = hosts.filter((host) => members.has(host));
     if (uses === undefined || staying.length <= uses) return [];
     return (
-      `the invite ${id} was for ${hostsText(uses)}, but has admitted ${namesOf(state, staying).join(', ')}: ` +
+      `the invite ${id} was for ${hostsText(uses)}, but has admitted ${sortedNames(state, staying).join(', ')}: ` +
       'run `shoal host remove --force HOST` for each that is not yours'
     );
   });
@@ -76,7 +73,7 @@ export function surplusText(state: State): string | null {
     .slice(0, invite.uses)
     .map(({ host }) => host);
   if (first.includes(state.self)) return null;
-  const names = namesOf(state, first).slice(0, MOST_NAMED).join(', ');
+  const names = sortedNames(state, first).slice(0, MOST_NAMED).join(', ');
   return `the invite was for ${hostsText(invite.uses)}, and is used up by ${names}: ask for a new one (shoal invite)`;
 }
 

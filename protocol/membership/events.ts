@@ -7,7 +7,7 @@ import { type EventKind, happened } from '../events.ts';
 import type { HostId } from '../identity.ts';
 import type { State } from '../state.ts';
 import { alertsAbout, votersOn } from './verdict.ts';
-import { hostBody, hostName } from './view.ts';
+import { hostBody, sortedNames } from './view.ts';
 
 const KINDS: Partial<Record<HostState, EventKind>> = {
   suspect: 'host.suspect',
@@ -36,6 +36,6 @@ function causeOf(state: State, host: HostId, from: HostState, to: HostState): st
   if (accusers.length === 0) return null;
   const voters = votersOn(state, host).length;
   const says = [...new Set(accusers.map((by) => alerts.get(by)?.says))].join(', ');
-  const names = accusers.map((by) => hostName(state, by)).sort();
+  const names = sortedNames(state, accusers);
   return `${says}, as reported by ${names.join(' and ')} (of ${voters} observers)`;
 }

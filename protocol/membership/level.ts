@@ -5,7 +5,7 @@ import type { HostId } from '../identity.ts';
 import { failure } from '../shared/errors.ts';
 import { fewOf } from '../shared/few-of.ts';
 import type { State } from '../state.ts';
-import { hostBody, hostName, hostState, knownHosts } from './view.ts';
+import { hostBody, hostState, presentHosts, sortedNames } from './view.ts';
 
 /**
  * The features that every host must obey, each with the level that brought it. A new feature takes a level above those of all
@@ -33,19 +33,18 @@ const MOST_NAMED = 8;
 /** Hosts of 0.1 and 0.2 write no level. */
 export const levelOf = (state: State, host: HostId): number => hostBody(state, host)?.level ?? 0;
 
-/** A host that is down counts, since it may return with its old version. */
-export const members = (state: State): HostId[] =>
-  knownHosts(state).filter((host) => hostState(state, host) !== 'left');
-
 export const meshLevel = (state: State): number =>
-  members(state).reduce((lowest, host) => Math.min(lowest, levelOf(state, host)), state.facts.level ?? 0);
+  presentHosts(state).reduce(
+    (lowest, host) => Math.min(lowest, levelOf(state, host)),
+    state.facts.level ?? 0,
+  );
 
 export const obeys = (state: State, host: HostId, feature: Feature): boolean =>
   levelOf(state, host) >= FEATURES[feature].level;
 
 /** Returns the members whose version does not know the feature. */
 export const hostsWithout = (state: State, feature: Feature): HostId[] =>
-  members(state).filter((host) => !obeys(state, host, feature));
+  presentHosts(state).filter((host) => !obeys(state, host, feature));
 
 /** Returns null if all members obey the feature. Otherwise the refusal names the hosts to upgrade, and the command. */
 export function refuseBelowLevel(state: State, feature: Feature): Failure | null {
@@ -53,7 +52,7 @@ export function refuseBelowLevel(state: State, feature: Feature): Failure | null
   if (older.length === 0) return null;
   const { title, level } = FEATURES[feature];
   const failed = older.filter((host) => hostState(state, host) === 'failed');
-  const chosen = older.length > MOST_NAMED ? '--all' : namesOf(state, older).join(' ');
+  const chosen = older.length > MOST_NAMED ? '--all' : sortedNames(state, older).join(' ');
   const first = failed.length > 0 ? `start or remove ${listOf(state, failed)} (failed), then ` : '';
   return failure(
     'NOT_ALLOWED',
@@ -66,7 +65,4 @@ export function refuseBelowLevel(state: State, feature: Feature): Failure | null
 export const levelAdvice = (state: State, features = Object.keys(FEATURES) as Feature[]): string[] =>
   features.flatMap((feature) => refuseBelowLevel(state, feature)?.message ?? []);
 
-const namesOf = (state: State, hosts: HostId[]): string[] =>
-  hosts.map((host) => hostName(state, host)).sort();
-
-const listOf = (state: State, hosts: HostId[]): string => fewOf(namesOf(state, hosts), MOST_NAMED);
+const listOf = (state: State, hosts: HostId[]): string => fewOf(sortedNames(state, hosts), MOST_NAMED);

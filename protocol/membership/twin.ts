@@ -10,6 +10,7 @@ import type { HostId } from '../identity.ts';
 import { type HostBody, host, MAX_STARTS } from '../records/host.ts';
 import type { Row } from '../records/row.ts';
 import { rowFingerprint } from '../records/table.ts';
+import { tryOr } from '../shared/try-or.ts';
 import { log, type State } from '../state.ts';
 import type { Millis } from '../time.ts';
 import { decode } from '../wire/codec.ts';
@@ -134,11 +135,7 @@ const COUNTED_BESIDE = 4;
 
 function readBody(row: Row, self: HostId): HostBody | null {
   if (row.kind !== 'host' || row.id !== self) return null;
-  try {
-    return host.parse(decode(row.body), '');
-  } catch {
-    return null;
-  }
+  return tryOr(null, () => host.parse(decode(row.body), ''));
 }
 
 const placeOf = ({ address, port }: HostBody): string => `${address}:${port}`;

@@ -134,6 +134,13 @@ export function changedSince(view: View, earlier: View | null): readonly HostId[
   return view.changes.slice(view.changes.length - steps).flat();
 }
 
+/** The hosts that have not left. A host that is down counts, since it may return. */
+export const presentHosts = (state: State): HostId[] =>
+  knownHosts(state).filter((host) => hostState(state, host) !== 'left');
+
+export const sortedNames = (state: State, hosts: readonly HostId[]): string[] =>
+  hosts.map((host) => hostName(state, host)).sort();
+
 /** Returns the hosts in the observer rings: those that have neither left nor failed. */
 export const ringMembers = (state: State): readonly HostId[] => viewOf(state).members;
 

@@ -2,7 +2,7 @@
 import type { HostEncryption } from '../contract/encryption.ts';
 import type { HostId } from '../identity.ts';
 import { obeys, refuseBelowLevel } from '../membership/level.ts';
-import { hostName, hostState, knownHosts, viewOf } from '../membership/view.ts';
+import { hostState, presentHosts, sortedNames, viewOf } from '../membership/view.ts';
 import { INSTALL_TEXT } from '../shared/encryption.ts';
 import { fewOf } from '../shared/few-of.ts';
 import type { State } from '../state.ts';
@@ -26,7 +26,7 @@ export function changeoverOf(state: State): Changeover {
   const [view, isOn, { leaseChanges }] = [viewOf(state), isEncrypted(state), state.table];
   const cached = known.get(view);
   if (cached?.leaseChanges === leaseChanges && cached.changeover.isOn === isOn) return cached.changeover;
-  const members = knownHosts(state).filter((host) => hostState(state, host) !== 'left');
+  const members = presentHosts(state);
   const canEncrypt = (host: HostId) =>
     obeys(state, host, 'encryption') && wireGuardOf(state, host) !== undefined;
   // A failed host may still run behind a partition, so it counts for "encrypted". Nobody needs to wait for it to stop encrypting.
@@ -52,8 +52,7 @@ export function hostEncryption(state: State, host: HostId): HostEncryption {
   return { wireGuard, traffic: open.has(host) ? 'mixed' : isOn ? 'encrypted' : 'plain' };
 }
 
-export const namesOf = (state: State, hosts: readonly HostId[]): string =>
-  fewOf(hosts.map((host) => hostName(state, host)).sort());
+export const namesOf = (state: State, hosts: readonly HostId[]): string => fewOf(sortedNames(state, hosts));
 
 /** Says in one line why these hosts cannot encrypt, and what to do. Null: there is no such host. */
 export function unableText(state: State, hosts: readonly HostId[]): string | null {

@@ -10,6 +10,7 @@ import { KEYS_GROUP } from '../records/object.ts';
 import type { ServiceBody } from '../records/service.ts';
 import { entriesOf } from '../records/table.ts';
 import { writeAt } from '../records/write.ts';
+import { tryOr } from '../shared/try-or.ts';
 import type { State } from '../state.ts';
 import { encode } from '../wire/codec.ts';
 import { sameValue } from '../wire/same.ts';
@@ -42,13 +43,8 @@ const lockedKeys = ({ table }: State, id: string): Locked[] =>
       return held;
     });
 
-function readBoxes({ row, body }: Entry<ServiceBody>): Locked {
-  try {
-    return { by: row.origin, boxes: shape(body.value, '') };
-  } catch {
-    return { by: row.origin, boxes: {} };
-  }
-}
+const readBoxes = ({ row, body }: Entry<ServiceBody>): Locked =>
+  tryOr({ by: row.origin, boxes: {} }, () => ({ by: row.origin, boxes: shape(body.value, '') }));
 
 /** Derives the key for new content. */
 export const newKey = ({ crypto }: State, id: string, content: Uint8Array): Uint8Array =>

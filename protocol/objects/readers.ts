@@ -4,7 +4,7 @@ import { usesOf } from '../files/uses.ts';
 import type { HostId } from '../identity.ts';
 import { knowsDomains } from '../membership/proxies.ts';
 import { responsibleFor } from '../membership/responsible.ts';
-import { hostBody, hostState, knownHosts } from '../membership/view.ts';
+import { hostBody, hostState, knownHosts, presentHosts } from '../membership/view.ts';
 import { OBJECT_GROUP } from '../records/object.ts';
 import { confirmAdvice, unconfirmed } from '../services/constraints/confirmed.ts';
 import type { Service } from '../services/read.ts';
@@ -23,9 +23,7 @@ const TURN_MS = 2_000;
 
 /** Returns the hosts that may read an object: operator hosts, and the workers that its type names. */
 export const readersOf = (state: State, { sealedFor }: ObjectType, id: string): HostId[] =>
-  knownHosts(state).filter(
-    (host) => hostState(state, host) !== 'left' && (isOperator(state, host) || sealedFor?.(state, host, id)),
-  );
+  presentHosts(state).filter((host) => isOperator(state, host) || sealedFor?.(state, host, id));
 
 export const isOperator = (state: State, host: HostId): boolean =>
   state.gossip.members.get(host)?.role === 'operator';

@@ -22,6 +22,7 @@ import {
   labelsOf,
   listedAddress,
   loadOf,
+  presentHosts,
 } from '../membership/view.ts';
 import { hostEncryption } from '../network/changeover.ts';
 import { takesRoom } from '../placement/candidates.ts';
@@ -159,7 +160,7 @@ function troublesOf(state: State, host: HostId): string[] {
  * carries this.
  */
 export function freshness(state: State): Freshness {
-  const others = knownHosts(state).filter((host) => host !== state.self && hostState(state, host) !== 'left');
+  const others = presentHosts(state).filter((host) => host !== state.self);
   return {
     host: hostName(state, state.self),
     hosts: others.map((host) => ({

@@ -4,7 +4,7 @@
  */
 
 import type { HostId } from '../identity.ts';
-import { hostName } from '../membership/view.ts';
+import { sortedNames } from '../membership/view.ts';
 import { runningClaims } from '../placement/slots.ts';
 import type { Service } from '../services/read.ts';
 import { fewOf } from '../shared/few-of.ts';
@@ -35,5 +35,5 @@ export function differingImages(state: State, service: Service): Map<HostId, str
 const short = (id: string): string => id.replace(/^sha256:/, '').slice(0, SHOWN);
 
 function listed(state: State, hosts: HostId[]): string {
-  return fewOf(hosts.map((host) => hostName(state, host)).sort(), MOST_HOSTS);
+  return fewOf(sortedNames(state, hosts), MOST_HOSTS);
 }

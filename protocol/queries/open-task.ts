@@ -8,7 +8,7 @@ import { homesElsewhere } from '../data/volumes/home.ts';
 import { whyLost } from '../data/volumes/lost.ts';
 import { volumesOf } from '../data/volumes/of-slot.ts';
 import { takeoverAdvice, volumeToTakeOver } from '../data/volumes/standbys.ts';
-import { hostName, hostState, knownHosts } from '../membership/view.ts';
+import { hostName, presentHosts } from '../membership/view.ts';
 import { lastFailure } from '../placement/auction.ts';
 import { unmetEverywhere } from '../placement/constraints/expression.ts';
 import { missingEverywhere } from '../placement/constraints/requirements.ts';
@@ -151,7 +151,7 @@ const MOST_HOSTS = 3;
 function refusalText(state: State, { item, refused }: Nomination, told: Nomination['refused']): string {
   const groups = [...Map.groupBy(told, ({ reason }) => reason)];
   const [common] = groups.length === 1 && told.length === refused.length ? groups : [];
-  const present = knownHosts(state).filter((host) => hostState(state, host) !== 'left');
+  const present = presentHosts(state);
   const isAll = present.length <= refused.length;
   const everywhere =
     common && (unmetEverywhere(item, common[0], isAll) ?? missingEverywhere(item, common[0], isAll));

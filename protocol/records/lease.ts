@@ -2,8 +2,19 @@
  * The block from which a host's containers get their addresses. If two hosts took the same
  * one, network/lease.ts decides.
  */
-import { isPrivate, RANGE_BITS, type Range } from '../addresses/range.ts';
-import { type Check, flag, integer, list, object, oneOf, optional, ShapeError, text } from '../wire/shape.ts';
+import { isPrivate, RANGE_BITS } from '../addresses/range.ts';
+import {
+  type Check,
+  flag,
+  integer,
+  list,
+  object,
+  oneOf,
+  only,
+  optional,
+  ShapeError,
+  text,
+} from '../wire/shape.ts';
 import type { RecordKind } from './kind.ts';
 
 /** Only numbers: they are used in commands that program other hosts' kernels. */
@@ -15,11 +26,7 @@ const anyRange = object({ first: block, bits: integer(RANGE_BITS.min, RANGE_BITS
  * Checks that the range is private. Kernels would refuse any other range, which would stop the network of
  * every host.
  */
-const range: Check<Range> = (value, path) => {
-  const read = anyRange(value, path);
-  if (isPrivate(read)) return read;
-  throw new ShapeError(`${path}: expected a private range`);
-};
+const range = only(anyRange, isPrivate, 'a private range');
 
 /** A plain container on attachable networks (rule A4). */
 const guest = object({

@@ -1,4 +1,5 @@
 /** Tells a folder with data from one that a checkout or Docker has merely made. */
+import { tryOr } from './try-or.ts';
 
 /** The part of Node's `opendirSync` that the search needs. */
 type Open = (path: string) => {
@@ -28,9 +29,5 @@ export function isEmptyFolder(path: string, open: Open): boolean {
       dir.closeSync();
     }
   };
-  try {
-    return isEmpty(path);
-  } catch {
-    return false;
-  }
+  return tryOr(false, () => isEmpty(path));
 }

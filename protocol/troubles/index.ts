@@ -4,7 +4,7 @@ import type { Trouble } from '../contract/troubles.ts';
 import { backupPlans } from '../data/backups/plans.ts';
 import { scheduledDrills } from '../data/clone/drills.ts';
 import { domainsOf } from '../domains/routes.ts';
-import { hostName, hostState, knownHosts } from '../membership/view.ts';
+import { hostName, presentHosts } from '../membership/view.ts';
 import { list } from '../objects/store.ts';
 import { target } from '../objects/types/target.ts';
 import { isOneOff } from '../placement/one-off.ts';
@@ -82,9 +82,9 @@ export function listTroubles(
     });
   const ofServices = { ...OF_SERVICES, room: [noRoom(state)] };
   return [
-    ...knownHosts(state)
-      .filter((host) => hostState(state, host) !== 'left')
-      .flatMap((host) => find(OF_HOSTS, host, host, { type: 'host', name: hostName(state, host) })),
+    ...presentHosts(state).flatMap((host) =>
+      find(OF_HOSTS, host, host, { type: 'host', name: hostName(state, host) }),
+    ),
     // `shoal run` tells its caller how the command has ended, and a drill has a result of its own.
     ...reports
       .filter(({ service }) => !isOneOff(service) && !isDrillStack(service.stack))

@@ -5,6 +5,7 @@
 
 import type { MeshId } from '../identity.ts';
 import { escapeBreaks } from '../shared/line-breaks.ts';
+import { tryOr } from '../shared/try-or.ts';
 import type { Millis } from '../time.ts';
 import { fromBase64url, toBase64url } from '../wire/base64url.ts';
 import { decode, encode } from '../wire/codec.ts';
@@ -84,9 +85,5 @@ function readInvite(letters: string, hash: Crypto['hash']): Invite | undefined {
   if (!whole || whole.length <= CHECKSUM_BYTES) return undefined;
   const body = whole.subarray(0, -CHECKSUM_BYTES);
   if (!sameBytes(hash(body).subarray(0, CHECKSUM_BYTES), whole.subarray(-CHECKSUM_BYTES))) return undefined;
-  try {
-    return inviteCheck(decode(body), 'invite');
-  } catch {
-    return undefined;
-  }
+  return tryOr(undefined, () => inviteCheck(decode(body), 'invite'));
 }

@@ -5,8 +5,7 @@ import { whyNotThere } from '../data/standby/take-over.ts';
 import { homeOf } from '../data/volumes/home.ts';
 import { bestStandby, isLostHost, volumeToTakeOver } from '../data/volumes/standbys.ts';
 import type { HostId } from '../identity.ts';
-import { members } from '../membership/level.ts';
-import { hostName, hostWord, liveHosts } from '../membership/view.ts';
+import { hostName, hostWord, liveHosts, presentHosts } from '../membership/view.ts';
 import { isOperator } from '../objects/readers.ts';
 import { timeWord } from '../shared/auto-update.ts';
 import type { Slot } from '../slot.ts';
@@ -37,7 +36,7 @@ export function standbyText(trial: State, slot: Slot, times: StandbyTimes): stri
     settings?.isAuto &&
     ageMs <= settings.maxAgeMs &&
     isOperator(trial, best.host) &&
-    2 * liveHosts(trial).length > members(trial).length;
+    2 * liveHosts(trial).length > presentHosts(trial).length;
   return isAuto
     ? `${copy}, and would take over after ${timeWord(settings.afterMs)}`
     : `${copy}, and \`shoal volume use ${volume} ${hostWord(trial, best.host)}\` would take over`;

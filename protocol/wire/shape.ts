@@ -28,6 +28,18 @@ export const text =
   (value, path) =>
     typeof value === 'string' && value.length <= max ? value : bad(path, `text of at most ${max} characters`);
 
+/** Narrows a check by a condition. `expected` describes the values that meet it. */
+export const only =
+  <T>(check: Check<T>, holds: (value: T) => unknown, expected: string): Check<T> =>
+  (value, path) => {
+    const read = check(value, path);
+    if (holds(read)) return read;
+    throw new ShapeError(`${path}: expected ${expected}`);
+  };
+
+export const matching = (max: number, form: RegExp, expected: string): Check<string> =>
+  only(text(max), (read) => form.test(read), expected);
+
 export const integer =
   (min = 0, max = Number.MAX_SAFE_INTEGER): Check<number> =>
   (value, path) =>

@@ -8,6 +8,7 @@ import {
   sign as signWith,
   verify as verifyWith,
 } from 'node:crypto';
+import { tryOr } from '../../../protocol/shared/try-or.ts';
 import type { Crypto } from '../../../protocol/trust/crypto.ts';
 
 /**
@@ -86,11 +87,7 @@ export function createVerifier(): Crypto['verify'] {
   };
   return (publicKey, bytes, signature) => {
     if (publicKey.length !== 32 || signature.length !== 64) return false;
-    try {
-      return verifyWith(null, bytes, keyOf(publicKey), signature);
-    } catch {
-      return false;
-    }
+    return tryOr(false, () => verifyWith(null, bytes, keyOf(publicKey), signature));
   };
 }
 

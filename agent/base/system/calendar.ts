@@ -2,6 +2,7 @@
 import { createRequire } from 'node:module';
 import type { Cron } from 'croner';
 import type { Calendar } from '../../../protocol/services/schedule.ts';
+import { tryOr } from '../../../protocol/shared/try-or.ts';
 
 let library: typeof import('croner') | undefined;
 
@@ -14,21 +15,12 @@ function parse(expression: string, zone: string): Cron {
   return new library.Cron(expression, zone === 'UTC' ? { utcOffset: 0 } : { timezone: zone });
 }
 
-function isZone(timeZone: string): boolean {
-  try {
-    return timeZone === 'UTC' || Boolean(new Intl.DateTimeFormat('en-US', { timeZone }));
-  } catch {
-    return false;
-  }
-}
+const isZone = (timeZone: string): boolean =>
+  tryOr(false, () => timeZone === 'UTC' || Boolean(new Intl.DateTimeFormat('en-US', { timeZone })));
 
 export const calendar: Calendar = {
   next(expression, zone, after) {
-    try {
-      return parse(expression, zone).nextRun(new Date(after))?.getTime() ?? null;
-    } catch {
-      return null;
-    }
+    return tryOr(null, () => parse(expression, zone).nextRun(new Date(after))?.getTime() ?? null);
   },
   fault(expression, zone) {
     if (!isZone(zone)) return `'${zone}' is no time zone: write one such as Europe/Berlin or UTC`;

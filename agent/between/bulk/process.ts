@@ -2,6 +2,7 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { tryOr } from '../../../protocol/shared/try-or.ts';
 import { connectCalls, type Message, type Remote } from './remote.ts';
 import type { Secret } from './tls.ts';
 
@@ -96,10 +97,4 @@ async function endGroup(pid: number): Promise<void> {
   }
 }
 
-function killGroup(pid: number): boolean {
-  try {
-    return process.kill(-pid, 'SIGKILL');
-  } catch {
-    return false;
-  }
-}
+const killGroup = (pid: number): boolean => tryOr(false, () => process.kill(-pid, 'SIGKILL'));

@@ -2,13 +2,12 @@
 import { answer, type Transport } from '../../../protocol/naming/answer.ts';
 import { emptied, RCODE, setRcode, TCP_BYTES_MAX } from '../../../protocol/naming/wire.ts';
 import type { Zone } from '../../../protocol/naming/zone.ts';
+import { isLoopback } from '../../../protocol/services/options/dns.ts';
 import { countOutcome, type Outcome } from './counters.ts';
 import { createForwarder, type Forwarder } from './forward.ts';
 import type { DnsAddress, WorkerSettings } from './messages.ts';
 import { createStrangers } from './strangers.ts';
 import { createUpstreamSource, isAtSite } from './upstreams.ts';
-
-const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1';
 
 /** Sends the reply. True: the reply is still being sent, so its buffer must not be reused yet. */
 type Send = (reply: Uint8Array) => boolean;

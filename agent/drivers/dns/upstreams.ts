@@ -1,6 +1,7 @@
 /** Finds the resolvers for names outside the mesh: the host's resolvers, except this DNS server. */
 import { readFileSync, statSync } from 'node:fs';
 import { BlockList, isIP, isIPv6 } from 'node:net';
+import { tryOr } from '../../../protocol/shared/try-or.ts';
 import type { DnsAddress } from './messages.ts';
 
 const DNS_PORT = 53;
@@ -81,10 +82,4 @@ function versionOf(path: string): string {
 }
 
 /** Returns no text if the file is missing: such a host has no upstreams. */
-function readText(path: string): string {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return '';
-  }
-}
+const readText = (path: string): string => tryOr('', () => readFileSync(path, 'utf8'));

@@ -1,18 +1,14 @@
 /** Host folders that tasks write to through bind mounts. */
 import { existsSync, mkdirSync, opendirSync, statSync } from 'node:fs';
 import { isEmptyFolder } from '../../../protocol/shared/empty-folder.ts';
+import { tryOr } from '../../../protocol/shared/try-or.ts';
 import type { StoredVolume } from './contract.ts';
 import { missingVolume } from './missing-volume.ts';
 import { mendFolder } from './replace-folder.ts';
 
 /** Also false for a path that this agent may not access: the engine may have more permissions. */
-export function isMissing(path: string): boolean {
-  try {
-    return statSync(path, { throwIfNoEntry: false }) === undefined;
-  } catch {
-    return false;
-  }
-}
+export const isMissing = (path: string): boolean =>
+  tryOr(false, () => statSync(path, { throwIfNoEntry: false }) === undefined);
 
 /**
  * Creates a folder at its first use, since Docker refuses to mount a missing folder. Later the folder must exist:

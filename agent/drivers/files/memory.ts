@@ -1,17 +1,13 @@
 /** Finds a folder on a tmpfs or ramfs of this host, where secrets may be stored in plain text. */
 import { statfsSync } from 'node:fs';
 import { join } from 'node:path';
+import { tryOr } from '../../../protocol/shared/try-or.ts';
 
 const TMPFS = 0x01021994;
 const RAMFS = 0x858458f6;
 
-const isMemory = (folder: string): boolean => {
-  try {
-    return [TMPFS, RAMFS].includes(statfsSync(folder).type);
-  } catch {
-    return false;
-  }
-};
+const isMemory = (folder: string): boolean =>
+  tryOr(false, () => [TMPFS, RAMFS].includes(statfsSync(folder).type));
 
 /** Throws one line if no file system of this host is in memory: secrets are never written to a disk. */
 export function memoryFolder(runDir: string, host: string): string {

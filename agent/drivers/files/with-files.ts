@@ -6,6 +6,7 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Confinement, ContainerPlan, EngineEvent } from '../../../protocol/engine.ts';
+import { tryOr } from '../../../protocol/shared/try-or.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { rootOf, snapText } from '../engine/docker/confinement.ts';
 import type { Engine } from '../engine/engine.ts';
@@ -110,13 +111,8 @@ function fill(folder: string, write: (into: string) => void): void {
   }
 }
 
-function foldersOf({ configs, secrets }: FilePlaces): string[] {
-  try {
-    return [configs, secrets()];
-  } catch {
-    return [configs];
-  }
-}
+const foldersOf = ({ configs, secrets }: FilePlaces): string[] =>
+  tryOr([configs], () => [configs, secrets()]);
 
 /**
  * Removes a container's files, and the parent folder once it is empty, so that a host that leaves keeps nothing in

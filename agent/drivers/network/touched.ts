@@ -3,6 +3,7 @@
  * would cost more than all other work. Our own changes of links count too; the next check then finds all in order.
  */
 import { existsSync, readFileSync } from 'node:fs';
+import { tryOr } from '../../../protocol/shared/try-or.ts';
 import { hasLegacyTables } from '../../base/system/firewall-openings.ts';
 import { DEVICES, ROUTE_PROTOCOL } from '../../base/system/link-names.ts';
 import type { RuleChanges } from './rule-changes.ts';
@@ -56,11 +57,7 @@ function changeOf(read: () => string): () => boolean {
   let seen = '';
   return () => {
     const before = seen;
-    try {
-      seen = read();
-    } catch {
-      seen = '';
-    }
+    seen = tryOr('', read);
     return seen !== before;
   };
 }

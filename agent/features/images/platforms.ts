@@ -1,6 +1,6 @@
 /** Tells the platforms of this host's copies of images, and the processors that it emulates. */
 import { readdir } from 'node:fs/promises';
-import { type Connection, field, isStatus, text } from '../../drivers/engine/docker/connection.ts';
+import { type Connection, field, nullIfMissing, text } from '../../drivers/engine/docker/connection.ts';
 import { isImageReference } from '../../drivers/engine/docker/image.ts';
 import { TIMING } from '../../drivers/engine/timing.ts';
 
@@ -22,16 +22,11 @@ export async function hostPlatforms(
 }
 
 async function copyOf(connection: Connection, image: string): Promise<HostPlatforms['copies']> {
-  try {
-    const found = await connection.call(`show image ${image}`, TIMING.callMs, (docker) =>
-      docker.getImage(image).inspect(),
-    );
-    const [os, arch, variant] = ['Os', 'Architecture', 'Variant'].map((key) => text(found, key));
-    const digests = field(found, 'RepoDigests');
-    const platform = [os, arch, arch === 'arm' && variant].filter(Boolean).join('/');
-    return os && arch ? [{ image, platform, hasDigest: Array.isArray(digests) && digests.length > 0 }] : [];
-  } catch (error) {
-    if (isStatus(error, 404)) return [];
-    throw error;
-  }
+  const found = await connection
+    .call(`show image ${image}`, TIMING.callMs, (docker) => docker.getImage(image).inspect())
+    .catch(nullIfMissing);
+  const [os, arch, variant] = ['Os', 'Architecture', 'Variant'].map((key) => text(found, key));
+  const digests = field(found, 'RepoDigests');
+  const platform = [os, arch, arch === 'arm' && variant].filter(Boolean).join('/');
+  return os && arch ? [{ image, platform, hasDigest: Array.isArray(digests) && digests.length > 0 }] : [];
 }

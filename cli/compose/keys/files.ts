@@ -3,7 +3,7 @@ import type { FileDraft, FileUseDraft, ProjectDraft, ServiceDraft } from '../dra
 import type { Value } from '../read/tree.ts';
 import {
   asNumber,
-  expected,
+  isMap,
   isNull,
   readList,
   readParsed,
@@ -83,11 +83,7 @@ const SOURCES = ['file', 'content', 'environment'] as const;
 
 export const topFiles = (kind: Kind): Key<ProjectDraft> =>
   honoured((value, draft, scope) => {
-    if (isNull(value)) return;
-    if (value.kind !== 'map') {
-      expected(value, scope, `a map of ${kind}s`);
-      return;
-    }
+    if (!isMap(value, scope, `a map of ${kind}s`)) return;
     const declared = new Map<string, FileDraft>();
     for (const [name, { keyAt, value: inner }] of value.entries) {
       const file: FileDraft = { at: keyAt, folder: scope.folder, lookup: scope.lookup };

@@ -7,7 +7,7 @@ import { CREATE_LABEL } from '../../../protocol/shared/labels.ts';
 import { nearest } from '../../../protocol/shared/nearest.ts';
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
-import { expected, isNull, type Scope, within } from '../read/values.ts';
+import { isMap, type Scope, within } from '../read/values.ts';
 import { note, problem, unsupported } from '../report.ts';
 
 export type Key<Draft> =
@@ -123,11 +123,7 @@ const isExtension = (name: string): boolean => name.startsWith('x-');
  * effect become notes. Nothing (`deploy:` alone) counts as an empty map.
  */
 export const readKeys = <Draft>(keys: Keys<Draft>, value: Value, draft: Draft, scope: Scope): void => {
-  if (isNull(value)) return;
-  if (value.kind !== 'map') {
-    expected(value, scope, 'a map');
-    return;
-  }
+  if (!isMap(value, scope, 'a map')) return;
   for (const [name, entry] of value.entries) {
     const inner = within(scope, name);
     const key = Object.hasOwn(keys, name) ? keys[name] : undefined;

@@ -4,7 +4,7 @@ import type { NetworkDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import {
   expected,
-  isNull,
+  isMap,
   readFlag,
   readLabels,
   readList,
@@ -81,11 +81,7 @@ export const NETWORK_KEYS: Keys<NetworkDraft> = {
 };
 
 export const TOP_NETWORKS: Key<ProjectDraft> = honoured((value, draft, scope) => {
-  if (isNull(value)) return;
-  if (value.kind !== 'map') {
-    expected(value, scope, 'a map of networks');
-    return;
-  }
+  if (!isMap(value, scope, 'a map of networks')) return;
   draft.networks = new Map();
   for (const [name, { value: inner }] of value.entries) {
     const network: NetworkDraft = {};

@@ -4,7 +4,7 @@ import { nearest } from '../../../protocol/shared/nearest.ts';
 import { isReserved } from '../../../protocol/shared/stack-name.ts';
 import type { ProjectDraft, ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
-import { expected, isNull, readParsed, type Scope, withDefinition } from '../read/values.ts';
+import { expected, isMap, isNull, readParsed, type Scope, withDefinition } from '../read/values.ts';
 import { note, problem } from '../report.ts';
 import { readBackup } from './backup.ts';
 import { readDrill } from './drill.ts';
@@ -17,11 +17,7 @@ import { TOP_VOLUMES } from './volumes.ts';
 const STACK_NAME = /^[a-z0-9][a-z0-9_-]*$/;
 
 const readServices = (value: Value, draft: ProjectDraft, scope: Scope): void => {
-  if (isNull(value)) return;
-  if (value.kind !== 'map') {
-    expected(value, scope, 'a map of services');
-    return;
-  }
+  if (!isMap(value, scope, 'a map of services')) return;
   for (const [name, entry] of value.entries) {
     if (name.startsWith('x-')) continue;
     const inner = withDefinition(scope, name);

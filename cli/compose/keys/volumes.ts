@@ -4,7 +4,7 @@ import { mountFault, withSlot } from '../../../protocol/shared/templates.ts';
 import type { ProjectDraft, VolumeDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import {
-  expected,
+  isMap,
   isNull,
   readFlag,
   readLabels,
@@ -45,11 +45,7 @@ export const VOLUME_KEYS: Keys<VolumeDraft> = {
 };
 
 export const TOP_VOLUMES: Key<ProjectDraft> = honoured((value, draft, scope) => {
-  if (isNull(value)) return;
-  if (value.kind !== 'map') {
-    expected(value, scope, 'a map of volumes');
-    return;
-  }
+  if (!isMap(value, scope, 'a map of volumes')) return;
   draft.volumes = new Map();
   for (const [name, { value: inner }] of value.entries) {
     const volume: VolumeDraft = { folder: scope.folder };

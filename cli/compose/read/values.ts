@@ -234,3 +234,9 @@ export const readLabels = (value: Value, scope: Scope): Map<string, string> | un
   const pairs = readPairs(value, scope);
   return pairs && new Map([...pairs].map(([name, text]) => [name, text ?? '']));
 };
+
+/** True for a map. Nothing (`deploy:` alone) is none, but no mistake either. */
+export const isMap = (value: Value, scope: Scope, what: string): value is Extract<Value, { kind: 'map' }> => {
+  if (value.kind !== 'map' && !isNull(value)) expected(value, scope, what);
+  return value.kind === 'map';
+};

@@ -6,6 +6,7 @@ import { hash32 } from '../../random.ts';
 import { jobTime, ticksAround } from '../../schedules/ticks.ts';
 import type { Service } from '../../services/read.ts';
 import { DRILL_LABEL } from '../../shared/labels.ts';
+import { tryOr } from '../../shared/try-or.ts';
 import type { State } from '../../state.ts';
 import { isoText, type Millis } from '../../time.ts';
 import { dictionary, integer, list, object, oneOf, optional, text } from '../../wire/shape.ts';
@@ -38,11 +39,9 @@ export const drillStackOf = (mesh: string, stack: string): string =>
 function planOf({ stack, spec, updatedAt }: Service): DrillPlan[] {
   const label = spec.Labels?.[DRILL_LABEL];
   if (label === undefined || stack === null) return [];
-  try {
-    return [{ name: stack, id: 'stack', settings: drillShape(JSON.parse(label), ''), changedAt: updatedAt }];
-  } catch {
-    return [];
-  }
+  return tryOr([], () => [
+    { name: stack, id: 'stack', settings: drillShape(JSON.parse(label), ''), changedAt: updatedAt },
+  ]);
 }
 
 /** A service that a deploy has left over keeps its former label, so the newest one counts. */

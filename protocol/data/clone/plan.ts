@@ -2,8 +2,7 @@
 import type { CloneChoice } from '../../contract/clones.ts';
 import type { Failure } from '../../contract/errors.ts';
 import type { ServiceSpec } from '../../contract/spec.ts';
-import { members } from '../../membership/level.ts';
-import { hostBody, hostName, liveHosts } from '../../membership/view.ts';
+import { hostBody, hostName, liveHosts, presentHosts } from '../../membership/view.ts';
 import { networksOf } from '../../network/circles.ts';
 import { guestsOf } from '../../network/guests.ts';
 import { isOperator } from '../../objects/readers.ts';
@@ -127,7 +126,7 @@ function mountNotes({ services, stores }: Cloning): string[] {
 }
 
 function olderNotes(state: State, as: string): string[] {
-  const older = members(state)
+  const older = presentHosts(state)
     .filter((host) => isOperator(state, host) && !hostBody(state, host)?.meets?.includes(DRILLS))
     .map((host) => hostName(state, host));
   return older.length === 0 || isDrillStack(as)

@@ -3,8 +3,7 @@
 import type { StandbySettings } from '../../contract/standby.ts';
 import type { HostId } from '../../identity.ts';
 import type { Command } from '../../input.ts';
-import { members } from '../../membership/level.ts';
-import { hostName, hostState, liveHosts } from '../../membership/view.ts';
+import { hostName, hostState, liveHosts, presentHosts } from '../../membership/view.ts';
 import { MAX_WHY } from '../../records/standby.ts';
 import { isFailure } from '../../services/find.ts';
 import { timeWord } from '../../shared/auto-update.ts';
@@ -23,7 +22,7 @@ const TURN_MS = 5_000;
 export type CarryOut = (state: State, command: Extract<Command, { command: 'takeOver' }>) => unknown;
 
 const isMajority = (state: State, hosts: readonly HostId[]): boolean =>
-  2 * hosts.length > members(state).length;
+  2 * hosts.length > presentHosts(state).length;
 
 /** Call this at each look. */
 export function watchMajority(state: State): void {

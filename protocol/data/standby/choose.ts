@@ -2,8 +2,7 @@
 
 import type { StandbySettings } from '../../contract/standby.ts';
 import type { HostId } from '../../identity.ts';
-import { members } from '../../membership/level.ts';
-import { hostBody, hostName, hostState, liveHosts } from '../../membership/view.ts';
+import { hostBody, hostName, hostState, liveHosts, presentHosts } from '../../membership/view.ts';
 import { isOperator } from '../../objects/readers.ts';
 import { bareCandidate, itemOf } from '../../placement/candidates.ts';
 import { expression } from '../../placement/constraints/expression.ts';
@@ -48,7 +47,8 @@ function whyNotNow(state: State, host: HostId, isKeeper: boolean): string | null
   return isLive ? 'its container engine does not answer' : hostState(state, host);
 }
 
-const othersThan = (state: State, owner: HostId): HostId[] => members(state).filter((host) => host !== owner);
+const othersThan = (state: State, owner: HostId): HostId[] =>
+  presentHosts(state).filter((host) => host !== owner);
 
 /** Returns the keepers, sorted. `before`: the present ones, which stay unless a better host can replace them. */
 export function chooseKeepers(

@@ -4,7 +4,7 @@ import type { ServiceSpec } from '../../contract/spec.ts';
 import type { Writer } from '../../engine.ts';
 import type { HostId } from '../../identity.ts';
 import type { Command } from '../../input.ts';
-import { hostName } from '../../membership/view.ts';
+import { sortedNames } from '../../membership/view.ts';
 import { isVolumeName } from '../../records/volume.ts';
 import { checkStored } from '../../services/check.ts';
 import { findService, isFailure } from '../../services/find.ts';
@@ -106,7 +106,7 @@ export function refuseSeveral(state: State, findings: VolumeFindings): Failure |
   );
   if (!several) return null;
   const [name, hosts] = several;
-  const namesOf = (some: HostId[]): string[] => some.map((host) => hostName(state, host)).sort();
+  const namesOf = (some: HostId[]): string[] => sortedNames(state, some);
   const filled = namesOf(filledHosts(findings, name));
   const empty = namesOf(findings.empty?.[name] ?? []);
   const what = `${isFolder(name) ? 'bind mount' : 'volume'} ${name} exists on ${namesOf(hosts).join(' and ')}`;
@@ -126,7 +126,7 @@ export function silenceNotes(
   const isOfSpec = (name: string): boolean => sources.some((source) => isOfSource(source, name));
   const names = Object.keys(findings.found).filter((name) => isOfSpec(name) && !findings.found[name]?.length);
   if (names.length === 0) return [];
-  const hosts = findings.silent.map((host) => hostName(state, host)).sort();
+  const hosts = sortedNames(state, findings.silent);
   return [
     `${spec.Name}: ${hosts.join(', ')} did not answer, and may have data in ${names.join(', ')}: \`shoal volume use\` would choose it`,
   ];

@@ -1,7 +1,7 @@
 /** Opens and ends incidents as troubles come and go, and writes their messages into the journal (rules U5, U6). */
 
 import type { Trouble } from '../../contract/troubles.ts';
-import { hostName, hostState, knownHosts, liveHosts } from '../../membership/view.ts';
+import { hostName, liveHosts, presentHosts } from '../../membership/view.ts';
 import { hashText } from '../../random.ts';
 import { shorten } from '../../shared/shorten.ts';
 import type { State } from '../../state.ts';
@@ -173,7 +173,7 @@ function begin(look: Look, { causes, effects }: Group): void {
       !isNewEachTime(first) &&
       members.some(({ key, kind, isCause }) => isCause && key === first.key && kind === first.kind),
   );
-  const members = knownHosts(state).filter((host) => hostState(state, host) !== 'left');
+  const members = presentHosts(state);
   const incident: Incident = {
     id: former?.id ?? hashText(`${state.self} ${wall} ${first.key}`, 12),
     number: former?.number ?? 0,

@@ -1,8 +1,7 @@
 /** One host finds the tasks that would have no room after the loss of one more host. `troubles/no-room.ts` shows them. */
 
 import type { WhatIf } from '../../contract/whatif.ts';
-import type { HostId } from '../../identity.ts';
-import { hostState, knownHosts, liveHosts } from '../../membership/view.ts';
+import { liveHosts, presentHosts } from '../../membership/view.ts';
 import type { Subject } from '../../records/duty.ts';
 import { describeHost } from '../../services/constraints/describe.ts';
 import { isMet, parseConstraint } from '../../services/constraints/parse.ts';
@@ -39,7 +38,7 @@ export const room: Duty<Subject, Shortage[], Question[], WhatIf, Notes> = {
     const { now, table } = state;
     const live = liveHosts(state);
     // The loss of the only host needs no warning. If the others are merely away, the last answer stays.
-    if (live.length < 2) return memory && membersOf(state).length < 2 ? { memory: [] } : null;
+    if (live.length < 2) return memory && presentHosts(state).length < 2 ? { memory: [] } : null;
     const marks = `${table.servicesChangedAt} ${table.hostChanges} ${live.length}`;
     if (marks !== notes.marks) Object.assign(notes, { marks, changedAt: now });
     notes.swept ??= { marks: '', at: now - live.length * PAUSE_PER_HOST_MS };
@@ -69,13 +68,10 @@ export const room: Duty<Subject, Shortage[], Question[], WhatIf, Notes> = {
   },
 };
 
-const membersOf = (state: State): HostId[] =>
-  knownHosts(state).filter((host) => hostState(state, host) !== 'left');
-
 /** True if the service's constraints allow one host only. Its operator has chosen that, so it is no shortage. */
 function isPinned(state: State, { constraints }: Service): boolean {
   const expressions = constraints.map(parseConstraint);
-  const allowed = membersOf(state).filter((host) =>
+  const allowed = presentHosts(state).filter((host) =>
     expressions.every((one) => !('why' in one) && isMet(one, describeHost(state, host))),
   );
   return allowed.length < 2;

@@ -3,6 +3,7 @@ import { FILE_KINDS, type FileKind } from '../../contract/files.ts';
 import { FILE_GROUPS } from '../../records/object.ts';
 import { REMOVED } from '../../records/service.ts';
 import { hasEntry, idsOf, latest, type Table } from '../../records/table.ts';
+import { tryOr } from '../../shared/try-or.ts';
 import { stampedAt } from '../../time.ts';
 import { flag, integer, nullable, object, oneOf, optional, text } from '../../wire/shape.ts';
 
@@ -49,11 +50,7 @@ export function versions(table: Table): readonly Version[] {
 export function readVersion(table: Table, id: string): Version | undefined {
   const about = latest(table, 'service', id, FILE_GROUPS.about);
   if (!about || hasEntry(table, 'service', id, REMOVED)) return undefined;
-  try {
-    return { id, ...shape(about.body.value, '') };
-  } catch {
-    return undefined;
-  }
+  return tryOr(undefined, () => ({ id, ...shape(about.body.value, '') }));
 }
 
 /** Returns the stack whose compose file declares this file, also after commands have set its content. */

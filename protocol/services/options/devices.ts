@@ -1,11 +1,7 @@
-import { type Check, list, object, ShapeError, text } from '../../wire/shape.ts';
+import { list, matching, object, text } from '../../wire/shape.ts';
 import { created } from './created.ts';
 
-const permissions: Check<string> = (value, path) => {
-  const read = text(3)(value, path);
-  if (/^[rwm]+$/.test(read)) return read;
-  throw new ShapeError(`${path}: expected letters of rwm`);
-};
+const permissions = matching(3, /^[rwm]+$/, 'letters of rwm');
 
 export const devices = created(
   'HostConfig.Devices',

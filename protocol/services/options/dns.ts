@@ -1,5 +1,5 @@
 import type { ServiceSpec } from '../../contract/spec.ts';
-import { type Check, list, object, optional, readStored, ShapeError, text } from '../../wire/shape.ts';
+import { type Check, list, matching, object, optional, readStored, text } from '../../wire/shape.ts';
 import type { Option } from './option.ts';
 
 interface DnsConfig {
@@ -10,11 +10,7 @@ interface DnsConfig {
 
 const ADDRESS = /^(\d{1,3}(\.\d{1,3}){3}|[\da-f:]*:[\da-f:.]*)$/i;
 
-const address: Check<string> = (value, path) => {
-  const read = text(100)(value, path);
-  if (ADDRESS.test(read)) return read;
-  throw new ShapeError(`${path}: expected the address of a resolver`);
-};
+const address = matching(100, ADDRESS, 'the address of a resolver');
 
 const check: Check<DnsConfig> = object({
   Nameservers: optional(list(address, 20)),

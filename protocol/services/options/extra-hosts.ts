@@ -1,13 +1,8 @@
-import { type Check, list, ShapeError, text } from '../../wire/shape.ts';
+import { list, matching } from '../../wire/shape.ts';
 import type { Option } from './option.ts';
 
 /** One line of `/etc/hosts`: an address and one or more names. */
-const line: Check<string> = (value, path) => {
-  const checked = text()(value, path);
-  if (!/^\S+( +\S+)+$/.test(checked))
-    throw new ShapeError(`${path}: expected an address, a space and a name`);
-  return checked;
-};
+const line = matching(1024, /^\S+( +\S+)+$/, 'an address, a space and a name');
 
 export const extraHosts: Option<string[]> = {
   key: 'TaskTemplate.ContainerSpec.Hosts',

@@ -1,6 +1,6 @@
 /** The configs and secrets of a service. `protocol/files/` finds their content, and the agent mounts it. */
 import { FILE_NAME } from '../../shared/files.ts';
-import { type Check, integer, list, object, optional, ShapeError, text } from '../../wire/shape.ts';
+import { integer, list, matching, object, only, optional, text } from '../../wire/shape.ts';
 import type { Option } from './option.ts';
 
 /** Place and owner of the file in the container. Docker has the numbers of the owner as text. */
@@ -24,23 +24,15 @@ export interface SecretUse {
   SecretName: string;
 }
 
-const owner: Check<string> = (value, path) => {
-  const read = text(10)(value, path);
-  if (/^\d*$/.test(read)) return read;
-  throw new ShapeError(`${path}: expected the number of a user or group`);
-};
+const owner = matching(10, /^\d*$/, 'the number of a user or group');
 
-const target: Check<string> = (value, path) => {
-  const read = text(4_096)(value, path);
-  if (read !== '' && !read.endsWith('/') && !read.split('/').includes('..')) return read;
-  throw new ShapeError(`${path}: expected the path of a file, such as /etc/app.conf`);
-};
+const target = only(
+  text(4_096),
+  (read) => read !== '' && !read.endsWith('/') && !read.split('/').includes('..'),
+  'the path of a file, such as /etc/app.conf',
+);
 
-const name: Check<string> = (value, path) => {
-  const read = text(100)(value, path);
-  if (FILE_NAME.test(read)) return read;
-  throw new ShapeError(`${path}: expected a name of letters, digits, '_', '.' or '-'`);
-};
+const name = matching(100, FILE_NAME, "a name of letters, digits, '_', '.' or '-'");
 
 const place = object({
   Name: target,

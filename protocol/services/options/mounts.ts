@@ -12,6 +12,7 @@ import {
   list,
   object,
   oneOf,
+  only,
   optional,
   plain,
   ShapeError,
@@ -75,11 +76,7 @@ const name: Check<string> = (value, path) => {
   throw new ShapeError(`${path}: expected the name of a volume: letters, digits, '_', '.' or '-'`);
 };
 
-const folder: Check<string> = (value, path) => {
-  const read = text(4_096)(value, path);
-  if (read.startsWith('/')) return read;
-  throw new ShapeError(`${path}: expected a path that begins with /`);
-};
+const folder = only(text(4_096), (read) => read.startsWith('/'), 'a path that begins with /');
 
 const source: Check<string> = (value, path) => {
   const read = cleanPath(folder(value, path));
@@ -88,18 +85,14 @@ const source: Check<string> = (value, path) => {
 };
 
 /** The engine refuses a path that leaves the volume, but only once the task starts. */
-const subpath: Check<string> = (value, path) => {
-  const read = text(4_096)(value, path);
-  if (!read.startsWith('/') && !read.split('/').includes('..')) return read;
-  throw new ShapeError(`${path}: expected a folder in the volume, such as data/db`);
-};
+const subpath = only(
+  text(4_096),
+  (read) => !read.startsWith('/') && !read.split('/').includes('..'),
+  'a folder in the volume, such as data/db',
+);
 
 /** Options are joined by commas for the engine. */
-const word: Check<string> = (value, path) => {
-  const read = text(100)(value, path);
-  if (!read.includes(',')) return read;
-  throw new ShapeError(`${path}: expected text without a comma`);
-};
+const word = only(text(100), (read) => !read.includes(','), 'text without a comma');
 
 const KINDS: { [K in Mount['Type']]: Check<Extract<Mount, { Type: K }>> } = {
   volume: object({

@@ -1,5 +1,5 @@
 import { fromBase64url } from '../../wire/base64url.ts';
-import { type Check, flag, object, oneOf, optional, ShapeError, text } from '../../wire/shape.ts';
+import { flag, object, oneOf, only, optional, text } from '../../wire/shape.ts';
 import type { Option } from './option.ts';
 
 interface Privileges {
@@ -18,11 +18,7 @@ const textOf = (base64 = ''): string | undefined => {
   return bytes && Array.from(bytes, (byte) => String.fromCharCode(byte)).join('');
 };
 
-const profile: Check<string> = (value, path) => {
-  const read = text(60_000)(value, path);
-  if (textOf(read)?.startsWith('{')) return read;
-  throw new ShapeError(`${path}: expected a profile as JSON in base64`);
-};
+const profile = only(text(60_000), (read) => textOf(read)?.startsWith('{'), 'a profile as JSON in base64');
 
 export const privileges: Option<Privileges> = {
   key: 'TaskTemplate.ContainerSpec.Privileges',

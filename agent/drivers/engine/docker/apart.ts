@@ -2,7 +2,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { type Connection, isStatus } from './connection.ts';
+import type { Connection } from './connection.ts';
+import { nullIfMissing } from './connection.ts';
 import { createOwn } from './log-limit.ts';
 
 /** `args`: the arguments of Node. `name`: the beginning of the container's name. */
@@ -40,10 +41,9 @@ export async function ownContainer(
     readFileSync('/proc/self/mountinfo', 'utf8'),
   )?.[1];
   if (id === undefined) return null;
-  try {
-    return await connection.call('inspect a container', ms, (docker) => docker.getContainer(id).inspect());
-  } catch (error) {
-    if (isStatus(error, 404)) return null;
-    throw error;
-  }
+  return connection
+    .call<{ Id: string; Image: string }>('inspect a container', ms, (docker) =>
+      docker.getContainer(id).inspect(),
+    )
+    .catch(nullIfMissing);
 }

@@ -5,6 +5,7 @@ import { isIPv6 } from 'node:net';
 import type { Duplex, Readable } from 'node:stream';
 import { inspect } from 'node:util';
 import Docker from 'dockerode';
+import { tryOr } from '../../../../protocol/shared/try-or.ts';
 import { readCertificates } from './tls.ts';
 
 /** A call of one of dockerode's methods. */
@@ -223,10 +224,4 @@ function onlyIfRefused(error: unknown): null {
   throw error;
 }
 
-function parsed(answer: string): unknown {
-  try {
-    return JSON.parse(answer);
-  } catch {
-    return answer || null;
-  }
-}
+const parsed = (answer: string): unknown => tryOr(answer || null, () => JSON.parse(answer));

@@ -117,3 +117,9 @@ export function text(of: unknown, key: string): string | undefined {
 
 export const isStatus = (err: unknown, status: number): boolean =>
   err instanceof CallFailed && err.status === status;
+
+/** For `catch`: null if the engine does not have the thing that a call names. Throws any other error. */
+export function nullIfMissing(error: unknown): null {
+  if (isStatus(error, 404)) return null;
+  throw error;
+}

@@ -1,13 +1,13 @@
-import type { IncomingMessage } from 'node:http';
 import { basename } from 'node:path';
 import { PassThrough } from 'node:stream';
 import type { FileInfo } from '../../../../protocol/contract/api.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import { LONGEST_TIMER_MS } from '../../../base/waiting.ts';
 import { type CopyOptions, foundFile, OUTPUT_ALONE } from '../copy.ts';
-import type { ExecOutput, ExecSession } from '../exec.ts';
+import type { ExecSession } from '../exec.ts';
 import { roomIn } from '../writing.ts';
-import { type Connection, field, isStatus } from './connection.ts';
+import { type Connection, field, nullIfMissing } from './connection.ts';
+import { plain } from './exec.ts';
 import type { Observer } from './observe.ts';
 
 /** Copies files by Docker's archive calls, which need no program in the container. */
@@ -22,7 +22,7 @@ export async function dockerCopy(
   if (action === 'write') return writing(connection, archive, path);
   const over = new AbortController();
   const tar = await connection.open(`read ${path}`, callMs, over.signal, { path: archive, query: { path } });
-  return { ...OUTPUT_ALONE, output: outputOf(tar), close: () => over.abort() };
+  return { ...OUTPUT_ALONE, output: plain(tar), close: () => over.abort() };
 }
 
 /** Returns the id of one of our containers. Rejects with one line if there is none, or if it lacks the path to read. */
@@ -55,13 +55,9 @@ async function look(
   callMs: number,
 ): Promise<FileInfo | null> {
   const request = { method: 'HEAD' as const, path: archive, query: { path } };
-  let answer: IncomingMessage;
-  try {
-    answer = await connection.open(`look at ${path}`, callMs, new AbortController().signal, request);
-  } catch (error) {
-    if (isStatus(error, 404)) return null;
-    throw error;
-  }
+  const looking = connection.open(`look at ${path}`, callMs, new AbortController().signal, request);
+  const answer = await looking.catch(nullIfMissing);
+  if (!answer) return null;
   answer.resume();
   const stat: unknown = JSON.parse(Buffer.from(String(answer.headers[STAT_HEADER]), 'base64').toString());
   const mode = Number(field(stat, 'mode'));
@@ -72,10 +68,6 @@ async function look(
     isSpecial: SPECIAL_BITS.some(has),
     linkTarget: has(LINK_BIT) ? String(field(stat, 'linkTarget')) : null,
   };
-}
-
-async function* outputOf(tar: AsyncIterable<Buffer>): AsyncIterable<ExecOutput> {
-  for await (const bytes of tar) yield { stream: 'stdout', bytes };
 }
 
 /** Sends the archive. The engine answers after it has unpacked everything, or earlier if it refuses; then it reads no further. */

@@ -82,7 +82,7 @@ function sessionOf(
   };
 }
 
-async function* plain(socket: AsyncIterable<Buffer>): AsyncIterable<ExecOutput> {
+export async function* plain(socket: AsyncIterable<Buffer>): AsyncIterable<ExecOutput> {
   for await (const bytes of socket) yield { stream: 'stdout', bytes };
 }
 

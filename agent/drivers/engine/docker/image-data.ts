@@ -5,7 +5,7 @@ import { oneLine } from '../../../base/system/error-text.ts';
 import { LONGEST_TIMER_MS } from '../../../base/waiting.ts';
 import type { Engine } from '../contract.ts';
 import type { Timing } from '../timing.ts';
-import { CallFailed, type Connection, field, isStatus, text } from './connection.ts';
+import { CallFailed, type Connection, field, nullIfMissing, text } from './connection.ts';
 import { isImageReference } from './image.ts';
 
 export const imageData = (
@@ -21,13 +21,8 @@ export const imageData = (
 
 export async function hasImage(connection: Connection, image: string, ms: number): Promise<boolean> {
   if (!isImageReference(image)) throw new CallFailed(`"${image}" is no image reference`);
-  try {
-    await connection.call(`look for image ${image}`, ms, (docker) => docker.getImage(image).inspect());
-    return true;
-  } catch (error) {
-    if (isStatus(error, 404)) return false;
-    throw error;
-  }
+  const found = connection.call(`look for image ${image}`, ms, (docker) => docker.getImage(image).inspect());
+  return (await found.then(() => true, nullIfMissing)) ?? false;
 }
 
 async function imageLayers(connection: Connection, image: string, ms: number): Promise<string[]> {

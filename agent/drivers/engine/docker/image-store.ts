@@ -3,7 +3,7 @@
 import type { StoredImage } from '../../../../protocol/images/removal.ts';
 import { isImageId } from '../../../../protocol/shared/image-name.ts';
 import type { Timing } from '../timing.ts';
-import { CallFailed, type Connection, isStatus } from './connection.ts';
+import { CallFailed, type Connection, nullIfMissing } from './connection.ts';
 import { isImageReference, repositoryAndTag } from './image.ts';
 
 export type NamedImage = Pick<StoredImage, 'id' | 'names'>;
@@ -33,11 +33,6 @@ const named = ({ Id, RepoTags, RepoDigests }: Shown): NamedImage => ({
   ),
 });
 
-function onlyIfMissing(error: unknown): null {
-  if (isStatus(error, 404)) return null;
-  throw error;
-}
-
 export function imageStore(connection: Connection, { callMs, removeMs }: Timing): ImageStore {
   const pathOf = (image: string): string => {
     if (!isImageReference(image)) throw new CallFailed(`"${image}" is no image reference`);
@@ -61,7 +56,7 @@ export function imageStore(connection: Connection, { callMs, removeMs }: Timing)
     find: async (image) =>
       connection
         .call<Shown>(`look for image ${image}`, callMs, { path: `${pathOf(image)}/json` })
-        .then(named, onlyIfMissing),
+        .then(named, nullIfMissing),
     async tag(id, name) {
       const { fromImage: repo, tag } = repositoryAndTag(name);
       const request = { method: 'POST', path: `${pathOf(id)}/tag`, query: { repo, tag } } as const;
@@ -71,7 +66,7 @@ export function imageStore(connection: Connection, { callMs, removeMs }: Timing)
       for (const name of [...names, id])
         await connection
           .call(`remove image ${name}`, removeMs, { method: 'DELETE', path: pathOf(name) })
-          .catch(onlyIfMissing);
+          .catch(nullIfMissing);
     },
   };
 }

@@ -1,7 +1,7 @@
 import type { PullPolicy } from '../../../../protocol/engine.ts';
 import { isImageId } from '../../../../protocol/shared/image-name.ts';
 import { isFor } from '../../../../protocol/shared/platform.ts';
-import { CallFailed, type Connection, isStatus, text } from './connection.ts';
+import { CallFailed, type Connection, nullIfMissing, text } from './connection.ts';
 
 /** Whether the text is an image reference. References become parts of request paths, so only Docker's alphabet is allowed. */
 export const isImageReference = (image: string): boolean =>
@@ -44,16 +44,12 @@ async function isPresent(
   callMs: number,
   platform?: string,
 ): Promise<boolean> {
-  try {
-    const found = await connection.call(`look for image ${image}`, callMs, (docker) =>
-      docker.getImage(image).inspect(),
-    );
-    const traits = { os: text(found, 'Os') ?? '', arch: text(found, 'Architecture') ?? '' };
-    return platform === undefined || isFor(platform, traits);
-  } catch (err) {
-    if (isStatus(err, 404)) return false;
-    throw err;
-  }
+  const found = await connection
+    .call(`look for image ${image}`, callMs, (docker) => docker.getImage(image).inspect())
+    .catch(nullIfMissing);
+  if (!found) return false;
+  const traits = { os: text(found, 'Os') ?? '', arch: text(found, 'Architecture') ?? '' };
+  return platform === undefined || isFor(platform, traits);
 }
 
 /** Without a tag Docker would pull all tags. */

@@ -3,7 +3,7 @@ import type { EngineInfo } from '../../../../protocol/engine.ts';
 import type { Traits } from '../requirements.ts';
 import type { EngineCall } from './client.ts';
 import { confinementIn } from './confinement.ts';
-import { type Connection, field, isStatus, text } from './connection.ts';
+import { type Connection, field, nullIfMissing, text } from './connection.ts';
 
 /** Reads the engine's version and resources. Rejects with CallFailed if it does not answer. */
 export async function readInfo(connection: Connection, callMs: number): Promise<EngineInfo> {
@@ -55,16 +55,11 @@ export async function readStartId(connection: Connection, callMs: number): Promi
   const ask = (what: string, call: EngineCall) => connection.call(what, callMs, call);
   const bridge = await ask('show its default network', (docker) =>
     docker.getNetwork('bridge').inspect(),
-  ).catch(onlyIfMissing);
+  ).catch(nullIfMissing);
   return (
     text(bridge, 'Id') ??
     `${text(await ask('tell about itself', (docker) => docker.info()), 'ID')}@${await bootId()}`
   );
-}
-
-function onlyIfMissing(err: unknown): null {
-  if (isStatus(err, 404)) return null;
-  throw err;
 }
 
 /** Changes with each boot of this machine; empty if the kernel does not report it. */

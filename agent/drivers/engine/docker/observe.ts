@@ -4,7 +4,7 @@ import { CONTAINER_LABEL, HOST_LABEL } from '../../../../protocol/shared/labels.
 import { gate } from '../../../base/semaphore.ts';
 import { probeText } from '../last-words.ts';
 import { areInherited, claimOf, isOurs, joinedOf, type Labels, type Owner } from '../owner.ts';
-import { CallFailed, type Connection, isStatus } from './connection.ts';
+import { CallFailed, type Connection, isStatus, nullIfMissing } from './connection.ts';
 import { lastLineReader } from './last-line.ts';
 import { type Pauses, pauseBook } from './pauses.ts';
 import { borrowsData, unnamedIn, type WithMounts } from './unnamed.ts';
@@ -112,14 +112,10 @@ export function dockerObserver(
 
   /** Returns an empty object if the image is gone. Containers of a removed image may still exist. */
   async function show(image: string): Promise<Image> {
-    try {
-      return await connection.call<Image>(`show image ${image}`, callMs, (docker) =>
-        docker.getImage(image).inspect(),
-      );
-    } catch (err) {
-      if (isStatus(err, 404)) return {};
-      throw err;
-    }
+    const found = connection
+      .call<Image>(`show image ${image}`, callMs, (docker) => docker.getImage(image).inspect())
+      .catch(nullIfMissing);
+    return (await found) ?? {};
   }
 
   const labelsOf = async (image: string): Promise<Labels> => (await show(image)).Config?.Labels ?? {};

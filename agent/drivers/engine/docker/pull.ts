@@ -1,3 +1,4 @@
+import { tryOr } from '../../../../protocol/shared/try-or.ts';
 import { oneLine, oneLineOf } from '../../../base/system/error-text.ts';
 import type { Timing } from '../timing.ts';
 import { CallFailed, type Connection, field, text } from './connection.ts';
@@ -180,10 +181,4 @@ function progressReader(count: Count = () => undefined): Progress {
   };
 }
 
-function parsed(line: string): unknown {
-  try {
-    return JSON.parse(line);
-  } catch {
-    return null;
-  }
-}
+const parsed = (line: string): unknown => tryOr(null, () => JSON.parse(line));

@@ -1,7 +1,7 @@
 import type { ObservedContainer } from '../../../../protocol/engine.ts';
 import type { StopOp } from '../operations.ts';
 import type { Timing } from '../timing.ts';
-import { CallFailed, type Connection, isStatus } from './connection.ts';
+import { CallFailed, type Connection, nullIfMissing } from './connection.ts';
 import type { Observer } from './observe.ts';
 
 /**
@@ -60,15 +60,13 @@ export async function removeContainer(
   { id, name, unnamed = [], borrowsData }: Target & Pick<ObservedContainer, 'unnamed' | 'borrowsData'>,
   ms: number,
 ): Promise<void> {
-  try {
-    await connection.call(`remove container ${name}`, ms, (docker) =>
+  await connection
+    .call(`remove container ${name}`, ms, (docker) =>
       docker
         .getContainer(id)
         .remove({ force: '1', v: borrowsData || unnamed.some(({ isKept }) => isKept) ? '0' : '1' }),
-    );
-  } catch (err) {
-    if (!isStatus(err, 404)) throw err;
-  }
+    )
+    .catch(nullIfMissing);
   // Docker leaves a volume that was mounted by its name, and refuses to remove one that a successor has.
   for (const { volume } of unnamed.filter(({ isKept }) => !isKept))
     await connection

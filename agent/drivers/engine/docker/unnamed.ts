@@ -8,9 +8,11 @@ import type {
 } from '../../../../protocol/engine.ts';
 import { isAnonymous, type Mount } from '../../../../protocol/services/options/mounts.ts';
 import { BORROWS_LABEL, UNNAMED_LABEL } from '../../../../protocol/shared/labels.ts';
+import { tryOr } from '../../../../protocol/shared/try-or.ts';
 import { StartBlocked } from '../contract.ts';
 import type { Labels, Owner } from '../owner.ts';
-import { type Connection, isStatus } from './connection.ts';
+import type { Connection } from './connection.ts';
+import { nullIfMissing } from './connection.ts';
 import { isImageReference } from './image.ts';
 import { isKeptPath } from './image-files.ts';
 
@@ -50,14 +52,8 @@ const generated = (mounts: WithMounts['Mounts']): { path: string; volume: string
     Type === 'volume' && /^[0-9a-f]{64}$/.test(Name) ? { path: clean(Destination), volume: Name } : [],
   );
 
-async function show<T>({ connection, callMs }: Lookup, path: string): Promise<T | null> {
-  try {
-    return await connection.call<T>(`show ${path}`, callMs, { path });
-  } catch (error) {
-    if (isStatus(error, 404)) return null;
-    throw error;
-  }
-}
+const show = <T>({ connection, callMs }: Lookup, path: string): Promise<T | null> =>
+  connection.call<T>(`show ${path}`, callMs, { path }).catch(nullIfMissing);
 
 async function lendersOf(lookup: Lookup, { VolumesFrom }: MountOptions): Promise<WithMounts[]> {
   const found = await Promise.all(
@@ -106,13 +102,8 @@ export async function unnamedIn(lookup: Lookup, found: WithMounts): Promise<Unna
   );
 }
 
-function pathsIn(label: string | undefined): Record<string, unknown> | null {
-  try {
-    return label === undefined ? null : Object(JSON.parse(label));
-  } catch {
-    return null;
-  }
-}
+const pathsIn = (label: string | undefined): Record<string, unknown> | null =>
+  tryOr(null, () => (label === undefined ? null : Object(JSON.parse(label))));
 
 /** Tells for each path at which a new container gets a volume without a name whether that outlives updates. Null: the image is missing. */
 async function unnamedPaths(

@@ -14,7 +14,7 @@ import { isOurs, type Labels, type Owner } from '../owner.ts';
 import { mendFolder, useFolder } from '../replace-folder.ts';
 import type { Timing } from '../timing.ts';
 import { withBody } from './client.ts';
-import { CallFailed, type Connection, field, isStatus } from './connection.ts';
+import { CallFailed, type Connection, field, isStatus, nullIfMissing } from './connection.ts';
 import { removeContainer } from './stop.ts';
 import { borrowsData, unnamedIn, type WithMounts } from './unnamed.ts';
 
@@ -50,16 +50,10 @@ interface Inspected {
   Options?: Record<string, string> | null;
 }
 
-async function inspect(connection: Connection, name: string, ms: number): Promise<Inspected | null> {
-  try {
-    return await connection.call<Inspected>(`inspect volume ${name}`, ms, (docker) =>
-      docker.getVolume(name).inspect(),
-    );
-  } catch (error) {
-    if (isStatus(error, 404)) return null;
-    throw error;
-  }
-}
+const inspect = (connection: Connection, name: string, ms: number): Promise<Inspected | null> =>
+  connection
+    .call<Inspected>(`inspect volume ${name}`, ms, (docker) => docker.getVolume(name).inspect())
+    .catch(nullIfMissing);
 
 interface NewVolume extends Pick<VolumePlan, 'name' | 'made'> {
   labels: Record<string, string | undefined>;
@@ -195,7 +189,7 @@ async function removeEnded(connection: Connection, owner: Owner, volume: string,
     // The container's other volumes without a name must outlive it.
     const found = await connection
       .call<WithMounts>('show a container', ms, (docker) => docker.getContainer(user.Id).inspect())
-      .catch((error) => (isStatus(error, 404) ? null : Promise.reject(error)));
+      .catch(nullIfMissing);
     // The agent removes the containers of a removed service at the same time.
     if (!found) continue;
     const unnamed = await unnamedIn({ connection, owner, callMs: ms }, found);

@@ -3,6 +3,7 @@ import { mkdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs';
 import { arch, availableParallelism, platform, totalmem } from 'node:os';
 import { join } from 'node:path';
 import type { EngineInfo } from '../../../../protocol/engine.ts';
+import { tryOr } from '../../../../protocol/shared/try-or.ts';
 
 const VERSION = '1';
 
@@ -29,23 +30,15 @@ const DOCKER_ARCH: Record<string, string> = { x64: 'x86_64', arm64: 'aarch64' };
  * namespace.
  */
 function startId(dir: string): string {
-  const boot = orEmpty(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim());
-  const space = orEmpty(() => readlinkSync('/proc/self/ns/pid').replace(/\D/g, ''));
+  const boot = tryOr('', () => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim());
+  const space = tryOr('', () => readlinkSync('/proc/self/ns/pid').replace(/\D/g, ''));
   return [marker(join(dir, '.engine-id')), boot, space].filter(Boolean).join('-');
 }
 
 function marker(file: string): string {
-  const known = orEmpty(() => readFileSync(file, 'utf8').trim());
+  const known = tryOr('', () => readFileSync(file, 'utf8').trim());
   if (known) return known;
   const id = randomUUID();
   writeFileSync(file, `${id}\n`);
   return id;
-}
-
-function orEmpty(read: () => string): string {
-  try {
-    return read();
-  } catch {
-    return '';
-  }
 }

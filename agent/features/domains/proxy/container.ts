@@ -4,7 +4,8 @@ import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { INGRESS_LABEL, PROXY_LABEL } from '../../../../protocol/shared/labels.ts';
 import { explainSnap } from '../../../drivers/engine/docker/confinement.ts';
-import { type Connection, isStatus } from '../../../drivers/engine/docker/connection.ts';
+import type { Connection } from '../../../drivers/engine/docker/connection.ts';
+import { nullIfMissing } from '../../../drivers/engine/docker/connection.ts';
 import { createOwn } from '../../../drivers/engine/docker/log-limit.ts';
 import { containerWith } from '../../../drivers/engine/docker/port-taken.ts';
 import type { WatchArrival } from '../../../drivers/engine/docker/pull.ts';
@@ -40,14 +41,9 @@ const STOP_SECONDS = 3;
 
 /** Returns the image of the container if it runs, else null. */
 export async function runningImage({ docker, name }: Place): Promise<string | null> {
-  try {
-    const path = `/containers/${name}/json`;
-    const { State, Config } = await docker.call<Inspected>(`inspect ${name}`, TIMING.callMs, { path });
-    return State.Running ? Config.Image : null;
-  } catch (error) {
-    if (isStatus(error, 404)) return null;
-    throw error;
-  }
+  const path = `/containers/${name}/json`;
+  const found = await docker.call<Inspected>(`inspect ${name}`, TIMING.callMs, { path }).catch(nullIfMissing);
+  return found?.State.Running ? found.Config.Image : null;
 }
 
 /** Replaces the Caddy container, and waits for the new container's admin API. Throws one line. */

@@ -5,7 +5,7 @@
 
 import { textOf } from '../../../base/system/error-text.ts';
 import { type EngineCall, withBody } from '../../../drivers/engine/docker/client.ts';
-import { isStatus } from '../../../drivers/engine/docker/connection.ts';
+import { nullIfMissing } from '../../../drivers/engine/docker/connection.ts';
 import { makePresent } from '../../../drivers/engine/docker/image.ts';
 import { hasImage } from '../../../drivers/engine/docker/image-data.ts';
 import { puller } from '../../../drivers/engine/docker/pull.ts';
@@ -44,13 +44,8 @@ export function imageFetcher(place: Place): (image: string) => Promise<boolean> 
 /** Returns the image of the proxy's container, even if that has stopped. Null: there is no container. */
 export async function lastImage({ docker, name }: Place): Promise<string | null> {
   const inspect: EngineCall = (engine) => engine.getContainer(name).inspect();
-  try {
-    return (await docker.call<{ Config: { Image: string } }>(`inspect ${name}`, TIMING.callMs, inspect))
-      .Config.Image;
-  } catch (error) {
-    if (isStatus(error, 404)) return null;
-    throw error;
-  }
+  const found = docker.call<{ Config: { Image: string } }>(`inspect ${name}`, TIMING.callMs, inspect);
+  return found.then(({ Config }) => Config.Image, nullIfMissing);
 }
 
 async function attempt(place: Place, one: Try): Promise<void> {
