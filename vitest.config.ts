@@ -47,6 +47,8 @@ const busy = { maxWorkers: CORES, sequence: { groupOrder: 0 } };
  */
 const native = { isolate: false, experimental: { viteModuleRunner: false, nodeLoader: false } };
 const MOCKING = ['test/laws/determinism.test.ts'];
+/** These tests replace Node's clocks and files, so they share their process with no other. */
+const PROCEDURES = ['test/unit/procedures/*.test.ts'];
 /** Tests that wait for processes, engines and hosts: one file more than cores keeps the cores busy. */
 const waiting = { maxWorkers: CORES + 1, sequence: { groupOrder: 1 } };
 /** Each long test may raise several hosts, so two files at a time are enough for any machine. */
@@ -59,8 +61,9 @@ export default defineConfig({
   test: {
     sequence: { sequencer: SlowestFirst },
     projects: [
-      project('unit', ['test/{unit,laws,style,script,docs}/**/*.test.ts'], { ...busy, ...native, exclude: MOCKING }),
+      project('unit', ['test/{unit,laws,style,script,docs}/**/*.test.ts'], { ...busy, ...native, exclude: [...MOCKING, ...PROCEDURES] }),
       project('mocking', MOCKING, busy),
+      project('procedures', PROCEDURES, { ...busy, ...native, isolate: true }),
       project('model', ['test/model/**/*.test.ts'], busy),
       project('dns', ['test/dns/**/*.test.ts'], waiting),
       project('cli', ['test/cli/**/*.test.ts'], waiting),

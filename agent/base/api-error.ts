@@ -11,3 +11,6 @@ export class ApiError extends Error {
     this.failure = failure(code, message);
   }
 }
+
+/** The contact with another host ended in the middle of a change, so that host may have made it or not. */
+export class Unsure extends ApiError {}

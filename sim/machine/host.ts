@@ -6,7 +6,7 @@
 import { type Batch, createLoop, type Drivers, type Loop } from '../../agent/loop/loop.ts';
 import type { Config } from '../../protocol/config.ts';
 import type { LinkTarget } from '../../protocol/effect.ts';
-import type { EngineOp } from '../../protocol/engine.ts';
+import type { EngineEvent, EngineOp } from '../../protocol/engine.ts';
 import { createHeartbeat, type HeartbeatState } from '../../protocol/heartbeat/machine.ts';
 import { startsAbove } from '../../protocol/heartbeat/types.ts';
 import type { Address, HostId } from '../../protocol/identity.ts';
@@ -93,6 +93,8 @@ export interface Host {
   hasJoined: boolean;
   random: Random;
   tap: Tap | null;
+  /** is called at each start of an agent */
+  shell?: ((host: Host) => Shell) | undefined;
   agent: Agent | null;
 }
 
@@ -101,6 +103,11 @@ export interface Tap {
   /** called right after the turn that wrote these rows: the agent's state is still the one that decided */
   persist(batch: Batch): void;
   engine(op: EngineOp): void;
+}
+
+/** Takes the place of the simulated engine and of the outside, for tests of the agent's own code. */
+export interface Shell extends Pick<Drivers, 'engine' | 'duty'> {
+  start(report: (event: EngineEvent) => void): void;
 }
 
 /** A running agent. */
@@ -126,6 +133,7 @@ export interface HostOptions {
   isOlder?: boolean;
   inviters?: string[];
   chain?: Uint8Array;
+  shell?: Host['shell'];
 }
 
 export function createHost(world: World, wire: Wire, options: HostOptions): Host {
@@ -176,6 +184,7 @@ export function createHost(world: World, wire: Wire, options: HostOptions): Host
     hasJoined: false,
     random: streamOf(world, `host ${name}`),
     tap: null,
+    shell: options.shell,
     agent: null,
   };
 }
@@ -196,8 +205,9 @@ export function startAgent(host: Host): void {
   };
   const seed = hash32(`${world.seed} ${host.name} ${host.starts}`);
   const restored = { identity, facts: factsOf(host), rows, meta, seed };
-  const open = (): Loop =>
-    createLoop(config, restored, createCrypto(host.name), driversOf(host, process), virtualCalendar);
+  const shell = host.shell?.(host);
+  const drivers = { ...driversOf(host, process), ...shell };
+  const open = (): Loop => createLoop(config, restored, createCrypto(host.name), drivers, virtualCalendar);
   const loop = host.isOlder ? asOlder(open) : open();
   const heartbeats = { mesh: MESH, self: host.id, epoch: 0, starts: host.starts };
   const machine = createHeartbeat(heartbeats, createMac(host.id), config.tunables);
@@ -205,7 +215,9 @@ export function startAgent(host: Host): void {
   host.wire.opened(host.agent);
   const begin = (): void => {
     loop.post({ kind: 'start' });
-    attach(host.engine, (event) => enter(process, () => loop.post({ kind: 'engine', event })));
+    const report = (event: EngineEvent): void => enter(process, () => loop.post({ kind: 'engine', event }));
+    if (shell) shell.start(report);
+    else attach(host.engine, report);
     tickHeartbeat(host, process);
   };
   after(world, START_AGENT_MS * nextFraction(host.random), () => enter(process, begin));

@@ -59,6 +59,7 @@ export interface MeshOptions {
   older?: string[];
   /** names of hosts that joined as workers */
   workers?: string[];
+  shell?: Host['shell'];
 }
 
 /** Makes hosts `h1`, `h2` ... that all join through the first. Nothing is deployed yet. */
@@ -97,6 +98,7 @@ export function addHost(mesh: Mesh, inviter?: Host, chain?: Uint8Array): Host {
     inviters: inviter ? [inviter.name, ...inviter.inviters] : [],
     role: workers.includes(`h${index}`) ? 'worker' : 'operator',
     config,
+    shell: options.shell,
     ...(chain && { chain }),
     ...(image && { image }),
     ...(labels && { labels: labels(index) }),

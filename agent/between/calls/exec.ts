@@ -102,6 +102,9 @@ export async function remoteSession(
   return callerSession(stream, peer);
 }
 
+/** The other host has said that the session failed, unlike a connection that breaks. */
+export class SessionFailed extends Error {}
+
 /** The session of a call that the other host has accepted. */
 export function callerSession(stream: CallStream, peer: Peer): ExecSession {
   let exit: number | undefined;
@@ -112,7 +115,7 @@ export function callerSession(stream: CallStream, peer: Peer): ExecSession {
   async function* output(): AsyncIterable<ExecOutput> {
     for (let message = await stream.read(); message; message = await stream.read()) {
       const told = toCaller(decode(message), 'output');
-      if (told.failed !== undefined) throw new Error(told.failed);
+      if (told.failed !== undefined) throw new SessionFailed(told.failed);
       if (told.exit !== undefined) exit = told.exit;
       if (told.stream && told.bytes) yield { stream: told.stream, bytes: told.bytes };
     }

@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import type { Caller } from '../../../protocol/contract/rights.ts';
 import { isErrorCode } from '../../../protocol/shared/errors.ts';
+import { Unsure } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { accept, begin, CallRefused, type Peer } from '../calls/opening.ts';
@@ -81,7 +82,7 @@ async function nextLine(stream: CallStream, { name }: Peer): Promise<string> {
     if (!bytes) throw new Error('it has ended the call');
     return Buffer.from(bytes).toString();
   } catch (error) {
-    throw new CallRefused('UNREACHABLE', `lost the agent of ${name}: ${firstLineOf(error)}`);
+    throw new Unsure('UNREACHABLE', `lost the agent of ${name}: ${firstLineOf(error)}`);
   } finally {
     clearTimeout(late);
   }

@@ -41,7 +41,13 @@ export async function runOperation<T, Own extends object = never>(
   await written;
 }
 
-function failureOf(error: unknown): Failure {
+export function failureOf(error: unknown): Failure {
   if (error instanceof ApiError) return error.failure;
   return failure(error instanceof CallRefused ? error.code : 'INTERNAL', firstLineOf(error));
+}
+
+/** Adds to a failure what has become of the data. */
+export function withOutcome(error: unknown, outcome: string): ApiError {
+  const { code, message } = failureOf(error);
+  return new ApiError(code, `${message}; ${outcome}`);
 }

@@ -1,12 +1,13 @@
 /** Runs one step of a procedure on the host that it concerns, which may be this one. */
 import type { Caller } from '../../../protocol/contract/rights.ts';
 import type { HostId } from '../../../protocol/identity.ts';
-import { ApiError } from '../../base/api-error.ts';
+import { ApiError, Unsure } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Asking } from '../calls/ask-hosts.ts';
 import { peerOf, reach } from '../calls/reach.ts';
 import { remoteOperation } from './call.ts';
 import type { Report } from './operation.ts';
+import { failureOf } from './operation.ts';
 
 export interface Step {
   /** the call that other hosts serve with `serveOperation`, and its request */
@@ -25,7 +26,10 @@ const named = (host: string, error: unknown): ApiError =>
 /** The `failure` of a step whose own errors say enough. */
 export const asItIs = (_host: string, error: unknown): unknown => error;
 
-/** The result has the type that the call's contract gives it. Once `signal` has aborted, its reason is the failure. */
+/**
+ * The result has the type that the call's contract gives it. Once `signal` has aborted, its reason is the failure. That failure is
+ * `Unsure` if another host may have taken the step all the same.
+ */
 export async function stepAt<T>(
   member: Asking,
   host: HostId,
@@ -34,15 +38,18 @@ export async function stepAt<T>(
   signal: AbortSignal,
 ): Promise<T> {
   const peer = peerOf(member, host);
+  const isHere = host === member.identity.host;
   const over = new AbortController();
+  signal.throwIfAborted();
   try {
-    signal.throwIfAborted();
-    if (host === member.identity.host) return (await here(report)) as T;
+    if (isHere) return (await here(report)) as T;
     const stream = await reach(member, host, AbortSignal.any([signal, over.signal]));
     return await remoteOperation<T>(stream, call, body, peer, caller)(report);
   } catch (error) {
-    signal.throwIfAborted();
-    throw failure(peer.name, error);
+    const fault = signal.aborted ? signal.reason : failure(peer.name, error);
+    if (isHere || !(signal.aborted || error instanceof Unsure)) throw fault;
+    const { code, message } = failureOf(fault);
+    throw new Unsure(code, message);
   } finally {
     over.abort();
   }

@@ -8,9 +8,8 @@ import type { HostId } from '../../../protocol/identity.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { peerOf } from '../../between/calls/reach.ts';
 import { stepAt } from '../../between/operations/step.ts';
-import type { Member } from '../../member.ts';
 import { describeStack } from './definition.ts';
-import type { Step } from './request.ts';
+import type { BackingUp, Step } from './request.ts';
 import type { SavedPart } from './snapshot.ts';
 import { type StepResults, takeStep } from './steps.ts';
 
@@ -18,7 +17,7 @@ import { type StepResults, takeStep } from './steps.ts';
 const RETRY_MS = 60_000;
 const CREATE_MS = 20_000;
 
-const askStep = <Asked extends Step>(member: Member, host: HostId, body: Asked, signal: AbortSignal) =>
+const askStep = <Asked extends Step>(member: BackingUp, host: HostId, body: Asked, signal: AbortSignal) =>
   stepAt<StepResults[Asked['step']]>(
     member,
     host,
@@ -33,7 +32,7 @@ const orThrow = <T extends object>(found: T | string): T => {
 };
 
 interface Try {
-  member: Member;
+  member: BackingUp;
   common: Pick<Step, 'repository' | 'run'>;
   signal: AbortSignal;
   /** the answers of the hosts to the step `open`: the start of the backup by each one's clock */
@@ -86,7 +85,7 @@ async function save(job: Try, { host, volumes, commands, standby }: Part): Promi
 }
 
 async function backUp(
-  member: Member,
+  member: BackingUp,
   { name, at, mayInit }: BackupJob,
   signal: AbortSignal,
 ): Promise<BackupResult> {
@@ -125,7 +124,7 @@ async function backUp(
 }
 
 export async function actOnBackup(
-  member: Member,
+  member: BackingUp,
   job: BackupJob,
   late: AbortSignal,
 ): Promise<Outcome<BackupResult>> {

@@ -2,11 +2,11 @@
 import { mkdirSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { isFolder } from '../../../protocol/shared/folder.ts';
-import type { Member } from '../../member.ts';
 import type { WholeMirror } from '../mirror/copies.ts';
 import { whileFrozen } from '../mirror/pause.ts';
 import { openSnapshot, PAUSE_LIMIT_MS, type Snapshot } from '../mirror/snapshot.ts';
 import { removeFolder, runTool } from '../mirror/store.ts';
+import type { BackingUp } from './request.ts';
 import type { Still } from './snapshot.ts';
 
 export interface Copier extends Omit<Snapshot, 'take'> {
@@ -20,7 +20,11 @@ export function isSingleFile(volume: string): boolean {
   throw new Error(`${volume} is neither a folder nor a file: name it under exclude`);
 }
 
-export async function folderCopier(member: Member, volumes: string[], signal: AbortSignal): Promise<Copier> {
+export async function folderCopier(
+  member: BackingUp,
+  volumes: string[],
+  signal: AbortSignal,
+): Promise<Copier> {
   const snapshot = await openSnapshot(member, { volumes, signal, purpose: 'snapshot' });
   return {
     ...snapshot,
@@ -39,7 +43,7 @@ export const stillOf = (name: string, { takenAtMs: takenAt, folder: source, lost
 });
 
 /** Each copy lies in a private folder beside its file, where reflinks work. */
-export function fileCopier({ engine }: Member, files: string[]): Copier {
+export function fileCopier({ engine }: BackingUp, files: string[]): Copier {
   const copies = files.map((name) => {
     const real = realpathSync(name);
     return { name, real, source: join(dirname(real), `.${basename(real)}.shoal-snapshot`, 'file') };

@@ -21,7 +21,7 @@ import { askHosts, presentHosts } from '../../between/calls/ask-hosts.ts';
 import { loginNameOf } from '../../drivers/engine/docker/registry-login.ts';
 import { remotePlatforms } from '../../features/images/call-platforms.ts';
 import { backupFileOf } from '../../features/inputs/file-input.ts';
-import type { Member } from '../../member.ts';
+import type { BackingUp } from './request.ts';
 
 /** A stack's part of the file that `shoal backup` writes. `isEncrypted`: the mesh encrypted the traffic between containers. */
 type Definition = Omit<Backup, 'rows' | 'keys' | 'objects'> & { isEncrypted: boolean };
@@ -30,7 +30,7 @@ const ASK_MS = 15_000;
 
 /** Throws one line if this host cannot read a file of the stack, since such a backup would not bring the stack back. */
 export async function describeStack(
-  member: Member,
+  member: BackingUp,
   stack: string,
 ): Promise<{ stack: Definition; images: string[] }> {
   const definition = member.loop.read((state) => definitionOf(state, stack));
@@ -81,7 +81,7 @@ function filesOf(state: State, services: readonly Service[]): Version[] {
  * Lists the built images, and those that no host has from a registry, as after `docker load`. An image that no host has cannot be
  * saved, and its tasks must pull it anyway.
  */
-async function imagesToSave(member: Member, { services }: Definition): Promise<string[]> {
+async function imagesToSave(member: BackingUp, { services }: Definition): Promise<string[]> {
   const specs = services.map(({ spec }) => spec);
   const imagesOf = (some: typeof specs): string[] => [
     ...new Set(some.map((spec) => spec.TaskTemplate.ContainerSpec.Image)),

@@ -4,10 +4,9 @@ import type { BackupResult } from '../../../protocol/duties/types/backup.ts';
 import { kindOfAddress } from '../../../protocol/shared/backups.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { fetchImage } from '../../features/images/fetch.ts';
-import type { Member } from '../../member.ts';
 import { NO_REPOSITORY, ResticFailed } from './failure.ts';
 import { listSnapshots, MANIFEST_PATH, MANIFEST_TAG, type Manifest, type Snapshot } from './layout.ts';
-import type { StepOf, StepOptions } from './request.ts';
+import type { BackingUp, StepOf, StepOptions } from './request.ts';
 import { runRestic, stopRestic } from './restic.ts';
 import { AWAIT_LOCK, makeSnapshot } from './snapshot.ts';
 
@@ -19,7 +18,7 @@ export interface Opened {
 
 /** Removes stale locks, and shows a wrong address or password before any task is paused. No other step of this backup may run here. */
 export async function openRepository(
-  member: Member,
+  member: BackingUp,
   { repository, mayInit }: StepOf<'open'>,
   options: StepOptions,
 ): Promise<Opened> {
@@ -36,7 +35,7 @@ export async function openRepository(
   return { hasRepository: true, at };
 }
 
-async function saveImage(member: Member, request: StepOf<'finish'>, image: string, options: StepOptions) {
+async function saveImage(member: BackingUp, request: StepOf<'finish'>, image: string, options: StepOptions) {
   const { engine } = member;
   if (!(await engine.hasImage(image))) await fetchImage(member, image, () => undefined);
   const path = `/image-${createHash('sha256').update(image).digest('hex').slice(0, 16)}.tar`;
@@ -51,7 +50,7 @@ async function saveImage(member: Member, request: StepOf<'finish'>, image: strin
 }
 
 export async function finishBackup(
-  member: Member,
+  member: BackingUp,
   request: StepOf<'finish'>,
   options: StepOptions,
 ): Promise<Omit<BackupResult, 'pauseMs'>> {
@@ -93,7 +92,7 @@ export async function finishBackup(
  * complete by then, so a failure is only a warning.
  */
 async function deleteOld(
-  member: Member,
+  member: BackingUp,
   { repository, run, keep }: StepOf<'finish'>,
   all: readonly Snapshot[],
   options: StepOptions,

@@ -1,9 +1,17 @@
 /** The requests for the steps of a backup. */
 import { z } from 'zod';
 import { KEEP_RULES } from '../../../protocol/contract/backups.ts';
+import type { MeshId } from '../../../protocol/identity.ts';
 import { isVolumeName } from '../../../protocol/records/volume.ts';
 import { addressFault } from '../../../protocol/shared/backups.ts';
+import type { Log } from '../../base/system/log.ts';
+import type { Asking } from '../../between/calls/ask-hosts.ts';
+import type { Taker } from '../../features/images/call-image.ts';
+import type { Images } from '../../features/images/open.ts';
+import type { Snapshotting } from '../mirror/snapshot.ts';
+import type { Locks } from '../volumes/locks.ts';
 import { savedVolume } from './layout.ts';
+import type { ResticHost } from './restic.ts';
 
 /** A repository in a request of a client or of another host. */
 export const repositoryBody = z.strictObject({
@@ -53,6 +61,16 @@ export const stepBody = z.discriminatedUnion('step', [
 
 export type Step = z.infer<typeof stepBody>;
 export type StepOf<Name extends Step['step']> = Extract<Step, { step: Name }>;
+
+export type BackingUp = Asking &
+  ResticHost &
+  Snapshotting &
+  Taker & {
+    identity: { mesh: MeshId };
+    images: Pick<Images, 'platforms'>;
+    locks: Pick<Locks, 'backedUp'>;
+    log: Log;
+  };
 
 /** The options of all commands of one step. */
 export interface StepOptions {

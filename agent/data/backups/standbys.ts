@@ -1,18 +1,17 @@
 /** Saves the standbys that this host keeps for another one, so that the tasks feel nothing of the backup (rule G2). */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hostName } from '../../../protocol/membership/view.ts';
-import type { Member } from '../../member.ts';
 import { type WholeMirror, wholeMirror } from '../mirror/copies.ts';
 import { originIn } from '../standby/origin.ts';
 import { stillOf } from './copies.ts';
-import type { StepOf, StepOptions } from './request.ts';
+import type { BackingUp, StepOf, StepOptions } from './request.ts';
 import { type SavedPart, saveStills } from './snapshot.ts';
 
 const LOOK_MS = 500;
 
 /** Waits for standbys of one moment after the start of the backup. An older one would lack writes that the backup's time promises. */
 export async function saveStandbys(
-  member: Member,
+  member: BackingUp,
   request: StepOf<'standbys'>,
   options: StepOptions,
 ): Promise<SavedPart> {

@@ -1,8 +1,8 @@
 /** The steps of a backup, which an operator host asks of the hosts that have the data. */
 import type { BackupResult } from '../../../protocol/duties/types/backup.ts';
 import { readBody } from '../../features/inputs/body.ts';
-import type { Member } from '../../member.ts';
 import { finishBackup, type Opened, openRepository } from './repository.ts';
+import type { BackingUp } from './request.ts';
 import { type Step, type StepOptions, stepBody } from './request.ts';
 import type { SavedPart } from './snapshot.ts';
 import { saveStandbys } from './standbys.ts';
@@ -25,10 +25,10 @@ interface Running {
 }
 
 /** The backups that have steps on this host, by their names. */
-const running = new WeakMap<Member, Map<string, Running>>();
+const running = new WeakMap<BackingUp, Map<string, Running>>();
 const REPLACED = 'a later backup of this name has begun';
 
-function perform(member: Member, request: Step, options: StepOptions): Promise<object> {
+function perform(member: BackingUp, request: Step, options: StepOptions): Promise<object> {
   switch (request.step) {
     case 'open':
       return openRepository(member, request, options);
@@ -42,7 +42,7 @@ function perform(member: Member, request: Step, options: StepOptions): Promise<o
 }
 
 /** Runs one step of a backup. A later backup of the same name ends an earlier one, whose host has lost the duty. `body` is untrusted. */
-export async function takeStep(member: Member, body: unknown, gone: AbortSignal): Promise<object> {
+export async function takeStep(member: BackingUp, body: unknown, gone: AbortSignal): Promise<object> {
   const request = readBody(stepBody, body);
   const { name, at } = request.run;
   const backups = running.get(member) ?? new Map<string, Running>();

@@ -2,38 +2,32 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hostName } from '../../../protocol/membership/view.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
+import { within } from '../../base/waiting.ts';
 import type { VolumeFreeze } from '../../drivers/engine/engine.ts';
-import type { Member } from '../../member.ts';
 import { expectHome } from '../mirror/snapshot.ts';
 import { freezeByCommands } from '../tar/commands.ts';
 import { type Copier, fileCopier, folderCopier, isSingleFile } from './copies.ts';
-import type { StepOf, StepOptions } from './request.ts';
+import type { BackingUp, StepOf, StepOptions } from './request.ts';
 import { type SavedPart, saveStills } from './snapshot.ts';
 
 const COMMAND_MS = 3_600_000;
 const LOOK_MS = 250;
 
 /** Gives up on a command that hangs. The command itself goes on, since Docker cannot end it. */
-async function awaitCommand<T>(command: Promise<T>, signal: AbortSignal): Promise<T> {
-  const { promise, resolve, reject } = Promise.withResolvers<T>();
-  const timer = setTimeout(
-    () => reject(new Error('before or after has not ended within an hour')),
-    COMMAND_MS,
+function awaitCommand<T>(command: Promise<T>, signal: AbortSignal): Promise<T> {
+  const ended = command.catch((error) =>
+    Promise.reject(new Error(firstLineOf(error).replace(' of --', ' of '))),
   );
-  const abort = (): void => reject(signal.reason);
-  signal.addEventListener('abort', abort);
-  command.then(resolve, (error) => reject(new Error(firstLineOf(error).replace(' of --', ' of '))));
-  try {
-    return await promise;
-  } finally {
-    clearTimeout(timer);
-    signal.removeEventListener('abort', abort);
-  }
+  return within(
+    within(ended, signal),
+    COMMAND_MS,
+    () => new Error('before or after has not ended within an hour'),
+  );
 }
 
 /** Runs `before` in each container, then `copy`, and `after` in the reverse order, also after a failure. */
 async function between<T>(
-  member: Member,
+  member: BackingUp,
   [first, ...others]: StepOf<'volumes'>['commands'],
   signal: AbortSignal,
   copy: () => Promise<T>,
@@ -56,7 +50,7 @@ async function between<T>(
 
 /** A volume has one temporary copy, so its own backup and that of its stack take turns. */
 export async function saveVolumes(
-  member: Member,
+  member: BackingUp,
   request: StepOf<'volumes'>,
   options: StepOptions,
 ): Promise<SavedPart> {
@@ -79,7 +73,7 @@ export async function saveVolumes(
 }
 
 async function saveCopies(
-  member: Member,
+  member: BackingUp,
   request: StepOf<'volumes'>,
   copiers: readonly Copier[],
   options: StepOptions,

@@ -19,12 +19,13 @@ import { DRILL_TIMEOUT_MS } from '../../../protocol/shared/clones.ts';
 import { shorten } from '../../../protocol/shared/shorten.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
+import { within } from '../../base/waiting.ts';
 import { peerOf } from '../../between/calls/reach.ts';
 import { commandAt } from '../../loop/core.ts';
-import type { Member } from '../../member.ts';
 import { untilRunning } from '../replace-compose/watch.ts';
 import { type Job, makeClone, planOrThrow, strayVolumes } from './make.ts';
 import { removeDrill } from './remove.ts';
+import type { Cloning } from './steps.ts';
 import { askStep } from './steps.ts';
 
 /** The data is thrown away, so no task needs time to stop. */
@@ -35,7 +36,7 @@ const busy = (stack: string, host: string): ApiError =>
   new ApiError('BUSY', `${host} runs a drill of ${stack} now: wait for its end`);
 
 /** The caller has entered its own drill first, so two drills that begin together cannot both go on. */
-async function expectNoOther(member: Member, stack: string): Promise<void> {
+async function expectNoOther(member: Cloning, stack: string): Promise<void> {
   const others = member.loop.read((state) =>
     liveHosts(state).filter(
       (host) =>
@@ -49,7 +50,7 @@ async function expectNoOther(member: Member, stack: string): Promise<void> {
 
 /** Returns the commands by the names of the clone's services. */
 function checksOf(
-  member: Member,
+  member: Cloning,
   stack: string,
   as: string,
   { specs }: ClonePlan,
@@ -86,13 +87,10 @@ async function runCheck(
     const container = claim?.body.container;
     if (!container) throw failed(`the check cannot run, since a task of ${name} does not`);
     const stop = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
-    const ended = Promise.withResolvers<never>();
-    stop.onabort = () =>
-      ended.reject(
-        signal.reason ?? failed(`the check in ${name} has not ended within ${timeoutMs / 1_000} s`),
-      );
+    const late = () =>
+      signal.reason ?? failed(`the check in ${name} has not ended within ${timeoutMs / 1_000} s`);
     const asked = askStep(member, claim.row.origin, { step: 'check', container, command }, report, stop);
-    const { code, output } = await Promise.race([ended.promise, asked]);
+    const { code, output } = await within(asked, stop, late);
     if (code !== 0) throw failed(`the check in ${name} ended with code ${code}${output && `: ${output}`}`);
     if (output !== '') report({ output: `${name} | ${output}` });
   }
@@ -153,7 +151,7 @@ async function drillOnce(job: Job, stack: string, choice: DrillChoice): Promise<
   }
 }
 
-async function store(member: Member, name: string, value: object): Promise<void> {
+async function store(member: Cloning, name: string, value: object): Promise<void> {
   const { type } = drillResult;
   const exists = (stack: string): boolean =>
     member.loop.read((state) => Number.isFinite(stackSince(state, stack)));
@@ -187,7 +185,7 @@ export async function runDrill(job: Job, stack: string, given: DrillChoice): Pro
 
 /** The duty tries again only if no result was stored. */
 export async function actOnDrill(
-  member: Member,
+  member: Cloning,
   { stack }: DrillJob,
   signal: AbortSignal,
 ): Promise<Outcome<null>> {

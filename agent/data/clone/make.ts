@@ -10,22 +10,23 @@ import type { HostId } from '../../../protocol/identity.ts';
 import { isFailure } from '../../../protocol/services/find.ts';
 import { wantedOf } from '../../../protocol/shared/standing.ts';
 import { isoText } from '../../../protocol/time.ts';
-import { ApiError } from '../../base/api-error.ts';
+import { ApiError, Unsure } from '../../base/api-error.ts';
 import { presentHosts } from '../../between/calls/ask-hosts.ts';
 import { peerOf } from '../../between/calls/reach.ts';
 import type { Report } from '../../between/operations/operation.ts';
+import { withOutcome } from '../../between/operations/operation.ts';
 import { findPlatforms } from '../../features/gather/platforms.ts';
 import { type Answer, commandAt } from '../../loop/core.ts';
-import type { Member } from '../../member.ts';
 import { fillVolume } from '../restore/fill.ts';
 import { type FoundBackup, findVolumeBackup } from '../restore/find.ts';
 import { askVolumes } from '../volumes/call-volumes.ts';
 import { findVolumes } from '../volumes/find.ts';
 import { removeVolumes } from './remove.ts';
+import type { Cloning } from './steps.ts';
 import { askStep, noFolder } from './steps.ts';
 
 export interface Job {
-  member: Member;
+  member: Cloning;
   /** name of the client, for events */
   caller: string | null;
   report: Report;
@@ -36,7 +37,7 @@ const LOOK_MS = 10_000;
 
 const errorOf = ({ code, message }: Failure): ApiError => new ApiError(code, message);
 
-export function planOrThrow(member: Member, stack: string, as: string, choice: CloneChoice): ClonePlan {
+export function planOrThrow(member: Cloning, stack: string, as: string, choice: CloneChoice): ClonePlan {
   const plan = member.loop.read((state) => planClone(state, stack, as, choice));
   if (isFailure(plan)) throw errorOf(plan);
   return plan;
@@ -44,7 +45,7 @@ export function planOrThrow(member: Member, stack: string, as: string, choice: C
 
 /** Finds volumes of these names that no record lists, such as those of Compose. A deploy would take them over. */
 export async function strayVolumes(
-  member: Member,
+  member: Cloning,
   names: string[],
 ): Promise<{ name: string; host: HostId }[]> {
   const asked = await askVolumes(member, presentHosts(member), LOOK_MS, names);
@@ -145,11 +146,12 @@ export async function makeClone(
     ];
     return { ...answer, data: { stack, of, volumes, notes, services: wantedOf(plan.specs, answer.data) } };
   } catch (error) {
-    for (const note of await removeVolumes(
-      member,
-      volumes.map(({ name }) => name),
-    ))
-      report({ note });
-    throw error;
+    const made = volumes.map(({ name }) => name);
+    for (const note of await removeVolumes(member, made)) report({ note });
+    if (!(error instanceof Unsure))
+      throw job.signal.aborted ? withOutcome(error, `${stack} was not made`) : error;
+    const open = plan.copies.flatMap(({ as }) => (made.includes(as) ? [] : as));
+    const advice = `if \`shoal volume ls\` shows ${open.join(' or ')}, remove that before the next try`;
+    throw withOutcome(error, `${stack} was not made: ${advice}`);
   }
 }

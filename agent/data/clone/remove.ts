@@ -7,12 +7,13 @@ import { cloneOf } from '../../../protocol/services/options/clone.ts';
 import { isFolder } from '../../../protocol/shared/folder.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
+import { until } from '../../base/waiting.ts';
 import { commandAt } from '../../loop/core.ts';
-import type { Member } from '../../member.ts';
-import { askStep, briefly } from './steps.ts';
+import type { Cloning } from './steps.ts';
+import { askStep, BRIEFLY } from './steps.ts';
 
 /** Deletes these volumes, unless a service names them. Returns a note for each one that stays. */
-export async function removeVolumes(member: Member, names: readonly string[]): Promise<string[]> {
+export async function removeVolumes(member: Cloning, names: readonly string[]): Promise<string[]> {
   const notes: string[] = [];
   for (const volume of names) {
     const { copies, services, hostId: home } = member.loop.read((state) => volumeInfo(state, volume));
@@ -31,7 +32,7 @@ export async function removeVolumes(member: Member, names: readonly string[]): P
 }
 
 /** Removes the stack of a drill with its volumes. Returns a note for each volume that stays. */
-export async function removeDrill(member: Member, stack: string): Promise<string[]> {
+export async function removeDrill(member: Cloning, stack: string): Promise<string[]> {
   const { read } = member.loop;
   const services = read((state) => [...state.services.values()].filter((one) => one.stack === stack));
   if (services.some(({ spec }) => cloneOf(spec) === undefined))
@@ -40,11 +41,8 @@ export async function removeDrill(member: Member, stack: string): Promise<string
       `drills need the name of the stack ${stack}: deploy that one under another name`,
     );
   // An engine finishes a start that it has begun, and would create the volumes after their removal.
-  await briefly(() =>
-    read((state) => services.flatMap((one) => tasksOf(state, one))).some(
-      ({ state, containerId }) => state === 'starting' && !containerId,
-    ),
-  );
+  const tasks = () => read((state) => services.flatMap((one) => tasksOf(state, one)));
+  await until(() => tasks().every(({ state, containerId }) => state !== 'starting' || containerId), BRIEFLY);
   const { data } =
     services.length > 0
       ? await commandAt<{ volumes: string[] }>(member, { command: 'removeStack', stack })

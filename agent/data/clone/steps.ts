@@ -11,13 +11,17 @@ import { isFolder } from '../../../protocol/shared/folder.ts';
 import { shellWord } from '../../../protocol/shared/shell-word.ts';
 import { VOLUME_NAME } from '../../../protocol/shared/spec.ts';
 import { oneLine } from '../../base/system/error-text.ts';
-import { delay } from '../../base/waiting.ts';
+import { until } from '../../base/waiting.ts';
 import type { Report } from '../../between/operations/operation.ts';
 import { stepAt } from '../../between/operations/step.ts';
-import type { Member } from '../../member.ts';
+import type { Inspecting } from '../../features/gather/platforms.ts';
 import { installMirror, type WholeMirror, wholeMirror } from '../mirror/copies.ts';
+import type { Snapshotting } from '../mirror/snapshot.ts';
 import { expectHome, openSnapshot } from '../mirror/snapshot.ts';
+import type { Waiting } from '../replace-compose/watch.ts';
+import type { Restoring } from '../restore/write.ts';
 import { removeVolumeHere } from '../volumes/call-volumes.ts';
+import type { Locks } from '../volumes/locks.ts';
 
 const newName = z.string().regex(VOLUME_NAME);
 const pair = z.object({ volume: z.string().refine(isVolumeName), as: newName });
@@ -31,6 +35,8 @@ const stepShape = z.discriminatedUnion('step', [
 type Step = z.infer<typeof stepShape>;
 type Pair = z.infer<typeof pair>;
 
+export type Cloning = Inspecting & Restoring & Snapshotting & Waiting & { locks: Pick<Locks, 'drilled'> };
+
 interface Results {
   /** the moment of each copy, in Unix ms */
   copy: { takenAt: number[] };
@@ -40,16 +46,11 @@ interface Results {
 }
 
 const MOST_OUTPUT = 500;
-const BRIEF_MS = 10_000;
-const LOOK_MS = 100;
-
-/** Waits while something lasts, for `BRIEF_MS` at most. */
-export async function briefly(lasts: () => boolean): Promise<void> {
-  for (let waitedMs = 0; waitedMs < BRIEF_MS && lasts(); waitedMs += LOOK_MS) await delay(LOOK_MS);
-}
+/** the wait for something that ends by itself in a moment */
+export const BRIEFLY = { everyMs: 100, forMs: 10_000 };
 
 /** Installs all mirrors as new volumes, or none. */
-async function install(member: Member, pairs: Pair[], purpose: 'clone' | 'standby', signal: AbortSignal) {
+async function install(member: Cloning, pairs: Pair[], purpose: 'clone' | 'standby', signal: AbortSignal) {
   const made: string[] = [];
   const takenAt: number[] = [];
   try {
@@ -71,7 +72,7 @@ async function install(member: Member, pairs: Pair[], purpose: 'clone' | 'standb
 export const noFolder = (path: string): string =>
   `${shellWord(path)} is no folder: mount its folder, or mount it read-only`;
 
-async function copyLive(member: Member, pairs: Pair[], report: Report, signal: AbortSignal) {
+async function copyLive(member: Cloning, pairs: Pair[], report: Report, signal: AbortSignal) {
   const volumes = pairs.map(({ volume }) => volume);
   const file = volumes.find((name) => isFolder(name) && statSync(name, { throwIfNoEntry: false })?.isFile());
   if (file) throw new Error(noFolder(file));
@@ -102,7 +103,7 @@ async function expectRoom(folders: string[]): Promise<void> {
 }
 
 /** Holds all standbys first, so that those of one pause stay of one moment. */
-async function copyStandbys(member: Member, pairs: Pair[], signal: AbortSignal) {
+async function copyStandbys(member: Cloning, pairs: Pair[], signal: AbortSignal) {
   const held: WholeMirror[] = [];
   try {
     for (const { volume } of pairs) {
@@ -118,7 +119,7 @@ async function copyStandbys(member: Member, pairs: Pair[], signal: AbortSignal) 
 }
 
 /** A command that hangs ends with its container. */
-async function check({ engine }: Member, container: string, command: string): Promise<Results['check']> {
+async function check({ engine }: Cloning, container: string, command: string): Promise<Results['check']> {
   const session = await engine.exec(container, {
     command: ['sh', '-c', command],
     env: [],
@@ -132,8 +133,8 @@ async function check({ engine }: Member, container: string, command: string): Pr
 }
 
 /** Waits until this host has heard that the volume's services are gone. Otherwise it would start their tasks, and create the volume again. */
-async function remove({ engine, loop }: Member, volume: string): Promise<object> {
-  await briefly(() => loop.read((state) => usersOf(state, volume).length > 0));
+async function remove({ engine, loop }: Cloning, volume: string): Promise<object> {
+  await until(() => loop.read((state) => usersOf(state, volume).length === 0), BRIEFLY);
   const refusal = await removeVolumeHere(engine, loop.command, volume);
   if (refusal) throw new Error(refusal.message);
   return {};
@@ -141,7 +142,7 @@ async function remove({ engine, loop }: Member, volume: string): Promise<object>
 
 /** `body` is untrusted. */
 export async function takeStep(
-  member: Member,
+  member: Cloning,
   body: unknown,
   report: Report,
   signal: AbortSignal,
@@ -158,7 +159,7 @@ export async function takeStep(
 
 /** Has a host take a step. Throws one line that names the host. */
 export function askStep<Asked extends Step>(
-  member: Member,
+  member: Cloning,
   host: HostId,
   body: Asked,
   report: Report = () => undefined,

@@ -1,10 +1,11 @@
 /** Lists, reads, installs and removes the mirrors that this host holds. All functions throw one line. */
 import { existsSync, readdirSync, renameSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { syncFolder } from '../../base/state-file.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { freshFolder, useFolder } from '../../drivers/engine/replace-folder.ts';
-import type { Member } from '../../member.ts';
-import { dataIn, syncFolder } from './home.ts';
+import type { Arrivals } from '../volumes/arrivals.ts';
+import { dataIn } from './home.ts';
 import {
   applyJournals,
   catchUp,
@@ -20,12 +21,12 @@ import {
   storedOf,
 } from './store.ts';
 
-interface Keeper {
+interface Holding {
   engine: Engine;
 }
 
 interface Installer {
-  engine: Engine & Pick<Member['engine'], 'arrive'>;
+  engine: Engine & Arrivals;
 }
 
 export interface Taken {
@@ -53,7 +54,7 @@ export interface WholeMirror extends Taken {
 
 const noCopy = (volume: string): Error => new Error(`this host has no whole copy of ${volume}`);
 
-export async function listMirrors({ engine }: Keeper): Promise<ListedMirror[]> {
+export async function listMirrors({ engine }: Holding): Promise<ListedMirror[]> {
   const store = await findStore(engine);
   if (!store) return [];
   return readCatalog(store).map(({ volume, purpose, copies, touchedAtMs: recordedAtMs }) => {
@@ -65,7 +66,7 @@ export async function listMirrors({ engine }: Keeper): Promise<ListedMirror[]> {
 
 /** Holds a whole copy for reading; null if there is none. */
 export async function wholeMirror(
-  { engine }: Keeper,
+  { engine }: Holding,
   volume: string,
   purpose: Purpose,
 ): Promise<WholeMirror | null> {
@@ -110,7 +111,7 @@ async function discard(store: Store, volume: string, purpose: Purpose): Promise<
   await record(store, [volume], purpose, () => null);
 }
 
-export async function removeMirror({ engine }: Keeper, volume: string, purpose: Purpose): Promise<void> {
+export async function removeMirror({ engine }: Holding, volume: string, purpose: Purpose): Promise<void> {
   const store = await findStore(engine);
   await store?.inTurn(async () => {
     if (!storedOf(store, volume, purpose)) return;
@@ -149,7 +150,7 @@ const isOtherDisk = (error: unknown): boolean => (error as NodeJS.ErrnoException
 
 /** Moves the newest whole copy to a path that does not exist. */
 export const takeMirror = (
-  { engine }: Keeper,
+  { engine }: Holding,
   volume: string,
   purpose: Purpose,
   into: string,

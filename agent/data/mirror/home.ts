@@ -1,5 +1,4 @@
 /** The files of one mirror, in the folder that is its home. Whole copies have numbers, which count up. */
-import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 
 export const dataIn = (home: string): string => join(home, 'data');
@@ -9,9 +8,3 @@ export const indexIn = (home: string, number: number): string => join(home, `ind
 
 /** The journal has the blocks that the copy with this number has and the copy before it lacks. */
 export const journalIn = (home: string, number: number): string => join(home, `journal-${number}`);
-
-/** Makes the names in a folder outlast a loss of power. */
-export async function syncFolder(folder: string): Promise<void> {
-  const handle = await open(folder, 'r');
-  await handle.sync().finally(() => handle.close());
-}

@@ -1,10 +1,10 @@
 /** The receiving host's side of a mirror, and the call `mirror`. */
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { hostName } from '../../../protocol/membership/view.ts';
 import { list, object, oneOf, optional, text } from '../../../protocol/wire/shape.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
+import { settledWithin } from '../../base/waiting.ts';
 import { type Channel, openChannel } from '../../between/bulk/channel.ts';
 import { accept, refuse } from '../../between/calls/opening.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
@@ -152,7 +152,7 @@ async function prepare(store: Store, volume: string, { purpose }: MirrorRequest)
   const former = store.sessions.get(home);
   // A sender that comes again has lost its connection, which this host may not have noticed.
   if (purpose === 'move' || purpose === 'standby') former?.close();
-  if (former && (await Promise.race([former.ended, sleep(ENDING_MS, true, { ref: false })])))
+  if (former && !(await settledWithin(former.ended, ENDING_MS, { ref: false })))
     throw new Error(`another copy of ${volume} has not ended yet: try again`);
   await catchUp(store, volume, purpose);
   await record(store, [volume], purpose, () => ({}));

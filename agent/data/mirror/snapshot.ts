@@ -1,7 +1,8 @@
 /** Snapshots: short-lived copies of volumes on their own host, so that the tasks pause only for a moment. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { homeOf } from '../../../protocol/data/volumes/home.ts';
+import { retry } from '../../base/waiting.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
+import type { Locks } from '../volumes/locks.ts';
 import { listMirrors, removeMirror, type WholeMirror, wholeMirror } from './copies.ts';
 import { type Mirroring, type MirrorOptions, openMirror } from './open.ts';
 
@@ -21,13 +22,25 @@ export interface Snapshot {
   remove(): Promise<void>;
 }
 
+export type Snapshotting = Mirroring & { locks: Pick<Locks, 'snapshots'> };
+
 type Options = Omit<MirrorOptions, 'host' | 'purpose'> & { purpose: (typeof SHORT_LIVED)[number] };
 
 /** Rejects with one line, as when the disk has no room for the copies. */
-export async function openSnapshot(context: Mirroring, options: Options): Promise<Snapshot> {
+export async function openSnapshot(context: Snapshotting, options: Options): Promise<Snapshot> {
   const { volumes, purpose } = options;
+  const { snapshots } = context.locks;
+  const busy = volumes.find((volume) => snapshots.has(`${purpose} ${volume}`));
+  if (busy !== undefined) throw new Error(`another copy of ${busy} has not ended yet: try again`);
+  for (const volume of volumes) snapshots.add(`${purpose} ${volume}`);
+  async function remove(): Promise<void> {
+    for (const volume of volumes) await removeMirror(context, volume, purpose).catch(() => undefined);
+    for (const volume of volumes) snapshots.delete(`${purpose} ${volume}`);
+  }
   const host = context.loop.read(({ self }) => self);
-  const mirror = await openMirror(context, { pauseLimitMs: PAUSE_LIMIT_MS, ...options, host });
+  const mirror = await openMirror(context, { pauseLimitMs: PAUSE_LIMIT_MS, ...options, host }).catch(
+    (error) => remove().then(() => Promise.reject(error)),
+  );
   return {
     prepare: () => mirror.pass('running'),
     async take() {
@@ -40,10 +53,7 @@ export async function openSnapshot(context: Mirroring, options: Options): Promis
       }
       return { copies, pauseMs };
     },
-    async remove() {
-      await mirror.close();
-      for (const volume of volumes) await removeMirror(context, volume, purpose).catch(() => undefined);
-    },
+    remove: () => mirror.close().then(remove),
   };
 }
 
@@ -54,13 +64,11 @@ export function expectHome({ loop }: Mirroring, volumes: readonly string[]): voi
 }
 
 /** Removes the copies that a killed agent has left, as soon as the engine answers (rule D21). Never throws. */
-export async function removeLeftSnapshots(engine: Engine, beforeMs = Date.now()): Promise<void> {
-  try {
+export function removeLeftSnapshots(engine: Engine, beforeMs = Date.now()): Promise<void> {
+  async function remove(): Promise<void> {
     for (const { volume, purpose, touchedAtMs } of await listMirrors({ engine }))
       if (SHORT_LIVED.some((one) => one === purpose) && touchedAtMs < beforeMs)
         await removeMirror({ engine }, volume, purpose);
-  } catch {
-    await sleep(RETRY_MS, null, { ref: false });
-    void removeLeftSnapshots(engine, beforeMs);
   }
+  return retry(remove, { everyMs: RETRY_MS, ref: false });
 }

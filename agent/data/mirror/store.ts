@@ -4,13 +4,14 @@
  */
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
-import { readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { readdir, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { isFolder } from '../../../protocol/shared/folder.ts';
+import { saveStateFile } from '../../base/state-file.ts';
 import { firstLineOf, oneLine } from '../../base/system/error-text.ts';
 import { loneChannel } from '../../between/bulk/channel.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
-import { dataIn, journalIn, syncFolder } from './home.ts';
+import { dataIn, journalIn } from './home.ts';
 import type { Program } from './program.ts';
 import { type InTurn, inTurns } from './turns.ts';
 
@@ -115,11 +116,10 @@ export const record = (
       const fields = change(stored);
       return fields ? { ...stored, touchedAtMs: Date.now(), ...fields } : [];
     });
-    const file = catalogOf(store);
-    const text = JSON.stringify([...all.filter((one) => !isMeant(one)), ...changed]);
-    await writeFile(`${file}.new`, text, { mode: 0o600, flush: true });
-    await rename(`${file}.new`, file);
-    await syncFolder(store.root);
+    await saveStateFile(
+      catalogOf(store),
+      JSON.stringify([...all.filter((one) => !isMeant(one)), ...changed]),
+    );
   });
 
 /** Returns the whole copies once all records that are being written are on the disk. */

@@ -5,7 +5,9 @@
 import { z } from 'zod';
 import type { HostId } from '../../../protocol/identity.ts';
 import { integer, object, optional, text } from '../../../protocol/wire/shape.ts';
-import { remoteSession, serveSession } from '../../between/calls/exec.ts';
+import { Unsure } from '../../base/api-error.ts';
+import { firstLineOf } from '../../base/system/error-text.ts';
+import { remoteSession, SessionFailed, serveSession } from '../../between/calls/exec.ts';
 import { CallRefused, isUnknownCall, type Peer } from '../../between/calls/opening.ts';
 import { type Reaching, reach } from '../../between/calls/reach.ts';
 import { OUTPUT_ALONE } from '../../drivers/engine/copy.ts';
@@ -90,11 +92,15 @@ function newsOf(
 ): MoveSession {
   async function* news(): AsyncIterable<MoveNews> {
     yield* first;
-    for await (const { bytes } of session.output) {
-      const one = parse(Buffer.from(bytes).toString());
-      if (one) yield one;
+    try {
+      for await (const { bytes } of session.output) {
+        const one = parse(Buffer.from(bytes).toString());
+        if (one) yield one;
+      }
+      await session.exitCode();
+    } catch (error) {
+      throw error instanceof SessionFailed ? error : new Unsure('UNREACHABLE', firstLineOf(error));
     }
-    await session.exitCode();
   }
   return { news: news(), close: () => session.close() };
 }

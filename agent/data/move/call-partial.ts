@@ -4,10 +4,10 @@ import type { HostId } from '../../../protocol/identity.ts';
 import { hostName } from '../../../protocol/membership/view.ts';
 import { integer, list, object, optional, text } from '../../../protocol/wire/shape.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
+import type { Asking } from '../../between/calls/ask-hosts.ts';
 import { type Asked, askHosts } from '../../between/calls/ask-hosts.ts';
 import { begin, receive, refuse, reply } from '../../between/calls/opening.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import type { Member } from '../../member.ts';
 import { volumeName } from '../volumes/call-volumes.ts';
 import type { PartialMove, PartialMoves } from './partial-moves.ts';
 
@@ -31,7 +31,9 @@ export const servePartialMoves = (partials: PartialMoves, request: unknown, stre
     (error) => refuse(stream, 'BUSY', firstLineOf(error)),
   );
 
-const ask = (member: Member, hosts: Iterable<HostId>, request: Wanted) =>
+export type Listing = Asking & { partialMoves: PartialMoves };
+
+const ask = (member: Listing, hosts: Iterable<HostId>, request: Wanted) =>
   askHosts<PartialMove[]>(member, [...new Set(hosts)], request.drop ? DROP_MS : LOOK_MS, {
     here: () => answerHere(member.partialMoves, request),
     async there(stream, peer) {
@@ -52,7 +54,7 @@ export function believed(asked: readonly Asked<PartialMove[]>[]): PartialMove[] 
 }
 
 /** Adds to each volume the broken moves that the hosts with its copies know of. */
-export async function withPartialMoves(member: Member, volumes: VolumeInfo[]): Promise<VolumeInfo[]> {
+export async function withPartialMoves(member: Listing, volumes: VolumeInfo[]): Promise<VolumeInfo[]> {
   const moves = believed(await ask(member, holdersOf(volumes), {}));
   return volumes.map((volume) => {
     const byHost = new Map(moves.flatMap((one) => (one.volume === volume.name ? [[one.host, one]] : [])));
@@ -67,7 +69,7 @@ export async function withPartialMoves(member: Member, volumes: VolumeInfo[]): P
 
 /** Has the target delete what has arrived, and then has these hosts forget the move. Returns the target's reason if it did not. */
 export async function dropPartialMove(
-  member: Member,
+  member: Listing,
   drop: { volume: string; host: HostId },
   sources: readonly HostId[],
 ): Promise<string | null> {

@@ -1,6 +1,5 @@
 /** Moves volumes from this host to another host, with the tasks that need them. */
 import { PassThrough } from 'node:stream';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { bestHostFor, type Move, planMove } from '../../../protocol/commands/move.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { hostName } from '../../../protocol/membership/view.ts';
@@ -10,17 +9,17 @@ import { usersWith } from '../../../protocol/placement/volume-users.ts';
 import { findHost, isFailure } from '../../../protocol/services/find.ts';
 import { bytes } from '../../../protocol/shared/bytes.ts';
 import type { State } from '../../../protocol/state.ts';
+import { until, within } from '../../base/waiting.ts';
 import { CallRefused } from '../../between/calls/opening.ts';
 import type { VolumeFreeze } from '../../drivers/engine/engine.ts';
 import { markSpare } from '../../drivers/engine/replace-folder.ts';
 import { prepareAt } from '../../features/images/prepare.ts';
-import type { Member } from '../../member.ts';
 import { NoMirror } from '../mirror/open.ts';
 import { expectVolume } from '../tar/pack.ts';
 import { decide } from '../volumes/decide.ts';
 import { byBlocks } from './by-blocks.ts';
 import { byTar } from './by-tar.ts';
-import type { MoveNews, Moving, Way } from './way.ts';
+import type { MoveNews, Mover, Moving, Way } from './way.ts';
 
 export interface MoveRequest {
   volume: string;
@@ -42,27 +41,25 @@ export interface MoveSession {
   close(): void;
 }
 
-const movesOf = ({ locks }: Member, volume: string): AbortSignal[] =>
+const movesOf = ({ locks }: Mover, volume: string): AbortSignal[] =>
   [...locks.moved].flatMap(([over, volumes]) => (volumes.includes(volume) ? over : []));
 
 const LOOK_MS = 50;
-const MOST_LOOKS = 1_200;
-const HELD_LOOKS = 300;
+const STARTING_MS = 60_000;
+const HELD_MS = 15_000;
 
 /**
  * Moves a volume. The tasks stop before the last pass, so the copy has what they write while they stop. If the move
  * fails, they go on or start again on this host.
  */
-export async function moveVolume(member: Member, request: MoveRequest, asker: Asker): Promise<MoveSession> {
+export async function moveVolume(member: Mover, request: MoveRequest, asker: Asker): Promise<MoveSession> {
   const { engine, loop } = member;
   const { volume, bytesPerSecond } = request;
   // A move that was given up holds its volumes until their tasks have stopped.
-  for (
-    let looks = 0;
-    looks < HELD_LOOKS && movesOf(member, volume).some(({ aborted }) => aborted);
-    looks += 1
-  )
-    await sleep(LOOK_MS);
+  await until(() => !movesOf(member, volume).some(({ aborted }) => aborted), {
+    everyMs: LOOK_MS,
+    forMs: HELD_MS,
+  });
   const host = loop.read((state) => targetOf(member, state, request));
   const plan = planOf(member, volume, host);
   for (const each of plan.filled) {
@@ -86,7 +83,7 @@ export async function moveVolume(member: Member, request: MoveRequest, asker: As
   return { news: news(), close: () => over.abort(new Error('the caller is gone')) };
 }
 
-function targetOf({ partialMoves }: Member, state: State, { volume, to }: MoveRequest): HostId {
+function targetOf({ partialMoves }: Mover, state: State, { volume, to }: MoveRequest): HostId {
   const begun = partialMoves
     .list()
     .findLast((move) => move.volume === volume && !isFailure(planMove(state, volume, move.host)));
@@ -95,14 +92,14 @@ function targetOf({ partialMoves }: Member, state: State, { volume, to }: MoveRe
   return found;
 }
 
-function planOf({ loop }: Member, volume: string, host: HostId): Move {
+function planOf({ loop }: Mover, volume: string, host: HostId): Move {
   const plan = loop.read((state) => planMove(state, volume, host));
   if (isFailure(plan)) throw new CallRefused(plan.code, plan.message);
   return plan;
 }
 
 /** The specifications of the services whose tasks move, by name. */
-const servicesOf = ({ loop }: Member, volume: string) =>
+const servicesOf = ({ loop }: Mover, volume: string) =>
   new Map(loop.read((state) => usersWith(state, volume)).map(({ service }) => [service.name, service.spec]));
 
 async function carry(moving: Moving, volume: string, plan: Move, asker: Asker): Promise<void> {
@@ -142,10 +139,7 @@ async function bringImages({ member, host, name, over, tell }: Moving, volume: s
       }),
     ),
   );
-  const givenUp = Promise.withResolvers<void>();
-  over.signal.addEventListener('abort', () => givenUp.resolve(), { once: true });
-  if (over.signal.aborted) givenUp.resolve();
-  await Promise.race([brought, givenUp.promise]);
+  await within(brought, over.signal);
   over.signal.throwIfAborted();
 }
 
@@ -182,7 +176,7 @@ async function handOver(moving: Moving, way: Way, { volumes, filled }: Move, ask
         .then(markSpare)
         .catch(() => undefined);
     // A start that was asked for before the decision must still meet the freeze, or it would run on the former copy.
-    for (let looks = 0; looks < MOST_LOOKS && loop.read(isStartingInVain); looks += 1) await sleep(LOOK_MS);
+    await until(() => !loop.read(isStartingInVain), { everyMs: LOOK_MS, forMs: STARTING_MS });
   } finally {
     await Promise.all(freezes.map((freeze) => freeze.release()));
   }

@@ -2,18 +2,18 @@
 import type { VolumeInfo } from '../../../protocol/contract/volume-info.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';
-import type { Member } from '../../member.ts';
+import type { Listing } from './call-partial.ts';
 import { dropPartialMove, withPartialMoves } from './call-partial.ts';
 
 type PartialMove = NonNullable<VolumeInfo['partialMoves']>[number];
 
-async function movesOf(member: Member, volume: VolumeInfo): Promise<PartialMove[]> {
+async function movesOf(member: Listing, volume: VolumeInfo): Promise<PartialMove[]> {
   const [found] = await withPartialMoves(member, [volume]);
   return found?.partialMoves ?? [];
 }
 
 /** Returns one line if the files stay. */
-async function drop(member: Member, { name, copies }: VolumeInfo, move: PartialMove): Promise<string[]> {
+async function drop(member: Listing, { name, copies }: VolumeInfo, move: PartialMove): Promise<string[]> {
   const holders = copies.map(({ hostId }) => hostId);
   const why = await dropPartialMove(member, { volume: name, host: move.hostId }, holders);
   return why === null ? [] : [`${move.host} keeps an unfinished move of ${name} until ${move.until}: ${why}`];
@@ -23,7 +23,7 @@ async function drop(member: Member, { name, copies }: VolumeInfo, move: PartialM
  * Deletes the broken move to the host that the request names; null if there is none. A broken move advises this
  * command, so a whole copy on the same host is spared.
  */
-export async function removeNamedPartial(member: Member, request: RouteRequest, volume: VolumeInfo) {
+export async function removeNamedPartial(member: Listing, request: RouteRequest, volume: VolumeInfo) {
   const named = request.query.get('host');
   if (named === null) return null;
   const move = (await movesOf(member, volume)).find(({ host, hostId }) => [host, hostId].includes(named));
@@ -40,7 +40,7 @@ export async function removeNamedPartial(member: Member, request: RouteRequest, 
 
 /** Deletes all broken moves of a volume, unless the request names a host. Returns notes on those that stay. */
 export async function removeAllPartial(
-  member: Member,
+  member: Listing,
   request: RouteRequest,
   volume: VolumeInfo,
 ): Promise<string[]> {

@@ -6,24 +6,24 @@ import { dirname } from 'node:path';
 import type { HostId } from '../../../protocol/identity.ts';
 import { encode } from '../../../protocol/wire/codec.ts';
 import { flag, list, object, optional, text } from '../../../protocol/wire/shape.ts';
+import { syncFolder } from '../../base/state-file.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { accept, begin, receive, refuse } from '../../between/calls/opening.ts';
 import { peerOf, reach } from '../../between/calls/reach.ts';
 import { freshFolder } from '../../drivers/engine/replace-folder.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import type { Member } from '../../member.ts';
 import { takeMirror } from '../mirror/copies.ts';
-import { syncFolder } from '../mirror/home.ts';
 import { beginArrival, swap } from '../tar/write.ts';
 import type { Arrival } from '../volumes/arrivals.ts';
 import { volumeName } from '../volumes/call-volumes.ts';
 import { noteArrival } from '../volumes/decide.ts';
+import type { Mover } from './way.ts';
 
 const wanted = object({ volumes: list(volumeName, 1_000) });
 const order = object({ install: flag });
 const outcome = object({ failed: optional(text(2_000)) });
 
-export async function serveTakeVolumes(member: Member, request: unknown, stream: CallStream): Promise<void> {
+export async function serveTakeVolumes(member: Mover, request: unknown, stream: CallStream): Promise<void> {
   const { volumes } = wanted(request, 'request');
   const arrivals = new Map<string, Arrival>();
   const endAll = () => Promise.all([...arrivals.values()].map((arrival) => arrival.end(false)));
@@ -48,7 +48,7 @@ export async function serveTakeVolumes(member: Member, request: unknown, stream:
 }
 
 /** Removes each volume from `arrivals` once its files are in place. */
-async function install(member: Member, arrivals: Map<string, Arrival>): Promise<void> {
+async function install(member: Mover, arrivals: Map<string, Arrival>): Promise<void> {
   for (const [volume, arrival] of arrivals) {
     await takeMirror(member, volume, 'move', freshFolder(arrival.real));
     await swap(member.engine, volume, arrival, false);
@@ -72,7 +72,7 @@ export interface Target {
 
 /** The target holds the volumes until `over` aborts. Throws CallRefused. */
 export async function reserveTarget(
-  member: Member,
+  member: Mover,
   host: HostId,
   volumes: readonly string[],
   over: AbortSignal,

@@ -1,8 +1,14 @@
 /** The parts that both ways of moving files share: by blocks while the tasks run, and as a tar to an older host. */
 import type { MoveProgress } from '../../../protocol/contract/moves.ts';
 import type { HostId } from '../../../protocol/identity.ts';
-import type { VolumeFreeze } from '../../drivers/engine/engine.ts';
-import type { Member } from '../../member.ts';
+import type { Engine, VolumeFreeze } from '../../drivers/engine/engine.ts';
+import type { Preparing } from '../../features/images/prepare.ts';
+import type { Core } from '../../loop/core.ts';
+import type { Arrivals } from '../volumes/arrivals.ts';
+import type { Locks } from '../volumes/locks.ts';
+import type { Listing } from './call-partial.ts';
+
+export type Mover = Core & Listing & Preparing & { engine: Engine & Arrivals; locks: Pick<Locks, 'moved'> };
 
 export type MoveNews =
   | { message: string }
@@ -12,7 +18,7 @@ export type MoveNews =
 
 /** One move, on the host that has the data. */
 export interface Moving {
-  member: Member;
+  member: Mover;
   /** the target, and its name */
   host: HostId;
   name: string;

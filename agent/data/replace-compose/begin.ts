@@ -1,18 +1,20 @@
 /** The operation that replaces a Compose project. The agent of the project's host does the work, so the loss of this host does no harm. */
 import type { Replacement } from '../../../protocol/contract/operations.ts';
+import { Unsure } from '../../base/api-error.ts';
 import type { Operation } from '../../between/operations/operation.ts';
+import { withOutcome } from '../../between/operations/operation.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';
 import type { Planned } from '../../between/operations/registry.ts';
 import { asItIs, stepAt } from '../../between/operations/step.ts';
 import { refuseWorker } from '../../features/inputs/worker.ts';
 import type { Answer } from '../../loop/core.ts';
-import type { Member } from '../../member.ts';
 import { findProject, hostNames } from './find.ts';
+import type { Replacing } from './journal.ts';
 import { replaceCompose } from './replace.ts';
 import { readRequest } from './request.ts';
 
 export function beginReplaceCompose(
-  member: Member,
+  member: Replacing,
   { body, caller }: RouteRequest,
 ): Planned<Answer<Replacement>> {
   const { stack } = readRequest(body).deploy;
@@ -22,13 +24,11 @@ export function beginReplaceCompose(
     if (others.length > 0)
       report({ note: `another Compose project ${stack} goes on running on ${hostNames(member, others)}` });
     const here = replaceCompose(member, body, caller);
-    return stepAt(
-      member,
-      host,
-      { call: 'replaceCompose', body, caller, here, failure: asItIs },
-      report,
-      member.closing,
-    );
+    const step = { call: 'replaceCompose', body, caller, here, failure: asItIs };
+    return stepAt<Answer<Replacement>>(member, host, step, report, member.closing).catch((error) => {
+      const rest = `its agent goes on or undoes the replacement by itself: \`shoal ps ${stack}\` shows which`;
+      throw error instanceof Unsure ? withOutcome(error, rest) : error;
+    });
   };
   return { title: `replace the Compose project ${stack}`, isCancellable: false, run };
 }

@@ -2,8 +2,9 @@
 import type { HostId } from '../../../protocol/identity.ts';
 import { hostName, liveHosts } from '../../../protocol/membership/view.ts';
 import { ApiError } from '../../base/api-error.ts';
+import type { Asking } from '../../between/calls/ask-hosts.ts';
 import { type Asked, askHosts, presentHosts } from '../../between/calls/ask-hosts.ts';
-import type { Member } from '../../member.ts';
+import type { Connection } from '../../drivers/engine/docker/connection.ts';
 import { remoteComposeProject } from './call.ts';
 import { type Presence, presenceOf } from './containers.ts';
 
@@ -11,8 +12,10 @@ const ASK_MS = 5_000;
 /** An ordinary deploy waits only briefly for what is merely a note. */
 const NOTE_MS = 1_000;
 
+export type Finding = Asking & { docker: Connection | null };
+
 export const askForProject = (
-  member: Member,
+  member: Finding,
   stack: string,
   hosts = presentHosts(member),
   ms = ASK_MS,
@@ -25,12 +28,12 @@ export const askForProject = (
 export const hostsWith = (asked: readonly Asked<Presence>[], count: keyof Presence): HostId[] =>
   asked.flatMap((one) => ('answer' in one && one.answer[count] > 0 ? one.host : []));
 
-export const hostNames = ({ loop }: Member, hosts: readonly HostId[]): string =>
+export const hostNames = ({ loop }: Finding, hosts: readonly HostId[]): string =>
   loop.read((state) => hosts.map((host) => hostName(state, host)).sort()).join(' and ');
 
 /** If several hosts run a project of this name, this host's is meant. `others` names the rest. Throws one line if there is no choice. */
 export async function findProject(
-  member: Member,
+  member: Finding,
   stack: string,
 ): Promise<{ host: HostId; others: HostId[] }> {
   const asked = await askForProject(member, stack);
@@ -51,7 +54,7 @@ export async function findProject(
 }
 
 /** Returns a note if a new stack has the name of a running Compose project. */
-export async function besideCompose(member: Member, stack: string | null): Promise<string[]> {
+export async function besideCompose(member: Finding, stack: string | null): Promise<string[]> {
   const { live, isNew } = member.loop.read((state) => ({
     live: [...liveHosts(state)],
     isNew: ![...state.services.values()].some((service) => service.stack === stack),
@@ -64,7 +67,7 @@ export async function besideCompose(member: Member, stack: string | null): Promi
   ];
 }
 
-function notRunning(member: Member, stack: string, asked: readonly Asked<Presence>[]): ApiError {
+function notRunning(member: Finding, stack: string, asked: readonly Asked<Presence>[]): ApiError {
   const stopped = hostsWith(asked, 'all');
   if (stopped.length > 0)
     return new ApiError(

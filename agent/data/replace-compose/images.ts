@@ -1,5 +1,4 @@
 /** Makes the images of a replacement present on the hosts that will run them, while the Compose project still serves. */
-import { z } from 'zod';
 import { serviceNamed, settleTag } from '../../../protocol/commands/pin.ts';
 import type { ReplacePlan } from '../../../protocol/commands/replace-compose.ts';
 import type { WaitRow } from '../../../protocol/contract/operations.ts';
@@ -13,25 +12,13 @@ import { ApiError } from '../../base/api-error.ts';
 import { LONGEST_TIMER_MS } from '../../base/waiting.ts';
 import { peerOf } from '../../between/calls/reach.ts';
 import type { Report } from '../../between/operations/operation.ts';
+import type { Image, Pull } from '../../features/images/prepare.ts';
 import { prepareAt } from '../../features/images/prepare.ts';
-import type { Member } from '../../member.ts';
-
-export const pullBody = z.object({
-  image: z.string(),
-  policy: z.enum(['always', 'never', 'mesh']).optional(),
-  platform: z.string().optional(),
-});
-export type Pull = z.infer<typeof pullBody>;
-
-export interface Image {
-  id: string;
-  /** paths that it declares as volumes */
-  volumes: string[];
-}
+import type { Replacing } from './journal.ts';
 
 /** Throws one line if a host cannot get an image, or if no bytes move for `DEFAULT_TIMEOUT_MS` or a longer `timeoutMs`. */
 export async function prepareImages(
-  member: Member,
+  member: Replacing,
   plan: ReplacePlan,
   { timeoutMs = 0 }: WaitLimits,
   report: Report,
@@ -59,7 +46,7 @@ export async function prepareImages(
 }
 
 /** Reports the bytes of all pulls as one table. `stalled` rejects when none has moved for `stallMs`. */
-function watchPulls(member: Member, stallMs: number, report: Report) {
+function watchPulls(member: Replacing, stallMs: number, report: Report) {
   const rows: WaitRow[] = [];
   const lineOf = ({ name, host, detail, state }: WaitRow): string => `${name} on ${host}: ${detail ?? state}`;
   const { promise: stalled, reject } = Promise.withResolvers<never>();

@@ -4,11 +4,16 @@ import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Wanted } from '../../../protocol/contract/results.ts';
 import type { ComposeContainer } from '../../../protocol/data/volumes/compose-project.ts';
+import type { MeshId } from '../../../protocol/identity.ts';
 import type { WaitLimits } from '../../../protocol/shared/waiting.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
-import type { Member } from '../../member.ts';
+import type { Inspecting } from '../../features/gather/platforms.ts';
+import type { Preparing } from '../../features/images/prepare.ts';
+import type { Core } from '../../loop/core.ts';
+import type { Locks } from '../volumes/locks.ts';
+import type { Waiting } from './watch.ts';
 
 /** A replacement that is under way, with all that is needed to finish it or to undo it. */
 export interface Entry {
@@ -28,7 +33,10 @@ interface Journal {
   remove(stack: string): void;
 }
 
-export type Replacing = Member;
+export type Replacing = Core &
+  Inspecting &
+  Preparing &
+  Waiting & { identity: { mesh: MeshId }; journal: Journal; locks: Pick<Locks, 'replaced'>; log: Log };
 
 /** Once `closing` has aborted, the journal belongs to the next agent. */
 export function openJournal(folder: string, log: Log, closing: AbortSignal): Journal {

@@ -29,18 +29,17 @@ import { isKeptPath } from '../../drivers/engine/docker/image-files.ts';
 import { findPlatforms } from '../../features/gather/platforms.ts';
 import { findTags } from '../../features/gather/tags.ts';
 import { type Answer, commandAt } from '../../loop/core.ts';
-import type { Member } from '../../member.ts';
 import { findVolumes } from '../volumes/find.ts';
 import { readProject, setPolicy, stopContainer } from './containers.ts';
 import { hostNames } from './find.ts';
 import { prepareImages } from './images.ts';
-import type { Entry } from './journal.ts';
+import type { Entry, Replacing } from './journal.ts';
 import { readRequest } from './request.ts';
 import { undo } from './undo.ts';
 import { untilRunning } from './watch.ts';
 
 export const replaceCompose =
-  (member: Member, body: unknown, caller: Caller): Operation<Answer<Replacement>> =>
+  (member: Replacing, body: unknown, caller: Caller): Operation<Answer<Replacement>> =>
   async (report) => {
     const { deploy, limits, dryRun } = readRequest(body);
     const { docker } = member;
@@ -64,7 +63,7 @@ export const replaceCompose =
   };
 
 /** Goes on with the replacements that an earlier agent has left: it waits for a stack that was deployed, and undoes all others. */
-export function resumeReplacements(member: Member): void {
+export function resumeReplacements(member: Replacing): void {
   const { docker, journal, log } = member;
   if (!docker) return;
   for (const entry of journal.entries()) {
@@ -79,7 +78,7 @@ export function resumeReplacements(member: Member): void {
   }
 }
 
-async function alone<T>(member: Member, stack: string, action: () => Promise<T>): Promise<T> {
+async function alone<T>(member: Replacing, stack: string, action: () => Promise<T>): Promise<T> {
   const busy = member.locks.replaced;
   if (busy.has(stack))
     throw new ApiError(
@@ -90,7 +89,7 @@ async function alone<T>(member: Member, stack: string, action: () => Promise<T>)
   return action().finally(() => busy.delete(stack));
 }
 
-async function plan(member: Member, docker: Connection, deploy: StackDeploy): Promise<ReplacePlan> {
+async function plan(member: Replacing, docker: Connection, deploy: StackDeploy): Promise<ReplacePlan> {
   const [containers, volumes] = await Promise.all([
     readProject(docker, deploy.stack),
     findVolumes(member, deploy),
@@ -116,7 +115,7 @@ async function plan(member: Member, docker: Connection, deploy: StackDeploy): Pr
 }
 
 async function scratchOf(
-  { identity }: Member,
+  { identity }: Replacing,
   connection: Connection,
   containers: ComposeContainer[],
 ): Promise<string[]> {
@@ -131,7 +130,7 @@ async function scratchOf(
 }
 
 async function carryOut(
-  member: Member,
+  member: Replacing,
   docker: Connection,
   planned: ReplacePlan,
   limits: WaitLimits,
@@ -165,7 +164,7 @@ async function carryOut(
 
 /** Runs the rest of a replacement, and undoes all of it if that fails. The log has the outcome, since the client may be gone. */
 async function orUndo<T>(
-  member: Member,
+  member: Replacing,
   docker: Connection,
   entry: Entry,
   report: Report,
@@ -195,7 +194,7 @@ async function orUndo<T>(
 }
 
 const resultOf = (
-  member: Member,
+  member: Replacing,
   { containers, handovers }: ReplacePlan,
   services: Replacement['services'],
 ): Replacement => ({

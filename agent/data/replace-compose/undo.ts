@@ -8,14 +8,13 @@ import {
 import { liveHosts } from '../../../protocol/membership/view.ts';
 import { slotService } from '../../../protocol/slot.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
-import { delay } from '../../base/waiting.ts';
+import { retry } from '../../base/waiting.ts';
 import type { Report } from '../../between/operations/operation.ts';
 import type { Connection } from '../../drivers/engine/docker/connection.ts';
 import { commandAt } from '../../loop/core.ts';
-import type { Member } from '../../member.ts';
 import { isStarting, readProject, setPolicy, startContainer, stopContainer } from './containers.ts';
 import { askForProject, hostNames, hostsWith } from './find.ts';
-import type { Entry } from './journal.ts';
+import type { Entry, Replacing } from './journal.ts';
 
 const AGAIN_MS = 500;
 /** Timeout for a host that does not say whether its tasks have ended, for the start of a container, and for its first health check. */
@@ -23,13 +22,18 @@ const PATIENCE_MS = 60_000;
 
 /** Returns the state in which it leaves the project, in words. Rejects only if the agent ends. */
 export async function undo(
-  member: Member,
+  member: Replacing,
   docker: Connection,
   entry: Entry,
   report: Report,
 ): Promise<string> {
   const { stack } = entry;
-  const insist = <T>(action: () => Promise<T>, ms?: number) => retried(member, report, action, ms);
+  const when = (error: unknown): boolean => {
+    report({ progress: [oneLineOf(error)] });
+    return true;
+  };
+  const insist = <T>(action: () => Promise<T>, forMs = Infinity) =>
+    retry(action, { everyMs: AGAIN_MS, forMs, signal: member.closing, when });
   const present = await insist(() => readProject(docker, stack));
   const containers = entry.containers.filter(({ id }) => present.some((one) => one.id === id));
   if (containers.length === 0) return "the stack stays, since Compose's containers have been removed";
@@ -63,27 +67,7 @@ export async function undo(
     : `the stack is removed, but run \`docker compose up -d\`, since not all of the project is back (${faults.join('; ')})`;
 }
 
-/** Repeats an action until it succeeds, or for `ms`. Its error is the progress meanwhile. */
-async function retried<T>(
-  { closing }: Member,
-  report: Report,
-  action: () => Promise<T>,
-  ms = Number.POSITIVE_INFINITY,
-): Promise<T> {
-  const end = performance.now() + ms;
-  for (;;) {
-    closing.throwIfAborted();
-    try {
-      return await action();
-    } catch (error) {
-      if (performance.now() >= end) throw error;
-      report({ progress: [oneLineOf(error)] });
-      await delay(AGAIN_MS, closing);
-    }
-  }
-}
-
-async function removeStack(member: Member, stack: string): Promise<void> {
+async function removeStack(member: Replacing, stack: string): Promise<void> {
   if (!member.loop.read(({ local }) => local.hasInventory)) throw new Error('the agent is still starting');
   const isThere = member.loop.read(({ services }) =>
     [...services.values()].some((one) => one.stack === stack),
@@ -92,7 +76,7 @@ async function removeStack(member: Member, stack: string): Promise<void> {
 }
 
 /** Throws while a task of the stack may run. This host has the data, so it must answer; others only while `isPatient`. */
-async function expectEnded(member: Member, stack: string, isPatient: boolean): Promise<void> {
+async function expectEnded(member: Replacing, stack: string, isPatient: boolean): Promise<void> {
   const { self, live, isStartingOne } = member.loop.read((state) => ({
     self: state.self,
     live: liveHosts(state),

@@ -16,9 +16,12 @@ import {
 import type { State } from '../../../protocol/state.ts';
 import { delay } from '../../base/waiting.ts';
 import type { Report } from '../../between/operations/operation.ts';
+import type { Watching } from '../../features/gather/activity.ts';
 import { withActivity } from '../../features/gather/activity.ts';
 import { followLogs } from '../../features/gather/follow-logs.ts';
-import type { Member } from '../../member.ts';
+import type { Logging } from '../../features/gather/log-reader.ts';
+
+export type Waiting = Logging & Watching & { closing: AbortSignal };
 
 const LOOK_MS = 250;
 
@@ -51,7 +54,7 @@ const troubles = (standings: readonly Standing[]): string[] => [
 
 /** Resolves when all tasks run steadily. Throws one line if a task has failed for good, or the time is up. */
 export async function untilRunning(
-  member: Member,
+  member: Waiting,
   wanted: readonly Wanted[],
   limits: WaitLimits,
   report: Report,
@@ -86,7 +89,7 @@ const WHOLE_RUN = {
 };
 
 async function watch(
-  member: Member,
+  member: Waiting,
   wanted: readonly Wanted[],
   limits: WaitLimits,
   stop: AbortSignal,

@@ -14,15 +14,15 @@ import { cleanPath, isFolder } from '../../../protocol/shared/folder.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { presentHosts } from '../../between/calls/ask-hosts.ts';
 import { peerOf } from '../../between/calls/reach.ts';
-import type { Member } from '../../member.ts';
 import { repositoryBody } from '../backups/request.ts';
 import { askVolumes } from '../volumes/call-volumes.ts';
+import type { Restoring } from './write.ts';
 
 const LOOK_MS = 10_000;
 
 export const choiceBody = z.strictObject({ from: repositoryBody.optional(), atMs: z.number().optional() });
 
-async function findData(member: Member, { to }: Repository, volumes: string[]): Promise<DataFindings> {
+async function findData(member: Restoring, { to }: Repository, volumes: string[]): Promise<DataFindings> {
   const folder = isFolder(to) ? cleanPath(to) : null;
   const names = [...new Set(volumes.concat(folder ?? []))];
   const asked = await askVolumes(member, presentHosts(member), LOOK_MS, names);
@@ -41,7 +41,7 @@ async function findData(member: Member, { to }: Repository, volumes: string[]): 
 
 /** Returns one decision for each volume, and the hosts that can read the backup. Throws if a deploy would refuse `specs`. */
 export async function planData(
-  member: Member,
+  member: Restoring,
   repository: Repository,
   specs: ServiceSpec[],
   volumes: readonly SavedData[],
@@ -57,7 +57,7 @@ export async function planData(
 }
 
 export function keptText(
-  member: Member,
+  member: Restoring,
   volume: string,
   { host, isSeen }: Refill & { action: 'keep' },
 ): string {
@@ -65,7 +65,7 @@ export function keptText(
   return isSeen ? `${volume} has data on ${name}` : `${volume} is on ${name}, which does not answer`;
 }
 
-export function formerNote(member: Member, volume: string, former: HostId): string {
+export function formerNote(member: Restoring, volume: string, former: HostId): string {
   const { name } = peerOf(member, former);
   return `the copy of ${volume} on ${name} may be newer than the backup. It stays there: if ${name} returns, \`shoal volume use ${volume} ${name}\` goes back to it`;
 }

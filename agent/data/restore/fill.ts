@@ -1,14 +1,15 @@
 /** Brings a volume or an image from a backup to a host. That host reads the repository itself, so no data passes through the mesh. */
 import type { Repository } from '../../../protocol/contract/backups.ts';
 import type { HostId } from '../../../protocol/identity.ts';
-import { ApiError } from '../../base/api-error.ts';
+import { ApiError, Unsure } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Report } from '../../between/operations/operation.ts';
+import { withOutcome } from '../../between/operations/operation.ts';
 import { stepAt } from '../../between/operations/step.ts';
 import { commandAt } from '../../loop/core.ts';
-import type { Member } from '../../member.ts';
 import type { Manifest } from '../backups/layout.ts';
 import type { SavedVolume } from './find.ts';
+import type { Restoring } from './write.ts';
 import { type Wanted, writeFromBackup } from './write.ts';
 
 export interface Fill {
@@ -22,22 +23,26 @@ export interface Fill {
   mayReplace?: boolean;
 }
 
-/** Writes the files, and makes their host the volume's home. Throws one line; the volume is then as it was. */
+/** Writes the files, and makes their host the volume's home. Throws one line; the volume is then as it was, unless that says otherwise. */
 export async function fillVolume(
-  member: Member,
+  member: Restoring,
   { repository, saved, volume, host, isShared, mayReplace = false }: Fill,
   report: Report,
   signal: AbortSignal,
 ): Promise<void> {
   const { snapshot, path, bytes, isFile = false } = saved;
   const target = { volume, bytes, isFile, mayReplace };
-  await writeAt(member, host, { repository, snapshot, path, target }, report, signal);
+  await writeAt(member, host, { repository, snapshot, path, target }, report, signal).catch((error) => {
+    if (error instanceof Unsure)
+      throw withOutcome(error, `${volume} is whole, but may have the files of the backup or its former ones`);
+    throw signal.aborted ? withOutcome(error, `${volume} is as it was`) : error;
+  });
   await commandAt(member, { command: 'useVolume', volume, host, isThere: true, isShared });
 }
 
 /** A host that has an image of this name keeps its own. */
 export const loadImage = (
-  member: Member,
+  member: Restoring,
   { repository, saved, host }: { repository: Repository; saved: Manifest['images'][number]; host: HostId },
   report: Report,
   signal: AbortSignal,
@@ -46,7 +51,7 @@ export const loadImage = (
   return writeAt(member, host, { repository, snapshot, path, target: { image } }, report, signal);
 };
 
-function writeAt(member: Member, host: HostId, body: Wanted, report: Report, signal: AbortSignal) {
+function writeAt(member: Restoring, host: HostId, body: Wanted, report: Report, signal: AbortSignal) {
   const name = 'image' in body.target ? body.target.image : body.target.volume;
   const failure = (on: string, error: unknown) =>
     new ApiError('NOT_RUNNING', `cannot restore ${name} on ${on}: ${firstLineOf(error)}`);

@@ -13,8 +13,8 @@ import type { State } from '../../../protocol/state.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { peerOf } from '../../between/calls/reach.ts';
-import type { Member } from '../../member.ts';
 import { listSnapshots, type Manifest, pathOf, readManifest, type Snapshot } from '../backups/layout.ts';
+import type { Restoring } from './write.ts';
 
 export type SavedVolume = Manifest['volumes'][number];
 
@@ -31,7 +31,7 @@ const until = <One extends Snapshot>(all: readonly One[], atMs = Number.POSITIVE
 
 /** Returns at least one repository, and each address once. */
 function ownRepositories(
-  member: Member,
+  member: Restoring,
   subject: string,
   isWanted: (plan: BackupPlan, state: State) => boolean,
 ): Repository[] {
@@ -49,7 +49,7 @@ function ownRepositories(
 }
 
 /** The failure names this host, since a folder may exist only on the host of the data. */
-const snapshotsIn = (member: Member, repository: Repository, signal: AbortSignal): Promise<Snapshot[]> =>
+const snapshotsIn = (member: Restoring, repository: Repository, signal: AbortSignal): Promise<Snapshot[]> =>
   listSnapshots(member, repository, undefined, { signal }).catch((error) => {
     signal.throwIfAborted();
     const { name } = peerOf(member, member.identity.host);
@@ -72,7 +72,7 @@ function noBackup(subject: string, to: string, all: readonly Snapshot[], own: re
 
 /** Returns the newest backup of a stack that began at `atMs` or before. `foreign`: the newest one before it that another mesh has made. Throws one line. */
 export async function findStackBackup(
-  member: Member,
+  member: Restoring,
   stack: string,
   { from, atMs }: BackupChoice,
   signal: AbortSignal,
@@ -101,7 +101,7 @@ function holding(all: readonly Snapshot[], volume: string): Snapshot[] {
  * of repositories that may have a newer one. Throws one line.
  */
 export async function findVolumeBackup(
-  member: Member,
+  member: Restoring,
   volume: string,
   { from, atMs }: BackupChoice,
   signal: AbortSignal,

@@ -13,15 +13,14 @@ import { bytes } from '../../../protocol/shared/bytes.ts';
 import { ENCRYPT_COMMAND } from '../../../protocol/shared/encryption.ts';
 import { failure } from '../../../protocol/shared/errors.ts';
 import { ApiError } from '../../base/api-error.ts';
-import { firstLineOf } from '../../base/system/error-text.ts';
 import { peerOf } from '../../between/calls/reach.ts';
 import type { Report } from '../../between/operations/operation.ts';
+import { withOutcome } from '../../between/operations/operation.ts';
 import type { OwnRoutes, RouteRequest } from '../../between/operations/own-routes.ts';
 import type { Planned } from '../../between/operations/registry.ts';
 import { readBody } from '../../features/inputs/body.ts';
 import { refuseWorker } from '../../features/inputs/worker.ts';
 import { type Answer, commandAt } from '../../loop/core.ts';
-import type { Member } from '../../member.ts';
 import { choiceBody, formerNote, keptText, planData } from './data.ts';
 import {
   changesOf,
@@ -32,6 +31,7 @@ import {
 } from './definition.ts';
 import { fillVolume, loadImage } from './fill.ts';
 import { findStackBackup, type SavedVolume, secondOf } from './find.ts';
+import type { Restoring } from './write.ts';
 
 const restoreBody = choiceBody.extend({
   keepData: z.boolean().default(false),
@@ -40,7 +40,7 @@ const restoreBody = choiceBody.extend({
 });
 
 interface Job extends z.infer<typeof restoreBody>, Awaited<ReturnType<typeof findStackBackup>> {
-  member: Member;
+  member: Restoring;
   routes: OwnRoutes;
   definition: Definition;
   report: Report;
@@ -51,7 +51,7 @@ interface Job extends z.infer<typeof restoreBody>, Awaited<ReturnType<typeof fin
 type Step = Exclude<Refill, { action: 'refuse' }> & { saved: SavedVolume; isShared: boolean };
 
 export function beginStackRestore(
-  member: Member,
+  member: Restoring,
   request: RouteRequest,
   routes: OwnRoutes,
 ): Planned<Answer<RestoredStack>> {
@@ -97,10 +97,7 @@ async function restore(job: Job): Promise<RestoredStack> {
   } catch (error) {
     if (filled.length === 0) throw error;
     const rest = `${filled.join(', ')} arrived whole: to go on, repeat the command with --keep-data --at ${at}`;
-    throw new ApiError(
-      error instanceof ApiError ? error.failure.code : 'INTERNAL',
-      `${firstLineOf(error)}; ${rest}`,
-    );
+    throw withOutcome(error, rest);
   }
 }
 
@@ -168,7 +165,7 @@ async function restoreImages(job: Job, able: readonly HostId[]): Promise<void> {
   }
 }
 
-function volumeItem(member: Member, step: Step): StackItem {
+function volumeItem(member: Restoring, step: Step): StackItem {
   const { name } = peerOf(member, step.host);
   return step.action === 'fill'
     ? {

@@ -13,11 +13,11 @@ import type { Planned } from '../../between/operations/registry.ts';
 import { readBody } from '../../features/inputs/body.ts';
 import { refuseWorker } from '../../features/inputs/worker.ts';
 import type { Answer } from '../../loop/core.ts';
-import type { Member } from '../../member.ts';
 import { tasksToRestart } from '../volumes/users.ts';
 import { choiceBody, formerNote, keptText, planData } from './data.ts';
 import { fillVolume } from './fill.ts';
 import { findVolumeBackup, secondOf } from './find.ts';
+import type { Restoring } from './write.ts';
 
 const restoreBody = choiceBody.extend({
   host: z.string().min(1).optional(),
@@ -25,7 +25,10 @@ const restoreBody = choiceBody.extend({
   overwrite: z.boolean().default(false),
 });
 
-export function beginVolumeRestore(member: Member, request: RouteRequest): Planned<Answer<RestoredVolume>> {
+export function beginVolumeRestore(
+  member: Restoring,
+  request: RouteRequest,
+): Planned<Answer<RestoredVolume>> {
   const { host: named, as, overwrite, ...choice } = readBody(restoreBody, request.body ?? {});
   const original = request.params['volume'] ?? '';
   const volume = as ?? original;
@@ -57,7 +60,7 @@ export function beginVolumeRestore(member: Member, request: RouteRequest): Plann
 }
 
 function targetOf(
-  member: Member,
+  member: Restoring,
   volume: string,
   refill: Refill,
   given: HostId | undefined,

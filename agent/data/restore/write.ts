@@ -15,6 +15,7 @@ import {
 import { basename, dirname, join, relative } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { z } from 'zod';
+import type { MeshId } from '../../../protocol/identity.ts';
 import { isVolumeName } from '../../../protocol/records/volume.ts';
 import { bytes as size } from '../../../protocol/shared/bytes.ts';
 import { isEmptyFolder } from '../../../protocol/shared/empty-folder.ts';
@@ -22,12 +23,16 @@ import { isFolder } from '../../../protocol/shared/folder.ts';
 import type { Operation, Report } from '../../between/operations/operation.ts';
 import { freshFolder } from '../../drivers/engine/replace-folder.ts';
 import { roomIn } from '../../drivers/engine/writing.ts';
+import type { Images } from '../../features/images/open.ts';
 import { readBody } from '../../features/inputs/body.ts';
-import type { Member } from '../../member.ts';
+import type { Core } from '../../loop/core.ts';
 import { repositoryBody } from '../backups/request.ts';
+import type { ResticHost } from '../backups/restic.ts';
 import { runRestic, stopRestic } from '../backups/restic.ts';
 import { syncDisk } from '../tar/tar.ts';
 import { beginArrival, makeFresh, swap } from '../tar/write.ts';
+import type { Arrivals } from '../volumes/arrivals.ts';
+import type { Looking } from '../volumes/call-volumes.ts';
 
 const volumeTarget = z.object({
   volume: z.string().refine(isVolumeName, 'this is no name of a volume'),
@@ -44,11 +49,15 @@ const wantedBody = z.object({
 });
 export type Wanted = z.infer<typeof wantedBody>;
 
+export type Restoring = Core &
+  Looking &
+  ResticHost & { engine: Arrivals; identity: { mesh: MeshId }; images: Pick<Images, 'hold'> };
+
 const TARGET = '/target';
 const PROGRESS_MS = 500;
 
 export const writeFromBackup =
-  (member: Member, body: unknown, signal: AbortSignal): Operation<object> =>
+  (member: Restoring, body: unknown, signal: AbortSignal): Operation<object> =>
   async (report) => {
     const wanted = readBody(wantedBody, body);
     if ('image' in wanted.target) await writeImage(member, wanted, wanted.target.image, report, signal);
@@ -71,7 +80,7 @@ const ownerOf = (volume: string): string => `restore ${volume}`;
 
 /** Restores and verifies the files in `source`, which restic sees as `target`. */
 async function restore(
-  member: Member,
+  member: Restoring,
   { repository, snapshot, path }: Wanted,
   { volume, bytes, source, target }: VolumeTarget & { source: string; target: string },
   report: Report,
@@ -101,7 +110,7 @@ async function restore(
 
 /** The files are restored and verified beside the volume, and take its place by a rename (rule G8). */
 async function writeFolder(
-  member: Member,
+  member: Restoring,
   wanted: Wanted,
   into: VolumeTarget,
   report: Report,
@@ -133,7 +142,7 @@ async function writeFolder(
 
 /** Restores the bind mount of a single file. A task that came first has made an empty folder in its place. */
 async function writeFile(
-  member: Member,
+  member: Restoring,
   wanted: Wanted,
   into: VolumeTarget,
   report: Report,
@@ -191,7 +200,7 @@ function refuseFull(folder: string, bytes: number): void {
 }
 
 async function writeImage(
-  member: Member,
+  member: Restoring,
   { repository, snapshot, path }: Wanted,
   image: string,
   report: Report,

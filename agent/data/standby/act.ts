@@ -1,16 +1,16 @@
 /** Does the jobs that the core has for standby copies. */
 import type { StandbyJob } from '../../../protocol/contract/standby.ts';
-import type { Member } from '../../member.ts';
 import { installMirror, removeMirror } from '../mirror/copies.ts';
 import { setAside } from './aside.ts';
 import { expectSameFolder } from './folders.ts';
 import { listHeld, reportHeld } from './held.ts';
 import { install } from './install.ts';
+import type { Keeping } from './open.ts';
 import { follow } from './send.ts';
 import { sweepSoon } from './sweep.ts';
 
 /** Returns the result that `StandbyJob` names. */
-export async function act(member: Member, job: StandbyJob): Promise<unknown> {
+export async function act(member: Keeping, job: StandbyJob): Promise<unknown> {
   if (job.do === 'follow') {
     follow(member, job.sends);
     sweepSoon(member);
@@ -22,7 +22,7 @@ export async function act(member: Member, job: StandbyJob): Promise<unknown> {
   return result;
 }
 
-async function change(member: Member, job: Exclude<StandbyJob, { do: 'follow' }>): Promise<unknown> {
+async function change(member: Keeping, job: Exclude<StandbyJob, { do: 'follow' }>): Promise<unknown> {
   switch (job.do) {
     case 'install':
       return install(member, job);

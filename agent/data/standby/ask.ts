@@ -7,9 +7,9 @@ import type { StandbyTimes } from '../../../protocol/whatif/standbys.ts';
 import { integer, list, object } from '../../../protocol/wire/shape.ts';
 import { askHosts } from '../../between/calls/ask-hosts.ts';
 import { begin, receive } from '../../between/calls/opening.ts';
-import type { Member } from '../../member.ts';
 import { MOST_VOLUMES, volumeName } from '../volumes/call-volumes.ts';
 import { reportHeld } from './held.ts';
+import type { Keeping } from './open.ts';
 
 const ASK_MS = 2_000;
 
@@ -18,7 +18,7 @@ const answer = object({
 });
 
 /** Hosts that do not answer are left out. */
-export async function askStandbys(member: Member): Promise<StandbyTimes> {
+export async function askStandbys(member: Keeping): Promise<StandbyTimes> {
   const hosts = member.loop.read((state) =>
     volumesWithStandby(state).flatMap(
       (volume) => standbyOf(state, volume)?.copies.map(({ hostId }): HostId => hostId) ?? [],

@@ -6,18 +6,18 @@ import { object } from '../../../protocol/wire/shape.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { accept, refuse, reply } from '../../between/calls/opening.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import type { Member } from '../../member.ts';
 import { removeMirror } from '../mirror/copies.ts';
 import { mirrorRequest, serveMirror } from '../mirror/serve.ts';
 import { volumeName } from '../volumes/call-volumes.ts';
 import { guardFolders } from './folders.ts';
 import { reportHeld } from './held.ts';
+import type { Keeping } from './open.ts';
 import { originIn } from './origin.ts';
 import { sweepSoon } from './sweep.ts';
 
 /** Any host may call, since volumes may lie on workers. The core takes passes only from the owner. */
 export async function serveStandby(
-  member: Member,
+  member: Keeping,
   request: unknown,
   stream: CallStream,
   from: HostId,
@@ -36,20 +36,20 @@ export async function serveStandby(
   await serveMirror(member, request, stream, report, whyNot).finally(() => sweepSoon(member));
 }
 
-export async function serveStandbys(member: Member, stream: CallStream): Promise<void> {
+export async function serveStandbys(member: Keeping, stream: CallStream): Promise<void> {
   await reportHeld(member).then(
     (copies) => reply(stream, { copies }),
     (error) => refuse(stream, 'NOT_RUNNING', firstLineOf(error)),
   );
 }
 
-export async function removeStandbyHere(member: Member, volume: string): Promise<void> {
+export async function removeStandbyHere(member: Keeping, volume: string): Promise<void> {
   await removeMirror(member, volume, 'standby');
   await reportHeld(member);
 }
 
 export async function serveRemoveStandby(
-  member: Member,
+  member: Keeping,
   request: unknown,
   stream: CallStream,
 ): Promise<void> {

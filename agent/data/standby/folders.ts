@@ -5,16 +5,16 @@ import { firstLineOf } from '../../base/system/error-text.ts';
 import { begin, receive, refuse, reply } from '../../between/calls/opening.ts';
 import { peerOf, reach } from '../../between/calls/reach.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import type { Member } from '../../member.ts';
 import { foldersOf } from '../mirror/open.ts';
 import { volumeName } from '../volumes/call-volumes.ts';
 import { listHeld, reportHeld } from './held.ts';
+import type { Keeping } from './open.ts';
 import { isOtherFolder, noteOf, type Origin, originIn, sourceAt } from './origin.ts';
 
 const ASK_MS = 10_000;
 
 /** Returns why these folders of the owner must not replace the standbys, or null. The core then sets such a standby aside. */
-export async function guardFolders(member: Member, pass: Origin): Promise<string | null> {
+export async function guardFolders(member: Keeping, pass: Origin): Promise<string | null> {
   const others = (await listHeld(member)).filter(({ volume, origin }) => isOtherFolder(origin, pass, volume));
   const [first] = others;
   if (!first) return null;
@@ -28,7 +28,7 @@ export async function guardFolders(member: Member, pass: Origin): Promise<string
 }
 
 /** Throws unless the owner still has the standby's folder. A former keeper gets no pass that would tell it. */
-export async function expectSameFolder(member: Member, volume: string): Promise<void> {
+export async function expectSameFolder(member: Keeping, volume: string): Promise<void> {
   const owner = member.loop.read((state) => sourceOf(state, volume)?.host);
   const held = (await listHeld(member)).find((one) => one.volume === volume);
   if (owner === undefined || held?.origin.from !== owner) return;
@@ -41,7 +41,7 @@ export async function expectSameFolder(member: Member, volume: string): Promise<
 
 /** The call `standbyFolder`: names the folder that a volume has on this host. */
 export async function serveStandbyFolder(
-  member: Member,
+  member: Keeping,
   request: unknown,
   stream: CallStream,
 ): Promise<void> {

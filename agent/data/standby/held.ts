@@ -1,14 +1,14 @@
 /** Lists the whole standbys on this host's disk. */
 import type { HeldCopy } from '../../../protocol/contract/standby.ts';
-import type { Member } from '../../member.ts';
 import { listMirrors } from '../mirror/copies.ts';
+import type { Keeping } from './open.ts';
 import { type Origin, originIn } from './origin.ts';
 
 /** Docker's prune may delete a standby long before the next pass. */
 const LOOK_EVERY_MS = 10_000;
 
 export const listHeld = async (
-  member: Pick<Member, 'engine'>,
+  member: Pick<Keeping, 'engine'>,
 ): Promise<{ volume: string; origin: Origin; takenAt: number }[]> =>
   (await listMirrors(member)).flatMap(({ volume, purpose, takenAtMs, note }) => {
     const origin = originIn(note);
@@ -18,7 +18,7 @@ export const listHeld = async (
   });
 
 /** Tells the core what the disk has now, and returns that. Reports take turns, so that an older list never follows a newer one. */
-export function reportHeld(member: Member): Promise<HeldCopy[]> {
+export function reportHeld(member: Keeping): Promise<HeldCopy[]> {
   const { standby } = member;
   const report = standby.report.then(async () => {
     const copies = (await listHeld(member)).map(({ volume, origin: { from, line }, takenAt }): HeldCopy => {
@@ -33,7 +33,7 @@ export function reportHeld(member: Member): Promise<HeldCopy[]> {
   return report;
 }
 
-function watch(member: Member, hasAny: boolean): void {
+function watch(member: Keeping, hasAny: boolean): void {
   const { standby, closing } = member;
   clearInterval(standby.watch);
   const again = () => closing.aborted || reportHeld(member).catch(() => undefined);

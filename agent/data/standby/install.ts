@@ -2,10 +2,10 @@
 import { existsSync, readFileSync } from 'node:fs';
 import type { StandbyJob } from '../../../protocol/contract/standby.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
-import type { Member } from '../../member.ts';
 import { installMirror } from '../mirror/copies.ts';
 import { setAside } from './aside.ts';
 import { listHeld } from './held.ts';
+import type { Keeping } from './open.ts';
 
 /** A takeover whose former volume is out of the way. */
 interface Cleared {
@@ -18,7 +18,7 @@ interface Cleared {
  * try would take an installed standby for former data.
  */
 export async function install(
-  member: Pick<Member, 'engine' | 'standby'>,
+  member: Pick<Keeping, 'engine' | 'standby'>,
   { id, volume, aside, labels }: Extract<StandbyJob, { do: 'install' }>,
 ): Promise<{ isKept: boolean }> {
   const { engine, standby } = member;

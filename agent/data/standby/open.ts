@@ -2,6 +2,10 @@
 import { join } from 'node:path';
 import type { HeldCopy } from '../../../protocol/contract/standby.ts';
 import type { HostId } from '../../../protocol/identity.ts';
+import type { Log } from '../../base/system/log.ts';
+import type { Core } from '../../loop/core.ts';
+import type { Arrivals } from '../volumes/arrivals.ts';
+import type { Looking } from '../volumes/call-volumes.ts';
 
 /** The passes of some volumes to one other host. */
 export interface Sending {
@@ -25,6 +29,8 @@ export interface Standby {
   /** the standbys whose owner now has another folder, by volume */
   orphans: Map<string, Pick<HeldCopy, 'takenAt' | 'newFolder'>>;
 }
+
+export type Keeping = Core & Looking & { engine: Arrivals; standby: Standby; log: Log; closing: AbortSignal };
 
 export const openStandby = (dataDir: string): Standby => ({
   takeoversFile: join(dataDir, 'takeovers.json'),

@@ -1,19 +1,19 @@
 /** Deletes the standby copies of a volume, for `volume rm`. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { StandbyCopy, VolumeInfo } from '../../../protocol/contract/volume-info.ts';
 import { planOf, takeoverAdvice } from '../../../protocol/data/volumes/standbys.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
+import { until } from '../../base/waiting.ts';
 import type { Asked } from '../../between/calls/ask-hosts.ts';
 import { begin } from '../../between/calls/opening.ts';
 import { isAnswering, peerOf, reach } from '../../between/calls/reach.ts';
 import type { StoredVolume } from '../../drivers/engine/engine.ts';
-import type { Member } from '../../member.ts';
 import { removeStandbyHere } from './calls.ts';
+import type { Keeping } from './open.ts';
 
 const REMOVE_MS = 30_000;
 const LOOK_MS = 100;
-const MOST_LOOKS = 50;
+const SENT_MS = 5_000;
 
 /** Returns the standbys that a deletion means: all, or the one on `host` unless that host also has an ordinary copy. */
 export function standbysToRemove({ copies, standby }: VolumeInfo, host: string | null): StandbyCopy[] {
@@ -27,7 +27,7 @@ export function standbysToRemove({ copies, standby }: VolumeInfo, host: string |
  * `asked`: the hosts of the volume's copies. Returns the hosts that have deleted theirs, and a note for each other one.
  */
 export async function removeStandbys(
-  member: Member,
+  member: Keeping,
   volume: VolumeInfo,
   doomed: readonly StandbyCopy[],
   asked: readonly Asked<StoredVolume[]>[],
@@ -53,7 +53,7 @@ export async function removeStandbys(
     member.loop
       .read((state) => planOf(state, name)?.keepers ?? [])
       .some((host) => doomed.some(({ hostId }) => hostId === host));
-  for (let looks = 0; looks < MOST_LOOKS && isAtHome && isSent(); looks += 1) await sleep(LOOK_MS);
+  if (isAtHome) await until(() => !isSent(), { everyMs: LOOK_MS, forMs: SENT_MS });
   const here = doomed.filter(({ hostId }) => isAnswering(member, hostId));
   for (const copy of here)
     await removeFrom(member, name, copy).catch((error) => {
@@ -68,7 +68,7 @@ export async function removeStandbys(
   return { hosts: here.map(({ host }) => host), notes };
 }
 
-async function removeFrom(member: Member, volume: string, { hostId }: StandbyCopy): Promise<void> {
+async function removeFrom(member: Keeping, volume: string, { hostId }: StandbyCopy): Promise<void> {
   if (hostId === member.identity.host) return removeStandbyHere(member, volume);
   const stream = await reach(member, hostId, AbortSignal.timeout(REMOVE_MS));
   await begin(stream, 'removeStandby', { volume }, peerOf(member, hostId));

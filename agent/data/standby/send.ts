@@ -1,12 +1,10 @@
 /** Copies this host's volumes to the hosts of their standbys, again and again. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { StandbySend } from '../../../protocol/contract/standby.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
-import { LONGEST_TIMER_MS } from '../../base/waiting.ts';
+import { delay } from '../../base/waiting.ts';
 import { peerOf } from '../../between/calls/reach.ts';
-import type { Member } from '../../member.ts';
 import { foldersOf, type Mirror, openMirror, PauseTooLong } from '../mirror/open.ts';
-import type { Sending } from './open.ts';
+import type { Keeping, Sending } from './open.ts';
 import { noteOf, sourceAt } from './origin.ts';
 
 /** An open mirror costs a child on both hosts. It stays open if passes are this frequent, or if the volumes are this large. */
@@ -20,7 +18,7 @@ const MOST_STEPS = 8;
 /** The tasks run at least this many times as long as they were paused. */
 const RUN_PER_PAUSE = 4;
 /** Begins the passes that are new in `sends`, and ends those that it lacks. */
-export function follow(member: Member, sends: readonly StandbySend[]): void {
+export function follow(member: Keeping, sends: readonly StandbySend[]): void {
   const { sendings } = member.standby;
   const wanted = new Map<string, Omit<Sending, 'stop' | 'error'>>(
     sends.flatMap(({ volumes, to: hosts, everyMs, line }) =>
@@ -40,7 +38,7 @@ export function follow(member: Member, sends: readonly StandbySend[]): void {
   }
 }
 
-async function keepSending(member: Member, sending: Sending): Promise<void> {
+async function keepSending(member: Keeping, sending: Sending): Promise<void> {
   const { volumes, to: host, everyMs, stop } = sending;
   const { closing, log } = member;
   const signal = AbortSignal.any([stop.signal, closing]);
@@ -81,19 +79,19 @@ async function keepSending(member: Member, sending: Sending): Promise<void> {
           ? Math.max(everyMs, failures * AFTER_LONG_PAUSE_MS)
           : Math.min(everyMs, RETRY_MS * 2 ** (failures - 1));
     }
-    await sleep(Math.min(waitMs, LONGEST_TIMER_MS), undefined, { signal, ref: false }).catch(() => undefined);
+    await delay(waitMs, signal, false);
   }
   await close();
 }
 
-async function describeOrigin({ engine, identity }: Member, { volumes, line }: Sending): Promise<string> {
+async function describeOrigin({ engine, identity }: Keeping, { volumes, line }: Sending): Promise<string> {
   const folders = await foldersOf(engine, volumes);
   const sources = new Map(folders.map((folder, at) => [volumes[at]!, sourceAt(folder)]));
   return noteOf({ from: identity.host, line, sources });
 }
 
 /** The core has one error for a set of volumes, so a pass to one host must not clear the error of another. */
-function tell({ standby, loop, log, closing }: Member, sending: Sending, error: string | null): void {
+function tell({ standby, loop, log, closing }: Keeping, sending: Sending, error: string | null): void {
   const { volumes, stop } = sending;
   if (stop.signal.aborted || closing.aborted) return;
   if (error !== null && error !== sending.error) log('warn', `standby of ${volumes.join(', ')}: ${error}`);

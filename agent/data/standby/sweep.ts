@@ -1,17 +1,17 @@
 /** Deletes first copies that never became whole, once this host is no longer their keeper. The core knows only of whole ones. */
 import { planOf } from '../../../protocol/data/volumes/standbys.ts';
-import type { Member } from '../../member.ts';
 import { listMirrors, removeMirror } from '../mirror/copies.ts';
+import type { Keeping } from './open.ts';
 
 /** The owner's new plan arrives within this time after it has ended its pass. */
 const WAIT_MS = 30_000;
 
-export function sweepSoon(member: Member): void {
+export function sweepSoon(member: Keeping): void {
   // The next pass or start tries again.
   setTimeout(() => sweep(member).catch(() => undefined), WAIT_MS).unref();
 }
 
-async function sweep(member: Member): Promise<void> {
+async function sweep(member: Keeping): Promise<void> {
   if (member.closing.aborted) return;
   const isKeeper = (volume: string): boolean =>
     member.loop.read((state) => planOf(state, volume)?.keepers.includes(state.self) === true);

@@ -8,8 +8,9 @@ import type { Steps } from '../../../protocol/whatif/place.ts';
 import type { Question } from '../../../protocol/whatif/trial.ts';
 import { askHosts } from '../../between/calls/ask-hosts.ts';
 import { MOST_IMAGES, remotePlatforms } from '../../features/images/call-platforms.ts';
-import type { Member } from '../../member.ts';
+import type { Images } from '../../features/images/open.ts';
 import { askStandbys } from './ask.ts';
+import type { Keeping } from './open.ts';
 
 const HOSTS_MS = 4_000;
 /** The computation lets the agent do its other work after this time. */
@@ -18,7 +19,9 @@ const SLICE_MS = 5;
 /** Computations run one after the other, so that many clients cannot stall the agent together. */
 let last: Promise<unknown> = Promise.resolve();
 
-export async function askWhatIf(member: Member, questions: readonly Question[]): Promise<WhatIf> {
+export type Supposing = Keeping & { images: Pick<Images, 'platforms'> };
+
+export async function askWhatIf(member: Supposing, questions: readonly Question[]): Promise<WhatIf> {
   const [{ copies, notes }, times] = await Promise.all([findCopies(member), askStandbys(member)]);
   const computing = last.then(() =>
     inSlices(member.loop.read((state) => whatIf(state, questions, copies, times))),
@@ -40,7 +43,7 @@ export async function inSlices<T>(steps: Steps<T>): Promise<T> {
 }
 
 /** A host that does not answer counts as having none of the images. */
-async function findCopies(member: Member): Promise<{ copies: ImageCopies; notes: string[] }> {
+async function findCopies(member: Supposing): Promise<{ copies: ImageCopies; notes: string[] }> {
   const images = member.loop.read(imagesToFind);
   const copies = new Map(images.map((image) => [image, [] as { host: string; hasDigest: boolean }[]]));
   const silent = new Set<string>();

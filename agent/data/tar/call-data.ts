@@ -5,10 +5,10 @@ import { remoteSession } from '../../between/calls/exec.ts';
 import type { Peer } from '../../between/calls/opening.ts';
 import type { ExecSession } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
+import type { Snapshotting } from '../mirror/snapshot.ts';
 import type { Arrivals } from '../volumes/arrivals.ts';
 import { volumeName } from '../volumes/call-volumes.ts';
 import type { VolumeCarrier } from './carrier.ts';
-import type { Exporting } from './read.ts';
 import { readVolume, takeSnapshot } from './read.ts';
 import { writeVolume } from './write.ts';
 
@@ -23,7 +23,7 @@ const wanted = object({
 });
 export type VolumeRequest = ReturnType<typeof wanted>;
 
-type Holder = Exporting & { engine: Arrivals };
+type Holder = Snapshotting & { engine: Arrivals };
 
 export function volumeSession(
   holder: Holder,

@@ -3,10 +3,8 @@ import { LONGEST_TIMER_MS } from '../../base/waiting.ts';
 import type { Carrier } from '../../between/bulk/session.ts';
 import { OUTPUT_ALONE } from '../../drivers/engine/copy.ts';
 import type { Engine, ExecOutput, ExecSession, VolumeFreeze } from '../../drivers/engine/engine.ts';
-import { removeMirror } from '../mirror/copies.ts';
-import type { Mirroring } from '../mirror/open.ts';
+import type { Snapshotting } from '../mirror/snapshot.ts';
 import { openSnapshot } from '../mirror/snapshot.ts';
-import type { Locks } from '../volumes/locks.ts';
 import type { VolumeCarrier } from './carrier.ts';
 import { type Commands, freezeByCommands } from './commands.ts';
 import { expectVolume, packFiles } from './pack.ts';
@@ -76,21 +74,15 @@ export interface Still extends Omit<VolumeFreeze, 'commit'> {
 
 /** Without a snapshot the tasks pause for the whole backup, so a long pause is still the better one. */
 const PAUSE_LIMIT_MS = 10_000;
-export type Exporting = Mirroring & { locks: Pick<Locks, 'exported'> };
-
 /** Rejects with one line, as when the disk has no room for the copy. */
-export async function takeSnapshot(context: Exporting, volume: string, signal: AbortSignal): Promise<Still> {
-  const { exported } = context.locks;
-  if (exported.has(volume)) throw new Error('another backup of it runs');
-  exported.add(volume);
-  const release = (): Promise<void> =>
-    removeMirror(context, volume, 'export').finally(() => exported.delete(volume));
-  try {
-    const options = { volumes: [volume], purpose: 'export', signal, pauseLimitMs: PAUSE_LIMIT_MS } as const;
-    const { folder, lost } = (await (await openSnapshot(context, options)).take()).copies[0]!;
-    return { folder, timeoutMs: LONGEST_TIMER_MS, check: async () => lost.throwIfAborted(), release };
-  } catch (error) {
-    await release().catch(() => undefined);
-    throw error;
-  }
+export async function takeSnapshot(
+  context: Snapshotting,
+  volume: string,
+  signal: AbortSignal,
+): Promise<Still> {
+  const options = { volumes: [volume], purpose: 'export', signal, pauseLimitMs: PAUSE_LIMIT_MS } as const;
+  const { take, remove: release } = await openSnapshot(context, options);
+  const { copies } = await take().catch((error) => release().then(() => Promise.reject(error)));
+  const { folder, lost } = copies[0]!;
+  return { folder, timeoutMs: LONGEST_TIMER_MS, check: async () => lost.throwIfAborted(), release };
 }

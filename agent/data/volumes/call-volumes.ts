@@ -1,5 +1,4 @@
 /** The calls `volumes` and `removeVolume`: look up or delete volumes on another host. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Failure } from '../../../protocol/contract/errors.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { isVolumeName } from '../../../protocol/records/volume.ts';
@@ -16,6 +15,7 @@ import {
   text,
 } from '../../../protocol/wire/shape.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
+import { retry } from '../../base/waiting.ts';
 import { type Asked, type Asking, askHosts } from '../../between/calls/ask-hosts.ts';
 import { accept, begin, type Peer, receive, refuse, reply } from '../../between/calls/opening.ts';
 import { type Engine, type StoredVolume, VolumeInUse } from '../../drivers/engine/engine.ts';
@@ -77,17 +77,12 @@ export const askVolumes = (
   });
 
 /** Tasks that have moved to another host may still be ending here, so a volume in use is tried again for a while. */
-async function removeUnused(engine: Engine, volume: string): Promise<void> {
-  const until = performance.now() + ENDING_MS;
-  for (;;) {
-    try {
-      return await engine.removeVolume(volume);
-    } catch (error) {
-      if (!(error instanceof VolumeInUse) || performance.now() > until) throw error;
-    }
-    await sleep(RETRY_MS);
-  }
-}
+const removeUnused = (engine: Engine, volume: string): Promise<void> =>
+  retry(() => engine.removeVolume(volume), {
+    everyMs: RETRY_MS,
+    forMs: ENDING_MS,
+    when: (error) => error instanceof VolumeInUse,
+  });
 
 /** Deletes a volume of this host, then records the deletion. Null: the volume is gone. */
 export async function removeVolumeHere(

@@ -13,20 +13,23 @@ import type { Command } from '../../../protocol/input.ts';
 import { liveHosts } from '../../../protocol/membership/view.ts';
 import { STACK_LABEL } from '../../../protocol/shared/spec.ts';
 import { askHosts, presentHosts } from '../../between/calls/ask-hosts.ts';
-import type { Member } from '../../member.ts';
+import type { Looking } from './call-volumes.ts';
 import { askVolumes } from './call-volumes.ts';
 import { remoteWriters } from './call-writers.ts';
 
 /** Timeout for a host's answer. A deploy names the hosts that timed out. */
 const SEARCH_MS = 2_000;
 
-export async function findVolumes(member: Member, wanted: Command): Promise<VolumeFindings> {
+export async function findVolumes(member: Looking, wanted: Command): Promise<VolumeFindings> {
   const [findings, writers] = await Promise.all([findCopies(member, wanted), findWriters(member, wanted)]);
   return { ...findings, writers };
 }
 
 /** A host that does not answer is left out: its engine is asked again before each start. */
-async function findWriters(member: Member, wanted: Command): Promise<NonNullable<VolumeFindings['writers']>> {
+async function findWriters(
+  member: Looking,
+  wanted: Command,
+): Promise<NonNullable<VolumeFindings['writers']>> {
   const names = member.loop.read((state) => volumesDeployed(state, wanted));
   if (names.length === 0) return [];
   const asked = await askHosts(
@@ -43,7 +46,7 @@ async function findWriters(member: Member, wanted: Command): Promise<NonNullable
   );
 }
 
-async function findCopies(member: Member, wanted: Command): Promise<VolumeFindings> {
+async function findCopies(member: Looking, wanted: Command): Promise<VolumeFindings> {
   const names = member.loop.read((state) => volumesToFind(state, wanted));
   const external = member.loop.read((state) => externalToFind(state, wanted));
   const all = [...new Set([...names, ...external])];

@@ -10,9 +10,9 @@ import type { State } from '../../../protocol/state.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';
 import { readBody } from '../../features/inputs/body.ts';
-import type { Answer } from '../../loop/core.ts';
+import type { Answer, Core } from '../../loop/core.ts';
 import { commandAt } from '../../loop/core.ts';
-import type { Member } from '../../member.ts';
+import type { Looking } from './call-volumes.ts';
 import { askVolumes } from './call-volumes.ts';
 
 const LOOK_MS = 5_000;
@@ -26,7 +26,7 @@ const locateBody = z.strictObject({
   dryRun: z.boolean().optional(),
 });
 
-export async function locateVolume(member: Member, request: RouteRequest): Promise<Answer<Located>> {
+export async function locateVolume(member: Core & Looking, request: RouteRequest): Promise<Answer<Located>> {
   const { hostName, host, isShared, isGlobal, at, dryRun } = readBody(locateBody, request.body);
   const volume = request.params['volume'] ?? '';
   if (!isVolumeName(volume)) throw new ApiError('BAD_REQUEST', `'${volume}' is no name of a volume`);
@@ -61,7 +61,7 @@ const isSettled = (state: State, volume: string, backupAt: number): boolean =>
   usersOf(state, volume).some((service) => isUsedBy(state, service, volume));
 
 /** An empty volume or folder does not count: whoever sets up a new host often creates those. */
-async function haveFiles(member: Member, hosts: HostId[], volume: string): Promise<boolean> {
+async function haveFiles(member: Core & Looking, hosts: HostId[], volume: string): Promise<boolean> {
   const asked = await askVolumes(member, hosts, LOOK_MS, [volume]);
   return asked.every((one) => 'answer' in one && one.answer.some(({ isEmpty }) => !isEmpty));
 }

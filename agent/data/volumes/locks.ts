@@ -2,8 +2,8 @@
 export const createLocks = () => ({
   /** the volumes of each move, by the signal that aborts when the move is given up or ends */
   moved: new Map<AbortSignal, readonly string[]>(),
-  /** volumes that `volume backup` reads */
-  exported: new Set<string>(),
+  /** the snapshots that exist, by purpose and volume */
+  snapshots: new Set<string>(),
   /** volumes that a backup on a schedule copies or reads */
   backedUp: new Set<string>(),
   /** stacks with a drill */

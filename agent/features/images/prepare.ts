@@ -1,27 +1,52 @@
 /** Makes an image present on a host before a task there needs it. Also serves the call `prepareImage`. */
 
+import { z } from 'zod';
 import type { HostId } from '../../../protocol/identity.ts';
 import { cleanPath } from '../../../protocol/shared/folder.ts';
 import { withoutDigest } from '../../../protocol/shared/image-name.ts';
-import { ApiError } from '../../base/api-error.ts';
+import { ApiError, Unsure } from '../../base/api-error.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
+import type { Asking } from '../../between/calls/ask-hosts.ts';
 import { CallRefused } from '../../between/calls/opening.ts';
 import { peerOf } from '../../between/calls/reach.ts';
 import type { Operation, Report } from '../../between/operations/operation.ts';
 import { asItIs, stepAt } from '../../between/operations/step.ts';
-import { type Image, type Pull, pullBody } from '../../data/replace-compose/images.ts';
+import type { Connection } from '../../drivers/engine/docker/connection.ts';
 import { makePresent } from '../../drivers/engine/docker/image.ts';
 import { puller } from '../../drivers/engine/docker/pull.ts';
 import { TIMING } from '../../drivers/engine/timing.ts';
 import { loginsFrom } from '../../drivers/files/from-core.ts';
-import type { Member } from '../../member.ts';
 import { readBody } from '../inputs/body.ts';
+import type { Taker } from './call-image.ts';
 import { fetchImage } from './fetch.ts';
+import type { Transfers } from './transfers.ts';
+
+const pullBody = z.object({
+  image: z.string(),
+  policy: z.enum(['always', 'never', 'mesh']).optional(),
+  platform: z.string().optional(),
+});
+
+export type Pull = z.infer<typeof pullBody>;
+
+export interface Image {
+  id: string;
+  /** paths that it declares as volumes */
+  volumes: string[];
+}
+
+export type Preparing = Asking &
+  Taker & {
+    images: Transfers;
+    /** null: the engine is not Docker */
+    docker: Connection | null;
+    closing: AbortSignal;
+  };
 
 /** Makes an image present on this host, and reports its bytes in words and their `moves`. An engine other than Docker has no images. */
 export const prepareImage =
-  (member: Member, body: unknown): Operation<Partial<Image>> =>
+  (member: Preparing, body: unknown): Operation<Partial<Image>> =>
   async (report) => {
     const { image, policy, platform } = readBody(pullBody, body);
     const { docker } = member;
@@ -48,12 +73,18 @@ export const prepareImage =
   };
 
 /** Makes an image present on a host. Throws ApiError. */
-export function prepareAt(member: Member, host: HostId, body: Pull, report: Report): Promise<Partial<Image>> {
+export function prepareAt(
+  member: Preparing,
+  host: HostId,
+  body: Pull,
+  report: Report,
+): Promise<Partial<Image>> {
   const step = { call: 'prepareImage', body, here: prepareImage(member, body), failure: asItIs };
   return stepAt<Partial<Image>>(member, host, step, report, member.closing).catch((error) => {
     const fault = `${peerOf(member, host).name} did not get image ${withoutDigest(body.image)}`;
     // An older agent does not know the call, and pulls when its task starts.
-    if (!(error instanceof CallRefused && ['UNREACHABLE', 'BAD_REQUEST'].includes(error.code)))
+    const isUnasked = error instanceof CallRefused && ['UNREACHABLE', 'BAD_REQUEST'].includes(error.code);
+    if (!isUnasked && !(error instanceof Unsure))
       throw new ApiError('BAD_SPEC', `${fault}, so nothing was stopped: ${oneLineOf(error)}`);
     report({ note: `${fault} beforehand: ${error.message}` });
     return {};

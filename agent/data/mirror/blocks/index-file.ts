@@ -1,7 +1,8 @@
 /** Stores the index of a whole copy, or makes one from the files of a copy that broke off. */
 import { closeSync, fsyncSync, openSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { dataIn, indexIn, syncFolder } from '../home.ts';
+import { syncFolder } from '../../../base/state-file.ts';
+import { dataIn, indexIn } from '../home.ts';
 import { Batch, framesIn, writeAll } from './frames.ts';
 import { scan } from './scan.ts';
 import { stepsOf } from './source.ts';

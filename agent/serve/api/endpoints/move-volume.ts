@@ -13,11 +13,12 @@ import {
   LEAST_BYTES_PER_SECOND,
   leftBehind,
 } from '../../../../protocol/shared/moves.ts';
-import { ApiError } from '../../../base/api-error.ts';
+import { ApiError, Unsure } from '../../../base/api-error.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
-import { delay } from '../../../base/waiting.ts';
+import { until } from '../../../base/waiting.ts';
 import { CallRefused } from '../../../between/calls/opening.ts';
 import type { Report } from '../../../between/operations/operation.ts';
+import { failureOf } from '../../../between/operations/operation.ts';
 import type { Planned } from '../../../between/operations/registry.ts';
 import { AS_COUNTS, asExecSession, remoteMove } from '../../../data/move/call-move.ts';
 import { type MoveRequest, type MoveSession, moveVolume } from '../../../data/move/move.ts';
@@ -32,6 +33,7 @@ import { asFound } from './volumes.ts';
 const LOOK_MS = 50;
 /** Timeout for the record of a finished move to arrive from the volume's former host. */
 const NEWS_MS = 30_000;
+const LAST_WORD_MS = 1_000;
 
 export const bandwidthLimit = z.int().min(LEAST_BYTES_PER_SECOND).optional();
 const targetBody = z.strictObject({ to: z.string().min(1).optional(), bytesPerSecond: bandwidthLimit });
@@ -39,7 +41,8 @@ const moveBody = targetBody.extend({
   volume: z.string().refine(isVolumeName, 'this is no name of a volume'),
 });
 
-export const lostMove = (why: string): string => `the data stays where it is: ${why}`;
+export const lostMove = (why: string): string =>
+  `the data stays where it is, unless all its files had arrived: ${why}`;
 
 export const beginVolumeMove = async (request: Request): Promise<ExecSession> =>
   asExecSession(await beginMove(request, readBody(moveBody, request.body)), AS_COUNTS);
@@ -88,18 +91,18 @@ export async function carryVolume(
   const look = (): VolumeInfo => read(request, (state) => volumeInfo(state, volume));
   const before = look();
   const left = leftByMove(read(request, listVolumes), volume);
-  await untilCopied(await beginMove(request, options), volume, report, cancelled);
+  const isMoved = (forMs: number) =>
+    until(() => look().hostId !== before.hostId, { everyMs: LOOK_MS, forMs });
+  await untilCopied(await beginMove(request, options), volume, report, cancelled).catch(async (error) => {
+    // The volume's host may have died just after it wrote the new home.
+    if (cancelled.aborted || !(error instanceof Unsure) || !(await isMoved(LAST_WORD_MS))) throw error;
+  });
   for (const message of left) report({ message });
-  const end = performance.now() + NEWS_MS;
-  while (look().hostId === before.hostId) {
-    if (performance.now() > end)
-      throw new ApiError(
-        'TIMED_OUT',
-        `${before.host} has moved ${volume}, but this host has not heard where to: look at \`shoal volume ls\``,
-      );
-    await delay(LOOK_MS);
-  }
-  return look();
+  if (await isMoved(NEWS_MS)) return look();
+  throw new ApiError(
+    'TIMED_OUT',
+    `${before.host} has moved ${volume}, but this host has not heard where to: look at \`shoal volume ls\``,
+  );
 }
 
 async function untilCopied(
@@ -124,9 +127,10 @@ async function untilCopied(
     const why = firstLineOf(error);
     const kept = isNoSpace(why) ? null : keptText(copied);
     const more = kept === null ? '' : `; ${kept}`;
-    if (!cancelled.aborted) throw new ApiError('UNREACHABLE', lostMove(why) + more);
-    const { code, message } = (cancelled.reason as ApiError).failure;
-    throw new ApiError(
+    if (!cancelled.aborted && !(error instanceof Unsure))
+      throw new ApiError('UNREACHABLE', `the data stays where it is: ${why}${more}`);
+    const { code, message } = failureOf(cancelled.reason ?? error);
+    throw new Unsure(
       code,
       `${volume} stays where it is, unless all its files had arrived: ${message}${more}`,
     );

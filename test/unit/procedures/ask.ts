@@ -1,0 +1,51 @@
+/** A client of an agent's routes, without HTTP. */
+import { firstLineOf } from '../../../agent/base/system/error-text.ts';
+import { HANDLERS, OPERATED } from '../../../agent/serve/api/endpoints/index.ts';
+import type { OperationLine } from '../../../protocol/contract/operations.ts';
+import { enter } from './fakes/life.ts';
+import { type Bed, type Machine, play } from './mesh.ts';
+
+export interface Order {
+  route: keyof typeof HANDLERS | keyof typeof OPERATED;
+  params?: Record<string, string>;
+  body?: object;
+}
+
+export interface Asked {
+  /** null while there is no answer; `lost`: the agent that took the order has died */
+  end(): 'done' | 'failed' | 'lost' | null;
+  /** the failure, and all notes */
+  said: string[];
+  /** null: the order cannot be cancelled */
+  cancel: (() => void) | null;
+}
+
+export function ask({ life, member, host }: Machine, { route, params = {}, body }: Order): Asked {
+  let end: 'done' | 'failed' | null = null;
+  const asked: Asked = { end: () => end ?? (life.isDead ? 'lost' : null), said: [], cancel: null };
+  const caller = { name: null, right: 'admin' };
+  const request = { host: { name: host.name, member }, params, body, caller, query: new URLSearchParams() };
+  async function hear(written: object): Promise<void> {
+    const line = written as OperationLine<unknown>;
+    if (life.isDead) return;
+    if ('note' in line) asked.said.push(line.note);
+    if ('error' in line) asked.said.push(line.error.message);
+    if ('error' in line || 'result' in line) end = 'error' in line ? 'failed' : 'done';
+  }
+  async function send(): Promise<void> {
+    if (route in HANDLERS) return hear({ result: await Reflect.get(HANDLERS, route)(request) });
+    const planned = Reflect.get(OPERATED, route)(request);
+    const id = member.operations.begin(planned, null);
+    if (planned.isCancellable) asked.cancel = () => enter(life, () => member.operations.cancel(id));
+    await member.operations.follow(id)(hear, new AbortController().signal);
+  }
+  enter(life, () => send().catch((error) => hear({ error: { message: firstLineOf(error) } })));
+  return asked;
+}
+
+/** Gives an order, and throws unless it succeeds. */
+export async function carryOut(bed: Bed, machine: Machine, order: Order): Promise<void> {
+  const { end, said } = ask(machine, order);
+  await play(bed, 120_000, end);
+  if (end() !== 'done') throw new Error(`${order.route} has ${end() ?? 'not ended'}: ${said.join('; ')}`);
+}

@@ -1,0 +1,174 @@
+/** A container engine whose volumes are real folders, and whose containers are entries of a map. It outlives its agents. */
+import { existsSync, mkdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { type FreezeMeans, StartBlocked } from '../../../../agent/drivers/engine/contract.ts';
+import { type Engine, VolumeInUse } from '../../../../agent/drivers/engine/engine.ts';
+import { emptiness } from '../../../../agent/drivers/engine/folders.ts';
+import { missingVolume } from '../../../../agent/drivers/engine/missing-volume.ts';
+import { openNone } from '../../../../agent/drivers/engine/none.ts';
+import { type Driver, operations } from '../../../../agent/drivers/engine/operations.ts';
+import { mendFolder, useFolder } from '../../../../agent/drivers/engine/replace-folder.ts';
+import { reporter } from '../../../../agent/drivers/engine/reporter.ts';
+import { TIMING } from '../../../../agent/drivers/engine/timing.ts';
+import type {
+  ContainerPlan,
+  EngineEvent,
+  EngineInfo,
+  ObservedContainer,
+} from '../../../../protocol/engine.ts';
+import { ask, type Life } from './life.ts';
+
+export interface Container {
+  seen: ObservedContainer;
+  labels: Record<string, string>;
+  volumes: string[];
+  /** an agent has listed it as paused or stopped for a copy */
+  held?: FreezeMeans | undefined;
+}
+
+export interface Dockerd {
+  root: string;
+  containers: Map<string, Container>;
+  /** is called when a container begins to run */
+  onStart(container: Container): void;
+}
+
+export const folderOf = ({ root }: Dockerd, volume: string): string => join(root, volume, '_data');
+export const hasVolume = ({ root }: Dockerd, volume: string): boolean => existsSync(join(root, volume));
+export const runningOn = ({ containers }: Dockerd): Container[] =>
+  [...containers.values()].filter(({ seen }) => seen.state === 'running');
+const usersOf = (dockerd: Dockerd, volume: string): Container[] =>
+  runningOn(dockerd).filter(({ volumes }) => volumes.includes(volume));
+const isTask = ({ seen }: Container): boolean => seen.claim !== '';
+
+let ids = 0;
+
+export function addContainer(
+  dockerd: Dockerd,
+  plan: Pick<ContainerPlan, 'name' | 'claim' | 'labels' | 'volumes'>,
+) {
+  const { name, claim, labels, volumes = [] } = plan;
+  for (const { name: volume, mayCreate } of volumes)
+    if (hasVolume(dockerd, volume)) useFolder(folderOf(dockerd, volume));
+    else if (mayCreate) mkdirSync(folderOf(dockerd, volume), { recursive: true });
+    else throw new Error(missingVolume(volume));
+  const seen: ObservedContainer = {
+    id: `c${++ids}`,
+    name,
+    claim,
+    state: 'running',
+    health: 'none',
+    ports: [],
+  };
+  const container = { seen, labels, volumes: volumes.map((one) => one.name) };
+  dockerd.containers.set(name, container);
+  dockerd.onStart(container);
+  return container;
+}
+
+export function endContainer(container: Container): void {
+  container.seen = { ...container.seen, state: 'exited', exitCode: 0, endedAt: Date.now() };
+}
+
+function driverOf(life: Life, dockerd: Dockerd, frozen: ReadonlySet<string>): Driver {
+  const { containers } = dockerd;
+  return {
+    outage: () => null,
+    pull: async () => undefined,
+    start: (plan) =>
+      ask(life, () => {
+        const copied = plan.volumes?.find(({ name }) => frozen.has(name));
+        if (copied) throw new StartBlocked(`waits until ${copied.name} is copied`);
+        const found = containers.get(plan.name);
+        return { ...(found?.seen.state === 'running' ? found : addContainer(dockerd, plan)).seen };
+      }),
+    stop: ({ name, claim, keep }) =>
+      ask(life, () => {
+        const found = containers.get(name);
+        if (found?.seen.claim !== claim) return;
+        if (!keep) containers.delete(name);
+        else if (found.seen.state === 'running') endContainer(found);
+      }),
+    list: () => ask(life, () => [...containers.values()].filter(isTask).map(({ seen }) => ({ ...seen }))),
+    look: (name) => ask(life, () => containers.get(name)?.seen ?? null),
+    traits: async () => ({ runtimes: [], os: 'linux', arch: 'x86_64' }),
+  };
+}
+
+/** `frozen`: the volumes that this agent holds now. */
+export function fakeEngine(life: Life, dockerd: Dockerd, info: EngineInfo): Engine & { frozen: Set<string> } {
+  const frozen = new Set<string>();
+  let listener: (event: EngineEvent) => void = () => undefined;
+  const events = reporter((event) => listener(event));
+  const driver = driverOf(life, dockerd, frozen);
+  const { perform, observe } = operations(
+    driver,
+    events,
+    () => undefined,
+    TIMING,
+    new AbortController().signal,
+  );
+
+  async function freezeVolume(volume: string, means: FreezeMeans = 'pause') {
+    const hold = (): Container[] => {
+      if (frozen.has(volume)) throw new Error(`volume ${volume} is being copied already`);
+      frozen.add(volume);
+      const users = usersOf(dockerd, volume).filter(({ held }) => !held);
+      for (const user of users) {
+        user.held = means;
+        if (means === 'pause') continue;
+        endContainer(user);
+        user.seen.isHalted = true;
+      }
+      return users;
+    };
+    const users = await ask(life, hold, `${means} the tasks of ${volume}`);
+    for (const { seen } of users) observe(seen.name);
+    const letGo = (): void => {
+      for (const user of users.splice(0)) user.held = undefined;
+    };
+    const release = () => ask(life, () => frozen.delete(volume) && letGo(), `release ${volume}`);
+    const check = () => ask(life, () => undefined);
+    return { check, commit: () => ask(life, letGo), release: async () => void (await release()) };
+  }
+
+  return {
+    ...openNone(),
+    ...{ frozen, perform, freezeVolume },
+    start(report) {
+      listener = report;
+      // A new agent lets paused containers go on, and knows of a stop only if it was still listed.
+      for (const container of dockerd.containers.values()) {
+        if (container.held !== 'stop') delete container.seen.isHalted;
+        container.held = undefined;
+      }
+      events.tell({ event: 'up', info });
+      void events.inventory(driver.list);
+    },
+    readTag: async () => null,
+    hasImage: async () => true,
+    volumes: (names) =>
+      ask(life, () =>
+        names
+          .filter((name) => hasVolume(dockerd, name))
+          .map((name) => ({ name, bytes: null, ...emptiness(folderOf(dockerd, name)) })),
+      ),
+    volumeFolder(name) {
+      const [folder, isNew] = [folderOf(dockerd, name), !hasVolume(dockerd, name)];
+      const find = (): string => {
+        if (hasVolume(dockerd, name)) mendFolder(folder);
+        else mkdirSync(folder, { recursive: true });
+        if (!existsSync(folder)) throw new Error(`the agent cannot see ${folder}`);
+        return folder;
+      };
+      return ask(life, find, isNew ? `create ${name}` : undefined);
+    },
+    removeVolume(name) {
+      const remove = (): void => {
+        if (usersOf(dockerd, name).length > 0) throw new VolumeInUse(`volume ${name} is in use`);
+        rmSync(join(dockerd.root, name), { recursive: true, force: true });
+      };
+      return ask(life, remove, `remove ${name}`);
+    },
+  };
+}

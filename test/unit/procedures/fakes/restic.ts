@@ -1,0 +1,57 @@
+/** The commands of restic that shoal uses, on a repository in memory. test/hosts and test/long/data have restic itself. */
+import { type Files, firstHalf, readFiles, writeFiles } from './files.ts';
+
+export interface Saved {
+  id: string;
+  hostname: string;
+  paths: string[];
+  tags: string[];
+  files: Files;
+}
+
+/** null: the repository was not created yet */
+export type Repository = { snapshots: Saved[] | null };
+
+export interface Invocation {
+  args: string[];
+  /** the files that the first line of the input has written */
+  given: Files;
+  /** the last mount, which has the data */
+  mounted: string;
+}
+
+/** Pauses where the container may be stopped with its work half done. Returns the exit code and the output. */
+export function* restic(
+  repository: Repository,
+  { args, given, mounted }: Invocation,
+): Generator<string, [number, unknown]> {
+  const flags = (name: string): string[] =>
+    args.flatMap((word) => (word.startsWith(`--${name}=`) ? word.slice(name.length + 3) : []));
+  const path = args.at(-1) ?? '';
+  if (args[0] === 'init') repository.snapshots = [];
+  const { snapshots } = repository;
+  if (!snapshots) return [10, ''];
+  const found = snapshots.find(({ id }) => args.some((word) => word.startsWith(id)));
+  switch (args[0]) {
+    case 'init':
+    case 'unlock':
+      return [0, ''];
+    case 'snapshots':
+      return [0, snapshots];
+    case 'dump':
+      return [0, JSON.parse(found!.files[path]!)];
+    case 'backup': {
+      const id = String(snapshots.length).padStart(64, 'a');
+      const files = path in given ? { [path]: given[path]! } : readFiles(mounted);
+      snapshots.push({ id, hostname: flags('host')[0]!, paths: [path], tags: flags('tag'), files });
+      return [0, { snapshot_id: id, total_bytes_processed: 1, data_added_packed: 1 }];
+    }
+    case 'restore':
+      writeFiles(mounted, firstHalf(found!.files));
+      yield 'restore half of a volume';
+      writeFiles(mounted, found!.files);
+      return [0, ''];
+    default:
+      throw new Error(`there is no fake of restic ${args.join(' ')}`);
+  }
+}

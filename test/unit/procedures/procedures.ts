@@ -1,0 +1,226 @@
+/** The procedures on data. Each says how it begins, and tells from the files whether the data is old or new. */
+import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
+import { standbyOf } from '../../../protocol/data/standby/info.ts';
+import { liveHosts } from '../../../protocol/membership/view.ts';
+import { BACKUP_LABEL, STANDBY_LABEL } from '../../../protocol/shared/labels.ts';
+import { isSetAside, standbyLabel } from '../../../protocol/shared/standby.ts';
+import { boot } from '../../../sim/machine/host.ts';
+import { stateOf } from '../../../sim/mesh/mesh.ts';
+import { carryOut, type Order } from './ask.ts';
+import { addContainer, hasVolume } from './fakes/engine.ts';
+import { type Bed, type Machine, play, pullPlug } from './mesh.ts';
+import { DB, ordersIn, ordersOn, type Shop, shopSpec, UPLOADS } from './shop.ts';
+
+export interface Story {
+  order: Order;
+  /** the host that takes the order, and the one that has the data */
+  asker: string;
+  home: string;
+  /** runs after the answer, while the steps still count */
+  afterwards?(): Promise<unknown>;
+  /** Throws unless the data is whole. `said`: the lines of the answer; null if the asker has died. */
+  result(said: string[] | null): 'old' | 'new';
+}
+
+export interface Procedure {
+  hosts: number;
+  begin(bed: Bed, shop: Shop): Promise<Story>;
+  /** the words of a failure which say that the data is as it was, and those which say that shoal cannot know */
+  old?: RegExp;
+  unknown?: RegExp;
+}
+
+const on = (bed: Bed, name: string): Machine => bed.machines.get(name)!;
+const othersOf = (bed: Bed, machine: Machine): string[] =>
+  [...bed.machines.keys()].filter((name) => name !== machine.host.name).sort();
+
+/** Returns the host of the only container with this volume. */
+function homeOf(shop: Shop, volume = DB): Machine {
+  const writers = shop.writers(volume);
+  assert.equal(writers.length, 1, `one container runs with ${volume}`);
+  return writers[0]!.machine;
+}
+
+function expectAllOrders(shop: Shop): Machine {
+  const home = homeOf(shop);
+  for (const volume of [DB, UPLOADS]) assert.equal(ordersOn(home, volume), shop.orders);
+  return home;
+}
+
+async function deploy(bed: Bed, shop: Shop, labels: Record<string, string> = {}, files: object[] = []) {
+  const body = { stack: 'shop', services: [shopSpec(labels)], files };
+  await carryOut(bed, on(bed, 'h1'), { route: 'POST /deploy', body });
+  await play(bed, 10_000, () => shop.orders);
+  await play(bed, 500);
+  const home = homeOf(shop);
+  return { home: home.host.name, others: othersOf(bed, home) };
+}
+
+const BACK_UP: Order = { route: 'POST /backups/:name/run', params: { name: 'shop' }, body: { init: true } };
+
+const deployWithBackups = (bed: Bed, shop: Shop) =>
+  deploy(
+    bed,
+    shop,
+    { [BACKUP_LABEL]: JSON.stringify([{ to: '/b', schedule: '0 0 29 2 *', password: 'key' }]) },
+    [{ kind: 'secret', name: 'key', content: btoa('secret') }],
+  );
+
+const move: Procedure = {
+  hosts: 3,
+  old: /^the data stays where it is:/,
+  unknown: /stays where it is, unless/,
+  async begin(bed, shop) {
+    const { home, others } = await deploy(bed, shop);
+    const [asker = '', to] = others;
+    const order: Order = { route: 'POST /volumes/:volume/move', params: { volume: DB }, body: { to } };
+    return { asker, home, order, result: () => (expectAllOrders(shop).host.name === home ? 'old' : 'new') };
+  },
+};
+
+const takeover: Procedure = {
+  hosts: 2,
+  async begin(bed, shop) {
+    const settings = { copies: 1, everyMs: 3_600_000 };
+    const labels = { [STANDBY_LABEL]: standbyLabel({ [DB]: settings, [UPLOADS]: settings }) };
+    const { home: owner, others } = await deploy(bed, shop, labels);
+    const [keeper = ''] = others;
+    const isKept = () =>
+      standbyOf(stateOf(on(bed, keeper).host), DB)?.copies.some(({ stage }) => stage !== 'first');
+    assert(await play(bed, 30_000, isKept));
+    shop.sell();
+    pullPlug(bed, on(bed, owner));
+    const former = shop.orders;
+    const { id } = on(bed, owner).host;
+    assert(await play(bed, 60_000, () => !liveHosts(stateOf(on(bed, keeper).host)).includes(id)));
+    const asides = () => readdirSync(on(bed, owner).docker.root).filter(isSetAside);
+    return {
+      asker: keeper,
+      home: owner,
+      order: { route: 'POST /volumes/:volume/use', params: { volume: DB }, body: { host: keeper } },
+      async afterwards() {
+        await play(bed, 60_000, () => shop.writers(DB).length > 0);
+        boot(on(bed, owner).host);
+        await play(bed, 60_000, () => asides().length === 2 && !hasVolume(on(bed, owner).docker, UPLOADS));
+      },
+      result() {
+        const home = homeOf(shop);
+        assert.equal(home.host.name, keeper);
+        assert.equal(ordersOn(home, DB), ordersOn(home, UPLOADS));
+        assert.match(ordersOn(home, DB), /^1 /);
+        const aside = asides().map((volume) => ordersOn(on(bed, owner), volume));
+        assert.deepEqual(aside, [former, former], 'the former data is set aside');
+        return 'new';
+      },
+    };
+  },
+};
+
+const backup: Procedure = {
+  hosts: 2,
+  unknown: /has failed, and will be tried again/,
+  async begin(bed, shop) {
+    const { home, others } = await deployWithBackups(bed, shop);
+    const before = shop.orders;
+    function result(): 'old' | 'new' {
+      expectAllOrders(shop);
+      const all = bed.repository.snapshots ?? [];
+      const manifests = all.filter(({ tags }) => tags.includes('manifest'));
+      for (const { files } of manifests) {
+        const { volumes } = JSON.parse(Object.values(files)[0]!) as { volumes: { snapshot: string }[] };
+        const saved = volumes.map(({ snapshot }) =>
+          ordersIn(all.find(({ id }) => id === snapshot)!.files, snapshot),
+        );
+        assert.deepEqual(saved, [saved[0], saved[0]], 'both volumes are of one moment');
+        assert(saved[0]!.startsWith(before) && shop.orders.startsWith(saved[0]!));
+      }
+      return manifests.length > 0 ? 'new' : 'old';
+    }
+    return { asker: others[0]!, home, order: BACK_UP, result };
+  },
+};
+
+const restore: Procedure = {
+  hosts: 2,
+  old: /is as it was/,
+  unknown: /may have/,
+  async begin(bed, shop) {
+    const { home, others } = await deployWithBackups(bed, shop);
+    const [asker = ''] = others;
+    await carryOut(bed, on(bed, asker), BACK_UP);
+    const saved = shop.orders;
+    shop.sell();
+    const unsaved = shop.orders;
+    function result(): 'old' | 'new' {
+      assert.equal(ordersOn(homeOf(shop), UPLOADS), shop.orders);
+      const orders = ordersOn(homeOf(shop), DB);
+      if (orders === shop.orders) return 'old';
+      assert(
+        orders.startsWith(saved) &&
+          !orders.startsWith(unsaved) &&
+          shop.orders.endsWith(orders.slice(saved.length)),
+      );
+      return 'new';
+    }
+    const order: Order = {
+      route: 'POST /volumes/:volume/restore',
+      params: { volume: DB },
+      body: { overwrite: true },
+    };
+    return { asker, home, order, result };
+  },
+};
+
+const clone: Procedure = {
+  hosts: 2,
+  old: /was not made/,
+  async begin(bed, shop) {
+    const { home, others } = await deploy(bed, shop);
+    const before = shop.orders;
+    const copies = ['trial_db', 'trial_uploads'];
+    function result(said: string[] | null): 'old' | 'new' {
+      expectAllOrders(shop);
+      const left = copies.filter((volume) => hasVolume(on(bed, home).docker, volume));
+      const orders = left.map((volume) => ordersOn(on(bed, home), volume));
+      assert(orders.every((one) => one === orders[0] && one.startsWith(before)));
+      if (shop.writers(copies[0]!).length > 0) return 'new';
+      for (const volume of said ? left : [])
+        assert(said?.join().includes(volume), `the answer names ${volume}`);
+      return 'old';
+    }
+    const order: Order = {
+      route: 'POST /stacks/:stack/clone',
+      params: { stack: 'shop' },
+      body: { as: 'trial' },
+    };
+    return { asker: others[0]!, home, order, result };
+  },
+};
+
+const replaceCompose: Procedure = {
+  hosts: 2,
+  old: /runs again|nothing was stopped/,
+  unknown: /goes on or undoes/,
+  async begin(bed, shop) {
+    const [name, { docker }] = ['shop-app-1', on(bed, 'h2')];
+    const words = { project: 'shop', service: 'app', oneoff: 'False', 'container-number': '1' };
+    const labels = Object.fromEntries(
+      Object.entries(words).map(([key, word]) => [`com.docker.compose.${key}`, word]),
+    );
+    const volumes = [DB, UPLOADS].map((volume) => ({ name: volume, mayCreate: true }));
+    docker.policies.set(name, 'always');
+    addContainer(docker, { name, claim: '', labels, volumes });
+    function result(): 'old' | 'new' {
+      expectAllOrders(shop);
+      const isOld = shop.writers(DB)[0]!.container.seen.name === name;
+      assert.equal(docker.policies.get(name), isOld ? 'always' : 'no');
+      assert.equal(stateOf(on(bed, 'h1').host).services.size, isOld ? 0 : 1);
+      return isOld ? 'old' : 'new';
+    }
+    const body = { stack: 'shop', services: [shopSpec()], monitorMs: 500 };
+    return { asker: 'h1', home: 'h2', order: { route: 'POST /deploy/replace-compose', body }, result };
+  },
+};
+
+export const PROCEDURES = { move, takeover, backup, restore, clone, 'replace-compose': replaceCompose };
