@@ -1,5 +1,5 @@
 /**
- * Sets up a fresh clone: installs the dependencies, among them the Node 24 that everything else runs on. This file is
+ * Sets up a fresh checkout: installs the dependencies, among them the Node 24 that everything else runs on. This file is
  * plain JavaScript, since it must run on Node 20 with nothing installed.
  */
 import { spawn } from 'node:child_process';

@@ -1,5 +1,5 @@
-/** A semaphore: lets `width` tasks run at once. Further tasks wait in order. */
-export interface Gate {
+/** Lets `width` tasks run at once. Further tasks wait in order. */
+export interface Semaphore {
   run<T>(task: () => Promise<T>): Promise<T>;
 }
 
@@ -7,7 +7,7 @@ export interface Gate {
  * After `releaseAfterMs` a task keeps running but frees its place, so that slow or stuck containers do not block other
  * containers.
  */
-export function gate(width: number, releaseAfterMs: number): Gate {
+export function semaphore(width: number, releaseAfterMs: number): Semaphore {
   let free = width;
   const waiting: (() => void)[] = [];
 

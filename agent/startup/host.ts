@@ -24,7 +24,7 @@ import { forgetHistory } from '../features/history/open.ts';
 import { resetAddress } from '../features/joining/advertised.ts';
 import { beginEncrypted } from '../features/joining/encryption.ts';
 import { getIn, withdraw } from '../features/joining/get-in.ts';
-import { forgetPasses } from '../features/joining/let-in.ts';
+import { forgetAdmissions } from '../features/joining/let-in.ts';
 import type { EntryOptions, Host } from '../host.ts';
 import { forgetEvents } from '../loop/events.ts';
 import { stopOwnContainers } from '../loop/retire.ts';
@@ -303,6 +303,6 @@ function forget(dataDir: string): void {
   rmSync(join(dataDir, 'store'), { recursive: true, force: true });
   forgetEvents(dataDir);
   forgetHistory(dataDir);
-  forgetPasses(dataDir);
+  forgetAdmissions(dataDir);
   resetAddress(dataDir);
 }

@@ -21,10 +21,10 @@ import type { Dns } from '../drivers/dns/server.ts';
 import { connectDocker } from '../drivers/engine/docker/connection.ts';
 import { readEngineUrl } from '../drivers/engine/url.ts';
 import { type Heartbeat, startHeartbeat } from '../drivers/heartbeat/index.ts';
-import { keepVisitingRemoved, standingOf } from '../drivers/mesh/gate.ts';
 import { createMesh, type Mesh } from '../drivers/mesh/mesh.ts';
 import { type Multicast, openMulticast } from '../drivers/mesh/multicast.ts';
 import { createSeeds } from '../drivers/mesh/seeds.ts';
+import { keepVisitingRemoved, standingOf } from '../drivers/mesh/standing.ts';
 import { targetOf } from '../drivers/network/checkup.ts';
 import { openFirewallCheck } from '../drivers/network/firewall-check.ts';
 import { openFlatNetwork } from '../drivers/network/open.ts';
@@ -34,7 +34,7 @@ import { measurer } from '../features/history/measure.ts';
 import { openHistory } from '../features/history/open.ts';
 import { fetchImage } from '../features/images/fetch.ts';
 import { openAdvertised } from '../features/joining/advertised.ts';
-import { openGate } from '../features/joining/let-in.ts';
+import { openAdmitter } from '../features/joining/let-in.ts';
 import { openEventRing } from '../loop/events.ts';
 import { createInbox } from '../loop/inbox.ts';
 import { createLoop, type Drivers } from '../loop/loop.ts';
@@ -262,7 +262,7 @@ function openMesh(
     chain: identity.chain,
     crypto,
     listen: settings.listen,
-    gate: openGate(settings.dataDir, identity.host, inbox, log),
+    admitter: openAdmitter(settings.dataDir, identity.host, inbox, log),
     standing: (chain) => inbox.read?.((state) => standingOf(state, chain)) ?? 'void',
     events: {
       peerUp: (host, { address, port, inbound }) => {

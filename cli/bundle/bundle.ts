@@ -21,7 +21,7 @@ export const PROGRAMS = [
   'agent/drivers/dns/worker',
   'agent/drivers/heartbeat/worker',
   'agent/features/domains/acme/worker',
-  'agent/drivers/engine/docker/mesh-socket/keeper',
+  'agent/drivers/engine/docker/mesh-socket/relay',
   'agent/drivers/engine/docker/watchdog',
   'agent/data/mirror/program',
 ];

@@ -1,5 +1,5 @@
 /**
- * Makes the package for a processor from a clone or an installation, on any machine. Only Node and two libraries differ
+ * Makes the package for a processor from a checkout or an installation, on any machine. Only Node and two libraries differ
  * between processors; npm fetches those that are not at hand.
  */
 import { execFile } from 'node:child_process';

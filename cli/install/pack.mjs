@@ -3,7 +3,7 @@
  * machine code and Node. Installing it then needs neither a registry nor scripts. `npm pack` runs this script without arguments,
  * and afterwards with `--clean`. `make.ts` names another folder with `--into`.
  *
- * `npm install git+...` runs only `--prepare`, in a clone of npm's own. npm also runs it after `npm ci` in any other clone,
+ * `npm install git+...` runs only `--prepare`, in a checkout of npm's own. npm also runs it after `npm ci` in any other checkout,
  * where it does nothing.
  */
 import { spawnSync } from 'node:child_process';
@@ -48,7 +48,7 @@ const NOT_LOADED = [
 const isClonedByNpm = () => /[/\\]_cacache[/\\]tmp[/\\]/.test(ROOT);
 
 /**
- * Replaces the link that `npm install --global` makes to its clone. Otherwise npm would unpack the package through that
+ * Replaces the link that `npm install --global` makes to its checkout. Otherwise npm would unpack the package through that
  * link, over the files that it is packing.
  */
 function unlinkClone() {
@@ -59,7 +59,7 @@ function unlinkClone() {
   mkdirSync(installed);
 }
 
-/** Installs dependencies in npm's clone, which npm does not do with `--global`, and packs with the project's own Node. */
+/** Installs dependencies in npm's checkout, which npm does not do with `--global`, and packs with the project's own Node. */
 function prepareClone() {
   const { npm_execpath: npm, npm_node_execpath: node } = process.env;
   const ci = [npm, 'ci', '--no-global', '--omit=dev', '--include=optional', '--ignore-scripts'];

@@ -18,7 +18,7 @@ export interface Packages {
   get(processor: Processor, name: string): Promise<Package>;
 }
 
-/** the clone or installation that runs */
+/** the checkout or installation that runs */
 const ROOT = fileURLToPath(new URL('../..', import.meta.url)).replace(/\.build\/[^/]+\/$/, '');
 
 const messageOf = (error: unknown): string => Object(error).cause?.message || Object(error).message;

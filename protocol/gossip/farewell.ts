@@ -14,12 +14,12 @@ import { flood, inParts } from './spread.ts';
  */
 export function leaveIfKeyTaken(state: State): void {
   const { twin } = state.membership;
-  if (!twin.keeper || twin.isOut) return;
+  if (!twin.stayer || twin.isOut) return;
   twin.isOut = true;
-  writeLastRecord(state, twin.keeper);
+  writeLastRecord(state, twin.stayer);
   quit(state, {
     why:
-      `another live host, at ${twin.keeper.at}, has the same key as this one (was a disk or a machine's image copied?): ` +
+      `another live host, at ${twin.stayer.at}, has the same key as this one (was a disk or a machine's image copied?): ` +
       'this agent has left the mesh and touched no container; run `shoal join INVITE` to make this a host of its own',
     keepsContainers: true,
   });

@@ -2,7 +2,7 @@
 
 import type { LinkTarget } from '../effect.ts';
 import type { HostId } from '../identity.ts';
-import { admissionsOf, isRevoked, revokedInviter } from '../membership/revoked.ts';
+import { chainStepsOf, isRevoked, revokedInviter } from '../membership/revoked.ts';
 import { hostName, isKnownHost } from '../membership/view.ts';
 import { notice } from '../notices.ts';
 import { chainOf } from '../records/member.ts';
@@ -27,7 +27,7 @@ const SOUGHT_MS = 7 * 24 * 3_600_000;
  */
 function removalNotice(state: State, host: HostId): Row[] {
   const { table, gossip } = state;
-  const inviters = gossip.voided.get(host) ?? admissionsOf(state, chainOf(table, host)).map(({ by }) => by);
+  const inviters = gossip.voided.get(host) ?? chainStepsOf(state, chainOf(table, host)).map(({ by }) => by);
   const removals = entriesOf(table, 'node', host).filter(({ row }) => isRemoval(row));
   const told = removals.length > 0 ? removals : inviters.flatMap((by) => entriesOf(table, 'revocation', by));
   const writers = new Set(told.map(({ row }) => row.origin));

@@ -5,7 +5,7 @@ import type { HostId } from '../identity.ts';
 import { obeys } from '../membership/level.ts';
 import { responsibleFor } from '../membership/responsible.ts';
 import {
-  admissionsOf,
+  chainStepsOf,
   isKept,
   isUnlistedRow,
   isVoidChain,
@@ -46,7 +46,7 @@ export function revoke(state: State, host: HostId): void {
     .map(({ row }) => row)
     .filter((row) => row.kind === 'member' || !endsWithEpoch(row));
   const admitted = idsOf(state.table, 'member')
-    .flatMap((member) => admissionsOf(state, chainOf(state.table, member)))
+    .flatMap((member) => chainStepsOf(state, chainOf(state.table, member)))
     .filter(({ by }) => by === host);
   const hashes = [
     ...new Map(admitted.map(({ hash }) => [hash.join(), hash])).values(),
@@ -171,7 +171,7 @@ function drop(state: State, row: Row): void {
 
 function forget(state: State, host: HostId): void {
   state.gossip.members.delete(host);
-  const inviters = admissionsOf(state, chainOf(state.table, host)).map(({ by }) => by);
+  const inviters = chainStepsOf(state, chainOf(state.table, host)).map(({ by }) => by);
   state.gossip.voided.set(host, inviters);
   noteChanged(state, host);
   state.dirty.view = true;

@@ -6,7 +6,7 @@ import type { State } from '../state.ts';
 import type { Millis } from '../time.ts';
 import { type Certificate, decodeChain, sameBytes, spanText } from '../trust/certificate.ts';
 import { keyId } from '../trust/crypto.ts';
-import { isPassFor } from './pass.ts';
+import { isAdmissionFor } from './admission.ts';
 import { isEnded } from './records.ts';
 import { allUses, hostsText, type Use, usesIn } from './uses.ts';
 
@@ -14,8 +14,8 @@ import { allUses, hostsText, type Use, usesIn } from './uses.ts';
 export const INVITE_REFUSED = 'its invite ';
 
 interface Evidence {
-  /** the passes that the host shows */
-  passes?: readonly Uint8Array[];
+  /** the admissions that the host shows */
+  admissions?: readonly Uint8Array[];
   /** uses by hosts that were let in here, and whose certificates may still be on their way */
   admitted?: readonly Use[];
 }
@@ -25,7 +25,7 @@ export function refuseStranger(
   state: State,
   chain: readonly Certificate[],
   wall: Millis,
-  { passes = [], admitted = [] }: Evidence = {},
+  { admissions = [], admitted = [] }: Evidence = {},
 ): string | null {
   const { crypto, gossip, identity } = state;
   const [leaf, first, ownFirst] = [chain[0], chain.at(-1), decodeChain(identity.chain).at(-1)];
@@ -35,16 +35,22 @@ export function refuseStranger(
   if (first.kind !== ownFirst.kind || !sameBytes(first.subject, ownFirst.subject))
     return 'its certificate does not go back to the first host of this mesh: join with an invite';
   if (!canJudge(state)) return null;
-  const hasPass = passes.some((pass) => isPassFor(state, host, pass));
-  return faultOfChain(state, usesIn(chain, crypto.hash), wall, allUses(state, admitted), hasPass);
+  const hasAdmission = admissions.some((admission) => isAdmissionFor(state, host, admission));
+  return faultOfChain(state, usesIn(chain, crypto.hash), wall, allUses(state, admitted), hasAdmission);
 }
 
 /** The whole chain counts, since the holder of an old invite could make up a host and let that host sign a new invite. */
-function faultOfChain(state: State, own: Use[], wall: Millis, spent: Use[], hasPass: boolean): string | null {
+function faultOfChain(
+  state: State,
+  own: Use[],
+  wall: Millis,
+  spent: Use[],
+  hasAdmission: boolean,
+): string | null {
   for (const [place, { host, invite }] of own.entries()) {
     if (spent.some((use) => use.host === host)) return null;
-    // A host can get a pass and leave without a trace, so the removal of an invite must end its passes too.
-    if (hasPass && !isEnded(state, invite)) continue;
+    // A host can get an admission and leave without a trace, so the removal of an invite must end its admissions too.
+    if (hasAdmission && !isEnded(state, invite)) continue;
     const used = spent.filter((use) => use.invite.id === invite.id).length;
     const fault = faultOf(state, invite, wall, used);
     if (fault === null) continue;

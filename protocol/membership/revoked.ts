@@ -56,13 +56,13 @@ export const rowKeyHash = (state: State, row: Row): Uint8Array => hashOf(state, 
 export const isKept = ({ hashes }: Kept, hash: Uint8Array): boolean => hashes.has(toBase64url(hash));
 
 /** One step of a chain: `by` has signed the invite of `host`. `hash` stands for the certificate of `host`. */
-interface Admission {
+interface ChainStep {
   by: HostId;
   host: HostId;
   hash: Uint8Array;
 }
 
-function admissionsIn(state: State, chain: readonly Certificate[]): Admission[] {
+function chainStepsIn(state: State, chain: readonly Certificate[]): ChainStep[] {
   const idOf = ({ subject }: Certificate): HostId => keyId(subject, state.crypto.hash);
   return chain.flatMap((certificate, at) => {
     const inviter = chain[at + 2];
@@ -72,32 +72,32 @@ function admissionsIn(state: State, chain: readonly Certificate[]): Admission[] 
   });
 }
 
-const admissions = new WeakMap<Uint8Array, Admission[]>();
+const chainSteps = new WeakMap<Uint8Array, ChainStep[]>();
 
 /** Returns the steps of an encoded chain that has been verified. */
-export function admissionsOf(state: State, chain: Uint8Array | undefined): Admission[] {
+export function chainStepsOf(state: State, chain: Uint8Array | undefined): ChainStep[] {
   if (!chain) return [];
-  const found = admissions.get(chain) ?? admissionsIn(state, decodeChain(chain));
-  admissions.set(chain, found);
+  const found = chainSteps.get(chain) ?? chainStepsIn(state, decodeChain(chain));
+  chainSteps.set(chain, found);
   return found;
 }
 
-function isUnlisted(state: State, { by, hash }: Admission): boolean {
+function isUnlisted(state: State, { by, hash }: ChainStep): boolean {
   const kept = keptOf(state, by);
   return kept?.isComplete === true && !isKept(kept, hash);
 }
 
 /** Returns the revoked host whose list lacks this host's own certificate, or that of one of its inviters. */
 export const revokedInviter = (state: State): HostId | undefined =>
-  admissionsOf(state, state.identity.chain).find((step) => isUnlisted(state, step))?.by;
+  chainStepsOf(state, state.identity.chain).find((step) => isUnlisted(state, step))?.by;
 
 /** Hosts that a list leaves out go on with each other, as the side of a partition does. */
-const isVoidStep = (state: State, step: Admission): boolean =>
+const isVoidStep = (state: State, step: ChainStep): boolean =>
   isUnlisted(state, step) && step.by !== revokedInviter(state);
 
 /** True if a revoked key has admitted a host of this verified chain, and no revocation lists that host. */
 export const isVoidChain = (state: State, chain: Uint8Array | undefined): boolean =>
-  state.table.kinds.has('revocation') && admissionsOf(state, chain).some((step) => isVoidStep(state, step));
+  state.table.kinds.has('revocation') && chainStepsOf(state, chain).some((step) => isVoidStep(state, step));
 
 const isRemoved = (state: State, host: HostId): boolean =>
   isRemovedHost(state.table, host) || keptOf(state, host) !== undefined;
@@ -113,7 +113,7 @@ export const isRevoked = (state: State, host: HostId): boolean =>
 export function restsOnRevoked(state: State, chain: readonly Certificate[]): boolean {
   const first = chain.find(({ kind }) => kind === 'host');
   if (first && isRemoved(state, keyId(first.subject, state.crypto.hash))) return true;
-  return admissionsIn(state, chain).some((step) =>
+  return chainStepsIn(state, chain).some((step) =>
     keptOf(state, step.by)?.isComplete
       ? isVoidStep(state, step)
       : isRemoved(state, step.by) && !state.gossip.members.has(step.host),

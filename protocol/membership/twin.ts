@@ -26,7 +26,7 @@ export interface TwinState {
    */
   suffix: string;
   /** the other live host, if that one keeps the key: this host has to leave */
-  keeper: { epoch: number; at: string } | null;
+  stayer: { epoch: number; at: string } | null;
   /** the other live host, if that one has to leave */
   leaver: { nonce: string; at: string; since: Millis } | null;
   /**
@@ -42,7 +42,7 @@ export const createTwin = (): TwinState => ({
   heard: undefined,
   incarnation: 0,
   suffix: '',
-  keeper: null,
+  stayer: null,
   leaver: null,
   starts: undefined,
   isOut: false,
@@ -84,7 +84,7 @@ export function hearOwnHost(state: State, row: Row, isNews: boolean): void {
   }
   if (isNews) noteOther(state, body.nonce);
   if (body.twin !== own) return;
-  if (body.nonce < own) twin.keeper = { epoch: row.epoch, at: placeOf(body) };
+  if (body.nonce < own) twin.stayer = { epoch: row.epoch, at: placeOf(body) };
   else {
     noteLeaver(state, body, body.nonce);
     countPast(state, body);

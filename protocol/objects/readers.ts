@@ -67,12 +67,12 @@ export function shareKeys(state: State): void {
     const type = FILE_TYPES[kind];
     const isAble = (host: HostId): boolean =>
       hasKey(state, id, host) && (type.format !== 'document' || knowsDomains(state, host));
-    if (type.sealedFor && keeperOf(state, isAble) === state.self) shareKey(state, type, id);
+    if (type.sealedFor && maintainerOf(state, isAble) === state.self) shareKey(state, type, id);
   }
   // Hosts do not say which types they know. So they take turns, and a host that lacks the type only wastes its turn.
   const turn = Math.floor(state.wall / TURN_MS);
   for (const { id, type } of sealedObjects(state))
-    if (keeperOf(state, (host) => hasKey(state, id, host), `${turn} keys`) === state.self)
+    if (maintainerOf(state, (host) => hasKey(state, id, host), `${turn} keys`) === state.self)
       shareKey(state, type, id);
 }
 
@@ -88,7 +88,7 @@ function shareKey(state: State, type: ObjectType, id: string): void {
  * Chooses the operator host that maintains a file: one host is enough, and two do no harm. `isAble`: whether
  * a host could do the work.
  */
-export function keeperOf(
+export function maintainerOf(
   state: State,
   isAble: (host: HostId) => boolean = () => true,
   duty = 'files',

@@ -16,7 +16,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { addressOf, socketPaths } from '../../agent/drivers/engine/docker/mesh-socket/paths.ts';
 import { createHost, endAll, type Host, on, startAgent, until } from './hosts.ts';
 
-const KEEPER = join(import.meta.dirname, '../../agent/drivers/engine/docker/mesh-socket/keeper.ts');
+const RELAY = join(import.meta.dirname, '../../agent/drivers/engine/docker/mesh-socket/relay.ts');
 
 /** Both hosts share the engine. */
 let operator: Host;
@@ -178,7 +178,7 @@ it('has a socket for containers even if its path is too long for an address', as
   const flags = ['--socket', socket, '--engine', `unix://${engine.address()}`, '--network', 'none'];
   await startAgent({ ...host, socket }, flags);
   const { mounted, agent } = socketPaths(socket);
-  const keeper = spawn(process.execPath, [KEEPER, mounted, agent]);
-  onTestFinished(() => void keeper.kill());
+  const relay = spawn(process.execPath, [RELAY, mounted, agent]);
+  onTestFinished(() => void relay.kill());
   await expect.poll(async () => text(await send('/_ping', { socketPath: addressOf(mounted) }))).toBe('OK');
 });

@@ -107,7 +107,7 @@ describe('the launcher', () => {
   });
 });
 
-describe('a clone', () => {
+describe('a checkout', () => {
   const printing = (word: string): string => `console.log('${word}', import.meta.filename);`;
   const agent = async (): Promise<string[]> => (await exec(shoal, ['agent'])).stdout.trim().split(' ');
 

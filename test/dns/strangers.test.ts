@@ -7,7 +7,7 @@ test('a network of strangers gets its share, then every second answer empty, and
   const many = (network: string) =>
     Object.groupBy(
       Array.from({ length: 400 }, (_, i) => admit(`${network}.${i % 256}`)),
-      (admission) => admission,
+      (treatment) => treatment,
     );
   expect(many('198.18.0')).toMatchObject({ answer: { length: 200 }, truncate: { length: 100 } });
   expect(many('198.18.1').answer).toHaveLength(200);

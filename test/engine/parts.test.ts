@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { expect, test } from 'vitest';
-import { gate } from '../../agent/base/semaphore.ts';
+import { semaphore } from '../../agent/base/semaphore.ts';
 import { openClient } from '../../agent/drivers/engine/docker/client.ts';
 import { connectDocker } from '../../agent/drivers/engine/docker/connection.ts';
 import { parseEvent } from '../../agent/drivers/engine/docker/events.ts';
@@ -132,8 +132,8 @@ test('image references are split into name and tag', () => {
     expect(isImageReference(bad)).toBe(false);
 });
 
-test('a gate lets few in at once, and does not wait for those that stay', async () => {
-  const narrow = gate(1, 30);
+test('a semaphore lets few in at once, and does not wait for those that stay', async () => {
+  const narrow = semaphore(1, 30);
   const order: string[] = [];
   const { promise: release, resolve } = Promise.withResolvers<void>();
   const stuck = narrow.run(async () => {

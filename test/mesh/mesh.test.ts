@@ -119,8 +119,8 @@ describe('strangers', () => {
   test("a member with another host's chain, and a revoked member, are refused", async () => {
     const root = newRoot();
     const victim = newParty(root);
-    const gate = { admit: () => ({ refused: 'its invite was revoked' }), passes: [], keep: () => {} };
-    const a = await startNode(root, { gate });
+    const admitter = { admit: () => ({ refused: 'its invite was revoked' }), admissions: [], keep: () => {} };
+    const a = await startNode(root, { admitter });
     const thief = await startNode(root, { chain: victim.chain });
     await expect.poll(() => dialled(thief.mesh, a.mesh.address.port)).toMatch(/belongs to another key/);
     const banned = await startNode(root, { party: victim });

@@ -2,7 +2,6 @@
 
 import { connect, createServer, type Socket } from 'node:net';
 import { sha256 } from '../../agent/base/keys/node-crypto.ts';
-import type { Gate } from '../../agent/drivers/mesh/admission.ts';
 import {
   type CallStream,
   createMesh,
@@ -10,6 +9,7 @@ import {
   type MeshOptions,
   type Target,
 } from '../../agent/drivers/mesh/mesh.ts';
+import type { Admitter } from '../../agent/drivers/mesh/welcome.ts';
 import type { Certificate } from '../../protocol/trust/certificate.ts';
 import { keyId } from '../../protocol/trust/crypto.ts';
 import { crypto, issue, makeRoot, type Party } from '../unit/trust/chains.ts';
@@ -57,7 +57,7 @@ export interface NodeOptions {
   /** sent instead of the party's own chain */
   chain?: Certificate[];
   port?: number;
-  gate?: Gate;
+  admitter?: Admitter;
   standing?: MeshOptions['standing'];
   idleMs?: number;
 }
@@ -74,7 +74,7 @@ export async function startNode(root: Root, options: NodeOptions = {}): Promise<
     chain: options.chain ?? party.chain,
     crypto,
     listen: { address: '127.0.0.1', port: options.port ?? 0 },
-    ...(options.gate && { gate: options.gate }),
+    ...(options.admitter && { admitter: options.admitter }),
     ...(options.standing && { standing: options.standing }),
     ...(options.idleMs !== undefined && { idleMs: options.idleMs }),
     log: (line) => seen.log.push(line),

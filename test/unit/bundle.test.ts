@@ -1,4 +1,4 @@
-/** A clone whose bundle fails runs its sources without a word, so only this test shows that no package can be made. */
+/** A checkout whose bundle fails runs its sources without a word, so only this test shows that no package can be made. */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

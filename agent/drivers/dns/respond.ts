@@ -40,8 +40,8 @@ export function createResponder(
       out,
     );
     if (verdict === 'drop') return count('drop');
-    const admission = isOfMesh || transport === 'tcp' ? 'answer' : admit(client);
-    if (admission === 'drop') return count('drop');
+    const treatment = isOfMesh || transport === 'tcp' ? 'answer' : admit(client);
+    if (treatment === 'drop') return count('drop');
     const reply = out.subarray(0, length);
     // The operator has chosen a service's own resolvers, so these may know private names too.
     const forwarder = verdict === 'forwardToSite' && !resolvers ? site : world;
@@ -51,7 +51,7 @@ export function createResponder(
     if (verdict === 'forwardToSite' && !isAvailable && isLoopback(client)) setRcode(reply, RCODE.REFUSED);
     if (verdict === 'reply' || !isAvailable) {
       count('reply');
-      if (send(admission === 'truncate' ? emptied(reply) : reply)) out = Buffer.alloc(TCP_BYTES_MAX);
+      if (send(treatment === 'truncate' ? emptied(reply) : reply)) out = Buffer.alloc(TCP_BYTES_MAX);
       return;
     }
     count('forward');

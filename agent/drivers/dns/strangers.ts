@@ -9,7 +9,7 @@ const AT_ONCE = 200;
 /** Most networks that are tracked. A new network replaces the oldest. */
 const NETWORKS_MAX = 10_000;
 
-export type Admission = 'answer' | 'truncate' | 'drop';
+export type Treatment = 'answer' | 'truncate' | 'drop';
 
 interface Bucket {
   tokens: number;
@@ -17,7 +17,7 @@ interface Bucket {
   refused: number;
 }
 
-export function createStrangers(nowMs: () => number): (address: string) => Admission {
+export function createStrangers(nowMs: () => number): (address: string) => Treatment {
   const buckets = new Map<string, Bucket>();
   return (address) => {
     const network = address.replace(/\.\d+$/, '');

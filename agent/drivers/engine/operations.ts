@@ -6,7 +6,7 @@ import type {
   PullPolicy,
   Requirement,
 } from '../../../protocol/engine.ts';
-import { type Gate, gate } from '../../base/semaphore.ts';
+import { type Semaphore, semaphore } from '../../base/semaphore.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { backOff, delay } from '../../base/waiting.ts';
 import { StartBlocked } from './contract.ts';
@@ -56,9 +56,9 @@ interface OperationContext {
   timing: Timing;
   closing: AbortSignal;
   byName: Lanes;
-  starts: Gate;
-  stops: Gate;
-  pulls: Gate;
+  starts: Semaphore;
+  stops: Semaphore;
+  pulls: Semaphore;
   pulling: Map<string, Promise<void>>;
   missingOf: ReturnType<typeof requirementChecker>;
   /** a list has failed and is being repeated */
@@ -87,9 +87,9 @@ export function operations(
     timing,
     closing,
     byName: lanes(),
-    starts: gate(STARTS.width, STARTS.releaseAfterMs),
-    stops: gate(STOPS.width, STOPS.releaseAfterMs),
-    pulls: gate(PULLS.width, PULLS.releaseAfterMs),
+    starts: semaphore(STARTS.width, STARTS.releaseAfterMs),
+    stops: semaphore(STOPS.width, STOPS.releaseAfterMs),
+    pulls: semaphore(PULLS.width, PULLS.releaseAfterMs),
     pulling: new Map(),
     missingOf: requirementChecker(),
     isListingAgain: false,

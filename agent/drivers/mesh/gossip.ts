@@ -57,7 +57,7 @@ export function createGossip(admit: (connection: Connection) => Promise<Link>): 
     service: (components) => {
       const pubsub = gossipsub(OPTIONS)({
         ...parts(components),
-        registrar: gate(gossip, components.registrar),
+        registrar: guarded(gossip, components.registrar),
       });
       gossip.pubsub = pubsub;
       return pubsub;
@@ -223,7 +223,7 @@ async function receive(
 
 type Registrar = GossipSubComponents['registrar'];
 
-function gate(gossip: Gossip, registrar: Registrar): Registrar {
+function guarded(gossip: Gossip, registrar: Registrar): Registrar {
   return {
     handle: (protocol, handler, options) =>
       registrar.handle(

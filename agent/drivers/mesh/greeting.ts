@@ -4,7 +4,7 @@
  * connection, and a host that restarts replaces its old connection.
  */
 
-import { MOST_PASSES, PASS_BYTES } from '../../../protocol/invites/pass.ts';
+import { ADMISSION_BYTES, MOST_ADMISSIONS } from '../../../protocol/invites/admission.ts';
 import { escapeBreaks } from '../../../protocol/shared/line-breaks.ts';
 import { decode, encode } from '../../../protocol/wire/codec.ts';
 import { bytes, list, object, oneOf, optional, text } from '../../../protocol/wire/shape.ts';
@@ -12,16 +12,16 @@ import type { CallStream } from './frame-stream.ts';
 
 export const GREETING_PROTOCOL = '/shoal/certificate/1';
 
-/** Checks the peer's encoded chain. Returns its host id and a pass for it (rule T10), or why it is refused. */
-export type Judge = (chain: Uint8Array, passes: readonly Uint8Array[]) => Admitted | { refused: string };
-type Admitted = { host: string; pass?: Uint8Array };
+/** Checks the peer's encoded chain. Returns its host id and an admission for it (rule T10), or why it is refused. */
+export type Judge = (chain: Uint8Array, admissions: readonly Uint8Array[]) => Admitted | { refused: string };
+type Admitted = { host: string; admission?: Uint8Array };
 
 export interface Greeting {
   ownHost: string;
   ownChain: Uint8Array;
-  ownPasses: readonly Uint8Array[];
-  /** takes the pass that the peer has given this host */
-  keep: (pass: Uint8Array) => void;
+  ownAdmissions: readonly Uint8Array[];
+  /** takes the admission that the peer has given this host */
+  keep: (admission: Uint8Array) => void;
   judge: Judge;
   /** decides, on the host with the lower id, whether to use this connection */
   choose: (host: string) => boolean;
@@ -32,7 +32,9 @@ export type Outcome = { host: string; use: 'use' | 'spare' };
 
 interface Note {
   chain?: Uint8Array;
+  /** the sender's admissions */
   passes?: readonly Uint8Array[];
+  /** an admission for the receiver */
   pass?: Uint8Array;
   refused?: string;
   step?: 'ok' | 'use' | 'spare';
@@ -40,25 +42,25 @@ interface Note {
 
 /** Runs the handshake as the dialling side. Throws if either side refuses the other. */
 export async function greetAsDialer(stream: CallStream, greeting: Greeting): Promise<Outcome> {
-  await say(stream, { chain: greeting.ownChain, passes: greeting.ownPasses });
-  const { host, pass } = await judged(stream, greeting);
-  await say(stream, { step: 'ok', pass });
+  await say(stream, { chain: greeting.ownChain, passes: greeting.ownAdmissions });
+  const { host, admission } = await judged(stream, greeting);
+  await say(stream, { step: 'ok', pass: admission });
   return decide(stream, greeting, host);
 }
 
 export async function greetAsListener(stream: CallStream, greeting: Greeting): Promise<Outcome> {
-  const { host, pass } = await judged(stream, greeting);
-  await say(stream, { chain: greeting.ownChain, passes: greeting.ownPasses, pass });
+  const { host, admission } = await judged(stream, greeting);
+  await say(stream, { chain: greeting.ownChain, passes: greeting.ownAdmissions, pass: admission });
   const answer = await hear(stream);
   if (answer.pass) greeting.keep(answer.pass);
   return decide(stream, greeting, host);
 }
 
 async function judged(stream: CallStream, greeting: Greeting): Promise<Admitted> {
-  const { chain, passes = [], pass } = await hear(stream);
-  const verdict = chain ? greeting.judge(chain, passes) : { refused: 'it showed no certificate' };
+  const { chain, passes: admissions = [], pass: admission } = await hear(stream);
+  const verdict = chain ? greeting.judge(chain, admissions) : { refused: 'it showed no certificate' };
   if ('host' in verdict) {
-    if (pass) greeting.keep(pass);
+    if (admission) greeting.keep(admission);
     return verdict;
   }
   await say(stream, { refused: verdict.refused });
@@ -78,10 +80,10 @@ async function decide(stream: CallStream, greeting: Greeting, host: string): Pro
 
 const say = (stream: CallStream, note: Note): Promise<void> => stream.write(encode(note));
 
-const passCheck = bytes(PASS_BYTES, PASS_BYTES);
+const admissionCheck = bytes(ADMISSION_BYTES, ADMISSION_BYTES);
 const noteCheck = object({
-  passes: optional(list(passCheck, MOST_PASSES)),
-  pass: optional(passCheck),
+  passes: optional(list(admissionCheck, MOST_ADMISSIONS)),
+  pass: optional(admissionCheck),
   chain: optional(bytes(0, 64 * 1024)),
   refused: optional(text(500)),
   step: optional(oneOf('ok', 'use', 'spare')),

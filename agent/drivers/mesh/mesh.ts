@@ -9,7 +9,6 @@ import type { Certificate } from '../../../protocol/trust/certificate.ts';
 import type { Crypto } from '../../../protocol/trust/crypto.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import { remoteEnd, toMultiaddr } from './address.ts';
-import { type Admission, answerGreeting, welcome } from './admission.ts';
 import { boundUnread, countedCall } from './call-streams.ts';
 import { type Cutoff, checkNewLink, endRevoked, ofMember, type Standing } from './cutoff.ts';
 import {
@@ -51,6 +50,7 @@ import { createNode, listeningPort, startNode } from './node.ts';
 import { createOutbox, FRAMES_PROTOCOL, forgetStream, type Outbox, post } from './outbox.ts';
 import { endReplaced } from './replaced.ts';
 import type { Expected } from './second-connection.ts';
+import { answerGreeting, type Welcoming, welcome } from './welcome.ts';
 
 export type { Target } from './dialler.ts';
 export type { CallStream } from './frame-stream.ts';
@@ -108,7 +108,7 @@ export interface MeshOptions {
   /** port 0: the system chooses */
   listen: Address;
   events: MeshEvents;
-  gate?: Admission['gate'];
+  admitter?: Welcoming['admitter'];
   /** asked for each call, and for all connections once a second and when the members change */
   standing?: (chain: Certificate[]) => Standing;
   /** Unix ms */
@@ -131,7 +131,7 @@ interface Parts {
   options: MeshOptions;
   log: (line: string) => void;
   table: LinkTable;
-  admission: Admission;
+  welcoming: Welcoming;
   cutoff: Cutoff;
   gossip: Gossip;
   dialler: Dialler;
@@ -185,13 +185,13 @@ function assemble(options: MeshOptions): Parts {
   const dialler = createDialler({ table, ownHost, connect, log });
   const open: Outbox['open'] = (host, signal) => openStreamTo(dialler, host, FRAMES_PROTOCOL, signal);
   const outbox = createOutbox({ open, log });
-  const admission: Admission = {
+  const welcoming: Welcoming = {
     table,
     ownHost,
     mesh: options.mesh,
     chain: options.chain,
     crypto: options.crypto,
-    gate: options.gate,
+    admitter: options.admitter,
     shunned: (host) => performance.now() < (parts.shunned.get(host) ?? 0),
     budgets: new Map(),
     wall: options.wall ?? Date.now,
@@ -201,7 +201,7 @@ function assemble(options: MeshOptions): Parts {
     options,
     log,
     table,
-    admission,
+    welcoming,
     cutoff,
     gossip,
     dialler,
@@ -215,17 +215,17 @@ function assemble(options: MeshOptions): Parts {
 }
 
 async function start(parts: Parts): Promise<void> {
-  const { options, gossip, admission, table, expected } = parts;
+  const { options, gossip, welcoming, table, expected } = parts;
   const { seed } = options.identity.signing;
   const node = await createNode({ seed, mesh: options.mesh, listen: options.listen, gossip, expected });
   parts.node = node;
-  node.addEventListener('connection:open', (event) => welcome(admission, event.detail));
+  node.addEventListener('connection:open', (event) => welcome(welcoming, event.detail));
   node.addEventListener('connection:close', ({ detail }) => {
     connectionClosed(table, detail);
     // Remove non-members from the peer store at once: they can make any number of keys.
     if (table.seen.get(detail)?.host === undefined) node.peerStore.delete(detail.remotePeer).catch(() => {});
   });
-  await node.handle(GREETING_PROTOCOL, (stream, connection) => answerGreeting(admission, stream, connection));
+  await node.handle(GREETING_PROTOCOL, (stream, connection) => answerGreeting(welcoming, stream, connection));
   await node.handle(FRAMES_PROTOCOL, (stream, connection) => receiveFrames(parts, stream, connection));
   await node.handle(CALL_PROTOCOL, (stream, connection) => receiveCall(parts, stream, connection), {
     maxInboundStreams: MAX_CALLS_PER_LINK,

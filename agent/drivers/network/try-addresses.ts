@@ -1,7 +1,7 @@
 /** Tries the addresses of services for `shoal doctor`, from the network namespaces of this host's tasks. No service gets a request. */
 import { ANY_PORT } from '../../../protocol/membership/endpoints.ts';
 import type { AddressTarget } from '../../../protocol/queries/addresses.ts';
-import { gate } from '../../base/semaphore.ts';
+import { semaphore } from '../../base/semaphore.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import { run } from '../../base/system/tools.ts';
 import type { Connection } from '../engine/docker/connection.ts';
@@ -21,7 +21,7 @@ for (const address of process.argv.slice(1)) {
 
 /** Returns one line for each fault. */
 export async function tryAddresses(docker: Connection, targets: readonly AddressTarget[]): Promise<string[]> {
-  const places = gate(AT_ONCE, ANSWER_MS);
+  const places = semaphore(AT_ONCE, ANSWER_MS);
   const tries = [...Map.groupBy(targets, ({ container }) => container)].map(([container, own]) =>
     places.run(() => tryFrom(docker, container, own)),
   );

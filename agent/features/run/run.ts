@@ -44,7 +44,7 @@ interface Run {
 }
 
 /** The operation that will remove a one-off service, by the service's name. A later operation takes that duty over. */
-const keepers = new Map<string, AbortController>();
+const removers = new Map<string, AbortController>();
 
 const shortfall: NonNullable<PlannedRun['shortfall']> = ({ data: { exitCode } }) =>
   exitCode === 0 ? null : failure('NOT_RUNNING', `the command ended with code ${exitCode}`);
@@ -101,8 +101,8 @@ async function keep(run: Run, job: (stop: AbortSignal) => Promise<number>): Prom
   cancelled.throwIfAborted();
   const over = new AbortController();
   const stop = AbortSignal.any([cancelled, over.signal]);
-  keepers.get(name)?.abort(new ApiError('CANCELLED', 'another operation waits for the command now'));
-  keepers.set(name, over);
+  removers.get(name)?.abort(new ApiError('CANCELLED', 'another operation waits for the command now'));
+  removers.set(name, over);
   run.report({ service: name });
   void awaitDesertion(run, stop).then(() => over.abort(new ApiError('CANCELLED', 'its client is gone')));
   try {
@@ -111,8 +111,8 @@ async function keep(run: Run, job: (stop: AbortSignal) => Promise<number>): Prom
     over.abort();
     // The command outlives an agent that ends, as every container does. Its client resumes the wait.
     const isAgentEnding = cancelled.aborted && cancelled.reason.failure.code !== 'CANCELLED';
-    if (keepers.get(name) === over) {
-      keepers.delete(name);
+    if (removers.get(name) === over) {
+      removers.delete(name);
       if (!isAgentEnding) await remove(run);
     }
   }

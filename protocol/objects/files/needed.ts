@@ -11,7 +11,7 @@ import type { Service } from '../../services/read.ts';
 import { beginCommand, removeService } from '../../services/write.ts';
 import type { State } from '../../state.ts';
 import { stampedAt } from '../../time.ts';
-import { keeperOf } from '../readers.ts';
+import { maintainerOf } from '../readers.ts';
 import { isUnknownToAbsent, noteAbsence } from './absence.ts';
 import { type Version, versions, versionsOf } from './versions.ts';
 
@@ -39,8 +39,8 @@ function endableVersions(state: State): Version[] {
   noteAbsence(state);
   if (!knownHosts(state).every((host) => ['alive', 'left'].includes(hostState(state, host))))
     return unneededVersions(state).filter(({ id }) => isUnknownToAbsent(state, id));
-  const isKeeper = (state.gossip.synced || isOnlyMember(state)) && keeperOf(state) === state.self;
-  return isKeeper ? unneededVersions(state) : [];
+  const isMaintainer = (state.gossip.synced || isOnlyMember(state)) && maintainerOf(state) === state.self;
+  return isMaintainer ? unneededVersions(state) : [];
 }
 
 /**

@@ -1,10 +1,10 @@
-/** The notes of a handshake, with certificates and passes, through the greeting and the judgement of invites. */
+/** The notes of a handshake, with certificates and admissions, through the greeting and the judgement of invites. */
 import { rmSync } from 'node:fs';
-import type { Gate } from '../../../agent/drivers/mesh/admission.ts';
 import type { CallStream } from '../../../agent/drivers/mesh/frame-stream.ts';
 import { greetAsDialer, greetAsListener, type Judge } from '../../../agent/drivers/mesh/greeting.ts';
-import { openGate } from '../../../agent/features/joining/let-in.ts';
-import { signPass } from '../../../protocol/invites/pass.ts';
+import type { Admitter } from '../../../agent/drivers/mesh/welcome.ts';
+import { openAdmitter } from '../../../agent/features/joining/let-in.ts';
+import { signAdmission } from '../../../protocol/invites/admission.ts';
 import type { Random } from '../../../protocol/random.ts';
 import type { State } from '../../../protocol/state.ts';
 import {
@@ -27,25 +27,30 @@ const OWN = stateOf(openHost());
 /** A member and a stranger, both invited by h2. */
 const GUESTS = ['h4', 'h9'].map((name) => ({
   chain: decodeChain(chainOf(name, 'worker', OWN.wall, ['h2'])),
-  pass: signPass(OWN, hostIdOf(name)),
+  admission: signAdmission(OWN, hostIdOf(name)),
 }));
 const ISSUERS = ['invite of h2', 'h2'].map(createCrypto);
 const DONORS = donorsOf([...GUESTS, { uses: 1, notAfter: OWN.wall }, { refused: 'no', step: 'spare' }]);
 
 function make(random: Random): Uint8Array {
-  const { chain, pass } = pick(random, GUESTS);
+  const { chain, admission } = pick(random, GUESTS);
   const at = pick(random, [0, 1]);
   const { signature: _, ...body } = Object(mutate(random, chain[at], DONORS));
   const shown = chance(random, 0.5) ? chain.with(at, signCertificate(body, ISSUERS[at]!.sign)) : chain;
-  const note = { chain: encodeChain(shown), passes: chance(random, 0.5) ? [pass] : [], pass, step: 'use' };
+  const note = {
+    chain: encodeChain(shown),
+    passes: chance(random, 0.5) ? [admission] : [],
+    pass: admission,
+    step: 'use',
+  };
   const bytes = encode(shown === chain ? mutate(random, note, DONORS) : note);
   return chance(random, 0.05) ? mutateBytes(random, bytes) : bytes;
 }
 
-/** Judges as the admission does, but knows no key of a connection. `faults` gets exceptions, which the greeting would show as refusals. */
+/** Judges as `welcome.ts` does, but knows no key of a connection. `faults` gets exceptions, which the greeting would show as refusals. */
 const judgeBy =
-  (gate: Gate, { crypto, wall }: State, faults: unknown[]): Judge =>
-  (encoded, passes) => {
+  (admitter: Admitter, { crypto, wall }: State, faults: unknown[]): Judge =>
+  (encoded, admissions) => {
     let chain: Certificate[];
     try {
       chain = decodeChain(encoded);
@@ -55,7 +60,7 @@ const judgeBy =
     try {
       const verdict = verifyChain(chain, MESH, crypto, wall);
       if (!verdict.ok) return { refused: verdict.why };
-      const answer = gate.admit(verdict.host, chain, passes);
+      const answer = admitter.admit(verdict.host, chain, admissions);
       return 'refused' in answer ? answer : { host: verdict.host, ...answer };
     } catch (error) {
       faults.push(error);
@@ -69,14 +74,14 @@ export const surface: Surface = {
   open() {
     const folder = makeFolder();
     const host = openHost();
-    const gate = openGate(folder, host.id, host.agent!.loop, () => undefined);
+    const admitter = openAdmitter(folder, host.id, host.agent!.loop, () => undefined);
     const faults: unknown[] = [];
     const greeting = {
       ownHost: host.id,
       ownChain: OWN.identity.chain,
-      ownPasses: gate.passes,
-      keep: gate.keep,
-      judge: judgeBy(gate, stateOf(host), faults),
+      ownAdmissions: admitter.admissions,
+      keep: admitter.keep,
+      judge: judgeBy(admitter, stateOf(host), faults),
       choose: () => true,
     };
     return {

@@ -96,10 +96,10 @@ describe.skipIf(!available().ok)('a container that mounts docker.sock', () => {
     expect(await running(bed, 'tools_mesh')).toEqual([container]);
   });
 
-  it('is replaced when the keeper of its socket is killed', async () => {
+  it('is replaced when the relay of its socket is killed', async () => {
     const before = await containerOf('tools_mesh');
-    const keeper = ok(await bed.exec(1, ['ps', '-C', 'shoal-socket', '-o', 'pid=']));
-    ok(await bed.exec(1, ['kill', '-KILL', keeper]));
+    const relay = ok(await bed.exec(1, ['ps', '-C', 'shoal-socket', '-o', 'pid=']));
+    ok(await bed.exec(1, ['kill', '-KILL', relay]));
     expect(await inside(await containerOf('tools_mesh', before), ...PLATFORM)).toBe('shoal');
   });
 

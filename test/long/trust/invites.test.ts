@@ -171,7 +171,7 @@ it("after their invite's end, members meet a host that was away and one that has
   await stop(two);
   await stop(three);
   for (const host of [one, three]) rmSync(join(host.dir, 'data', 'store'), { recursive: true });
-  // Hosts of older versions have no passes either.
+  // Hosts of older versions have no admissions either.
   for (const host of [one, two, three]) rmSync(join(host.dir, 'data', 'passes.json'), { force: true });
   await start(two, LATER);
   for (const host of [one, three]) {

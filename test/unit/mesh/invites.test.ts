@@ -1,8 +1,8 @@
 /** Members judge invites by their own rows and clock (rules T10, T11). The simulator's links ask nobody, so these tests ask the core. */
 import { expect, it } from 'vitest';
+import { signAdmission } from '../../../protocol/invites/admission.ts';
 import { refuseStranger } from '../../../protocol/invites/judge.ts';
 import { listInvites, overuseTexts, surplusText } from '../../../protocol/invites/list.ts';
-import { signPass } from '../../../protocol/invites/pass.ts';
 import { noteOf, usesIn } from '../../../protocol/invites/uses.ts';
 import { list } from '../../../protocol/objects/store.ts';
 import { madeInvites, removedInvite } from '../../../protocol/objects/types/invite.ts';
@@ -126,7 +126,7 @@ it('both sides of a cut admit a host: both stay and are named, unless one gives 
   expect(listInvites(stateOf(one)).find((invite) => invite.id === id)?.hosts).toHaveLength(1);
 });
 
-it('an empty store asks nothing, and a pass counts only for its host and from a member', () => {
+it('an empty store asks nothing, and an admission counts only for its host and from a member', () => {
   const mesh = readyMesh(3);
   const [one, two, three] = [hostOf(mesh, 1), hostOf(mesh, 2), hostOf(mesh, 3)];
   const late = hostBy(inviteBy(one, 'ended', { notAfter: wallOf(one) - 1 }), 'x');
@@ -138,15 +138,17 @@ it('an empty store asks nothing, and a pass counts only for its host and from a 
   hears(mesh, empty, one);
   expect(refusal(empty, late)).toMatch(/expired/);
 
-  const passes = [signPass(stateOf(three), hostIdOf('x'))];
-  expect(refusal(two, late, { passes })).toBeNull();
-  expect(refusal(two, late, { passes: [signPass(stateOf(three), hostIdOf('y'))] })).toMatch(/expired/);
-  const own = signPass({ ...stateOf(two), crypto: createCrypto('x') }, hostIdOf('x'));
-  expect(refusal(two, late, { passes: [own] })).toMatch(/expired/);
+  const admissions = [signAdmission(stateOf(three), hostIdOf('x'))];
+  expect(refusal(two, late, { admissions })).toBeNull();
+  expect(refusal(two, late, { admissions: [signAdmission(stateOf(three), hostIdOf('y'))] })).toMatch(
+    /expired/,
+  );
+  const own = signAdmission({ ...stateOf(two), crypto: createCrypto('x') }, hostIdOf('x'));
+  expect(refusal(two, late, { admissions: [own] })).toMatch(/expired/);
   cutPower(three);
   runFor(mesh, 10_000);
   commandOk(mesh, two, { command: 'removeHost', host: 'h3' });
-  expect(refusal(two, late, { passes })).toMatch(/expired/);
+  expect(refusal(two, late, { admissions })).toMatch(/expired/);
 });
 
 it('a removal ends one invite on all hosts, and so does the removal of a host that it has admitted', () => {
@@ -171,15 +173,15 @@ it('a removal ends one invite on all hosts, and so does the removal of a host th
   expect(refusal(one, hostBy(other, 'x'))).toMatch(/^its invite was revoked/);
 });
 
-it('a pass does not outlast the removal of its invite', () => {
+it('an admission does not outlast the removal of its invite', () => {
   const mesh = readyMesh(1);
   const one = hostOf(mesh, 1);
   const leaked = inviteBy(one, 'leaked');
   const below = signed('fresh', 'made up', hostBy(leaked, 'made up'), { kind: 'invite' });
-  const passes = [signPass(stateOf(one), hostIdOf('x'))];
+  const admissions = [signAdmission(stateOf(one), hostIdOf('x'))];
   commandOk(mesh, one, { command: 'removeInvites', invites: [record(mesh, one, leaked)] });
   for (const invite of [leaked, below])
-    expect(refusal(one, hostBy(invite, 'x'), { passes })).toMatch(/invite was revoked/);
+    expect(refusal(one, hostBy(invite, 'x'), { admissions })).toMatch(/invite was revoked/);
 });
 
 it('the root key cannot pass off the key of the first host as an invite', () => {

@@ -14,7 +14,7 @@ import {
   peerOf,
   viewOf,
 } from '../../../protocol/membership/view.ts';
-import { keeperOf } from '../../../protocol/objects/readers.ts';
+import { maintainerOf } from '../../../protocol/objects/readers.ts';
 import { recordHeirOf } from '../../../protocol/placement/finished.ts';
 import { keepsCopy } from '../../../protocol/placement/image-copies.ts';
 import { hash32 } from '../../../protocol/random.ts';
@@ -68,7 +68,7 @@ function choicesOfRelease(state: State, key: string): object {
       'tombstones',
       operators.filter((host) => !hostBody(state, host)?.left),
     ),
-    keeper: heaviest(
+    maintainer: heaviest(
       'files',
       operators.filter((host) => hostState(state, host) === 'alive' && meets(host, 'secrets')),
     ),
@@ -93,7 +93,7 @@ it('each duty goes to the host that 0.2 chooses', () => {
     expect({
       steward: stewardOf(state, key),
       collector: collectorOf(state),
-      keeper: keeperOf(state),
+      maintainer: maintainerOf(state),
       heir: recordHeirOf(state, key),
       keepsCopy: keepsCopy(state, key),
       orderer: ordererOf(state, key),

@@ -129,6 +129,6 @@ describe('two live hosts with one key (rule V6)', () => {
       startAgent(host);
       atRest(mesh, 30_000);
     }
-    expect(stateOf(host).membership.twin).toMatchObject({ keeper: null, leaver: null, isOut: false });
+    expect(stateOf(host).membership.twin).toMatchObject({ stayer: null, leaver: null, isOut: false });
   });
 });

@@ -9,7 +9,7 @@
 import type { ContainerPlan } from '../../../../protocol/engine.ts';
 import { encodeName, lowerCase } from '../../../../protocol/naming/name.ts';
 import { MESH_LABEL } from '../../../../protocol/shared/labels.ts';
-import { gate } from '../../../base/semaphore.ts';
+import { semaphore } from '../../../base/semaphore.ts';
 import { run } from '../../../base/system/tools.ts';
 import { settledWithin } from '../../../base/waiting.ts';
 import type { Connection } from './connection.ts';
@@ -40,7 +40,7 @@ export type LeaveToMesh = (plan: ContainerPlan) => Promise<void>;
 /** Each container gets the rules for a name once, however often the container with that name is replaced. */
 export function hostNames(connection: Connection): LeaveToMesh {
   const known = new Set<string>();
-  const places = gate(AT_ONCE, CALL_MS);
+  const places = semaphore(AT_ONCE, CALL_MS);
 
   async function lead(id: string, name: string, network: string, rules: string): Promise<void> {
     const { NetworkSettings } = await connection.call<Running>('show a container', CALL_MS, (docker) =>

@@ -1,7 +1,7 @@
 import type { Healthcheck } from '../../../../protocol/contract/spec.ts';
 import type { ObservedContainer, ObservedPort } from '../../../../protocol/engine.ts';
 import { CONTAINER_LABEL, HOST_LABEL } from '../../../../protocol/shared/labels.ts';
-import { gate } from '../../../base/semaphore.ts';
+import { semaphore } from '../../../base/semaphore.ts';
 import { probeText } from '../last-words.ts';
 import { areInherited, claimOf, isOurs, joinedOf, type Labels, type Owner } from '../owner.ts';
 import { CallFailed, type Connection, isStatus, nullIfMissing } from './connection.ts';
@@ -81,7 +81,7 @@ export function dockerObserver(
   const oomKilled = new Set<string>();
   const lastLines = lastLineReader(connection);
   const pauses = pauseBook();
-  const looks = gate(LOOKS_AT_ONCE, callMs);
+  const looks = semaphore(LOOKS_AT_ONCE, callMs);
   /** digests by image, with the time of the lookup: a push or a pull may add digests */
   const digests = new Map<string, { at: number; told: Promise<string[]> }>();
 

@@ -39,7 +39,7 @@ export interface HostProxy {
   close(): void;
 }
 
-interface Keeper {
+interface Caddy {
   place: Place;
   mesh: string;
   /** the plan that Caddy has; null: it does not run */
@@ -56,7 +56,7 @@ interface Keeper {
 
 /** `place`: null if this host has no Docker engine of its own. */
 export function openProxy({ read, post }: Loop, place: Place | null, mesh: string, log: Log): HostProxy {
-  const keeper: Keeper | null = place && {
+  const caddy: Caddy | null = place && {
     place,
     mesh,
     loaded: null,
@@ -71,7 +71,7 @@ export function openProxy({ read, post }: Loop, place: Place | null, mesh: strin
 
   const bringNow = async (plan: ProxyPlan): Promise<void> => {
     try {
-      if (keeper) await bring(keeper, plan);
+      if (caddy) await bring(caddy, plan);
       else if (plan.sites.length > 0)
         throw new Error('a proxy needs a Docker engine on the machine of its agent');
       fault = null;
@@ -103,9 +103,9 @@ export function openProxy({ read, post }: Loop, place: Place | null, mesh: strin
   return {
     status: () => ({
       fault,
-      thumbprint: keeper?.loaded?.thumbprint ?? null,
-      image: keeper?.wanted,
-      sites: (keeper?.loaded?.sites ?? []).map(({ name, isPlain, certificate }) => ({
+      thumbprint: caddy?.loaded?.thumbprint ?? null,
+      image: caddy?.wanted,
+      sites: (caddy?.loaded?.sites ?? []).map(({ name, isPlain, certificate }) => ({
         name,
         isServed: isPlain || certificate !== null,
         serial: certificate?.serial,
@@ -128,34 +128,34 @@ const withUsableCertificates = (plan: ProxyPlan): ProxyPlan => ({
   ),
 });
 
-async function bring(keeper: Keeper, plan: ProxyPlan): Promise<void> {
-  const { place } = keeper;
+async function bring(caddy: Caddy, plan: ProxyPlan): Promise<void> {
+  const { place } = caddy;
   if (plan.sites.length === 0) {
-    keeper.loaded = null;
-    keeper.wanted = undefined;
+    caddy.loaded = null;
+    caddy.wanted = undefined;
     if (existsSync(place.folder)) await removeCaddy(place);
     return;
   }
   // An upgrade of shoal replaces no proxy, and a proxy that has stopped returns with its image (rule E9).
-  const image = plan.isImageSet ? plan.image : (keeper.wanted ?? (await lastImage(place)) ?? plan.image);
-  keeper.wanted = image;
+  const image = plan.isImageSet ? plan.image : (caddy.wanted ?? (await lastImage(place)) ?? plan.image);
+  caddy.wanted = image;
   const id = await loadedId(place.folder);
-  keeper.silences = id === null ? keeper.silences + 1 : 0;
-  if (id === null && keeper.silences < MOST_SILENCES && (await runningImage(place)) !== null) return;
-  if (id === null) keeper.loaded = null;
+  caddy.silences = id === null ? caddy.silences + 1 : 0;
+  if (id === null && caddy.silences < MOST_SILENCES && (await runningImage(place)) !== null) return;
+  if (id === null) caddy.loaded = null;
   // Configure the running Caddy first: the pull of a new image may take long, or fail.
-  else await configure(keeper, plan, id);
-  keeper.image = id === null ? null : (keeper.image ?? (await runningImage(place)));
-  if (keeper.image === image || !(await keeper.isReady(image))) return;
+  else await configure(caddy, plan, id);
+  caddy.image = id === null ? null : (caddy.image ?? (await runningImage(place)));
+  if (caddy.image === image || !(await caddy.isReady(image))) return;
   await startCaddy(place, image);
-  keeper.image = image;
-  keeper.silences = 0;
-  await configure(keeper, plan, null);
+  caddy.image = image;
+  caddy.silences = 0;
+  await configure(caddy, plan, null);
 }
 
 /** `present`: id of the configuration that Caddy has. */
-async function configure(keeper: Keeper, plan: ProxyPlan, present: string | null): Promise<void> {
-  const { place, mesh } = keeper;
+async function configure(caddy: Caddy, plan: ProxyPlan, present: string | null): Promise<void> {
+  const { place, mesh } = caddy;
   const apps = appsOf(plan, { mesh, isRecent: true });
   const id = hash('sha256', JSON.stringify(apps));
   if (id !== present)
@@ -163,5 +163,5 @@ async function configure(keeper: Keeper, plan: ProxyPlan, present: string | null
       if (!/stream_close_delay|trusted_proxies/.test(textOf(error))) throw error;
       return load(place.folder, id, appsOf(plan, { mesh, isRecent: false }));
     });
-  keeper.loaded = plan;
+  caddy.loaded = plan;
 }

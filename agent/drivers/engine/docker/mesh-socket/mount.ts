@@ -9,13 +9,13 @@ import { HOST_LABEL, MESH_SOCKET_LABEL } from '../../../../../protocol/shared/la
 import { until } from '../../../../base/waiting.ts';
 import type { EngineSetup } from '../../contract.ts';
 import { CallFailed, type Connection, text } from '../connection.ts';
-import { launchKeeper } from './launch.ts';
+import { launchRelay } from './launch.ts';
 import { addressOf, type SocketPaths, socketPaths } from './paths.ts';
 
 const WATCH_MS = 5_000;
 const LOOK_MS = 50;
 
-/** Returns a function that prepares a plan. The keeper starts with the first container that needs it. */
+/** Returns a function that prepares a plan. The relay starts with the first container that needs it. */
 export function meshSocket(
   connection: Connection,
   engineSocket: string | undefined,
@@ -33,7 +33,7 @@ export function meshSocket(
   };
 
   /**
-   * A running container cannot mount a new socket. So if the keeper has died, this kills the containers that mount
+   * A running container cannot mount a new socket. So if the relay has died, this kills the containers that mount
    * its socket, and their tasks restart.
    */
   async function clearDead(paths: SocketPaths): Promise<void> {
@@ -53,7 +53,7 @@ export function meshSocket(
 
   const provide = async (paths: SocketPaths): Promise<void> => {
     await clearDead(paths);
-    if ((await faultOf(paths.mounted)) === 'ENOENT') await launchKeeper(connection, paths, timing.createMs);
+    if ((await faultOf(paths.mounted)) === 'ENOENT') await launchRelay(connection, paths, timing.createMs);
     const isOpen = async () => !(await faultOf(paths.mounted));
     if (!(await until(isOpen, { everyMs: LOOK_MS, forMs: timing.createMs })))
       throw new CallFailed(`the mesh's socket for containers did not open at ${paths.mounted}`);

@@ -4,9 +4,9 @@ import { basename, dirname, resolve } from 'node:path';
 
 export interface SocketPaths {
   folder: string;
-  /** the keeper listens here, and containers mount this file */
+  /** the relay listens here, and containers mount this file */
   mounted: string;
-  /** the agent listens here for the keeper */
+  /** the agent listens here for the relay */
   agent: string;
 }
 

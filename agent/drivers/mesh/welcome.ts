@@ -23,25 +23,25 @@ import {
 } from './links.ts';
 
 /** Decides about hosts whose certificates are valid. */
-export interface Gate {
+export interface Admitter {
   admit(
     host: HostId,
     chain: Certificate[],
-    passes: readonly Uint8Array[],
-  ): { refused: string } | { pass?: Uint8Array };
-  /** the passes that this host shows */
-  readonly passes: readonly Uint8Array[];
-  keep(pass: Uint8Array): void;
+    admissions: readonly Uint8Array[],
+  ): { refused: string } | { admission?: Uint8Array };
+  /** the admissions that this host shows */
+  readonly admissions: readonly Uint8Array[];
+  keep(admission: Uint8Array): void;
 }
 
-export interface Admission {
+export interface Welcoming {
   table: LinkTable;
   ownHost: HostId;
   mesh: MeshId;
   chain: Certificate[];
   crypto: Pick<Crypto, 'verify' | 'hash'>;
   /** absent: every valid certificate is enough */
-  gate: Gate | undefined;
+  admitter: Admitter | undefined;
   /** true: this host has flooded us and is refused for a while */
   shunned: (host: HostId) => boolean;
   /** Unix ms */
@@ -57,25 +57,25 @@ const REPORTS = { perSecond: 0.1, atOnce: 10 };
 const GREETING_BYTES = 96 * 1024;
 
 /** Handles a new connection. The dialler starts the handshake; the listener closes the connection if none comes in time. */
-export function welcome(admission: Admission, connection: Connection): void {
-  const guest = guestOf(admission.table, connection);
+export function welcome(welcoming: Welcoming, connection: Connection): void {
+  const guest = guestOf(welcoming.table, connection);
   if (connection.direction === 'inbound') return;
   const signal = AbortSignal.timeout(GREETING_MS);
   const run = async (): Promise<void> => {
     const stream = await connection.newStream([GREETING_PROTOCOL], { signal });
-    await greet(admission, guest, stream, greetAsDialer);
+    await greet(welcoming, guest, stream, greetAsDialer);
   };
-  run().catch((error) => refuse(admission, guest, error));
+  run().catch((error) => refuse(welcoming, guest, error));
 }
 
 /** Handles the protocol of the handshake. */
-export function answerGreeting(admission: Admission, stream: Stream, connection: Connection): void {
-  const guest = guestOf(admission.table, connection);
-  greet(admission, guest, stream, greetAsListener).catch((error) => refuse(admission, guest, error));
+export function answerGreeting(welcoming: Welcoming, stream: Stream, connection: Connection): void {
+  const guest = guestOf(welcoming.table, connection);
+  greet(welcoming, guest, stream, greetAsListener).catch((error) => refuse(welcoming, guest, error));
 }
 
 async function greet(
-  admission: Admission,
+  welcoming: Welcoming,
   guest: Guest,
   raw: Stream,
   role: typeof greetAsDialer,
@@ -84,24 +84,24 @@ async function greet(
   guest.greeting = true;
   const stream = createCallStream(raw, { maxFrameBytes: GREETING_BYTES });
   const greeting: Greeting = {
-    ownHost: admission.ownHost,
-    ownChain: encodeChain(admission.chain),
-    ownPasses: admission.gate?.passes ?? [],
-    keep: (pass) => admission.gate?.keep(pass),
-    judge: (...shown) => judge(admission, guest, ...shown),
-    choose: (host) => wantsConnection(admission.table, host),
+    ownHost: welcoming.ownHost,
+    ownChain: encodeChain(welcoming.chain),
+    ownAdmissions: welcoming.admitter?.admissions ?? [],
+    keep: (admission) => welcoming.admitter?.keep(admission),
+    judge: (...shown) => judge(welcoming, guest, ...shown),
+    choose: (host) => wantsConnection(welcoming.table, host),
   };
   try {
-    settleGuest(admission.table, guest, await role(stream, greeting));
+    settleGuest(welcoming.table, guest, await role(stream, greeting));
   } finally {
     await stream.end();
   }
 }
 
 function judge(
-  admission: Admission,
+  welcoming: Welcoming,
   guest: Guest,
-  ...[encoded, passes]: Parameters<Judge>
+  ...[encoded, admissions]: Parameters<Judge>
 ): ReturnType<Judge> {
   const publicKey = guest.connection.remotePeer.publicKey?.raw;
   if (!publicKey) return { refused: 'its connection has no key' };
@@ -112,16 +112,16 @@ function judge(
   }
   const verdict = verifyChain(
     guest.chain,
-    admission.mesh,
-    admission.crypto,
-    judgedAt(admission, guest.chain),
+    welcoming.mesh,
+    welcoming.crypto,
+    judgedAt(welcoming, guest.chain),
   );
   if (!verdict.ok) return { refused: verdict.why };
   if (!verdict.dh)
     return { refused: 'it shows an invite instead of a certificate: join with the invite first' };
   if (!sameBytes(verdict.subject, publicKey)) return { refused: 'its certificate belongs to another key' };
-  if (admission.shunned(verdict.host)) return { refused: 'it sent this host too many messages a moment ago' };
-  const answer = admission.gate?.admit(verdict.host, guest.chain, passes) ?? {};
+  if (welcoming.shunned(verdict.host)) return { refused: 'it sent this host too many messages a moment ago' };
+  const answer = welcoming.admitter?.admit(verdict.host, guest.chain, admissions) ?? {};
   return 'refused' in answer ? answer : { host: verdict.host, ...answer };
 }
 
@@ -129,16 +129,16 @@ function judge(
  * Returns the time for checking certificates: this host's clock, unless its own certificate is from the future. A
  * machine without a clock battery starts in 1970, and then the peer's certificate gives the time.
  */
-function judgedAt(admission: Admission, chain: Certificate[]): number {
-  const wall = admission.wall();
-  const own = admission.chain[0]?.notBefore ?? 0;
+function judgedAt(welcoming: Welcoming, chain: Certificate[]): number {
+  const wall = welcoming.wall();
+  const own = welcoming.chain[0]?.notBefore ?? 0;
   return wall >= own ? wall : Math.max(own, chain[0]?.notBefore ?? 0);
 }
 
-function refuse(admission: Admission, guest: Guest, error: unknown): void {
+function refuse(welcoming: Welcoming, guest: Guest, error: unknown): void {
   const why = error instanceof Error ? error : new Error(String(error));
-  if (spend(admission.budgets, 'reports', 1, performance.now(), REPORTS))
-    admission.log(`refused a connection from ${guest.connection.remoteAddr.toString()}: ${why.message}`);
+  if (spend(welcoming.budgets, 'reports', 1, performance.now(), REPORTS))
+    welcoming.log(`refused a connection from ${guest.connection.remoteAddr.toString()}: ${why.message}`);
   rejectGuest(guest, why);
   // Close the connection instead of resetting it, so that the peer still gets the reason.
   guest.connection.close().catch(() => guest.connection.abort(why));

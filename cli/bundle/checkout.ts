@@ -1,5 +1,5 @@
 /**
- * Makes the bundle of a clone, and points `.build/current` to it. `cli/shoal` runs this file when a source or the commit has changed.
+ * Makes the bundle of a checkout, and points `.build/current` to it. `cli/shoal` runs this file when a source or the commit has changed.
  * Each bundle has its own folder, since a running agent loads further parts of its version later.
  */
 import {

@@ -1,7 +1,7 @@
 /**
- * A separate program, `keeper.ts SOCKET AGENT`: listens on the socket that containers mount, and relays its
+ * A separate program, `relay.ts SOCKET AGENT`: listens on the socket that containers mount, and forwards its
  * connections to the agent. A bind mount stays tied to one inode, so a socket that each new agent recreated would
- * be dead in running containers (rule A1). The keeper keeps running through upgrades, so it does not parse what it
+ * be dead in running containers (rule A1). The relay keeps running through upgrades, so it does not parse what it
  * relays, and imports no other file.
  */
 import { statSync } from 'node:fs';
@@ -19,10 +19,10 @@ const paths = process.argv.slice(2);
 process.chdir(dirname(paths[0] ?? ''));
 const [socketPath = '', agentPath = ''] = paths.map((path) => basename(path));
 
-function relay(client: Socket, deadline: number): void {
+function forward(client: Socket, deadline: number): void {
   const agent = connect({ path: agentPath, allowHalfOpen: true });
   const retry = (): void => {
-    if (performance.now() < deadline) setTimeout(relay, RETRY_MS, client, deadline);
+    if (performance.now() < deadline) setTimeout(forward, RETRY_MS, client, deadline);
     else client.destroy();
   };
   agent.on('error', retry).once('connect', () => {
@@ -40,14 +40,14 @@ function probe(client: Socket): void {
 
 const server = createServer({ allowHalfOpen: true, pauseOnConnect: true }, (client) => {
   client.on('error', () => undefined);
-  relay(client, performance.now() + WAIT_MS);
+  forward(client, performance.now() + WAIT_MS);
 });
 server.maxConnections = CONNECTIONS_MAX;
 server.listen(socketPath, () => {
   server.on('error', () => undefined);
   const inode = (): number | undefined => statSync(socketPath, { throwIfNoEntry: false })?.ino;
   const own = inode();
-  // Deleting the socket ends the keeper.
+  // Deleting the socket ends the relay.
   setInterval(() => inode() === own || process.exit(), LOOK_MS);
 });
 process.title = 'shoal-socket';
