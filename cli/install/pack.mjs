@@ -31,7 +31,7 @@ const NODE = 'node_modules/.bin/node';
 const PACKED_NODE = `${NODE}.v24`;
 
 /** parts of the project whose manuals and other files a host gets; their code is in the bundle */
-const SHIPPED = ['README.md', 'SECURITY.md', 'LICENSE', 'docs', 'agent', 'cli', 'protocol'];
+const SHIPPED = ['README.md', 'CHANGELOG.md', 'SECURITY.md', 'LICENSE', 'docs', 'agent', 'cli', 'protocol'];
 const NOT_SHIPPED =
   /^cli\/(demo|bundle|console\/page|install\/(image\.sh|runtime))(\/|$)|\.(ts|mjs)$|tsconfig\.json$/;
 

@@ -35,11 +35,11 @@ export interface Copied {
 export interface MoveProgress {
   /** sent since the move began */
   bytes: number;
-  /** the pass: the `first` one, one for the `changes` while the tasks still run, or the last one, for which they are `stopped` */
+  /** the sync: the `first` one, one for the `changes` while the tasks still run, or the last one, for which they are `stopped` */
   stage: 'first' | 'changes' | 'stopped';
   /** name of the target */
   to?: string;
-  /** This pass has sent or found unchanged `doneBytes` of `totalBytes`. Older hosts give neither. */
+  /** This sync has sent or found unchanged `doneBytes` of `totalBytes`. Older hosts give neither. */
   doneBytes?: number;
   totalBytes?: number;
   bytesPerSecond?: number;

@@ -5,7 +5,7 @@ import type { HostState } from './hosts.ts';
 export interface StandbySettings {
   /** number of other hosts that keep a copy */
   copies: number;
-  /** time between two passes */
+  /** time between two syncs */
   everyMs: number;
   /** a standby takes over by itself */
   isAuto: boolean;
@@ -24,7 +24,7 @@ export type GivenStandby = { copies: number } & {
 export interface HeldCopy {
   volume: string;
   from: HostId;
-  /** as in the `StandbySend` of its pass */
+  /** as in the `StandbySend` of its sync */
   line: number;
   /** the moment of the freeze, in Unix ms by the sender's clock */
   takenAt: number;

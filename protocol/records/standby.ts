@@ -16,7 +16,7 @@ const plan = object({
   /** when the keepers or the interval last changed, in Unix ms */
   since: time,
   everyMs: integer(),
-  /** why the last pass has failed, or why keepers are missing */
+  /** why the last sync has failed, or why keepers are missing */
   error: nullable(text(MAX_WHY)),
 });
 export type StandbyPlan = ReturnType<typeof plan>;
@@ -24,7 +24,7 @@ export type StandbyPlan = ReturnType<typeof plan>;
 const held = object({
   from: text(40),
   line: integer(),
-  /** the copy is younger than three intervals; `takenAt` is then that of some earlier pass (rule F3) */
+  /** the copy is younger than three intervals; `takenAt` is then that of some earlier sync (rule F3) */
   isCurrent: flag,
   takenAt: time,
   /** the most writes that a takeover gives up; null: all since `takenAt` */
@@ -36,7 +36,7 @@ const held = object({
 });
 export type Standby = ReturnType<typeof held>;
 
-/** id = volume, group = host; `accepts`: `since` of the owner's copy whose passes this host is ready for */
+/** id = volume, group = host; `accepts`: `since` of the owner's copy whose syncs this host is ready for */
 const parse = object({ plan: nullable(plan), accepts: nullable(time), held: nullable(held) });
 export type StandbyBody = ReturnType<typeof parse>;
 

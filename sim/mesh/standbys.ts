@@ -1,4 +1,4 @@
-/** Does the work of `agent/data/standby/`: makes the passes, and carries out the core's jobs. It trusts the core, so that checks find its faults. */
+/** Does the work of `agent/data/standby/`: makes the syncs, and carries out the core's jobs. It trusts the core, so that checks find its faults. */
 
 import type { HeldCopy, StandbyJob, StandbySend } from '../../protocol/contract/standby.ts';
 import { whyNotAccepted } from '../../protocol/data/standby/keeper.ts';
@@ -16,7 +16,7 @@ import { countRare } from '../run/counters.ts';
 import { after } from '../world/world.ts';
 import type { Mesh } from './mesh.ts';
 
-const PASS_MS = 300;
+const SYNC_MS = 300;
 
 /** The sends that each agent follows. Timers of earlier ones do nothing. */
 const followed = new WeakMap<Agent, StandbySend[]>();
@@ -115,7 +115,7 @@ function follow(mesh: Mesh, from: Host, sends: StandbySend[]): void {
     const round = (id: HostId): void => {
       if (!isWanted()) return;
       const taken = freeze(from, send);
-      after(mesh.world, PASS_MS, () => {
+      after(mesh.world, SYNC_MS, () => {
         if (!isWanted()) return;
         errors.set(id, typeof taken === 'string' ? taken : commit(mesh, from, id, taken));
         const error = [...errors.values()].find((one) => one !== null) ?? null;
@@ -123,8 +123,8 @@ function follow(mesh: Mesh, from: Host, sends: StandbySend[]): void {
       });
       after(mesh.world, send.everyMs, () => round(id));
     };
-    // Each keeper has passes of its own, so their standbys differ.
-    for (const [at, id] of send.to.entries()) after(mesh.world, at * PASS_MS, () => round(id));
+    // Each keeper has syncs of its own, so their standbys differ.
+    for (const [at, id] of send.to.entries()) after(mesh.world, at * SYNC_MS, () => round(id));
   }
 }
 
@@ -144,7 +144,7 @@ function freeze(from: Host, { volumes, line }: StandbySend): Taken | string {
   return taken;
 }
 
-/** Returns why the pass fails, or null. */
+/** Returns why the sync fails, or null. */
 function commit(mesh: Mesh, from: Host, id: HostId, taken: Taken): string | null {
   const to = mesh.hosts.find((host) => host.id === id);
   if (!to || !canCopy(mesh, from, to)) return 'no answer';

@@ -1,4 +1,4 @@
-/** The passes of a move, and the list of broken moves. */
+/** The syncs of a move, and the list of broken moves. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,12 +10,12 @@ import { openPartialMoves } from '../../agent/data/move/partial-moves.ts';
 const HOUR_MS = 3_600_000;
 
 it.each([
-  ['a short first pass is enough', [300, 1], 300],
-  ['passes go on until one is short', [60_000, 9_000, 2_000, 700, 1], 700],
-  ['passes end when the tasks write as fast as they are copied', [60_000, 20_000, 19_000, 1], 19_000],
-])('%s', async (_name, passes, lastMs) => {
-  expect(await catchUp(async () => passes.shift()!)).toBe(lastMs);
-  expect(passes).toEqual([1]);
+  ['a short first sync is enough', [300, 1], 300],
+  ['syncs go on until one is short', [60_000, 9_000, 2_000, 700, 1], 700],
+  ['syncs end when the tasks write as fast as they are copied', [60_000, 20_000, 19_000, 1], 19_000],
+])('%s', async (_name, syncs, lastMs) => {
+  expect(await catchUp(async () => syncs.shift()!)).toBe(lastMs);
+  expect(syncs).toEqual([1]);
 });
 
 it('a target deletes a broken move after a day, also if its agent died in it, and never one under way', async () => {

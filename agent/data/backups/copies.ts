@@ -7,10 +7,10 @@ import { whileFrozen } from '../mirror/pause.ts';
 import { openSnapshot, PAUSE_LIMIT_MS, type Snapshot } from '../mirror/snapshot.ts';
 import { removeFolder, runTool } from '../mirror/store.ts';
 import type { BackingUp } from './request.ts';
-import type { Still } from './snapshot.ts';
+import type { Source } from './snapshot.ts';
 
 export interface Copier extends Omit<Snapshot, 'take'> {
-  take(): Promise<{ stills: Omit<Still, 'host'>[]; pauseMs: number }>;
+  take(): Promise<{ sources: Omit<Source, 'host'>[]; pauseMs: number }>;
 }
 
 /** Throws for a bind mount of a socket, pipe or device. */
@@ -30,12 +30,12 @@ export async function folderCopier(
     ...snapshot,
     async take() {
       const { copies, pauseMs } = await snapshot.take();
-      return { stills: copies.map((copy, at) => stillOf(volumes[at]!, copy)), pauseMs };
+      return { sources: copies.map((copy, at) => sourceOf(volumes[at]!, copy)), pauseMs };
     },
   };
 }
 
-export const stillOf = (name: string, { takenAtMs: takenAt, folder: source, lost }: WholeMirror) => ({
+export const sourceOf = (name: string, { takenAtMs: takenAt, folder: source, lost }: WholeMirror) => ({
   name,
   takenAt,
   source,
@@ -60,7 +60,10 @@ export function fileCopier({ engine }: BackingUp, files: string[]): Copier {
         for (const { real, source } of copies) await runTool('cp', '-a', '--reflink=auto', real, source);
         return true;
       });
-      return { stills: copies.map(({ name, source }) => ({ name, source, takenAt, isFile: true })), pauseMs };
+      return {
+        sources: copies.map(({ name, source }) => ({ name, source, takenAt, isFile: true })),
+        pauseMs,
+      };
     },
     remove,
   };

@@ -42,7 +42,7 @@ export async function makeSnapshot(
 }
 
 /** A copy of a volume that nothing writes. */
-export interface Still extends Omit<Manifest['volumes'][number], 'snapshot' | 'path' | 'bytes'> {
+export interface Source extends Omit<Manifest['volumes'][number], 'snapshot' | 'path' | 'bytes'> {
   /** the path of the copy on this host */
   source: string;
   /** aborts if the copy is taken away */
@@ -58,14 +58,14 @@ export interface SavedPart {
 /** The copy of a bind mount lies beside its folder, so it may lie in another bind mount. */
 const WITHOUT_COPIES = '--exclude=.*.shoal-snapshot';
 
-export async function saveStills(
+export async function saveSources(
   host: ResticHost,
   request: Pick<Step, 'repository' | 'run'>,
-  stills: readonly Still[],
+  sources: readonly Source[],
   options: StepOptions,
 ): Promise<Omit<SavedPart, 'pauseMs'>> {
   const part: Omit<SavedPart, 'pauseMs'> = { volumes: [], addedBytes: 0 };
-  for (const { source, lost = options.signal, ...volume } of stills) {
+  for (const { source, lost = options.signal, ...volume } of sources) {
     const path = pathOf(volume.name);
     const { addedBytes, ...saved } = await makeSnapshot(host, request, [WITHOUT_COPIES, path], {
       ...options,

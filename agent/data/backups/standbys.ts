@@ -3,9 +3,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { hostName } from '../../../protocol/membership/view.ts';
 import { type WholeMirror, wholeMirror } from '../mirror/copies.ts';
 import { originIn } from '../standby/origin.ts';
-import { stillOf } from './copies.ts';
+import { sourceOf } from './copies.ts';
 import type { BackingUp, StepOf, StepOptions } from './request.ts';
-import { type SavedPart, saveStills } from './snapshot.ts';
+import { type SavedPart, saveSources } from './snapshot.ts';
 
 const LOOK_MS = 500;
 
@@ -28,8 +28,8 @@ export async function saveStandbys(
       const takenAt = held[0]?.takenAtMs ?? 0;
       const fresh = held.filter((one) => one.takenAtMs === takenAt && originIn(one.note)?.from === from);
       if (takenAt < since || fresh.length < volumes.length) continue;
-      const stills = held.map((copy) => ({ ...stillOf(copy.name, copy), host }));
-      return { ...(await saveStills(member, request, stills, options)), pauseMs: 0 };
+      const sources = held.map((copy) => ({ ...sourceOf(copy.name, copy), host }));
+      return { ...(await saveSources(member, request, sources, options)), pauseMs: 0 };
     } finally {
       for (const { release } of held) release();
     }

@@ -8,7 +8,7 @@ import { expectHome } from '../mirror/snapshot.ts';
 import { freezeByCommands } from '../tar/commands.ts';
 import { type Copier, fileCopier, folderCopier, isSingleFile } from './copies.ts';
 import type { BackingUp, StepOf, StepOptions } from './request.ts';
-import { type SavedPart, saveStills } from './snapshot.ts';
+import { type SavedPart, saveSources } from './snapshot.ts';
 
 const COMMAND_MS = 3_600_000;
 const LOOK_MS = 250;
@@ -87,7 +87,7 @@ async function saveCopies(
   });
   expectHome(member, volumes);
   const host = member.loop.read((state) => hostName(state, state.self));
-  const stills = taken.flatMap((one) => one.stills.map((still) => ({ ...still, host })));
+  const sources = taken.flatMap((one) => one.sources.map((source) => ({ ...source, host })));
   const pauseMs = Math.round(Math.max(0, ...taken.map((one) => one.pauseMs)));
-  return { ...(await saveStills(member, request, stills, options)), pauseMs };
+  return { ...(await saveSources(member, request, sources, options)), pauseMs };
 }

@@ -45,7 +45,7 @@ export interface ListedMirror {
 }
 
 export interface WholeMirror extends Taken {
-  /** Must only be read. No pass changes the folder before `release`. */
+  /** Must only be read. No sync changes the folder before `release`. */
   folder: string;
   /** aborts if the copy is installed or removed meanwhile */
   lost: AbortSignal;

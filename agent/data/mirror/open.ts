@@ -41,12 +41,12 @@ export interface MirrorOptions {
  * `running` sends while the tasks write, and makes no whole copy. `frozen` does that, and then takes the rest in one
  * short freeze. For `stopped` the caller keeps the writers away, and checks its freeze afterwards (rule M4).
  */
-export type PassKind = 'running' | 'frozen' | 'stopped';
+export type SyncKind = 'running' | 'frozen' | 'stopped';
 
-export interface Pass {
+export interface Sync {
   /** The copy has all that was written before this moment: Unix ms. */
   takenAtMs: number;
-  /** sent by this pass */
+  /** sent by this sync */
   bytes: number;
   pauseMs: number;
 }
@@ -56,14 +56,14 @@ export interface Mirror {
   totalBytes: number;
   /** false: the data goes through both agents, which is slow */
   isDirect: boolean;
-  /** Resolves when the other host has synced the pass. One pass at a time; a failed pass closes the mirror. */
-  pass(kind: PassKind): Promise<Pass>;
+  /** Resolves when the other host has the changes on its disk. One sync at a time; a failed sync closes the mirror. */
+  sync(kind: SyncKind): Promise<Sync>;
   close(): Promise<void>;
 }
 
 const PAUSE_LIMIT_MS = 2_000;
-/** After a longer running pass, so much may have changed again that another one shortens the pause. */
-const LONG_PASS_MS = 5_000;
+/** After a longer running sync, so much may have changed again that another one shortens the pause. */
+const LONG_SYNC_MS = 5_000;
 
 /** Throws one line if a volume is missing, or if the other host has no room. */
 export async function openMirror(context: Mirroring, options: MirrorOptions): Promise<Mirror> {
@@ -88,15 +88,15 @@ export async function openMirror(context: Mirroring, options: MirrorOptions): Pr
   if (signal?.aborted) void close();
   let sent = 0;
 
-  async function takeFrozen(): Promise<Omit<Pass, 'bytes'>> {
+  async function takeFrozen(): Promise<Omit<Sync, 'bytes'>> {
     const began = performance.now();
     await child.send(false);
     await child.end(null);
-    if (performance.now() - began > LONG_PASS_MS) await child.send(false).then(() => child.end(null));
+    if (performance.now() - began > LONG_SYNC_MS) await child.send(false).then(() => child.end(null));
     return whileFrozen(engine, volumes, pauseLimitMs, (leftMs) => child.capture(leftMs));
   }
 
-  async function pass(kind: PassKind): Promise<Pass> {
+  async function sync(kind: SyncKind): Promise<Sync> {
     const before = sent;
     let taken = { takenAtMs: Date.now(), pauseMs: 0 };
     if (kind === 'frozen') taken = await takeFrozen();
@@ -106,7 +106,7 @@ export async function openMirror(context: Mirroring, options: MirrorOptions): Pr
   }
 
   const totalBytes = await orClose(child.open({ folders, bytesPerSecond }));
-  return { totalBytes, isDirect: channel.isDirect, pass: (kind) => orClose(pass(kind)), close };
+  return { totalBytes, isDirect: channel.isDirect, sync: (kind) => orClose(sync(kind)), close };
 }
 
 /** Throws if a volume is missing. The engine would create it, and its copy would be empty (rule M7). */

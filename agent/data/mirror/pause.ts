@@ -2,7 +2,7 @@
 import type { BriefFreeze, Engine, VolumeFreeze } from '../../drivers/engine/engine.ts';
 import { type InTurn, inTurns } from './turns.ts';
 
-/** The changes of a pass could not be put aside within the limit of the pause. */
+/** The changes of a sync could not be put aside within the limit of the pause. */
 export class PauseTooLong extends Error {}
 
 /** One freeze at a time: two may concern one container, and the first thaw would end both. */

@@ -7,13 +7,13 @@ import { homeOf, type Purpose, type Store } from './store.ts';
 
 /** xfs and btrfs */
 const WITH_REFLINKS = [0x5846_5342, 0x9123_683e];
-/** No pass would remove a socket, since passes do not see any. */
-const CLONE = 'cp -aT --reflink=always "$1" "$2" 2>/dev/null; find "$2" -type s -delete';
+/** No sync would remove a socket, since syncs do not see any. */
+const REFLINK = 'cp -aT --reflink=always "$1" "$2" 2>/dev/null; find "$2" -type s -delete';
 
 /**
- * Fills an empty mirror with clones of the files that this host has of the volume: the volume itself, or else its
- * standby. The clones take no room and need not be sent. Errors are ignored, since the first pass compares every block.
- * Returns true if the mirror may now have clones.
+ * Fills an empty mirror with reflinks of the files that this host has of the volume: the volume itself, or else its
+ * standby. The reflinks take no room and need not be sent. Errors are ignored, since the first sync compares every block.
+ * Returns true if the mirror may now have reflinks.
  */
 export async function seed(engine: Engine, store: Store, volume: string, purpose: Purpose): Promise<boolean> {
   const folder = dataIn(homeOf(store, volume, purpose));
@@ -23,6 +23,6 @@ export async function seed(engine: Engine, store: Store, volume: string, purpose
   if ((await engine.volumes([volume], false)).length > 0)
     from = await engine.volumeFolder(volume).catch(() => null);
   if (from === null || !existsSync(from)) return false;
-  await new Promise((resolve) => execFile('sh', ['-c', CLONE, 'sh', `${from}/.`, folder], resolve));
+  await new Promise((resolve) => execFile('sh', ['-c', REFLINK, 'sh', `${from}/.`, folder], resolve));
   return true;
 }

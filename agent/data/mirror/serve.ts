@@ -45,7 +45,7 @@ export interface Receiving {
 
 export interface Hooks {
   onWhole?: ((whole: { volumes: string[]; takenAtMs: number; note: string | undefined }) => void) | undefined;
-  /** asked before each pass and before its commit; a line refuses the pass */
+  /** asked before each sync and before its commit; a line refuses the sync */
   whyNot?: (() => string | null) | undefined;
 }
 
@@ -67,7 +67,7 @@ export function serveMirrorCall(context: Receiving, request: unknown, stream: Ca
   return refuse(stream, 'BAD_REQUEST', 'the call mirror takes no standby');
 }
 
-/** Takes passes until the sender closes. */
+/** Takes syncs until the sender closes. */
 export async function serveMirror(
   context: Receiving,
   request: unknown,

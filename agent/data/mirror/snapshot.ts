@@ -42,9 +42,9 @@ export async function openSnapshot(context: Snapshotting, options: Options): Pro
     (error) => remove().then(() => Promise.reject(error)),
   );
   return {
-    prepare: () => mirror.pass('running'),
+    prepare: () => mirror.sync('running'),
     async take() {
-      const { pauseMs } = await mirror.pass('frozen').finally(mirror.close);
+      const { pauseMs } = await mirror.sync('frozen').finally(mirror.close);
       const copies: WholeMirror[] = [];
       for (const volume of volumes) {
         const copy = await wholeMirror(context, volume, purpose);

@@ -99,7 +99,7 @@ export const storedOf = (store: Store, volume: string, purpose: Purpose): Stored
 
 /**
  * Changes the records of some volumes in one step that outlasts a loss of power. Null deletes a record. The agent goes
- * on meanwhile, since a sync may take seconds on a disk that receives a copy.
+ * on meanwhile, since a flush may take seconds on a disk that receives a copy.
  */
 export const record = (
   store: Store,
@@ -130,7 +130,7 @@ export const isRead = (store: Store, volume: string, purpose: Purpose): boolean 
   store.readers.has(homeOf(store, volume, purpose));
 
 /**
- * Deletes the indexes and journals of copies that are applied. `isIdle`: no sender is connected, so those of a pass
+ * Deletes the indexes and journals of copies that are applied. `isIdle`: no sender is connected, so those of a sync
  * that never became whole go too.
  */
 export async function sweep(store: Store, volume: string, purpose: Purpose, isIdle: boolean): Promise<void> {
@@ -144,7 +144,7 @@ export async function sweep(store: Store, volume: string, purpose: Purpose, isId
       if (isApplied || (isIdle && number > last)) await rm(join(home, name), { force: true });
     }
   } catch {
-    // The files only take room, and the next pass tries again.
+    // The files only take room, and the next sync tries again.
   }
 }
 
@@ -177,7 +177,7 @@ export async function catchUp(store: Store, volume: string, purpose: Purpose): P
   for (const one of together) await applyJournals(store, one, purpose);
 }
 
-/** The journals stay if this fails, so the next reader or pass tries again, and reports the reason. */
+/** The journals stay if this fails, so the next reader or sync tries again, and reports the reason. */
 export const catchUpSoon = (store: Store, volume: string, purpose: Purpose): void =>
   void store.inTurn(() => catchUp(store, volume, purpose)).catch(() => undefined);
 

@@ -1,4 +1,4 @@
-/** Moves volumes by a mirror: passes while the tasks run, and a last one for what has changed since (rule M10). */
+/** Moves volumes by a mirror: syncs while the tasks run, and a last one for what has changed since (rule M10). */
 
 import type { MoveProgress } from '../../../protocol/contract/moves.ts';
 import { bytes as size } from '../../../protocol/shared/bytes.ts';
@@ -11,23 +11,23 @@ import { dropPartialMove } from './call-partial.ts';
 import { reserveTarget } from './target.ts';
 import { type Moving, progressOf, type Way } from './way.ts';
 
-/** So little changes during a pass this short that another one would gain nothing. */
-const SHORT_PASS_MS = 1_000;
-/** Passes go on while each takes at most this share of the time of the one before. */
+/** So little changes during a sync this short that another one would gain nothing. */
+const SHORT_SYNC_MS = 1_000;
+/** Syncs go on while each takes at most this share of the time of the one before. */
 const SHRINKING = 0.75;
 /** The operator is told if the tasks will be down for longer. */
 const LONG_STOP_MS = 10_000;
-/** Timeout for a last pass without progress. The time of the pass before it is added, since scans and syncs report none. */
+/** Timeout for a last sync without progress. The time of the sync before it is added, since scans and flushes report none. */
 const STALL_MS = 60_000;
 
 const slowNote = (host: string): string =>
   `no second connection to ${host} could be made, so the copy is several times slower: let firewalls pass new connections to the agents' port`;
 
-/** Copies until the passes are short or stop getting shorter. Returns how long the last one took. */
-export async function catchUp(pass: (isFirst: boolean) => Promise<number>): Promise<number> {
+/** Copies until the syncs are short or stop getting shorter. Returns how long the last one took. */
+export async function catchUp(sync: (isFirst: boolean) => Promise<number>): Promise<number> {
   for (let before = Number.POSITIVE_INFINITY; ; ) {
-    const ms = await pass(before === Number.POSITIVE_INFINITY);
-    if (ms <= SHORT_PASS_MS || ms > SHRINKING * before) return ms;
+    const ms = await sync(before === Number.POSITIVE_INFINITY);
+    if (ms <= SHORT_SYNC_MS || ms > SHRINKING * before) return ms;
     before = ms;
   }
 }
@@ -36,7 +36,7 @@ export async function catchUp(pass: (isFirst: boolean) => Promise<number>): Prom
 export async function byBlocks(moving: Moving): Promise<Way> {
   const { member, host, name, volumes, bytesPerSecond, over } = moving;
   const progress = progressOf(moving);
-  /** null before the first pass: a move that is refused has left nothing on the target */
+  /** null before the first sync: a move that is refused has left nothing on the target */
   let stage: MoveProgress['stage'] | null = null;
   let [sent, lastMs] = [0, 0];
   let stall: NodeJS.Timeout | undefined;
@@ -63,21 +63,21 @@ export async function byBlocks(moving: Moving): Promise<Way> {
   if (!mirror.isDirect) moving.tell({ note: slowNote(name) });
   const endPartial = member.partialMoves.begin(volumes, host);
 
-  async function pass(next: MoveProgress['stage']): Promise<number> {
+  async function sync(next: MoveProgress['stage']): Promise<number> {
     const [start, before] = [performance.now(), sent];
     stage = next;
     onProgress({ bytes: sent, doneBytes: 0, totalBytes: next === 'first' ? mirror.totalBytes : 0 });
-    const { bytes } = await mirror.pass(next === 'stopped' ? 'stopped' : 'running');
+    const { bytes } = await mirror.sync(next === 'stopped' ? 'stopped' : 'running');
     sent = before + bytes;
     lastMs = performance.now() - start;
     return lastMs;
   }
 
   return {
-    whileRunning: () => whileRunning(moving, mirror, pass),
+    whileRunning: () => whileRunning(moving, mirror, sync),
     async whileStopped(freezes) {
       stall = abortLater(moving, STALL_MS + lastMs);
-      await pass('stopped').finally(() => clearTimeout(stall));
+      await sync('stopped').finally(() => clearTimeout(stall));
       for (const freeze of freezes) await freeze.check();
       over.signal.throwIfAborted();
       await target.install();
@@ -94,17 +94,17 @@ export async function byBlocks(moving: Moving): Promise<Way> {
 
 /** Otherwise the tasks would stay down for as long as a disk or the data's connection hangs (rule M10). */
 function abortLater({ name, over }: Moving, ms: number): NodeJS.Timeout {
-  const why = `the last pass made no progress for ${Math.round(ms / 1_000)} s, so the tasks start again: check the disks and the network of ${name} and of their host`;
+  const why = `the last sync made no progress for ${Math.round(ms / 1_000)} s, so the tasks start again: check the disks and the network of ${name} and of their host`;
   return setTimeout(() => over.abort(new Error(why)), ms);
 }
 
 async function whileRunning(
   { name, services, bytesPerSecond, tell }: Moving,
   { totalBytes }: Mirror,
-  pass: (stage: MoveProgress['stage']) => Promise<number>,
+  sync: (stage: MoveProgress['stage']) => Promise<number>,
 ): Promise<void> {
   tell({ message: `copying ${size(totalBytes)} to ${name}${services && ` without stopping ${services}`}` });
-  const lastMs = await catchUp((isFirst) => pass(isFirst ? 'first' : 'changes'));
+  const lastMs = await catchUp((isFirst) => sync(isFirst ? 'first' : 'changes'));
   if (lastMs < LONG_STOP_MS || !services) return;
   const advice = bytesPerSecond ? 'a higher bandwidth limit' : 'a move at a quieter time, or xfs or btrfs,';
   const seconds = Math.round(lastMs / 1_000);

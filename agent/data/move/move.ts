@@ -49,7 +49,7 @@ const STARTING_MS = 60_000;
 const HELD_MS = 15_000;
 
 /**
- * Moves a volume. The tasks stop before the last pass, so the copy has what they write while they stop. If the move
+ * Moves a volume. The tasks stop before the last sync, so the copy has what they write while they stop. If the move
  * fails, they go on or start again on this host.
  */
 export async function moveVolume(member: Mover, request: MoveRequest, asker: Asker): Promise<MoveSession> {

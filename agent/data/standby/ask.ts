@@ -1,4 +1,4 @@
-/** Asks the hosts of standbys for the times of their copies. The records tell only whether a copy is late, so that a pass writes no row. */
+/** Asks the hosts of standbys for the times of their copies. The records tell only whether a copy is late, so that a sync writes no row. */
 import type { VolumeInfo } from '../../../protocol/contract/volume-info.ts';
 import { standbyOf, volumesWithStandby } from '../../../protocol/data/standby/info.ts';
 import type { HostId } from '../../../protocol/identity.ts';

@@ -1,4 +1,4 @@
-/** The calls `standby`, `standbys` and `removeStandby`: take the passes of a volume's owner, tell their times, and delete a standby. */
+/** The calls `standby`, `standbys` and `removeStandby`: take the syncs of a volume's owner, tell their times, and delete a standby. */
 
 import { whyNotAccepted } from '../../../protocol/data/standby/keeper.ts';
 import type { HostId } from '../../../protocol/identity.ts';
@@ -15,7 +15,7 @@ import type { Keeping } from './open.ts';
 import { originIn } from './origin.ts';
 import { sweepSoon } from './sweep.ts';
 
-/** Any host may call, since volumes may lie on workers. The core takes passes only from the owner. */
+/** Any host may call, since volumes may lie on workers. The core takes syncs only from the owner. */
 export async function serveStandby(
   member: Keeping,
   request: unknown,
@@ -31,7 +31,7 @@ export async function serveStandby(
   const why = whyNot() ?? (await guardFolders(member, origin));
   if (why !== null) return refuse(stream, 'NOT_ALLOWED', why);
   const report = () => reportHeld(member).catch(() => undefined);
-  // A standby may have been deleted from the disk, and the first pass after that may take hours.
+  // A standby may have been deleted from the disk, and the first sync after that may take hours.
   await report();
   await serveMirror(member, request, stream, report, whyNot).finally(() => sweepSoon(member));
 }

@@ -14,11 +14,11 @@ import { isOtherFolder, noteOf, type Origin, originIn, sourceAt } from './origin
 const ASK_MS = 10_000;
 
 /** Returns why these folders of the owner must not replace the standbys, or null. The core then sets such a standby aside. */
-export async function guardFolders(member: Keeping, pass: Origin): Promise<string | null> {
-  const others = (await listHeld(member)).filter(({ volume, origin }) => isOtherFolder(origin, pass, volume));
+export async function guardFolders(member: Keeping, sync: Origin): Promise<string | null> {
+  const others = (await listHeld(member)).filter(({ volume, origin }) => isOtherFolder(origin, sync, volume));
   const [first] = others;
   if (!first) return null;
-  const isEmpty = (volume: string): boolean => pass.sources.get(volume)?.isEmpty === true;
+  const isEmpty = (volume: string): boolean => sync.sources.get(volume)?.isEmpty === true;
   for (const { volume, takenAt } of others)
     member.standby.orphans.set(volume, { takenAt, newFolder: isEmpty(volume) ? 'empty' : 'filled' });
   await reportHeld(member);
@@ -27,7 +27,7 @@ export async function guardFolders(member: Keeping, pass: Origin): Promise<strin
     : `${first.volume} is another folder than before, so its standby is set aside first`;
 }
 
-/** Throws unless the owner still has the standby's folder. A former keeper gets no pass that would tell it. */
+/** Throws unless the owner still has the standby's folder. A former keeper gets no sync that would tell it. */
 export async function expectSameFolder(member: Keeping, volume: string): Promise<void> {
   const owner = member.loop.read((state) => sourceOf(state, volume)?.host);
   const held = (await listHeld(member)).find((one) => one.volume === volume);

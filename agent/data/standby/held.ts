@@ -4,7 +4,7 @@ import { listMirrors } from '../mirror/copies.ts';
 import type { Keeping } from './open.ts';
 import { type Origin, originIn } from './origin.ts';
 
-/** Docker's prune may delete a standby long before the next pass. */
+/** Docker's prune may delete a standby long before the next sync. */
 const LOOK_EVERY_MS = 10_000;
 
 export const listHeld = async (

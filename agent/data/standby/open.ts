@@ -7,14 +7,14 @@ import type { Core } from '../../loop/core.ts';
 import type { Arrivals } from '../volumes/arrivals.ts';
 import type { Looking } from '../volumes/call-volumes.ts';
 
-/** The passes of some volumes to one other host. */
+/** The syncs of some volumes to one other host. */
 export interface Sending {
   volumes: string[];
   to: HostId;
   everyMs: number;
   line: number;
   stop: AbortController;
-  /** why the last pass has failed */
+  /** why the last sync has failed */
   error: string | null;
 }
 

@@ -51,9 +51,9 @@ export function originIn(note: string | undefined): Origin | null {
   return { from, line: Number(line), sources: new Map(sources) };
 }
 
-/** True if a pass of the same host comes from another folder than the standby, and no restore has put it in that one's place. */
-export function isOtherFolder(standby: Origin | null, pass: Origin, volume: string): boolean {
-  const [before, now] = [standby?.sources.get(volume), pass.sources.get(volume)];
-  if (!before || !now || standby?.from !== pass.from) return false;
+/** True if a sync of the same host comes from another folder than the standby, and no restore has put it in that one's place. */
+export function isOtherFolder(standby: Origin | null, sync: Origin, volume: string): boolean {
+  const [before, now] = [standby?.sources.get(volume), sync.sources.get(volume)];
+  if (!before || !now || standby?.from !== sync.from) return false;
   return !isSame(before.id, now.id) && !isSame(before.id, now.formerId);
 }

@@ -48,7 +48,7 @@ export async function removeStandbys(
       'BUSY',
       `${services.join(', ')} asks for the standby of ${name} on ${wanted.host}: deploy it without \`copies\`, or remove it first`,
     );
-  // Just after `shoal rm` the owner still sends, and its next pass would begin a new standby.
+  // Just after `shoal rm` the owner still sends, and its next sync would begin a new standby.
   const isSent = (): boolean =>
     member.loop
       .read((state) => planOf(state, name)?.keepers ?? [])

@@ -7,7 +7,7 @@ import { foldersOf, type Mirror, openMirror, PauseTooLong } from '../mirror/open
 import type { Keeping, Sending } from './open.ts';
 import { noteOf, sourceAt } from './origin.ts';
 
-/** An open mirror costs a child on both hosts. It stays open if passes are this frequent, or if the volumes are this large. */
+/** An open mirror costs a child on both hosts. It stays open if syncs are this frequent, or if the volumes are this large. */
 const OPEN_UP_TO_MS = 10_000;
 /** On xfs and btrfs an open mirror reads only the changed parts of a changed file. */
 const OPEN_FROM_BYTES = 1024 ** 3;
@@ -17,7 +17,7 @@ const AFTER_LONG_PAUSE_MS = 8_000;
 const MOST_STEPS = 8;
 /** The tasks run at least this many times as long as they were paused. */
 const RUN_PER_PAUSE = 4;
-/** Begins the passes that are new in `sends`, and ends those that it lacks. */
+/** Begins the syncs that are new in `sends`, and ends those that it lacks. */
 export function follow(member: Keeping, sends: readonly StandbySend[]): void {
   const { sendings } = member.standby;
   const wanted = new Map<string, Omit<Sending, 'stop' | 'error'>>(
@@ -64,7 +64,7 @@ async function keepSending(member: Keeping, sending: Sending): Promise<void> {
         note,
         signal,
       });
-      const { bytes, pauseMs } = await mirror.pass('frozen');
+      const { bytes, pauseMs } = await mirror.sync('frozen');
       log('debug', 'copied volumes to their standby', { volumes, to: host, bytes, pauseMs });
       if (everyMs > OPEN_UP_TO_MS && mirror.totalBytes < OPEN_FROM_BYTES) await close();
       tell(member, sending, null);
@@ -90,7 +90,7 @@ async function describeOrigin({ engine, identity }: Keeping, { volumes, line }: 
   return noteOf({ from: identity.host, line, sources });
 }
 
-/** The core has one error for a set of volumes, so a pass to one host must not clear the error of another. */
+/** The core has one error for a set of volumes, so a sync to one host must not clear the error of another. */
 function tell({ standby, loop, log, closing }: Keeping, sending: Sending, error: string | null): void {
   const { volumes, stop } = sending;
   if (stop.signal.aborted || closing.aborted) return;

@@ -3,11 +3,11 @@ import { planOf } from '../../../protocol/data/volumes/standbys.ts';
 import { listMirrors, removeMirror } from '../mirror/copies.ts';
 import type { Keeping } from './open.ts';
 
-/** The owner's new plan arrives within this time after it has ended its pass. */
+/** The owner's new plan arrives within this time after it has ended its sync. */
 const WAIT_MS = 30_000;
 
 export function sweepSoon(member: Keeping): void {
-  // The next pass or start tries again.
+  // The next sync or start tries again.
   setTimeout(() => sweep(member).catch(() => undefined), WAIT_MS).unref();
 }
 

@@ -11,7 +11,7 @@ import { expectVolume, packFiles } from './pack.ts';
 
 interface ReadOptions {
   commands?: Commands | undefined;
-  snapshot?: (over: AbortSignal) => Promise<Still>;
+  snapshot?: (over: AbortSignal) => Promise<HeldFiles>;
   /** sends the files in place of the session's output */
   carrier?: Carrier<VolumeCarrier> | null;
   timeoutMs?: number;
@@ -30,15 +30,15 @@ export async function readVolume(
   await expectVolume(engine, volume);
   const over = new AbortController();
   async function* output(): AsyncIterable<ExecOutput> {
-    const { note, ...still } = await keepStill(engine, volume, options, over.signal);
+    const { note, ...held } = await holdFiles(engine, volume, options, over.signal);
     try {
-      carrier?.offer(still);
-      if (carrier) await carrier.remote.pack(still.folder, still.isLoose === true, still.timeoutMs);
+      carrier?.offer(held);
+      if (carrier) await carrier.remote.pack(held.folder, held.isLoose === true, held.timeoutMs);
       else
-        for await (const bytes of packFiles(still.folder, still, over.signal, still.timeoutMs))
+        for await (const bytes of packFiles(held.folder, held, over.signal, held.timeoutMs))
           yield { stream: 'stdout', bytes };
     } finally {
-      await still.release();
+      await held.release();
     }
     if (note) yield { stream: 'stderr', bytes: Buffer.from(note) };
   }
@@ -46,12 +46,12 @@ export async function readVolume(
 }
 
 /** `note` tells the user why there is no snapshot. */
-async function keepStill(
+async function holdFiles(
   engine: Engine,
   volume: string,
   { commands, snapshot, timeoutMs }: ReadOptions,
   over: AbortSignal,
-): Promise<Still & { note?: string | undefined }> {
+): Promise<HeldFiles & { note?: string | undefined }> {
   const folder = await engine.volumeFolder(volume);
   let note: string | undefined;
   if (snapshot && !commands && (await engine.writers?.([volume]))?.length)
@@ -66,20 +66,20 @@ async function keepStill(
 }
 
 /** The files of a volume, kept from changing until `release`. */
-export interface Still extends Omit<VolumeFreeze, 'commit'> {
+export interface HeldFiles extends Omit<VolumeFreeze, 'commit'> {
   folder: string;
   /** timeout for a reader that takes no data */
   timeoutMs?: number | undefined;
 }
 
-/** Without a snapshot the tasks pause for the whole backup, so a long pause is still the better one. */
+/** Without a snapshot the tasks pause for the whole backup, so a long pause is held the better one. */
 const PAUSE_LIMIT_MS = 10_000;
 /** Rejects with one line, as when the disk has no room for the copy. */
 export async function takeSnapshot(
   context: Snapshotting,
   volume: string,
   signal: AbortSignal,
-): Promise<Still> {
+): Promise<HeldFiles> {
   const options = { volumes: [volume], purpose: 'export', signal, pauseLimitMs: PAUSE_LIMIT_MS } as const;
   const { take, remove: release } = await openSnapshot(context, options);
   const { copies } = await take().catch((error) => release().then(() => Promise.reject(error)));

@@ -74,11 +74,11 @@ export interface Part {
   host: HostId;
   volumes: string[];
   commands: { container: string; before?: string | undefined; after?: string | undefined }[];
-  /** the host whose standbys restic reads, and the timeout for their next pass */
+  /** the host whose standbys restic reads, and the timeout for their next sync */
   standby?: { host: HostId; waitMs: number };
 }
 
-/** A backup waits for the next pass of a standby only if passes are this frequent. */
+/** A backup waits for the next sync of a standby only if syncs are this frequent. */
 const LONGEST_EVERY_MS = 120_000;
 
 /** A standby does not suit commands, which must enclose its pause, nor a folder, which its host may lack. `set` names its volumes. */

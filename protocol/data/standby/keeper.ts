@@ -1,4 +1,4 @@
-/** The keeper's part: decides which passes may change a standby and when it is no longer needed, and reports its age. */
+/** The keeper's part: decides which syncs may change a standby and when it is no longer needed, and reports its age. */
 import type { HeldCopy } from '../../contract/standby.ts';
 import type { HostId } from '../../identity.ts';
 import { clockOffset } from '../../membership/clocks.ts';
@@ -22,7 +22,7 @@ const isPlanned = (state: State, volume: string): boolean =>
 /** True if the data in use has all that this standby has: it is the same copy, or was moved from it (rule F6). */
 function isCovered(state: State, { volume, from, line, newFolder }: HeldCopy): boolean {
   const source = sourceOf(state, volume);
-  // An empty folder may give way to the right one again, when its disk is mounted. The agent refuses its passes.
+  // An empty folder may give way to the right one again, when its disk is mounted. The agent refuses its syncs.
   if (source?.host === from) return source.since <= line && newFolder !== 'filled';
   if (newFolder) return false;
   const left = copiesOf(state, volume).find(({ row }) => row.group === from);
@@ -54,7 +54,7 @@ export function fateOf(state: State, held: HeldCopy): 'keep' | 'discard' | null 
   return isCovered(state, held) && !held.newFolder ? 'discard' : 'keep';
 }
 
-/** True if passes of the volume's home may change what this host has. */
+/** True if syncs of the volume's home may change what this host has. */
 function isOpen(state: State, volume: string): boolean {
   const { held, jobs } = state.standbys;
   const copy = held?.get(volume);
@@ -64,7 +64,7 @@ function isOpen(state: State, volume: string): boolean {
   return held !== null && !isBusy && isPlanned(state, volume) && (!copy || isCovered(state, copy));
 }
 
-/** Returns why this host takes no pass with these volumes, or null. Ask before a pass, and again before it replaces the standby. */
+/** Returns why this host takes no sync with these volumes, or null. Ask before a sync, and again before it replaces the standby. */
 export function whyNotAccepted(
   state: State,
   from: HostId,
@@ -94,7 +94,7 @@ function lossOf(state: State, copy: HeldCopy, owner: HostId, before: Standby | n
   return earlier !== null && Math.abs(earlier - lostMs) < SAME_LOSS_MS ? earlier : lostMs;
 }
 
-/** Describes a standby so that its row stays the same while passes come in time (rule F3). */
+/** Describes a standby so that its row stays the same while syncs come in time (rule F3). */
 function describe(state: State, copy: HeldCopy, before: Standby | null): Omit<Standby, 'fault'> {
   const { volume, from, line, takenAt } = copy;
   const exact = { from, line, takenAt, isCurrent: false, lostMs: null, waits: null };
@@ -117,7 +117,7 @@ function describe(state: State, copy: HeldCopy, before: Standby | null): Omit<St
   };
 }
 
-/** Writes what this host keeps of a volume, and whether it is ready for passes. */
+/** Writes what this host keeps of a volume, and whether it is ready for syncs. */
 export function reportStandby(state: State, volume: string): void {
   const { held } = state.standbys;
   const own = standbyRow(state, volume, state.self);

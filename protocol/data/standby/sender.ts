@@ -1,4 +1,4 @@
-/** The owner's part: chooses keepers for its volumes, and lists the passes that its agent is to make. */
+/** The owner's part: chooses keepers for its volumes, and lists the syncs that its agent is to make. */
 
 import type { StandbySend, StandbySettings } from '../../contract/standby.ts';
 import { happened } from '../../events.ts';
@@ -46,7 +46,7 @@ function writePlan(state: State, volume: string, keepers: HostId[], { everyMs }:
   const before = standbyRow(state, volume, state.self)?.plan;
   const isSame = before && sameValue(before.keepers, keepers) && before.everyMs === everyMs;
   if (!isSame) errors.set(volume, null);
-  // After a start the error of the last pass stays, until the next pass has ended.
+  // After a start the error of the last sync stays, until the next sync has ended.
   const error = errors.has(volume) ? (errors.get(volume) ?? null) : (before?.error ?? null);
   const since = isSame ? before.since : Math.max(0, Math.floor(state.wall));
   writeOwn(state, volume, { plan: { keepers, since, everyMs, error } });
@@ -54,7 +54,7 @@ function writePlan(state: State, volume: string, keepers: HostId[], { everyMs }:
     happened(state, { kind: 'volume.standby', host, detail: volume });
 }
 
-/** Notes the end of a pass. The next look writes a row only if the error has changed. */
+/** Notes the end of a sync. The next look writes a row only if the error has changed. */
 export function noteSent(state: State, volumes: readonly string[], error: string | null): void {
   for (const volume of volumes) state.standbys.errors.set(volume, error && shorten(error, MAX_WHY));
 }

@@ -90,7 +90,7 @@ export function setsOf(state: State, volumes: readonly string[]): VolumeSet[] {
   return sets;
 }
 
-/** Returns the copy that tasks use, which is the source of all passes. Null: the home has none yet. */
+/** Returns the copy that tasks use, which is the source of all syncs. Null: the home has none yet. */
 export function sourceOf(state: State, volume: string): { host: HostId; since: Millis } | null {
   const host = homeOf(state, volume);
   if (host === null || !holdersOf(state, volume).includes(host)) return null;
@@ -112,5 +112,5 @@ export const isWellOn = (state: State, slot: Slot, host: HostId): boolean =>
       claimStatus(state, entry).counts,
   );
 
-/** A copy is late after three intervals. The least time leaves room for a pass, and for a restart of an agent. */
+/** A copy is late after three intervals. The least time leaves room for a sync, and for a restart of an agent. */
 export const lateMs = (everyMs: Millis): Millis => Math.max(15_000, 3 * everyMs);

@@ -11,7 +11,7 @@ export interface StandbysState {
   jobs: Map<number, StandbyJob>;
   /** failed jobs, by their volume; `follow` has the empty name */
   failures: Map<string, { error: string; at: Millis }>;
-  /** the result of the last pass from this host, by volume */
+  /** the result of the last sync from this host, by volume */
   errors: Map<string, string | null>;
   /** why the last automatic takeover was refused, by volume */
   refusals: Map<string, string>;

@@ -45,12 +45,12 @@ it('keeps standbys of one moment for their readers, and installs the newest (rul
     note: 'line 1',
     pauseLimitMs: 60_000,
   });
-  await mirror.pass('running');
+  await mirror.sync('running');
   expect(await wholeMirror(h2, 'db', 'standby')).toBeNull();
-  const first = await mirror.pass('frozen');
+  const first = await mirror.sync('frozen');
   const db = await wholeMirror(h2, 'db', 'standby');
   await write(volumes, 'second');
-  const { takenAtMs } = await mirror.pass('frozen');
+  const { takenAtMs } = await mirror.sync('frozen');
   const uploads = await wholeMirror(h2, 'uploads', 'standby');
   expect([rowsIn(db?.folder), rowsIn(uploads?.folder), uploads?.takenAtMs]).toEqual([
     'first',
@@ -63,7 +63,7 @@ it('keeps standbys of one moment for their readers, and installs the newest (rul
 
   await write(volumes, 'third');
   refusal = 'another host has taken over';
-  await expect(mirror.pass('frozen')).rejects.toThrow('h2: another host has taken over');
+  await expect(mirror.sync('frozen')).rejects.toThrow('h2: another host has taken over');
   refusal = null;
 
   await write(['db'], 'former', h2);
@@ -90,15 +90,15 @@ it('copies a bind mount on its own host, and calls no copy whole that is being p
   const options = { volumes: [folder], host: H1, purpose: 'snapshot' } as const;
   await write([folder], 'first');
   const hasty = await openMirror(h1, { ...options, pauseLimitMs: 0 });
-  await hasty.pass('stopped');
-  await expect(hasty.pass('frozen')).rejects.toThrow(PauseTooLong);
+  await hasty.sync('stopped');
+  await expect(hasty.sync('frozen')).rejects.toThrow(PauseTooLong);
   expect(await wholeMirror(h1, folder, 'snapshot')).toBeNull();
 
   const mirror = await openMirror(h1, options);
-  await mirror.pass('stopped');
+  await mirror.sync('stopped');
   const held = await wholeMirror(h1, folder, 'snapshot');
   await write([folder], 'second');
-  await expect(mirror.pass('stopped')).rejects.toThrow('is still being read');
+  await expect(mirror.sync('stopped')).rejects.toThrow('is still being read');
   held?.release();
   await takeMirror(h1, folder, 'snapshot', join(dir, 'taken'));
   expect([rowsIn(join(dir, 'taken')), fs.existsSync(join(dir, '.bound.shoal-snapshot'))]).toEqual([
@@ -125,7 +125,7 @@ it('tells a host that is too old from other failures', async () => {
 it('deletes the files of a broken copy although the catalog cannot be written, as on a full disk', async () => {
   await write(['broken'], 'rows');
   const mirror = await openMirror(h1, { volumes: ['broken'], host: H2, purpose: 'move' });
-  await mirror.pass('running');
+  await mirror.sync('running');
   await mirror.close();
   const root = await h2.engine.volumeFolder('shoal-mirrors');
   fs.mkdirSync(join(root, 'catalog.json.new'));

@@ -86,8 +86,8 @@ export class Pair {
 }
 
 /**
- * Plays rounds of random changes and passes, of which some are cut at a random byte, and some journals after a random
- * step. Returns how many passes were cut and how many became whole.
+ * Plays rounds of random changes and syncs, of which some are cut at a random byte, and some journals after a random
+ * step. Returns how many syncs were cut and how many became whole.
  */
 export async function play(
   parent: string,
@@ -105,7 +105,7 @@ export async function play(
   let sender: Sender | undefined;
   let newest: string[] = [];
 
-  async function pass(): Promise<void> {
+  async function sync(): Promise<void> {
     if (!sender || dice(3) === 0) sender = await pair.open();
     pair.meanwhile = () => changeSome(2);
     for (let left = dice(3); left > 0; left -= 1) await sender.send(false).then(() => sender?.end(null));
@@ -127,7 +127,7 @@ export async function play(
     await age();
     pair.cutAfter = dice(3) === 0 ? dice([2_000, 200_000, 3_000_000][dice(3)]!) : Number.POSITIVE_INFINITY;
     try {
-      await pass();
+      await sync();
       counts.whole += 1;
     } catch (error) {
       if (pair.cutAfter >= 0) throw error;

@@ -86,7 +86,7 @@ describe.skipIf(!available().ok)('a mirror on a real file system', () => {
     for (let left = 50; left > 0; left -= 1) change(dice, source, '/nowhere');
     fs.writeFileSync(join(source, 'table'), bytesBy(dice, 16 * STRIPE));
     const mirror = await openMirror(h1, { volumes: ['db'], host: H1, purpose: 'snapshot' });
-    expect((await mirror.pass('stopped').finally(mirror.close)).bytes).toBeLessThan(STRIPE);
+    expect((await mirror.sync('stopped').finally(mirror.close)).bytes).toBeLessThan(STRIPE);
     expect(described((await wholeMirror(h1, 'db', 'snapshot'))!.folder)).toEqual(described(source));
   });
 
@@ -117,7 +117,7 @@ describe.skipIf(!available().ok)('a mirror on a real file system', () => {
     );
     fill(5);
     const former = described(source);
-    await openMirror(h1, options).then((mirror) => mirror.pass('stopped').finally(mirror.close));
+    await openMirror(h1, options).then((mirror) => mirror.sync('stopped').finally(mirror.close));
     // The journal of 15 MB fits, but not beside the growth of the copy.
     for (const [megabytes, why] of [
       [15, 'h2: no room for db'],
@@ -126,7 +126,7 @@ describe.skipIf(!available().ok)('a mirror on a real file system', () => {
       fill(5);
       const mirror = await openMirror(h1, options);
       fill(megabytes);
-      await expect(mirror.pass('stopped')).rejects.toThrow(why);
+      await expect(mirror.sync('stopped')).rejects.toThrow(why);
       const whole = await wholeMirror(h2, 'db', 'standby');
       expect(described(whole!.folder)).toEqual(former);
       whole?.release();
@@ -145,7 +145,7 @@ describe.skipIf(!available().ok)('a mirror on a real file system', () => {
       await age();
       const taken = sources.map(described);
       const mirror = await openMirror(h1, { volumes, host: H2, purpose: 'standby' });
-      const passed = mirror.pass('stopped').then(
+      const passed = mirror.sync('stopped').then(
         () => true,
         () => false,
       );

@@ -46,12 +46,12 @@ describe.skipIf(without)(`a mirror of Docker volumes${without ? `: ${without}` :
     await expect.poll(() => lastRowIn(db)).toBeGreaterThan(before);
   }
 
-  async function copySome(copier: typeof host, passes: number): Promise<void> {
+  async function copySome(copier: typeof host, syncs: number): Promise<void> {
     const mirror = await openMirror(copier, options);
     const pauses: number[] = [];
-    for (let pass = 0; pass < passes; pass += 1) {
+    for (let sync = 0; sync < syncs; sync += 1) {
       const acknowledged = lastRowIn(db);
-      pauses.push((await mirror.pass('frozen')).pauseMs);
+      pauses.push((await mirror.sync('frozen')).pauseMs);
       const wholes = await Promise.all(volumes.map((volume) => wholeMirror(copier, volume, 'standby')));
       const [named = 0, uploaded = 0] = wholes.map((whole) => lastRowIn(whole!.folder));
       expect(named).toBeGreaterThanOrEqual(acknowledged);
@@ -134,7 +134,7 @@ describe.skipIf(without)(`a mirror of Docker volumes${without ? `: ${without}` :
     const former = await wholeMirror(host, 'db', 'standby');
     former?.release();
     const mirror = await openMirror(host, { ...options, pauseLimitMs: 0 });
-    await expect(mirror.pass('frozen')).rejects.toThrow(PauseTooLong);
+    await expect(mirror.sync('frozen')).rejects.toThrow(PauseTooLong);
     await expectWriting();
     const whole = await wholeMirror(host, 'db', 'standby');
     expect(whole?.takenAtMs).toBe(former?.takenAtMs);
@@ -175,7 +175,7 @@ describe.skipIf(without)(`a mirror of Docker volumes${without ? `: ${without}` :
     });
     await other.start();
     const mirror = await openMirror(host, options);
-    await expect(mirror.pass('frozen')).rejects.toThrow(
+    await expect(mirror.sync('frozen')).rejects.toThrow(
       'container other, which shoal did not start, uses uploads',
     );
     await other.remove({ force: true });

@@ -1,4 +1,4 @@
-// A move whose target hangs in the last pass must not keep its task down (rule M10). The agents are real, with the built-in engine.
+// A move whose target hangs in the last sync must not keep its task down (rule M10). The agents are real, with the built-in engine.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
@@ -25,7 +25,7 @@ const fileOn = (host: Host, name: string): string => join(volumeFolder(host, 'sh
 const childrenOf = (pid: number): number[] =>
   readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean).map(Number);
 
-it('starts its task again when the last pass stands still, and the next move goes on', async () => {
+it('starts its task again when the last sync stands still, and the next move goes on', async () => {
   const [source, target] = [await createHost('source'), await createHost('target')];
   await startAgent(source);
   const agent = await startAgent(target);

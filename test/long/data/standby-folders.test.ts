@@ -57,7 +57,7 @@ describe.skipIf(!available().ok)('a standby and the folders of its hosts', () =>
     expect(await sh(keeper, `cat ${folderOf(aside)}/rows`)).toBe('orders');
   });
 
-  it('is deleted when no copy is asked for, unless its owner has got another folder since the last pass', async () => {
+  it('is deleted when no copy is asked for, unless its owner has got another folder since the last sync', async () => {
     const asides = async () => (await sh(keeper, 'docker volume ls -q --filter name=-aside-')).split('\n');
     const mirrors = () => sh(keeper, `ls ${folderOf('shoal-mirrors')}/standby`);
     const copyOnce = async (): Promise<void> => {
@@ -94,7 +94,7 @@ describe.skipIf(!available().ok)('a standby and the folders of its hosts', () =>
     expect(err).toMatch(/is gone from the disk|has no volume/);
   });
 
-  it('is missed without a pass or a question when Docker deletes it', async () => {
+  it('is missed without a sync or a question when Docker deletes it', async () => {
     await scene.deploy(bed, owner, 'pg', file('3h'));
     await untilCopied(bed, owner, 0);
     await bed.kill(owner);

@@ -38,7 +38,7 @@ describe.skipIf(!available().ok)('a standby of PostgreSQL under pgbench', () => 
     const pg = postgresOn(bed);
     const keeper = await untilRandomMoment(bed, owner, load);
     if (victim === 'standby') await bed.kill(keeper);
-    // The owner goes in any case. Otherwise its next pass would repair a damaged standby.
+    // The owner goes in any case. Otherwise its next sync would repair a damaged standby.
     await bed.kill(owner);
     const rows = load.rows.splice(0);
     if (victim === 'standby') await bed.raise(keeper);

@@ -10,7 +10,7 @@ const BLOB_BYTES = 20_000_000;
 
 /**
  * Writes a journal while it runs. Like Redis, it saves only at its stop signal, and takes a moment for that.
- * While it has a blob, it rewrites that too, so that the last pass of a move is long.
+ * While it has a blob, it rewrites that too, so that the last sync of a move is long.
  */
 const PROGRAM = `trap 'sleep 1; [ -e /big/blob ] && head -c ${BLOB_BYTES} /dev/urandom > /big/blob; echo saved >> /data/saves; exit 0' USR1
 [ -e /data/broken ] && exit 3
@@ -80,7 +80,7 @@ describe.skipIf(!ready.ok)('copies of volumes between two hosts', () => {
 
   afterAll(() => bed?.down());
 
-  it('Ctrl-C during the last pass leaves no volume on the target', async () => {
+  it('Ctrl-C during the last sync leaves no volume on the target', async () => {
     const broken = sh(home, `echo $$ > /run/move.pid; exec ${move()}`);
     await lastPass();
     ok(await sh(home, 'kill -INT $(cat /run/move.pid)'));

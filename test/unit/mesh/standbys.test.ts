@@ -73,7 +73,7 @@ function refusalOf(mesh: Mesh, host: Host, what: Command): string | undefined {
 }
 
 describe('a standby', () => {
-  it('has all volumes of its task and their image, and its passes write no rows', () => {
+  it('has all volumes of its task and their image, and its syncs write no rows', () => {
     const { mesh, owner, keeper, other } = story(3, MANUAL);
     const rows = (): number[] => mesh.hosts.map((host) => stateOf(host).meta.seq);
     const [before, first] = [rows(), keeper.engine.standbys.get('data')!.copy.takenAt];

@@ -25,7 +25,7 @@ const MESSAGES = {
   put: { path: pathText, entry: entryShape },
   /** The data has the blocks whose sums are new, but no holes. */
   stripe: { path: pathText, stripe: integer(0, 2 ** 32), sums: text() },
-  /** Ends a pass, which has made a whole copy if it has a time. The receiver answers with `done` after its sync. */
+  /** Ends a sync, which has made a whole copy if it has a time. The receiver answers with `done` once that is on its disk. */
   end: { takenAtMs: nullable(integer()) },
   done: {},
   failed: { why: text(10_000) },

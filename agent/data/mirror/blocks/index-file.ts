@@ -46,7 +46,7 @@ export function readIndex(home: string, number: number): Tree {
 
 /** Reads all files of the copy. The index has no stamps, so the sender reads all of its files too, but sends no block twice. */
 export async function rebuildIndex(home: string): Promise<Tree> {
-  const source = { folder: dataIn(home), tree: new Tree(newKey()), clones: null, hasStamps: false };
+  const source = { folder: dataIn(home), tree: new Tree(newKey()), reflinks: null, hasStamps: false };
   const onGone = (): never => {
     throw new Error(`another program changes ${source.folder}`);
   };

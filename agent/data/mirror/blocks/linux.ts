@@ -90,7 +90,7 @@ export const makeNode = (path: Buffer, mode: number, device: bigint): void =>
 export const openNameless = (folder: string): number => openSync(folder, O_TMPFILE | constants.O_RDWR, 0o600);
 
 /** Makes `to` share the blocks of `from`. Throws if the file system has no reflinks. */
-export const reflink = (from: number, to: number): void =>
+export const makeReflink = (from: number, to: number): void =>
   void checked(c.clone(to, FICLONE, from), 'reflink');
 
 /** Returns the first offset from `from` on that is in no hole; Infinity if there is none. */
@@ -107,7 +107,7 @@ export const punchHole = (fd: number, at: number, length: number): boolean =>
 /** Writes a file's dirty pages. The next write through a memory map then faults, which moves the file's ctime. */
 export const cleanPages = (fd: number): void => void checked(c.syncRange(fd, 0, 0, WRITE_AND_WAIT), 'sync');
 
-/** Lets the disk begin, so that the sync at the end of a pass has little left to do. */
+/** Lets the disk begin, so that the flush at the end of a sync has little left to do. */
 export const startWriting = (fd: number): void => void c.syncRange(fd, 0, 0, START_WRITING);
 
 export const syncFileSystem = (fd: number): void => void checked(c.syncfs(fd), 'syncfs');

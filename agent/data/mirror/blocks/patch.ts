@@ -32,7 +32,7 @@ const WRITE_BEHIND_BYTES = 8 * STRIPE;
 export class Patcher {
   private readonly folder: string;
   private readonly tree: Tree;
-  /** open from the start, since a sync reports only the write errors that came after the opening */
+  /** open from the start, since a flush reports only the write errors that came after the opening */
   private readonly top: number;
   /** folders whose attributes are set at the end, since each new entry changes their time */
   private readonly touched = new Set<string>();

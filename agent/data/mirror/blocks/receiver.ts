@@ -18,7 +18,7 @@ export interface Target {
   home: string;
   /** number of the newest whole copy; null: there is none */
   number: number | null;
-  /** the copy's files are clones, so each block that differs will take new room */
+  /** the copy's files are reflinks, so each block that differs will take new room */
   needsAllRoom?: boolean;
 }
 
@@ -33,7 +33,7 @@ export interface ReceiverOptions {
 }
 
 export interface Catalog {
-  /** Comes before the first change of a pass. Throws to refuse the pass. */
+  /** Comes before the first change of a sync. Throws to refuse the sync. */
   begin(): Promise<void>;
   /** Makes the next copies of all targets whole, in one step (rule M3). Their numbers are one higher, or 1. */
   commit(takenAtMs: number): Promise<void>;
@@ -41,7 +41,7 @@ export interface Catalog {
 
 interface Copy extends Target {
   tree: Tree;
-  /** false: the files may come from a pass that was cut off, or from the seed */
+  /** false: the files may come from a sync that was cut off, or from the seed */
   isSynced: boolean;
   /** takes the changes until the next whole copy */
   writer?: Patcher | Journal;
@@ -70,7 +70,7 @@ export async function receive(link: Duplex, options: ReceiverOptions, catalog: C
     for (const { tree } of copies)
       for (const bytes of indexBytes(tree, options.hasJournal)) await writeTo(link, bytes);
     for (;;) {
-      await takePass(next, copies, options, catalog);
+      await takeSync(next, copies, options, catalog);
       await tell({ kind: 'done' });
     }
   } catch (error) {
@@ -96,7 +96,7 @@ async function indexOf({ home, number }: Target, { hasJournal }: ReceiverOptions
   return rebuildIndex(home);
 }
 
-async function takePass(
+async function takeSync(
   next: () => Promise<Frame>,
   copies: Copy[],
   { hasJournal }: ReceiverOptions,
@@ -117,7 +117,7 @@ async function takePass(
     else throw new Error(OUT_OF_ORDER);
   }
   const { takenAtMs } = message;
-  // A journal is of no use before it is whole, and its sync would only delay the freeze.
+  // A journal is of no use before it is whole, and its flush would only delay the freeze.
   for (const copy of copies) {
     if (copy.writer instanceof Patcher) copy.writer.sync(copy.isSynced);
     else if (takenAtMs !== null) copy.writer?.sync();

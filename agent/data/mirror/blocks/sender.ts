@@ -11,7 +11,7 @@ import { Tree } from './tree.ts';
 export interface Progress {
   /** sent since the mirror was opened */
   bytes: number;
-  /** of the files that this pass has to look at */
+  /** of the files that this sync has to look at */
   doneBytes: number;
   totalBytes: number;
 }
@@ -45,7 +45,7 @@ export class Sender {
   private answer: Promise<Message> | undefined;
   private failure: unknown;
   private spool: number | undefined;
-  private cloned: { at: number; steps: Iterable<Step> }[] = [];
+  private reflinked: { at: number; steps: Iterable<Step> }[] = [];
   private toldAt = 0;
   /** when the bandwidth limit allows the next write */
   private freeAt = 0;
@@ -96,7 +96,7 @@ export class Sender {
       for (const [at, found] of this.scanAll(refuseGone, checkTime).entries()) {
         batch.add({ kind: 'volume', at });
         for (const { change, data, doneBytes = 0, later } of stepsOf(this.sources[at]!, found, refuseGone)) {
-          if (later) this.cloned.push({ at, steps: later });
+          if (later) this.reflinked.push({ at, steps: later });
           if (change && batch.add(change, data)) writeAll(spool, batch.take());
           this.progress.doneBytes += doneBytes;
           checkTime();
@@ -111,12 +111,12 @@ export class Sender {
     }
   }
 
-  /** Sends what was captured, and waits until the receiver has synced the pass. Returns all bytes sent so far. */
+  /** Sends what was captured, and waits until the receiver has it on its disk. Returns all bytes sent so far. */
   async end(takenAtMs: number | null): Promise<number> {
     await this.write(this.batch.take());
     if (this.spool !== undefined) for (const piece of piecesOf(this.spool)) await this.write(piece);
     this.closeSpool();
-    for (const { at, steps } of this.cloned.splice(0)) await this.sendSteps(at, steps);
+    for (const { at, steps } of this.reflinked.splice(0)) await this.sendSteps(at, steps);
     this.batch.add({ kind: 'end', takenAtMs });
     await this.write(this.batch.take());
     if ((await this.answer)?.kind !== 'done') throw new Error(OUT_OF_ORDER);

@@ -11,9 +11,9 @@ import {
   statfsSync,
 } from 'node:fs';
 import { isEmptyFolder } from '../../../../protocol/shared/empty-folder.ts';
-import { Clones } from './clones.ts';
 import { readAll } from './frames.ts';
 import { cleanPages, nextData } from './linux.ts';
+import { Reflinks } from './reflinks.ts';
 import { describe, type Found, isGone, placeOf, shapeOf, stampOf } from './scan.ts';
 import { BLOCK, blocksIn, HOLE, STRIPE, STRIPE_BLOCKS, sumAt, sumOf, ZEROS } from './sums.ts';
 import { BLANK, type Change, type Entry, isAlike, parentOf, type Tree } from './tree.ts';
@@ -22,9 +22,9 @@ export interface Source {
   /** without symbolic links */
   folder: string;
   tree: Tree;
-  /** null: files are never cloned */
-  clones: Clones | null;
-  /** false: the stamps prove nothing, so each pass reads all files */
+  /** null: files are never reflinked */
+  reflinks: Reflinks | null;
+  /** false: the stamps prove nothing, so each sync reads all files */
   hasStamps: boolean;
 }
 
@@ -34,7 +34,7 @@ export interface Step {
   data?: Buffer[];
   /** bytes of files that the step has dealt with */
   doneBytes?: number;
-  /** the steps of a cloned file, which may run after the tasks go on */
+  /** the steps of a reflinked file, which may run after the tasks go on */
   later?: Iterable<Step>;
 }
 
@@ -49,7 +49,7 @@ const buffer = Buffer.allocUnsafe(STRIPE);
 export const sourceOf = (folder: string, tree: Tree): Source => ({
   folder,
   tree,
-  clones: new Clones(folder),
+  reflinks: new Reflinks(folder),
   hasStamps: WITH_STAMPS.includes(statfsSync(folder).type),
 });
 
@@ -75,9 +75,9 @@ export function* stepsOf(
   found: ReadonlyMap<string, Found>,
   onGone: (path: string) => void,
 ): Generator<Step> {
-  const { tree, clones } = source;
+  const { tree, reflinks } = source;
   for (const change of tree.removals((path) => found.get(path))) yield applied(tree, change);
-  clones?.dropUnless((path) => tree.get(path) !== undefined);
+  reflinks?.dropUnless((path) => tree.get(path) !== undefined);
   for (const [path, one] of found) {
     // The top folder's origin may change without its stamp.
     if (path !== '' && !isChanged(source, path, one)) continue;
@@ -124,7 +124,7 @@ function* fileSteps(
   found: Found,
   onGone: (path: string) => void,
 ): Generator<Step> {
-  const { tree, clones } = source;
+  const { tree, reflinks } = source;
   const place = placeOf(source.folder, path);
   const fd = unlessGone(() => openSync(place, READ_ALONE));
   if (fd === null) return onGone(path);
@@ -137,10 +137,10 @@ function* fileSteps(
     if (!entry) return onGone(path);
     if (stamp !== '') cleanPages(fd);
     const file = { path, size: entry.size, isSparse: stats.blocks * 512n < stats.size, bytes: found.bytes };
-    const clone = clones?.take(fd, entry.size) ?? null;
+    const reflink = reflinks?.take(fd, entry.size) ?? null;
     yield applied(tree, { kind: 'put', path, entry: { ...entry, stamp } });
-    if (clones && clone !== null) return yield { later: cloneSteps(tree, clones, file, clone) };
-    clones?.drop(path);
+    if (reflinks && reflink !== null) return yield { later: reflinkSteps(tree, reflinks, file, reflink) };
+    reflinks?.drop(path);
     yield* stripeSteps(tree, file, fd, null);
   } finally {
     closeSync(fd);
@@ -152,13 +152,13 @@ interface File {
   size: number;
   /** blocks of zeros become holes */
   isSparse: boolean;
-  /** the file's share of the pass, for its progress */
+  /** the file's share of the sync, for its progress */
   bytes: number;
 }
 
-function* cloneSteps(tree: Tree, clones: Clones, file: File, clone: number): Generator<Step> {
-  yield* stripeSteps(tree, file, clone, clones.writtenSince(file.path, clone, file.size));
-  clones.keep(file.path, clone, file.size);
+function* reflinkSteps(tree: Tree, reflinks: Reflinks, file: File, reflink: number): Generator<Step> {
+  yield* stripeSteps(tree, file, reflink, reflinks.writtenSince(file.path, reflink, file.size));
+  reflinks.keep(file.path, reflink, file.size);
 }
 
 /** `written`: the only blocks that may have changed; null: any may. */

@@ -1,19 +1,19 @@
 /**
- * Clones of large files, on file systems with reflinks. A clone keeps a file's data of one moment without reading it,
- * and two clones show by their extents which blocks were written in between.
+ * Reflinks of large files, on file systems that have them. A reflink keeps a file's data of one moment without reading it,
+ * and two reflinks show by their extents which blocks were written in between.
  */
 import { closeSync, fstatSync } from 'node:fs';
-import { codeOf, type Extent, extentsOf, openNameless, reflink } from './linux.ts';
+import { codeOf, type Extent, extentsOf, makeReflink, openNameless } from './linux.ts';
 import { BLOCK } from './sums.ts';
 
-/** A smaller file is read faster than it is cloned. */
+/** A smaller file is read faster than it is reflinked. */
 const LEAST_BYTES = 524_288;
-/** Each kept clone is an open file. */
+/** Each kept reflink is an open file. */
 const MOST_KEPT = 1_000;
 
-export class Clones {
+export class Reflinks {
   private readonly folder: string;
-  /** by path: the clone whose data the index describes */
+  /** by path: the reflink whose data the index describes */
   private readonly kept = new Map<string, { fd: number; size: number }>();
   private isPossible = true;
 
@@ -24,32 +24,32 @@ export class Clones {
   /** Null if the file must be read itself. */
   take(file: number, size: number): number | null {
     if (!this.isPossible || size < LEAST_BYTES) return null;
-    let clone: number | undefined;
+    let reflink: number | undefined;
     try {
-      clone = openNameless(this.folder);
-      reflink(file, clone);
-      return clone;
+      reflink = openNameless(this.folder);
+      makeReflink(file, reflink);
+      return reflink;
     } catch (error) {
-      if (clone !== undefined) closeSync(clone);
+      if (reflink !== undefined) closeSync(reflink);
       if (['ENOTSUP', 'ENOTTY', 'EROFS', 'EACCES'].includes(codeOf(error))) this.isPossible = false;
       return null;
     }
   }
 
-  /** Returns the numbers of the blocks that may differ from the kept clone's; null if any may. */
-  writtenSince(path: string, clone: number, size: number): Set<number> | null {
+  /** Returns the numbers of the blocks that may differ from the kept reflink's; null if any may. */
+  writtenSince(path: string, reflink: number, size: number): Set<number> | null {
     const former = this.kept.get(path);
-    if (!former || fstatSync(clone).size !== size) return null;
-    const written = differing(extentsOf(former.fd), extentsOf(clone));
+    if (!former || fstatSync(reflink).size !== size) return null;
+    const written = differing(extentsOf(former.fd), extentsOf(reflink));
     // A last block has another length now, even if nothing was written to it.
     if (size !== former.size) for (const end of [size, former.size]) written.add(Math.floor(end / BLOCK));
     return written;
   }
 
-  /** Keeps the clones of the largest files, and closes the others. `size` is the size in the index. */
+  /** Keeps the reflinks of the largest files, and closes the others. `size` is the size in the index. */
   keep(path: string, fd: number, size: number): void {
     this.drop(path);
-    // The file grew or shrank before it was cloned, so the index does not describe this clone.
+    // The file grew or shrank before it was reflinked, so the index does not describe this reflink.
     if (fstatSync(fd).size !== size) return closeSync(fd);
     this.kept.set(path, { fd, size });
     if (this.kept.size > MOST_KEPT)
