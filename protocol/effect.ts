@@ -22,8 +22,10 @@ export interface Meta {
   hlc: Hlc;
 }
 
+/** A member and the address where it listens. */
 export interface LinkTarget {
   host: HostId;
+  /** Ed25519, raw */
   publicKey: Uint8Array;
   address: string;
   port: number;

@@ -1,6 +1,7 @@
 /** Typed calls of the agent's API, over its socket or ssh. Every call ends within its deadline. */
 import { type ClientRequest, IncomingMessage, type RequestOptions, request } from 'node:http';
 import type { Duplex } from 'node:stream';
+import { text as readText } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   API_PREFIX,
@@ -215,13 +216,6 @@ const isLogLine = (value: unknown): value is LogLine => isObject(value) && 'task
 
 const isEvent = (value: unknown): value is EventInfo | EventGap =>
   isObject(value) && 'kind' in value && 'text' in value;
-
-const readText = async (response: IncomingMessage): Promise<string> => {
-  response.setEncoding('utf8');
-  let text = '';
-  for await (const chunk of response) text += chunk;
-  return text;
-};
 
 const foreign = ({ name }: Way): CommandError =>
   unreachable(`the program that answers at ${name} is not a shoal agent; ${howToStart}`);

@@ -1,6 +1,7 @@
 /** Calls Docker's Engine API, as far as the demo needs it. */
 import { type RequestOptions, request } from 'node:http';
 import type { Readable } from 'node:stream';
+import { text as readText } from 'node:stream/consumers';
 
 export interface Docker {
   /** unix:///path or tcp://host:port */
@@ -51,16 +52,9 @@ const send = (
     const headers = body ? { 'content-type': 'application/x-tar' } : {};
     const signal = AbortSignal.timeout(deadlineMs);
     const options = { ...docker.target, method, path, headers, signal, agent: false };
-    const sent = request(options, async (response) => {
-      response.setEncoding('utf8');
-      let text = '';
-      try {
-        for await (const chunk of response) text += chunk;
-        const version = response.headers['api-version']?.toString();
-        resolve({ status: response.statusCode ?? 0, text, version });
-      } catch (error) {
-        reject(error);
-      }
+    const sent = request(options, (response) => {
+      const version = response.headers['api-version']?.toString();
+      readText(response).then((text) => resolve({ status: response.statusCode ?? 0, text, version }), reject);
     });
     sent.on('error', reject);
     if (body) body.on('error', reject).pipe(sent);

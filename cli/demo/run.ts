@@ -5,6 +5,7 @@
 import { mkdtempSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { tryOr } from '../../protocol/shared/try-or.ts';
 import { commandLine } from './processes.ts';
 
 export const NAMES = ['ant', 'bee', 'cat'] as const;
@@ -61,10 +62,6 @@ const isRun = (value: unknown): value is Run =>
   typeof value === 'object' && value !== null && 'hosts' in value && Array.isArray(value.hosts);
 
 const readNote = (dir: string): Run | null => {
-  try {
-    const run: unknown = JSON.parse(readFileSync(join(dir, NOTE), 'utf8'));
-    return isRun(run) ? { ...run, dir } : null;
-  } catch {
-    return null;
-  }
+  const run: unknown = tryOr(null, () => JSON.parse(readFileSync(join(dir, NOTE), 'utf8')));
+  return isRun(run) ? { ...run, dir } : null;
 };

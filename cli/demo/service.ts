@@ -1,6 +1,7 @@
 /** Uses the sample service as its clients do: by DNS over UDP, and by HTTP. */
 import { Resolver } from 'node:dns/promises';
-import { get } from 'node:http';
+import { get, type IncomingMessage } from 'node:http';
+import { text as readText } from 'node:stream/consumers';
 
 export const SERVICE = 'web.demo.shoal.internal';
 /** DNS name of the service that counts its visits in a volume */
@@ -56,21 +57,14 @@ const orNone = async <T>(asked: Promise<T[]>): Promise<T[]> => {
 };
 
 /** Fetches the endpoint and returns which task answered. Rejects if none did. */
-export const fetchTask = (endpoint: Endpoint): Promise<Reply> =>
-  new Promise((resolve, reject) => {
-    const signal = AbortSignal.timeout(HTTP_MS);
-    const { address: host, port } = endpoint;
-    get({ host, port, path: '/', agent: false, signal }, async (response) => {
-      try {
-        response.setEncoding('utf8');
-        let text = '';
-        for await (const chunk of response) text += chunk;
-        const [, task, on, visit] = /^(\S+) on ([^\s,]+)(?:, visit (\d+))?\n$/.exec(text) ?? [];
-        if (task === undefined || on === undefined)
-          throw new Error(`${urlOf(endpoint)} answered: ${text.trim()}`);
-        resolve({ task, host: on, ...(visit !== undefined && { visit: Number(visit) }) });
-      } catch (error) {
-        reject(error);
-      }
-    }).on('error', (error) => reject(new Error(`${urlOf(endpoint)} does not answer: ${error.message}`)));
+export const fetchTask = async (endpoint: Endpoint): Promise<Reply> => {
+  const { address: host, port } = endpoint;
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    const sent = get({ host, port, path: '/', agent: false, signal: AbortSignal.timeout(HTTP_MS) }, resolve);
+    sent.on('error', (error) => reject(new Error(`${urlOf(endpoint)} does not answer: ${error.message}`)));
   });
+  const text = await readText(response);
+  const [, task, on, visit] = /^(\S+) on ([^\s,]+)(?:, visit (\d+))?\n$/.exec(text) ?? [];
+  if (task === undefined || on === undefined) throw new Error(`${urlOf(endpoint)} answered: ${text.trim()}`);
+  return { task, host: on, ...(visit !== undefined && { visit: Number(visit) }) };
+};

@@ -2,14 +2,9 @@
 
 import { connect, createServer, type Socket } from 'node:net';
 import { sha256 } from '../../agent/base/keys/node-crypto.ts';
-import {
-  type CallStream,
-  createMesh,
-  type Mesh,
-  type MeshOptions,
-  type Target,
-} from '../../agent/drivers/mesh/mesh.ts';
+import { type CallStream, createMesh, type Mesh, type MeshOptions } from '../../agent/drivers/mesh/mesh.ts';
 import type { Admitter } from '../../agent/drivers/mesh/welcome.ts';
+import type { LinkTarget } from '../../protocol/effect.ts';
 import type { Certificate } from '../../protocol/trust/certificate.ts';
 import { keyId } from '../../protocol/trust/crypto.ts';
 import { crypto, issue, makeRoot, type Party } from '../unit/trust/chains.ts';
@@ -23,7 +18,7 @@ export interface TestNode {
   host: string;
   mesh: Mesh;
   party: Party;
-  target: () => Target;
+  target: () => LinkTarget;
   up: string[];
   down: string[];
   frames: { from: string; text: string }[];
@@ -91,7 +86,7 @@ export async function startNode(root: Root, options: NodeOptions = {}): Promise<
   });
   await mesh.start();
   started.add(mesh);
-  const target = (): Target => ({
+  const target = (): LinkTarget => ({
     host,
     publicKey: party.keys.publicKey,
     address: '127.0.0.1',

@@ -22,15 +22,12 @@ export function lanes(): Lanes {
 
   async function runWithin(key: string, ms: number, task: () => Promise<void>): Promise<boolean> {
     let givenUp = false;
-    let arrive: () => void = () => undefined;
-    const turn = new Promise<void>((resolve) => {
-      arrive = resolve;
-    });
+    const turn = Promise.withResolvers<void>();
     const result = run(key, async () => {
-      arrive();
+      turn.resolve();
       if (!givenUp) await task();
     });
-    if (!(await settledWithin(turn, ms))) {
+    if (!(await settledWithin(turn.promise, ms))) {
       givenUp = true;
       return false;
     }

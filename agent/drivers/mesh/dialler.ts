@@ -1,27 +1,19 @@
 /** Keeps connections to the ring neighbours, and connects to other hosts on demand. */
 import type { Connection, Stream } from '@libp2p/interface';
+import type { LinkTarget } from '../../../protocol/effect.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { textOf } from '../../base/system/error-text.ts';
 import { doubled } from '../../base/waiting.ts';
 import { activeLink, hostBehind, type Link, type LinkTable, waitForLink } from './links.ts';
 
-/** A member and the address where it listens. */
-export interface Target {
-  host: HostId;
-  /** Ed25519, raw */
-  publicKey: Uint8Array;
-  address: string;
-  port: number;
-}
-
 export interface Dialler {
   readonly table: LinkTable;
   readonly ownHost: HostId;
   /** opens a connection; the greeting (certificate handshake) then starts automatically */
-  readonly connect: (target: Target, signal: AbortSignal) => Promise<Connection>;
+  readonly connect: (target: LinkTarget, signal: AbortSignal) => Promise<Connection>;
   readonly log: (line: string) => void;
   readonly neighbours: Map<HostId, Neighbour>;
-  readonly known: Map<HostId, Target>;
+  readonly known: Map<HostId, LinkTarget>;
   readonly onDemand: Map<HostId, Promise<Link>>;
   /** members that did not answer, each with the monotonic time until which it is not dialled on demand */
   readonly quietUntil: Map<HostId, number>;
@@ -29,7 +21,7 @@ export interface Dialler {
 }
 
 interface Neighbour {
-  target: Target;
+  target: LinkTarget;
   failures: number;
   dialling: boolean;
   timer?: NodeJS.Timeout;
@@ -56,7 +48,7 @@ export const isNeighbour = (dialler: Dialler, host: HostId): boolean => dialler.
 /** Sets the neighbours and returns the hosts that were added and removed. */
 export function setNeighbours(
   dialler: Dialler,
-  targets: readonly Target[],
+  targets: readonly LinkTarget[],
 ): { added: HostId[]; removed: HostId[] } {
   const wanted = new Map(targets.filter(({ host }) => host !== dialler.ownHost).map((t) => [t.host, t]));
   const removed = [...dialler.neighbours.keys()].filter((host) => !wanted.has(host));
@@ -78,7 +70,7 @@ export function setNeighbours(
   return { added, removed };
 }
 
-export function setKnown(dialler: Dialler, targets: readonly Target[]): void {
+export function setKnown(dialler: Dialler, targets: readonly LinkTarget[]): void {
   dialler.known.clear();
   for (const target of targets) dialler.known.set(target.host, target);
 }
@@ -132,7 +124,7 @@ export function stopDialling(dialler: Dialler): void {
 }
 
 /** Dials a neighbour with a new address at once. */
-function retarget(dialler: Dialler, neighbour: Neighbour, target: Target): void {
+function retarget(dialler: Dialler, neighbour: Neighbour, target: LinkTarget): void {
   const moved = neighbour.target.address !== target.address || neighbour.target.port !== target.port;
   neighbour.target = target;
   if (!moved || activeLink(dialler.table, target.host)) return;
@@ -189,7 +181,7 @@ async function openLink(dialler: Dialler, host: HostId): Promise<Link> {
 }
 
 /** Dials and waits for a link. The peer may reach us first while our dial hangs: the first link counts. */
-function dialAndWait(dialler: Dialler, target: Target): Promise<Link> {
+function dialAndWait(dialler: Dialler, target: LinkTarget): Promise<Link> {
   const signal = AbortSignal.timeout(DIAL_MS);
   const waiting = waitForLink(dialler.table, target.host, signal);
   const dialled = dialler

@@ -4,6 +4,7 @@
  */
 
 import type { Connection, Libp2p, Stream } from '@libp2p/interface';
+import type { LinkTarget } from '../../../protocol/effect.ts';
 import type { Address, HostId, MeshId } from '../../../protocol/identity.ts';
 import type { Certificate } from '../../../protocol/trust/certificate.ts';
 import type { Crypto } from '../../../protocol/trust/crypto.ts';
@@ -20,7 +21,6 @@ import {
   setKnown,
   setNeighbours,
   stopDialling,
-  type Target,
 } from './dialler.ts';
 import { createFloodLimit } from './flood-limit.ts';
 import { type CallStream, readFrames } from './frame-stream.ts';
@@ -52,7 +52,6 @@ import { endReplaced } from './replaced.ts';
 import type { Expected } from './second-connection.ts';
 import { answerGreeting, type Welcoming, welcome } from './welcome.ts';
 
-export type { Target } from './dialler.ts';
 export type { CallStream } from './frame-stream.ts';
 
 export interface MeshEvents {
@@ -75,13 +74,13 @@ export interface Mesh {
   /** Starts listening. Throws one line when the address cannot be used. */
   start(): Promise<void>;
   /** Sets the ring neighbours. They are dialled until they answer, and carry the flood. */
-  setLinks(targets: readonly Target[]): void;
+  setLinks(targets: readonly LinkTarget[]): void;
   /** Sets the addresses of all members, for on-demand links, which carry no flood and close after 30 s idle. */
-  know(targets: readonly Target[]): void;
+  know(targets: readonly LinkTarget[]): void;
   /** Dials a member whose id is not known yet. Rejects with one line. */
   dial(address: string, port: number): Promise<HostId>;
   /** Connects to a host that is not a member, if it has that address. Never throws. */
-  visit(target: Target): void;
+  visit(target: LinkTarget): void;
   /**
    * Sends a message of up to 1 MiB, at most once, and in order within one connection. Never throws: messages that
    * cannot be delivered are logged.
@@ -180,7 +179,7 @@ function assemble(options: MeshOptions): Parts {
   });
   const cutoff: Cutoff = { table, standing: options.standing ?? (() => 'member'), short: new WeakSet() };
   const gossip = createGossip(async (connection) => ofMember(cutoff, await linkOf(table, connection)));
-  const connect = (target: Target, signal: AbortSignal): Promise<Connection> =>
+  const connect = (target: LinkTarget, signal: AbortSignal): Promise<Connection> =>
     dialNode(parts, toMultiaddr(target.address, target.port, target.publicKey), signal);
   const dialler = createDialler({ table, ownHost, connect, log });
   const open: Outbox['open'] = (host, signal) => openStreamTo(dialler, host, FRAMES_PROTOCOL, signal);
@@ -262,7 +261,7 @@ async function close(parts: Parts): Promise<void> {
   await parts.node?.stop();
 }
 
-function setLinks(parts: Parts, targets: readonly Target[]): void {
+function setLinks(parts: Parts, targets: readonly LinkTarget[]): void {
   const { added, removed } = setNeighbours(parts.dialler, targets);
   endRevoked(parts.cutoff);
   for (const host of removed) {

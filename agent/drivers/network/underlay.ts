@@ -4,6 +4,7 @@ import { networkInterfaces } from 'node:os';
 import { z } from 'zod';
 import { parseSubnet, type Subnet } from '../../../protocol/addresses/subnet.ts';
 import type { Address } from '../../../protocol/identity.ts';
+import { tryOr } from '../../../protocol/shared/try-or.ts';
 import { outwardDevice } from '../../base/system/address.ts';
 import { DEVICES, ROUTE_PROTOCOL } from '../../base/system/link-names.ts';
 import { run } from '../../base/system/tools.ts';
@@ -36,12 +37,8 @@ export function readMtu(address: string, devices = networkInterfaces(), mtuOf = 
 }
 
 function mtuOfDevice(name: string): number {
-  try {
-    // A second address of a device may have its own name, such as `eth0:1`.
-    return Number(readFileSync(`/sys/class/net/${name.split(':')[0]}/mtu`, 'utf8'));
-  } catch {
-    return USUAL_MTU;
-  }
+  // A second address of a device may have its own name, such as `eth0:1`.
+  return tryOr(USUAL_MTU, () => Number(readFileSync(`/sys/class/net/${name.split(':')[0]}/mtu`, 'utf8')));
 }
 
 const routesShape = z.array(

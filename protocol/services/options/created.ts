@@ -1,6 +1,7 @@
 import type { ServiceSpec } from '../../contract/spec.ts';
 import type { ContainerOptions } from '../../engine.ts';
 import { CREATE_LABEL } from '../../shared/labels.ts';
+import { tryOr } from '../../shared/try-or.ts';
 import { type Check, ShapeError } from '../../wire/shape.ts';
 import { isObject } from '../parts.ts';
 import type { Option } from './option.ts';
@@ -45,10 +46,6 @@ export function opened(spec: ServiceSpec): ServiceSpec {
 
 /** The content of the label `shoal.create`; null if it cannot be read. */
 export function createParts(text = '{}'): Record<string, unknown> | null {
-  try {
-    const parts: unknown = JSON.parse(text);
-    return isObject(parts) ? parts : null;
-  } catch {
-    return null;
-  }
+  const parts: unknown = tryOr(null, () => JSON.parse(text));
+  return isObject(parts) ? parts : null;
 }

@@ -1,6 +1,7 @@
 /** Saves and loads images as archives, like `docker save` and `docker load`. */
 import type { Readable } from 'node:stream';
 import { chainKeys, MOST_CHAINS, readContents } from '../../../../protocol/shared/image-archive.ts';
+import { tryOr } from '../../../../protocol/shared/try-or.ts';
 import { oneLine } from '../../../base/system/error-text.ts';
 import { LONGEST_TIMER_MS } from '../../../base/waiting.ts';
 import type { Engine } from '../contract.ts';
@@ -101,10 +102,6 @@ async function loadArchive(connection: Connection, data: Readable): Promise<stri
 }
 
 function errorIn(line: string): string | undefined {
-  try {
-    const said: unknown = JSON.parse(line);
-    return text(field(said, 'errorDetail'), 'message') ?? text(said, 'error');
-  } catch {
-    return undefined;
-  }
+  const said: unknown = tryOr(null, () => JSON.parse(line));
+  return text(field(said, 'errorDetail'), 'message') ?? text(said, 'error');
 }

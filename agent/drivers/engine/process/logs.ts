@@ -1,4 +1,5 @@
 import { type FileHandle, open } from 'node:fs/promises';
+import { within } from '../../../base/waiting.ts';
 import type { LogLine, LogOptions } from '../contract.ts';
 import { LONGEST_LINE_BYTES, lineSplitter } from '../lines.ts';
 import type { Collector } from './collect.ts';
@@ -48,7 +49,7 @@ export async function* processLogs(
         }
       }
       if (ended) return;
-      await either(appended, signal);
+      await within(appended, signal).catch(() => undefined);
     }
   } finally {
     await start.older?.close();
@@ -108,14 +109,3 @@ async function lastLines(
 }
 
 const openOrNull = (file: string): Promise<FileHandle | null> => open(file, 'r').catch(() => null);
-
-function either(appended: Promise<void>, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const done = () => {
-      signal.removeEventListener('abort', done);
-      resolve();
-    };
-    signal.addEventListener('abort', done, { once: true });
-    void appended.then(done);
-  });
-}

@@ -2,6 +2,7 @@ import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Healthcheck } from '../../../../protocol/contract/spec.ts';
 import type { ObservedContainer, PortPlan } from '../../../../protocol/engine.ts';
+import { tryOr } from '../../../../protocol/shared/try-or.ts';
 import { writeStateFile } from '../../../base/state-file.ts';
 import type { Labels } from '../owner.ts';
 
@@ -55,12 +56,8 @@ export function makeFolder(folder: string): void {
 
 /** Null if the file is missing or unreadable. Such a folder belongs to nobody and may be replaced. */
 export function readStored(folder: string): Stored | null {
-  try {
-    const stored: unknown = JSON.parse(readFileSync(filesOf(folder).state, 'utf8'));
-    return isStored(stored) ? stored : null;
-  } catch {
-    return null;
-  }
+  const stored: unknown = tryOr(null, () => JSON.parse(readFileSync(filesOf(folder).state, 'utf8')));
+  return isStored(stored) ? stored : null;
 }
 
 function isStored(value: unknown): value is Stored {
