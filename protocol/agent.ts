@@ -8,7 +8,7 @@ import { onAckTimer } from './commands/ack.ts';
 import { onCommand } from './commands/execute.ts';
 import { createCommands } from './commands/state.ts';
 import type { Config } from './config.ts';
-import { onJobEnded } from './data/standby/jobs.ts';
+import { onActionEnded } from './data/standby/actions.ts';
 import { createStandbys } from './data/standby/state.ts';
 import { onOutcome } from './duties/run.ts';
 import { createDuties } from './duties/state.ts';
@@ -190,7 +190,7 @@ function handle(state: State, input: Input): void {
     case 'command':
       return onCommand(state, input.request, input.command);
     case 'duty':
-      if (state.standbys.jobs.has(input.token)) return onJobEnded(state, input);
+      if (state.standbys.actions.has(input.token)) return onActionEnded(state, input);
       return onOutcome(state, input.token, input.outcome);
     case 'storeFailed':
       state.commands.readOnly = input.reason;

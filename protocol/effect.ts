@@ -54,8 +54,8 @@ export type Effect =
   | { kind: 'zone'; delta: ZoneDelta }
   /** everything that this host's kernel has to know about the overlay network */
   | { kind: 'network'; plan: NetworkPlan }
-  /** do the job of a duty, and answer with an input of this token; the job may hold secrets */
-  | { kind: 'duty'; type: string; job: unknown; timeoutMs: Millis; token: number }
+  /** do the action of a duty, and answer with an input of this token; the action may hold secrets */
+  | { kind: 'duty'; type: string; action: unknown; timeoutMs: Millis; token: number }
   /** this host is no longer a member; `why`: one line for operators */
   | { kind: 'quit'; why: string; keepsContainers: boolean }
   | { kind: 'reply'; request: RequestId; result: CommandResult }

@@ -1,11 +1,11 @@
 /** Makes the calls to the outside that duties of the core ask for. To add a duty's call, add a line to `ACTS`. */
 
-import type { StandbyJob } from '../../protocol/contract/standby.ts';
+import type { StandbyAction } from '../../protocol/contract/standby.ts';
 import type { Outcome } from '../../protocol/duties/duty.ts';
-import type { BackupJob } from '../../protocol/duties/types/backup.ts';
+import type { BackupAction } from '../../protocol/duties/types/backup.ts';
 import type { Parcel } from '../../protocol/duties/types/delivery.ts';
-import type { DrillJob } from '../../protocol/duties/types/drill.ts';
-import type { CheckJob } from '../../protocol/duties/types/image-check.ts';
+import type { DrillAction } from '../../protocol/duties/types/drill.ts';
+import type { CheckAction } from '../../protocol/duties/types/image-check.ts';
 import type { Question } from '../../protocol/whatif/trial.ts';
 import { oneLineOf } from '../base/system/error-text.ts';
 import { noAnswer, within } from '../base/waiting.ts';
@@ -14,29 +14,29 @@ import { checkTag } from '../features/images/check-tag.ts';
 import type { Drivers } from '../loop/loop.ts';
 import type { Member } from '../member.ts';
 
-/** `job` has the type that the duty declares. `signal` tells that its time is up. */
-type Act = (member: Member, job: never, signal: AbortSignal) => Promise<Outcome>;
+/** `action` has the type that the duty declares. `signal` tells that its time is up. */
+type Act = (member: Member, action: never, signal: AbortSignal) => Promise<Outcome>;
 
 /** Libraries are imported on demand, so that an agent without the duty does not load them. */
 const ACTS: Record<string, Act> = {
-  backup: async (member, job: BackupJob, signal) =>
-    (await import('../data/backups/act.ts')).actOnBackup(member, job, signal),
+  backup: async (member, action: BackupAction, signal) =>
+    (await import('../data/backups/act.ts')).actOnBackup(member, action, signal),
   delivery: async (_, { target, message }: Parcel, signal) =>
     (await import('../drivers/notify/deliver.ts')).deliver(target, message, signal),
-  drill: async (member, job: DrillJob, signal) =>
-    (await import('../data/clone/drill.ts')).actOnDrill(member, job, signal),
-  'image-check': ({ engine }, job: CheckJob) => checkTag(engine, job),
+  drill: async (member, action: DrillAction, signal) =>
+    (await import('../data/clone/drill.ts')).actOnDrill(member, action, signal),
+  'image-check': ({ engine }, action: CheckAction) => checkTag(engine, action),
   room: async (member, questions: Question[]) => ({ ok: true, result: await askWhatIf(member, questions) }),
-  standby: async (member, job: StandbyJob) => ({
+  standby: async (member, action: StandbyAction) => ({
     ok: true,
-    result: await (await import('../data/standby/act.ts')).act(member, job),
+    result: await (await import('../data/standby/act.ts')).act(member, action),
   }),
 };
 
-/** Makes the loop's driver. Each job is answered once: by its outcome, by its error, or when its time is up. */
+/** Makes the loop's driver. Each action is answered once: by its outcome, by its error, or when its time is up. */
 export const actFor =
   (memberNow: () => Member | undefined): Drivers['duty'] =>
-  ({ type, job, timeoutMs }, done) => {
+  ({ type, action, timeoutMs }, done) => {
     const [act, member] = [ACTS[type], memberNow()];
     if (!act || !member) return done({ ok: false, error: 'this agent cannot do it now' });
     const late = new AbortController();
@@ -44,7 +44,7 @@ export const actFor =
       late.abort();
       return noAnswer(timeoutMs);
     };
-    void within(act(member, job as never, late.signal), timeoutMs, giveUp)
+    void within(act(member, action as never, late.signal), timeoutMs, giveUp)
       .catch((error): Outcome => ({ ok: false, error: oneLineOf(error) }))
       .then(done);
   };

@@ -1,4 +1,4 @@
-/** Standby copies of volumes: the label that asks for them, the jobs that the core gives its agent, and their state as the API shows it. */
+/** Standby copies of volumes: the label that asks for them, the actions that the core gives its agent, and their state as the API shows it. */
 import type { HostId } from '../identity.ts';
 import type { HostState } from './hosts.ts';
 
@@ -41,8 +41,8 @@ export interface StandbySend {
   line: number;
 }
 
-/** A job of the duty effect `standby`. A job may come again after a crash, and must then give the same result. */
-export type StandbyJob =
+/** An action of the duty effect `standby`. An action may come again after a crash, and must then give the same result. */
+export type StandbyAction =
   /** Sends these volumes from now on, and no others. Result: `HeldCopy[]`. */
   | { do: 'follow'; sends: StandbySend[] }
   /**

@@ -4,7 +4,7 @@ import type { Remembered, Subject } from '../records/duty.ts';
 import type { State } from '../state.ts';
 import type { Millis } from '../time.ts';
 
-/** The end of a job. `error` is stored unsealed and shown, so it must hold no secret. */
+/** The end of an action. `error` is stored unsealed and shown, so it must hold no secret. */
 export type Outcome<Result = unknown> =
   | { ok: true; result?: Result }
   | { ok: false; error: string; retryAfterMs?: Millis | undefined };
@@ -18,18 +18,18 @@ interface Turn<About, Memory, Notes> {
 
 /**
  * `Memory` is stored on all hosts, and must fit into one row. `Notes` may be changed in place, and last while this host has the
- * duty. A `Job` is a call to the outside, which `agent/serve/duties.ts` makes.
+ * duty. An `Action` is a call to the outside, which `agent/serve/duties.ts` makes.
  */
 export interface Duty<
   About extends Subject = Subject,
   Memory = unknown,
-  Job = unknown,
+  Action = unknown,
   Result = unknown,
   Notes = null,
 > extends Remembered<Memory> {
-  /** A job that takes longer has failed. */
+  /** An action that takes longer has failed. */
   timeoutMs: Millis;
-  /** The pause after a failed job doubles up to this. */
+  /** The pause after a failed action doubles up to this. */
   longestPauseMs: Millis;
   /** Lists the things that this duty is done for. Called each second on every operator host, so it must be cheap. */
   subjects(state: State): readonly About[];
@@ -37,16 +37,16 @@ export interface Duty<
   isAble?(state: State, subject: About, host: HostId): boolean;
   newNotes(): Notes;
   /**
-   * Decides what is due. Called each second on the responsible host, but not while its job runs. `memory` is stored before the
-   * job begins, and only if it differs (rules U3, U4). During the pause after a failure, a step with a job is dropped,
+   * Decides what is due. Called each second on the responsible host, but not while its action runs. `memory` is stored before the
+   * action begins, and only if it differs (rules U3, U4). During the pause after a failure, a step with an action is dropped,
    * unless an operator waits for it (`isUrgent`).
    */
   look(
     state: State,
     turn: Turn<About, Memory, Notes>,
-  ): { memory?: Memory; job?: Job; isUrgent?: boolean } | null;
-  /** Returns the memory after a job that went well; null: it stays. */
-  finish?(state: State, turn: Turn<About, Memory, Notes>, job: Job, result: Result): Memory | null;
+  ): { memory?: Memory; action?: Action; isUrgent?: boolean } | null;
+  /** Returns the memory after an action that went well; null: it stays. */
+  finish?(state: State, turn: Turn<About, Memory, Notes>, action: Action, result: Result): Memory | null;
 }
 
 export type AnyDuty = Duty<Subject, unknown, unknown, unknown, unknown>;

@@ -8,14 +8,14 @@ import { DUTIES_NEED } from '../services/needs.ts';
 import type { State } from '../state.ts';
 import type { AnyDuty } from './duty.ts';
 
-/** Failed jobs go round this many hosts, since each of them leaves a row. */
+/** Failed actions go round this many hosts, since each of them leaves a row. */
 const HOSTS_TRIED = 5;
 
 export const doesDuties = (state: State, host: HostId): boolean =>
   isOperator(state, host) && hostBody(state, host)?.meets?.includes(DUTIES_NEED) === true;
 
 /**
- * The host of the last turn keeps a duty, so a host that returns interrupts nothing. After each failed job the next host tries,
+ * The host of the last turn keeps a duty, so a host that returns interrupts nothing. After each failed action the next host tries,
  * since one host may be unable to reach the outside.
  */
 export function hostOfDuty(state: State, duty: AnyDuty, subject: Subject): HostId | undefined {

@@ -1,4 +1,4 @@
-/** Does the duties of this host: asks each what is due, hands its job to the agent, and stores the outcome. */
+/** Does the duties of this host: asks each what is due, hands its action to the agent, and stores the outcome. */
 
 import { isEverybodyHeard } from '../membership/view.ts';
 import { type DutyBody, dutyId, ERROR_LENGTH, MAX_TURN, readDuty, turnsOf } from '../records/duty.ts';
@@ -57,18 +57,18 @@ const failureOf = ({ table }: State, { duty, subject }: Held): DutyBody['failure
 function look(state: State, held: Held): void {
   const { duty, subject, notes } = held;
   const [memory, failure] = [memoryOf(state, held), failureOf(state, held)];
-  const { memory: next = memory, job, isUrgent } = duty.look(state, { subject, memory, notes }) ?? {};
+  const { memory: next = memory, action, isUrgent } = duty.look(state, { subject, memory, notes }) ?? {};
   // The distance counts in both directions, since the clock of the host that has failed may be ahead.
-  if (job !== undefined && !isUrgent && failure && Math.abs(state.wall - failure.at) < failure.pauseMs)
+  if (action !== undefined && !isUrgent && failure && Math.abs(state.wall - failure.at) < failure.pauseMs)
     return;
   if (!sameValue(next, memory)) writeTurn(state, held, next, failure);
-  if (job === undefined) return;
+  if (action === undefined) return;
   const token = state.nextToken++;
-  held.running = { token, job };
-  emit(state, { kind: 'duty', type: duty.type, job, timeoutMs: duty.timeoutMs, token });
+  held.running = { token, action };
+  emit(state, { kind: 'duty', type: duty.type, action, timeoutMs: duty.timeoutMs, token });
 }
 
-/** Stores the outcome of a job, also if another host has the duty by now. */
+/** Stores the outcome of an action, also if another host has the duty by now. */
 export function onOutcome(state: State, token: number, outcome: Outcome): void {
   const held = [...state.duties.held.values()].find(({ running }) => running?.token === token);
   if (!held?.running) return;
@@ -80,7 +80,7 @@ export function onOutcome(state: State, token: number, outcome: Outcome): void {
   if (!subject) return;
   const [memory, failure] = [memoryOf(state, held), failureOf(state, held)];
   if (outcome.ok) {
-    const next = duty.finish?.(state, { subject, memory, notes }, running.job, outcome.result) ?? memory;
+    const next = duty.finish?.(state, { subject, memory, notes }, running.action, outcome.result) ?? memory;
     if (failure || !sameValue(next, memory)) writeTurn(state, held, next, null);
     return;
   }

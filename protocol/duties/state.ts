@@ -7,8 +7,8 @@ export interface Held {
   duty: AnyDuty;
   subject: Subject;
   notes: unknown;
-  /** the job that the agent is doing */
-  running: { token: number; job: unknown } | null;
+  /** the action that the agent is doing */
+  running: { token: number; action: unknown } | null;
 }
 
 export interface DutiesState {

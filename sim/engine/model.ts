@@ -112,7 +112,7 @@ export interface EngineModel {
   volumes: Map<string, Millis>;
   /** the content of the volumes */
   writes: Map<string, Writes>;
-  /** whole standby copies by their volume, and the ids of the jobs that have installed one */
+  /** whole standby copies by their volume, and the ids of the actions that have installed one */
   standbys: Map<string, { copy: HeldCopy; writes: Writes }>;
   installs: Set<number>;
   /** for checks: each copy that was replaced by data without its writes */

@@ -351,9 +351,9 @@ function driversOf(host: Host, process: Process): Drivers {
     },
     probe: (address, port, timeoutMs, done) =>
       wire.probe(host, address, port, timeoutMs, (outcome) => enter(process, () => done(outcome))),
-    duty: ({ type, job }, done) => {
+    duty: ({ type, action }, done) => {
       leaves(`duty ${type}`);
-      const outcome = world.outside.acts[type]?.(host, job as never);
+      const outcome = world.outside.acts[type]?.(host, action as never);
       later(world.outside.answerMs, () => done(outcome ?? { ok: false, error: 'nothing answers' }));
     },
     quit: (_why, keepsContainers) => later(FAREWELL_MS, () => host.onQuit(keepsContainers)),

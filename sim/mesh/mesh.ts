@@ -20,7 +20,7 @@ import { mend, partition } from '../network/paths.ts';
 import { countRare } from '../run/counters.ts';
 import type { Broken } from '../run/rest.ts';
 import { after, createWorld, runUntil, type World } from '../world/world.ts';
-import { doStandbyJob } from './standbys.ts';
+import { doStandbyAction } from './standbys.ts';
 import { retire } from './twins.ts';
 
 export interface Mesh {
@@ -77,7 +77,7 @@ export function createMesh(options: MeshOptions): Mesh {
     doubled: new Set(),
     retired: new Map(),
   };
-  world.outside.acts['standby'] = (host, job) => doStandbyJob(mesh, host, job);
+  world.outside.acts['standby'] = (host, action) => doStandbyAction(mesh, host, action);
   for (let i = 1; i <= options.hosts; i++) addHost(mesh);
   return mesh;
 }

@@ -1,6 +1,6 @@
-/** Does the work of `agent/data/standby/`: makes the syncs, and carries out the core's jobs. It trusts the core, so that checks find its faults. */
+/** Does the work of `agent/data/standby/`: makes the syncs, and carries out the core's actions. It trusts the core, so that checks find its faults. */
 
-import type { HeldCopy, StandbyJob, StandbySend } from '../../protocol/contract/standby.ts';
+import type { HeldCopy, StandbyAction, StandbySend } from '../../protocol/contract/standby.ts';
 import { whyNotAccepted } from '../../protocol/data/standby/keeper.ts';
 import { homeOf } from '../../protocol/data/volumes/home.ts';
 import { writtenBy } from '../../protocol/data/volumes/written.ts';
@@ -33,30 +33,32 @@ export const canCopy = ({ net, world }: Mesh, from: Host, to: Host): boolean =>
 
 const heldOn = ({ standbys }: EngineModel): HeldCopy[] => [...standbys.values()].map(({ copy }) => copy);
 
-export function doStandbyJob(mesh: Mesh, host: Host, job: StandbyJob): Outcome {
+export function doStandbyAction(mesh: Mesh, host: Host, action: StandbyAction): Outcome {
   const { engine } = host;
   if (!engine.isUp) return { ok: false, error: 'the container engine is down' };
-  if (job.do === 'follow') {
-    follow(mesh, host, job.sends);
+  if (action.do === 'follow') {
+    follow(mesh, host, action.sends);
     return { ok: true, result: heldOn(engine) };
   }
-  if (job.do === 'install') return install(host, job);
-  const { volume } = job;
-  if (job.do === 'discard') {
+  if (action.do === 'install') return install(host, action);
+  const { volume } = action;
+  if (action.do === 'discard') {
     discard(mesh, host, volume);
     return { ok: true };
   }
-  if (job.do === 'keep') {
+  if (action.do === 'keep') {
     const standby = engine.standbys.get(volume);
-    if (!standby) return engine.volumes.has(job.as) ? { ok: true } : { ok: false, error: 'no standby' };
-    if (engine.volumes.has(job.as)) return { ok: false, error: `${job.as} exists` };
-    place(host, job.as, standby.writes);
+    if (!standby) return engine.volumes.has(action.as) ? { ok: true } : { ok: false, error: 'no standby' };
+    if (engine.volumes.has(action.as)) return { ok: false, error: `${action.as} exists` };
+    place(host, action.as, standby.writes);
     engine.standbys.delete(volume);
     countRare(mesh.world, 'last standby kept');
     return { ok: true };
   }
-  const error = engine.volumes.has(volume) ? setAside(host, volume, job.as) : null;
-  return error === null ? { ok: true, result: { isKept: engine.volumes.has(job.as) } } : { ok: false, error };
+  const error = engine.volumes.has(volume) ? setAside(host, volume, action.as) : null;
+  return error === null
+    ? { ok: true, result: { isKept: engine.volumes.has(action.as) } }
+    : { ok: false, error };
 }
 
 function place({ engine, world }: Host, volume: string, writes: Writes): void {
@@ -76,7 +78,7 @@ function setAside(host: Host, volume: string, as: string): string | null {
   return null;
 }
 
-function install(host: Host, { id, volume, aside }: Extract<StandbyJob, { do: 'install' }>): Outcome {
+function install(host: Host, { id, volume, aside }: Extract<StandbyAction, { do: 'install' }>): Outcome {
   const { engine } = host;
   if (!engine.installs.has(id)) {
     const standby = engine.standbys.get(volume);

@@ -19,7 +19,7 @@ export interface Received {
 
 export interface Outside {
   /** the calls by type of duty */
-  acts: Record<string, (host: Host, job: never) => Outcome>;
+  acts: Record<string, (host: Host, action: never) => Outcome>;
   /** time until the outcome of a call reaches the core */
   answerMs: Millis;
   /** the time until which each receiver is down, by its URL */

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Part, partsOf } from '../../../protocol/data/backups/contents.ts';
 import { backupPlans, repositoryOf } from '../../../protocol/data/backups/plans.ts';
 import type { Outcome } from '../../../protocol/duties/duty.ts';
-import type { BackupJob, BackupResult } from '../../../protocol/duties/types/backup.ts';
+import type { BackupAction, BackupResult } from '../../../protocol/duties/types/backup.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { peerOf } from '../../between/calls/reach.ts';
@@ -86,7 +86,7 @@ async function save(job: Try, { host, volumes, commands, standby }: Part): Promi
 
 async function backUp(
   member: BackingUp,
-  { name, at, mayInit }: BackupJob,
+  { name, at, mayInit }: BackupAction,
   signal: AbortSignal,
 ): Promise<BackupResult> {
   const { read } = member.loop;
@@ -125,12 +125,12 @@ async function backUp(
 
 export async function actOnBackup(
   member: BackingUp,
-  job: BackupJob,
+  action: BackupAction,
   late: AbortSignal,
 ): Promise<Outcome<BackupResult>> {
   const over = new AbortController();
   try {
-    return { ok: true, result: await backUp(member, job, AbortSignal.any([late, over.signal])) };
+    return { ok: true, result: await backUp(member, action, AbortSignal.any([late, over.signal])) };
   } catch (error) {
     return { ok: false, error: firstLineOf(error), retryAfterMs: RETRY_MS };
   } finally {

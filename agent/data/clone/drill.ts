@@ -6,7 +6,7 @@ import { drillPlans, drillStackOf, stackSince } from '../../../protocol/data/clo
 import { type ClonePlan, isNamed } from '../../../protocol/data/clone/plan.ts';
 import { nameInClone } from '../../../protocol/data/clone/spec.ts';
 import type { Outcome } from '../../../protocol/duties/duty.ts';
-import type { DrillJob } from '../../../protocol/duties/types/drill.ts';
+import type { DrillAction } from '../../../protocol/duties/types/drill.ts';
 import { hostBody, liveHosts } from '../../../protocol/membership/view.ts';
 import { isOperator } from '../../../protocol/objects/readers.ts';
 import { list } from '../../../protocol/objects/store.ts';
@@ -186,7 +186,7 @@ export async function runDrill(job: Job, stack: string, given: DrillChoice): Pro
 /** The duty tries again only if no result was stored. */
 export async function actOnDrill(
   member: Cloning,
-  { stack }: DrillJob,
+  { stack }: DrillAction,
   signal: AbortSignal,
 ): Promise<Outcome<null>> {
   const resultId = () =>

@@ -1,5 +1,5 @@
-/** Does the jobs that the core has for standby copies. */
-import type { StandbyJob } from '../../../protocol/contract/standby.ts';
+/** Carries out the actions that the core has for standby copies. */
+import type { StandbyAction } from '../../../protocol/contract/standby.ts';
 import { installMirror, removeMirror } from '../mirror/copies.ts';
 import { setAside } from './aside.ts';
 import { expectSameFolder } from './folders.ts';
@@ -9,32 +9,32 @@ import type { Keeping } from './open.ts';
 import { follow } from './send.ts';
 import { sweepSoon } from './sweep.ts';
 
-/** Returns the result that `StandbyJob` names. */
-export async function act(member: Keeping, job: StandbyJob): Promise<unknown> {
-  if (job.do === 'follow') {
-    follow(member, job.sends);
+/** Returns the result that `StandbyAction` names. */
+export async function act(member: Keeping, action: StandbyAction): Promise<unknown> {
+  if (action.do === 'follow') {
+    follow(member, action.sends);
     sweepSoon(member);
     return reportHeld(member);
   }
-  const result = await change(member, job);
+  const result = await change(member, action);
   // A report that began before the change must not reach the core after the result.
   await member.standby.report;
   return result;
 }
 
-async function change(member: Keeping, job: Exclude<StandbyJob, { do: 'follow' }>): Promise<unknown> {
-  switch (job.do) {
+async function change(member: Keeping, action: Exclude<StandbyAction, { do: 'follow' }>): Promise<unknown> {
+  switch (action.do) {
     case 'install':
-      return install(member, job);
+      return install(member, action);
     case 'set-aside':
-      return { isKept: await setAside(member.engine, job.volume, job.as) };
+      return { isKept: await setAside(member.engine, action.volume, action.as) };
     case 'keep':
-      if ((await listHeld(member)).some(({ volume }) => volume === job.volume))
-        await installMirror(member, job.volume, 'standby', { as: job.as });
+      if ((await listHeld(member)).some(({ volume }) => volume === action.volume))
+        await installMirror(member, action.volume, 'standby', { as: action.as });
       return null;
     case 'discard':
-      await expectSameFolder(member, job.volume);
-      await removeMirror(member, job.volume, 'standby');
+      await expectSameFolder(member, action.volume);
+      await removeMirror(member, action.volume, 'standby');
       return null;
   }
 }

@@ -1,6 +1,6 @@
 /** Puts a standby into the place of its volume, at a takeover. */
 import { existsSync, readFileSync } from 'node:fs';
-import type { StandbyJob } from '../../../protocol/contract/standby.ts';
+import type { StandbyAction } from '../../../protocol/contract/standby.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import { installMirror } from '../mirror/copies.ts';
 import { setAside } from './aside.ts';
@@ -19,7 +19,7 @@ interface Cleared {
  */
 export async function install(
   member: Pick<Keeping, 'engine' | 'standby'>,
-  { id, volume, aside, labels }: Extract<StandbyJob, { do: 'install' }>,
+  { id, volume, aside, labels }: Extract<StandbyAction, { do: 'install' }>,
 ): Promise<{ isKept: boolean }> {
   const { engine, standby } = member;
   const gone = new Error(`the standby of ${volume} is gone from this host's disk`);

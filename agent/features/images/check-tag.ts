@@ -1,9 +1,9 @@
 /** Asks the registry for the digest of a tag that services follow, with the logins of the mesh. */
 import type { Outcome } from '../../../protocol/duties/duty.ts';
-import type { CheckJob, CheckResult } from '../../../protocol/duties/types/image-check.ts';
+import type { CheckAction, CheckResult } from '../../../protocol/duties/types/image-check.ts';
 import type { Engine } from '../../drivers/engine/contract.ts';
 
-export async function checkTag(engine: Engine, { query }: CheckJob): Promise<Outcome<CheckResult>> {
+export async function checkTag(engine: Engine, { query }: CheckAction): Promise<Outcome<CheckResult>> {
   const answer = await engine.readTag(query);
   if (!answer) return { ok: false, error: 'the engine of this host pulls no images' };
   if ('why' in answer) return { ok: false, error: answer.why };

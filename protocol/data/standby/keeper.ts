@@ -56,10 +56,10 @@ export function fateOf(state: State, held: HeldCopy): 'keep' | 'discard' | null 
 
 /** True if syncs of the volume's home may change what this host has. */
 function isOpen(state: State, volume: string): boolean {
-  const { held, jobs } = state.standbys;
+  const { held, actions } = state.standbys;
   const copy = held?.get(volume);
-  const isBusy = [...jobs.values()].some(
-    (job) => (job.do === 'keep' || job.do === 'discard') && job.volume === volume,
+  const isBusy = [...actions.values()].some(
+    (action) => (action.do === 'keep' || action.do === 'discard') && action.volume === volume,
   );
   return held !== null && !isBusy && isPlanned(state, volume) && (!copy || isCovered(state, copy));
 }

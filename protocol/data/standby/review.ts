@@ -1,8 +1,8 @@
 /** Looks at this host's standbys once a second. */
 import type { State } from '../../state.ts';
 import { sameValue } from '../../wire/same.ts';
+import { actionFor, beginAction, mayTry } from './actions.ts';
 import { type CarryOut, failOver, watchMajority } from './auto.ts';
-import { beginJob, jobFor, mayTry } from './jobs.ts';
 import { reportStandby } from './keeper.ts';
 import { planSends } from './sender.ts';
 import { askedBy } from './sets.ts';
@@ -18,11 +18,11 @@ export function reviewStandbys(state: State, carryOut: CarryOut): void {
   watchMajority(state);
   const sends = planSends(state);
   const volumes = [...new Set([...volumesWithRows(state), ...(standbys.held?.keys() ?? [])])].sort();
-  const running = [...standbys.jobs.values()].map((job) => job.do);
+  const running = [...standbys.actions.values()].map((action) => action.do);
   if (local.engine !== null && local.hasInventory) {
     if (!running.includes('follow') && !sameValue(sends, standbys.sends) && mayTry(state, '')) {
       standbys.sends = sends;
-      beginJob(state, { do: 'follow', sends });
+      beginAction(state, { do: 'follow', sends });
     }
     if (running.length === 0 && standbys.held) beginNext(state, volumes);
   }
@@ -31,12 +31,12 @@ export function reviewStandbys(state: State, carryOut: CarryOut): void {
   failOver(state, carryOut);
 }
 
-/** Begins one job, since each may rename volumes. */
+/** Begins one action, since each may rename volumes. */
 function beginNext(state: State, volumes: readonly string[]): void {
   for (const volume of volumes) {
     if (!mayTry(state, volume)) continue;
-    const job = jobFor(state, volume);
-    if (job) return beginJob(state, job);
+    const action = actionFor(state, volume);
+    if (action) return beginAction(state, action);
     state.standbys.failures.delete(volume);
   }
 }

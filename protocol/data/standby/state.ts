@@ -1,5 +1,5 @@
 /** This host's work on standby copies. Nothing of this is stored: the agent lists the copies on its disk after each start. */
-import type { HeldCopy, StandbyJob, StandbySend } from '../../contract/standby.ts';
+import type { HeldCopy, StandbyAction, StandbySend } from '../../contract/standby.ts';
 import type { Millis } from '../../time.ts';
 
 export interface StandbysState {
@@ -7,9 +7,9 @@ export interface StandbysState {
   held: Map<string, HeldCopy> | null;
   /** the sends that the agent follows; null: it must be told again */
   sends: StandbySend[] | null;
-  /** the jobs that the agent is doing, by their tokens */
-  jobs: Map<number, StandbyJob>;
-  /** failed jobs, by their volume; `follow` has the empty name */
+  /** the actions that the agent is doing, by their tokens */
+  actions: Map<number, StandbyAction>;
+  /** failed actions, by their volume; `follow` has the empty name */
   failures: Map<string, { error: string; at: Millis }>;
   /** the result of the last sync from this host, by volume */
   errors: Map<string, string | null>;
@@ -24,7 +24,7 @@ export interface StandbysState {
 export const createStandbys = (): StandbysState => ({
   held: null,
   sends: null,
-  jobs: new Map(),
+  actions: new Map(),
   failures: new Map(),
   errors: new Map(),
   refusals: new Map(),

@@ -17,7 +17,7 @@ import { BACKUPS_NEED } from '../../services/needs.ts';
 import { shorten } from '../../shared/shorten.ts';
 import type { Duty } from '../duty.ts';
 
-export interface BackupJob {
+export interface BackupAction {
   name: string;
   /** the start, which also names the run in the repository */
   at: number;
@@ -36,7 +36,7 @@ export interface BackupResult {
 
 const NOTHING_YET = { begun: null, asked: null, mayInit: false, last: null, warnings: 0, count: 0 };
 
-export const backup: Duty<BackupPlan, BackupMemory, BackupJob, BackupResult> = {
+export const backup: Duty<BackupPlan, BackupMemory, BackupAction, BackupResult> = {
   ...BACKUPS,
   timeoutMs: 86_400_000,
   longestPauseMs: 1_800_000,
@@ -53,7 +53,7 @@ export const backup: Duty<BackupPlan, BackupMemory, BackupJob, BackupResult> = {
     const at = jobTime(state);
     const begun = readDuty(state.table, BACKUPS, plan)?.tries ?? 0;
     const next = { ...memory, begun, ...(isUrgent && { asked: request.id, mayInit: request.mayInit }) };
-    return { memory: next, isUrgent, job: { name: plan.name, at, mayInit: next.mayInit || !memory.last } };
+    return { memory: next, isUrgent, action: { name: plan.name, at, mayInit: next.mayInit || !memory.last } };
   },
 
   finish(state, { memory }, { at }, { backups, warning, ...figures }) {

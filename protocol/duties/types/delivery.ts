@@ -57,13 +57,13 @@ export const delivery: Duty<Receiver, Sent, Parcel, unknown, { calledAt: Millis 
     if (!value) return null;
     if (value.kind === 'watcher') {
       if (calledAt !== null && state.now - calledAt < (value.everyMs ?? USUAL_EVERY_MS)) return null;
-      return { job: { target: value, message: signOfLife(state), receipt: null } };
+      return { action: { target: value, message: signOfLife(state), receipt: null } };
     }
     const [next] = pausedUntil(state, subject.name) === null ? waitingFor(state, subject, memory) : [];
     if (!next) return null;
     const items = next.troubles.map((trouble) => ({ ...trouble, state: next.state }));
     const message = { id: messageId(next), at: next.at, from: next.from, items };
-    return { job: { target: value, message, receipt: receiptOf(next) } };
+    return { action: { target: value, message, receipt: receiptOf(next) } };
   },
   finish(state, { memory, notes }, parcel) {
     notes.calledAt = state.now;

@@ -6,12 +6,12 @@ import { DRILLS } from '../../services/needs.ts';
 import { integer, object } from '../../wire/shape.ts';
 import type { Duty } from '../duty.ts';
 
-export interface DrillJob {
+export interface DrillAction {
   stack: string;
 }
 
 /** `covered`: ticks up to this time need no drill. */
-export const drill: Duty<DrillPlan, { covered: number }, DrillJob, null> = {
+export const drill: Duty<DrillPlan, { covered: number }, DrillAction, null> = {
   type: 'drill',
   shape: object({ covered: integer() }),
   timeoutMs: 86_400_000,
@@ -23,7 +23,7 @@ export const drill: Duty<DrillPlan, { covered: number }, DrillJob, null> = {
   look(state, { subject: plan, memory: held }) {
     const memory = held ?? { covered: Math.floor(plan.changedAt) };
     const isDue = drillTicks(state, plan).latest > Math.max(memory.covered, stackSince(state, plan.name));
-    return isDue ? { memory, job: { stack: plan.name } } : { memory };
+    return isDue ? { memory, action: { stack: plan.name } } : { memory };
   },
 
   // Ticks during a drill are skipped. Otherwise a slow drill would run without a break.

@@ -27,7 +27,7 @@ interface Tag {
   sets: UpdateSet[];
 }
 
-export interface CheckJob {
+export interface CheckAction {
   query: TagQuery;
   /** by id: the last change of each service before the check; a later deploy may have found a newer digest */
   read: Record<string, Hlc>;
@@ -41,7 +41,7 @@ export interface CheckResult {
 /** A digest that is due brings the next check forward, but not closer to the last one than this. */
 const LEAST_PAUSE_MS = 10_000;
 
-export const imageCheck: Duty<Tag, LastCheck, CheckJob, CheckResult> = {
+export const imageCheck: Duty<Tag, LastCheck, CheckAction, CheckResult> = {
   ...CHECKS,
   timeoutMs: 60_000,
   longestPauseMs: 600_000,
@@ -67,7 +67,7 @@ export const imageCheck: Duty<Tag, LastCheck, CheckJob, CheckResult> = {
     const [digest = null, ...others] = new Set(members.map((one) => digestOf(imageOf(one))));
     const known = memory?.digest ?? (others.length === 0 ? digest : null);
     const read = Object.fromEntries(members.map((one) => [one.id, lastStamp(state, one)]));
-    return { job: { query: { image: tag, need: 'always', ...(known && { known }) }, read } };
+    return { action: { query: { image: tag, need: 'always', ...(known && { known }) }, read } };
   },
 
   finish(state, { subject, memory }, { read }, result) {

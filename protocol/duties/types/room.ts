@@ -45,7 +45,7 @@ export const room: Duty<Subject, Shortage[], Question[], WhatIf, Notes> = {
     const sweptMs = now - notes.swept.at;
     const hasNews = marks !== notes.swept.marks && now - notes.changedAt >= QUIET_MS;
     if (sweptMs < LONGEST_MS && !(hasNews && sweptMs >= live.length * PAUSE_PER_HOST_MS)) return null;
-    return { job: live.map((host) => ({ lose: [host], drain: [] })) };
+    return { action: live.map((host) => ({ lose: [host], drain: [] })) };
   },
   finish(state, { memory, notes }, _questions, { cases }) {
     notes.swept = { marks: notes.marks, at: state.now };

@@ -87,8 +87,8 @@ describe('an operator', () => {
     settled('22');
     const [h1, ...others] = mesh.hosts as [Host, ...Host[]];
     const ask = mesh.world.outside.acts['image-check']!;
-    mesh.world.outside.acts['image-check'] = (host, job) =>
-      host === h1 ? { ok: true, result: { digest: digest('2') } } : ask(host, job);
+    mesh.world.outside.acts['image-check'] = (host, action) =>
+      host === h1 ? { ok: true, result: { digest: digest('2') } } : ask(host, action);
     split(mesh, [h1], others);
     runFor(mesh, 10_000);
     commandOk(mesh, h1, order);

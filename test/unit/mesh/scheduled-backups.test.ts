@@ -5,7 +5,7 @@ import type { ServiceSpec } from '../../../protocol/contract/spec.ts';
 import { partsOf } from '../../../protocol/data/backups/contents.ts';
 import { backupInfo } from '../../../protocol/data/backups/info.ts';
 import { backupPlans, repositoryOf } from '../../../protocol/data/backups/plans.ts';
-import type { BackupJob } from '../../../protocol/duties/types/backup.ts';
+import type { BackupAction } from '../../../protocol/duties/types/backup.ts';
 import type { Command } from '../../../protocol/input.ts';
 import { unneededVersions } from '../../../protocol/objects/files/needed.ts';
 import { BACKUP_LABEL, STANDBY_LABEL } from '../../../protocol/shared/labels.ts';
@@ -49,11 +49,11 @@ function refusalOf(mesh: Mesh, order: Command): string | undefined {
 
 function shop(settings: Partial<BackupSettings> = {}) {
   const mesh = readyMesh(3);
-  const store = { isDown: false, tries: [] as { host: Host; job: BackupJob }[] };
-  mesh.world.outside.acts['backup'] = (host, job: BackupJob) => {
-    store.tries.push({ host, job });
+  const store = { isDown: false, tries: [] as { host: Host; action: BackupAction }[] };
+  mesh.world.outside.acts['backup'] = (host, action: BackupAction) => {
+    store.tries.push({ host, action });
     if (store.isDown) return { ok: false, error: 'connection refused', retryAfterMs: 60_000 };
-    const backups = [{ id: 'a', at: job.at }];
+    const backups = [{ id: 'a', at: action.at }];
     return { ok: true, result: { id: 'a', pauseMs: 1, bytes: 2, addedBytes: 3, warning: null, backups } };
   };
   const state = () => stateOf(alive(mesh)[0]!);
@@ -80,9 +80,9 @@ describe('backups on a schedule', () => {
     runFor(mesh, 2_000);
     cutPower(store.tries[1]!.host);
     until(() => store.tries.length === 4);
-    const ticks = store.tries.map(({ job }) => Math.floor(job.at / 20_000));
+    const ticks = store.tries.map(({ action }) => Math.floor(action.at / 20_000));
     expect(ticks.map((tick) => tick - ticks[0]!)).toEqual([0, 1, 2, 3]);
-    expect(store.tries.map(({ job }) => job.mayInit)).toEqual([true, false, false, false]);
+    expect(store.tries.map(({ action }) => action.mayInit)).toEqual([true, false, false, false]);
     until(() => info().state === 'ok');
   });
 

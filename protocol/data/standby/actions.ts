@@ -1,5 +1,5 @@
 /** Has the agent install, set aside and delete data, and records the results. */
-import type { HeldCopy, StandbyJob } from '../../contract/standby.ts';
+import type { HeldCopy, StandbyAction } from '../../contract/standby.ts';
 import { happened } from '../../events.ts';
 import type { Event } from '../../input.ts';
 import { hash32 } from '../../random.ts';
@@ -15,30 +15,30 @@ import { fateOf, noteHeld } from './keeper.ts';
 import { setOf, sourceOf } from './sets.ts';
 
 const RETRY_MS = 5_000;
-/** A job may have to finish a large journal first. */
+/** An action may have to finish a large journal first. */
 const TIMEOUT_MS = 10 * 60_000;
 /** Leaves room for the end of a set-aside name. */
 const MAX_STEM = 98;
 
-/** The volumes of one takeover have one stamp, and the job of each needs an id of its own. */
+/** The volumes of one takeover have one stamp, and the action of each needs an id of its own. */
 const saltOf = (volume: string): number => hash32(volume) % 2 ** 24;
 
-const volumeOfJob = (job: StandbyJob): string => (job.do === 'follow' ? '' : job.volume);
+const volumeOfJob = (action: StandbyAction): string => (action.do === 'follow' ? '' : action.volume);
 
-/** True unless the last job of this volume has just failed. */
+/** True unless the last action of this volume has just failed. */
 export const mayTry = ({ now, standbys }: State, volume: string): boolean =>
   now - (standbys.failures.get(volume)?.at ?? Number.NEGATIVE_INFINITY) >= RETRY_MS;
 
-export function beginJob(state: State, job: StandbyJob): void {
+export function beginAction(state: State, action: StandbyAction): void {
   // The row comes first. Otherwise a crash after the rename would leave a volume that no command shows.
-  if ('as' in job) noteAside(state, job.as);
+  if ('as' in action) noteAside(state, action.as);
   const token = state.nextToken++;
-  state.standbys.jobs.set(token, job);
-  emit(state, { kind: 'duty', type: 'standby', job, timeoutMs: TIMEOUT_MS, token });
+  state.standbys.actions.set(token, action);
+  emit(state, { kind: 'duty', type: 'standby', action, timeoutMs: TIMEOUT_MS, token });
 }
 
-/** Returns the job that is due for a volume on this host. */
-export function jobFor(state: State, volume: string): StandbyJob | null {
+/** Returns the action that is due for a volume on this host. */
+export function actionFor(state: State, volume: string): StandbyAction | null {
   const takeover = lastTakeover(state, volume);
   const aside = (): string => asideName(state, volume, hlcWall(takeover));
   if (mustInstall(state, volume)) {
@@ -91,35 +91,39 @@ function tellAside(state: State, volume: string, as: string): void {
   happened(state, { kind: 'volume.set-aside', detail: volume, cause: `it is now the volume ${as}` });
 }
 
-export function onJobEnded(state: State, { token, outcome }: Extract<Event, { kind: 'duty' }>): void {
+export function onActionEnded(state: State, { token, outcome }: Extract<Event, { kind: 'duty' }>): void {
   const { standbys } = state;
-  const job = standbys.jobs.get(token);
-  if (!job) return;
-  const volume = volumeOfJob(job);
-  standbys.jobs.delete(token);
+  const action = standbys.actions.get(token);
+  if (!action) return;
+  const volume = volumeOfJob(action);
+  standbys.actions.delete(token);
   state.dirty.works = true;
   if (outcome.ok) {
     standbys.failures.delete(volume);
-    return finish(state, job, outcome.result);
+    return finish(state, action, outcome.result);
   }
   if (standbys.failures.get(volume)?.error !== outcome.error)
-    log(state, 'warn', 'work on a standby copy has failed', { job: job.do, volume, error: outcome.error });
+    log(state, 'warn', 'work on a standby copy has failed', {
+      action: action.do,
+      volume,
+      error: outcome.error,
+    });
   standbys.failures.set(volume, { error: outcome.error, at: state.now });
-  // The job may have rested on an old list of the copies.
+  // The action may have rested on an old list of the copies.
   standbys.sends = null;
 }
 
-function finish(state: State, job: StandbyJob, result: unknown): void {
-  if (job.do === 'follow') return noteHeld(state, result as HeldCopy[]);
-  const { volume } = job;
-  if (job.do !== 'set-aside') state.standbys.held?.delete(volume);
-  if (job.do === 'install') {
-    if ((result as { isKept: boolean }).isKept) tellAside(state, volume, job.aside);
-    writeCopy(state, volume, job.id - saltOf(volume));
-  } else if (job.do === 'keep') tellAside(state, volume, job.as);
-  else if (job.do === 'set-aside') {
-    if ((result as { isKept: boolean }).isKept) tellAside(state, volume, job.as);
-    else noteGone(state, job.as);
+function finish(state: State, action: StandbyAction, result: unknown): void {
+  if (action.do === 'follow') return noteHeld(state, result as HeldCopy[]);
+  const { volume } = action;
+  if (action.do !== 'set-aside') state.standbys.held?.delete(volume);
+  if (action.do === 'install') {
+    if ((result as { isKept: boolean }).isKept) tellAside(state, volume, action.aside);
+    writeCopy(state, volume, action.id - saltOf(volume));
+  } else if (action.do === 'keep') tellAside(state, volume, action.as);
+  else if (action.do === 'set-aside') {
+    if ((result as { isKept: boolean }).isKept) tellAside(state, volume, action.as);
+    else noteGone(state, action.as);
     noteGone(state, volume);
   }
 }
