@@ -24,6 +24,8 @@ const CANCEL = 'a cancel';
 const CANCEL_AT_HOME = 'a cancel of an order that the host of the data took';
 const MOST_FAULTS = 5;
 
+/** The runs make and delete thousands of folders, which is faster in memory. */
+const SCRATCH = existsSync('/dev/shm') ? '/dev/shm' : tmpdir();
 const RESTART_MS = 1_000;
 const LIMIT_MS = 180_000;
 
@@ -105,8 +107,8 @@ async function run(bed: Bed, procedure: Procedure, broken?: Break) {
 }
 
 function onNewBed(procedure: Procedure, broken?: Break): ReturnType<typeof run> {
-  const root = realpathSync(mkdtempSync(join(tmpdir(), 'shoal-procedure-')));
-  return run(createBed(root, procedure.hosts), procedure, broken).finally(() =>
+  const root = realpathSync(mkdtempSync(join(SCRATCH, 'shoal-procedure-')));
+  return run(createBed(root, procedure.mesh), procedure, broken).finally(() =>
     rmSync(root, { recursive: true }),
   );
 }

@@ -9,10 +9,10 @@ import type { CallStream } from '../../../agent/drivers/mesh/mesh.ts';
 import type { Loop } from '../../../agent/loop/loop.ts';
 import { serveCall } from '../../../agent/serve/api/calls.ts';
 import { actFor } from '../../../agent/serve/duties.ts';
-import { parseRange } from '../../../protocol/addresses/range.ts';
 import type { HostId } from '../../../protocol/identity.ts';
 import { MESH } from '../../../sim/machine/crypto.ts';
 import { cutPower, type Host, killAgent, type Shell } from '../../../sim/machine/host.ts';
+import type { MeshOptions } from '../../../sim/mesh/mesh.ts';
 import { createMesh, type Mesh } from '../../../sim/mesh/mesh.ts';
 import { runUntil } from '../../../sim/world/world.ts';
 import { openCall } from './fakes/calls.ts';
@@ -40,9 +40,6 @@ export interface Bed {
 
 /** Reports that repeat by themselves, and belong to no procedure. */
 const REPORTS = ['standbyHeld', 'standbySent'];
-
-/** A clone needs the overlay network. */
-const RANGE = parseRange('10.200.0.0/16')!;
 
 const IMAGES = {
   platforms: async () => ({ copies: [], emulated: [] }),
@@ -126,7 +123,7 @@ function shellOf(bed: Bed, root: string, host: Host): Shell {
   };
 }
 
-export function createBed(root: string, hosts: number): Bed {
+export function createBed(root: string, options: MeshOptions): Bed {
   const idle = () => undefined;
   const bed = {
     machines: new Map(),
@@ -136,7 +133,7 @@ export function createBed(root: string, hosts: number): Bed {
   } as unknown as Bed;
   const shell = (host: Host): Shell => shellOf(bed, root, host);
   const tunables = { firstTaskMs: 200, laterTaskMs: 200 };
-  return Object.assign(bed, { calls: [], mesh: createMesh({ hosts, tunables, shell, range: RANGE }) });
+  return Object.assign(bed, { calls: [], mesh: createMesh({ ...options, tunables, shell }) });
 }
 
 /** Ends an agent as `kill -9` does. */

@@ -1,11 +1,13 @@
 /** The procedures on data. Each says how it begins, and tells from the files whether the data is old or new. */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
+import { parseRange } from '../../../protocol/addresses/range.ts';
 import { standbyOf } from '../../../protocol/data/standby/info.ts';
 import { liveHosts } from '../../../protocol/membership/view.ts';
 import { BACKUP_LABEL, STANDBY_LABEL } from '../../../protocol/shared/labels.ts';
 import { isSetAside, standbyLabel } from '../../../protocol/shared/standby.ts';
 import { boot } from '../../../sim/machine/host.ts';
+import type { MeshOptions } from '../../../sim/mesh/mesh.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';
 import { carryOut, type Order } from './ask.ts';
 import { addContainer, hasVolume } from './fakes/engine.ts';
@@ -24,7 +26,7 @@ export interface Story {
 }
 
 export interface Procedure {
-  hosts: number;
+  mesh: MeshOptions;
   begin(bed: Bed, shop: Shop): Promise<Story>;
   /** the words of a failure which say that the data is as it was, and those which say that shoal cannot know */
   old?: RegExp;
@@ -68,7 +70,7 @@ const deployWithBackups = (bed: Bed, shop: Shop) =>
   );
 
 const move: Procedure = {
-  hosts: 3,
+  mesh: { hosts: 3 },
   old: /^the data stays where it is:/,
   unknown: /stays where it is, unless/,
   async begin(bed, shop) {
@@ -80,7 +82,7 @@ const move: Procedure = {
 };
 
 const takeover: Procedure = {
-  hosts: 2,
+  mesh: { hosts: 2 },
   async begin(bed, shop) {
     const settings = { copies: 1, everyMs: 3_600_000 };
     const labels = { [STANDBY_LABEL]: standbyLabel({ [DB]: settings, [UPLOADS]: settings }) };
@@ -118,7 +120,7 @@ const takeover: Procedure = {
 };
 
 const backup: Procedure = {
-  hosts: 2,
+  mesh: { hosts: 2 },
   unknown: /has failed, and will be tried again/,
   async begin(bed, shop) {
     const { home, others } = await deployWithBackups(bed, shop);
@@ -142,7 +144,7 @@ const backup: Procedure = {
 };
 
 const restore: Procedure = {
-  hosts: 2,
+  mesh: { hosts: 2 },
   old: /is as it was/,
   unknown: /may have/,
   async begin(bed, shop) {
@@ -173,7 +175,7 @@ const restore: Procedure = {
 };
 
 const clone: Procedure = {
-  hosts: 2,
+  mesh: { hosts: 2, range: parseRange('10.200.0.0/16')! },
   old: /was not made/,
   async begin(bed, shop) {
     const { home, others } = await deploy(bed, shop);
@@ -199,7 +201,7 @@ const clone: Procedure = {
 };
 
 const replaceCompose: Procedure = {
-  hosts: 2,
+  mesh: { hosts: 2 },
   old: /runs again|nothing was stopped/,
   unknown: /goes on or undoes/,
   async begin(bed, shop) {
